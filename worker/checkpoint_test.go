@@ -161,7 +161,7 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 		m.Ref.Attempt, m.From = attempt+1, from
 		c.start(m)
 		c.ended(m.Ref)
-		if got, want := strings.Fields(c.log(m.Ref, "stdout"))[0], []string{"1", "5", "5"}[attempt]; got != want {
+		if got, want := strings.Fields(c.log(m.Ref, "stdout"))[0], []string{"1", "8", "8"}[attempt]; got != want {
 			t.Errorf("attempt %d found %s lines of files, want %s", m.Ref.Attempt, got, want)
 		}
 		if got, want := fmt.Sprint(c.values(m.Ref, "loss")), "[1 2 3]"; got != want {
@@ -171,6 +171,25 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 		last := d.last
 		d.mu.Unlock()
 		from = &last
+	}
+}
+
+// Names that differ in a number need not be versions of one file: the next attempt needs every fold, shard or rank.
+func TestAProgramFindsItsWholeFolder(t *testing.T) {
+	d := &depot{}
+	c, _ := d.setup(t, t.TempDir())
+	first := shell(0, "for i in 1 2 3; do echo $i > $SWATH_CHECKPOINT_DIR/fold-$i; sleep 0.2; echo loss=$i; sleep 0.1; done; exit 3")
+	c.start(first)
+	c.ended(first.Ref)
+	d.mu.Lock()
+	last := d.last
+	d.mu.Unlock()
+	second := shell(0, "ls $SWATH_CHECKPOINT_DIR")
+	second.Ref.Attempt, second.From = 2, &last
+	c.start(second)
+	c.ended(second.Ref)
+	if got, want := c.log(second.Ref, "stdout"), "fold-1\nfold-2\nfold-3\n"; got != want {
+		t.Errorf("the second attempt found %q, want %q", got, want)
 	}
 }
 

@@ -4,8 +4,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"time"
 
 	"swath/worker/bundle"
@@ -13,7 +11,8 @@ import (
 )
 
 // Many programs resume from what they find in a folder of their own, and know nothing of swath. The sweep file can name the checkpoint folder as
-// that folder. Then the worker announces the whole folder in the program's place.
+// that folder. Then the worker announces the whole folder in the program's place. No entry is left out: a name cannot tell whether
+// fold-2 replaces fold-1, as checkpoint-200 replaces checkpoint-100.
 
 // folderLine is the line of a report that announces the whole checkpoint folder.
 const folderLine = `{"checkpoint": "` + bundle.Folder + `"}` + "\n"
@@ -36,7 +35,6 @@ func (at *Attempt) announceFolder(ended bool) error {
 	if !newest.After(before) {
 		return nil
 	}
-	at.saving.old = replacedIn(dir, before)
 	f, err := os.OpenFile(exec.ReportFile(at.Dir), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -66,24 +64,6 @@ func (at *Attempt) isComplete() bool {
 	}
 	s.busy = time.Time{}
 	return true
-}
-
-var digits = regexp.MustCompile(`[0-9]+`)
-
-// replacedIn returns the entries of a folder that were there before, if a new one differs from them only in the numbers of its name:
-// checkpoint-200 replaces checkpoint-100.
-func replacedIn(dir string, before time.Time) (old []string) {
-	entries, _ := os.ReadDir(dir) // a folder that cannot be read cannot be packed either
-	renewed := map[string]bool{}
-	for _, e := range entries {
-		name := digits.ReplaceAllString(e.Name(), "#")
-		if newestIn(filepath.Join(dir, e.Name())).After(before) {
-			renewed[name] = true
-		} else {
-			old = append(old, e.Name())
-		}
-	}
-	return slices.DeleteFunc(old, func(name string) bool { return !renewed[digits.ReplaceAllString(name, "#")] })
 }
 
 // newestIn returns when a file in a folder was last written; zero if there is none.
