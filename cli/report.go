@@ -116,7 +116,7 @@ func (a *app) reported(ctx context.Context, cl *home.Client, name, where string,
 	if s.Files, err = pictures(ctx, cl, st, found.Rows, images); err != nil {
 		return s, err
 	}
-	s.Runs = runsOf(ctx, cl, st)
+	s.Records = recordsOf(ctx, cl, st)
 	s.Used = func(trials []int64) ([]sweeps.Used, error) {
 		points := map[int64][]sweeps.Point{}
 		err := cl.Curves(ctx, string(st.ID), sweeps.UsagePrefix, trials, 0, func(p wire.SeriesPiece) bool {
@@ -139,18 +139,14 @@ func (a *app) reported(ctx context.Context, cl *home.Client, name, where string,
 	return s, nil
 }
 
-// runsOf returns a function that asks what trials ran: command, program and host.
-func runsOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) func([]int64) ([]*sweeps.Run, error) {
-	return func(indices []int64) ([]*sweeps.Run, error) {
-		names, runs := make([]string, len(indices)), make([]*sweeps.Run, len(indices))
+// recordsOf returns a function that asks for the whole records of trials.
+func recordsOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) func([]int64) ([]*sweeps.Trial, error) {
+	return func(indices []int64) ([]*sweeps.Trial, error) {
+		names := make([]string, len(indices))
 		for i, index := range indices {
 			names[i] = fmt.Sprintf("%s/%d", st.ID, index)
 		}
-		trials, err := cl.FindTrials(ctx, names...)
-		for i, t := range trials {
-			runs[i] = t.Run
-		}
-		return runs, err
+		return cl.FindTrials(ctx, names...)
 	}
 }
 

@@ -30,3 +30,18 @@ func TestReport(t *testing.T) {
 	swath(t, "report", "rates", "-o", filepath.Join(dir, "none", "r.html"), "--home", home).want(t, 2).says(t, "cannot write the report")
 	swath(t, "report", "rates", "--where", "lr > 5", "-o", page, "--home", home).want(t, 2).says(t, "lr > 5")
 }
+
+// The report learns the earlier attempts of a trial from the records in the home.
+func TestReportOfATrialWithTwoAttempts(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := write(t, "s.yaml", "method: grid\nretries: 1\nmetric: {name: loss, goal: minimize}\n"+
+		"command: [sh, -c, 'echo loss=$1; test $SWATH_ATTEMPT = 2', sh, '${x}']\nparameters: {x: {values: [3]}}\n")
+	swath(t, "run", file, "--home", home, "--http", "off").want(t, 0)
+	text := filepath.Join(dir, "r.md")
+	swath(t, "report", "s", "-o", text, "--home", home).want(t, 0)
+	const want = "1 earlier attempt (1 exit): the times of the trials include all attempts"
+	if b, err := os.ReadFile(text); err != nil || !strings.Contains(string(b), want) {
+		t.Errorf("the report does not say %q: %v\n%s", want, err, b)
+	}
+}

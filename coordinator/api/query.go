@@ -144,7 +144,7 @@ func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*
 			return nil, err
 		}
 		p := wire.TrialToProto(t)
-		p.Run = wire.RunToProto(t.Run)
+		p.Run, p.Past = wire.RunToProto(t.Run), wire.Each(t.Past, wire.PastToProto)
 		m.Trials = append(m.Trials, p)
 	}
 	return m, nil

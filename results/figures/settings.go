@@ -140,5 +140,22 @@ func Together(parts []Part) Figure {
 		captions = append(captions, part.Caption)
 	}
 	out.Y.Label = strings.Join(labels, ", ")
-	return Figure{out, strings.Join(captions, " ")}
+	return Figure{out, joined(captions)}
+}
+
+// joined makes one caption of several. Captions of curves that differ only in the metric become one sentence.
+func joined(captions []string) string {
+	var metrics []string
+	var shared string
+	for i, caption := range captions {
+		metric, rest, curves := strings.Cut(caption, overSteps)
+		if !curves || i > 0 && rest != shared {
+			return strings.Join(captions, " ")
+		}
+		metrics, shared = append(metrics, metric), rest
+	}
+	if n := len(metrics) - 1; n > 0 {
+		return strings.Join(metrics[:n], ", ") + " and " + metrics[n] + overSteps + shared
+	}
+	return strings.Join(captions, "")
 }

@@ -34,6 +34,7 @@ func sweep(t *testing.T, file string, trials int64, end func(*sweeps.Trial)) rep
 	st := &sweeps.SweepStatus{Sweep: &sweeps.Sweep{}, Total: plan.Count().Trials}
 	st.Name, st.File, st.Source, st.State = s.Name, "test.yaml", []byte(file), sweeps.SweepRunning
 	r := report.Sweep{SweepStatus: st, File: s}
+	records := map[int64]*sweeps.Trial{}
 	for i := range trials {
 		at, err := plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
@@ -47,13 +48,19 @@ func sweep(t *testing.T, file string, trials int64, end func(*sweeps.Trial)) rep
 			WorkerName: "box", Started: begun, Ended: begun.Add(time.Minute), Metrics: map[string]sweeps.Summary{},
 		}
 		end(trial)
+		records[i] = trial
 		st.Counts.Add(trial.State, 1, 1)
 		r.Rows = append(r.Rows, results.FromTrial(trial, results.AimsOf(s), begun))
 	}
 	if st.Counts.Ended() == st.Total {
 		st.State = sweeps.SweepFinished
 	}
-	r.Runs = func(trials []int64) ([]*sweeps.Run, error) { return make([]*sweeps.Run, len(trials)), nil }
+	r.Records = func(trials []int64) (list []*sweeps.Trial, err error) {
+		for _, i := range trials {
+			list = append(list, records[i])
+		}
+		return list, nil
+	}
 	r.Points = func(string) func([]*results.Row) (map[int64][]plot.Point, error) {
 		return func(rows []*results.Row) (map[int64][]plot.Point, error) {
 			points := map[int64][]plot.Point{}
@@ -128,20 +135,15 @@ func TestReportNamesTheHardware(t *testing.T) {
 	s := sweep(t, seeds, 9, func(tr *sweeps.Trial) {
 		reports("loss", lossOf)(tr)
 		tr.WorkerName = []string{"a", "b", "c"}[tr.Index%3]
-	})
-	s.Runs = func(trials []int64) (runs []*sweeps.Run, err error) {
-		for _, i := range trials {
-			switch {
-			case i%3 == 2:
-				runs = append(runs, &sweeps.Run{Host: "old"}) // recorded by an earlier version
-			case i == 7:
-				runs = append(runs, &sweeps.Run{Processor: "Xeon", Cores: 1})
-			default:
-				runs = append(runs, &sweeps.Run{Processor: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}})
-			}
+		switch {
+		case tr.Index%3 == 2:
+			tr.Run = &sweeps.Run{Host: "old"} // recorded by an earlier version
+		case tr.Index == 7:
+			tr.Run = &sweeps.Run{Processor: "Xeon", Cores: 1}
+		default:
+			tr.Run = &sweeps.Run{Processor: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}}
 		}
-		return runs, nil
-	}
+	})
 	_, markdown := both(t, s)
 	want := "| Hardware | a, b: EPYC, 64 cores, 2 × H100; b: Xeon, 1 core; c: unknown, because an earlier version of swath ran the trials |"
 	if !strings.Contains(markdown, want) {
@@ -157,12 +159,51 @@ func TestReportNamesTheHardware(t *testing.T) {
 		t.Errorf("the report does not say what the trials cost:\n%s", markdown)
 	}
 	s.Rows[0].Attempts = 2 // the time of the first attempt is not known
-	if _, markdown = both(t, s); !strings.Contains(markdown, "; the last attempts of the trials took 9 min 0 s together |") || !strings.Contains(markdown, "kWh drawn by the GPUs in the last attempts |") {
+	if _, markdown = both(t, s); !strings.Contains(markdown, "; the trials took at least 9 min 0 s together |") || !strings.Contains(markdown, "| Resources | at least 0.15 slot hours") {
 		t.Errorf("the report does not say which attempts it counts:\n%s", markdown)
 	}
 	s.Rows = s.Rows[:1]
 	if _, markdown = both(t, s); !strings.Contains(markdown, "| Hardware | EPYC, 64 cores, 2 × H100 |") {
 		t.Errorf("the hardware of one trial is not there:\n%s", markdown)
+	}
+}
+
+// The last attempt of an interrupted trial is only a part of its training.
+func TestTheTimeOfATrialIncludesItsEarlierAttempts(t *testing.T) {
+	const file = "trainer: fake\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {lr: {values: [0.1]}}\n"
+	const (
+		preempted = sweeps.ClassPreempted
+		lost      = sweeps.ClassLost
+	)
+	for name, c := range map[string]struct {
+		past []sweeps.Class // each attempt took 10 minutes, and the last one takes 1
+		says []string
+	}{
+		"interrupted": {[]sweeps.Class{preempted, preempted}, []string{
+			"| 1 | 21 min 0 s |", "08:00 to 10:01 UTC; the trials took 21 min 0 s together", "2 earlier attempts (2 preempted): the times of the trials include all attempts",
+		}},
+		"lost": {[]sweeps.Class{lost, preempted}, []string{
+			"| 1 | 11 min 0 s |", "took at least 11 min 0 s together", "2 earlier attempts (1 preempted, 1 lost): the times of the trials lack 1 attempt of unknown length",
+		}},
+		"run again": {[]sweeps.Class{preempted, sweeps.ClassOK, preempted}, []string{
+			"| 1 | 11 min 0 s |", "09:00 to 10:01 UTC; the trials took 11 min 0 s together", "1 earlier attempt (1 preempted)",
+		}},
+	} {
+		s := sweep(t, file, 1, func(tr *sweeps.Trial) {
+			reports("loss", func(sweeps.Params) float64 { return 2 })(tr)
+			tr.Attempt = len(c.past) + 1
+			for i, class := range c.past {
+				from := begun.Add(time.Duration(i-len(c.past)) * time.Hour)
+				tr.Past = append(tr.Past, sweeps.PastAttempt{Attempt: i + 1, Started: from, Ended: from.Add(10 * time.Minute), Outcome: sweeps.Outcome{Class: class}})
+			}
+		})
+		both(t, s) // a report leaves the rows as they were
+		_, markdown := both(t, s)
+		for _, want := range c.says {
+			if !strings.Contains(markdown, want) {
+				t.Errorf("%s: the report does not say %q:\n%s", name, want, markdown)
+			}
+		}
 	}
 }
 
@@ -334,15 +375,43 @@ func TestMetricsThatBelongTogetherShareAFigure(t *testing.T) {
 	}
 	_, markdown := both(t, s)
 	var got []string
-	for _, m := range regexp.MustCompile(`pictures/(curves.*)\.svg\)\n\n\*(.*?)[;.].*`).FindAllStringSubmatch(markdown, -1) {
-		got = append(got, m[1]+": "+strings.Join(regexp.MustCompile(`\w+ over`).FindAllString(m[0], -1), " "))
+	for _, m := range regexp.MustCompile(`pictures/(curves.*)\.svg\)\n\n\*(.*?) over the steps`).FindAllStringSubmatch(markdown, -1) {
+		got = append(got, m[1]+": "+m[2])
 	}
 	want := []string{
-		"curves: loss over", "curves-acc: acc_a over acc_b over", "curves-lr: lr over",
-		"curves-seconds_a: seconds_a over", "curves-seconds_b: seconds_b over", "curves-loss: loss over test_loss over",
+		"curves: loss", "curves-acc: acc_a and acc_b", "curves-lr: lr",
+		"curves-seconds_a: seconds_a", "curves-seconds_b: seconds_b", "curves-loss: loss and test_loss",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the figures of curves (-want +got):\n%s", diff)
+	}
+}
+
+// Twelve lines cannot be told apart, but readers still want to see whether the best settings overfit.
+func TestTrainingAndTestOfTheBestSettingsShareAFigure(t *testing.T) {
+	const file = "trainer: fake\nmethod: grid\nmetric: {name: test_loss, goal: minimize}\nparameters: {lr: {values: [11, 12, 13, 14, 15, 16]}}\n"
+	s := sweep(t, file, 6, func(tr *sweeps.Trial) {
+		reports("test_loss", func(sweeps.Params) float64 { return float64(tr.Index) })(tr)
+		reports("train_loss", func(sweeps.Params) float64 { return -float64(tr.Index) })(tr)
+	})
+	d, err := report.New([]report.Sweep{s}, begun)
+	if err != nil {
+		t.Fatal(err)
+	}
+	captions, lines := map[string]string{}, []string(nil)
+	for _, p := range d.Pictures() {
+		if captions[p.Name] = p.Caption; p.Name == "curves-loss" {
+			lines = regexp.MustCompile(`\d+, \w+_loss`).FindAllString(string(p.Data), -1)
+		}
+	}
+	if got, want := captions["curves-loss"], "test_loss and train_loss over the steps; the 2 best of 6 settings."; got != want {
+		t.Errorf("the caption is %q, want %q", got, want)
+	}
+	if diff := cmp.Diff([]string{"11, test_loss", "12, test_loss", "11, train_loss", "12, train_loss"}, lines); diff != "" {
+		t.Errorf("the lines (-want +got):\n%s", diff)
+	}
+	if captions["curves-train_loss"] == "" {
+		t.Errorf("no figure has the train_loss of all settings: %v", captions)
 	}
 }
 
