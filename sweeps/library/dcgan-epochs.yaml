@@ -1,5 +1,5 @@
 # How much do 120 and 160 epochs improve on 80?
-# Takes about 5 hours on two cores.
+# Takes about 2 hours on two cores.
 #
 #   swath run @dcgan-epochs --slots 1
 #

@@ -1,5 +1,5 @@
 # How many feature maps do generator and discriminator need?
-# Takes about 5 hours on two cores.
+# Takes about 3 hours on two cores.
 #
 #   swath run @dcgan-feature-maps --slots 1
 #

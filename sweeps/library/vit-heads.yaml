@@ -1,5 +1,5 @@
 # How many attention heads?
-# Takes about 5 hours on two cores.
+# Takes about 6 hours on two cores.
 #
 #   swath run @vit-heads --slots 1
 #

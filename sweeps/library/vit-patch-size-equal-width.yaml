@@ -1,5 +1,5 @@
 # Which patch size reads CIFAR-10 best if all models are equally wide?
-# Takes about 5 hours on two cores.
+# Takes about 7 hours on two cores.
 #
 #   swath run @vit-patch-size-equal-width --slots 1
 #

@@ -1,5 +1,5 @@
 # Which patch size reads CIFAR-10 best?
-# Takes about 9 hours on two cores.
+# Takes about 13 hours on two cores.
 #
 #   swath run @vit-patch-size --slots 1
 #
