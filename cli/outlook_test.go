@@ -47,3 +47,13 @@ func TestTimeLeft(t *testing.T) {
 	swath(t, "cancel", "s", "--home", home).want(t, 0)
 	run.wait()
 }
+
+// The last attempt of a resumed trial may be short, and says nothing about the other trials.
+func TestResumedTrialsDoNotTellTheTime(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	file := write(t, "s.yaml", "name: s\nmethod: grid\nretries: 1\nparameters: {x: {values: [1, 2]}}\n"+
+		"command: [sh, -c, 'sleep 0.1; test $SWATH_INDEX/$SWATH_ATTEMPT != 0/1']\n")
+	swath(t, "run", file, "--home", home, "--http", "off").want(t, 0)
+	swath(t, "plan", file, "--home", home).want(t, 0).says(t, "if the others are like the 1 trial of s")
+}
