@@ -180,18 +180,15 @@ func (a *app) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.SweepSta
 			}
 			return true
 		}
-		for _, r := range trials {
-			points[r.Index] = nil
+		indices := make([]int64, len(trials))
+		for i, r := range trials {
+			points[r.Index], indices[i] = nil, r.Index
 		}
-		if len(trials) > 50 { // one request for all trials is faster
+		// The trials are asked together, because it is no error if only some of them have the metric.
+		if len(trials) > 50 { // reading all trials in order is faster
 			return points, cl.Series(ctx, string(st.ID), metric, "", add)
 		}
-		for _, r := range trials {
-			if err := cl.Series(ctx, string(st.ID), metric, string(r.Trial), add); err != nil {
-				return nil, err
-			}
-		}
-		return points, nil
+		return points, cl.Curves(ctx, string(st.ID), metric, indices, 0, add)
 	}
 }
 

@@ -133,7 +133,13 @@ func (a *app) reported(ctx context.Context, cl *home.Client, name, where string,
 		return used, err
 	}
 	s.Points = func(metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
-		return a.curvesOf(ctx, cl, st, metric)
+		read := a.curvesOf(ctx, cl, st, metric)
+		return func(trials []*results.Row) (map[int64][]plot.Point, error) {
+			if !slices.ContainsFunc(trials, func(r *results.Row) bool { _, has := r.Metrics[metric]; return has }) {
+				return nil, nil // the report chose the metric, so this is no misspelled name
+			}
+			return read(trials)
+		}
 	}
 	s.Open = openArtifact(ctx, cl)
 	return s, nil

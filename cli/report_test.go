@@ -45,3 +45,20 @@ func TestReportOfATrialWithTwoAttempts(t *testing.T) {
 		t.Errorf("the report does not say %q: %v\n%s", want, err, b)
 	}
 }
+
+// A trial reports its loss long before its first accuracy, and may fail in between. The other trials still have curves.
+func TestFiguresWhereSomeTrialsLackTheMetric(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := write(t, "s.yaml", "method: grid\nmetric: {name: acc, goal: maximize}\nmetrics: [acc, loss]\nparameters: {x: {values: [1, 2, 3]}}\n"+
+		"command: [sh, -c, 'echo loss=2; echo loss=1; test $1 != 3 && echo acc=0.$1 && echo acc=0.9$1', sh, '${x}']\n")
+	swath(t, "run", file, "--home", home, "--http", "off").want(t, 1)
+	swath(t, "plot", "s", "--home", home).want(t, 0)
+	swath(t, "plot", "s", "curves", "-o", filepath.Join(dir, "c.svg"), "--home", home).want(t, 0).says(t, "acc over the steps")
+	swath(t, "plot", "s", "curves", "--metric", "accc", "--home", home).want(t, 2).says(t, "accc")
+	swath(t, "report", "s", "--where", "x == 3", "-o", filepath.Join(dir, "none.md"), "--home", home).want(t, 0)
+	swath(t, "report", "s", "-o", filepath.Join(dir, "all.md"), "--home", home).want(t, 0)
+	if _, err := os.Stat(filepath.Join(dir, "all-figures", "curves.svg")); err != nil {
+		t.Error(err)
+	}
+}
