@@ -71,11 +71,11 @@ func TestLab(t *testing.T) {
 	// Cleo is on a login node, where a coordinator of somebody else has the default address.
 	node := `ip link set lo up
 setpriv --reuid 54321 --inh-caps +dac_override --ambient-caps +dac_override "$0" coordinator --home "$1" --http off & coordinator=$!
-until "$0" ls --coordinator 127.0.0.1:7420 --home "$2"; do sleep 0.1; done
+until "$0" ls --coordinator ` + testAddress + ` --home "$2"; do sleep 0.1; done
 "$0" submit "$3" --home "$2"; code=$?
 kill $coordinator; wait; exit $code`
 	launch(t, exec.Command("unshare", "--net", "sh", "-c", node, self(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).wait().
-		want(t, 3).says(t, "the one at 127.0.0.1:7420 belongs to the user with the id 54321")
+		want(t, 3).says(t, "the one at "+testAddress+" belongs to the user with the id 54321")
 
 	// Dan and Eve start workers on the same machines, each for a coordinator of their own. Dan stops his.
 	for _, person := range []string{"dan", "eve"} {

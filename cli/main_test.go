@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"swath/cli"
+	"swath/home"
 	"swath/trainer/fake"
 	"swath/trainer/report"
 )
@@ -34,7 +35,11 @@ const asProgram = "TEST_SWATH_PROGRAM"
 // TestMain makes the test binary three things: the tests; swath itself, so that processes
 // can be started and killed; and, where a worker started it as a trial's command, the fake
 // trainer.
+// testAddress is the default address in tests. The user's own coordinator may have the real one, and would get the tests' sweeps and workers.
+const testAddress = "127.0.0.1:27420"
+
 func TestMain(m *testing.M) {
+	home.DefaultAddress = testAddress
 	switch {
 	case report.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
 		os.Exit(runFake())

@@ -62,8 +62,11 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 
 	// Another coordinator is none of theirs.
 	_, other, _ := encrypted(t, t.TempDir())
-	swath(t, "ls", "--home", person, "--coordinator", other).want(t, 2).says(t, "swath token create")
 	_, open := coordinator(t, t.TempDir())
+	if other == old || other == before || open == old || open == before {
+		t.Skip("another coordinator got a port at which anna has logged in")
+	}
+	swath(t, "ls", "--home", person, "--coordinator", other).want(t, 2).says(t, "swath token create")
 	swath(t, "ls", "--home", person, "--coordinator", open).want(t, 0)
 	swath(t, "login", open, "--home", person).want(t, 2).says(t, "has not joined")
 	c.stop()

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"swath/home"
 	"swath/trainer/builtin"
 	"swath/trainer/nn/kernel"
 )
@@ -22,6 +23,9 @@ import (
 // verbs, the keys of a sweep file and the trainer protocol, is in programs.txt beside it.
 
 var record = flag.String("surface", "", "write the list of verbs, flags, settings and exit codes to this `file`")
+
+// usualAddress is the default address before TestMain replaces it.
+var usualAddress = home.DefaultAddress
 
 // surface lists the verbs with their flags, types and defaults, the settings, the environment
 // variables, the exit codes, and the parameters and metrics of the built-in trainers, a line each.
@@ -36,7 +40,7 @@ func surface() (list []string) {
 			if f.Hidden {
 				return
 			}
-			value := f.DefValue
+			value := strings.ReplaceAll(f.DefValue, home.DefaultAddress, usualAddress)
 			if f.Name == "slots" {
 				value = "the machine's"
 			}
