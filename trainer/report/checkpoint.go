@@ -9,6 +9,9 @@ import (
 	"strconv"
 )
 
+// WholeFolder is the name with which the worker announces the whole checkpoint folder, for a program that names no checkpoint.
+const WholeFolder = "."
+
 // Checkpoint is a report line that names a complete entry of the checkpoint folder.
 type Checkpoint struct {
 	Name string // of the file or folder, relative to the checkpoint folder
@@ -31,6 +34,10 @@ func parseCheckpoint(fields map[string]json.RawMessage) (name string, ok bool) {
 // CheckpointReader follows a report file and finds the checkpoints in it. It reads only when
 // Last is called. It is not safe for concurrent use.
 type CheckpointReader struct {
+	// Named says that the program has named a checkpoint. Then lines with [WholeFolder] do not count: the worker may write such a line
+	// before it has read the program's line.
+	Named bool
+
 	lines  *Lines
 	count  int64
 	epochs counter
@@ -64,9 +71,10 @@ func (r *CheckpointReader) Last() (last Checkpoint, ok bool, err error) {
 			continue // the reader of the points reports the bad line
 		}
 		name, is := parseCheckpoint(fields)
-		if !is {
+		if !is || r.Named && name == WholeFolder {
 			continue
 		}
+		r.Named = name != WholeFolder
 		r.count++
 		step, known, _ := r.epochs.stepOf(fields)
 		if !known {

@@ -55,3 +55,21 @@ func TestCheckpointLinesAreNoPoints(t *testing.T) {
 		t.Error("found a metric that is not there")
 	}
 }
+
+// The worker's line for the whole folder may come just behind the program's own line, and must not hide it.
+func TestANamedCheckpointWinsOverTheWholeFolder(t *testing.T) {
+	const folder, named = `{"checkpoint": "."}` + "\n", `{"checkpoint": "a", "step": 7}` + "\n"
+	for lines, want := range map[string]string{folder + folder: ".", folder + named: "a", named + folder: "a"} {
+		path := filepath.Join(t.TempDir(), "report")
+		if err := os.WriteFile(path, []byte(lines), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r := report.NewCheckpointReader(path, 0)
+		if last, _, err := r.Last(); err != nil || last.Name != want {
+			t.Errorf("the last checkpoint of %q is %q, %v; want %q", lines, last.Name, err, want)
+		}
+		if err := r.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
