@@ -122,9 +122,14 @@ export function Progress({ sweep }: { sweep: Sweep }) {
   )
 }
 
+type Asked = { title: string; text: string; action: string; danger?: boolean; main?: boolean; by?: string | undefined; run(): Promise<unknown> }
+
 // Ask is a button that says what will happen, and asks for confirmation, before an action that may affect others.
 // by is the owner of the sweep that the action changes.
-export function Ask({ title, text, action, danger, main, by, run }: { title: string; text: string; action: string; danger?: boolean; main?: boolean; by?: string | undefined; run(): Promise<unknown> }) {
+// The key closes an open question when another button takes its place. Otherwise Stop would become Rerun when the trial ends.
+export const Ask = (p: Asked) => <Question key={p.title} {...p} />
+
+function Question({ title, text, action, danger, main, by, run }: Asked) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [error, setError] = useState('')
   const [busy, setBusy] = useState(false)

@@ -401,6 +401,17 @@ test('a worker is drained and admitted', async () => {
   await button('Drain').waitFor()
 })
 
+test('an open question closes when it no longer applies, and does not become another question', async () => {
+  await button('Drain').click()
+  await page.getByRole('dialog', { name: 'Drain' }).waitFor()
+  const home = ['--home', join(dir, 'home')]
+  run(['drain', JSON.parse(run(['workers', '--json', ...home])).id, ...home])
+  await button('Admit').first().waitFor()
+  assert.equal(await page.getByRole('dialog').count(), 0)
+  await confirm('Admit', 'Admit')
+  await button('Drain').waitFor()
+})
+
 test('a page whose coordinator has gone says so, and comes back by itself with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
   await until('the trials', async () => (await count()) === '24 trials')
