@@ -21,7 +21,7 @@ const folderLine = `{"checkpoint": "` + report.WholeFolder + `"}` + "\n"
 // complete is asked before it is packed. The line is written at once, because it says which metrics came before the checkpoint.
 func (at *Attempt) announceFolder(ended bool) error {
 	dir := exec.CheckpointDir(at.Dir)
-	if at.saving.named || at.Task.Trainer != "" {
+	if at.saving.reader.Named || at.Task.Trainer != "" {
 		return nil
 	}
 	newest := newestIn(dir)
@@ -49,7 +49,7 @@ func (at *Attempt) announceFolder(ended bool) error {
 // ended well are complete.
 func (at *Attempt) isComplete() bool {
 	s := &at.saving
-	if s.announced == nil || s.named || at.finished() {
+	if s.announced == nil || s.reader.Named || at.finished() {
 		return true
 	}
 	if s.busy.IsZero() {
