@@ -70,6 +70,28 @@ func TestExtend(t *testing.T) {
 	do("status", "e").want(t, 0).says(t, "6/6 ended: 6 finished")
 }
 
+// TestExtendWithoutTraining: no trial is ranked with the result of the trial that it continues.
+func TestExtendWithoutTraining(t *testing.T) {
+	t.Parallel()
+	evaluates := extended + `    echo "{\"loss\": $((x * 10 - n))}" >> "$SWATH_REPORT"` + "\n"
+	for name, file := range map[string]string{"silent": extended, "evaluates again": evaluates} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			home := t.TempDir()
+			do := func(args ...string) outcome { return swath(t, append(args, "--home", home)...) }
+			changed := strings.NewReplacer("keep_best: 2", "keep_last: 1", "steps: {expr: epochs * 10}", "steps: {value: 5}")
+			do("run", write(t, "e.yaml", changed.Replace(file))).want(t, 0)
+			do("extend", "e", "--best", "1", "epochs=1").want(t, 0).says(t, "3: it trains trial 1 on with epochs=1, from the beginning, as epochs is lower")
+			do("extend", "e/1", "steps=7").want(t, 1).says(t, "reported no new result after the checkpoint of trial 1 (step 2)")
+			do("extend", "e", "--best", "1", "epochs=3").says(t, "5: it trains trial 1 on with epochs=3, from the checkpoint of step 2")
+			got := do("results", "e", "--where", "index > 2", "--sort", "index", "--columns", "x,epochs,state,loss", "--format", "csv").want(t, 0).out
+			if want := "x,epochs,state,loss\n1,1,finished,9\n1,2,failed,8\n1,3,finished,7\n"; got != want {
+				t.Errorf("the results are\n%swant\n%s", got, want)
+			}
+		})
+	}
+}
+
 // TestExtendNoneThatDiverged: a trial that diverged after a good value is not among the best, as in the results.
 func TestExtendNoneThatDiverged(t *testing.T) {
 	t.Parallel()
