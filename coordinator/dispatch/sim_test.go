@@ -118,6 +118,7 @@ func simulate(seed uint64, trace func(string, ...any)) (int, error) {
 		if err := s.state.Check(); err != nil {
 			s.errs = append(s.errs, err)
 		}
+		s.query()
 		if err := errors.Join(s.errs...); err != nil {
 			return s.steps, fmt.Errorf("step %d: %w", s.steps, err)
 		}

@@ -54,6 +54,8 @@ func (s *sim) fault() {
 	case 15: // and so does the coordinator's
 		s.halt = []string{"", "", "the disk is full"}[s.rng.IntN(3)]
 		s.turn(Halt{s.halt})
+	case 21, 22:
+		s.extend()
 	case 17:
 		s.edit()
 	case 20: // a trial reaches the target
@@ -173,10 +175,8 @@ func (s *sim) rerunOf(id sweeps.SweepID) Rerun {
 	rec := *s.disk.sweeps[id]
 	e := Rerun{Submit: s.subs[id], Unbegun: s.rng.IntN(2) == 0}
 	e.Submit.Sweep = &rec
-	if n := s.plans[id].n; rec.Next >= n && rec.Next < n+10 && s.rng.IntN(3) == 0 { // and trains others on
-		for i := range 1 + s.rng.IntN(2) {
-			e.Further = append(e.Further, &sweeps.Trial{ID: simIDs[rec.Next+int64(i)]})
-		}
+	if s.rng.IntN(3) == 0 {
+		e.Further = s.extensions(id)
 	}
 	for _, t := range s.disk.rows(id) {
 		if t.State == sweeps.TrialFailed || t.State == sweeps.TrialCancelled {
@@ -188,6 +188,29 @@ func (s *sim) rerunOf(id sweeps.SweepID) Rerun {
 		}
 	}
 	return e
+}
+
+// extend adds trials beyond the plan to a sweep, as `swath extend` does.
+func (s *sim) extend() {
+	for _, id := range slices.Sorted(maps.Keys(s.disk.sweeps)) {
+		if further := s.extensions(id); len(further) > 0 {
+			rec := *s.disk.sweeps[id]
+			e := Rerun{Submit: s.subs[id], Further: further}
+			e.Submit.Sweep = &rec
+			s.turn(e)
+			return
+		}
+	}
+}
+
+// extensions returns new trials for a sweep, or none while its plan has trials that have not begun.
+func (s *sim) extensions(id sweeps.SweepID) (further []*sweeps.Trial) {
+	if next, n := s.disk.sweeps[id].Next, s.plans[id].n; next >= n && next < n+10 {
+		for i := range 1 + s.rng.IntN(3) {
+			further = append(further, &sweeps.Trial{ID: simIDs[next+int64(i)]})
+		}
+	}
+	return further
 }
 
 // edit gives a sweep another priority, other needs and other rules for checkpoints, and decides anew whether it has

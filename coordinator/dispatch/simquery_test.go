@@ -1,0 +1,64 @@
+package dispatch
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"swath/sweeps"
+)
+
+// query calls every query of the state, as users may at any moment. The simulation's checks of the next step notice a
+// query that has changed the state.
+func (s *sim) query() {
+	state := s.state
+	state.Workers()
+	state.Using(s.now, s.now.Add(-time.Hour))
+	state.Limited()
+	state.Halted()
+	state.Idle()
+	begun := state.Begun()
+	for _, id := range slices.Sorted(maps.Keys(s.subs)) {
+		state.Ran(s.now, id)
+		next, sw := state.ExplainNext(s.now, id), state.sweeps[id]
+		if sw == nil {
+			if len(next) > 0 || state.OnWorkers(id) > 0 {
+				s.failf("sweep %s has ended, but has %d trials on workers and waits: %q", id, state.OnWorkers(id), next)
+			}
+			continue
+		}
+		if len(next) == 0 {
+			s.failf("nothing explains what sweep %s waits for", id)
+		}
+		if n := len(sw.running); state.OnWorkers(id) > n || begun[id] > int64(n) {
+			s.failf("sweep %s has %d running trials, but %d on workers and %d begun", id, n, state.OnWorkers(id), begun[id])
+		}
+		// Explanations are slow to format, so each step asks for one index in turn, and for the newest trial.
+		for _, index := range []int64{int64(s.steps) % (max(sw.Next, sw.plan.Size()) + 2), max(sw.Next-1, 0)} {
+			key := sweeps.TrialKey{Sweep: id, Index: index}
+			why := state.Explain(s.now, key)
+			if len(why) == 0 && sw.has(index) || slices.Contains(why, "") {
+				s.failf("trial %v has not ended, and its explanation is %q", key, why)
+			}
+			if t := sw.running[index]; t != nil {
+				state.Live(t.Worker, refOf(t))
+			}
+		}
+	}
+}
+
+// A new exported method of State must join the simulation, as a query or as a part of the coordinator's loop.
+func TestSimulationCallsEveryMethod(t *testing.T) {
+	called := []string{
+		"Begun", "Explain", "ExplainNext", "Halted", "Idle", "Limited", "Live", "OnWorkers", "Ran", "Using", "Workers", // by query
+		"Again", "Assign", "Check", "Name", "NextWake", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
+		"RestoreUsage", // the simulation has no quotas of hours
+	}
+	for method := range reflect.TypeFor[*State]().Methods() {
+		if !slices.Contains(called, method.Name) {
+			t.Errorf("the simulation does not call State.%s: add it to sim.query, and to this list", method.Name)
+		}
+	}
+}
