@@ -90,6 +90,9 @@ func (l *launcher) keeper() *keeper.Client {
 	if l.binary == "" || time.Since(l.failed) < keeperPause {
 		return nil
 	}
+	if stack := keeper.LastPanic(l.place); stack != "" { // the next keeper overwrites the log
+		l.log.Error("the previous keeper crashed", "stack", stack)
+	}
 	client, err := keeper.Spawn(l.place, l.binary)
 	if err != nil {
 		l.failed = time.Now()

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/panics"
 	"swath/pieces"
 	"swath/sweeps"
 	"swath/worker/upload"
@@ -220,6 +221,7 @@ func (p *peers) serve() {
 
 // give answers another worker.
 func (p *peers) give(w http.ResponseWriter, r *http.Request) {
+	defer panics.Fatal()
 	p.mu.Lock()
 	n, has := p.mine[filepath.Base(r.URL.Path)]
 	p.mu.Unlock()

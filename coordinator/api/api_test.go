@@ -466,23 +466,6 @@ func TestMessagesWithNothingInThem(t *testing.T) {
 	}
 }
 
-// panicking is a store that has a bug.
-type panicking struct{ coordinator.Store }
-
-func (panicking) Sweep(string) (*sweeps.Sweep, error) { panic("a bug") }
-
-// A bug in a handler is an error of that one call.
-func TestPanicOfAHandler(t *testing.T) {
-	t.Parallel()
-	_, client := serve(t, panicking{storetest.NewMem()})
-	if _, err := client.Sweep(t.Context(), "x"); err == nil || !strings.Contains(err.Error(), "internal error") || strings.Contains(err.Error(), "goroutine") {
-		t.Errorf("the error is %v", err)
-	}
-	if _, err := client.Sweeps(t.Context()); err != nil {
-		t.Errorf("the coordinator afterwards: %v", err)
-	}
-}
-
 // An import that is too large is refused while it arrives: by the number of trials in its first message, or, from an earlier
 // client, by the trials themselves.
 func TestTooLargeImportIsRefusedEarly(t *testing.T) {

@@ -88,6 +88,17 @@ var callers = map[string]Roles{
 	"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo":  readers,
 }
 
+// readOnly reports whether a method changes no state.
+func readOnly(method string) bool {
+	switch method {
+	case pb.AccessService_Join_FullMethodName, pb.AccessService_Renew_FullMethodName:
+		return false
+	case pb.AccessService_ListAccess_FullMethodName, pb.SweepService_Backup_FullMethodName:
+		return true
+	}
+	return callers[method]&Viewer != 0
+}
+
 // rolesOf returns the roles that a member's role includes.
 func rolesOf(r sweeps.Role) Roles {
 	switch r {

@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -189,14 +191,30 @@ func (f *file) update(fn func(*bbolt.Tx) error) (err error) {
 }
 
 // rescue turns a panic or an error of a transaction into an error that names the file.
-// bbolt panics on corrupt pages.
+// Corrupt pages make bbolt or this package's decoders panic. A panic in a caller's callback is a bug there, and continues.
 func (f *file) rescue(doing string, err *error) {
 	if r := recover(); r != nil {
+		if !panickedInStore() {
+			panic(r)
+		}
 		*err = damaged(f.path, r)
 	}
 	if *err != nil && !isDomain(*err) {
 		*err = storageError(doing, f.path, *err)
 	}
+}
+
+// panickedInStore reports whether the innermost function of swath on the panicking stack belongs to this package.
+func panickedInStore() bool {
+	var callers [64]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(3, callers[:])]) // without rescue
+	for more := true; more; {
+		var frame runtime.Frame
+		if frame, more = frames.Next(); strings.HasPrefix(frame.Function, "swath/") {
+			return strings.HasPrefix(frame.Function, "swath/coordinator/boltstore.")
+		}
+	}
+	return true
 }
 
 // check runs bbolt's consistency check.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/internal/panics"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -52,7 +53,9 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, c *coordinator.C
 			return err
 		}
 		event = "sweep"
-		feed = s.feeds.join(r.Context(), string(sw.ID), func(ctx context.Context, tell func([]byte)) { s.follow(ctx, c, sw, tell) })
+		feed = s.feeds.join(r.Context(), string(sw.ID), func(ctx context.Context, tell func([]byte)) {
+			s.backgroundQuery("the event stream", func() { s.follow(ctx, c, sw, tell) })
+		})
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // or nginx would keep events until it has some KB
@@ -73,7 +76,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, c *coordinator.C
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		defer cancel()
-		wg.Go(func() { followLog(ctx, c, trial, n, out) })
+		wg.Go(func() { s.backgroundQuery("the log stream", func() { followLog(ctx, c, trial, n, out) }) })
 	}
 	if !c.Running() {
 		return nil // nothing changes without a coordinator: the tab polls /api/alive until one runs
@@ -92,6 +95,11 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, c *coordinator.C
 			}
 		}
 	}
+}
+
+// backgroundQuery runs a query that has its own goroutine. A panic ends only the query's stream.
+func (s *Server) backgroundQuery(name string, query func()) {
+	_ = panics.Query(s.opt.Log, name, func() error { query(); return nil }) // it is logged
 }
 
 // piece is output of a trial.

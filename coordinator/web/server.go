@@ -17,6 +17,7 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/access"
+	"swath/internal/panics"
 	"swath/sweeps"
 )
 
@@ -69,7 +70,7 @@ func New(opt Options) *Server {
 		{"GET /api/home", viewer, s.home},
 		{"GET /api/sweeps", viewer, s.sweeps},
 		{"POST /api/sweeps", user, s.submit},
-		{"POST /api/plan", user, s.plan},
+		{planRoute, user, s.plan},
 		{"GET /api/sweeps/{sweep}", viewer, s.sweep},
 		{"DELETE /api/sweeps/{sweep}", user, s.remove},
 		{"POST /api/sweeps/{sweep}/{action}", user, s.act},
@@ -134,7 +135,10 @@ func ownPages(next http.Handler) http.Handler {
 }
 
 // ServeHTTP answers a request.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.ServeHTTP(w, r) }
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	defer panics.Fatal()
+	s.handler.ServeHTTP(w, r)
+}
 
 // policy is the content security policy: only scripts of this server run, so texts of users cannot.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; " +
@@ -196,13 +200,26 @@ func (s *Server) with(h handler) http.Handler {
 		c, release, err := s.opt.Open(r.Context())
 		if err == nil {
 			defer release()
-			err = h(w, r, c)
+			defer panics.Fatal() // release may wait for the coordinator
+			if readOnly(r) {
+				err = panics.Query(s.opt.Log, r.Pattern, func() error { return h(w, r, c) })
+			} else {
+				err = h(w, r, c)
+			}
 		}
 		if err != nil && r.Context().Err() == nil {
 			fail(w, statusOf(err), plain(err))
 		}
 	})
 }
+
+// readOnly reports whether a request changes no state.
+func readOnly(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Pattern == planRoute
+}
+
+// planRoute checks a sweep file. It is a POST only because the file is its body.
+const planRoute = "POST /api/plan"
 
 // classes are the status codes of the classes of errors.
 var classes = []struct {

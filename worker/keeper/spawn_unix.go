@@ -17,9 +17,6 @@ import (
 	"swath/worker/exec"
 )
 
-// logName is the keeper's log file in the place.
-const logName = "keeper.log"
-
 // Spawn starts a keeper of the place, after Connect found none, and connects to it. The
 // binary is a program that links this package.
 func Spawn(place, binary string) (*Client, error) {
