@@ -209,3 +209,21 @@ func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.code, o.err)
 	}
 }
+
+// A trial without an assigned GPU, and the sweep's setup, must not inherit GPUs that --gpus excludes.
+func TestGPUsThatAreNotOfferedAreHidden(t *testing.T) {
+	standInGPUs(t)
+	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
+	t.Setenv("VIRTUAL_ENV", "") // an active environment would replace the setup
+	t.Setenv("CONDA_PREFIX", "")
+	for gpus, want := range map[string]string{"none": "[]", "device=1": "[1]", "1": "[0]", "all": "[0,1]"} {
+		home, seen := t.TempDir(), filepath.Join(t.TempDir(), "seen")
+		show := `echo "[$CUDA_VISIBLE_DEVICES]" >>` + seen
+		setup := "setup: ['true create no VIRTUAL_ENV', '" + show + "']\n" // skips the slow creation of an environment
+		file := write(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, '"+show+"']\n"+setup)
+		swath(t, "run", file, "--home", home, "--gpus", gpus, "--slots", "1").want(t, 0)
+		if got, _ := os.ReadFile(seen); string(got) != want+"\n"+want+"\n" {
+			t.Errorf("--gpus %s: the setup and the trial see %q, want %s", gpus, got, want)
+		}
+	}
+}

@@ -76,12 +76,12 @@ func (at *attempt) gpuEnv(others bool) []string {
 }
 
 // env returns the variables that show an attempt its devices and no others. An attempt that asked
-// for none, and was given none ([Config].OwnGPU), sees all devices that the worker sees. So a
+// for none, and was given none ([Config].OwnGPU), sees all devices that the worker offers. So a
 // program can use a GPU if there is one, without being configured for it. But it sees none once
 // other attempts have been given a GPU, as it could disturb them.
 func (g *gpus) env(shares []sweeps.GPUShare, others bool) []string {
 	if len(shares) == 0 && !others {
-		return nil
+		return g.set.OfferedEnv()
 	}
 	return g.set.Env(shares)
 }

@@ -390,3 +390,26 @@ func TestADriverThatHangs(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestOnlyOfferedDevicesAreVisible(t *testing.T) {
+	t.Setenv("PATH", t.TempDir()) // no vendor tool
+	inherited := func(name string) (string, bool) { return "2,3", name == "CUDA_VISIBLE_DEVICES" }
+	for want, visible := range map[string]string{
+		"all":      "",
+		"none":     "CUDA_DEVICE_ORDER=PCI_BUS_ID CUDA_VISIBLE_DEVICES= HIP_VISIBLE_DEVICES= ROCR_VISIBLE_DEVICES=",
+		"1":        "CUDA_DEVICE_ORDER=PCI_BUS_ID CUDA_VISIBLE_DEVICES=2 HIP_VISIBLE_DEVICES=2",
+		"device=3": "CUDA_DEVICE_ORDER=PCI_BUS_ID CUDA_VISIBLE_DEVICES=3 HIP_VISIBLE_DEVICES=3",
+	} {
+		set, err := Find(t.Context(), want, inherited)
+		if got := strings.Join(set.OfferedEnv(), " "); err != nil || got != visible {
+			t.Errorf("--gpus %s: got %q (%v), want %q", want, got, err, visible)
+		}
+	}
+	if set, err := Find(t.Context(), "3", inherited); err == nil {
+		t.Errorf("--gpus 3 with two visible devices offers %v", set.Devices)
+	}
+	amd := Set{Vendor: AMD, Restricted: true, Devices: []Device{{GPU: sweeps.GPU{ID: "GPU-b", Index: 1}}}}
+	if got, want := strings.Join(amd.OfferedEnv(), " "), "ROCR_VISIBLE_DEVICES=GPU-b HIP_VISIBLE_DEVICES=0 CUDA_VISIBLE_DEVICES=0"; got != want {
+		t.Errorf("AMD: got %q, want %q", got, want)
+	}
+}
