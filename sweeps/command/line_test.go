@@ -155,3 +155,21 @@ func TestWordsOfScripts(t *testing.T) {
 		t.Errorf("the parameters go to %s, want %s", got, want)
 	}
 }
+
+func TestSeveralMacrosInAWord(t *testing.T) {
+	params := sweeps.Params{"model": "a", "seed": int64(0)}
+	isParameter := func(name string) bool { _, has := params[name]; return has }
+	for word, want := range map[string]string{
+		"${model}-${seed}":          "a-0",
+		"${model}${seed}":           "a0",
+		"${model}/${trial}/${seed}": "a/abc/0",
+		"${model}/{epoch}":          "a/{epoch}",
+		"${model}-${other}":         "a-${other}",
+	} {
+		task := sweeps.Task{Command: Items([]string{"x", word, "--fast"}, isParameter)}
+		got, err := Line(&task, params, Values{Names: NamesOf("abc", 7, "s")})
+		if err != nil || !slices.Equal(got, []string{"x", want, "--fast"}) {
+			t.Errorf("%s: got %q (%v), want the word %s", word, got, err, want)
+		}
+	}
+}

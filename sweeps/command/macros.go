@@ -59,7 +59,7 @@ func Macro(item string) (name string, is bool) {
 		return "", false
 	}
 	item = nameMacro.ReplaceAllString(envMacro.ReplaceAllString(settingsMacro.ReplaceAllString(item, "x"), "x"), "x")
-	if strings.HasPrefix(item, "${") && strings.HasSuffix(item, "}") {
+	if strings.HasPrefix(item, "${") && strings.Index(item, "}") == len(item)-1 { // ${a}-${b} is a word with two macros
 		return item[2 : len(item)-1], true
 	}
 	return "", false
