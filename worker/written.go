@@ -15,6 +15,7 @@ import (
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/worker/code"
 	"swath/worker/exec"
 )
 
@@ -138,7 +139,7 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 		}
 		below, _ := filepath.Rel(dir, path)
 		if entry.IsDir() {
-			if strings.HasPrefix(entry.Name(), ".") || strings.Count(below, string(filepath.Separator)) >= deepest {
+			if strings.HasPrefix(entry.Name(), ".") || strings.Count(below, string(filepath.Separator)) >= deepest || code.OwnedBySwath(path) {
 				return filepath.SkipDir
 			}
 			return nil

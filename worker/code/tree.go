@@ -251,7 +251,18 @@ func isPrivate(name string) bool {
 
 // isEnvironment reports whether a folder is a virtual environment, or a home of swath.
 func isEnvironment(dir string) bool {
-	return isFile(filepath.Join(dir, "pyvenv.cfg")) || isDir(filepath.Join(dir, "conda-meta")) || isFile(filepath.Join(dir, "state.db"))
+	return isFile(filepath.Join(dir, "pyvenv.cfg")) || isDir(filepath.Join(dir, "conda-meta")) || isHome(dir)
+}
+
+// isHome reports whether a directory is the swath home of a coordinator or a worker.
+func isHome(dir string) bool {
+	return isFile(filepath.Join(dir, "state.db")) || isDir(filepath.Join(dir, "worker", "0", "attempts"))
+}
+
+// OwnedBySwath reports whether swath manages the files of a directory inside a project. That is a swath home or, if the
+// project directory is itself the home, one of the subdirectories that hold the files of trials.
+func OwnedBySwath(dir string) bool {
+	return isHome(dir) || slices.Contains([]string{"worker", "artifacts", "checkpoints", "logs", "code"}, filepath.Base(dir)) && isHome(filepath.Dir(dir))
 }
 
 func isDir(path string) bool {
