@@ -81,6 +81,8 @@ func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *res
 	}
 	if n := len(last.Codes); n > 1 {
 		r.a.note("%d versions of the program ran: it was changed, or differs between machines; see the column code", n)
+	} else if n == 1 && !sweeps.SameCode(last.Codes[0], last.Code.Version) {
+		r.a.note("the program was changed after submission, or differs between machines: the results may not be those of the submitted version")
 	}
 	if r.f.spec.Front() != nil {
 		r.a.note("the front again:   swath results %s --pareto", name)
@@ -155,6 +157,8 @@ func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 	}
 	if n := len(p.Codes); n > 1 {
 		fmt.Fprintf(&b, ", the program was changed (%d versions)", n)
+	} else if n == 1 && !sweeps.SameCode(p.Codes[0], p.Code.Version) {
+		b.WriteString(", the program was changed")
 	}
 	return b.String()
 }

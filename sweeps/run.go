@@ -65,7 +65,11 @@ func (t *Trial) Follow() {
 
 // SameCode reports whether two versions of a program agree, as far as both are known. A version is the digest of the program's files, and
 // NAME:DIGEST of each file that a parameter's value names. Trials name different files, so only those count that both versions have.
+// A version that was edited during an attempt agrees with no other version.
 func SameCode(a, b string) bool {
+	if CodeEdited(a) || CodeEdited(b) {
+		return a == b
+	}
 	known := map[string]string{}
 	for part := range strings.FieldsSeq(a) {
 		name := strings.LastIndex(part, ":") + 1
@@ -76,6 +80,25 @@ func SameCode(a, b string) bool {
 		digest, is := known[part[:name]]
 		return is && digest != part[name:]
 	})
+}
+
+// editedMark ends the version of an attempt during which the program was edited. It has no colon, so that released coordinators
+// take it for a different digest.
+const editedMark = " edited"
+
+// CodeEdited reports whether a version is that of an attempt during which the program was edited.
+func CodeEdited(code string) bool { return strings.HasSuffix(code, editedMark) }
+
+// Edited returns a copy of the run which records that the program was edited while the attempt ran. Programs load modules and
+// start scripts at any time, so such an attempt may have run a mixture of versions.
+func (r *Run) Edited() *Run {
+	if CodeEdited(r.Code) {
+		return r
+	}
+	edited := *r
+	edited.Code += editedMark
+	edited.Identify()
+	return &edited
 }
 
 // Code names the version of the program that the latest attempt ran; empty if it is not known.

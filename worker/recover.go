@@ -99,6 +99,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	case unknown != nil:
 		end.Outcome = at.giveUp()
 	}
+	at.checkRecovered()
 	at.finish(end)
 	a.pool.Go(at.awaitForget)
 	return true

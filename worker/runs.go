@@ -42,7 +42,7 @@ func (r *runs) submitted(at *attempt, dir string) bool {
 	p := r.of.Of(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *programRun {
 		return &programRun{program: code.Open(dir, command.Common(task, code.Values(dir, task)))}
 	})
-	return sweeps.SameCode(p.program.Version().Digest+at.named(dir), task.Code.Version)
+	return sweeps.SameCode(p.program.Digest()+at.named(dir), task.Code.Version)
 }
 
 // named is what the attempt's parameters add to the version of the program in a folder.
@@ -54,15 +54,49 @@ func (at *attempt) named(dir string) string {
 	return code.Named(dir, values, cmp.Or(at.task.Code.Version, "none"))
 }
 
-// find returns what an attempt that has just started runs. how says in which way it was started.
-func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
-	task, key := at.task, runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}
-	p := r.of.Of(key, func() *programRun {
-		if task.Trainer == "" {
-			return &programRun{program: code.Open(cmd.Dir, commonCommand(task, at.given, cmd))}
+// program returns what the attempts that run a command have in common.
+func (r *runs) program(at *attempt, cmd exec.Command) *programRun {
+	return r.of.Of(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
+		if at.task.Trainer == "" {
+			return &programRun{program: code.Open(cmd.Dir, commonCommand(at.task, at.given, cmd))}
 		}
 		return &programRun{version: code.Version{Digest: at.agent.cfg.Version}}
 	})
+}
+
+// watchEdits notes the state of the program's files before the attempt starts. The returned function reports whether they were
+// edited since.
+func (r *runs) watchEdits(at *attempt, cmd exec.Command) (edited func() bool) {
+	p := r.program(at, cmd).program
+	if p == nil {
+		return func() bool { return false }
+	}
+	revision, named := p.Revision(), at.named(cmd.Dir)
+	return func() bool { return p.Revision() != revision || at.named(cmd.Dir) != named }
+}
+
+// checkRecovered marks an attempt of an earlier agent if the program's files differ from the version that the attempt started with.
+func (at *attempt) checkRecovered() {
+	run := at.runInfo()
+	if run == nil || at.task.Trainer != "" {
+		return
+	}
+	if now := code.Open(run.Dir, run.Command).Digest() + at.named(run.Dir); !sweeps.SameCode(now, run.Code) {
+		at.markEdited()
+	}
+}
+
+// markEdited records that the program was edited while the attempt ran, so that users are warned and the result is not reused.
+func (at *attempt) markEdited() {
+	at.log.Warn("the program was edited while the trial ran: its result may come from either version")
+	at.mu.Lock()
+	defer at.mu.Unlock()
+	at.ran = at.ran.Edited()
+}
+
+// find returns what an attempt that has just started runs. how says in which way it was started.
+func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
+	task, p := at.task, r.program(at, cmd)
 	var now code.Version // read without the lock, so that other programs need not wait
 	named := ""
 	if p.program != nil {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/worker/code"
 )
 
 // What an attempt runs is told in full once a session, also after the program was edited; an
@@ -74,6 +76,39 @@ func TestWhatRunsIsAdopted(t *testing.T) {
 	o.check(c)
 	if ran := c.report(o.Ref).Run; ran == nil || len(ran.Command) == 0 {
 		t.Errorf("it ran %+v", ran)
+	}
+	c.check()
+}
+
+// The trials edit the files themselves, so that the edit certainly happens while they run.
+func TestEditsDuringATrialAreRecorded(t *testing.T) {
+	c := newCoordinator(t)
+	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
+	for i, x := range []struct {
+		during string
+		edited bool
+	}{
+		{"true", false},
+		{"echo more >>data.txt", false},
+		{"echo : >>eval.sh", true},
+		{"echo : >>eval.sh; : >eval.sh; touch -t 203001010000 eval.sh", true}, // undone before the end
+	} {
+		dir := t.TempDir()
+		for name, text := range map[string]string{"train.sh": x.during + "\nsh eval.sh\n", "eval.sh": "", "data.txt": ""} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		m := shell(int64(i), "")
+		m.Sweep.WorkDir = dir
+		m.Sweep.Source = []byte("method: grid\nparameters: {lr: {value: 0.1}}\ncommand: [sh, train.sh, data.txt]\n")
+		submitted := code.Open(dir, []string{"sh", "train.sh", "data.txt"}).Digest()
+		c.start(m)
+		c.ended(m.Ref)
+		ran := c.report(m.Ref).Run.Code
+		if sweeps.CodeEdited(ran) != x.edited || sweeps.SameCode(ran, submitted) == x.edited {
+			t.Errorf("%s: the trial ran %q, and %q was submitted", x.during, ran, submitted)
+		}
 	}
 	c.check()
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // History describes a trial's attempts, the latest first: where each ran, for how long, how it ended, and what it ran. setup says that the
@@ -85,6 +86,12 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Run) []string {
 	}
 	if code != "" {
 		lines = append(lines, "  code: "+strings.TrimPrefix(code, ", "))
+	}
+	if sweeps.CodeEdited(r.Code) {
+		lines = append(lines, "  warning: the program was edited while this attempt ran, so its result may come from either version",
+			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))))
+	} else if !sweeps.SameCode(r.Code, sw.Code.Version) {
+		lines = append(lines, "  warning: the program was changed, or differs between machines; the submitted version is "+sw.Code.Version)
 	}
 	if r.Processor != "" {
 		lines = append(lines, fmt.Sprintf("  processor: %s, %g cores", r.Processor, r.Cores))

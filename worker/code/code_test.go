@@ -199,3 +199,28 @@ func TestLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptsInStringsCount(t *testing.T) {
+	for source, counts := range map[string]bool{
+		`subprocess.run([sys.executable, "eval.py"])`:    true,
+		`os.system(f'python ./eval.py --lr {lr}')`:       true,
+		`subprocess.run([sys.executable, "-m", "eval"])`: true,
+		`importlib.import_module("eval")`:                true,
+		`x = 1 # see "eval.py"`:                          false,
+		`"""Trains. Run 'python eval.py' afterwards."""`: false,
+	} {
+		f := folder{t, t.TempDir()}
+		f.write("train.py", source)
+		f.write("eval.py", "import metric")
+		f.write("metric.py", "")
+		p := Open(f.dir, []string{"python", "train.py"})
+		before := p.Digest()
+		f.write("metric.py", "x = 1")
+		if differs := !sweeps.SameCode(before, p.Digest()); differs != counts {
+			t.Errorf("%s: the version was %q and is %q", source, before, p.Digest())
+		}
+		if released, _, _ := strings.Cut(before, " "); !sweeps.SameCode(released, p.Digest()) {
+			t.Errorf("%s: %q differs from the version that earlier releases recorded, %q", source, p.Digest(), released)
+		}
+	}
+}

@@ -5,6 +5,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // importing matches the statements by which Python imports modules.
@@ -37,6 +40,36 @@ func imports(source []byte, dir string, roots []string) (paths []string) {
 				paths = append(paths, modules(below, strings.TrimPrefix(from+"."+words[0], "."))...)
 			}
 		}
+	}
+	return paths
+}
+
+var (
+	// literal matches Python's comments and strings. The group is a string on one line: the others are mostly documentation.
+	literal = sweeps.Pattern(`#.*|(?s:""".*?"""|'''.*?''')|("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')`)
+	// fileName matches a path with an extension.
+	fileName = sweeps.Pattern(`[\w./-]*\w\.[A-Za-z]+\b`)
+	// moduleName matches a module that is imported or run by its name in a string.
+	moduleName = sweeps.Pattern(`(?:\b(?:import_module|__import__|run_module)\(\s*["']|["']-m["'],\s*["']|\bpython3? -m )([\w.]+)`)
+)
+
+// quotedScripts returns the scripts and modules that a Python file names in strings, as in subprocess.run(["python", "eval.py"]).
+// Scripts are looked up in dirs, and modules below the roots.
+func quotedScripts(source []byte, dirs, roots []string) (paths []string) {
+	for _, m := range literal().FindAllSubmatch(source, -1) {
+		for _, name := range fileName().FindAllString(string(m[1]), -1) {
+			if !command.Script(name, nil) || filepath.Ext(name) == ".ipynb" { // notebooks are often output
+				continue
+			}
+			for _, dir := range dirs {
+				if path := filepath.Join(dir, name); isFile(path) {
+					paths = append(paths, path)
+				}
+			}
+		}
+	}
+	for _, m := range moduleName().FindAllSubmatch(source, -1) {
+		paths = append(paths, modules(roots, string(m[1]))...)
 	}
 	return paths
 }

@@ -45,7 +45,8 @@ func Named(dir string, values []any, submitted string) (version string) {
 			continue
 		}
 		p := namedFiles.Of([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })
-		if digest := p.content(); digest != "" && !strings.Contains(version, key) {
+		// This is a single part of the version, so an additional digest would make it differ from those that earlier versions recorded.
+		if digest, _, _ := strings.Cut(p.Digest(), quotedPart); digest != "" && !strings.Contains(version, key) {
 			version += key + strings.ReplaceAll(digest, " ", "+")
 		}
 	}
