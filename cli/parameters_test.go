@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 )
 
@@ -20,18 +21,18 @@ parser.add_argument("--config", default="small.json")
 args = parser.parse_args()
 settings = json.load(open(args.config))
 print("loss =", settings["optimizer"]["lr"] * settings["width"])
-`, "{lr: {values: [0.5]}}", "loss 2 ", "train.py '--config=${artifacts}/small.json'"},
+`, "{lr: {values: [0.5]}}", "loss 2 ", "train.py --config=ARTIFACTS/small.json"},
 		{"a folder with a file of settings", "python3", "train.py", `import argparse, json
 parser = argparse.ArgumentParser()
 parser.add_argument("--model_dir")
 args = parser.parse_args()
 print("loss =", json.load(open(args.model_dir + "/params.json"))["lr"])
-`, "{model_dir: {value: base}, lr: {values: [0.5]}}", "loss 0.5 ", "train.py '--model_dir=${artifacts}'"},
+`, "{model_dir: {value: base}, lr: {values: [0.5]}}", "loss 0.5 ", "train.py --model_dir=ARTIFACTS"},
 		{"settings in lines", "python3", "train.py", `import argparse
 parser = argparse.ArgumentParser()
 parser.add_argument("--config")
 print("loss =", dict(line.split("=") for line in open(parser.parse_args().config))["lr"])
-`, "{config: {value: small.config}, lr: {values: [0.5]}}", "loss 0.5 ", "train.py '--config=${artifacts}/small.config'"},
+`, "{config: {value: small.config}, lr: {values: [0.5]}}", "loss 0.5 ", "train.py --config=ARTIFACTS/small.config"},
 		{"a subcommand", "python3", "train.py", `import argparse
 parser = argparse.ArgumentParser()
 commands = parser.add_subparsers(dest="command", required=True)
@@ -41,7 +42,7 @@ print("loss =", parser.parse_args().lr)
 `, "{lr: {values: [0.5]}}", "loss 0.5 ", "train.py fit --lr=0.5"},
 		{"a folder of the trial", "python3", "train.py", `import sys
 print("loss =", int("artifacts" in sys.argv[1] and "$" not in sys.argv[1]))
-`, `{out: {value: "${artifacts}/model"}}`, "loss 1 ", "--out=${artifacts}/model"},
+`, `{out: {value: "${artifacts}/model"}}`, "loss 1 ", "--out=ARTIFACTS/model"},
 		{"a Makefile", "make", "Makefile", "LR = 1\nall:\n\t@echo loss = $(LR)\n", "{lr: {values: [0.5]}}", "loss 0.5 ", "make -f Makefile LR=0.5"},
 	} {
 		if _, err := exec.LookPath(c.needs); err != nil {
@@ -59,7 +60,9 @@ print("loss =", int("artifacts" in sys.argv[1] and "$" not in sys.argv[1]))
 		t.Run(c.name, func(t *testing.T) {
 			home := t.TempDir()
 			swath(t, "run", file, "--home", home).want(t, 0).says(t, "best trial: 0 ", c.want)
-			swath(t, "explain", "s/0", "--home", home).want(t, 0).says(t, c.command)
+			o := swath(t, "explain", "s/0", "--home", home).want(t, 0)
+			o.out = regexp.MustCompile(`/tmp/\w+-0/artifacts`).ReplaceAllString(o.out, "ARTIFACTS")
+			o.says(t, c.command)
 		})
 	}
 }
@@ -90,6 +93,6 @@ print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 		says(t, "To give each trial a copy of it, write: command: "+right)
 	home := t.TempDir()
 	swath(t, "run", sweep(right), "--home", home).want(t, 0).says(t, "best trial: 1 ", "loss 0.25 ")
-	swath(t, "explain", "s/1", "--home", home).want(t, 0).says(t, "python3 train.py '${artifacts}/small.json'")
+	swath(t, "explain", "s/1", "--home", home).want(t, 0).says(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "swath artifacts get s/1")
 	swath(t, "run", sweep(`[python3, train.py, "${settings:nosuch.json}"]`), "--home", t.TempDir()).want(t, 1).says(t, "nosuch.json: no such file")
 }

@@ -20,7 +20,7 @@ func TestExplainTellsOfAllAttempts(t *testing.T) {
 			Commit: "0123456789abcdef", Dirty: true, GPUs: []string{"H100 (GPU-a)"},
 		}
 		brief := &sweeps.Run{ID: "r1"}
-		edited := &sweeps.Run{ID: "r2", Command: []string{"true"}, Program: "/bin/true", Dir: "/w", Host: "box", Code: "bbbb"}
+		edited := &sweeps.Run{ID: "r2", Command: []string{"true", "${x}"}, Program: "/bin/true", Dir: "/w", Host: "box", Code: "bbbb edited"}
 		a := w.connect("a", 1)
 		w.submit("s", 1, "retries: 3")
 		for i, run := range []*sweeps.Run{old, brief, edited} {
@@ -42,9 +42,11 @@ func TestExplainTellsOfAllAttempts(t *testing.T) {
 		must(t, err)
 		want := `it finished with attempt 3 on worker host-a
 attempt 3 on worker host-a, ran for 5s, ended TIME: ok
-  command: true
+  command: true 0
   program: /bin/true, in /w on host box
-  code: bbbb
+  code: bbbb edited
+  warning: the program was edited while this attempt ran, so its result may come from either version
+  hint: to run the trial again, use ` + "`swath rerun name-s/0`" + `
 attempt 2 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
   command: python3 train.py --x=0 --out=0
   program: /usr/bin/python3, in /w on host box

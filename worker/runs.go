@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -30,8 +31,11 @@ type runKey struct {
 type programRun struct {
 	program *code.Program // nil of a built-in trainer
 	version code.Version
-	alike   map[string]*sweeps.Run // of that version, by the GPUs that the attempts were given, and how they were started
+	alike   map[string]*sweeps.Run // of that version, by the attempts' GPUs and command, and how they were started
 }
+
+// maxAlike bounds the cached runs of a program, because each trial may have a command of its own.
+const maxAlike = 1000
 
 // submitted reports whether the program in a folder is the one that was submitted, as far as the task says which one that was.
 func (r *runs) submitted(at *attempt, dir string) bool {
@@ -40,7 +44,7 @@ func (r *runs) submitted(at *attempt, dir string) bool {
 		return true
 	}
 	p := r.of.Of(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *programRun {
-		return &programRun{program: code.Open(dir, command.Common(task, code.Values(dir, task)))}
+		return &programRun{program: openProgram(dir, task)}
 	})
 	return sweeps.SameCode(p.program.Digest()+at.named(dir), task.Code.Version)
 }
@@ -58,7 +62,7 @@ func (at *attempt) named(dir string) string {
 func (r *runs) program(at *attempt, cmd exec.Command) *programRun {
 	return r.of.Of(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
 		if at.task.Trainer == "" {
-			return &programRun{program: code.Open(cmd.Dir, commonCommand(at.task, at.given, cmd))}
+			return &programRun{program: code.Open(cmd.Dir, asStarted(command.Common(at.task, code.Values(cmd.Dir, at.task)), cmd))}
 		}
 		return &programRun{version: code.Version{Digest: at.agent.cfg.Version}}
 	})
@@ -81,7 +85,7 @@ func (at *attempt) checkRecovered() {
 	if run == nil || at.task.Trainer != "" {
 		return
 	}
-	if now := code.Open(run.Dir, run.Command).Digest() + at.named(run.Dir); !sweeps.SameCode(now, run.Code) {
+	if now := openProgram(run.Dir, at.task).Digest() + at.named(run.Dir); !sweeps.SameCode(now, run.Code) {
 		at.markEdited()
 	}
 }
@@ -106,6 +110,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
 			now.Commit, now.Dirty = task.Code.Commit, task.Code.Dirty // the copy is no repository
 		}
 	}
+	words := at.recordedCommand(cmd)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p.program != nil && now != p.version {
@@ -115,16 +120,16 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
 		p.version, p.alike = now, nil
 	}
 	gpus := at.agent.gpus.describe(at.start.GPUs)
-	name := strings.Join(append(gpus, how, named), ", ")
+	name := strings.Join(slices.Concat(gpus, []string{how, named}, words), "\x00")
 	run := p.alike[name]
 	if run == nil {
 		run = &sweeps.Run{
-			Command: commonCommand(task, at.given, cmd), Program: cmd.Path, Dir: cmd.Dir,
+			Command: words, Program: cmd.Path, Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
 			Host: hostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
 		}
 		run.Identify()
-		if p.alike == nil {
+		if p.alike == nil || len(p.alike) >= maxAlike {
 			p.alike = map[string]*sweeps.Run{}
 		}
 		p.alike[name] = run
@@ -132,14 +137,35 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
 	return run
 }
 
-// commonCommand returns the part of the command that the attempts of the sweep have in
-// common, as it was started. Package exec leaves out env, and may have found another
-// interpreter.
-func commonCommand(task *sweeps.Task, params sweeps.Params, cmd exec.Command) []string {
+// recordedCommand returns the attempt's command for [sweeps.Run], so that [command.Expand] gives a line that repeats the trial.
+// It begins with env if parameters or the sweep file set variables. Values from ${envvar:NAME} are omitted, because they may be secrets.
+func (at *attempt) recordedCommand(cmd exec.Command) []string {
+	task := at.task
 	if task.Trainer != "" {
 		return []string{filepath.Base(cmd.Path), "trainer", task.Trainer}
 	}
-	words := command.Named(task, params, code.Values(cmd.Dir, task))
+	// The paths in the attempt's directory remain macros: it is removed after the attempt.
+	plain := command.Values{ParamsFile: "${args_json_file}", Names: command.NamesOf(at.start.TrialID, at.start.Ref.Index, task.Sweep)}
+	values := at.values
+	values.ParamsFile, values.Names = plain.ParamsFile, plain.Names
+	complete := func(words, variables []string, names command.Names) []string {
+		variables = append(variables, command.Environ(task, names, func(string) (string, bool) { return "", false })...)
+		if len(variables) > 0 {
+			variables = slices.Insert(variables, 0, "env")
+		}
+		return append(variables, asStarted(words, cmd)...)
+	}
+	named := complete(command.Named(task, at.given, values), values.VariableMacros(task.Command, at.given), nil)
+	params := plain.Names.Params(at.given)
+	ran, err := command.Line(task, params, values)
+	if err != nil {
+		return named // prepare has built the same line
+	}
+	return command.Exact(named, complete(ran, values.Variables(task.Command, params), plain.Names), at.start.Params, plain)
+}
+
+// asStarted adapts a command to how it was started. Package exec leaves out env, and may have found another interpreter.
+func asStarted(words []string, cmd exec.Command) []string {
 	if len(words) > 1 && filepath.Base(words[0]) == "env" && filepath.Base(cmd.Argv[0]) != "env" {
 		words = words[1:]
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // History describes a trial's attempts, the latest first: where each ran, for how long, how it ended, and what it ran. setup says that the
@@ -73,10 +72,7 @@ func duration(d time.Duration) string {
 
 // runLines describes what an attempt ran.
 func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Run) []string {
-	lines := []string{
-		"  command: " + commandLine(sw, t, r),
-		fmt.Sprintf("  program: %s, in %s on host %s", r.Program, r.Dir, r.Host),
-	}
+	lines := append(commandLines(sw, t, r), fmt.Sprintf("  program: %s, in %s on host %s", r.Program, r.Dir, r.Host))
 	code := r.Code
 	if r.Commit != "" {
 		code += ", git commit " + r.Commit[:min(12, len(r.Commit))]
@@ -89,7 +85,7 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Run) []string {
 	}
 	if sweeps.CodeEdited(r.Code) {
 		lines = append(lines, "  warning: the program was edited while this attempt ran, so its result may come from either version",
-			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))))
+			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", reference(sw, t)))
 	} else if !sweeps.SameCode(r.Code, sw.Code.Version) {
 		lines = append(lines, "  warning: the program was changed, or differs between machines; the submitted version is "+sw.Code.Version)
 	}

@@ -30,6 +30,55 @@ func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 	return command
 }
 
+// Expand returns the command line that a recorded command stands for in a trial with these parameters.
+func Expand(recorded []string, p sweeps.Params, v Values) ([]string, error) {
+	isParameter := func(name string) bool { _, has := p.Get(name); return has }
+	return Line(&sweeps.Task{Command: Items(recorded, isParameter)}, v.Names.Params(p), v)
+}
+
+// Exact returns a command that [Expand] turns into ran. Macros cannot express every form in which a program takes a value, so the
+// words that named gets wrong are recorded as they ran. The other macros stay, so that most trials share one record.
+func Exact(named, ran []string, p sweeps.Params, v Values) []string {
+	gives := func(command []string) bool {
+		line, err := Expand(command, p, v)
+		return err == nil && slices.Equal(line, ran)
+	}
+	if gives(named) {
+		return named
+	}
+	literal := slices.Clone(ran)
+	for i, word := range literal {
+		if _, is := Macro(word); is && word != v.ParamsFile {
+			literal[i] = "$" + word
+		}
+	}
+	var mixed []string
+	for i := 0; i < len(ran); {
+		item, n := literal[i], 1
+		for _, candidate := range named {
+			words, _ := Expand([]string{candidate}, p, v) // an item that fails gives no words
+			if len(words) > 0 && len(words) <= len(ran)-i && slices.Equal(words, ran[i:i+len(words)]) {
+				item, n = candidate, len(words)
+				break
+			}
+		}
+		mixed, i = append(mixed, item), i+n
+	}
+	if gives(mixed) {
+		return mixed
+	}
+	return literal
+}
+
+// VariableMacros is [Values.Variables] with macros in place of the values.
+func (v Values) VariableMacros(items []string, p sweeps.Params) []string {
+	macros := sweeps.Params{}
+	for name := range p {
+		macros[name] = "${" + name + "}"
+	}
+	return v.Variables(items, macros)
+}
+
 // forms returns the words of args with macros for the values. common has the words before them.
 func (p *Program) forms(common []string, params sweeps.Params, names []string) []string {
 	symbols := sweeps.Params{}
@@ -47,8 +96,9 @@ func (p *Program) forms(common []string, params sweeps.Params, names []string) [
 		}
 		pass := func(v any) []string { return p.pass(sweeps.Params{name: v}, []string{name}, sub) }
 		shape, on, off := pass(symbols[name]), pass(true), pass(false)
+		isFlag := len(on) == 0 || len(off) == 0 || !strings.Contains(on[0], p.print(true)) || !strings.Contains(off[0], p.print(false))
 		for i := range words {
-			if isFlag := len(on) == 0 || len(off) == 0 || !strings.Contains(on[0], p.print(true)); isFlag && i+len(shape) <= len(words) && slices.Equal(words[i:i+len(shape)], shape) {
+			if isFlag && i+len(shape) <= len(words) && slices.Equal(words[i:i+len(shape)], shape) {
 				flag := "${" + name + ":+" + strings.Join(on, " ") + "}"
 				if len(off) > 0 {
 					flag = "${" + name + "?" + strings.Join(on, " ") + ":" + off[0] + "}"

@@ -37,3 +37,35 @@ func TestANamedCommandGivesTheLineThatRan(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExactCommandGivesTheLineThatRan(t *testing.T) {
+	standard := []string{"python", "${program}", "${args}"}
+	for _, c := range []struct {
+		source  string
+		command []string
+		params  sweeps.Params
+		want    string
+	}{
+		{"add_argument('--l1', type=bool)", standard, sweeps.Params{"l1": false, "lr": 0.1}, "python t.py ${l1?--l1=True:--l1=} --lr=${lr}"},
+		{"add_argument('--dim', type=int)", standard, sweeps.Params{"dim": 984.0, "lr": 0.1}, "python t.py --dim=984 --lr=${lr}"},
+		{"add_argument('--v', action='count')", standard, sweeps.Params{"v": int64(2), "lr": 0.1}, "python t.py --lr=${lr} --v --v"},
+		{"add_argument('--tag', action='append')", standard, sweeps.Params{"tag": []any{"a", "b"}}, "python t.py --tag=a --tag=b"},
+		{"add_argument('--batch-size')", []string{"sh", "-c", "python t.py ${args}"}, sweeps.Params{"batch_size": int64(3)}, "sh -c python t.py --batch-size=3"},
+		{"print(1)", standard, sweeps.Params{"name": "run-${index}"}, "python t.py ${args}"},
+	} {
+		task := sweeps.Task{Program: "t.py", Command: c.command}
+		plain := Values{Names: NamesOf("abc", 7, "s")}
+		v := Values{Names: plain.Names, Program: ReadProgram([]Source{{"t.py", []byte(c.source)}})}
+		ran, err := Line(&task, v.Names.Params(c.params), v)
+		if err != nil {
+			t.Fatal(err)
+		}
+		exact := Exact(Named(&task, c.params, v), ran, c.params, plain)
+		if got := strings.Join(exact, " "); got != c.want {
+			t.Errorf("%s: recorded %s, want %s", c.source, got, c.want)
+		}
+		if shown, err := Expand(exact, c.params, plain); err != nil || strings.Join(shown, "|") != strings.Join(ran, "|") {
+			t.Errorf("%s: %q is shown (%v), %q ran", c.source, shown, err, ran)
+		}
+	}
+}
