@@ -37,8 +37,8 @@ func TestEdit(t *testing.T) {
 		// A stop rule that comes later knows the values before it.
 		m.said()
 		w.edit("s", 3, "timeout: 1h\nearly_terminate: {type: threshold, value: 0.6}", "the new early-stopping rule applies from the next value on that a trial reports")
-		m.points(at("s", 4, 1), 0, 0.7)
-		m.wantSaid("points of s/4#1 below 1, stop s/4#1")
+		m.points(at("s", 4, 1), 0, 0.7, 0.7) // more values than the complete trials have
+		m.wantSaid("points of s/4#1 below 2, stop s/4#1")
 		m.exit(at("s", 4, 1), sweeps.ClassOK)
 		w.want("s", sweeps.SweepFinished, "0 finished 1 loss 0.5, 1 finished 1 loss 0.4, 4 finished 1 loss 0.7")
 

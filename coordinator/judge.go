@@ -3,6 +3,7 @@ package coordinator
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -24,6 +25,30 @@ type judged struct {
 	reached      map[int64]string       // trials that reached the target, perhaps without keeping the limits
 	last         map[lastKey]float64    // the last values of metrics with a limit
 	judged       map[int64]sweeps.Point // the last value of each trial that its Judge got
+	lengths      lengths
+}
+
+// lengths tracks how many values each trial has reported, in order to recognize the end of a training.
+type lengths struct {
+	of       map[int64]int          // the number of judged values, by trial
+	result   map[int64]bool         // trials whose last value is their result
+	open     map[int]map[int64]bool // by number of values, the trials that are not yet known to have ended
+	complete map[int]bool           // numbers of values after which a trial ended by itself
+}
+
+// set records that a trial has n values.
+func (l *lengths) set(trial int64, n int) {
+	if l.of == nil {
+		l.of, l.result, l.open, l.complete = map[int64]int{}, map[int64]bool{}, map[int]map[int64]bool{}, map[int]bool{}
+	}
+	before := l.of[trial]
+	if delete(l.open[before], trial); len(l.open[before]) == 0 {
+		delete(l.open, before)
+	}
+	if l.open[n] == nil {
+		l.open[n] = map[int64]bool{}
+	}
+	l.of[trial], l.open[n][trial] = n, true
 }
 
 // lastKey names a metric of a trial.
@@ -154,7 +179,7 @@ func (c *Coordinator) judge(batches []Batch, next []int64) (stops []dispatch.End
 		}
 		j.attempts[b.Ref.Index] = seen{b.Ref.Attempt, have}
 		stop, enough := j.take(b.Ref.Index, points)
-		if stop != "" {
+		if stop != "" && !c.atEnd(j, b.Ref.TrialKey) {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
 		if enough != "" {
@@ -164,8 +189,39 @@ func (c *Coordinator) judge(batches []Batch, next []int64) (stops []dispatch.End
 	return stops
 }
 
+// atEnd reports whether a trial that a rule wants to stop has finished its training anyway. The ingest loop is not told when trials
+// end, so atEnd reads the records of the trials of the same length. If that fails, the trial keeps running until its next value.
+func (c *Coordinator) atEnd(j *judged, trial sweeps.TrialKey) bool {
+	l := &j.lengths
+	if l.result[trial.Index] {
+		return true
+	}
+	own, err := c.store.Rows(trial.Sweep, []int64{trial.Index})
+	completed := func(n int) bool {
+		if l.complete[n] || n < 1 {
+			return l.complete[n]
+		}
+		rows, readErr := c.store.Rows(trial.Sweep, slices.Collect(maps.Keys(l.open[n])))
+		err = cmp.Or(err, readErr)
+		for _, t := range rows {
+			if t != nil && t.State.Terminal() {
+				delete(l.open[n], t.Index)
+				l.complete[n] = l.complete[n] || t.State == sweeps.TrialFinished && t.Outcome.OK()
+			}
+		}
+		return l.complete[n]
+	}
+	atEnd := err == nil && own[0] != nil && search.AtEnd(own[0].Params, l.of[trial.Index], j.judged[trial.Index].Step, completed)
+	if err != nil {
+		c.cfg.Log.Error("early stopping waits until the trials can be read", "sweep", trial.Sweep, "err", err)
+	}
+	return atEnd || err != nil
+}
+
 // restart forgets the values of a trial.
 func (j *judged) restart(trial int64) {
+	j.lengths.set(trial, 0)
+	delete(j.lengths.result, trial)
 	delete(j.reached, trial)
 	delete(j.judged, trial)
 	if j.Judge != nil {
@@ -180,6 +236,7 @@ func (j *judged) take(trial int64, points []sweeps.Point) (stop, enough string) 
 	if j.judged == nil {
 		j.judged = map[int64]sweeps.Point{}
 	}
+	count, hasResult := j.lengths.of[trial], j.lengths.result[trial]
 	for _, p := range points {
 		if p.Partial {
 			continue
@@ -195,21 +252,25 @@ func (j *judged) take(trial int64, points []sweeps.Point) (stop, enough string) 
 		}
 		if p.Anew { // a better source of the metric was found: values read before do not count
 			j.restart(trial)
-			stop, enough = "", ""
+			stop, enough, count = "", "", 0
 		}
 		if why := reaches(trial, j.objective, p.Value, j.target); why != "" && enough == "" {
 			j.reached[trial] = why
 			enough = j.keeping(trial)
 		}
 		last, has := j.judged[trial]
-		isRepeated := has && p.Step == last.Step && (p.Step > 0 || p.Value == last.Value) // several processes of a trial may print each step
-		if j.Judge != nil && !isRepeated && !p.Result {                                   // with its result the trial ends by itself
+		isRepeated := has && search.Repeats(p, last)
+		hasResult = p.Result // with its result the trial ends by itself
+		if j.Judge != nil && !isRepeated && !p.Result {
 			j.judged[trial] = p
+			count++
 			if v := j.Report(trial, j.objective.Goal.Cost(p.Value)); stop == "" {
 				stop = v.Why(j.objective.Goal)
 			}
 		}
 	}
+	j.lengths.set(trial, count)
+	j.lengths.result[trial] = hasResult
 	return stop, enough
 }
 

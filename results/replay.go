@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"swath/sweeps"
+	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
@@ -54,19 +55,30 @@ type ReplayedStop struct {
 func ReplayStops(rule spec.EarlyStop, o sweeps.Objective, limits sweeps.Limits, curves []Reported) Replay {
 	type report struct {
 		curve, value int
+		judged       bool // false for a result, and for a step that several processes printed
 		sweeps.Point
 	}
 	var reports []report
 	r := Replay{Stopped: []ReplayedStop{}}
+	ofLength := map[int][]int{} // the curves of complete trials, by their number of values
 	for i, c := range curves {
-		n := 0
+		n, before := 0, len(reports)
+		var last sweeps.Point
 		for _, p := range c.Points {
-			if !p.Partial {
-				reports, n = append(reports, report{i, n, p}), n+1
+			if p.Partial {
+				continue
+			}
+			judged := !p.Result && (n == 0 || !search.Repeats(p, last))
+			reports = append(reports, report{i, n, judged, p})
+			if judged {
+				n, last = n+1, p
 			}
 		}
-		if n == 0 {
+		if len(reports) == before {
 			continue
+		}
+		if c.Trial.Outcome.OK() {
+			ofLength[n] = append(ofLength[n], i)
 		}
 		r.Trials++
 		r.Seconds += c.end().Sub(c.begin()).Seconds()
@@ -87,8 +99,14 @@ func ReplayStops(rule spec.EarlyStop, o sweeps.Objective, limits sweeps.Limits, 
 			continue
 		}
 		left[p.curve] = left[p.curve].better(t, o.Goal, p.Value)
+		if !p.judged {
+			continue
+		}
+		completed := func(n int) bool {
+			return slices.ContainsFunc(ofLength[n], func(i int) bool { return i != p.curve && !stopped[i] && !curves[i].end().After(p.Time) })
+		}
 		v := judge.Report(t.Index, o.Goal.Cost(p.Value))
-		if !v.Stop {
+		if !v.Stop || search.AtEnd(t.Params, p.value+1, p.Step, completed) {
 			continue
 		}
 		saved := max(curves[p.curve].end().Sub(p.Time).Seconds(), 0)

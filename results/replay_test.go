@@ -51,3 +51,25 @@ func TestReplayStops(t *testing.T) {
 		t.Errorf("of no trials: %+v", r)
 	}
 }
+
+// As in a running sweep, a rule stops no trial at the end of its training, or for its result.
+func TestReplaySparesCompleteTrials(t *testing.T) {
+	began := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	var trials []Reported
+	for i, values := range [][]float64{{1, 9}, {1, 1, 1}, {1, 1, 9}, {1, 1, 9, 9, 1}, {9}} {
+		at := began.Add(time.Duration(i) * time.Hour)
+		r := Reported{Trial: &sweeps.Trial{
+			TrialKey: sweeps.TrialKey{Index: int64(i)}, Started: at, Ended: at.Add(time.Minute), Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
+		}}
+		for step, v := range values {
+			r.Points = append(r.Points, sweeps.Point{Metric: "loss", Step: int64(step), Value: v, Time: at.Add(time.Duration(step) * time.Second)})
+		}
+		trials = append(trials, r)
+	}
+	trials[0].Trial.Params = sweeps.Params{"epochs": int64(2)}
+	trials[4].Points[0].Result = true
+	r := ReplayStops(search.Threshold{Limit: 5}, sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, nil, trials)
+	if len(r.Stopped) != 1 || r.Stopped[0].Index != 3 || r.Stopped[0].Values != 4 {
+		t.Errorf("stopped %+v, want only trial 3, at its fourth value", r.Stopped)
+	}
+}

@@ -23,13 +23,13 @@ import (
 //	uvarint  number of exceptions: values that do not become an integer that way
 //	         each: uvarint distance from the one before, 8 bytes
 //	column   the other values' integers
-//	column   in version 2 alone: 1 for each point that is partial, 0 for any other
+//	column   only in version 2: 1 for a partial point, 2 for a trial's result, 0 for any other
 //
 // Steps and values are restored bit for bit, also a NaN. Times are kept to the
 // millisecond, rounded down.
 const (
 	blockVersion   = 1
-	partialVersion = 2 // of blocks with partial points
+	partialVersion = 2 // of blocks with partial points or results
 	// maxBlock is how many points a block may have; a decoder refuses more.
 	maxBlock = 4096
 	// decimals is the greatest e.
@@ -44,14 +44,15 @@ type point struct {
 	ms    int64
 	value float64
 	part  bool
+	final bool // the trial's result
 }
 
 func fromPoint(p sweeps.Point) point {
-	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial}
+	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result}
 }
 
 func (p point) point(metric string) sweeps.Point {
-	return sweeps.Point{Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part}
+	return sweeps.Point{Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final}
 }
 
 // blockEncoder encodes blocks and reuses its memory.
@@ -63,7 +64,7 @@ type blockEncoder struct {
 
 // append encodes up to maxBlock points.
 func (e *blockEncoder) append(b []byte, points []point) []byte {
-	partial := slices.ContainsFunc(points, func(p point) bool { return p.part })
+	partial := slices.ContainsFunc(points, func(p point) bool { return p.part || p.final })
 	if partial {
 		b = append(b, partialVersion)
 	} else {
@@ -89,6 +90,8 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 		n := int64(0)
 		if p.part {
 			n = 1
+		} else if p.final {
+			n = 2
 		}
 		e.ints = append(e.ints, n)
 	}
@@ -186,7 +189,7 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 		return nil, errCorrupt
 	}
 	for i, n := range partial {
-		block[i].part = n != 0
+		block[i].part, block[i].final = n != 0 && n != 2, n == 2
 	}
 	for i := range block {
 		if at[i] {

@@ -93,7 +93,8 @@ func samePoints(t *testing.T, what string, got, want []sweeps.Point) {
 	}
 	for i, g := range got {
 		w := want[i]
-		if g.Metric != w.Metric || g.Step != w.Step || math.Float64bits(g.Value) != math.Float64bits(w.Value) || !g.Time.Equal(w.Time) || g.Partial != w.Partial {
+		if g.Metric != w.Metric || g.Step != w.Step || math.Float64bits(g.Value) != math.Float64bits(w.Value) || !g.Time.Equal(w.Time) ||
+			g.Partial != w.Partial || g.Result != w.Result {
 			t.Errorf("%s: point %d is %+v, want %+v", what, i, g, w)
 			return
 		}
@@ -155,6 +156,7 @@ func testPoints(t *testing.T, s coordinator.MetricStore) {
 	for i := range 20 {
 		points = append(points, sweeps.Point{Metric: "bar", Step: int64(i), Value: 0.5, Time: epoch.Truncate(time.Millisecond), Partial: i%3 > 0})
 	}
+	points = append(points, sweeps.Point{Metric: "returned", Value: 1, Time: epoch.Truncate(time.Millisecond), Result: true})
 	appendPoints(t, s, int64(len(points)), attemptOne, 0, points)
 	verifyAttempt(t, s, attemptOne, points)
 	if got := read(t, s, attemptOne, "no time"); len(got) != 1 || !got[0].Time.IsZero() {

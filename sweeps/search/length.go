@@ -18,3 +18,18 @@ func Lengths(params sweeps.Params) map[string]int64 {
 	}
 	return lengths
 }
+
+// AtEnd reports whether a trial that has reported count values, the last one at step, has probably finished its training. No rule should
+// stop such a trial: that saves nothing, and loses what follows the last epoch, such as the test evaluation. A wrong guess is cheap, because
+// the trial is judged again by its next value.
+//
+// completed reports whether another trial ended by itself after exactly n values.
+func AtEnd(params sweeps.Params, count int, step int64, completed func(n int) bool) bool {
+	for _, length := range Lengths(params) {
+		if length > 0 && (length == int64(count) || length == step) {
+			return true
+		}
+	}
+	// Scripts with their own early stopping end after any number of values. If all of these lengths counted, no trial could be stopped.
+	return completed(count) && !(completed(count-1) && completed(count+1))
+}

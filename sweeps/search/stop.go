@@ -18,6 +18,11 @@ type Judge interface {
 	Restart(trial int64)
 }
 
+// Repeats reports whether p only repeats the value before it, and so must not be judged. Several processes of a trial may print each step.
+func Repeats(p, before sweeps.Point) bool {
+	return p.Step == before.Step && (p.Step > 0 || p.Value == before.Value)
+}
+
 // Verdict says whether to stop a trial.
 type Verdict struct {
 	Stop   bool
