@@ -68,18 +68,6 @@ func flatObject[T any](s shape[T]) func(*T, []byte) []byte {
 	}
 }
 
-// spreadsheetText writes a text so that a spreadsheet does not compute it. There =1+1, -O2 and @home would
-// begin a formula, which an apostrophe in front prevents. Numbers stay numbers.
-func spreadsheetText(s string) string {
-	if len(s) < 2 || !strings.ContainsRune("=+-@\t\r", rune(s[0])) {
-		return s
-	}
-	if _, err := strconv.ParseFloat(s, 64); err == nil {
-		return s
-	}
-	return "'" + s
-}
-
 // csvWriter prints a header and a record for each row. A missing value is an empty field. It does not use
 // encoding/csv, which takes strings: a million rows would need 20 million of them.
 func csvWriter[T any](w *bufio.Writer, s shape[T]) *Writer[T] {
@@ -95,7 +83,7 @@ func csvWriter[T any](w *bufio.Writer, s shape[T]) *Writer[T] {
 			if i > 0 {
 				line = append(line, ',')
 			}
-			line = appendField(line, h.name)
+			line = appendField(line, sweeps.SpreadsheetText(h.name))
 		}
 		_, err := w.Write(append(line, '\n'))
 		return err
@@ -112,7 +100,7 @@ func csvWriter[T any](w *bufio.Writer, s shape[T]) *Writer[T] {
 				}
 				switch {
 				case v.kind == text:
-					line = appendField(line, spreadsheetText(v.str))
+					line = appendField(line, sweeps.SpreadsheetText(v.str))
 				case v.kind == integer:
 					line = strconv.AppendInt(line, v.bits, 10)
 				case v.kind == float && finite(v.float()):

@@ -121,6 +121,19 @@ func TestSpreadsheetText(t *testing.T) {
 	}
 }
 
+// Hydra's parameters have names such as +lr, which a spreadsheet would evaluate.
+func TestSpreadsheetHeader(t *testing.T) {
+	rows := []Row{{Params: sweeps.Params{"+lr": 0.5}}}
+	columns, err := ColumnsFor(CSV, "", FieldsOf(rows), accuracy)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b bytes.Buffer
+	if err := WriteRows(&b, CSV, rows, Layout{Columns: columns}); err != nil || !strings.Contains(b.String(), ",'+lr,") {
+		t.Errorf("the header must have '+lr (%v):\n%s", err, &b)
+	}
+}
+
 // A mean and its deviation are one column, with as many decimals as the deviation needs.
 // Each value of a pivot has one column, with the deviation behind the mean.
 func TestLatexOfAPivot(t *testing.T) {

@@ -68,6 +68,14 @@ func importedFile(t *testing.T, o Options, path string) string {
 	return told(f)
 }
 
+// The apostrophe that protects a column name from spreadsheets is not part of the name.
+func TestEscapedHeader(t *testing.T) {
+	got := imported(t, Options{Metrics: []string{"loss"}}, "s.csv", "'+lr,'-O,loss\n0.1,1,3\n0.2,2,4\n")
+	if want := `finished {"+lr":0.1,"-O":1} loss[0]=3`; !strings.Contains(got, want) {
+		t.Errorf("imported\n%swant %s", got, want)
+	}
+}
+
 // Files that the tools wrote: testdata/make.py has them do it.
 func TestExportsOfTools(t *testing.T) {
 	t.Parallel()

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps"
 )
 
 // This file writes into a sweep file what it takes from other files: points from a table, and the names of files as values. So the sweep's
@@ -101,7 +103,7 @@ func table(text []byte) (columns, names *yaml.Node, problem string) {
 	}
 	columns, names = inFlow(nil), &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for i, name := range rows[0] {
-		if name = strings.TrimSpace(name); name == "" { // the numbers of the rows
+		if name = sweeps.ColumnName(strings.TrimSpace(name)); name == "" { // the numbers of the rows
 			continue
 		}
 		values := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}

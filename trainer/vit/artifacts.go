@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"swath/trainer/data"
 	"swath/trainer/picture"
@@ -54,6 +55,14 @@ func className(classes []string, label int) string {
 	return "label " + strconv.Itoa(label)
 }
 
+// spreadsheetText keeps a spreadsheet from evaluating a class name such as +ve. It matches sweeps.SpreadsheetText, which trainers cannot import.
+func spreadsheetText(name string) string {
+	if _, err := strconv.ParseFloat(name, 64); err != nil && len(name) > 1 && strings.ContainsRune("=+-@\t\r", rune(name[0])) {
+		return "'" + name
+	}
+	return name
+}
+
 // writeConfusion writes counts[true][predicted] with the names of the classes.
 func writeConfusion(path string, classes []string, counts [][]int) (err error) {
 	f, err := os.Create(path)
@@ -68,13 +77,13 @@ func writeConfusion(path string, classes []string, counts [][]int) (err error) {
 	w := csv.NewWriter(f)
 	row := []string{"true \\ predicted"}
 	for predicted := range counts[0] {
-		row = append(row, className(classes, predicted))
+		row = append(row, spreadsheetText(className(classes, predicted)))
 	}
 	if err := w.Write(row); err != nil {
 		return err
 	}
 	for label, predictions := range counts {
-		row = append(row[:0], classes[label])
+		row = append(row[:0], spreadsheetText(classes[label]))
 		for _, n := range predictions {
 			row = append(row, strconv.Itoa(n))
 		}

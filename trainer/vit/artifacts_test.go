@@ -146,3 +146,14 @@ func TestDrawingOddSizes(t *testing.T) {
 		}
 	}
 }
+
+func TestConfusionHasNoFormulas(t *testing.T) {
+	path := filepath.Join(t.TempDir(), confusionCSV)
+	if err := writeConfusion(path, []string{"+ve", "-1"}, [][]int{{3, 0}, {1, 2}}); err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile(path)
+	if want := "true \\ predicted,'+ve,-1\n'+ve,3,0\n-1,1,2\n"; err != nil || string(got) != want {
+		t.Errorf("the file is %q (%v), want %q", got, err, want)
+	}
+}

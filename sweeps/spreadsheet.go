@@ -1,0 +1,26 @@
+package sweeps
+
+import (
+	"strconv"
+	"strings"
+)
+
+// SpreadsheetText escapes a csv field so that a spreadsheet does not evaluate it. =1+1, -O2 and +model.lr would start a formula, which a
+// leading apostrophe prevents. Numbers stay numbers.
+func SpreadsheetText(s string) string {
+	if len(s) < 2 || !strings.ContainsRune("=+-@\t\r", rune(s[0])) {
+		return s
+	}
+	if _, err := strconv.ParseFloat(s, 64); err == nil {
+		return s
+	}
+	return "'" + s
+}
+
+// ColumnName returns the name in a csv header, without the apostrophe that [SpreadsheetText] added.
+func ColumnName(field string) string {
+	if name, escaped := strings.CutPrefix(field, "'"); escaped && SpreadsheetText(name) == field {
+		return name
+	}
+	return field
+}
