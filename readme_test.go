@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -25,6 +26,9 @@ import (
 // A block fenced as "sh" is run line by line, with one home for all blocks, in this folder. A block
 // fenced as "sh slow" needs minutes, a network or a second machine. Its commands are not run: only
 // their verbs and flags are checked.
+//
+// A block fenced as "python" is run as a script, with one home for the blocks of a page. A block fenced
+// as "python part" is a fragment of a training script: only its syntax is checked.
 
 // page is a page of the manual.
 type page struct {
@@ -149,6 +153,7 @@ func TestManual(t *testing.T) {
 	t.Run("links", func(t *testing.T) { testManualLinks(t, pages) })
 	binary := swathBinary(t)
 	t.Run("commands", func(t *testing.T) { testManualCommands(t, binary, blocks) })
+	t.Run("python", func(t *testing.T) { testManualPython(t, binary, blocks) })
 	t.Run("flags", func(t *testing.T) { testManualFlags(t, blocks) })
 	t.Run("verbs", func(t *testing.T) { testManualVerbs(t) })
 	t.Run("sweep files", func(t *testing.T) { testManualSweepFiles(t, text, blocks) })
@@ -217,6 +222,58 @@ func testManualCommands(t *testing.T, binary string, blocks []block) {
 	}
 	if ran < 5 {
 		t.Errorf("only %d commands of the manual were run", ran)
+	}
+}
+
+// chosenPython is read before TestMain clears the environment.
+var chosenPython = os.Getenv("SWATH_PYTHON")
+
+var missingFrames = regexp.MustCompile(`ModuleNotFoundError: No module named '(pandas|polars)'`)
+
+// testManualPython runs the Python blocks with the module in python/. Missing packages skip a block, unless SWATH_PYTHON promises them.
+func testManualPython(t *testing.T, binary string, blocks []block) {
+	python := cmp.Or(chosenPython, "python3")
+	if out, err := exec.CommandContext(t.Context(), python, "-c", "import cloudpickle").CombinedOutput(); err != nil {
+		if chosenPython == "" {
+			t.Skip("python3 with cloudpickle was not found: set SWATH_PYTHON to a Python that has cloudpickle, pandas and polars")
+		}
+		t.Fatalf("SWATH_PYTHON cannot import cloudpickle: %v\n%s", err, out)
+	}
+	module, err := filepath.Abs("python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dirs := map[string]string{} // of the pages that have a runnable block
+	for _, b := range blocks {
+		if !strings.HasPrefix(b.info, "python") {
+			continue
+		}
+		dir, args := t.TempDir(), []string{"-m", "py_compile", "example.py"}
+		if b.info != "python part" {
+			dirs[b.file] = cmp.Or(dirs[b.file], dir)
+			dir, args = dirs[b.file], []string{"example.py"}
+		}
+		t.Run(b.at(0), func(t *testing.T) {
+			if err := os.WriteFile(filepath.Join(dir, "example.py"), []byte(b.text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			cmd := exec.CommandContext(ctx, python, args...)
+			cmd.Dir = dir
+			cmd.Env = append(os.Environ(), "SWATH_HOME="+filepath.Join(dir, "home"), "SWATH_HTTP=off", "PYTHONPATH="+module,
+				"PYTHONDONTWRITEBYTECODE=1", "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
+			out, err := cmd.CombinedOutput()
+			if missing := missingFrames.Find(out); missing != nil && chosenPython == "" {
+				t.Skipf("%s", missing)
+			}
+			if err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
+	}
+	if dirs["README.md"] == "" {
+		t.Error("README.md has no Python example that runs")
 	}
 }
 

@@ -322,6 +322,9 @@ def objective(trial):
             swath.run(train, {"lr": 1}, home=self.home)
         with self.assertRaisesRegex(TypeError, "train does not take width"):
             swath.run(train, {"lr": 1, "width": 2}, home=self.home)
+        for rates in (0.001, 0.1), swath.loguniform(0.001, 0.1):
+            with self.assertRaisesRegex(swath.Error, "range of lr\nhint: .*trials=50"):
+                swath.run(train, {"lr": rates}, home=self.home)
         with self.assertRaisesRegex(TypeError, "train needs lr"):
             swath.run(train, {}, home=self.home)
         with self.assertRaisesRegex(swath.Error, r"^swath.run\(train, …\): lr: min 2 is not less than max 1[^\n]*$"):
