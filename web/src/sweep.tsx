@@ -268,7 +268,8 @@ function Actions({ sweep: s }: { sweep: SweepDetails }) {
       {s.state === 'paused' && <Ask by={s.by} title="Resume" action="Resume" text={`${rest} can start again.`} run={act('resume')} />}
       {!over && <Ask by={s.by} title="Cancel" danger action="Cancel the sweep" text={`${s.running ? `This stops ${plural(s.running, 'running trial')}. ` : ''}${rest} will not start, unless you resume the sweep. Finished trials keep their results.`} run={act('cancel')} />}
       {s.failed > 0 && <Ask by={s.by} title="Rerun failed" action="Rerun" text={`This runs ${plural(s.failed, 'failed trial')} again with the same parameters.`} run={act('rerun', { failed: true })} />}
-      {s.state === 'cancelled' && (s.cancelled > 0 || left !== 0) && <Ask by={s.by} title="Resume" action="Resume" text={`${s.cancelled > 0 ? `This runs ${plural(s.cancelled, 'stopped trial')} again. ` : ''}${left !== 0 ? `${rest} can start.` : ''}`} run={act('resume')} />}
+      {/* The total of a cancelled sweep counts only the trials that started, so the number of remaining trials is unknown. */}
+      {s.state === 'cancelled' && <Ask by={s.by} title="Resume" action="Resume" text={`${s.cancelled > 0 ? `This runs ${plural(s.cancelled, 'stopped trial')} again. ` : ''}Any remaining trials can start.`} run={act('resume')} />}
       {over && s.running === 0 && <Ask by={s.by} title="Remove" danger action="Remove for good" text={`This deletes ${s.name} and its ${plural(ended, 'trial')}, with all results, output, checkpoints and artifacts. It cannot be undone.`} run={() => remove(sweepPath(s.id)).then(() => go('/'))} />}
     </>
   )
@@ -278,9 +279,10 @@ function Actions({ sweep: s }: { sweep: SweepDetails }) {
 function Source({ sweep, changed }: { sweep: SweepDetails; changed(): void }) {
   const same = sweep.parameters.filter((p) => !p.varies)
   const [text, setText] = useState<string | null>(null) // while it is edited
+  const [edition, setEdition] = useState(0) // of the file that text is based on, so that another user's edit is not overwritten
   const [found, setFound] = useState<Edited | null>(null)
   const [error, setError] = useState('')
-  const edit = (preview: boolean) => post<Edited>(`${sweepPath(sweep.id)}/edit`, { source: text, version: sweep.edition, preview }).then((e) => { setFound(e); setError(''); return e })
+  const edit = (preview: boolean) => post<Edited>(`${sweepPath(sweep.id)}/edit`, { source: text, version: edition, preview }).then((e) => { setFound(e); setError(''); return e })
   usePaced(() => (text === null ? Promise.resolve() : edit(true).catch((e: Error) => setError(e.message))), [text], 400, 'user')
   const save = () =>
     edit(false).then((e) => {
@@ -296,7 +298,7 @@ function Source({ sweep, changed }: { sweep: SweepDetails; changed(): void }) {
         {text === null ? (
           <>
             <pre>{sweep.source}</pre>
-            {sweep.alive && mayChange() && <button onClick={() => { setFound(null); setText(sweep.source) }}>Edit</button>}
+            {sweep.alive && mayChange() && <button onClick={() => { setFound(null); setEdition(sweep.edition); setText(sweep.source) }}>Edit</button>}
           </>
         ) : (
           <div class="edit">

@@ -64,7 +64,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
     <Page
       path={path}
       live={live}
-      actions={live.link === 'live' && mayChange() && (state === 'running' || state === 'waiting') ? (
+      actions={live.link === 'live' && mayChange() && state && !over ? (
         <Ask by={owner} title="Stop" action="Stop" text={state === 'running' ? `Trial ${index} ends now, and is finished with the metrics that it has reported. The sweep goes on.` : `Trial ${index} has not started yet, and will not start. The sweep goes on.`} run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)} />
       ) : over && live.link === 'live' && mayChange() && <Ask by={owner} title="Rerun" action="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
     >
