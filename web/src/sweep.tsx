@@ -176,13 +176,15 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
       clearTimeout(timer)
     }
   }, [model, typed])
-  const begun = useRef(sweep.finished)
+  // The summary of a running sweep may be out of date, so it is loaded again at the end, even if the last trial did not finish.
+  const progress = `${sweep.finished} ${sweep.ended}`
+  const begun = useRef(progress)
   const ask = async () => {
-    if (!hasGoal(sweep) || (first && where === '' && sweep.finished === begun.current && found === first)) return // it was loaded with the page
+    if (!hasGoal(sweep) || (first && where === '' && progress === begun.current && found === first)) return // it was loaded with the page
     // If the coordinator does not answer, the previous answer stays.
     setFound(await get<Answer>(sweepPath(model.sweep) + '/answer' + query({ where, labelled: 'true' })).catch((e: Error) => { if (e instanceof Refused) return null; throw e }))
   }
-  usePaced(ask, [sweep.finished, where], 2000)
+  usePaced(ask, [progress, where], 2000)
   return (
     <>
       <AnswerCards model={model} sweep={sweep} found={found} />
