@@ -12,6 +12,8 @@ export const browserPath = ['chromium', 'chromium-browser', 'google-chrome', 'go
 
 const swath = process.env.SWATH_BIN ?? ''
 
+process.setMaxListeners(0) // each child process and each directory adds an exit listener
+
 // start runs swath until stop is called. said waits for what it prints.
 export function start(args, env = {}) {
   const child = spawn(swath, args, { env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'pipe'] }) // some verbs work until their input ends
