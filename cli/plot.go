@@ -150,10 +150,11 @@ func (a *app) drawable(ctx context.Context, cl *home.Client, sweep string, q res
 	}
 	a.hint(found.Hints)
 	d.File, err = spec.Parse(st.Source, st.File)
-	if err == nil {
-		d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(fl.metric, results.Metric(found.Objective, found.Rows)), results.Conclude(d.File, found.Rows)
+	if err != nil {
+		return st, d, err
 	}
-	return st, d, err
+	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(fl.metric, results.Metric(found.Objective, found.Rows)), results.Conclude(d.File, found.Rows)
+	return st, d.Cached(), nil
 }
 
 // together draws several metrics, or several sweeps, in one figure.

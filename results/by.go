@@ -20,16 +20,20 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	g.Names, g.Settings = names, nil
 	place := map[string]*Setting{}
 	single := true
+	values := make([]any, len(names))
+	var key []byte
 	for _, s := range c.Settings {
-		params := sweeps.Params{}
-		for _, name := range names {
-			params[name], _ = s.Params.Get(name) // null is a missing value
+		for i, name := range names {
+			values[i], _ = s.Params.Get(name) // null is a missing value
 		}
-		key := params.Setting()
-		group := place[key]
+		key = sweeps.AppendPoint(key[:0], values)
+		group := place[string(key)]
 		if group == nil {
-			group = &Setting{Params: params, violation: math.Inf(1), goals: map[string][]float64{}}
-			place[key], g.Settings = group, append(g.Settings, group)
+			group = &Setting{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
+			for i, name := range names {
+				group.Params[name] = values[i]
+			}
+			place[string(key)], g.Settings = group, append(g.Settings, group)
 		}
 		group.join(s)
 		single = single && len(group.parts) < 2

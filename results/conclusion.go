@@ -195,9 +195,7 @@ func varying(file *spec.Spec, list []*Setting) []string {
 	}
 	var all names
 	for _, s := range list {
-		for _, l := range s.Params.Leaves() {
-			all.add(l.Path)
-		}
+		all.addLeaves(s.Params)
 	}
 	found := slices.DeleteFunc(all.list, func(name string) bool {
 		first, _ := list[0].Params.Get(name)

@@ -62,6 +62,23 @@ func (n *names) add(name string) {
 	n.list = append(n.list, name)
 }
 
+// addLeaves adds the paths of parameters, sorted.
+func (n *names) addLeaves(p sweeps.Params) {
+	known := true // most trials have the same parameters, and need no sorting
+	for name, v := range p {
+		if _, group := v.(map[string]any); group || !n.has[name] {
+			known = false
+			break
+		}
+	}
+	if known {
+		return
+	}
+	for _, l := range p.Leaves() {
+		n.add(l.Path)
+	}
+}
+
 // AddParam adds parameters that the sweep's file names, in the order in which columns should show them. A
 // nested parameter is group.name.
 func (f *Fields) AddParam(names ...string) {

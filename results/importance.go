@@ -56,7 +56,14 @@ func ImportancesOf(file *spec.Spec, rows []Row) Importances {
 
 	// Trials that are equally good at the border share the remaining places. If their index decided instead,
 	// the order of a grid would look like importance.
-	slices.SortStableFunc(trials, func(a, b costly) int { return cmp.Compare(a.cost, b.cost) })
+	for i := range trials {
+		trials[i].at = i
+	}
+	unsorted := slices.Clone(trials)
+	slices.SortFunc(trials, func(a, b costly) int { return cmp.Or(cmp.Compare(a.cost, b.cost), a.at-b.at) })
+	for rank, t := range trials {
+		unsorted[t.at].at = rank
+	}
 	border := trials[out.Best-1].cost
 	better, _ := slices.BinarySearchFunc(trials, border, func(t costly, v float64) int { return cmp.Compare(t.cost, v) })
 	equal := 0
@@ -76,8 +83,12 @@ func ImportancesOf(file *spec.Spec, rows []Row) Importances {
 	}
 
 	total := 0.0
+	values := make([]value, n)
 	for _, name := range names {
-		importance := divergence(cellsOf(valuesOf(trials, name), min(max(out.Best/3, 3), 10)), weights)
+		for i, v := range valuesOf(unsorted, name) { // reading rows in the order of their memory is several times as fast
+			values[unsorted[i].at] = v
+		}
+		importance := divergence(cellsOf(values, min(max(out.Best/3, 3), 10)), weights)
 		total += importance
 		out.Parameters = append(out.Parameters, Importance{name, importance})
 	}
@@ -94,6 +105,7 @@ func ImportancesOf(file *spec.Spec, rows []Row) Importances {
 type costly struct {
 	row  *Row
 	cost float64 // its best value of the objective: the smaller, the better
+	at   int     // its position in another order of the trials
 }
 
 // contenders returns the trials that finished with a value of the objective, the trials that diverged, and the
@@ -114,7 +126,7 @@ func contenders(file *spec.Spec, rows []Row) (trials []costly, names []string, u
 			}
 			cost = math.Inf(1)
 		}
-		trials = append(trials, costly{r, cost})
+		trials = append(trials, costly{row: r, cost: cost})
 	}
 	derived := map[string]bool{}
 	for _, p := range file.Space.Parameters() {
@@ -186,22 +198,31 @@ const few = 8
 // cellsOf puts values into cells. Each distinct value has a cell of its own. But if there are more distinct numbers
 // than `most` and than few, the numbers share `most` cells, with about as many values in each.
 func cellsOf(values []value, most int) []int {
-	cells := make([]int, len(values))
-	byKey := map[string]int{}
 	var numbers []float64
-	distinct := map[float64]bool{}
-	for i, v := range values {
+	distinct, limit := map[float64]bool{}, max(most, few)
+	for _, v := range values {
 		if v.kind.number() {
-			numbers = append(numbers, v.float())
-			distinct[v.float()] = true
+			if numbers = append(numbers, v.float()); len(distinct) <= limit {
+				distinct[v.float()] = true
+			}
 		}
-		key := string(sweeps.AppendPoint(nil, plainOf(v)))
-		if _, known := byKey[key]; !known {
-			byKey[key] = len(byKey)
-		}
-		cells[i] = byKey[key]
 	}
-	if len(distinct) <= max(most, few) {
+	shared := len(distinct) > limit
+	cells, byKey := make([]int, len(values)), map[string]int{}
+	var key []byte
+	for i, v := range values {
+		if shared && v.kind.number() {
+			continue
+		}
+		key = sweeps.AppendPoint(key[:0], plainOf(v))
+		cell, known := byKey[string(key)]
+		if !known {
+			cell = len(byKey)
+			byKey[string(key)] = cell
+		}
+		cells[i] = cell
+	}
+	if !shared {
 		return cells
 	}
 	slices.Sort(numbers)

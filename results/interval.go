@@ -4,6 +4,8 @@ import (
 	"math"
 
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"swath/sweeps"
 )
 
 // Interval returns the mean of the numbers, the sample standard deviation, and half the width of the 95 %
@@ -23,8 +25,12 @@ func Reach(freedom float64, intervals int) float64 {
 	if !(freedom > 0) {
 		return math.NaN()
 	}
-	return distuv.StudentsT{Sigma: 1, Nu: freedom}.Quantile(1 - 0.025/float64(max(intervals, 1)))
+	key := [2]float64{freedom, float64(max(intervals, 1))}
+	return reaches.Of(key, func() float64 { return distuv.StudentsT{Sigma: 1, Nu: freedom}.Quantile(1 - 0.025/key[1]) })
 }
+
+// reaches caches Reach: the quantile is found by iteration, and every configuration of a sweep needs the same few.
+var reaches sweeps.Memo[[2]float64, float64]
 
 // Decimals returns how many decimals show two digits of an uncertainty, such as half of an interval. The
 // uncertain number needs no more decimals. ok is false if the uncertainty is 0 or unknown.

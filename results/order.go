@@ -147,7 +147,19 @@ func sortClass(v value) int {
 
 // CompareValues compares two values of a parameter as sorting does: true and false come before numbers, then texts, then
 // lists. Null comes last.
-func CompareValues(a, b any) int { return compareKeys(valueOf(a), valueOf(b), false) }
+func CompareValues(a, b any) int {
+	switch x := a.(type) { // the common cases, for speed
+	case float64:
+		if y, is := b.(float64); is && finite(x) && finite(y) {
+			return cmp.Compare(x, y)
+		}
+	case int64:
+		if y, is := b.(int64); is {
+			return cmp.Compare(x, y)
+		}
+	}
+	return compareKeys(valueOf(a), valueOf(b), false)
+}
 
 func compareKeys(a, b value, descending bool) int {
 	class, other := sortClass(a), sortClass(b)

@@ -160,9 +160,7 @@ func put(params map[string]any, h columns.Head, v any) {
 func ParamsOf(rows []Row) []string {
 	var all names
 	for i := range rows {
-		for _, l := range rows[i].Params.Leaves() {
-			all.add(l.Path)
-		}
+		all.addLeaves(rows[i].Params)
 	}
 	return all.list
 }

@@ -77,9 +77,16 @@ const SeedParam = "seed"
 
 // Setting identifies what a trial tried: its parameters without the seed. Trials with the same setting are repetitions.
 func (p Params) Setting() string {
-	p = maps.Clone(p)
-	delete(p, SeedParam)
-	return string(AppendPoint(nil, map[string]any(p)))
+	return string(AppendPoint(make([]byte, 0, 256), map[string]any(p.WithoutSeed())))
+}
+
+// WithoutSeed returns the parameters without the seed. It returns p itself if p has no seed.
+func (p Params) WithoutSeed() Params {
+	if _, has := p[SeedParam]; has {
+		p = maps.Clone(p)
+		delete(p, SeedParam)
+	}
+	return p
 }
 
 // Leaf is one parameter of a flattened Params.

@@ -24,6 +24,10 @@ type Data struct {
 	Page   plot.Page           // the page for the figures; by default a column of a paper
 	Parts  int                 // of how many parts the figure will be one; then it has fewer curves
 	Answer *results.Conclusion // of all rows; computed where it is needed if it is nil
+	// MostPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
+	MostPerCurve int
+
+	cache *cache // see Cached
 }
 
 // Figure is a drawing with its caption.
@@ -100,7 +104,7 @@ func (s Spread) of(group *results.Setting) (mean, low, high float64, ok bool) {
 
 // maximised reports whether large values of the metric are good.
 func (d Data) maximised() bool {
-	return results.GoalsOf(d.File)[d.Metric] == sweeps.Maximize
+	return d.goal() == sweeps.Maximize
 }
 
 // value is the trial's value of the metric. ok is false for a trial that did not finish, diverged, or has no finite value.
@@ -145,7 +149,7 @@ func (d Data) counted(words string, is func(*results.Row) bool) string {
 // reported is the value of the metric that the trial has reached, whether it finished or not: the best if the metric has
 // a goal, else the last. ok is false if there is no finite value.
 func (d Data) reported(r *results.Row) (v float64, ok bool) {
-	if results.GoalsOf(d.File)[d.Metric] != "" {
+	if d.goal() != "" {
 		v, ok = r.Best[d.Metric]
 	} else {
 		v, ok = r.Metrics[d.Metric]
@@ -160,7 +164,7 @@ func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 // is none, which gives a curve for each setting.
 func (d Data) Apart() []string {
 	names := d.Ranked()
-	if len(names) > 1 && len(d.settings(names)) > few/2 && len(d.distinct(names[0])) <= few {
+	if len(names) > 1 && len(d.distinct(names[0])) <= few && len(d.unsorted(d.Varying())) > few/2 {
 		return names[:1]
 	}
 	return nil
@@ -187,13 +191,13 @@ func (d Data) means(by ...string) []*results.Setting {
 }
 
 // Varying returns the parameters that differ between the trials, without the seed and derived parameters.
-func (d Data) Varying() []string { return d.answer().Names }
+func (d Data) Varying() []string { return slices.Clone(d.answer().Names) }
 
 // Ranked returns the parameters that differ, the most important first. Few trials give no importances. Then parameters with a larger effect come
 // first.
 func (d Data) Ranked() []string {
-	names, share, place := slices.Clone(d.Varying()), map[string]float64{}, map[string]int{}
-	for _, p := range results.ImportancesOf(d.File, d.Rows).Parameters {
+	names, share, place := d.Varying(), map[string]float64{}, map[string]int{}
+	for _, p := range d.Importances().Parameters {
 		share[p.Parameter] = p.Share
 	}
 	effects := d.answer().Effects
@@ -206,17 +210,19 @@ func (d Data) Ranked() []string {
 
 // distinct returns the values of a parameter in their order.
 func (d Data) distinct(name string) []any {
-	seen := map[string]bool{}
-	var values []any
-	for i := range d.Rows {
-		v, ok := d.Rows[i].Params.Get(name)
-		if key := key(v); ok && !seen[key] {
-			seen[key] = true
-			values = append(values, v)
+	return remember(d.cached().distinct, []string{name}, func() (values []any) {
+		seen := map[string]bool{}
+		var key []byte
+		for i := range d.Rows {
+			v, ok := d.Rows[i].Params.Get(name)
+			if key = sweeps.AppendPoint(key[:0], v); ok && !seen[string(key)] {
+				seen[string(key)] = true
+				values = append(values, v)
+			}
 		}
-	}
-	slices.SortFunc(values, results.CompareValues)
-	return values
+		slices.SortFunc(values, results.CompareValues)
+		return values
+	})
 }
 
 func key(v any) string { return string(sweeps.AppendPoint(nil, v)) }
@@ -323,24 +329,52 @@ type setting struct {
 
 // settings groups the trials by their values of the parameters, and sorts the groups by these values.
 func (d Data) settings(by []string) []setting {
+	all := d.unsorted(by)
+	return sorted(all, func(a, b int) int { return all[a].compare(all[b]) })
+}
+
+func (s setting) compare(other setting) int {
+	return slices.CompareFunc(s.values, other.values, results.CompareValues)
+}
+
+// unsorted is settings in the order of their first trials.
+func (d Data) unsorted(by []string) []setting {
+	return remember(d.cached().settings, by, func() []setting { return d.group(by) })
+}
+
+func (d Data) group(by []string) []setting {
 	var all []setting
-	place := map[string]int{}
+	place, values := map[string]int{}, make([]any, len(by))
+	var key []byte
 	for i := range d.Rows {
-		values := make([]any, len(by))
 		for j, name := range by {
 			values[j], _ = d.Rows[i].Params.Get(name)
 		}
-		k := key(values)
-		at, known := place[k]
+		key = sweeps.AppendPoint(key[:0], values)
+		at, known := place[string(key)]
 		if !known {
 			at = len(all)
-			place[k] = at
-			all = append(all, setting{values: values})
+			place[string(key)] = at
+			all = append(all, setting{values: slices.Clone(values)})
 		}
 		all[at].rows = append(all[at].rows, &d.Rows[i])
 	}
-	slices.SortStableFunc(all, func(a, b setting) int { return slices.CompareFunc(a.values, b.values, results.CompareValues) })
 	return all
+}
+
+// sorted returns a copy of the settings, stably sorted. compare gets two positions. For many settings this is several times as fast as
+// slices.SortStableFunc.
+func sorted(list []setting, compare func(a, b int) int) []setting {
+	order := make([]int, len(list))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(compare(a, b), a-b) })
+	out := make([]setting, len(list))
+	for i, at := range order {
+		out[i] = list[at]
+	}
+	return out
 }
 
 // of returns the setting with only the values of the given names.

@@ -184,15 +184,26 @@ func picture(f File, read func(File) ([]byte, error)) (image.Image, error) {
 
 // bestFirst orders settings, whose parameters are by, as the answer does.
 func (d Data) bestFirst(settings []setting, by []string) []setting {
-	place := map[int64]int{}
-	if answer := d.answer().By(by); answer != nil {
+	answer := d.answer()
+	if !slices.Equal(by, answer.Names) || len(settings) != len(answer.Settings) { // otherwise grouping changes nothing
+		answer = answer.By(by)
+	}
+	place := make(map[int64]int, len(d.Rows))
+	if answer != nil {
 		for i, s := range answer.Settings {
 			for _, index := range s.Trials {
 				place[index] = i
 			}
 		}
 	}
-	settings = slices.Clone(settings)
-	slices.SortStableFunc(settings, func(a, b setting) int { return cmp.Compare(place[a.rows[0].Index], place[b.rows[0].Index]) })
-	return settings
+	places := make([]int, len(settings))
+	for i, s := range settings {
+		places[i] = place[s.rows[0].Index]
+	}
+	return sorted(settings, func(a, b int) int {
+		if places[a] != places[b] {
+			return places[a] - places[b]
+		}
+		return settings[a].compare(settings[b])
+	})
 }

@@ -158,7 +158,7 @@ func (d Data) Parallel() Figure {
 
 // Importance shows how much each parameter separates the best trials from the rest.
 func (d Data) Importance() Figure {
-	list := results.ImportancesOf(d.File, d.Rows)
+	list := d.Importances()
 	bars := plot.Bars{Label: "importance for the best " + list.Compared()}
 	for _, p := range list.Parameters {
 		if p.Parameter == results.SeedParam {

@@ -120,7 +120,7 @@ func Together(parts []Part) Figure {
 		if !slices.Contains(labels, f.Y.Label) {
 			labels = append(labels, f.Y.Label)
 		}
-		f.Series = slices.DeleteFunc(f.Series, func(s plot.Series) bool { return s.Behind })
+		f.Series = slices.DeleteFunc(slices.Clone(f.Series), func(s plot.Series) bool { return s.Behind })
 		lines := map[int]string{} // the labels, by the hue within the part
 		for j, s := range f.Series {
 			lines[cmp.Or(s.Hue, j+1)] += s.Label

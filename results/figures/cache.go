@@ -1,0 +1,61 @@
+package figures
+
+import (
+	"fmt"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+// cache holds results that take a pass over all trials, and that several figures need. The maps are keyed by parameter names.
+type cache struct {
+	rows        []results.Row // from which the results were computed
+	goals       map[string]sweeps.Goal
+	importances map[string]results.Importances
+	distinct    map[string][]any
+	settings    map[string][]setting
+	bestFirst   map[string][]setting
+}
+
+// Cached returns data whose figures share intermediate results, which makes a series of figures of a large sweep much faster. File, Answer
+// and the content of Rows must not change afterwards. It is not safe for concurrent use.
+func (d Data) Cached() Data {
+	d.cache = &cache{
+		rows: d.Rows, goals: results.GoalsOf(d.File), importances: map[string]results.Importances{}, distinct: map[string][]any{},
+		settings: map[string][]setting{}, bestFirst: map[string][]setting{},
+	}
+	return d
+}
+
+// cached returns the cache. It is empty and keeps nothing if there is none, or if this copy of the data has other rows.
+func (d Data) cached() cache {
+	if c := d.cache; c != nil && len(c.rows) == len(d.Rows) && len(c.rows) > 0 && &c.rows[0] == &d.Rows[0] {
+		return *c
+	}
+	return cache{}
+}
+
+// remember returns the result for the names, and computes it if the map does not have it. Callers must not modify the result.
+func remember[T any](known map[string]T, names []string, compute func() T) T {
+	key := fmt.Sprintf("%q", names)
+	v, has := known[key]
+	if !has {
+		if v = compute(); known != nil {
+			known[key] = v
+		}
+	}
+	return v
+}
+
+// goal returns the goal of the metric; empty if it has none.
+func (d Data) goal() sweeps.Goal {
+	if d.cache != nil {
+		return d.cache.goals[d.Metric]
+	}
+	return results.GoalsOf(d.File)[d.Metric]
+}
+
+// Importances returns the importance of each parameter for the objective.
+func (d Data) Importances() results.Importances {
+	return remember(d.cached().importances, nil, func() results.Importances { return results.ImportancesOf(d.File, d.Rows) })
+}
