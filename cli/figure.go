@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -184,11 +185,26 @@ func (a *app) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.SweepSta
 		for i, r := range trials {
 			points[r.Index], indices[i] = nil, r.Index
 		}
-		// The trials are asked together, because it is no error if only some of them have the metric.
-		if len(trials) > 50 { // reading all trials in order is faster
-			return points, cl.Series(ctx, string(st.ID), metric, "", add)
+		// Reading in order of index is faster. A request stays below the size limit of a message, and it is no error if only some of the
+		// trials have the metric.
+		const mostPerRequest = 100_000
+		slices.Sort(indices)
+		var missing error
+		found := false
+		for some := range slices.Chunk(indices, mostPerRequest) {
+			switch err := cl.Curves(ctx, string(st.ID), metric, some, 0, add); {
+			case errors.Is(err, sweeps.ErrNotFound):
+				missing = err
+			case err != nil:
+				return nil, err
+			default:
+				found = true
+			}
 		}
-		return points, cl.Curves(ctx, string(st.ID), metric, indices, 0, add)
+		if found {
+			return points, nil
+		}
+		return points, missing
 	}
 }
 

@@ -96,13 +96,21 @@ func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial stri
 		return "", err
 	}
 	goesOn, last := !st.State.Terminal() && trial == "", int64(-1)
-	err = cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool {
+	look := func(t *sweeps.Trial) bool {
 		if trial == "" || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
 			last = t.Index
 			goesOn = goesOn || !t.State.Terminal()
 		}
 		return last < 0
-	})
+	}
+	for _, name := range []string{string(st.ID) + "/" + trial, trial} { // a lookup by index or id avoids a scan of all records
+		if found, err := cl.FindTrials(ctx, name); err == nil && last < 0 && len(found) == 1 && found[0].Sweep == st.ID {
+			look(found[0])
+		}
+	}
+	if last < 0 {
+		err = cl.Trials(ctx, string(st.ID), look)
+	}
 	switch {
 	case err != nil:
 		return "", err

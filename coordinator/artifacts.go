@@ -147,6 +147,9 @@ func (c *Coordinator) Artifacts(nameOrID, trial string) ([]ListedArtifact, error
 	if err != nil || sw.Reused == 0 {
 		return list, err
 	}
+	if some, err := c.reusesArtifacts(sw.ID); err != nil || !some {
+		return list, err
+	}
 	taken := map[sweeps.SweepID]map[int64][]int64{} // by sweep and trial that ran: the trials of this sweep that reuse its result
 	err = c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
 		if t.Reused() {
@@ -170,6 +173,27 @@ func (c *Coordinator) Artifacts(nameOrID, trial string) ([]ListedArtifact, error
 	}
 	slices.SortStableFunc(list, func(a, b ListedArtifact) int { return int(min(max(a.Index-b.Index, -1), 1)) })
 	return list, nil
+}
+
+// reusesArtifacts reports whether a sweep reuses results of a sweep that has artifacts. If not, its trial records need not be read.
+func (c *Coordinator) reusesArtifacts(id sweeps.SweepID) (bool, error) {
+	all, err := c.store.Sweeps()
+	if err != nil {
+		return false, fmt.Errorf("list the sweeps: %w", err)
+	}
+	for _, source := range all {
+		reusers, err := c.store.Reusers(source.ID)
+		if err != nil {
+			return false, fmt.Errorf("find the sweeps that reuse results of sweep %q: %w", source.Name, err)
+		}
+		if !slices.Contains(reusers, id) {
+			continue
+		}
+		if list, err := c.artifactsOf(source.ID, nil); err != nil || len(list) > 0 {
+			return len(list) > 0, err
+		}
+	}
+	return false, nil
 }
 
 // artifactsOf lists the artifacts of a sweep's trials. shownBy maps each wanted trial to the trials that show its

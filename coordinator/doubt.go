@@ -1,11 +1,13 @@
 package coordinator
 
 import (
+	"iter"
 	"math"
 	"slices"
 	"strings"
 
 	"swath/sweeps"
+	"swath/sweeps/columns"
 	"swath/sweeps/readings"
 )
 
@@ -34,22 +36,7 @@ func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
 	}) {
 		return nil
 	}
-	const most = 20 // the readings of so many trials differ if those of all trials do
-	var trials []readings.Trial
-	err = c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
-		text := ""
-		if t.State == sweeps.TrialFinished {
-			text = c.ends(t.Latest(), "stdout") + "\n" + c.ends(t.Latest(), "stderr")
-		}
-		if len(text) > 1 {
-			recorded := math.NaN()
-			if values, has := t.Metrics[objective.Name]; has {
-				recorded, _ = values.Best(objective.Goal)
-			}
-			trials = append(trials, readings.Trial{Index: t.Index, Recorded: recorded, Text: text})
-		}
-		return len(trials) < most
-	})
+	trials, err := c.firstOutputs(sw, objective)
 	if err != nil { // the rest of the status does not depend on it
 		c.cfg.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -57,6 +44,80 @@ func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
 	known = doubt{finished, readings.Doubt(objective.Name, objective.Goal, trials)}
 	c.doubts.Put(sw.ID, known)
 	return known.mayBe
+}
+
+// firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
+func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, objective sweeps.Objective) (trials []readings.Trial, err error) {
+	const most = 20 // the readings of so many trials differ if those of all trials do
+	for index, err := range c.sampleFinished(sw) {
+		if err != nil {
+			return nil, err
+		}
+		rows, err := c.store.Rows(sw.ID, []int64{index})
+		if err != nil {
+			return nil, err
+		}
+		t := rows[0]
+		if t == nil || t.State != sweeps.TrialFinished { // changed since the columns were read
+			continue
+		}
+		text := c.ends(t.Latest(), "stdout") + "\n" + c.ends(t.Latest(), "stderr")
+		if len(text) == 1 {
+			continue
+		}
+		recorded := math.NaN()
+		if values, has := t.Metrics[objective.Name]; has {
+			recorded, _ = values.Best(objective.Goal)
+		}
+		if trials = append(trials, readings.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == most {
+			break
+		}
+	}
+	return trials, nil
+}
+
+// sampleFinished yields the indices of the first 200 finished trials, then of at most 200 more that are spread evenly over the rest.
+// The second part finds output that began late, for example after the script was edited. It reads columns and no records, so
+// failed trials cost nothing.
+func (c *Coordinator) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
+	const part = 200
+	return func(yield func(int64, error) bool) {
+		batches, err := c.store.Columns(sw.ID, c.metrics.Summaries)
+		if err != nil {
+			yield(0, err)
+			return
+		}
+		stride := max(1, (sw.Counts.Finished-1)/part)
+		var seen, next int64 // count finished trials
+		var states *columns.Column
+		for _, b := range batches {
+			if states, err = b.Column(columns.Key{Name: columns.State}, states); err != nil {
+				yield(0, err)
+				return
+			}
+			var indices []int64
+			for i := range b.Rows() {
+				if states == nil || states.Value(i) != string(sweeps.TrialFinished) {
+					continue
+				}
+				if seen++; seen <= next {
+					continue
+				}
+				if next = seen; seen >= part {
+					next += stride - 1
+				}
+				if indices == nil {
+					if indices, err = b.Indices(); err != nil {
+						yield(0, err)
+						return
+					}
+				}
+				if !yield(indices[i], nil) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // ends returns the beginning and the end of a stream. The results of a training stand there.

@@ -180,6 +180,7 @@ func (s *scanner) read(p *part) ([]*columns.Batch, error) {
 			return nil, err
 		}
 		rows := s.builder.Rows()
+		decoded.Add(int64(rows))
 		if rows == 0 {
 			s.store.columns.finish()
 			break
