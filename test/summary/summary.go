@@ -1,0 +1,151 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// event is a line of `go test -json`; see `go doc test2json`.
+type event struct {
+	Action, Package, Test, Output string
+	Elapsed                       float64 // in seconds
+}
+
+// summary follows one run of `go test`.
+type summary struct {
+	out     io.Writer
+	verbose bool
+	allowed []allowedSkip
+
+	// held is the output of each package that still runs. Packages run concurrently, so each is printed when it ends.
+	held     map[string]*packageOutput
+	ended    []event  // the last event of each package
+	passed   []string // "package test"
+	problems []error
+}
+
+// packageOutput is the output of a package that has not been printed yet.
+type packageOutput struct {
+	failures []string            // of the tests that failed
+	running  map[string][]string // by test; "" has the lines outside of tests
+}
+
+// read prints the summary of the events, and returns everything that makes the run fail.
+func (s *summary) read(events io.Reader) error {
+	s.held = map[string]*packageOutput{}
+	lines := bufio.NewScanner(events)
+	lines.Buffer(nil, 64<<20)
+	for lines.Scan() {
+		var e event
+		if json.Unmarshal(lines.Bytes(), &e) != nil {
+			fmt.Fprintln(s.out, lines.Text())
+			continue
+		}
+		s.handle(e)
+	}
+	for name := range s.held {
+		s.endPackage(event{Action: "fail", Package: name}) // go test was killed
+	}
+	if len(s.ended) == 0 {
+		s.problems = append(s.problems, errors.New("no package was tested"))
+	}
+	s.printSlowest()
+	return errors.Join(append(s.problems, lines.Err())...)
+}
+
+func (s *summary) handle(e event) {
+	if e.Package == "" { // an event of the build; the packages that it affects fail later
+		fmt.Fprint(s.out, e.Output)
+		return
+	}
+	p := s.held[e.Package]
+	if p == nil {
+		p = &packageOutput{running: map[string][]string{}}
+		s.held[e.Package] = p
+	}
+	switch e.Action {
+	case "output":
+		if s.verbose {
+			fmt.Fprint(s.out, e.Output)
+		}
+		if !progress.MatchString(e.Output) {
+			p.running[e.Test] = append(p.running[e.Test], e.Output)
+		}
+	case "pass", "fail", "skip":
+		if e.Test == "" {
+			s.endPackage(e)
+		} else {
+			s.endTest(p, e)
+		}
+	}
+}
+
+// progress matches the lines that `go test` prints only with -v.
+var progress = regexp.MustCompile(`^(=== (RUN|PAUSE|CONT|NAME) |PASS\n| *--- (PASS|SKIP): )`)
+
+func (s *summary) endTest(p *packageOutput, e event) {
+	lines := p.running[e.Test]
+	delete(p.running, e.Test)
+	switch output := strings.Join(lines, ""); e.Action {
+	case "pass":
+		s.passed = append(s.passed, e.Package+" "+e.Test)
+	case "skip":
+		if !slices.ContainsFunc(s.allowed, func(a allowedSkip) bool { return a.matches(e.Test, output) }) {
+			s.problems = append(s.problems, fmt.Errorf("%s: %s was skipped, but is not in the list of allowed skips:\n%s",
+				e.Package, e.Test, strings.TrimRight(output, "\n")))
+		}
+	case "fail":
+		// With -json, the line with the test's name follows its messages. Without it, that line comes first.
+		if i := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "--- FAIL: "+e.Test+" ") }); i >= 0 {
+			lines = slices.Concat(lines[i:i+1], lines[:i], lines[i+1:])
+		}
+		p.failures = append(p.failures, lines...)
+	}
+}
+
+func (s *summary) endPackage(e event) {
+	p := s.held[e.Package]
+	delete(s.held, e.Package)
+	s.ended = append(s.ended, e)
+	own := p.running[""]
+	delete(p.running, "")
+
+	lines := own[max(len(own)-1, 0):] // "ok", or "?" for a package without tests
+	if e.Action == "fail" {
+		s.problems = append(s.problems, fmt.Errorf("%s failed", e.Package))
+		lines = p.failures
+		for _, test := range slices.Sorted(maps.Keys(p.running)) { // a panic or a timeout ended these
+			lines = append(append(lines, "--- UNFINISHED: "+test+"\n"), p.running[test]...)
+		}
+		lines = append(lines, own...)
+	}
+	if !s.verbose {
+		fmt.Fprint(s.out, strings.Join(lines, ""))
+	}
+	if slices.ContainsFunc(own, nothingRan.MatchString) {
+		s.problems = append(s.problems, fmt.Errorf("%s: no test matches the pattern", e.Package))
+	}
+}
+
+var nothingRan = regexp.MustCompile(`^testing: warning: no (tests to run|fuzz tests to fuzz)|\[no tests to run\]`)
+
+func (s *summary) printSlowest() {
+	slices.SortStableFunc(s.ended, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
+	var slowest []string
+	for _, e := range s.ended[:min(len(s.ended), 5)] {
+		if e.Elapsed >= 1 {
+			slowest = append(slowest, fmt.Sprintf("%s %.0f s", e.Package, e.Elapsed))
+		}
+	}
+	if len(slowest) > 1 {
+		fmt.Fprintln(s.out, "slowest packages:", strings.Join(slowest, ", "))
+	}
+}
