@@ -1,9 +1,9 @@
 # Shortcuts for common tasks. .ci/run has all checks.
 
-.PHONY: help build release test sim proto web lint
+.PHONY: help build release test e2e system sim proto web lint
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "%-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / { printf "%-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build the program, ./swath
 	CGO_ENABLED=0 go build -o swath .
@@ -12,8 +12,14 @@ VERSION ?= devel
 release: ## build the programs of release VERSION, with checksums, in dist/
 	packaging/release.sh $(VERSION)
 
-test: ## run all tests
+test: ## run the fast tests
 	go test ./...
+
+e2e: ## run all tests that need no privileges
+	go test -tags e2e -timeout 30m ./...
+
+system: ## run the tests that need root, sshd or Slurm
+	go test -tags system -timeout 30m ./test/system
 
 SEEDS ?= 20000
 sim: ## simulate SEEDS clusters with failures (default 20000)

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"swath/files"
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -162,7 +163,7 @@ func TestTrainersOutliveTheirAgent(t *testing.T) {
 
 func gonePid(t *testing.T, pid int) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("the end of process %d", pid), func() bool { return !alive(pid) })
+	testutil.Until(t, fmt.Sprintf("the end of process %d", pid), func() bool { return !alive(pid) })
 }
 
 // leftBehind is a trial that runs, in a home whose agent was killed.
@@ -179,7 +180,7 @@ func leftBehind(t *testing.T) (c *coordinator, home string, o outlived, pid int)
 // trial: whoever told it so may not be who the next agent reports to.
 func TestForgottenAttemptDoesNotEndItsTrial(t *testing.T) {
 	c, home, o, pid := leftBehind(t)
-	eventually(t, "another agent of the keeper", func() bool {
+	testutil.Until(t, "another agent of the keeper", func() bool {
 		client, kept, err := keeper.Connect(filepath.Join(home, "worker", "0"))
 		if err != nil || len(kept) != 1 {
 			return false
@@ -211,7 +212,7 @@ func testReleasedRecord(t *testing.T, source string) {
 	o.pid()
 	file := filepath.Join(home, "worker", "0", "attempts", attemptDir(o.Ref), attemptFile)
 	var known map[string]any
-	eventually(t, "the record", func() bool { return files.ReadJSON(file, &known) == nil })
+	testutil.Until(t, "the record", func() bool { return files.ReadJSON(file, &known) == nil })
 	first.signal(syscall.SIGKILL)
 	delete(known, "task")
 	known["sweep_name"], known["file"], known["work_dir"], known["source"] = "tests", "tests.yaml", "", source
@@ -299,7 +300,7 @@ func TestAgentAndKeeperKilled(t *testing.T) {
 	o, young := newOutlived(t, 0, 0), newOutlived(t, 1, 0)
 	c.start(o.Start)
 	pid := o.pid()
-	eventually(t, "the record", func() bool {
+	testutil.Until(t, "the record", func() bool {
 		list, err := filepath.Glob(filepath.Join(home, "worker", "0", "attempts", "*", attemptFile))
 		return err == nil && len(list) == 1
 	})
@@ -435,7 +436,7 @@ func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 		return filepath.Join(home, "worker", "0", "attempts", attemptDir(m.Ref), attemptFile)
 	}
 	for i, m := range trials {
-		eventually(t, "the address and the record", func() bool {
+		testutil.Until(t, "the address and the record", func() bool {
 			b, err := os.ReadFile(filepath.Join(dir, strconv.Itoa(i)))
 			addresses[i] = strings.TrimSpace(string(b))
 			st, unrecorded := os.Stat(record(m))

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -482,7 +483,7 @@ func TestASecondAgentGivesUp(t *testing.T) {
 	c = newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GiveUp = time.Millisecond }))
 	c.until("a session", func() bool { return len(c.hellos) == 1 })
-	eventually(t, "it to know that it was accepted", r.Agent.ready.Load)
+	testutil.Until(t, "it to know that it was accepted", r.Agent.ready.Load)
 	c.do(func() { c.refuse = refused })
 	c.disconnect(false)
 	c.until("it to be refused often", func() bool { return c.sessions > 5 })

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/bundle"
@@ -337,7 +338,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	const waits = "step; save; step; save; while [ ! -e $dir/../end ]; do sleep 0.01; done; "
 	m := shell(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
 	c.start(m)
-	eventually(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") && cached(t, r.Agent) != "" })
+	testutil.Until(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") && cached(t, r.Agent) != "" })
 	if got := cached(t, r.Agent); got != "s1-0" || d.steps(m.Ref) == "[7]" {
 		t.Errorf("cached are %q, and uploaded were %s", got, d.steps(m.Ref))
 	}
@@ -359,7 +360,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	next := shell(0, saves+waits)
 	next.Ref.Attempt, next.From = 2, &last
 	c.start(next)
-	eventually(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" && cached(t, r.Agent) != "" })
+	testutil.Until(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" && cached(t, r.Agent) != "" })
 	end(next)
 	if got := cached(t, r.Agent); got != "" || d.reads > 0 {
 		t.Errorf("cached are %q after %d reads, and the trial has finished", got, d.reads)
@@ -393,7 +394,7 @@ func TestCacheGivesWay(t *testing.T) {
 			t.Error("nothing is cached")
 		}
 		low.Store(true)
-		eventually(t, "an empty cache", func() bool { return cached(t, a) == "" })
+		testutil.Until(t, "an empty cache", func() bool { return cached(t, a) == "" })
 		if why := r.refusal(); why != "" {
 			t.Errorf("no trials are taken: %s", why)
 		}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -435,20 +436,10 @@ const patience = time.Minute
 
 func sleep() { time.Sleep(2 * time.Millisecond) }
 
-// eventually waits until something is so.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); sleep() {
-		if time.Now().After(deadline) {
-			t.Fatalf("never came: %s", what)
-		}
-	}
-}
-
 // gone waits until a path does not exist.
 func gone(t *testing.T, path string) {
 	t.Helper()
-	eventually(t, path+" to go", func() bool {
+	testutil.Until(t, path+" to go", func() bool {
 		_, err := os.Stat(path)
 		return errors.Is(err, os.ErrNotExist)
 	})
@@ -457,7 +448,7 @@ func gone(t *testing.T, path string) {
 // awaitFile waits until a file has content and returns it.
 func awaitFile(t *testing.T, path string) (content string) {
 	t.Helper()
-	eventually(t, path, func() bool {
+	testutil.Until(t, path, func() bool {
 		b, err := os.ReadFile(path)
 		content = strings.TrimSpace(string(b))
 		return err == nil && strings.HasSuffix(string(b), "\n")

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/upload"
@@ -81,7 +82,7 @@ func TestArtifactsAreGathered(t *testing.T) {
 echo half > log; touch -d tomorrow log; echo 0 > .hidden; ln -s /etc/passwd elsewhere
 until [ -e `+go_+` ]; do sleep 0.01; done; echo whole > log; echo 2 > maps/epoch-2`)
 	c.start(m)
-	eventually(t, "the first picture", func() bool { return g.has() == "3/maps/epoch-1" })
+	testutil.Until(t, "the first picture", func() bool { return g.has() == "3/maps/epoch-1" })
 	if err := os.WriteFile(go_, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +105,7 @@ func TestTooManyArtifacts(t *testing.T) {
 until [ -e %s ]; do sleep 0.01; done; echo changed > 00001; echo new > 00000`, upload.MaxArtifacts+1, next))
 	c.start(m)
 	arrived := func() int { return len(strings.Fields(g.has())) }
-	eventually(t, "the first artifacts", func() bool { return arrived() == upload.MaxArtifacts })
+	testutil.Until(t, "the first artifacts", func() bool { return arrived() == upload.MaxArtifacts })
 	if err := os.WriteFile(next, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/gpu"
@@ -69,7 +70,7 @@ func TestGPUsAreVacatedFirst(t *testing.T) {
 	c.start(one)
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
 	c.start(two)
-	eventually(t, "the second to arrive", func() bool { return len(r.held()) == 2 })
+	testutil.Until(t, "the second to arrive", func() bool { return len(r.held()) == 2 })
 	if busy, waiting := r.slots.count(); busy != 1 || waiting != 1 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}

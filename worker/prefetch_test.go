@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -50,7 +51,7 @@ func oneSlot(t *testing.T, binary string, waiting ...wire.Start) (*coordinator, 
 	for _, m := range waiting {
 		c.start(m)
 	}
-	eventually(t, "the trials to arrive", func() bool { return len(r.held()) == 1+len(waiting) })
+	testutil.Until(t, "the trials to arrive", func() bool { return len(r.held()) == 1+len(waiting) })
 	return c, r, g
 }
 
@@ -175,7 +176,7 @@ func testWaitingTrialsAreListedAndForgotten(t *testing.T, binary string) {
 	if got := len(c.lastGreeting().Attempts); got != 3 {
 		t.Errorf("Hello lists %d attempts", got)
 	}
-	eventually(t, "the trial to be forgotten", func() bool { return r.find(one.Ref) == nil })
+	testutil.Until(t, "the trial to be forgotten", func() bool { return r.find(one.Ref) == nil })
 	g.open()
 	c.ended(two.Ref)
 	r.stop()
@@ -233,7 +234,7 @@ func TestWaitingTrialsNeedTheirResources(t *testing.T) {
 		c.start(m)
 	}
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
-	eventually(t, "the trials to arrive", func() bool { return len(r.held()) == 3 })
+	testutil.Until(t, "the trials to arrive", func() bool { return len(r.held()) == 3 })
 	if busy, waiting := r.slots.count(); busy != 1 || waiting != 2 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}
@@ -257,7 +258,7 @@ func TestNoSpawn(t *testing.T) {
 		}
 		gone(t, attemptPath(r.Agent, m))
 	}
-	eventually(t, "everything to be forgotten", func() bool { return len(r.held()) == 0 })
+	testutil.Until(t, "everything to be forgotten", func() bool { return len(r.held()) == 0 })
 	r.stop()
 	for ref, m := range c.reports {
 		if m.Ran <= 0 {

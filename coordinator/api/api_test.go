@@ -22,6 +22,7 @@ import (
 	"swath/coordinator/api"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
+	"swath/internal/testutil"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -59,17 +60,8 @@ func serve(t *testing.T, store coordinator.Store) (addr string, client *wire.Cli
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close() }) // nothing is in flight any more
-	until(t, "the coordinator to run", c.Running)
+	testutil.Until(t, "the coordinator to run", c.Running)
 	return listener.Addr().String(), client
-}
-
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }
 
 func submission(id sweeps.SweepID, n int) sweeps.Submission {
@@ -252,19 +244,19 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	}
 	w.say(wire.Exited{Ref: sweeps.AttemptRef{TrialKey: ref.TrialKey, Attempt: 2}, Outcome: sweeps.Outcome{Class: sweeps.ClassCancelled}})
 	hear[wire.Forget](w)
-	until(t, "the sweep to be cancelled", func() bool {
+	testutil.Until(t, "the sweep to be cancelled", func() bool {
 		st, err := client.Sweep(ctx, "s")
 		return err == nil && st.State == sweeps.SweepCancelled
 	})
 	w.say(wire.Leaving{})
-	until(t, "the worker to leave", func() bool {
+	testutil.Until(t, "the worker to leave", func() bool {
 		list, err := client.Workers(ctx)
 		return err == nil && len(list) == 1 && list[0].Leaving
 	})
 	if err := w.CloseSend(); err != nil {
 		t.Error(err)
 	}
-	until(t, "the worker to be gone", func() bool {
+	testutil.Until(t, "the worker to be gone", func() bool {
 		list, err := client.Workers(ctx)
 		return err == nil && len(list) == 0
 	})

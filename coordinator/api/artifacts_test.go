@@ -15,6 +15,7 @@ import (
 	"swath/coordinator/api"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
+	"swath/internal/testutil"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -104,7 +105,7 @@ func serveCoordinator(t *testing.T, c *coordinator.Coordinator) *wire.Client {
 		server.Stop()
 		<-served // says that the server was stopped
 	})
-	until(t, "the coordinator to run", c.Running)
+	testutil.Until(t, "the coordinator to run", c.Running)
 	return client
 }
 

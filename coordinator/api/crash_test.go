@@ -21,6 +21,7 @@ import (
 	"swath/coordinator/api"
 	"swath/coordinator/boltstore"
 	"swath/coordinator/dispatch"
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -228,7 +229,7 @@ func (w *world) finish() {
 		w.t.Fatal(err)
 	}
 	defer func() { _ = client.Close() }() // nothing is in flight any more
-	until(w.t, "all trials to finish", func() bool {
+	testutil.Until(w.t, "all trials to finish", func() bool {
 		list, err := client.Sweeps(ctx)
 		if err != nil || len(list) < w.book.submitted() {
 			return false
@@ -236,7 +237,7 @@ func (w *world) finish() {
 		return !slices.ContainsFunc(list, func(s *sweeps.SweepStatus) bool { return s.State != sweeps.SweepFinished })
 	})
 	// The workers hear of it a moment after the store does.
-	until(w.t, "all ends to be acknowledged", func() bool { return int(w.book.tally().ends) == w.book.started() })
+	testutil.Until(w.t, "all ends to be acknowledged", func() bool { return int(w.book.tally().ends) == w.book.started() })
 	cancel()
 	wg.Wait()
 	v.kill()

@@ -18,6 +18,7 @@ import (
 	"swath/coordinator/api"
 	"swath/coordinator/boltstore"
 	"swath/coordinator/dispatch"
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -89,7 +90,7 @@ func useCoordinator(t *testing.T, home string) {
 	}
 	server := api.NewServer(c, log, api.Options{})
 	go func() { ended <- server.Serve(listener) }()
-	until(t, "the coordinator to run", c.Running)
+	testutil.Until(t, "the coordinator to run", c.Running)
 	client, err := wire.Dial(listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)

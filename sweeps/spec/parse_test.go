@@ -2,37 +2,16 @@ package spec
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files in testdata")
-
-// golden compares got with testdata/NAME, or rewrites that file under -update.
-func golden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != string(want) {
-		t.Errorf("%s differs; run go test -update and look at the change\n--- got\n%s--- want\n%s", path, got, want)
-	}
-}
 
 // globbed returns the sweep files in testdata whose names end so.
 func globbed(t testing.TB, ending string) []string {
@@ -63,7 +42,7 @@ func TestBadFiles(t *testing.T) {
 			if !errors.As(err, &fe) || fe.Line < 1 || fe.Column < 1 {
 				t.Errorf("no place in the file: %v", err)
 			}
-			golden(t, name+".golden", strings.Replace(err.Error(), strings.Join(methodNames(), ", "), "METHODS", 1)+"\n")
+			testutil.Golden(t, "testdata/"+name+".golden", strings.Replace(err.Error(), strings.Join(methodNames(), ", "), "METHODS", 1)+"\n")
 		})
 	}
 }
@@ -81,7 +60,7 @@ func TestGoodFiles(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			golden(t, name+".golden", printPlan(t, s, p))
+			testutil.Golden(t, "testdata/"+name+".golden", printPlan(t, s, p))
 		})
 	}
 }

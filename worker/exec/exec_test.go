@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/trainer/fake"
 	"swath/trainer/report"
@@ -91,18 +92,6 @@ func read(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(b)
-}
-
-// eventually waits until the condition holds; a test that hangs here has found it false.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for range 3000 {
-		if holds() {
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Fatalf("waited in vain for %s", what)
 }
 
 // running reports whether a process exists and is no zombie.
@@ -227,12 +216,12 @@ func TestTheFakeTrainerAsAProcess(t *testing.T) {
 func TestStopEndsTheWholeGroup(t *testing.T) {
 	spec := shell(t, `sleep 1000 & echo $! > child; sh -c 'sleep 1000 & echo $! > grandchild; wait' & wait`)
 	p := start(t, spec)
-	eventually(t, "the children", func() bool {
+	testutil.Until(t, "the children", func() bool {
 		return exists(filepath.Join(spec.AttemptDir, "child"))() && exists(filepath.Join(spec.AttemptDir, "grandchild"))()
 	})
 	pids := map[string]int{"leader": p.Pid()}
 	for _, name := range []string{"child", "grandchild"} {
-		eventually(t, "the pid", func() bool {
+		testutil.Until(t, "the pid", func() bool {
 			pid, err := strconv.Atoi(strings.TrimSpace(read(t, filepath.Join(spec.AttemptDir, name))))
 			pids[name] = pid
 			return err == nil
@@ -264,14 +253,14 @@ func TestAStopThatComesAfterSomebodyElsesSIGTERMCounts(t *testing.T) {
 	} {
 		spec := shell(t, script)
 		p := start(t, spec)
-		eventually(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
+		testutil.Until(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
 		if strings.HasSuffix(what, "warned") {
 			p.Warn()
 		}
 		if err := syscall.Kill(p.Pid(), syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "its end", func() bool { return !running(p.Pid()) })
+		testutil.Until(t, "its end", func() bool { return !running(p.Pid()) })
 		p.Stop(sweeps.ClassPreempted, "the worker was shut down")
 		if o, _ := p.Wait(); o.Class != sweeps.ClassPreempted || o.Message != "the worker was shut down" {
 			t.Errorf("ended %s: outcome %+v, want preempted by the worker's end", what, o)
@@ -287,7 +276,7 @@ func TestATrainerThatIgnoresTermIsKilledAfterTheGrace(t *testing.T) {
 	spec := fakeSpec(t, sweeps.Params{"hang": true, "ignore_term": true, "steps": int64(1)})
 	spec.Grace = 150 * time.Millisecond
 	p := start(t, spec)
-	eventually(t, "its report", exists(exec.ReportFile(spec.AttemptDir)))
+	testutil.Until(t, "its report", exists(exec.ReportFile(spec.AttemptDir)))
 	p.Stop(sweeps.ClassCancelled, "cancelled by ann")
 	o, _ := p.Wait()
 	if o.Class != sweeps.ClassCancelled || !strings.HasPrefix(o.Message, "cancelled by ann; ") || !strings.Contains(o.Message, "killed") {
@@ -336,7 +325,7 @@ func TestAShellDiesAtOnceButItsTrainerHasTheGrace(t *testing.T) {
 	// The outer shell dies of SIGTERM; the inner one takes its time to save.
 	spec := shell(t, `sh -c 'trap "sleep 0.3; echo saved > saved; exit" TERM; echo > ready; while :; do sleep 0.05; done' & wait`)
 	p := start(t, spec)
-	eventually(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
+	testutil.Until(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
 	p.Stop(sweeps.ClassPreempted, "x")
 	p.Wait()
 	if !exists(filepath.Join(spec.AttemptDir, "saved"))() {
@@ -459,7 +448,7 @@ func TestAnOrphanIsKilledAndNobodyElse(t *testing.T) {
 	spec := fakeSpec(t, sweeps.Params{"hang": true})
 	p := start(t, spec)
 	note := filepath.Join(spec.AttemptDir, "process.json")
-	eventually(t, "the note", exists(note))
+	testutil.Until(t, "the note", exists(note))
 	saved := read(t, note)
 
 	stranger := t.TempDir()

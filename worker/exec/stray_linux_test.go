@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/worker/exec"
 )
@@ -40,7 +41,7 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 				defer func() { _ = f.Close() }() // nothing was written
 			}
 			file := filepath.Join(spec.AttemptDir, "child")
-			eventually(t, "the child", exists(file))
+			testutil.Until(t, "the child", exists(file))
 			pid, err := strconv.Atoi(strings.TrimSpace(read(t, file)))
 			if err != nil {
 				t.Fatal(err)
@@ -53,7 +54,7 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 				t.Errorf("outcome %+v", o)
 			}
 			if !c.stays { // that it is dead is seen a moment later
-				eventually(t, "the child's end", func() bool { return !running(pid) })
+				testutil.Until(t, "the child's end", func() bool { return !running(pid) })
 			} else if !running(pid) {
 				t.Error("the child was ended, though it had done with the attempt")
 			}

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/worker/exec"
 )
@@ -82,17 +83,6 @@ func begin(t *testing.T, c *Client, key, script string) *Process {
 		t.Fatal(err)
 	}
 	return p
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for range 4000 {
-		if ok() {
-			return
-		}
-		time.Sleep(2 * time.Millisecond)
-	}
-	t.Fatalf("never came: %s", what)
 }
 
 func alive(pid int) bool {
@@ -174,7 +164,7 @@ func TestTheNextAgentIsTold(t *testing.T) {
 	if err := os.WriteFile(gate+".2", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end on disk", func() bool { _, err := exec.LoadEnd(meanwhile.dir); return err == nil })
+	testutil.Until(t, "the end on disk", func() bool { _, err := exec.LoadEnd(meanwhile.dir); return err == nil })
 
 	second, attempts := connect(t, place)
 	if got := read(t, filepath.Join(runs.dir, record.File)); got != string(record.Content) {
@@ -193,7 +183,7 @@ func TestTheNextAgentIsTold(t *testing.T) {
 		t.Fatalf("runs: %+v", a)
 	}
 	second.Drop("stranger 2")
-	eventually(t, "the end of the stranger", func() bool { return !alive(stranger.Pid()) })
+	testutil.Until(t, "the end of the stranger", func() bool { return !alive(stranger.Pid()) })
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -252,7 +242,7 @@ func TestSignalsAreTheAgents(t *testing.T) {
 		t.Error("the trainer was ended")
 	}
 	c.Leave()
-	eventually(t, "the keeper to see that the agent left", func() bool {
+	testutil.Until(t, "the keeper to see that the agent left", func() bool {
 		_, err := os.Stat(filepath.Join(p.dir, record.File))
 		return err == nil
 	})

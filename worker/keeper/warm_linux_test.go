@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/worker/exec"
 )
@@ -85,7 +86,7 @@ func TestWarmTrialsEndLikeOthers(t *testing.T) {
 	}
 	for _, what := range []string{"wait", "deaf", "stray"} {
 		p := start(c, what)
-		eventually(t, "its output", func() bool { return strings.HasSuffix(printed(p), "ready\n") })
+		testutil.Until(t, "its output", func() bool { return strings.HasSuffix(printed(p), "ready\n") })
 		p.Stop(sweeps.ClassCancelled, "because")
 		if o, _ := p.Wait(); o.Class != sweeps.ClassCancelled || strings.Contains(o.Message, "was killed") != (what == "deaf") {
 			t.Errorf("%s: %+v", what, o)
@@ -102,7 +103,7 @@ func TestWarmTrialsSurviveTheAgent(t *testing.T) {
 	first := spawn(t, place)
 	start := python(t, first)
 	runs := start(first, "wait")
-	eventually(t, "its output", func() bool { return printed(runs) == "ready\n" })
+	testutil.Until(t, "its output", func() bool { return printed(runs) == "ready\n" })
 	killed := 0
 	for _, pid := range children(t, keeperOf(t, runs.Pid())) {
 		if command, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline"); bytes.HasPrefix(command, []byte("swath-template")) {
@@ -153,7 +154,7 @@ func TestWarmTrialsOfADeadKeeper(t *testing.T) {
 		t.Errorf("outcome %+v", o)
 	}
 	for _, pid := range all {
-		eventually(t, "the end of all processes", func() bool { return !alive(pid) })
+		testutil.Until(t, "the end of all processes", func() bool { return !alive(pid) })
 	}
 }
 

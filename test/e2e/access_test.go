@@ -1,0 +1,118 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+func TestJoin(t *testing.T) {
+	t.Parallel()
+	home, box, person, guest := t.TempDir(), harness.WorkerHome(t), t.TempDir(), t.TempDir()
+	c, addr, secret := harness.Encrypted(t, home)
+	file := harness.FakeSweep(t, "joined", "method: grid\nparameters: {x: {values: [1, 2]}}")
+
+	// Who never joined learns how.
+	harness.Swath(t, "ls", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Says(t, "not encrypted", "swath token create")
+	harness.Swath(t, "worker", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Says(t, "swath token create")
+	bad := "x" + secret
+	harness.Swath(t, "worker", "--join", addr+"/"+bad, "--home", t.TempDir()).Want(t, 2).Says(t, "no such token")
+	harness.Swath(t, "worker", "--join", addr, "--home", t.TempDir()).Want(t, 2).Says(t, "HOST:PORT/TOKEN")
+	other := secret[:len(secret)-1] + map[bool]string{true: "b", false: "a"}[strings.HasSuffix(secret, "a")]
+	harness.Swath(t, "worker", "--join", addr+"/"+other, "--home", t.TempDir()).Want(t, 3).Says(t, "the coordinator at this address is not the one that created the token")
+
+	worker := func() *harness.Process {
+		w := harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", box, "--name", "box", "--slots", "1")
+		w.Printed("worker .* ready")
+		shown, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", w.Cmd.Process.Pid)) // only Linux has it
+		if err == nil && (strings.Contains(string(shown), secret[:32]) || !strings.Contains(string(shown), addr)) {
+			t.Errorf("the list of processes shows %q", shown)
+		}
+		return w
+	}
+	w := worker()
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", "anna"), "--home", person).Want(t, 0).Says(t, "anna is a user")
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Says(t, "is a viewer")
+	harness.Swath(t, "submit", file, "--home", guest).Want(t, 2).Says(t, "joined as viewer")
+	harness.Swath(t, "submit", file, "--home", person).Want(t, 0)
+	harness.Swath(t, "watch", "joined", "--home", guest).Want(t, 0).Says(t, "2 trials: 2 finished")
+	harness.Swath(t, "status", "joined", "--home", home).Want(t, 0).Says(t, "anna")
+	harness.Swath(t, "token", "ls", "--home", person).Want(t, 2).Says(t, "joined as user")
+
+	harness.Swath(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
+	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Says(t, "worker spare", tokenID(t, home)+" still lets machines join")
+
+	harness.Swath(t, "worker", "--home", home, "--idle-exit", "1ms").Want(t, 0).Says(t, "can become admin")
+
+	// Whoever is revoked while she watches is told so.
+	slow := harness.FakeSweep(t, "slow", "method: grid\nparameters: {x: {values: [1]}}\nresources: {gpus: 99}")
+	harness.Swath(t, "submit", slow, "--home", person).Want(t, 0)
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer", "--name", "carl"), "--home", guest).Want(t, 0)
+	watching := harness.Start(t, "watch", "slow", "--home", guest)
+	testutil.Until(t, "the watch to begin", func() bool { return strings.Contains(watching.Stdout()+watching.Stderr(), "slow") })
+	harness.Swath(t, "token", "revoke", "carl", "--home", home).Want(t, 0)
+	watching.Wait().Want(t, 2).Says(t, "the access of carl was revoked")
+	harness.Swath(t, "cancel", "slow", "--home", home, "--yes").Want(t, 0)
+
+	// All go on with a coordinator that was killed, at the same address and without another token.
+	c.Kill()
+	w.Stop().Want(t, 0)
+	if tokens := harness.Swath(t, "ls", "--home", home).Want(t, 0); !strings.Contains(tokens.Out, "joined") {
+		t.Errorf("the home is not read without a coordinator:\n%s", tokens.Out)
+	}
+	c = harness.Start(t, "coordinator", "--home", home, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:])
+	c.Printed("coordinator ready")
+	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
+	w = worker()
+
+	harness.Swath(t, "token", "revoke", "box", "--home", home).Want(t, 0).Says(t, "worker box")
+	testutil.Until(t, "the revoked worker to be told", func() bool { return strings.Contains(w.Stderr(), "revoked") })
+	harness.Swath(t, "workers", "--home", person).Want(t, 0)
+	w.Stop()
+
+	// What is secret is the owner's alone.
+	for _, folder := range []string{filepath.Join(home, "access"), filepath.Join(box, "identities")} {
+		err := filepath.Walk(folder, func(path string, info os.FileInfo, err error) error {
+			if err == nil && info.Mode().Perm()&0o077 != 0 && filepath.Base(path) != "login" {
+				err = fmt.Errorf("%s has mode %v", path, info.Mode())
+			}
+			return err
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// tokenID is the id of the token with which workers joined first.
+func tokenID(t *testing.T, home string) string {
+	t.Helper()
+	o := harness.Swath(t, "token", "ls", "--home", home).Want(t, 0)
+	m := regexp.MustCompile(`(?m)^(t-\S+) .*worker .*used [12] times`).FindStringSubmatch(o.Out)
+	if m == nil {
+		t.Fatalf("no token that a worker joined with:\n%s", o.Out)
+	}
+	return m[1]
+}
+
+// A coordinator that was restored on another machine knows its members.
+func TestRestoredMembers(t *testing.T) {
+	t.Parallel()
+	home, person, restored, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "b.tar")
+	c, addr, _ := harness.Encrypted(t, home)
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "admin"), "--home", person).Want(t, 0)
+	harness.Swath(t, "backup", file, "--home", person).Want(t, 0)
+	harness.Swath(t, "log", "--home", home).Want(t, 0).Says(t, "backup")
+	c.Stop().Want(t, 0)
+	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Says(t, "who was revoked after 20", "swath token ls")
+	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).Printed("coordinator ready")
+	harness.Swath(t, "ls", "--home", person).Want(t, 0).Says(t, "no sweeps")
+}

@@ -1,0 +1,145 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// A changed file means the same to a sweep, whichever command brings it: an edit, a run that goes on with the sweep, or a
+// run beside another one on the same home.
+func TestChangedFile(t *testing.T) {
+	t.Parallel()
+	const goal, setup, stops = "metric: {name: loss}", "setup: 'true'", "early_terminate: {type: median}"
+	for _, c := range []struct {
+		name, more     string
+		old, new       string
+		said           []string // by all three
+		refused, other string   // the words of edit, and of run, if the change makes another sweep
+	}{
+		{"goal", "", goal, "metric: {name: loss, goal: maximize}",
+			[]string{"+ metric.goal: maximize\n", "the goal is to maximize loss: all trials are ranked by it"}, "", ""},
+		{"setup", setup, setup, "setup: 'echo mended'",
+			[]string{"- setup: 'true'\n+ setup: 'echo mended'\n", "the new setup applies to attempts that begin from now on"}, "", ""},
+		{"stopped", stops, goal, "metric: {name: loss, goal: maximize}", nil,
+			"metric cannot change, because early_terminate has judged trials by it", "differs from its file in metric, which cannot change, because early_terminate has judged trials by it: starting a new sweep, "},
+		{"program", "", "command: [sh,", "command: [bash,", nil,
+			"command cannot change in a sweep that was submitted", "differs from its file in command, which changes the trials: starting a new sweep, "},
+	} {
+		for _, verb := range []string{"edit", "run", "beside"} {
+			t.Run(c.name+"/"+verb, func(t *testing.T) {
+				t.Parallel()
+				home := t.TempDir()
+				g := harness.NewGated(t, "changed", 3, c.more)
+				script := filepath.Join(g.Dir, "trial.sh")
+				text, err := os.ReadFile(script)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(script, []byte(strings.Replace(string(text), "step=2 loss=0.5", "step=2 loss=${1#--x=}", 1)), 0o644); err != nil {
+					t.Fatal(err)
+				}
+				run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
+				g.Await(1)
+				g.Open(g.Began()[0][0])
+				g.Await(2)
+				run.Signal(os.Interrupt)
+				run.Wait().Want(t, 130)
+				g.Rewrite(c.old, c.new)
+				g.Open()
+
+				name, again := "changed", []string{"run", g.File, "--home", home, "--slots", "1"}
+				switch verb {
+				case "edit":
+					edit := harness.Swath(t, "edit", "changed", g.File, "--home", home, "--yes", "--no-check")
+					if c.refused != "" {
+						edit.Want(t, 2).Says(t, c.refused, "run the file as another sweep")
+						return
+					}
+					edit.Want(t, 0).Says(t, c.said...)
+					harness.Swath(t, again...).Want(t, 0)
+				case "beside":
+					other := harness.NewGated(t, "other", 1, "")
+					first := harness.Start(t, "run", other.File, "--home", home, "--slots", "2")
+					other.Await(1)
+					defer func() { other.Open(); first.Wait().Want(t, 0) }()
+					fallthrough
+				default:
+					o := harness.Swath(t, again...).Want(t, 0).Says(t, c.said...)
+					if c.other != "" {
+						name = "changed-2"
+						o.Says(t, c.other+name)
+					}
+				}
+				best := "best trial: 0 "
+				if strings.Contains(c.new, "maximize") {
+					best = "best trial: 2 "
+				}
+				harness.Swath(t, "watch", name, "--home", home).Want(t, 0).Says(t, best)
+				harness.Swath(t, "status", name, "--home", home).Want(t, 0).Says(t, "3/3 ended")
+			})
+		}
+	}
+}
+
+// Who follows a sweep while its goal is changed sees the best trial by the new goal.
+func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	g := harness.NewGated(t, "turned", 2, "")
+	script := "set -eu\necho $1 >> '" + g.Dir + "/began'\nwhile [ ! -e '" + g.Dir + "/go' ]; do sleep 0.02; done\necho loss=${1#--x=}\n"
+	if err := os.WriteFile(filepath.Join(g.Dir, "trial.sh"), []byte(script), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
+	g.Await(2)
+	g.Rewrite("{name: loss}", "{name: loss, goal: maximize}")
+	harness.Swath(t, "edit", "turned", g.File, "--home", home, "--yes").Want(t, 0)
+	g.Open()
+	run.Wait().Want(t, 0).Says(t, "best trial: 1 ")
+}
+
+// A broken setup is mended while the run waits for it.
+func TestBrokenSetupIsMended(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	g := harness.NewGated(t, "broken", 2, "setup: 'echo no such package >&2; false'")
+	g.Open()
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
+	testutil.Until(t, "the setup to fail", func() bool {
+		o := harness.Swath(t, "explain", "broken/0", "--home", home)
+		return strings.Contains(o.Out, "cannot be set up")
+	})
+	g.Rewrite("echo no such package >&2; false", "true")
+	harness.Swath(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).Says(t, "the new setup applies")
+	run.Wait().Want(t, 0).Says(t, "2 trials: 2 finished")
+}
+
+// After a kill, the trials of a run may still be there. The next run changes what further trials ask for all the same.
+func TestResourcesChangeAfterAKill(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	g := harness.NewGated(t, "killed", 3, "resources: {cpus: 0.1}")
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
+	g.Await(1)
+	run.Kill()
+	g.Rewrite("cpus: 0.1", "cpus: 0.2")
+	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
+	testutil.Until(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that begin from now on ask for cpus 0.2") })
+	testutil.Until(t, "the worker to bring the trial back", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slots")
+	})
+	harness.Swath(t, "edit", "killed", harness.Write(t, "more.yaml", "name: killed\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nresources: {cpus: 0.3}\n"), "--home", home, "--yes", "--no-check").
+		Want(t, 2).Says(t, "resources cannot change while trials of the sweep are on workers")
+	g.Open()
+	run.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	if got := g.Times(); got[0] != 1 {
+		t.Errorf("the trials began %v times", got)
+	}
+}

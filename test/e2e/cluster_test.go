@@ -1,0 +1,390 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// A user's Python program, a coordinator and two workers, one of which comes later.
+func TestTwoWorkersShareAPythonSweep(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("there is no python3 here")
+	}
+	c, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr, "--name", "first", "--slots", "1")
+	o := harness.Swath(t, "submit", "../../examples/python/sweep.yaml", "--coordinator", addr).Want(t, 0)
+	if o.Out != "python-logistic\n" {
+		t.Errorf("submit printed %q, want the name alone", o.Out)
+	}
+	harness.Worker(t, addr, "--name", "second", "--slots", "1")
+	harness.Swath(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).Says(t, "12 trials: 12 finished", "best trial:", "learning_rate = ")
+
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "python-logistic", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+	by := map[string]int{}
+	for _, r := range rows {
+		by[r.Worker]++
+		if r.State != "finished" || r.Attempts != 1 || r.Metrics["accuracy"] == nil || r.Best["accuracy"] == nil {
+			t.Errorf("row %+v", r)
+		}
+	}
+	if len(rows) != 12 || by["first"] == 0 || by["second"] == 0 {
+		t.Errorf("%d trials, by worker %v: want 12, some by each", len(rows), by)
+	}
+	c.Stop().Want(t, 0)
+}
+
+// Of two workers one of whose homes is a copy of the other's, the second is refused with a word on
+// what to do, and the first goes on. One that takes over from a killed one on the same home is let in.
+func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "copied-home", 1, "")
+	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "20s")
+	home, copied := t.TempDir(), t.TempDir()
+	begin := func(home string, more ...string) *harness.Process {
+		return harness.Start(t, append([]string{"worker", "--home", home, "--coordinator", addr, "--slots", "1"}, more...)...)
+	}
+	first := begin(home)
+	id := first.Printed(`worker (\S+) ready`)
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(1)
+	for _, name := range []string{"id", "coordinator"} {
+		b, err := os.ReadFile(filepath.Join(home, "worker", "0", name))
+		if err == nil {
+			err = os.MkdirAll(filepath.Join(copied, "worker", "0"), 0o700)
+		}
+		if err == nil {
+			err = os.WriteFile(filepath.Join(copied, "worker", "0", name), b, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if runtime.GOOS == "linux" {
+		idFile := filepath.Join(copied, "worker", "0", "id")
+		begin(copied, "--config", harness.Write(t, "swath.yaml", "lease: 100ms\n")).Wait().Want(t, 2).
+			Says(t, fmt.Sprintf("process %d on host", first.Cmd.Process.Pid), "remove "+idFile)
+		if err := os.Remove(idFile); err != nil {
+			t.Fatal(err)
+		}
+		if other := begin(copied).Printed(`worker (\S+) ready`); other == id {
+			t.Error("without the file it has the identity still")
+		}
+	}
+	first.Kill()
+	if again := begin(home).Printed(`worker (\S+) ready`); again != id {
+		t.Errorf("the worker was %s and is %s", id, again)
+	}
+	g.Open()
+	harness.Swath(t, "watch", "copied-home", "--coordinator", addr).Want(t, 0).Says(t, "1 trial: 1 finished")
+	if got := g.Times(); !slices.Equal(got, []int{1}) {
+		t.Errorf("the trial began %v times", got)
+	}
+}
+
+// A coordinator with another home, by mistake at the address of the first, leaves a worker's
+// trainers alone; they are the first one's when that is back.
+func TestAnotherCoordinatorEndsNoTrainers(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "someone-elses", 2, "")
+	home := t.TempDir()
+	c, addr := harness.Coordinator(t, home)
+	w := harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	c.Kill()
+	wrong := harness.Start(t, "coordinator", "--home", t.TempDir(), "--listen", addr)
+	wrong.Printed("coordinator ready")
+	testutil.Until(t, "the worker to be refused", func() bool { return strings.Contains(w.Stderr(), "still runs 2 trials of another coordinator") })
+	idle := harness.Worker(t, addr, "--slots", "1") // one that holds nothing may serve whom it likes
+	idle.Stop().Want(t, 0)
+	wrong.Stop().Want(t, 0)
+
+	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
+	c.Printed("coordinator ready")
+	g.Open()
+	harness.Swath(t, "watch", "someone-elses", "--home", home).Want(t, 0).Says(t, "2 trials: 2 finished")
+	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
+		t.Errorf("the trials began %v times", got)
+	}
+}
+
+func TestKilledCoordinatorLosesNothingAndRunsNothingTwice(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "killed-coordinator", 6, "")
+	home := t.TempDir()
+	c, addr := harness.Coordinator(t, home)
+	harness.Worker(t, addr, "--name", "patient", "--slots", "2")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	c.Kill()
+	// What the trials do now, nobody is there to be told.
+	g.Open()
+	g.Gone()
+	// The address of the dead coordinator is still in the home; the files answer.
+	harness.Swath(t, "status", "killed-coordinator", "--home", home).Want(t, 0).Says(t, "0/6 ended", "no coordinator runs")
+
+	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
+	c.Printed("coordinator ready")
+	harness.Swath(t, "watch", "killed-coordinator", "--home", home).Want(t, 0).Says(t, "6 trials: 6 finished")
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-coordinator", "--home", home, "--format", "jsonl").Want(t, 0))
+	if got := harness.Attempts(t, rows); !slices.Equal(got, []int{1, 1, 1, 1, 1, 1}) {
+		t.Errorf("attempts %v", got)
+	}
+	if n := len(g.Began()); n != 6 {
+		t.Errorf("%d attempts began, want 6: %v", n, g.Began())
+	}
+	for _, r := range rows {
+		if r.Metrics["loss"] != 0.5 {
+			t.Errorf("trial %d: last loss %v, want that of the last point", r.Index, r.Metrics["loss"])
+		}
+	}
+	c.Stop().Want(t, 0)
+	if _, err := os.Stat(filepath.Join(home, "coordinator.addr")); err == nil {
+		t.Error("the address of a coordinator that ended in order is left in its home")
+	}
+}
+
+func TestWorkerThatIsStoppedGivesItsTrialsBack(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "stopped-worker", 2, "retries: 0")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	first := harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	first.Stop().Want(t, 0)
+	g.Gone()
+	g.Open()
+	harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "watch", "stopped-worker", "--coordinator", addr).Want(t, 0)
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "stopped-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+	if got := harness.Attempts(t, rows); !slices.Equal(got, []int{2, 2}) { // though the sweep has no retries
+		t.Errorf("attempts %v", got)
+	}
+}
+
+func TestCancelStopsTheTrials(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "cancelled", 9, "")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	watcher := harness.Start(t, "watch", "cancelled", "--coordinator", addr)
+	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Says(t, "cancelled is cancelling")
+	watcher.Wait().Want(t, 0).Says(t, " cancelled")
+	g.Gone()
+	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Says(t, "cancelled is cancelled")
+	harness.Swath(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).Says(t, "cancelled", "0 running")
+	if n := len(g.Began()); n != 2 {
+		t.Errorf("%d attempts began, want 2", n)
+	}
+}
+
+func TestInterruptedRunGoesOn(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "interrupted", 4, "")
+	home := t.TempDir()
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2", "--grace", "1s")
+	g.Await(2)
+	// Told twice at once, as timeout(1) and other wrappers do: the end is in order.
+	run.Signal(os.Interrupt)
+	run.Signal(os.Interrupt)
+	run.Wait().Want(t, 130).Says(t, "interrupted", "the same command goes on")
+	g.Gone()
+	harness.Swath(t, "status", "interrupted", "--home", home).Want(t, 0).Says(t, "0/4 ended", "0 running", "no coordinator runs")
+	harness.Swath(t, "watch", "interrupted", "--home", home).Want(t, 3).Says(t, "has not ended")
+	g.Open()
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "going on with it", "4 trials: 4 finished")
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--home", home, "--format", "jsonl").Want(t, 0))
+	harness.Attempts(t, rows)
+	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {
+		t.Errorf("the trials began %v times", got)
+	}
+	// A sweep that has ended begins anew, under the next name.
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "4").Want(t, 0).Says(t, "interrupted-2: 4 trials: 4 finished")
+}
+
+// While a run runs, another terminal sees its points, and cannot take its home.
+func TestSecondTerminal(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "live", 3, "")
+	home := t.TempDir()
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
+	g.Await(2)
+	testutil.Until(t, "the points of running trials", func() bool {
+		o := harness.Swath(t, "series", "live", "--metric", "loss", "--home", home, "--format", "csv")
+		return o.Code == 0 && strings.Count(o.Out, ",loss,1,0.1,") == 2
+	})
+	harness.Swath(t, "status", "live", "--home", home).Want(t, 0).Says(t, "0/3", " running", "1, with 2 slots", "x=0")
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "live", "--home", home, "--format", "jsonl", "--where", `state == "running" && loss < 1`).Want(t, 0))
+	if len(rows) != 2 || rows[0].Metrics["loss"] != 0.1 {
+		t.Errorf("results of running trials: %+v", rows)
+	}
+	harness.Swath(t, "ls", "--home", home).Want(t, 0).Says(t, "live", "running", "0/3")
+	harness.Swath(t, "logs", "live/0", "--home", home).Want(t, 0).Says(t, "step=1 loss=0.1")
+	harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0").Want(t, 2).Says(t, "in use by another swath process at 127.0.0.1:", "choose another home")
+	again := harness.Start(t, "run", g.File, "--home", home)
+	watcher := harness.Start(t, "watch", "live", "--home", home, "--json")
+	watcher.Printed(`"event":"sweep"`)
+	g.Open()
+	run.Wait().Want(t, 0)
+	again.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	// The run leaves when its sweep has ended, and a watcher may be cut off at the last word.
+	if o := watcher.Wait(); o.Code != 0 && o.Code != 3 && o.Code != 2 {
+		t.Errorf("watch ended with %d:\n%s", o.Code, o.Err)
+	}
+}
+
+// A worker has trials for which it has no slot yet. No answer counts them as running.
+func TestWaitingTrialsDoNotRun(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "queue", 6, "")
+	home := t.TempDir()
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
+	g.Await(2)
+	states := func(args ...string) map[string]int {
+		n := map[string]int{}
+		for _, line := range strings.Fields(harness.Swath(t, append([]string{"results", "queue", "--home", home, "--format", "csv", "--columns", "state"}, args...)...).Want(t, 0).Out)[1:] {
+			n[line]++
+		}
+		return n
+	}
+	testutil.Until(t, "two trials to run while others wait", func() bool {
+		n := states()
+		return n["running"] == 2 && n["waiting"] > 0
+	})
+	if n := states("--where", `state == "running"`); n["running"] != 2 || len(n) != 1 {
+		t.Errorf("the running trials are %v", n)
+	}
+	if rows := harness.ParseRows(t, harness.Swath(t, "results", "queue", "--home", home, "--format", "jsonl", "--where", `state == "waiting"`).Want(t, 0)); len(rows) == 0 || rows[0].State != "waiting" {
+		t.Errorf("the waiting trials are %+v", rows)
+	}
+	harness.Swath(t, "status", "queue", "--home", home).Want(t, 0).Says(t, "; 2 running")
+	harness.Swath(t, "ls", "--json", "--home", home).Want(t, 0).Says(t, `"running":2,`)
+	file, err := os.ReadFile(g.File)
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "edit", "queue", harness.Write(t, "edited.yaml", string(file)+"retries: 1\n"), "--home", home, "--yes", "--no-check").Want(t, 0).Says(t, "queue is running: 0/6 trials ended, 2 running")
+	g.Open()
+	run.Wait().Want(t, 0).Says(t, "6 trials: 6 finished")
+}
+
+func TestBrokenPipe(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "pipe", 3, "")
+	home := t.TempDir()
+	cmd := exec.Command(harness.Self(t), "run", g.File, "--home", home, "--slots", "2", "--grace", "1s", "--json")
+	cmd.Env = append(os.Environ(), harness.AsProgram+"=1")
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || !strings.Contains(line, `"event":"sweep"`) {
+		t.Fatalf("read %q, %v", line, err)
+	}
+	g.Await(2)
+	if err := out.Close(); err != nil {
+		t.Fatal(err)
+	}
+	g.Open(g.Began()[0][0]) // its end is the next thing to tell
+	deadline := time.AfterFunc(testutil.Patience, func() { _ = cmd.Process.Kill() })
+	defer deadline.Stop()
+	_ = cmd.Wait() // the exit code says all
+	if code := cmd.ProcessState.ExitCode(); code != 141 {
+		t.Errorf("exit code %d, want that of SIGPIPE", code)
+	}
+	g.Gone()
+	if _, err := os.Stat(filepath.Join(home, "coordinator.addr")); err == nil {
+		t.Error("it did not end in order: its address is left in the home")
+	}
+	g.Open()
+	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Says(t, "3 finished")
+
+	results := exec.Command("sh", "-c", `"$0" results pipe --home "$1" --format jsonl | head -n 1`, harness.Self(t), home)
+	results.Env = append(os.Environ(), harness.AsProgram+"=1")
+	b, err := results.CombinedOutput()
+	if err != nil || strings.Count(string(b), "\n") != 1 {
+		t.Errorf("results into head: %v, %q", err, b)
+	}
+}
+
+// A coordinator that is stopped for longer than the lease blames nobody for it; and a worker that is
+// stopped, while there is no other, has its trials again when it goes on.
+func TestStoppedProcessesLoseNoTrial(t *testing.T) {
+	t.Parallel()
+	const lease = 2 * time.Second
+	g := harness.NewGated(t, "stopped", 2, "")
+	c, addr := harness.Coordinator(t, t.TempDir(), "--lease", lease.String())
+	w := harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	c.Signal(syscall.SIGSTOP)
+	time.Sleep(2 * lease)
+	c.Signal(syscall.SIGCONT)
+	w.Signal(syscall.SIGSTOP)
+	testutil.Until(t, "the trials to be lost", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "0 running")
+	})
+	w.Signal(syscall.SIGCONT)
+	testutil.Until(t, "the worker to have them again", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "2 running")
+	})
+	g.Open()
+	harness.Swath(t, "watch", "stopped", "--coordinator", addr).Want(t, 0).Says(t, "2 trials: 2 finished")
+	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
+		t.Errorf("the trials began %v times", got)
+	}
+}
+
+// What a `swath run` that was killed left running goes on beside the next one, of another sweep,
+// which takes the slots as they fall free; and the first sweep goes on with it.
+func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	a, b := harness.NewGated(t, "left", 3, ""), harness.NewGated(t, "next", 3, "")
+	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "2")
+	a.Await(2)
+	first.Kill()
+
+	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
+	b.Await(1)
+	harness.Swath(t, "status", "left", "--home", home).Want(t, 0).Says(t, "2 running")
+	harness.Swath(t, "explain", "left/2", "--home", home).Want(t, 0).Says(t, "the sweep is suspended")
+	a.Open(a.Began()[0][0])
+	b.Await(2)
+	b.Open()
+	second.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	if said := second.Stderr(); !strings.Contains(said, "left was interrupted, but some of its trials still run (2)") {
+		t.Errorf("the second run says\n%s", said)
+	}
+	if n := len(a.Began()); n != 2 {
+		t.Errorf("%d attempts of the first sweep began beside the second", n)
+	}
+	a.Open()
+	harness.Swath(t, "run", a.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "3 trials: 3 finished")
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "left", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
+	for _, row := range rows {
+		if row.Trial == a.Began()[0][0] && row.Attempts != 1 {
+			t.Errorf("the trial that ended beside the second run had %d attempts", row.Attempts)
+		}
+	}
+}

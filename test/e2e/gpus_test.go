@@ -1,0 +1,232 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// standInGPUs puts a stand-in for nvidia-smi into PATH that tells of two devices, and says
+// what runs on them as the file that is returned has it.
+func standInGPUs(t *testing.T) (apps string) {
+	t.Helper()
+	dir := t.TempDir()
+	apps = filepath.Join(dir, "apps")
+	script := `#!/bin/sh
+case "$1" in
+--query-gpu=*) echo "0, GPU-aaaa, 00000000:01:00.0, NVIDIA H200, 143771, 0"; echo "1, GPU-bbbb, 00000000:02:00.0, NVIDIA H200, 143771, 0";;
+--query-compute-apps=*) cat "$(dirname "$0")/apps";;
+esac
+`
+	for name, text := range map[string]string{"nvidia-smi": script, "apps": ""} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	return apps
+}
+
+const showGPUs = "method: grid\nparameters: {i: {values: [1, 2, 3]}}\ncommand: [sh, -c, 'echo \"sees $CUDA_VISIBLE_DEVICES\"']\n"
+
+// TestGPUs runs a cluster of a machine with two GPUs, of which somebody uses one.
+func TestGPUs(t *testing.T) {
+	apps := standInGPUs(t)
+	if err := os.WriteFile(apps, fmt.Appendf(nil, "GPU-bbbb, %d, python, 30000\n", os.Getpid()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr, "--name", "box", "--label", "zone=lab")
+	at := []string{"--coordinator", addr}
+	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, at...)...) }
+
+	do("workers").Want(t, 0).Says(t, "2 x NVIDIA H200 (140.4 GiB), 1 left alone", "zone=lab", fmt.Sprintf("box: GPU 1 is left alone: used by pid %d (python), 29.3 GiB", os.Getpid()))
+	var w struct {
+		GPUs   []struct{ ID, Busy string }
+		Labels map[string]string
+	}
+	if err := json.Unmarshal([]byte(do("workers", "--json").Want(t, 0).Out), &w); err != nil {
+		t.Fatal(err)
+	}
+	if len(w.GPUs) != 2 || w.GPUs[0].Busy != "" || w.GPUs[1].Busy == "" || w.Labels["gpu"] != "NVIDIA H200" || w.Labels["zone"] != "lab" {
+		t.Errorf("%+v", w)
+	}
+
+	do("submit", harness.Write(t, "shares.yaml", showGPUs+"resources: {gpu_memory: 60GiB}\nrequires: labels.zone == \"lab\"\n")).Want(t, 0)
+	do("watch", "shares").Want(t, 0)
+	for _, trial := range []string{"shares/0", "shares/1", "shares/2"} {
+		if got := do("logs", trial).Want(t, 0).Out; got != "sees 0\n" {
+			t.Errorf("trial %s printed %q", trial, got)
+		}
+	}
+	for name, c := range map[string]struct{ ask, want string }{
+		"three":  {"resources: {gpus: 3}", "it asks for gpus 3, the largest worker has 2"},
+		"both":   {"resources: {gpus: 2}", "GPU 1 of worker box is left alone: used by pid"},
+		"attic":  {"requires: labels.zone == \"attic\"", `no worker meets requires: labels.zone == "attic" (labels seen: `},
+		"memory": {"resources: {gpu_memory: 200GiB}", "it asks for gpu_memory 200 GiB, the largest worker has 140.4 GiB on a GPU"},
+	} {
+		do("submit", harness.Write(t, name+".yaml", showGPUs+c.ask+"\n")).Want(t, 0)
+		do("status", name).Want(t, 0).Says(t, c.want)
+		do("explain", name+"/1").Want(t, 0).Says(t, c.want)
+	}
+}
+
+// TestAnIdleWorkerGivesItsGPUsBack: the command ends after --idle-exit, as on a machine without GPUs.
+func TestAnIdleWorkerGivesItsGPUsBack(t *testing.T) {
+	standInGPUs(t)
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr, "--idle-exit", "100ms").Wait().Want(t, 0)
+}
+
+func TestRunRefusesWhatTheMachineHasNot(t *testing.T) {
+	standInGPUs(t)
+	for ask, want := range map[string]string{
+		"resources: {gpus: 3}":               "a trial asks for gpus 3, and this machine has 2",
+		"resources: {gpu_memory: 200GiB}":    "a trial asks for gpu_memory 200 GiB, and this machine has 140.4 GiB on a GPU",
+		"requires: 'labels.zone == \"lab\"'": `its trials require labels.zone == "lab", and this machine does not meet that`,
+	} {
+		file := harness.Write(t, "a.yaml", showGPUs+ask+"\n")
+		o := harness.Swath(t, "run", file, "--home", t.TempDir())
+		if o.Code == 0 || !strings.Contains(o.Err, want) {
+			t.Errorf("%s: exit code %d, %s", ask, o.Code, o.Err)
+		}
+	}
+	file := harness.Write(t, "a.yaml", showGPUs+"requires: labels.zone == \"lab\"\nresources: {gpus: 2}\n")
+	home := t.TempDir()
+	harness.Swath(t, "run", file, "--home", home, "--label", "zone=lab", "--slots", "2").Want(t, 0)
+	if got := harness.Swath(t, "logs", "a/2", "--home", home).Want(t, 0).Out; got != "sees 0,1\n" {
+		t.Errorf("the trial printed %q", got)
+	}
+	for _, args := range [][]string{{"--gpus", "3"}, {"--gpus", "many"}, {"--label", "zone"}, {"--label", "a-b=c"}} {
+		o := harness.Swath(t, append([]string{"run", file, "--home", t.TempDir()}, args...)...)
+		if o.Code == 0 || !strings.Contains(o.Err, args[0]) {
+			t.Errorf("%v: exit code %d, %s", args, o.Code, o.Err)
+		}
+	}
+}
+
+// TestGPUsThatTheFileDoesNotMention: two trials that run at the same time have a GPU each, unless the
+// user said how many run; both is said.
+func TestGPUsThatTheFileDoesNotMention(t *testing.T) {
+	standInGPUs(t)
+	together := t.TempDir() // neither ends before the other began
+	file := harness.Write(t, "plain.yaml", `
+method: grid
+parameters: {i: {values: [1, 2]}}
+command: [sh, -c, 'echo "sees ${CUDA_VISIBLE_DEVICES-all}"; : > "`+together+`/$SWATH_TRIAL"; while [ $(ls "`+together+`" | wc -l) -lt 2 ]; do sleep 0.01; done']
+`)
+	seen := func(home string) string {
+		return harness.Swath(t, "logs", "plain/0", "--home", home).Want(t, 0).Out + harness.Swath(t, "logs", "plain/1", "--home", home).Want(t, 0).Out
+	}
+	home := t.TempDir()
+	if o := harness.Swath(t, "run", file, "--home", home).Want(t, 0); !strings.Contains(o.Err, "GPUs: 2; a trial whose file does not mention GPUs gets its own GPU") {
+		t.Errorf("the run says\n%s", o.Err)
+	}
+	if got := seen(home); got != "sees 0\nsees 1\n" && got != "sees 1\nsees 0\n" {
+		t.Errorf("the trials printed\n%s", got)
+	}
+	home = t.TempDir()
+	if o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0); !strings.Contains(o.Err, "sees all GPUs, because the number of slots is set") {
+		t.Errorf("the run says\n%s", o.Err)
+	}
+	if got := seen(home); got != "sees all\nsees all\n" {
+		t.Errorf("with --slots the trials printed\n%s", got)
+	}
+}
+
+// TestASweepOnTheProcessorKeepsNoGPUIdle: it has taken all slots, and a sweep on GPUs runs to its end beside it.
+func TestASweepOnTheProcessorKeepsNoGPUIdle(t *testing.T) {
+	standInGPUs(t)
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr)
+	free := filepath.Join(t.TempDir(), "free")
+	slow := "method: grid\nparameters: {i: {min: 1, max: 100}}\nresources: {gpus: 0}\ncommand: [sh, -c, 'while ! test -e " + free + "; do sleep 0.05; done']\n"
+	harness.Swath(t, "submit", harness.Write(t, "slow.yaml", slow), "--coordinator", addr).Want(t, 0)
+	testutil.Until(t, "the slow trials to run", func() bool {
+		return strings.Contains(harness.Swath(t, "workers", "--coordinator", addr).Out, "busy")
+	})
+	harness.Swath(t, "submit", harness.Write(t, "quick.yaml", showGPUs), "--coordinator", addr).Want(t, 0)
+	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Says(t, "3 finished")
+	harness.Swath(t, "status", "slow", "--coordinator", addr).Want(t, 0).Says(t, "0/100 ended")
+	harness.Swath(t, "cancel", "slow", "--coordinator", addr).Want(t, 0)
+}
+
+// TestTrialsWaitWhileOthersUseAllGPUs: no trial starts beside another person's program, and the run's advice for programs
+// without a GPU works.
+func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
+	apps := standInGPUs(t)
+	used := fmt.Appendf(nil, "GPU-aaaa, %d, python, 30000\nGPU-bbbb, %d, python, 30000\n", os.Getpid(), os.Getpid())
+	if err := os.WriteFile(apps, used, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	home := t.TempDir()
+	run := harness.Start(t, "run", harness.Write(t, "busy.yaml", showGPUs), "--home", home)
+	testutil.Until(t, "the run says what its trials wait for", func() bool {
+		said := run.Stderr()
+		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "write resources: {gpus: 0} into the file, and use `swath edit busy FILE")
+	})
+	harness.Swath(t, "edit", "busy", harness.Write(t, "busy.yaml", showGPUs+"resources: {gpus: 0}\n"), "--yes", "--home", home).Want(t, 0)
+	run.Wait().Want(t, 0)
+	if got := harness.Swath(t, "logs", "busy/0", "--home", home).Want(t, 0).Out; got != "sees \n" {
+		t.Errorf("the trial printed %q", got)
+	}
+}
+
+// TestFilesThatChooseTheirGPUs: what a file says of them counts, by whichever words.
+func TestFilesThatChooseTheirGPUs(t *testing.T) {
+	standInGPUs(t)
+	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
+	for says, want := range map[string]string{
+		"env: {CUDA_VISIBLE_DEVICES: '1'}": "sees 1\n",
+		"resources: {gpus: 0}":             "sees \n",
+		"resources: {cpus: 1}":             "sees 0\n",
+	} {
+		home := t.TempDir()
+		harness.Swath(t, "run", harness.Write(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, 'echo \"sees $CUDA_VISIBLE_DEVICES\"']\n"+says+"\n"), "--home", home).Want(t, 0)
+		if got := harness.Swath(t, "logs", "a/0", "--home", home).Want(t, 0).Out; got != want {
+			t.Errorf("%s: the trial printed %q, want %q", says, got, want)
+		}
+	}
+}
+
+// TestBuiltInTrainersGetGPUsWhenAsked: a trial that asked for none trains on the processor, whatever the worker itself sees.
+func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
+	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
+	const small = "method: grid\ntrainer: vit\nmetric: {name: test_accuracy, goal: maximize}\nparameters: {dataset: {value: shapes}, train_images: {value: 10}, test_images: {value: 10}, " +
+		"batch_size: {value: 10}, encoder_layers: {value: 1}, embed_dim: {value: 12}, mlp_dim: {value: 8}, image_size: {value: 8}, epochs: {value: 1}, device: {value: "
+	file := harness.Write(t, "a.yaml", small+"auto}}\n")
+	harness.Swath(t, "run", file, "--home", t.TempDir(), "--gpus", "none").Want(t, 0)
+	standInGPUs(t)
+	for _, verb := range []string{"plan", "run"} {
+		harness.Swath(t, verb, file, "--home", t.TempDir()).Want(t, 0).Says(t, "the trials train on the processor, and the GPUs stay idle (", "add resources: {gpus: 1} to the sweep file")
+	}
+	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
+		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.Code, o.Err)
+	}
+}
+
+// A trial without an assigned GPU, and the sweep's setup, must not inherit GPUs that --gpus excludes.
+func TestGPUsThatAreNotOfferedAreHidden(t *testing.T) {
+	standInGPUs(t)
+	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
+	t.Setenv("VIRTUAL_ENV", "") // an active environment would replace the setup
+	t.Setenv("CONDA_PREFIX", "")
+	for gpus, want := range map[string]string{"none": "[]", "device=1": "[1]", "1": "[0]", "all": "[0,1]"} {
+		home, seen := t.TempDir(), filepath.Join(t.TempDir(), "seen")
+		show := `echo "[$CUDA_VISIBLE_DEVICES]" >>` + seen
+		setup := "setup: ['true create no VIRTUAL_ENV', '" + show + "']\n" // skips the slow creation of an environment
+		file := harness.Write(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, '"+show+"']\n"+setup)
+		harness.Swath(t, "run", file, "--home", home, "--gpus", gpus, "--slots", "1").Want(t, 0)
+		if got, _ := os.ReadFile(seen); string(got) != want+"\n"+want+"\n" {
+			t.Errorf("--gpus %s: the setup and the trial see %q, want %s", gpus, got, want)
+		}
+	}
+}

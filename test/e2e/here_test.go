@@ -1,0 +1,93 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// After a login, changes and answers are about that coordinator, whatever ran on this machine. What only the home has is found, too.
+func TestTheHomeAndTheLogin(t *testing.T) {
+	t.Parallel()
+	lab, person, dir := t.TempDir(), t.TempDir(), t.TempDir()
+	as := func(args ...string) harness.Outcome {
+		t.Helper()
+		cmd := exec.Command(harness.Self(t), args...)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), harness.AsProgram+"=1", "SWATH_HOME="+person)
+		var out, errs strings.Builder
+		cmd.Stdout, cmd.Stderr = &out, &errs
+		_ = cmd.Run() // the exit code says it
+		return harness.Outcome{args, cmd.ProcessState.ExitCode(), out.String(), errs.String()}
+	}
+	file := harness.FakeSweep(t, "both", "method: grid\nparameters: {steps: {value: 1}}")
+	as("run", file, "--name", "here").Want(t, 0)
+	if o := as("results").Want(t, 0).Says(t, "here, the last sweep of this folder:"); strings.Contains(o.Err, "coordinator") {
+		t.Errorf("nobody logged in, but the answer mentions a coordinator:\n%s", o.Err)
+	}
+
+	c, addr, _ := harness.Encrypted(t, lab)
+	as("login", harness.Token(t, lab, addr, "--role", "user", "--name", "anna")).Want(t, 0)
+	as("run", file).Want(t, 0)
+	as("submit", file, "--name", "there").Want(t, 0)
+	as("status", "there").Want(t, 0).Says(t, "there")
+	as("status").Want(t, 0).Says(t, "there, the last sweep of this folder, at the coordinator "+addr)
+	if o := as("ls").Want(t, 0).Says(t, addr, "--home "+person); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
+		t.Errorf("ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
+	}
+	if o := as("ls", "--home", person).Want(t, 0); strings.Contains(o.Out, "there") || !strings.Contains(o.Out, "both") {
+		t.Errorf("ls --home lists\n%s\nwant the sweeps of the home", o.Out)
+	}
+	for _, subject := range []string{"results both", "results bot*", "logs both/0", "tag both/0 good"} {
+		as(strings.Fields(subject)...).Want(t, 0)
+	}
+	as("status", "neither").Want(t, 2).Says(t, "neither")
+
+	as("submit", file).Want(t, 0)
+	as("status", "both").Want(t, 0).Says(t, "both at the coordinator of the last login, "+addr, "--home "+person, "0/1")
+	as("cancel", "both").Want(t, 0).Says(t, "both is cancelled", addr)
+	as("status", "both", "--home", person).Want(t, 0).Says(t, "finished")
+	as("run", file, "--name", "later").Want(t, 0)
+	as("results").Want(t, 0).Says(t, "later, the last sweep of this folder, in the home "+person)
+	as("rm", "both", "--yes").Want(t, 0).Says(t, "both is removed")
+	as("status", "both").Want(t, 0).Says(t, "finished")
+
+	// A run on this machine goes on while the person uses the coordinator.
+	free := filepath.Join(dir, "free")
+	waits := harness.Write(t, "waits.yaml", "name: waits\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, \"until [ -e '"+free+"' ]; do sleep 0.1; done; echo loss=1\"]\nparameters: {x: {value: 1}}\n")
+	run := harness.Start(t, "run", waits, "--home", person, "--gpus", "none")
+	testutil.Until(t, "the run to begin", func() bool { return as("status", "waits").Code == 0 })
+	as("submit", file, "--name", "meanwhile").Want(t, 0)
+	if o := as("ls").Want(t, 0); strings.Contains(o.Out, "waits") || !strings.Contains(o.Out, "meanwhile") {
+		t.Errorf("during a run, ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
+	}
+	as("stop", "waits/0").Want(t, 0)
+	run.Wait().Want(t, 0)
+
+	// The coordinator is off: the home still answers, and says so.
+	c.Stop()
+	as("results", "both").Want(t, 0).Says(t, addr+", does not answer", "about the home "+person)
+	as("results").Want(t, 0).Says(t, "does not answer", "later, the last sweep")
+	as("status", "there").Want(t, 3).Says(t, "does not answer")
+
+	// A machine that accepts connections and is silent does not hold up the home for long.
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		t.Skip("the port is taken: ", err)
+	}
+	defer func() { _ = l.Close() }()
+	began := time.Now()
+	as("results", "both").Want(t, 0).Says(t, "does not answer")
+	t.Log("with a silent coordinator, the home answered after", time.Since(began))
+	if _, err := os.Stat(filepath.Join(person, "state.db")); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,90 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// study are trials of another tool. The best have an lr near 0.7.
+const study = `number,value,params_lr,state
+0,0.16,0.3,COMPLETE
+1,0.01,0.6,COMPLETE
+2,0.0001,0.69,COMPLETE
+3,0.0001,0.71,COMPLETE
+4,0.01,0.8,COMPLETE
+5,0.04,0.9,COMPLETE
+6,0.36,0.1,COMPLETE
+7,,0.5,FAIL
+8,0.0025,0.65,COMPLETE
+9,0.0025,0.75,COMPLETE
+10,0.09,1,COMPLETE
+`
+
+func TestImport(t *testing.T) {
+	t.Parallel()
+	home, file := filepath.Join(t.TempDir(), "new"), harness.Write(t, "study.csv", study)
+	harness.Swath(t, "import", file, "--metric", "loss=value", "--dry-run", "--home", home).Want(t, 0).Says(t, "10 finished, 1 failed", "parameters  lr", "minimize loss")
+	o := harness.Swath(t, "import", file, "--metric", "loss=value", "--home", home).Want(t, 0)
+	if o.Out != "study\n" {
+		t.Errorf("it prints %q", o.Out)
+	}
+	harness.Swath(t, "results", "study", "--where", "lr < 0.6", "--columns", "lr,loss", "--format", "csv", "--home", home).Want(t, 0).Says(t, "lr,loss\n0.3,0.16\n0.1,0.36\n")
+	harness.Swath(t, "explain", "study/7", "--home", home).Want(t, 0).Says(t, "it failed with attempt 1 elsewhere")
+	harness.Swath(t, "import", file, "--home", home).Want(t, 2).Says(t, "--name")
+	harness.Swath(t, "rerun", "study", "--failed", "--home", home).Want(t, 2).Says(t, "imported")
+	harness.Swath(t, "import", file+"x", "--home", home).Want(t, 2).Says(t, "no such file")
+	harness.SwathWith(t, strings.NewReader(study), "import", "-", "--name", "again", "--home", home).Want(t, 0).Says(t, "again")
+}
+
+// A search that begins with an imported sweep proposes other points than one that knows nothing, and better ones.
+func TestImportTeachesASearch(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	harness.Swath(t, "import", harness.Write(t, "study.csv", study), "--metric", "loss=value", "--home", home).Want(t, 0)
+	first := func(name, more string) string {
+		file := harness.FakeSweep(t, name, "method: bayes\nrun_cap: 3\nparameters: {lr: {min: 0.0, max: 1.0}}\n"+more)
+		harness.Swath(t, "run", file, "--slots", "1", "--home", home).Want(t, 0)
+		return harness.Swath(t, "results", name, "--sort", "index", "--columns", "lr", "--where", "lr > 0.55 && lr < 0.85", "--format", "csv", "--home", home).Want(t, 0).Out
+	}
+	if near := strings.Count(first("taught", "warm_start: study"), "\n"); near != 4 {
+		t.Errorf("%d of the first 3 trials are near the best", near-1)
+	}
+	if near := strings.Count(first("untaught", ""), "\n"); near == 4 {
+		t.Error("without warm_start, all are near the best, too")
+	}
+}
+
+// A running coordinator takes curves of any length: they come in several messages.
+func TestImportLongCurves(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off")
+	testutil.Until(t, "the coordinator's address", func() bool { _, err := os.Stat(filepath.Join(home, "coordinator.addr")); return err == nil })
+	var series strings.Builder
+	series.WriteString("index,metric,step,value,time\n")
+	for trial, points := range []int{3, 45_000, 1} {
+		for step := range points {
+			fmt.Fprintf(&series, "%d,loss,%d,%d,\n", trial, step, points-step)
+		}
+	}
+	for name, text := range map[string]string{"series.csv": series.String(), "trials.csv": "index,state,params.lr,metrics.loss\n0,finished,1,1\n1,finished,2,1\n2,finished,3,1\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.Swath(t, "import", dir, "--name", "long", "--home", home).Want(t, 0)
+	for trial, want := range map[string]int{"0": 3, "1": 45_000, "2": 1} {
+		o := harness.Swath(t, "series", "long", "--trial", trial, "--format", "csv", "--home", home).Want(t, 0)
+		if got := strings.Count(o.Out, "\n") - 1; got != want {
+			t.Errorf("trial %s has %d points, want %d", trial, got, want)
+		}
+	}
+}

@@ -1,0 +1,199 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// hinted returns the arguments of the first command line in a text that begins with these words, as a
+// shell would read it.
+func hinted(t *testing.T, text, command string) []string {
+	t.Helper()
+	m := regexp.MustCompile("swath (" + command + "[^`\n]*)").FindStringSubmatch(text)
+	if m == nil {
+		t.Fatalf("no hint %q in\n%s", command, text)
+	}
+	return strings.Fields(m[1])
+}
+
+// Of two runs on one home the first works on both sweeps. It ends with its own, and the second run goes on with the trials that run.
+func TestTwoRunsOnOneHome(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	a, b := harness.NewGated(t, "first", 2, ""), harness.NewGated(t, "second", 3, "")
+	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "3")
+	a.Await(2)
+	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
+	b.Await(1)
+	a.Open()
+	first.Wait().Want(t, 0).Says(t, "2 trials: 2 finished", "second goes on in the process that submitted it")
+	b.Await(3)
+	b.Open()
+	second.Wait().Want(t, 0).Says(t, "another swath process works on this home", "has ended: going on with it here", "3 trials: 3 finished")
+	if n := len(a.Began()) + len(b.Began()); n != 5 {
+		t.Errorf("%d attempts began for 5 trials", n)
+	}
+}
+
+// If the run that works on three sweeps is interrupted, one of the other two runs takes over both sweeps that are left.
+func TestTwoRunsGoOnTogether(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	a, b, c := harness.NewGated(t, "first", 1, ""), harness.NewGated(t, "second", 1, ""), harness.NewGated(t, "third", 1, "")
+	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "3", "--grace", "1s")
+	a.Await(1)
+	others := []*harness.Process{harness.Start(t, "run", b.File, "--home", home, "--slots", "3"), harness.Start(t, "run", c.File, "--home", home, "--slots", "3")}
+	b.Await(1)
+	c.Await(1)
+	first.Signal(os.Interrupt)
+	first.Wait().Want(t, 130)
+	b.Await(2)
+	c.Await(2)
+	b.Open()
+	c.Open()
+	for _, run := range others {
+		run.Wait().Want(t, 0).Says(t, "1 trial: 1 finished")
+	}
+}
+
+// The second run takes over if the first is interrupted. What nobody waits for is named, with the
+// command that goes on with it.
+func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	a, b, c := harness.NewGated(t, "first", 2, ""), harness.NewGated(t, "second", 2, ""), harness.NewGated(t, "third", 2, "")
+	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "4", "--grace", "1s")
+	a.Await(2)
+	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "2", "--grace", "1s")
+	b.Await(2)
+	harness.Swath(t, "submit", c.File, "--home", home).Want(t, 0)
+	first.Signal(os.Interrupt)
+	said := first.Wait().Want(t, 130).Says(t, "the same command goes on with first", "third has not ended (0/2 trials ended)")
+	b.Await(4)
+	b.Open()
+	second.Wait().Want(t, 0).Says(t, "has ended: going on with it here", "2 trials: 2 finished")
+	c.Open()
+	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Says(t, "2 trials: 2 finished")
+	for _, verb := range []string{"ls", "status"} {
+		if o := harness.Swath(t, verb, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
+			t.Errorf("swath %s says\n%s", verb, o.Out)
+		}
+	}
+	a.Open()
+	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Says(t, "going on with it", "2 trials: 2 finished")
+}
+
+// Where no coordinator runs on the home, what has to run runs there.
+func TestVerbsWorkWhereNobodyRuns(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	g := harness.NewGated(t, "alone", 4, "")
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
+	g.Await(1)
+	run.Signal(os.Interrupt)
+	run.Wait().Want(t, 130)
+	harness.Swath(t, "pause", "alone", "--home", home).Want(t, 0).Says(t, "alone is paused")
+	harness.Swath(t, "cancel", "alone", "--home", home).Want(t, 0).Says(t, "alone is cancelled")
+	g.Open()
+	one := harness.Swath(t, "rerun", "alone/0", "--home", home).Want(t, 0).Says(t, "1 trial of alone will run again", ": 1 finished")
+	harness.Swath(t, hinted(t, one.Err, "resume alone")...).Want(t, 0).Says(t, "4 trials: 4 finished")
+	before := len(g.Began())
+	harness.Swath(t, "rerun", "alone/2", "--home", home).Want(t, 0).Says(t, "1 trial of alone will run again", "4 trials: 4 finished")
+	if n := len(g.Began()) - before; n != 1 {
+		t.Errorf("a finished trial was to run again, and %d did", n)
+	}
+	harness.Swath(t, "rerun", "alone", "--failed", "--home", home).Want(t, 0).Says(t, "0 trials of alone will run again")
+}
+
+// A cancelled sweep that is rerun has all its trials, if those that had not begun match as well.
+func TestRerunAfterCancel(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	g := harness.NewGated(t, "taken", 5, "")
+	_, addr := harness.Coordinator(t, home)
+	harness.Worker(t, addr, "--slots", "1")
+	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
+	g.Await(1)
+	testutil.Until(t, "the cancel to be done", func() bool {
+		return strings.Contains(harness.Swath(t, "cancel", "taken", "--home", home).Want(t, 0).Out, "taken is cancelled")
+	})
+	g.Gone()
+	g.Open()
+	harness.Swath(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).Says(t, "1 trial of taken will run again", "had not begun when it was cancelled do not start")
+	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Says(t, ": 1 finished")
+	harness.Swath(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).Says(t, "had not begun when it was cancelled start, too")
+	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Says(t, "5 trials: 5 finished")
+}
+
+// A file in which something changed that is not of the trials goes on with its sweep; one that
+// describes other trials is another sweep, and says so.
+func TestEditedFileGoesOn(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	g := harness.NewGated(t, "edited", 3, "retries: 0")
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
+	g.Await(1)
+	run.Signal(os.Interrupt)
+	run.Wait().Want(t, 130)
+	g.Rewrite("retries: 0", "retries: 2 # the disk is slow\ndescription: again")
+	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
+	g.Await(2)
+	run.Signal(os.Interrupt)
+	run.Wait().Want(t, 130).Says(t, "edited had not ended: going on with it", "the file's changes to description, retries apply")
+	g.Open()
+	g.Rewrite("[0, 1, 2]", "[0, 1, 2, 3]")
+	other := harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
+		Says(t, "edited has not ended", "differs from its file in parameters", "starting a new sweep, edited-2", "--reuse", "4 trials: 4 finished")
+	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Says(t, "3 trials: 3 finished")
+}
+
+// A file whose parameters are in another order has the same trials, so its sweep goes on. This also holds after an edit,
+// from which on trials are numbered by two versions of the file.
+func TestReorderedFileGoesOn(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	const inOrder, reordered = "{x: {values: [0, 1, 2, 3, 4]}, y: {values: [0, 1, 2]}}", "{y: {values: [0, 1, 2]}, x: {values: [0, 1, 2, 3, 4]}}"
+	g := harness.NewGated(t, "reordered", 5, "retries: 0")
+	g.Rewrite("{x: {values: [0, 1, 2, 3, 4]}}", inOrder)
+	interrupted := func(began int, args ...string) harness.Outcome {
+		run := harness.Start(t, append([]string{"run", g.File, "--home", home, "--grace", "1s"}, args...)...)
+		g.Await(began)
+		run.Signal(os.Interrupt)
+		return run.Wait().Want(t, 130)
+	}
+	interrupted(1, "--slots", "1")
+	g.Rewrite(inOrder, reordered)
+	harness.Swath(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).Says(t, "nothing to change")
+	interrupted(2, "--slots", "1").Says(t, "reordered had not ended: going on with it")
+	g.Rewrite("retries: 0", "retries: 1")
+	harness.Swath(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).Says(t, "+ retries: 1")
+	interrupted(10, "--slots", "8")
+	g.Rewrite(reordered, inOrder)
+	g.Open()
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "15 trials: 15 finished")
+}
+
+// A home on the command line is asked, whatever coordinator the environment names; and so it is by the
+// commands that are printed.
+func TestHomeOnTheCommandLineIsAsked(t *testing.T) {
+	_, elsewhere := harness.Coordinator(t, t.TempDir())
+	t.Setenv("SWATH_COORDINATOR", elsewhere)
+	home := filepath.Join(t.TempDir(), "with space")
+	g := harness.NewGated(t, "here", 1, "")
+	g.Open()
+	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Says(t, fmt.Sprintf("swath series here --home '%s' --metric loss", home))
+	harness.Swath(t, "ls", "--home", home).Want(t, 0).Says(t, "here")
+	harness.Swath(t, "status", "nobody", "--home", home).Want(t, 2).Says(t, fmt.Sprintf("`swath ls --home '%s'`", home))
+	if o := harness.Swath(t, "ls").Want(t, 0); strings.Contains(o.Out, "here") {
+		t.Errorf("without a home the coordinator of the environment is to be asked:\n%s", o.Out)
+	}
+}

@@ -1,0 +1,27 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"testing"
+	"time"
+
+	"swath/test/harness"
+)
+
+// TestTimeLimitCountsWhileTrialsRun: a sweep that waited longer for a worker than it may run begins all the same. When
+// its time is up, all that tells of it says so.
+func TestTimeLimitCountsWhileTrialsRun(t *testing.T) {
+	t.Parallel()
+	_, addr := harness.Coordinator(t, t.TempDir())
+	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
+	do("submit", harness.Write(t, "brief.yaml", "method: grid\ncommand: [sleep, '600']\nparameters: {x: {min: 1, max: 9}}\ntime_limit: 1s\n")).Want(t, 0)
+	time.Sleep(1200 * time.Millisecond)
+	do("status", "brief").Want(t, 0).Says(t, "running")
+	harness.Worker(t, addr, "--slots", "1")
+	const why = "it reached its time limit of 1s"
+	do("watch", "brief").Want(t, 0).Says(t, "cancelled: "+why)
+	do("status", "brief").Want(t, 0).Says(t, "cancelled: "+why)
+	do("explain", "brief/0").Want(t, 0).Says(t, "the sweep ended, because "+why)
+	do("explain", "brief/8").Want(t, 0).Says(t, why)
+}

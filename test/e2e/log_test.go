@@ -1,0 +1,64 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"swath/home"
+	"swath/internal/testutil"
+	"swath/results"
+	"swath/test/harness"
+)
+
+// TestLog: every act is on record with its person, also after the sweep is removed and where no coordinator runs.
+func TestLog(t *testing.T) {
+	dir := t.TempDir()
+	c, addr := harness.Coordinator(t, dir)
+	w := harness.Worker(t, addr, "--name", "box", "--gpus", "none")
+	do := func(args ...string) { t.Helper(); harness.Swath(t, append(args, "--coordinator", addr)...).Want(t, 0) }
+	source := "method: grid\nparameters: {x: {values: [1, 2]}}\ncommand: [sh, -c, 'sleep 1000']\n"
+	file := harness.Write(t, "a.yaml", source)
+	do("submit", file, "--name", "a")
+	do("pause", "a")
+	do("edit", "a", harness.Write(t, "b.yaml", source+"priority: 5\n"), "--yes")
+	do("resume", "a")
+	testutil.Until(t, "a trial", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "a", "--coordinator", addr).Out, "x=1")
+	})
+	do("stop", "a/0", "--yes")
+	do("drain", "box")
+	do("cancel", "a")
+	testutil.Until(t, "the end of the sweep", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "a", "--coordinator", addr).Out, "\nended")
+	})
+	harness.Swath(t, "status", "a", "--coordinator", addr).Want(t, 0).Says(t, "last act", "cancel by "+home.UserName())
+	do("rm", "a", "--yes")
+	w.Stop()
+	c.Stop()
+	acts := func(args ...string) string {
+		t.Helper()
+		var list []string
+		for line := range strings.Lines(harness.Swath(t, append([]string{"log", "--json", "--home", dir}, args...)...).Want(t, 0).Out) {
+			var a results.Act
+			if err := json.Unmarshal([]byte(line), &a); err != nil {
+				t.Fatal(err)
+			}
+			if a.By != home.UserName() || a.Time.IsZero() {
+				t.Errorf("%+v is not by %s", a, home.UserName())
+			}
+			list = append(list, strings.TrimSpace(a.Act+" "+a.Of+" "+a.Detail))
+		}
+		return strings.Join(list, "\n")
+	}
+	all := "rm a\ncancel a\ndrain box\nstop a trials 0\nresume a\nedit a priority: 5\npause a\nsubmit a"
+	if got := acts(); got != all {
+		t.Errorf("all acts are\n%s\nwant\n%s", got, all)
+	}
+	if got, want := acts("a", "--limit", "3"), "rm a\ncancel a\nstop a trials 0"; got != want {
+		t.Errorf("the acts on the sweep are\n%s\nwant\n%s", got, want)
+	}
+	harness.Swath(t, "log", "b", "--home", dir).Want(t, 2).Says(t, "no sweep")
+}

@@ -1,0 +1,132 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// TestCoordinatorWithANewAddress: its members know it there, without another token.
+func TestCoordinatorWithANewAddress(t *testing.T) {
+	t.Parallel()
+	home, box, person := t.TempDir(), harness.WorkerHome(t), t.TempDir()
+	c, old, secret := harness.Encrypted(t, home)
+	harness.Swath(t, "login", harness.Token(t, home, old, "--role", "user", "--name", "anna"), "--home", person).Want(t, 0)
+	w := harness.Start(t, "worker", "--join", old+"/"+secret, "--home", box, "--name", "box")
+	w.Printed("worker .* ready")
+	w.Stop().Want(t, 0)
+	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
+	c.Stop()
+
+	// While it is away, nobody reads that there are no sweeps.
+	harness.Swath(t, "ls", "--home", person).Want(t, 3).Says(t, old, "does not answer")
+
+	c, addr, _ := harness.Encrypted(t, home)
+	if addr == old {
+		t.Skip("the coordinator got its old port again")
+	}
+	harness.Swath(t, "ls", "--home", person, "--coordinator", addr).Want(t, 0)
+	harness.Swath(t, "login", addr, "--home", person).Want(t, 0).Says(t, "anna is logged in")
+	harness.Swath(t, "ls", "--home", person).Want(t, 0)
+	for _, args := range [][]string{{"--coordinator", addr}, {"--join", addr + "/" + secret}} {
+		w = harness.Start(t, append([]string{"worker", "--home", box, "--name", "box"}, args...)...)
+		w.Printed("worker .* ready")
+		w.Stop().Want(t, 0)
+	}
+	harness.Swath(t, "login", addr, "--home", t.TempDir()).Want(t, 2)
+
+	// A running worker follows when its home knows the new address.
+	w = harness.Start(t, "worker", "--home", box, "--name", "box", "--coordinator", addr)
+	w.Printed("worker .* ready")
+	c.Stop()
+	before := addr
+	c, addr, _ = harness.Encrypted(t, home)
+	harness.Swath(t, "login", addr, "--home", box).Want(t, 0)
+	testutil.Until(t, "the worker to be at "+addr+" instead of "+before, func() bool {
+		return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle")
+	})
+	w.Stop().Want(t, 0)
+
+	// So does one that starts again, although its service still has the token with an old address.
+	for _, join := range []string{old, before} {
+		w = harness.Start(t, "worker", "--home", box, "--name", "box", "--join", join+"/"+secret)
+		w.Printed("worker .* ready")
+		w.Stop().Want(t, 0)
+	}
+
+	// Another coordinator is none of theirs.
+	_, other, _ := harness.Encrypted(t, t.TempDir())
+	_, open := harness.Coordinator(t, t.TempDir())
+	if other == old || other == before || open == old || open == before {
+		t.Skip("another coordinator got a port at which anna has logged in")
+	}
+	harness.Swath(t, "ls", "--home", person, "--coordinator", other).Want(t, 2).Says(t, "swath token create")
+	harness.Swath(t, "ls", "--home", person, "--coordinator", open).Want(t, 0)
+	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Says(t, "has not joined")
+	c.Stop()
+}
+
+// TestWorkerOnTheCoordinatorsHome: it finds the home's next coordinator, whatever its port.
+func TestWorkerOnTheCoordinatorsHome(t *testing.T) {
+	t.Parallel()
+	home := harness.WorkerHome(t)
+	c, _ := harness.Coordinator(t, home)
+	w := harness.Start(t, "worker", "--home", home)
+	w.Printed("worker .* ready")
+	c.Stop().Want(t, 0)
+	harness.Coordinator(t, home)
+	testutil.Until(t, "the worker to be back", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle") })
+	w.Stop().Want(t, 0)
+}
+
+// TestLsWhereTheCoordinatorDoesNotAnswer: a home with sweeps is never said to have none.
+func TestLsWhereTheCoordinatorDoesNotAnswer(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	harness.Coordinator(t, home)
+	if err := os.Remove(filepath.Join(home, "coordinator.addr")); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "ls", "--home", home).Want(t, 3).Says(t, "no coordinator answers there")
+	harness.Swath(t, "ls", "--home", t.TempDir()).Says(t, "no sweeps yet")
+}
+
+// TestCoordinatorTellsSystemd: a service of Type=notify has started when commands reach the coordinator. Its journal has no tokens.
+func TestCoordinatorTellsSystemd(t *testing.T) {
+	t.Parallel()
+	dir, err := os.MkdirTemp("", "notify") // a socket's path is short
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	socket := filepath.Join(dir, "socket")
+	l, err := net.ListenPacket("unixgram", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	home := t.TempDir()
+	args := []string{"coordinator", "--home", home, "--listen", "0.0.0.0:0", "--http", "0.0.0.0:0"}
+	c := harness.Launch(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.Self(t)}, args...)...), args)
+	message := make([]byte, 100)
+	n, _, err := l.ReadFrom(message)
+	if err != nil || string(message[:n]) != "READY=1" {
+		t.Errorf("systemd was told %q, %v", message[:n], err)
+	}
+	testutil.Until(t, "the addresses", func() bool {
+		return strings.Contains(c.Stderr(), "https://") && strings.Contains(c.Stdout()+c.Stderr(), "`swath token create`")
+	})
+	if said := c.Stdout() + c.Stderr(); regexp.MustCompile(`[a-z2-7]{32}`).MatchString(said) {
+		t.Errorf("the journal has a token:\n%s", said)
+	}
+	harness.Swath(t, "workers", "--home", home).Want(t, 0)
+}

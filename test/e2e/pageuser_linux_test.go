@@ -1,0 +1,31 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"swath/home"
+	"swath/test/harness"
+)
+
+// TestLogNamesUsersOfTheDashboard: what a person does there is on record with the person's name, also without members.
+func TestLogNamesUsersOfTheDashboard(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	c := harness.Start(t, "coordinator", "--home", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0")
+	addr := c.Printed(`coordinator ready at (\S+)`)
+	harness.Swath(t, "submit", harness.FakeSweep(t, "a", "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
+	r, err := http.Post(strings.TrimSuffix(home.PageAddress(dir), "/")+"/api/sweeps/a/pause", "application/json", nil) //nolint:noctx // of this test's own server
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Body.Close(); err != nil || r.StatusCode != http.StatusOK {
+		t.Errorf("%s, %v", r.Status, err)
+	}
+	if o := harness.Swath(t, "log", "a", "--coordinator", addr).Want(t, 0); strings.Count(o.Out, home.UserName()) != 2 {
+		t.Errorf("want %s for both acts:\n%s", home.UserName(), o.Out)
+	}
+}

@@ -1,0 +1,25 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// TestRunRefusesAPrecision that this machine does not compute in, before a trial begins.
+func TestRunRefusesAPrecision(t *testing.T) {
+	for precision, want := range map[string]string{
+		"bf16":    "its trials require a processor with AMX, for precision: bf16, and this machine does not meet that: train with precision: float32, or submit",
+		"tf32":    "precision: tf32 needs a GPU: add resources: {gpus: 1} (in the sweep's only trial)",
+		"float16": `precision: "float16"`,
+	} {
+		file := harness.Write(t, "a.yaml", "{method: grid, trainer: vit, parameters: {dataset: {value: shapes}, precision: {value: "+precision+"}}}")
+		o := harness.Swath(t, "run", file, "--home", t.TempDir(), "--label", "bf16=") // as if there were no AMX
+		if o.Code != 2 || !strings.Contains(o.Err, want) {
+			t.Errorf("%s: exit code %d, %s", precision, o.Code, o.Err)
+		}
+	}
+}

@@ -1,0 +1,171 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"swath/test/harness"
+)
+
+// aProgram is a program whose options a sweep can vary.
+const aProgram = `import argparse
+parser = argparse.ArgumentParser()
+parser.add_argument("--lr", type=float, default=0.1)
+parser.add_argument("--width", type=int, default=8)
+args = parser.parse_args()
+print(f"epoch=1 loss={args.lr} val_acc={args.lr * args.width}")
+`
+
+// answering returns a terminal at which somebody types an answer.
+func answering(t *testing.T, answer string) *os.File {
+	t.Helper()
+	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	if err != nil {
+		t.Skipf("no terminals here: %v", err)
+	}
+	t.Cleanup(func() { _ = person.Close() })
+	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
+		t.Fatal(err)
+	}
+	n, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
+	if err != nil {
+		t.Fatal(err)
+	}
+	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = terminal.Close() })
+	if _, err := fmt.Fprintln(person, answer); err != nil {
+		t.Fatal(err)
+	}
+	go func() { _, _ = io.Copy(io.Discard, person) }() // until the cleanup closes it
+	return terminal
+}
+
+// swath run PROGRAM proposes a sweep file. Only somebody at a terminal can let swath write it, and no file is overwritten.
+func TestRunOfAProgram(t *testing.T) {
+	dir, home := t.TempDir(), t.TempDir()
+	t.Chdir(dir)
+	for name, text := range map[string]string{"train.py": aProgram, "train.yaml": "mine"} {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.Swath(t, "run", "train.py", "--home", home).Want(t, 2).Says(t, "lr: {values: [0.01, 0.1, 1.0]}", "train.py is a program", "swath run train-2.yaml")
+	harness.SwathWith(t, answering(t, "n"), "run", "train.py", "--home", home).Want(t, 2).Says(t, "nothing was written")
+	if files, _ := filepath.Glob("*.yaml"); len(files) != 1 {
+		t.Fatalf("files were written: %v", files)
+	}
+	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
+		Says(t, "the objective is to maximize val_acc, because train.py prints loss, val_acc", "best trial: 2 ")
+	written, err := os.ReadFile("train-2.yaml")
+	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") {
+		t.Errorf("%v, the file is\n%s", err, written)
+	}
+	if mine, _ := os.ReadFile("train.yaml"); string(mine) != "mine" {
+		t.Errorf("train.yaml was overwritten: %s", mine)
+	}
+	harness.Swath(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).Says(t, "has all trials of this file")
+	const command = "method: grid\nmetric:\nmetrics: all\ncommand: [python3, train.py, '--lr=${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n"
+	if err := os.WriteFile("own.yaml", []byte(command), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).Says(t, "because the program prints loss, val_acc")
+}
+
+// A result may stand on a line without words. Once it is called loss, swath asks whether that number is meant, and trains nothing again.
+func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
+	dir, home := t.TempDir(), t.TempDir()
+	t.Chdir(dir)
+	program := strings.Replace(aProgram, `print(f"epoch=1 loss={args.lr} val_acc={args.lr * args.width}")`, `print(f"[0m 2s (500 25%) {args.lr * args.width:.4f}]")`, 1)
+	if err := os.WriteFile("train.py", []byte(program), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
+		Says(t, "finds no number with a name in what train.py prints", "metric: {name: loss, goal: minimize}, in train.yaml")
+	proposed, err := os.ReadFile("train.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(proposed), "\nmetric:")
+	_, rest, _ = strings.Cut(rest, "\n")
+	if err := os.WriteFile("train.yaml", []byte("program: train.py\nmethod: grid\nmetric: {name: loss, goal: minimize}\n"+rest), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 0).
+		Says(t, "best trial 0   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
+}
+
+// All trials may have ended before swath chooses the objective. It still sees that another printed number may be meant.
+func TestAnObjectiveThatIsChosenLate(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"train.sh": "echo \"Epoch 1 accuracy: 0.$((10 - $1))\"\ntouch began$1\nwhile [ ! -e began1 ] || [ ! -e began2 ]; do sleep 0.01; done\necho \"Result: accuracy: 0.$((5 + $1)) f1: 0.3\"\n",
+		"own.yaml": "method: grid\nmetric:\ncommand: [sh, train.sh, '${x}']\nparameters: {x: {values: [1, 2]}}\n",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.Swath(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
+		Says(t, "because the program prints accuracy, f1", "best trial: in doubt", `best trial 1   0.7         "Result: accuracy: {}"`)
+}
+
+// A program may have constants in place of options, modules where Python does not look, and a GPU in mind that this machine lacks. It may need
+// a value that nobody can guess. It still trains in the first sweep.
+func TestRunOfAProgramThatNeedsHelp(t *testing.T) {
+	dir, home := t.TempDir(), t.TempDir()
+	t.Chdir(dir)
+	if err := os.Mkdir("scripts", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{
+		"own.py": "def measure(lr): return (lr - 0.2) ** 2\n",
+		"scripts/train.py": "import argparse\nimport own\nparser = argparse.ArgumentParser()\nparser.add_argument('data')\nparser.add_argument('--save', default='model.pt')\nargs = parser.parse_args()\n" +
+			"lr = 0.1\ndevice = 'cuda'\nassert device == 'cpu', 'no CUDA here'\nassert args.data == 'faces'\nwith open(args.save, 'x') as f: pass\nprint(f'val_loss={own.measure(lr)}')\n",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.SwathWith(t, answering(t, "faces\ny"), "run", "scripts/train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
+		Says(t, "scripts/train.py needs a value for data:", "+lr = args.lr", "change scripts/train.py, write the sweep to train.yaml, and start it?", "best trial: 1 ")
+	changed, err := os.ReadFile("scripts/train.py")
+	if err != nil || !strings.Contains(string(changed), `parser.add_argument("--device", type=str, default='cuda')`) {
+		t.Errorf("%v, the program is\n%s", err, changed)
+	}
+	if kept, err := os.ReadFile("scripts/train.py.orig"); err != nil || !strings.Contains(string(kept), "\nlr = 0.1\n") {
+		t.Errorf("%v, the copy is\n%s", err, kept)
+	}
+	if st, err := os.Stat("scripts/train.py"); err != nil || st.Mode().Perm() != 0o755 {
+		t.Errorf("%v, the program's mode is %s", err, st.Mode())
+	}
+}
+
+// A program may read its settings from a file with a fixed name, and print its result without a name.
+func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
+	dir, home := t.TempDir(), t.TempDir()
+	t.Chdir(dir)
+	for name, text := range map[string]string{
+		"train.py":    "import json\nwith open('config.json') as f:\n    config = json.load(f)\nfor epoch in range(2):\n    loss = (config['lr'] - 0.5) ** 2 + epoch\n    print(epoch, loss)\n",
+		"config.json": `{"lr": 0.5, "device": "cuda"}`,
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
+		Says(t, `+with open(os.environ.get("CONFIG", 'config.json')) as f:`, "metric: {name: loss, goal: minimize}", "best trial: 1 ", "loss 0 at", "lr = 0.5")
+	if config, err := os.ReadFile("config.json"); err != nil || string(config) != `{"lr": 0.5, "device": "cuda"}` {
+		t.Errorf("%v, the program's own file is %s", err, config)
+	}
+}

@@ -1,0 +1,43 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// Who follows a sweep or a trial goes on when the coordinator was started again, and misses
+// nothing that happened meanwhile.
+func TestFollowersOutliveTheCoordinator(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "followed", 3, "")
+	home := t.TempDir()
+	c, addr := harness.Coordinator(t, home)
+	harness.Worker(t, addr, "--slots", "3")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(3)
+	events := harness.Start(t, "watch", "followed", "--coordinator", addr, "--json")
+	events.Printed(`"event":"sweep"`)
+	onHome := harness.Start(t, "watch", "followed", "--home", home)
+	output := harness.Start(t, "logs", "followed/0", "--coordinator", addr, "--follow")
+	output.Printed(`step=1`)
+	testutil.Until(t, "the other watcher", func() bool { return strings.Contains(onHome.Stderr(), "0/3") })
+	c.Kill()
+	for _, p := range []*harness.Process{events, onHome, output} {
+		testutil.Until(t, "the followers to notice", func() bool { return strings.Contains(p.Stderr(), "waiting until it is back") })
+	}
+	g.Open()
+	g.Gone()
+	harness.Start(t, "coordinator", "--home", home, "--listen", addr).Printed("coordinator ready")
+	if o := events.Wait().Want(t, 0); strings.Count(o.Out, `"event":"trial"`) != 3 || strings.Count(o.Out, `"event":"end"`) != 1 {
+		t.Errorf("want the ends of three trials and of the sweep, each once:\n%s", o.Out)
+	}
+	onHome.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	if got, want := output.Wait().Want(t, 0).Out, harness.Swath(t, "logs", "followed/0", "--home", home).Want(t, 0).Out; got != want {
+		t.Errorf("the follower printed\n%s, want\n%s", got, want)
+	}
+}

@@ -1,0 +1,206 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// shellSweep writes a sweep file whose trials run a shell script; more is added to it. The
+// script knows its parameters as $1, "x=1", and the folder of the file as $dir.
+func shellSweep(t *testing.T, name, script, more string) (file, dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	script = fmt.Sprintf("dir='%s'\n%s\n", dir, script)
+	if err := os.WriteFile(filepath.Join(dir, "trial.sh"), []byte(script), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	file = filepath.Join(dir, name+".yaml")
+	text := fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args_no_hyphens}\"]\n%s\n", name, more)
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return file, dir
+}
+
+// column is a column of a sweep's results, by index.
+func column(t *testing.T, addr, sweep, name string) []string {
+	t.Helper()
+	o := harness.Swath(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", name, "--sort", "index").Want(t, 0)
+	return strings.Split(strings.TrimSpace(o.Out), "\n")[1:]
+}
+
+func all(list []string, is string) bool {
+	return !slices.ContainsFunc(list, func(x string) bool { return x != is })
+}
+
+// A sweep that cannot work is paused before all of it has failed, and goes on when a user has
+// mended it.
+func TestAllFailAlike(t *testing.T) {
+	t.Parallel()
+	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then exit 0; fi
+echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 40}}")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	status := func() harness.Outcome {
+		return harness.Swath(t, "status", "hopeless", "--coordinator", addr).Want(t, 0)
+	}
+	testutil.Until(t, "the sweep to be paused", func() bool { return strings.Contains(status().Out, "paused") })
+	status().Says(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
+	harness.Swath(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).Says(t, "the sweep is paused", "all failed with the same error")
+	watcher := harness.Start(t, "watch", "hopeless", "--coordinator", addr)
+	testutil.Until(t, "the watcher to hear of it", func() bool { return strings.Contains(watcher.Stderr(), ", paused: its first") })
+	if strings.Contains(watcher.Stderr(), " left") {
+		t.Errorf("a paused sweep is said to end some time:\n%s", watcher.Stderr())
+	}
+	failed := 0
+	testutil.Until(t, "what ran then to end", func() bool {
+		states := column(t, addr, "hopeless", "state")
+		// What the worker held for later and gave back has a record, too.
+		states = slices.DeleteFunc(states, func(s string) bool { return s == "pending" })
+		failed = len(states)
+		return all(states, "failed")
+	})
+	if failed < 10 || failed > 14 {
+		t.Errorf("%d trials failed before the sweep was paused, want the first 10, and what ran then", failed)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "mended"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "resume", "hopeless", "--coordinator", addr).Want(t, 0)
+	watcher.Wait().Want(t, 1).Says(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
+	harness.Swath(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
+	harness.Swath(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).Says(t, "40 trials: 40 finished")
+}
+
+// A worker that fails whatever it is given, and fast, neither eats the sweep nor has it paused:
+// it is cordoned, and what it spoilt runs elsewhere, uncharged.
+func TestBrokenWorkerIsSetAside(t *testing.T) {
+	t.Parallel()
+	file, dir := shellSweep(t, "one-broken", `if [ -e "$SWATH_CHECKPOINT_DIR/../../../../../broken" ]; then echo "CUDA error: no device" >&2; exit 1; fi
+while [ ! -e "$dir/go" ]; do sleep 0.02; done
+echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, min: 1, max: 30}}")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	bad := t.TempDir()
+	if err := os.WriteFile(filepath.Join(bad, "broken"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.Worker(t, addr, "--slots", "1", "--name", "good")
+	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	p := harness.Start(t, "worker", "--home", bad, "--coordinator", addr, "--slots", "2", "--name", "bad")
+	p.Printed("ready")
+	spoilt := func() int {
+		n := 0
+		for _, s := range column(t, addr, "one-broken", "state") {
+			if s == "failed" {
+				n++
+			}
+		}
+		return n
+	}
+	testutil.Until(t, "the broken worker to spoil trials", func() bool { return spoilt() >= 10 })
+	harness.Swath(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).Says(t, "worker bad gets no trials of this sweep for now")
+	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).Says(t, "30 trials: 30 finished")
+	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Says(t, "drained", "trials in a row failed on this worker while others finished on other workers; the last error: exit code 1: CUDA error: no device")
+	if on := column(t, addr, "one-broken", "worker"); !all(on, "good") {
+		t.Errorf("the trials finished on %v", on)
+	}
+	harness.Swath(t, "drain", "bad", "--undo", "--coordinator", addr).Want(t, 0).Says(t, "worker bad is idle")
+}
+
+// A drained worker finishes what it runs, and stays drained when its agent is started again.
+// Of two sweeps the one of the higher priority is served first, though it came later.
+func TestDrainAndPriority(t *testing.T) {
+	t.Parallel()
+	low := harness.NewGated(t, "low", 3, "")
+	high := harness.NewGated(t, "high", 2, "priority: 1")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	home := t.TempDir()
+	agent := func() *harness.Process {
+		p := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--name", "w", "--grace", "1s")
+		p.Printed("ready")
+		return p
+	}
+	p := agent()
+	harness.Swath(t, "submit", low.File, "--coordinator", addr).Want(t, 0)
+	low.Await(1)
+	harness.Swath(t, "drain", "w", "--coordinator", addr).Want(t, 0).Says(t, "worker w is drained")
+	harness.Swath(t, "submit", high.File, "--coordinator", addr).Want(t, 0)
+	low.Open(low.Began()[0][0])
+	testutil.Until(t, "the trial to end, and what waited behind it to be given back", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "low", "--coordinator", addr).Want(t, 0).Out, "1/3 ended: 1 finished, 0 failed, 0 cancelled; 0 running")
+	})
+	p.Stop().Want(t, 0)
+	agent()
+	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Says(t, "drained by a user")
+	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Says(t, "no worker takes trials (worker w: drained by a user)")
+	harness.Swath(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).Says(t, "sweep high of priority 1 is served first")
+	harness.Swath(t, "drain", "w", "--undo", "--coordinator", addr).Want(t, 0)
+	high.Await(1)
+	high.Open()
+	high.Await(2)
+	harness.Swath(t, "watch", "high", "--coordinator", addr).Want(t, 0)
+	low.Open()
+	harness.Swath(t, "watch", "low", "--coordinator", addr).Want(t, 0).Says(t, "3 trials: 3 finished")
+	if got := low.Times(); !slices.Equal(got, []int{1, 1, 1}) {
+		t.Errorf("the trials began %v times", got)
+	}
+}
+
+// What runs when a sweep is paused goes on, nothing else begins until it is resumed; its time
+// limit ends it in either case.
+func TestPauseAndTimeLimit(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "limited", 4, "time_limit: 6s")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr, "--slots", "1")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(1)
+	harness.Swath(t, "pause", "limited", "--coordinator", addr).Want(t, 0).Says(t, "limited is paused")
+	g.Open(g.Began()[0][0])
+	status := func() harness.Outcome { return harness.Swath(t, "status", "limited", "--coordinator", addr).Want(t, 0) }
+	testutil.Until(t, "the running trial to finish", func() bool { return strings.Contains(status().Out, "1/4 ended: 1 finished") })
+	status().Says(t, "paused: by a user", "0 running")
+	harness.Swath(t, "resume", "limited", "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	harness.Swath(t, "watch", "limited", "--coordinator", addr).Want(t, 0).Says(t, " cancelled")
+	status().Says(t, "cancelled: it reached its time limit of 6s")
+	g.Gone()
+}
+
+// A trial that runs out of memory beside others is run alone, on the house; alone, it is its
+// own fault.
+func TestOutOfMemoryRunsAlone(t *testing.T) {
+	t.Parallel()
+	// The first trial needs more than is there while others run. The file runs-first makes sure that its first attempt is not alone, however fast it is.
+	file, dir := shellSweep(t, "hungry", `echo "$1 $$ begins" >> "$dir/log"
+if [ "$1" = x=1 ]; then
+	for p in 1 2 3 4 5; do for other in "$dir"/runs-*; do
+		if [ -e "$other" ]; then rm -f "$dir/runs-first"; echo "torch.cuda.OutOfMemoryError: CUDA out of memory. Tried to allocate 2.00 GiB" >&2; exit 1; fi
+	done; sleep 0.1; done
+else
+	: > "$dir/runs-$$"; sleep 0.3; rm "$dir/runs-$$"
+fi`, "parameters: {x: {distribution: int_uniform, min: 1, max: 6}}")
+	_, addr := harness.Coordinator(t, t.TempDir())
+	if err := os.WriteFile(filepath.Join(dir, "runs-first"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	harness.Worker(t, addr, "--slots", "2")
+	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	harness.Swath(t, "watch", "hungry", "--coordinator", addr).Want(t, 0).Says(t, "6 trials: 6 finished")
+	if got := column(t, addr, "hungry", "attempts"); !slices.Equal(got, []string{"2", "1", "1", "1", "1", "1"}) {
+		t.Errorf("attempts %v", got)
+	}
+}

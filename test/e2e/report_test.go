@@ -1,0 +1,68 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+func TestReport(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := harness.FakeSweep(t, "rates", "method: grid\nrepeat: 2\nparameters: {lr: {values: [0.1, 1.0]}, steps: {value: 4}}")
+	harness.Swath(t, "run", file, "--home", home, "--name", "rates", "--slots", "2").Want(t, 0)
+	page, text := filepath.Join(dir, "r.html"), filepath.Join(dir, "my report.md")
+	harness.Swath(t, "report", "rates", "-o", page, "--home", home).Want(t, 0).Says(t, page+": the report")
+	harness.Swath(t, "report", "rates", "rates", "-o", text, "--home", home).Want(t, 0).Says(t, text+": the report")
+	b, err := os.ReadFile(page)
+	if err != nil || !strings.Contains(string(b), "Best is lr") {
+		t.Errorf("the page does not tell the best: %v\n%.2000s", err, b)
+	}
+	if b, err = os.ReadFile(text); err != nil || !strings.Contains(string(b), "](my%20report-figures/rates-curves.svg)") {
+		t.Errorf("the Markdown does not show the curves: %v\n%s", err, b)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "my report-figures", "rates-curves-2.svg")); err != nil {
+		t.Error(err)
+	}
+	harness.Swath(t, "report", "rates", "--home", home).Want(t, 2).Says(t, "-o FILE")
+	harness.Swath(t, "report", "-o", page, "--home", home).Want(t, 2).Says(t, "name one sweep or more")
+	harness.Swath(t, "report", "rates", "-o", filepath.Join(dir, "none", "r.html"), "--home", home).Want(t, 2).Says(t, "cannot write the report")
+	harness.Swath(t, "report", "rates", "--where", "lr > 5", "-o", page, "--home", home).Want(t, 2).Says(t, "lr > 5")
+}
+
+// The report learns the earlier attempts of a trial from the records in the home.
+func TestReportOfATrialWithTwoAttempts(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := harness.Write(t, "s.yaml", "method: grid\nretries: 1\nmetric: {name: loss, goal: minimize}\n"+
+		"command: [sh, -c, 'echo loss=$1; test $SWATH_ATTEMPT = 2', sh, '${x}']\nparameters: {x: {values: [3]}}\n")
+	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	text := filepath.Join(dir, "r.md")
+	harness.Swath(t, "report", "s", "-o", text, "--home", home).Want(t, 0)
+	const want = "1 earlier attempt (1 exit): the times of the trials include all attempts"
+	if b, err := os.ReadFile(text); err != nil || !strings.Contains(string(b), want) {
+		t.Errorf("the report does not say %q: %v\n%s", want, err, b)
+	}
+}
+
+// A trial reports its loss long before its first accuracy, and may fail in between. The other trials still have curves.
+func TestFiguresWhereSomeTrialsLackTheMetric(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := harness.Write(t, "s.yaml", "method: grid\nmetric: {name: acc, goal: maximize}\nmetrics: [acc, loss]\nparameters: {x: {values: [1, 2, 3]}}\n"+
+		"command: [sh, -c, 'echo loss=2; echo loss=1; test $1 != 3 && echo acc=0.$1 && echo acc=0.9$1', sh, '${x}']\n")
+	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 1)
+	harness.Swath(t, "plot", "s", "--home", home).Want(t, 0)
+	harness.Swath(t, "plot", "s", "curves", "-o", filepath.Join(dir, "c.svg"), "--home", home).Want(t, 0).Says(t, "acc over the steps")
+	harness.Swath(t, "plot", "s", "curves", "--metric", "accc", "--home", home).Want(t, 2).Says(t, "accc")
+	harness.Swath(t, "report", "s", "--where", "x == 3", "-o", filepath.Join(dir, "none.md"), "--home", home).Want(t, 0)
+	harness.Swath(t, "report", "s", "-o", filepath.Join(dir, "all.md"), "--home", home).Want(t, 0)
+	if _, err := os.Stat(filepath.Join(dir, "all-figures", "curves.svg")); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,81 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// Sweeps are removed where no coordinator runs and where one does; one that has not ended,
+// and one whose results others took over, are refused, and then nothing is removed.
+func TestRm(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	first := harness.FakeSweep(t, "first", "method: grid\nreuse: true\ncheckpoints: {keep_last: 1}\nparameters: {x: {values: [0.25, 0.5]}}")
+	at := []string{"--home", home}
+	for _, name := range []string{"first", "second", "third"} {
+		harness.Swath(t, "run", first, "--home", home, "--name", name).Want(t, 0)
+	}
+	harness.Swath(t, append(at, "rm", "first")...).Want(t, 2).Says(t, "--yes")
+	harness.Swath(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).Says(t, `no sweep "nobody"`)
+	harness.Swath(t, append(at, "rm", "first", "--yes")...).Want(t, 2).Says(t, "the series and logs of results that", `"second"`, `"third"`)
+	harness.Swath(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).Says(t, "third is removed, with 2 trials", "second is removed")
+	o := harness.Swath(t, append(at, "rm", "first", "--yes", "--json")...).Want(t, 0)
+	var gone struct {
+		Name     string
+		Finished int
+	}
+	if err := json.Unmarshal([]byte(o.Out), &gone); err != nil || gone.Name != "first" || gone.Finished != 2 {
+		t.Errorf("%v: %q", err, o.Out)
+	}
+	harness.Swath(t, append(at, "results", "first")...).Want(t, 2).Says(t, `no sweep "first"`)
+	for _, folder := range []string{"logs", "checkpoints"} {
+		if left, _ := os.ReadDir(filepath.Join(home, folder)); len(left) != 0 {
+			t.Errorf("left in %s: %v", folder, left)
+		}
+	}
+	// Nothing is there to be reused any more.
+	if o := harness.Swath(t, "run", first, "--home", home).Want(t, 0); o.Err != "" {
+		o.Says(t, "first: 2 trials: 2 finished")
+	}
+
+	_, addr := harness.Coordinator(t, home)
+	at = []string{"--coordinator", addr}
+	harness.Swath(t, append(at, "submit", first, "--name", "waits", "--no-reuse")...).Want(t, 0)
+	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).Says(t, "waits", "has not ended", "cancel it first")
+	harness.Swath(t, append(at, "cancel", "waits")...).Want(t, 0)
+	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 0).Says(t, "first is removed", "waits is removed")
+	if o := harness.Swath(t, append(at, "ls", "--json")...).Want(t, 0); o.Out != "" {
+		t.Errorf("left are\n%s", o.Out)
+	}
+}
+
+// A sweep whose run was killed is cancelled where no coordinator runs, and can be removed then;
+// what still runs of it is ended by the next run on the home. Other sweeps are left alone.
+func TestCancelWhereNoCoordinatorRuns(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	kept, gone := harness.NewGated(t, "kept", 3, ""), harness.NewGated(t, "gone", 4, "")
+	run := harness.Start(t, "run", kept.File, "--home", home, "--slots", "2", "--grace", "1s")
+	kept.Await(2)
+	run.Signal(os.Interrupt)
+	run.Wait().Want(t, 130)
+	run = harness.Start(t, "run", gone.File, "--home", home, "--slots", "2")
+	gone.Await(2)
+	run.Kill()
+	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 2).Says(t, "cancel it first")
+	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Says(t, "gone is cancelled", "0 being stopped")
+	harness.Swath(t, "status", "gone", "--home", home).Want(t, 0).Says(t, "cancelled", "0 running")
+	harness.Swath(t, "status", "kept", "--home", home).Want(t, 0).Says(t, "running", "0/3 ended")
+	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Says(t, "gone is cancelled") // which changes nothing
+	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 0).Says(t, "gone is removed")
+
+	kept.Open()
+	harness.Swath(t, "run", kept.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "3 trials: 3 finished")
+	gone.Gone()
+}

@@ -1,0 +1,71 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// TestRoles: every role may do what the manual's table says, and nothing else. What changes a sweep of another person needs --yes.
+func TestRoles(t *testing.T) {
+	t.Parallel()
+	manual, err := os.ReadFile("../../docs/cluster.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, ok := strings.Cut(string(manual), "| verbs | viewer | user | admin |\n|---|---|---|---|\n")
+	if table, _, _ = strings.Cut(table, "\n\n"); !ok || table == "" {
+		t.Fatal("the manual has no table of the roles")
+	}
+	home, dir := t.TempDir(), t.TempDir()
+	_, addr, secret := harness.Encrypted(t, home)
+	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--name", "box", "--gpus", "none").Printed("worker .* ready")
+	file, csv := harness.FakeSweep(t, "roles", "method: grid\nparameters: {x: {values: [1, 2]}}"), harness.Write(t, "runs.csv", "lr,loss\n0.1,2\n")
+	other := harness.FakeSweep(t, "other", "method: grid\nparameters: {x: {values: [1, 2]}}\npriority: 1")
+	arguments := map[string]string{
+		"ls": "", "status": "SWEEP", "watch": "SWEEP", "results": "SWEEP", "series": "SWEEP", "logs": "SWEEP/0", "explain": "SWEEP/0", "log": "", "usage": "", "workers": "",
+		"submit": file + " --name SWEEP-2", "edit": "SWEEP " + other, "pause": "SWEEP", "resume": "SWEEP", "cancel": "SWEEP", "stop": "SWEEP/0",
+		"rerun": "SWEEP --failed", "extend": "SWEEP/0 x=3", "discard": "SWEEP/0", "reread": "SWEEP --metrics loss", "tag": "SWEEP/0 x", "import": csv + " --metric loss --name SWEEP-3", "rm": "SWEEP",
+		"drain": "box", "token": "ls", "backup": filepath.Join(dir, "SWEEP.tar"),
+	}
+	for i, role := range []string{"viewer", "user", "admin"} {
+		person, sweep := t.TempDir(), "of-"+role
+		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", person).Want(t, 0)
+		harness.Swath(t, "submit", file, "--name", sweep, "--home", home).Want(t, 0)
+		harness.Swath(t, "watch", sweep, "--home", home).Want(t, 0)
+		for row := range strings.Lines(table) {
+			cells := strings.Split(row, "|")
+			may := strings.TrimSpace(cells[2+i]) == "yes"
+			changes := strings.TrimSpace(cells[2]) == "no" && strings.TrimSpace(cells[3]) == "yes"
+			for _, m := range regexp.MustCompile("`([a-z]+)`").FindAllStringSubmatch(cells[1], -1) {
+				rest, known := arguments[m[1]]
+				if !known {
+					t.Fatalf("the test has no arguments for %s", m[1])
+				}
+				if m[1] == "rm" {
+					harness.Swath(t, "watch", sweep, "--home", home) // its trials may still be ending
+				}
+				args := append([]string{m[1], "--home", person, "--coordinator", addr}, strings.Fields(strings.ReplaceAll(rest, "SWEEP", sweep))...)
+				if changes && m[1] != "submit" && m[1] != "import" {
+					if o := harness.Swath(t, args...); may && (o.Code == 0 || !strings.Contains(o.Err, "confirm with --yes")) {
+						t.Errorf("%s changes the sweep of another person without a question: code %d, %s", m[1], o.Code, o.Err)
+					}
+					args = append(args, "--yes")
+				}
+				o := harness.Swath(t, args...)
+				if refused := strings.Contains(o.Err, "joined as "+role); refused == may {
+					t.Errorf("the manual says of %s for the role %s: %t, and it ends with code %d: %s", m[1], role, may, o.Code, o.Err)
+				}
+				if may && o.Code != 0 && !strings.Contains(o.Err, "ended") && !strings.Contains(o.Err, "finished") {
+					t.Errorf("%s fails for the role %s: %s", m[1], role, o.Err)
+				}
+			}
+		}
+	}
+}

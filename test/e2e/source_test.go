@@ -1,0 +1,129 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// The line of the objective is shown from the first value on, and follows the rules by which output is read.
+func TestTheLineOfTheObjective(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "lines", 2, "")
+	home := t.TempDir()
+	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
+	g.Await(1)
+	status := func() harness.Outcome { return harness.Swath(t, "status", "lines", "--home", home).Want(t, 0) }
+	testutil.Until(t, "the running trial's line", func() bool {
+		return strings.Contains(status().Out, `loss is read from lines such as "step=1 loss=0.1" (1 value in trial 0)`)
+	})
+	g.Open()
+	run.Wait().Want(t, 0).Says(t, `lines: loss is read from lines such as "step=1 loss=0.1"`)
+	if o := status(); !strings.Contains(o.Out, `"step=1 loss=0.1" (2 values in trial 0)`) {
+		t.Errorf("the status is\n%s", o.Out)
+	}
+	harness.Swath(t, "status", "lines", "--home", home, "--json").Want(t, 0).Says(t, `"read_from":{"metric":"loss","index":0,"line":"step=1 loss=0.1","values":2}`)
+	harness.Swath(t, "reread", "lines", "--home", home, "--metrics", `loss=^step=2 loss=([0-9.]+)`).Want(t, 0)
+	if o := status(); !strings.Contains(o.Out, `"step=2 loss=0.5" (1 value in trial 0)`) {
+		t.Errorf("after another rule, the status is\n%s", o.Out)
+	}
+}
+
+// The dashboard of a home on which nothing runs has the line, too.
+func TestTheLineOfTheObjectiveOnThePage(t *testing.T) {
+	t.Parallel()
+	file := harness.Write(t, "printed.yaml", "name: printed\nmethod: grid\nmetric: {name: loss}\ncommand: [echo, 'loss: 10.58']\nparameters: {x: {values: [1]}}\n")
+	home := t.TempDir()
+	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	ui := harness.Start(t, "ui", "--no-browser", "--home", home, "--http", "127.0.0.1:0")
+	r, err := http.Get(ui.Printed(`(http://\S+)`) + "api/sweeps/printed") //nolint:noctx // of this test's own server
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = r.Body.Close() }() // it was read
+	if b, err := io.ReadAll(r.Body); err != nil || !strings.Contains(string(b), `"read_from":{"metric":"loss","index":0,"line":"loss: 10.58","values":1}`) {
+		t.Errorf("the page gets %s, error %v", b, err)
+	}
+	ui.Stop()
+}
+
+// A program that reports its metrics is not said to be read from what it prints beside them.
+func TestReportedObjectivesHaveNoLine(t *testing.T) {
+	t.Parallel()
+	file := harness.Write(t, "reports.yaml", "name: reports\nmethod: grid\nmetric: {name: loss}\n"+
+		`command: [sh, -c, 'echo "{\"loss\": 0.25}" >> "$SWATH_REPORT"; echo "loss: 9"']`+"\nparameters: {x: {values: [1]}}\n")
+	home := t.TempDir()
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, "0.25")
+	if o := harness.Swath(t, "status", "reports", "--home", home).Want(t, 0); strings.Contains(o.Out, "is read from") {
+		t.Errorf("the status is\n%s", o.Out)
+	}
+}
+
+// Values that the program reports are not on any line.
+func TestSourceOfReportedValues(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	file := harness.Write(t, "reports.yaml", `method: grid
+metric: {name: loss}
+command: [sh, -c, 'echo "{\"metrics\":{\"loss\":$1}}" >> $SWATH_REPORT; echo "accuracy: 0.5"', sh, '${x}']
+parameters: {x: {values: [1, 2]}}
+`)
+	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Says(t, "loss comes from the report file, not from what the program prints (1 value in trial 0)", "the program also prints accuracy")
+	harness.Swath(t, "status", "reports", "--home", home, "--json").Want(t, 0).Says(t, `"read_from":{"metric":"loss","index":0,"line":"","values":1,"others":["accuracy"],"logger":"the report file"}`)
+}
+
+// A program that prints no result, but writes it to a file, has the value that each trial wrote. Trials that write one file side by side
+// have none, and that is said.
+func TestResultsInFiles(t *testing.T) {
+	t.Chdir(t.TempDir()) // the program writes there
+	file := harness.Write(t, "files.yaml", "name: files\nmethod: grid\nmetric: {name: score}\n"+
+		`command: [sh, -c, 'echo started; sleep 0.3; echo "{\"score\": {\"train\": 9, \"test\": $x}}" > out.json; sleep 0.1']`+"\nparameters: {x: {values: [1, 2]}}\n")
+	home := t.TempDir()
+	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
+	harness.Swath(t, "results", "files", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Says(t, "x,score\n1,1\n2,2\n")
+	harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).Says(t, "trials that run at the same time write this file", "max_concurrent_trials: 1")
+
+	// A file that has the trial's parameters in its name is its own, unless another trial that runs has them, too.
+	// So is any file among its artifacts.
+	for name, want := range map[string]string{"run-x$x": "x,score\n1,1\n2,2\n", "run-y$y": "x,score\n1,\n2,\n", "$SWATH_ARTIFACT_DIR/run": "x,score\n1,1\n2,2\n", "$out/run": "x,score\n1,1\n2,2\n"} {
+		file := harness.Write(t, "own.yaml", "name: own\nmethod: grid\nmetric: {name: score}\n"+
+			`command: [sh, -c, 'mkdir -p $out; echo "score: $x" > `+name+`.txt; sleep 0.5']`+"\nparameters: {x: {values: [1, 2]}, y: {value: 7}, out: {value: 'out/${trial}'}}\n")
+		home := t.TempDir()
+		harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
+		harness.Swath(t, "results", "own", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Says(t, want)
+	}
+}
+
+// Some programs end with a code other than 0 though nothing failed.
+func TestExitCodesThatAreNoFailure(t *testing.T) {
+	t.Parallel()
+	file := harness.Write(t, "codes.yaml", "name: codes\nmethod: grid\nmetric: {name: PSNR, goal: maximize}\n"+
+		`command: [sh, -c, 'echo "PSNR: $x"; exit 1']`+"\nparameters: {x: {values: [29.5]}}\n")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Says(t, "it printed a value of PSNR, and nothing about a failure")
+}
+
+// Trials whose objective stands on lines with other words may not be comparable.
+func TestTrialsThatPrintDifferentThings(t *testing.T) {
+	t.Parallel()
+	file := harness.Write(t, "chip.yaml", `name: chip
+method: grid
+metric: {name: cells, goal: minimize}
+command: [sh, -c, 'if [ "$x" = 1 ]; then echo Number of cells: 500; else echo Removed a total of 9 cells.; fi']
+parameters: {x: {values: [1, 2]}}
+`)
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Says(t, "the objective is in doubt: trial ", `"Removed of cells"`)
+}
+
+// A program that asks a question gets no answer. The question is shown, with a command that answers it.
+func TestAQuestionOfAProgram(t *testing.T) {
+	t.Parallel()
+	file := harness.Write(t, "asks.yaml", "name: asks\nmethod: grid\nmetric: {name: loss}\n"+
+		`command: [sh, -c, 'printf "Go on? [y/n]: "; echo "EOFError: EOF when reading a line" >&2; exit 1']`+"\nparameters: {x: {values: [1]}}\n")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Says(t, `the program asks "Go on? [y/n]:", and nobody answers`, "echo ANSWER | ")
+}

@@ -1,0 +1,48 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// A sweep whose trials are slow to begin is told of warm starts. With them, the results are the same, and explain says how
+// each trial was started.
+func TestWarmStarts(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("no python3 here")
+	}
+	dir, home := t.TempDir(), t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	write("train.py", `import json, sys, time
+time.sleep(1.5)
+for step in 1, 2, 3: print("step=%d loss=%s" % (step, sys.argv[1][5:]))
+`)
+	file := "program: train.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2, 3]}}\n"
+	harness.Swath(t, "run", write("slow.yaml", file), "--home", home, "--slots", "3").Want(t, 0).Says(t, "add `warm: true` to the sweep file")
+	o := harness.Swath(t, "run", write("quick.yaml", file+"warm: true\n"), "--home", home, "--slots", "1").Want(t, 0)
+	if strings.Contains(o.Err, "warm: true") {
+		t.Errorf("a sweep with warm starts is told of them:\n%s", o.Err)
+	}
+	columns := []string{"--home", home, "--format", "csv", "--columns", "lr,loss", "--sort", "index"}
+	slow, quick := harness.Swath(t, append([]string{"results", "slow"}, columns...)...), harness.Swath(t, append([]string{"results", "quick"}, columns...)...)
+	if slow.Out != quick.Out {
+		t.Errorf("without warm starts:\n%s\nwith them:\n%s", slow.Out, quick.Out)
+	}
+	for _, trial := range []string{"quick/0", "quick/2"} {
+		harness.Swath(t, "explain", trial, "--home", home).Want(t, 0).Says(t, "warm start: forked from a process")
+	}
+}

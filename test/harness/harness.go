@@ -1,0 +1,107 @@
+// Package harness runs swath for the black-box tests in test/smoke, test/e2e and test/system: in the test's own process ([Swath]), or
+// in a process that can be killed ([Start]). It also has the sweeps and projects that more than one of those packages uses.
+package harness
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+
+	"swath/cli"
+	"swath/home"
+	"swath/trainer/fake"
+	"swath/trainer/report"
+)
+
+// AsProgram is the environment variable that makes the test binary the swath program. Its
+// name does not begin with SWATH_, because trials do not inherit those.
+const AsProgram = "TEST_SWATH_PROGRAM"
+
+// Main is the TestMain of a package of black-box tests. It lets the test binary act as three programs: the tests; swath itself, so
+// that processes can be started and killed; and the fake trainer, if a worker started it as a trial's command.
+//
+// address replaces swath's default address, where the user's own coordinator may listen. Packages are tested concurrently, so each
+// needs its own.
+func Main(m *testing.M, address string) {
+	home.DefaultAddress = address
+	switch {
+	case report.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
+		os.Exit(runFake())
+	case os.Getenv(AsProgram) != "", report.Attempted():
+		os.Exit(cli.Main())
+	case len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-"):
+		// It was to run as the program, and its environment was lost on the way. All tests would run, and start it again.
+		fmt.Fprintln(os.Stderr, "the test binary was started as swath, without its environment")
+		os.Exit(1)
+	}
+	// A user's settings must not decide, and whatever a test forgets to say must not reach
+	// the user's own sweeps.
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "SWATH_") {
+			if err := os.Unsetenv(name); err != nil {
+				panic(err)
+			}
+		}
+	}
+	for _, name := range []string{"SWATH_HOME", "SWATH_DATA"} {
+		if err := os.Setenv(name, filepath.Join(os.TempDir(), "swath-test-nobody-uses-this")); err != nil {
+			panic(err)
+		}
+	}
+	atOnce(6)
+	os.Exit(m.Run())
+}
+
+// atOnce lets so many tests run at the same time, unless the command line says how many: they wait for processes more than
+// they compute.
+func atOnce(n int) {
+	flag.Parse()
+	said := false
+	flag.Visit(func(f *flag.Flag) { said = said || f.Name == "test.parallel" })
+	if n > runtime.GOMAXPROCS(0) && !said {
+		if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
+			panic(err)
+		}
+	}
+}
+
+func runFake() int {
+	session, err := report.FromEnv()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return session.Finish(fake.Run(context.Background(), session))
+}
+
+// Write makes a file in a new folder and returns its path.
+func Write(t *testing.T, name, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// Self is the test binary's path, for the command of a sweep file.
+func Self(t *testing.T) string {
+	t.Helper()
+	path, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// FakeSweep writes a sweep file that runs the fake trainer; more is added to it.
+func FakeSweep(t *testing.T, name, more string) string {
+	t.Helper()
+	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, Self(t), more))
+}

@@ -1,0 +1,105 @@
+package harness
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/cli"
+	"swath/internal/testutil"
+)
+
+// Outcome is what a command line came to.
+type Outcome struct {
+	Args     []string
+	Code     int
+	Out, Err string
+}
+
+// Swath runs a command line in this process.
+func Swath(t *testing.T, args ...string) Outcome {
+	t.Helper()
+	return SwathWith(t, nil, args...)
+}
+
+// SwathWith is [Swath] with standard input.
+func SwathWith(t *testing.T, stdin io.Reader, args ...string) Outcome {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Patience)
+	defer cancel()
+	if stdin == nil {
+		stdin = strings.NewReader("")
+	}
+	var out, err bytes.Buffer
+	code := cli.Run(ctx, args, stdin, &out, &err)
+	if ctx.Err() != nil {
+		t.Fatalf("swath %s hung\n%s%s", strings.Join(args, " "), &out, &err)
+	}
+	return Outcome{args, code, out.String(), err.String()}
+}
+
+// Want fails the test unless the command line ended with the exit code.
+func (o Outcome) Want(t *testing.T, code int) Outcome {
+	t.Helper()
+	if o.Code != code {
+		t.Fatalf("swath %s: exit code %d, want %d\n%s%s", strings.Join(o.Args, " "), o.Code, code, o.Out, o.Err)
+	}
+	return o
+}
+
+// Says fails the test unless standard output and error together hold all the texts.
+func (o Outcome) Says(t *testing.T, texts ...string) Outcome {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(o.Out+o.Err, text) {
+			t.Errorf("swath %s: nothing about %q in\n%s%s", strings.Join(o.Args, " "), text, o.Out, o.Err)
+		}
+	}
+	return o
+}
+
+// Transcript is the outcome as golden files have it.
+func (o Outcome) Transcript() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "$ swath %s\n", strings.Join(o.Args, " "))
+	section := func(name, text string) {
+		if text == "" {
+			return
+		}
+		fmt.Fprintf(&b, "--- %s\n%s", name, text)
+		if !strings.HasSuffix(text, "\n") {
+			b.WriteString("(no newline)\n")
+		}
+	}
+	section("stdout", o.Out)
+	section("stderr", o.Err)
+	fmt.Fprintf(&b, "--- exit code %d\n", o.Code)
+	return b.String()
+}
+
+// Scrub replaces what differs from run to run: the texts given, pairs of old and new, times
+// and the ids of sweeps.
+func Scrub(text string, pairs ...string) string {
+	text = strings.NewReplacer(append(pairs, os.TempDir(), "$TMPDIR")...).Replace(text)
+	for _, s := range []struct {
+		what *regexp.Regexp
+		with string
+	}{
+		{regexp.MustCompile(`\b20\d\d-\d\d-\d\dT[0-9:.]+Z`), "TIMESTAMP"},
+		{regexp.MustCompile(`\b20\d\d-\d\d-\d\d \d\d:\d\d:\d\d`), "DATE AND TIME"},
+		{regexp.MustCompile(`\bs[0-9a-f]{12}\b`), "SWEEP-ID"},
+		{regexp.MustCompile(`"by":"[^"]*"`), `"by":"USER"`},
+		{regexp.MustCompile(`after [0-9.hms]+`), "after TIME"},
+		{regexp.MustCompile(`trainers are [a-z, ]+`), "trainers are TRAINERS"},
+		{regexp.MustCompile(`known are [a-z, -]+`), "known are SETTINGS"},
+		{regexp.MustCompile(`127\.0\.0\.1:\d{2,5}`), "127.0.0.1:PORT"},
+	} {
+		text = s.what.ReplaceAllString(text, s.with)
+	}
+	return text
+}

@@ -1,0 +1,174 @@
+package harness
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"swath/internal/testutil"
+)
+
+// Process is a swath in a process of its own.
+type Process struct {
+	t    *testing.T
+	Cmd  *exec.Cmd
+	Args []string
+
+	mu       sync.Mutex
+	out, err bytes.Buffer
+
+	copied sync.WaitGroup
+	Ended  chan struct{}
+}
+
+// Start starts swath as a process. It is killed at the end of the test, if it lives then.
+func Start(t *testing.T, args ...string) *Process {
+	t.Helper()
+	return Launch(t, exec.Command(Self(t), args...), args)
+}
+
+// Launch starts a command line that is swath with these arguments, or a program that gives way to it.
+func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
+	t.Helper()
+	p := &Process{t: t, Args: args, Cmd: cmd, Ended: make(chan struct{})}
+	p.Cmd.Env = append(os.Environ(), AsProgram+"=1")
+	p.pipe(p.Cmd.StdoutPipe, &p.out)
+	p.pipe(p.Cmd.StderrPipe, &p.err)
+	if err := p.Cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		p.copied.Wait()
+		_ = p.Cmd.Wait() // the exit code is in the state
+		close(p.Ended)
+	}()
+	t.Cleanup(func() {
+		_ = p.Cmd.Process.Kill() // it may have ended
+		<-p.Ended
+	})
+	return p
+}
+
+func (p *Process) pipe(open func() (io.ReadCloser, error), into *bytes.Buffer) {
+	r, err := open()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	p.copied.Go(func() {
+		lines := bufio.NewReader(r)
+		for {
+			line, err := lines.ReadString('\n')
+			p.mu.Lock()
+			into.WriteString(line)
+			p.mu.Unlock()
+			if err != nil {
+				return
+			}
+		}
+	})
+}
+
+// Stdout returns what the process has written to standard output so far.
+func (p *Process) Stdout() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.out.String()
+}
+
+// Stderr returns what the process has written to standard error so far.
+func (p *Process) Stderr() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.err.String()
+}
+
+// Printed waits until standard output matches, and returns the first group.
+func (p *Process) Printed(pattern string) string {
+	p.t.Helper()
+	re := regexp.MustCompile(pattern)
+	for end := time.Now().Add(testutil.Patience); ; time.Sleep(10 * time.Millisecond) {
+		if m := re.FindStringSubmatch(p.Stdout()); m != nil {
+			return m[len(m)-1]
+		}
+		select {
+		case <-p.Ended:
+			if !re.MatchString(p.Stdout()) {
+				p.t.Fatalf("swath %s ended without printing %q:\n%s%s", strings.Join(p.Args, " "), pattern, p.Stdout(), p.Stderr())
+			}
+		default:
+		}
+		if time.Now().After(end) {
+			p.t.Fatalf("swath %s never printed %q:\n%s%s", strings.Join(p.Args, " "), pattern, p.Stdout(), p.Stderr())
+		}
+	}
+}
+
+// Signal sends a signal, unless the process has ended.
+func (p *Process) Signal(s os.Signal) {
+	p.t.Helper()
+	if err := p.Cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		p.t.Fatal(err)
+	}
+}
+
+// Kill kills it as a crash would, and waits until it is gone.
+func (p *Process) Kill() {
+	p.t.Helper()
+	p.Signal(syscall.SIGKILL)
+	<-p.Ended
+}
+
+// Wait waits for its end.
+func (p *Process) Wait() Outcome {
+	p.t.Helper()
+	select {
+	case <-p.Ended:
+	case <-time.After(testutil.Patience):
+		p.t.Fatalf("swath %s never ended:\n%s%s", strings.Join(p.Args, " "), p.Stdout(), p.Stderr())
+	}
+	return Outcome{p.Args, p.Cmd.ProcessState.ExitCode(), p.Stdout(), p.Stderr()}
+}
+
+// Stop ends it in order.
+func (p *Process) Stop() Outcome {
+	p.t.Helper()
+	p.Signal(syscall.SIGTERM)
+	return p.Wait()
+}
+
+// Coordinator starts one on a home and returns its address.
+func Coordinator(t *testing.T, home string, args ...string) (*Process, string) {
+	t.Helper()
+	p := Start(t, append([]string{"coordinator", "--home", home, "--listen", "127.0.0.1:0"}, args...)...)
+	return p, p.Printed(`coordinator ready at (\S+)`)
+}
+
+// WorkerHome returns a folder for a worker. When the test ends, the keeper may still write how the last trials ended, while the
+// folder is removed.
+func WorkerHome(t *testing.T) string {
+	t.Helper()
+	home := t.TempDir()
+	t.Cleanup(func() {
+		for end := time.Now().Add(testutil.Patience); os.RemoveAll(home) != nil && time.Now().Before(end); {
+			time.Sleep(10 * time.Millisecond)
+		}
+	})
+	return home
+}
+
+// Worker starts one with a home of its own, and waits until it is accepted.
+func Worker(t *testing.T, addr string, args ...string) *Process {
+	t.Helper()
+	p := Start(t, append([]string{"worker", "--home", WorkerHome(t), "--coordinator", addr, "--grace", "1s"}, args...)...)
+	p.Printed(`worker \S+ ready`)
+	return p
+}

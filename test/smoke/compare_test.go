@@ -1,0 +1,25 @@
+package smoke_test
+
+import (
+	"testing"
+
+	"swath/test/harness"
+)
+
+// What differs is told, and trials of the two sweeps that share parameters are compared as pairs.
+func TestCompare(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	for name, values := range map[string]string{"short": "lr: {values: [0.25, 0.5]}\n  steps: {value: 2}", "long": "lr: {values: [0.25, 0.5, 0.75]}\n  steps: {value: 4}"} {
+		file := harness.FakeSweep(t, name, "method: grid\nparameters:\n  "+values)
+		harness.Swath(t, "run", file, "--home", home, "--name", name, "--slots", "2").Want(t, 0)
+	}
+	harness.Swath(t, "compare", "short", "long", "--home", home).Want(t, 0).
+		Says(t, "\nsteps ", "mean(best.loss)", "loss is the same in all 2 pairs of trials with the same lr")
+	harness.Swath(t, "compare", "long/0", "long/1", "--home", home).Want(t, 0).Says(t, "lr ", "0.25", "0.5", "other properties are the same")
+	harness.Swath(t, "compare", "long/0", "long/1", "--home", home, "--json").Want(t, 0).
+		Says(t, `{"compared":["long/0","long/1"]`, `{"kind":"parameter","name":"lr","values":[0.25,0.5]}`)
+	harness.Swath(t, "compare", "long/0", "long/7", "--home", home).Want(t, 2).Says(t, "long/0 to long/2")
+	harness.Swath(t, "results", "--sweeps", "long,short", "--group-by", "lr", "--pivot", "sweep", "--home", home).Want(t, 0).
+		Says(t, "sweep=long", "sweep=short")
+}

@@ -1,0 +1,39 @@
+package smoke_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"swath/test/harness"
+)
+
+const oneTrial = "name: one\nmethod: grid\ncommand: [echo]\nparameters: {a: {value: 1}}\n"
+
+// A value in a settings file is the text that is written: 3.10 is no number.
+func TestSettingsAreAsWritten(t *testing.T) {
+	dir := t.TempDir()
+	sweep := harness.Write(t, "one.yaml", oneTrial)
+	t.Chdir(dir)
+	t.Setenv("SWATH_HOME", "") // it would win
+	if err := os.WriteFile("swath.yaml", []byte("home: 3.10\nslots: 08\nlabel: {Zone: 007}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "run", sweep).Want(t, 0)
+	if _, err := os.Stat(filepath.Join(dir, "3.10", "state.db")); err != nil {
+		t.Error(err)
+	}
+}
+
+// A sweep file may have the name of the settings file, and neither is taken for the other.
+func TestASweepCalledSwath(t *testing.T) {
+	home := t.TempDir()
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("swath.yaml", []byte(oneTrial), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "plan", "swath.yaml", "--home", home).Want(t, 0).Says(t, "1 trial")
+	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Says(t, "it is a sweep file", "swath run swath.yaml")
+	settings := harness.Write(t, "my.yaml", "slots: 2\nhome: "+home+"\n")
+	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Says(t, "is a settings file")
+}

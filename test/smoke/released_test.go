@@ -1,0 +1,159 @@
+//go:build unix
+
+package smoke_test
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// Today's program gives the answers that the released one gave. It may tell more. Whoever only asks
+// leaves the home as it was, so that the released program can still use it.
+func TestReleasedHomeIsRead(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		before := harness.StateOf(t, home)
+		for command, answer := range harness.Answers(t, filepath.Join(dir, "answers.txt")) {
+			o := harness.Swath(t, append(strings.Fields(command), "--home", home)...).Want(t, 0)
+			harness.SameAnswer(t, command, answer, o, harness.Corrected[command])
+		}
+		if after := harness.StateOf(t, home); !bytes.Equal(before, after) {
+			t.Error("questions changed the records")
+		}
+	})
+}
+
+// What was interrupted under the released program is finished by today's, from the
+// checkpoints; a sweep that rests is left alone until its own command is given.
+func TestReleasedHomeGoesOn(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, _, home string) {
+		run := func(name string) []harness.Row {
+			t.Helper()
+			file := filepath.Join(harness.ReleasedDir, "sweeps", name+".yaml")
+			harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--gpus", "none").Want(t, 0)
+			rows := harness.ParseRows(t, harness.Swath(t, "results", name, "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
+			for _, r := range rows {
+				if r.State != "finished" {
+					t.Errorf("%s/%d is %s", name, r.Index, r.State)
+				}
+			}
+			return rows
+		}
+		states := func(name string) (list []string) {
+			t.Helper()
+			for _, r := range harness.ParseRows(t, harness.Swath(t, "results", name, "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)) {
+				list = append(list, r.State)
+			}
+			return list
+		}
+		rested := states("resting")
+
+		if rows := run("interrupted"); len(rows) != 4 {
+			t.Fatalf("%d trials", len(rows))
+		}
+		for trial, from := range []int{0, 4, 4, 0} {
+			name := fmt.Sprintf("interrupted/%d", trial)
+			harness.Swath(t, "logs", name, "--home", home).Want(t, 0).Says(t, fmt.Sprintf("began after step %d\n", from))
+			var steps []string
+			points := harness.CsvRows(t, harness.Swath(t, "series", "interrupted", "--trial", fmt.Sprint(trial), "--metric", "loss", "--home", home, "--format", "csv").Want(t, 0).Out)
+			for _, p := range points {
+				steps = append(steps, fmt.Sprint(p.(map[string]any)["step"]))
+			}
+			if !slices.Equal(steps, []string{"1", "2", "3", "4", "5", "6"}) {
+				t.Errorf("%s has the steps %v", name, steps)
+			}
+		}
+		if now := states("resting"); !slices.Equal(now, rested) || !slices.Contains(now, "pending") {
+			t.Errorf("the trials of the sweep that rests are %v, and were %v", now, rested)
+		}
+		run("resting")
+		run("paused")
+	})
+}
+
+// What a program reads and what a trainer is given is as the release had it: the keys of JSON and
+// CSV, the trials and command lines that a sweep file means, the variables and the report.
+func TestReleasedPrograms(t *testing.T) {
+	t.Parallel()
+	files, err := filepath.Glob(filepath.Join(harness.ReleasedDir, "*", "programs.txt"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no answers of a release in %s, error %v", harness.ReleasedDir, err)
+	}
+	said := map[string][]harness.Outcome{} // by the command lines: releases that were asked the same are held against the same answers
+	for _, file := range files {
+		var commands, wanted []string
+		for command, answer := range harness.Answers(t, file) {
+			commands, wanted = append(commands, command), append(wanted, answer)
+		}
+		asked := strings.Join(commands, "\n")
+		if said[asked] == nil {
+			said[asked] = programs(t, commands)
+		}
+		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
+			for i, o := range said[asked] {
+				command, answer := commands[i], wanted[i]
+				switch verb, _, _ := strings.Cut(command, " "); verb {
+				case "run", "watch", "rm", "bench", "workers":
+					// Other numbers, and as many events as there is time for: the keys count.
+					now := keys(harness.JSONValues(t, o.Out))
+					for _, key := range keys(harness.JSONValues(t, answer)) {
+						if !slices.Contains(now, key) {
+							t.Errorf("swath %s has no key %s in\n%s", command, key, o.Out)
+						}
+					}
+				default:
+					harness.SameAnswer(t, command, answer, o, []string{"duration_s", "worker"})
+				}
+			}
+		})
+	}
+}
+
+// programs runs command lines on a new home, one after the other.
+func programs(t *testing.T, commands []string) (said []harness.Outcome) {
+	t.Helper()
+	home := t.TempDir()
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr)
+	for _, command := range commands {
+		args := strings.Fields(command)
+		for i, arg := range args {
+			if strings.HasSuffix(arg, ".yaml") {
+				args[i] = filepath.Join(harness.ReleasedDir, "sweeps", arg)
+			}
+		}
+		if args[0] == "workers" {
+			args = append(args, "--coordinator", addr)
+		}
+		// In a process of its own, as bench starts this program again.
+		said = append(said, harness.Start(t, append(args, "--home", home)...).Wait())
+	}
+	return said
+}
+
+// keys lists the paths of all that values of JSON hold, with the kind of each.
+func keys(value any) (list []string) {
+	switch value := value.(type) {
+	case map[string]any:
+		for key, v := range value {
+			for _, path := range keys(v) {
+				list = append(list, "."+key+path)
+			}
+		}
+	case []any:
+		for _, v := range value {
+			list = append(list, keys(v)...)
+		}
+	default:
+		list = []string{fmt.Sprintf(" (%T)", value)}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}

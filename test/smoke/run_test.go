@@ -1,0 +1,70 @@
+//go:build unix
+
+package smoke_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+func TestKilledWorkerLosesNoTrial(t *testing.T) {
+	t.Parallel()
+	g := harness.NewGated(t, "killed-worker", 4, "")
+	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s")
+	doomed := harness.Worker(t, addr, "--name", "doomed", "--slots", "2")
+	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	g.Await(2)
+	harness.Worker(t, addr, "--name", "heir", "--slots", "2")
+	g.Await(4)
+	doomed.Kill()
+	g.Open()
+	harness.Swath(t, "watch", "killed-worker", "--coordinator", addr).Want(t, 0).Says(t, "4 trials: 4 finished")
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+	harness.Attempts(t, rows)
+	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {
+		t.Errorf("the trials began %v times, want two lost and run again", got)
+	}
+	for _, r := range rows {
+		if r.Worker != "heir" {
+			t.Errorf("trial %d finished on %s", r.Index, r.Worker)
+		}
+	}
+}
+
+func TestRun(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	file := harness.FakeSweep(t, "bowl", "method: grid\nparameters: {x: {values: [0.9, 0.5, 0.1]}, depth: {value: 0.5}}")
+	o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
+
+	for _, line := range []string{"bowl: 3 trials: 3 finished", "best trial: 1 (", "  x = 0.5", "  depth = 0.5"} {
+		if !strings.Contains(o.Out, line) {
+			t.Errorf("standard output lacks %q:\n%s", line, o.Out)
+		}
+	}
+	// The table begins with the best.
+	_, table, _ := strings.Cut(o.Out, "\nindex")
+	if _, rows, _ := strings.Cut(table, "\n"); !strings.HasPrefix(strings.TrimSpace(rows), "1 ") {
+		t.Errorf("the best trial is not the first:\n%s", o.Out)
+	}
+	for _, line := range []string{
+		"bowl: 3 trials, grid over x (0.9, 0.5, 0.1); minimize loss\n", " bowl: 3/3 trials",
+		"swath results bowl --home " + home + " --where 'x == 0.9' --sort loss\n", "swath series bowl --home " + home + " --metric loss\n",
+	} {
+		if !strings.Contains(o.Err, line) {
+			t.Errorf("standard error lacks %q:\n%s", line, o.Err)
+		}
+	}
+	// The home answers when nothing runs.
+	rows := harness.ParseRows(t, harness.Swath(t, "results", "bowl", "--home", home, "--format", "jsonl").Want(t, 0))
+	if len(rows) != 3 || rows[0].Index != 1 || rows[0].Metrics["loss"] != 0.0 || rows[0].Params["x"] != 0.5 {
+		t.Errorf("results are %+v", rows)
+	}
+	o = harness.Swath(t, "series", "bowl", "--metric", "loss", "--trial", "1", "--home", home, "--format", "csv").Want(t, 0)
+	if n := strings.Count(o.Out, ",1,loss,"); n != 10 {
+		t.Errorf("series has %d points of trial 1, want 10:\n%s", n, o.Out)
+	}
+}

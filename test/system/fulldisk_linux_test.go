@@ -1,0 +1,103 @@
+//go:build system
+
+package system_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// fill leaves nothing free on a disk, and returns how to empty it again.
+func fill(t *testing.T, disk string) (empty func()) {
+	t.Helper()
+	path := filepath.Join(disk, "ballast")
+	f, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, size := range []int{1 << 20, 4096} {
+		for err = nil; err == nil; {
+			_, err = f.Write(make([]byte, size))
+		}
+	}
+	if err := f.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// A run on a disk that fills up says so, goes on when there is room, or gives up in the end;
+// nothing that was recorded is lost.
+func TestRunOnADiskThatFillsUp(t *testing.T) {
+	t.Parallel()
+	for name, reserve := range map[string]string{"refused before it is full": "8MiB", "refused when it is": "0"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := harness.FakeSweep(t, "filling", "method: grid\nparameters: {x: {min: 1, max: 60}, steps: {value: 2}, step_ms: {value: 20}}")
+			disk := mount(t, "size=32m")
+			args := []string{"run", file, "--home", filepath.Join(disk, "home"), "--disk-reserve", reserve}
+			first := harness.Start(t, append(args, "--disk-wait", "2s")...)
+			testutil.Until(t, "the first trials", func() bool {
+				return strings.Contains(harness.Swath(t, "ls", "--home", filepath.Join(disk, "home")).Out, "/60")
+			})
+			empty := fill(t, disk)
+			first.Wait().Want(t, 1).Says(t, "waiting: ", "giving up after 2s", "the same command goes on with filling")
+
+			empty()
+			again := harness.Start(t, args...)
+			testutil.Until(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "going on with it") })
+			empty = fill(t, disk)
+			testutil.Until(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting: ") })
+			time.Sleep(1500 * time.Millisecond) // a disk that is full for less than a second may go unseen
+			empty()
+			again.Wait().Want(t, 0).Says(t, "60 trials: 60 finished")
+		})
+	}
+}
+
+// Below the reserve a coordinator takes no sweep, and a worker no trial; both say why.
+func TestDiskReserve(t *testing.T) {
+	t.Parallel()
+	file := harness.FakeSweep(t, "reserved", "method: grid\nparameters: {x: {value: 0.5}}")
+	disk := mount(t, "size=32m")
+	home := filepath.Join(disk, "home")
+	_, addr := harness.Coordinator(t, home, "--disk-reserve", "20MiB")
+	empty := fill(t, disk)
+	tries := 0
+	testutil.Until(t, "the coordinator to refuse", func() bool {
+		tries++ // until it looks at its disk it takes what comes
+		o := harness.Swath(t, "submit", file, "--name", fmt.Sprintf("early-%d", tries), "--coordinator", addr)
+		return strings.Contains(o.Err, "less than the reserve of 20 MiB")
+	})
+	empty()
+	testutil.Until(t, "the coordinator to take it", func() bool { return harness.Swath(t, "submit", file, "--coordinator", addr).Code == 0 })
+
+	small := mount(t, "size=16m")
+	w := harness.Start(t, "worker", "--home", filepath.Join(small, "w"), "--coordinator", addr, "--grace", "1s", "--disk-reserve", "90%")
+	w.Printed(`worker \S+ ready`)
+	ballast := filepath.Join(small, "ballast")
+	if err := os.WriteFile(ballast, make([]byte, 4<<20), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	more := harness.FakeSweep(t, "more", "method: grid\nparameters: {x: {min: 1, max: 30}, steps: {value: 1}, step_ms: {value: 100}}")
+	harness.Swath(t, "submit", more, "--coordinator", addr).Want(t, 0)
+	testutil.Until(t, "the status to say what it waits for", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "more", "--coordinator", addr).Out, "less than the reserve of 14.4 MiB")
+	})
+	harness.Swath(t, "workers", "--coordinator", addr).Says(t, "less than the reserve of 14.4 MiB")
+	if err := os.Remove(ballast); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "watch", "more", "--coordinator", addr).Want(t, 0).Says(t, "30 finished")
+}

@@ -1,0 +1,231 @@
+//go:build system
+
+package system_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// startSlurm starts a real Slurm with two machines of two cores, and returns the variable with which its commands find it. Each machine
+// has a host name of its own, where the system allows that.
+func startSlurm(t *testing.T) string {
+	t.Helper()
+	for _, program := range []string{"munged", "slurmctld", "slurmd", "sbatch"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skip("no Slurm here: Debian has it in slurm-wlm and munge")
+		}
+	}
+	if os.Geteuid() != 0 {
+		t.Skip("Slurm starts jobs as root only")
+	}
+	host, err := os.Hostname()
+	if err != nil {
+		t.Fatal(err)
+	}
+	host, _, _ = strings.Cut(host, ".")
+	dir := t.TempDir()
+	for _, name := range []string{"state", "spool", "munge"} {
+		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	socket, conf := filepath.Join(dir, "munge", "socket"), filepath.Join(dir, "slurm.conf")
+	text := fmt.Sprintf(`ClusterName=test
+SlurmctldHost=%[1]s(127.0.0.1)
+SlurmctldPort=%[3]d
+AuthType=auth/munge
+AuthInfo=socket=%[6]s
+SlurmUser=root
+SlurmdUser=root
+StateSaveLocation=%[2]s/state
+SlurmdSpoolDir=%[2]s/spool/%%n
+SlurmctldPidFile=%[2]s/ctld.pid
+SlurmdPidFile=%[2]s/%%n.pid
+ProctrackType=proctrack/linuxproc
+TaskPlugin=task/none
+MpiDefault=none
+SelectType=select/cons_tres
+SelectTypeParameters=CR_CPU
+SchedulerParameters=sched_interval=1,batch_sched_delay=0
+KillWait=5
+NodeName=node1 NodeHostname=%[1]s NodeAddr=127.0.0.1 Port=%[4]d CPUs=2 State=UNKNOWN
+NodeName=node2 NodeHostname=%[1]s NodeAddr=127.0.0.1 Port=%[5]d CPUs=2 State=UNKNOWN
+PartitionName=main Nodes=node1,node2 Default=YES State=UP MaxTime=20
+`, host, dir, freePort(t), freePort(t), freePort(t), socket)
+	if err := os.WriteFile(conf, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	key := filepath.Join(dir, "munge", "key")
+	if err := os.WriteFile(key, []byte(strings.Repeat("a key of the test's own ", 64)), 0o400); err != nil {
+		t.Fatal(err)
+	}
+	env := append(os.Environ(), "SLURM_CONF="+conf, harness.AsProgram+"=1")
+	daemon := func(args ...string) {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Env = env
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			_ = cmd.Process.Kill() // it is the test's
+			_ = cmd.Wait()
+		})
+	}
+	daemon("munged", "--foreground", "--force", "--key-file="+key, "--socket="+socket, "--pid-file="+dir+"/munge/pid", "--log-file="+dir+"/munge/log", "--seed-file="+dir+"/munge/seed")
+	testutil.Until(t, "munge to answer", func() bool { return exec.Command("munge", "-S", socket, "-n").Run() == nil })
+	daemon("slurmctld", "-D", "-f", conf)
+	for _, node := range []string{"node1", "node2"} {
+		command := []string{"slurmd", "-D", "-f", conf, "-N", node}
+		if exec.Command("unshare", "--uts", "true").Run() == nil {
+			command = append(named(node), command...)
+		}
+		daemon(command...)
+	}
+	says := func(what string, args ...string) bool {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Env = env
+		out, err := cmd.Output()
+		return err == nil && strings.TrimSpace(string(out)) == what
+	}
+	testutil.Until(t, "Slurm's machines to be idle", func() bool { return says("idle 2", "sinfo", "--noheader", "--format=%T %D") })
+	t.Cleanup(func() { // jobs outlive slurmd
+		says("", "scancel", "--user=root")
+		testutil.Until(t, "Slurm's jobs to end", func() bool { return says("", "squeue", "--noheader") })
+	})
+	return "SLURM_CONF=" + conf
+}
+
+// slurmSweep writes a sweep whose trials say where they are, and take until the file free is there.
+func slurmSweep(t *testing.T, dir, name, more string) string {
+	t.Helper()
+	script := fmt.Sprintf(`echo "$SWATH_TRIAL $SWATH_ATTEMPT $SLURMD_NODENAME" >> '%[1]s/%[2]s'; while ! test -e '%[1]s/free'; do sleep 0.1; done; echo loss=1`, dir, name)
+	return harness.Write(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\n%s\n", name, script, more))
+}
+
+// nodes are the machines on which trials of a sweep have begun, each as often as a trial did.
+func nodes(dir, name string) (list []string) {
+	text, _ := os.ReadFile(filepath.Join(dir, name)) // none has begun yet
+	for line := range strings.Lines(string(text)) {
+		list = append(list, strings.Fields(line)[2])
+	}
+	slices.Sort(list)
+	return list
+}
+
+// A queue grows and shrinks with what waits.
+func TestLaunchSlurm(t *testing.T) {
+	t.Parallel()
+	// The cluster's partition allows less time than the sweep's timeouts need, and its users' jobs get an empty environment.
+	s := harness.Slurm{T: t, Env: []string{startSlurm(t), "SBATCH_EXPORT=NONE"}}
+	home, dir := t.TempDir(), t.TempDir()
+	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off").Printed("coordinator ready")
+	for _, file := range []string{
+		slurmSweep(t, dir, "waits", "timeout: 1h\nparameters: {x: {values: [1, 2, 3, 4, 5]}}"),
+		slurmSweep(t, dir, "huge", "resources: {cpus: 64}\nparameters: {x: {value: 1}}"),
+	} {
+		harness.Swath(t, "submit", file, "--home", home).Want(t, 0)
+	}
+	harness.Swath(t, "launch", "slurm", "--home", home, "--dry-run", "--", "--comment=two words").Want(t, 0).Says(t, "# jobs for waits: 5", "--cpus-per-task=64", "'--comment=two words'")
+	if jobs := s.Run("squeue", "--noheader"); jobs != "" {
+		t.Errorf("a dry run submitted jobs:\n%s", jobs)
+	}
+	l := s.Launch("--home", home)
+	testutil.Until(t, "four trials to run", func() bool { return len(nodes(dir, "waits")) == 4 })
+	if got, want := nodes(dir, "waits"), []string{"node1", "node1", "node2", "node2"}; !slices.Equal(got, want) {
+		t.Errorf("the trials run on %v, want %v", got, want)
+	}
+	testutil.Until(t, "the sweep that fits nowhere to be told of", func() bool {
+		return strings.Contains(l.Stderr(), "huge gets no worker: no machine of the cluster could run it")
+	})
+
+	// A trial of a job that is told early that it must end goes on in another.
+	running := strings.Fields(s.Run("squeue", "--noheader", "--states=RUNNING", "--format=%i"))
+	s.Run("scancel", "--batch", "--signal=USR1", running[0])
+	testutil.Until(t, "another job to run", func() bool {
+		now := strings.Fields(s.Run("squeue", "--noheader", "--states=RUNNING", "--format=%i"))
+		return len(now) == 4 && !slices.Contains(now, running[0])
+	})
+
+	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	harness.Swath(t, "watch", "waits", "--home", home).Want(t, 0).Says(t, "5 finished")
+	empty := func() bool { return s.Run("squeue", "--noheader") == "" }
+	testutil.Until(t, "the queue to be empty", empty)
+
+	// A trial on two machines gets two jobs.
+	harness.Swath(t, "submit", slurmSweep(t, dir, "pair", "resources: {machines: 2, cpus: 2}\nparameters: {x: {value: 1}}"), "--home", home).Want(t, 0)
+	harness.Swath(t, "watch", "pair", "--home", home).Want(t, 0).Says(t, "1 finished")
+	if got, want := nodes(dir, "pair"), []string{"node1", "node2"}; !slices.Equal(got, want) {
+		t.Errorf("the trial on two machines ran on %v, want %v", got, want)
+	}
+	testutil.Until(t, "the queue to be empty again", empty)
+	l.Stop().Want(t, 0)
+}
+
+// People also start workers with a job array. The jobs share a home, and each is a member. When Slurm ends them at their time limit, their
+// trials go on elsewhere.
+func TestSlurmArray(t *testing.T) {
+	t.Parallel()
+	s := harness.Slurm{T: t, Env: []string{startSlurm(t), "SBATCH_EXPORT=NONE"}}
+	home, shared, dir := t.TempDir(), harness.WorkerHome(t), t.TempDir()
+	_, addr, secret := harness.Encrypted(t, home)
+	job := fmt.Sprintf("%s=1 exec %s worker --join %s/%s --home %s --slots 1", harness.AsProgram, harness.Self(t), addr, secret, shared)
+	s.Run("sbatch", "--array=1-4", "--time=1", "--output="+filepath.Join(dir, "%a.log"), "--wrap", job)
+	testutil.Until(t, "four workers", func() bool { return strings.Count(harness.Swath(t, "workers", "--home", home).Out, "idle") == 4 })
+
+	harness.Swath(t, "submit", slurmSweep(t, dir, "cut", "parameters: {x: {values: [1, 2, 3, 4]}}"), "--home", home).Want(t, 0)
+	testutil.Until(t, "four trials to run", func() bool { return len(nodes(dir, "cut")) == 4 })
+	if got, want := nodes(dir, "cut"), []string{"node1", "node1", "node2", "node2"}; !slices.Equal(got, want) {
+		t.Errorf("the trials run on %v, want %v", got, want)
+	}
+	testutil.Until(t, "the time limit to end the jobs", func() bool { return s.Run("squeue", "--noheader") == "" })
+	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Says(t, "4 waiting for another attempt")
+	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	l := s.Launch("--home", home)
+	harness.Swath(t, "watch", "cut", "--home", home).Want(t, 0).Says(t, "4 finished")
+	l.Stop().Want(t, 0)
+}
+
+// A worker begins no trial that takes longer than its machine is there. So it falls idle and ends, although trials wait.
+func TestNoTrialBeginsTooLate(t *testing.T) {
+	t.Parallel()
+	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s") // the worker says with each heartbeat whether it takes trials
+	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sleep, '1']\n"), "--coordinator", addr).Want(t, 0)
+	harness.Worker(t, addr, "--slots", "1", "--time-left", "5s", "--idle-exit", "1s").Wait().Want(t, 0)
+	harness.Swath(t, "status", "short", "--coordinator", addr).Want(t, 0).Says(t, "running", "/1000 ended", " 0 failed")
+}
+
+// Other workers have trained the sweep's trials, so the coordinator knows how long they take, and a new worker begins none in vain.
+func TestNewWorkersKnowHowLongTrialsTake(t *testing.T) {
+	t.Parallel()
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--coordinator", addr).Want(t, 0)
+	harness.Worker(t, addr, "--slots", "1", "--name", "first")
+	testutil.Until(t, "a trial to finish", func() bool {
+		return strings.Contains(harness.Swath(t, "status", "short", "--coordinator", addr).Out, " 1 finished")
+	})
+	harness.Worker(t, addr, "--slots", "1", "--name", "late", "--time-left", "900ms", "--idle-exit", "1s").Wait().Want(t, 0)
+	if o := harness.Swath(t, "results", "short", "--coordinator", addr, "--where", `worker == "late" && duration_s > 0`, "--format", "jsonl").Want(t, 0); o.Out != "" {
+		t.Errorf("a worker began trials that could not end:\n%s", o.Out)
+	}
+}
+
+// A run in an allocation ends when no further trial can, so that the machine is free for others.
+func TestRunEndsWithItsAllocation(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	args := []string{"SWATH_TIME_LEFT=3s", harness.Self(t), "run", harness.Write(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
+	harness.Launch(t, exec.Command("env", args...), args).Wait().Want(t, 1).Says(t, "the run ends, because its allocation ends at", "the same command goes on with cut")
+}
