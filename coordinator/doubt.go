@@ -30,24 +30,24 @@ func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
 	if err != nil || l.spec.Trainer != "" || l.spec.Objective.Name == "" || l.spec.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
 		return nil
 	}
-	objective := l.spec.Objective
+	metric := l.spec.Objective
 	if slices.ContainsFunc(append(l.spec.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-		return (r.Name == objective.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean)
+		return (r.Name == metric.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean)
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, objective)
+	trials, err := c.firstOutputs(sw, metric)
 	if err != nil { // the rest of the status does not depend on it
 		c.cfg.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
 	}
-	known = doubt{finished, readings.Doubt(objective.Name, objective.Goal, trials)}
+	known = doubt{finished, readings.Doubt(metric.Name, metric.Goal, trials)}
 	c.doubts.Put(sw.ID, known)
 	return known.mayBe
 }
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
-func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, objective sweeps.Objective) (trials []readings.Trial, err error) {
+func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []readings.Trial, err error) {
 	const most = 20 // the readings of so many trials differ if those of all trials do
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
@@ -66,8 +66,8 @@ func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, objective sweeps.Objective)
 			continue
 		}
 		recorded := math.NaN()
-		if values, has := t.Metrics[objective.Name]; has {
-			recorded, _ = values.Best(objective.Goal)
+		if values, has := t.Metrics[metric.Name]; has {
+			recorded, _ = values.Best(metric.Goal)
 		}
 		if trials = append(trials, readings.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == most {
 			break

@@ -45,7 +45,7 @@ func ParseFormat(s string) (Format, error) {
 		names = append(names, string(f))
 	}
 	hint := ""
-	if near := suggest(s, names); near != "" {
+	if near := closestName(s, names); near != "" {
 		hint = "; did you mean " + near + "?"
 	}
 	return "", invalidf("unknown format %q%s (known: %s)", s, hint, strings.Join(names, ", "))

@@ -135,7 +135,7 @@ func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) 
 	f, ok := functions[name]
 	if !ok {
 		hint := ""
-		if near := suggest(name, Functions()); near != "" {
+		if near := closestName(name, Functions()); near != "" {
 			hint = "; did you mean " + near + "?"
 		}
 		return node{}, c.errorAt(n.Location(), "there is no function %s() in a filter%s (known: %s)", name, hint, strings.Join(Functions(), ", "))

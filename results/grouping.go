@@ -75,7 +75,7 @@ func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 	}
 	if aggregates[function] == nil {
 		hint := ""
-		if near := suggest(function, Aggregates()); near != "" {
+		if near := closestName(function, Aggregates()); near != "" {
 			hint = "; did you mean " + near + "?"
 		}
 		return aggregate{}, invalidf("there is no function %s() for groups%s (known: %s)", function, hint, strings.Join(Aggregates(), ", "))

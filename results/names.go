@@ -316,7 +316,7 @@ func (f *Fields) unknownName(name string) error {
 		}
 	}
 	hint := ""
-	if near := suggest(name, all); near != "" {
+	if near := closestName(name, all); near != "" {
 		hint = "; did you mean " + spelled[near] + "?"
 	}
 	if len(f.metrics.list) == 0 {
@@ -334,7 +334,7 @@ func known(name, ns string, list []string) string {
 		return "; the sweep has none"
 	}
 	hint := ""
-	if near := suggest(name, list); near != "" {
+	if near := closestName(name, list); near != "" {
 		hint = "; did you mean " + spell(ns, near) + "?"
 	}
 	return hint + " (known: " + enumerate(list) + ")"

@@ -72,7 +72,7 @@ func TestSuggest(t *testing.T) {
 		"learing_rate": "learning_rate", "laerning_rate": "learning_rate", "Heads": "heads", "head": "heads",
 		"accuracy": "test_accuracy", "rl": "lr", "zebra": "", "test_los": "test_loss",
 	} {
-		if got := suggest(name, names); got != want {
+		if got := closestName(name, names); got != want {
 			t.Errorf("suggest(%q) = %q, want %q", name, got, want)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// suggest returns the candidate that name is most likely a misspelling of, or "".
-func suggest(name string, candidates []string) string {
+// closestName returns the candidate that name is most likely a misspelling of, or "".
+func closestName(name string, candidates []string) string {
 	low := strings.ToLower(name)
 	best, bestDistance := "", 1+max(1, utf8.RuneCountInString(name)/3)
 	for _, c := range candidates {

@@ -26,11 +26,11 @@ type dataset struct {
 
 	rest budget // while it lasts, the trials of a running sweep are not read again
 
-	answers sweeps.Memo[string, *memo] // by question; pages mostly ask the same
+	answers sweeps.Memo[string, *cachedAnswer] // by question; pages mostly ask the same
 }
 
-// memo is the cached answer to a question.
-type memo struct {
+// cachedAnswer is the cached answer to a question.
+type cachedAnswer struct {
 	once  sync.Once
 	value any
 	err   error
@@ -39,7 +39,7 @@ type memo struct {
 // memoize returns the cached answer to a question about the trials, or computes it. So ten open pages cost little more
 // than one.
 func memoize[T any](d *dataset, question string, ask func() (T, error)) (T, error) {
-	x := d.answers.Of(question, func() *memo { return &memo{} })
+	x := d.answers.Of(question, func() *cachedAnswer { return &cachedAnswer{} })
 	x.once.Do(func() {
 		w := begin()
 		x.value, x.err = ask()
