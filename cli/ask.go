@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/sweeps"

@@ -11,8 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -51,12 +52,12 @@ func (a *app) backup(ctx context.Context, file string) (err error) {
 	}
 	info, err := f.Stat()
 	if err = errors.Join(err, f.Close()); err == nil {
-		err = files.Rename(part, file)
+		err = fileio.Rename(part, file)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: write the backup %s: %w", sweeps.ErrStorage, file, err)
 	}
-	a.note("%s has %s; `swath restore %s --home DIR` creates a home from it", file, sweeps.FormatBytes(info.Size()), file)
+	a.note("%s has %s; `swath restore %s --home DIR` creates a home from it", file, bytesize.Format(info.Size()), file)
 	return nil
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/term"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -55,7 +55,7 @@ func (a *app) record(ctx context.Context, cl *home.Client, st *sweeps.SweepStatu
 	more := fmt.Appendf(bytes.TrimRight(bytes.Clone(f.source), "\n"), "\n%s\n", entry)
 	var err error
 	if _, unread := spec.Parse(more, f.file); unread == nil && len(f.spec.Metrics) == 0 && f.untouched() {
-		err = files.Replace(f.file, more)
+		err = fileio.Replace(f.file, more)
 		a.note("%s has the line: %s", f.describe(), entry)
 	} else {
 		a.note("add to the sweep file: %s", entry)

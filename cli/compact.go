@@ -8,8 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -39,13 +40,13 @@ func (a *app) compact() error {
 			largest = max(largest, st.Size())
 		}
 	}
-	if free, _, known := files.Space(a.cfg.Home); known && free < largest {
+	if free, _, known := fileio.Space(a.cfg.Home); known && free < largest {
 		return fmt.Errorf("%w: there is no room for a copy: %s are free on the disk of %s, and the larger file has %s: free some space first",
-			sweeps.ErrStorage, sweeps.FormatBytes(free), a.cfg.Home, sweeps.FormatBytes(largest))
+			sweeps.ErrStorage, bytesize.Format(free), a.cfg.Home, bytesize.Format(largest))
 	}
 	done, err := home.Compact(a.cfg.Home)
 	for _, c := range done {
-		fmt.Fprintf(a.stdout, "%s: %s before, %s after\n", c.File, sweeps.FormatBytes(c.Before), sweeps.FormatBytes(c.After))
+		fmt.Fprintf(a.stdout, "%s: %s before, %s after\n", c.File, bytesize.Format(c.Before), bytesize.Format(c.After))
 	}
 	if errors.Is(err, sweeps.ErrConflict) {
 		return home.InUseError(a.cfg.Home)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/lazyregexp"
 	"swath/results"
-	"swath/sweeps"
 )
 
 // completing bounds the time that a user waits after pressing the tab key.
@@ -175,7 +175,7 @@ func (a *app) aggregates(cmd *cobra.Command, args []string, typed string) (list 
 }
 
 // lastName is the name at the end of what was typed.
-var lastName = sweeps.Pattern(`[\pL\pN_./]*$`)
+var lastName = lazyregexp.New(`[\pL\pN_./]*$`)
 
 // fixed completes with values that are always the same.
 func fixed[T ~string](values []T) cobra.CompletionFunc {

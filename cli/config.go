@@ -16,9 +16,10 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
+	"swath/cli/home"
 	"swath/coordinator"
-	"swath/coordinator/news"
-	"swath/home"
+	"swath/coordinator/notify"
+	"swath/internal/bytesize"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -45,7 +46,7 @@ type Config struct {
 	DiskWait    time.Duration // how long a run waits for room on a full disk
 	Verbose     bool
 
-	Channels map[string]news.Channel // of a coordinator, for news of sweeps, by name
+	Channels map[string]notify.Channel // of a coordinator, for news of sweeps, by name
 
 	Quotas           map[string]sweeps.Quota // of a coordinator, for what people may use, by name
 	Doubts           []string                // about settings that are probably not meant as they are
@@ -211,15 +212,15 @@ func (r *settingsReader) list(key string) (list []string) {
 }
 
 // channels returns the channels for news, by name.
-func (r *settingsReader) channels() map[string]news.Channel {
-	channels := map[string]news.Channel{}
+func (r *settingsReader) channels() map[string]notify.Channel {
+	channels := map[string]notify.Channel{}
 	for _, l := range r.pairs("channel") {
 		name, target, ok := strings.Cut(l, "=")
 		if !ok || name == "" {
 			r.bad("channel", "NAME=TARGET, where the target is the URL of a web hook or a shell command")
 			return nil
 		}
-		c, err := news.ParseChannel(target)
+		c, err := notify.ParseChannel(target)
 		if err != nil && r.err == nil {
 			r.err = fmt.Errorf("channel %s: %w", name, err) // without the target, which may be a secret
 		}
@@ -280,7 +281,7 @@ func (r *settingsReader) duration(key string) time.Duration {
 }
 
 func (r *settingsReader) bytes(key string) int64 {
-	n := convert(r, key, "an amount such as 20GiB or 500MB", sweeps.ParseBytes)
+	n := convert(r, key, "an amount such as 20GiB or 500MB", bytesize.Parse)
 	if n > 0 && n < 1<<20 {
 		r.doubts = append(r.doubts, fmt.Sprintf("warning: %s: %s is less than 1MiB: write the unit, as in %[2]sGiB", key, r.text(key)))
 	}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/home"
 	"swath/coordinator"
-	"swath/files"
-	"swath/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -113,7 +113,7 @@ func (a *app) closeHome() {
 	if dir, _ := os.Getwd(); dir == a.cfg.Home {
 		return
 	}
-	wasOpen, err := files.ClosePrivate(a.cfg.Home)
+	wasOpen, err := fileio.ClosePrivate(a.cfg.Home)
 	switch {
 	case wasOpen && err == nil:
 		a.note("other accounts of this machine could read the home %[1]s: it is closed to them, once (`chmod 755 %[1]s` opens it again)", a.cfg.Home)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/files"
-	"swath/sweeps"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/trainer/data"
 	"swath/trainer/data/fetch"
 )
@@ -76,7 +76,7 @@ func bytesOf(n int64) string {
 	if n == 0 {
 		return "-"
 	}
-	return sweeps.FormatBytes(n)
+	return bytesize.Format(n)
 }
 
 func (a *app) dataFetchCommand() *cobra.Command {
@@ -98,9 +98,9 @@ where it stopped. A file that has the right checksum is not downloaded again.`,
 
 func (a *app) fetch(ctx context.Context, name, url, sum string) error {
 	p := newDownload(a.stderr, name)
-	o := fetch.Options{URL: url, SHA256: sum, Progress: p.update, Space: files.Space}
+	o := fetch.Options{URL: url, SHA256: sum, Progress: p.update, Space: fileio.Space}
 	r, err := fetch.Fetch(ctx, name, a.cfg.Data, o)
-	for said := false; errors.Is(err, files.ErrLocked) && ctx.Err() == nil; said = true {
+	for said := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; said = true {
 		if !said {
 			a.note("another process is downloading %s: waiting for it", name)
 		}

@@ -13,8 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/gpu"
@@ -94,12 +95,12 @@ func (a *app) doctor(ctx context.Context, asJSON bool) error {
 
 // checkHome checks whether files can be written to the home, or where the home would be created.
 func (a *app) checkHome(context.Context) finding {
-	dir := files.Existing(a.cfg.Home)
+	dir := fileio.Existing(a.cfg.Home)
 	f, err := os.CreateTemp(dir, ".swath-doctor-*")
 	if err != nil {
 		return wrong("choose another home with --home DIR", "%s cannot be written to: %v", dir, cause(err))
 	}
-	locks := files.TryLock(f)
+	locks := fileio.TryLock(f)
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
 		return wrong("choose another home with --home DIR", "%s: %v", dir, err)
 	}
@@ -113,14 +114,14 @@ func (a *app) checkHome(context.Context) finding {
 }
 
 func (a *app) checkDisk(context.Context) finding {
-	free, total, known := files.Space(files.Existing(a.cfg.Home))
+	free, total, known := fileio.Space(fileio.Existing(a.cfg.Home))
 	if !known {
 		return finding{}
 	}
 	if least := a.cfg.DiskReserve.of(total); free < least {
-		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s", sweeps.FormatBytes(free), sweeps.FormatBytes(least))
+		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s", bytesize.Format(free), bytesize.Format(least))
 	}
-	return fine("%s of %s are free for the home", sweeps.FormatBytes(free), sweeps.FormatBytes(total))
+	return fine("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
 }
 
 func (a *app) checkMachine(context.Context) finding {
@@ -128,7 +129,7 @@ func (a *app) checkMachine(context.Context) finding {
 	if offer.Memory == 0 {
 		return fine("a worker here offers %.4g cores", offer.CPUs)
 	}
-	return fine("a worker here offers %.4g cores and %s of memory", offer.CPUs, sweeps.FormatBytes(offer.Memory))
+	return fine("a worker here offers %.4g cores and %s of memory", offer.CPUs, bytesize.Format(offer.Memory))
 }
 
 // driverFiles maps a file of each GPU driver to the tool that lists its devices.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/exchange"
-	"swath/home"
+	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/export"
 	"swath/sweeps"
 	"swath/sweeps/columns"
 	"swath/sweeps/spec"
@@ -68,9 +68,9 @@ func formatOf(out string) string {
 }
 
 func (a *app) export(ctx context.Context, sweep, format, out string) error {
-	write := map[string]func(*exchange.Source, string) (exchange.Count, error){
-		"parquet": exchange.Parquet, "csv": exchange.CSV, "tensorboard": exchange.TensorBoard,
-		"mlflow": func(s *exchange.Source, address string) (exchange.Count, error) { return a.toMLflow(ctx, s, address) },
+	write := map[string]func(*export.Source, string) (export.Count, error){
+		"parquet": export.Parquet, "csv": export.CSV, "tensorboard": export.TensorBoard,
+		"mlflow": func(s *export.Source, address string) (export.Count, error) { return a.toMLflow(ctx, s, address) },
 	}[format]
 	if write == nil {
 		return fmt.Errorf("--format %q: want one of %s", format, strings.Join(exportFormats, ", "))
@@ -104,10 +104,10 @@ func (a *app) export(ctx context.Context, sweep, format, out string) error {
 }
 
 // toMLflow exports to an MLflow server. It reports its progress, because the export takes a while.
-func (a *app) toMLflow(ctx context.Context, s *exchange.Source, address string) (exchange.Count, error) {
-	server := exchange.MLflow{
+func (a *app) toMLflow(ctx context.Context, s *export.Source, address string) (export.Count, error) {
+	server := export.MLflow{
 		URL: address, User: os.Getenv("MLFLOW_TRACKING_USERNAME"), Password: os.Getenv("MLFLOW_TRACKING_PASSWORD"), Token: os.Getenv("MLFLOW_TRACKING_TOKEN"),
-		Progress: a.eachWhile(func(n exchange.Count) { a.note("%s of %s trials", thousands(n.Trials), thousands(s.Dispatched)) }),
+		Progress: a.eachWhile(func(n export.Count) { a.note("%s of %s trials", thousands(n.Trials), thousands(s.Dispatched)) }),
 	}
 	n, err := server.Export(ctx, s)
 	if err != nil && n.Trials > 0 {
@@ -133,9 +133,9 @@ func (a *app) marksOf(ctx context.Context, cl *home.Client, of *subject) (map[in
 }
 
 // eachWhile returns fn limited to one call in five seconds.
-func (a *app) eachWhile(fn func(exchange.Count)) func(exchange.Count) {
+func (a *app) eachWhile(fn func(export.Count)) func(export.Count) {
 	last := now()
-	return func(n exchange.Count) {
+	return func(n export.Count) {
 		if at := now(); at.Sub(last) >= 5*time.Second {
 			last = at
 			fn(n)
@@ -144,7 +144,7 @@ func (a *app) eachWhile(fn func(exchange.Count)) func(exchange.Count) {
 }
 
 // source is a sweep for an export.
-func (a *app) source(ctx context.Context, cl *home.Client, sweep string) (*exchange.Source, error) {
+func (a *app) source(ctx context.Context, cl *home.Client, sweep string) (*export.Source, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func (a *app) source(ctx context.Context, cl *home.Client, sweep string) (*excha
 	if err != nil {
 		return nil, err
 	}
-	return &exchange.Source{
+	return &export.Source{
 		SweepStatus: st, Spec: file, Marks: marks, Now: now(),
 		Trials: trialsOf(ctx, cl, st.ID),
 		Series: func(fn func(int64, []sweeps.Point) bool) error {

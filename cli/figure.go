@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/figures"

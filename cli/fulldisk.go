@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/sweeps"
 	"swath/worker"
 )

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/launch"
 	"swath/results"
 	"swath/sweeps"
@@ -32,10 +32,12 @@ const throughSSH = "ssh"
 
 func (a *app) upDir() string { return filepath.Join(a.cfg.Home, "up") }
 
-func (a *app) hostFile(host string) string { return filepath.Join(a.upDir(), files.Name(host)+".host") }
+func (a *app) hostFile(host string) string {
+	return filepath.Join(a.upDir(), fileio.Name(host)+".host")
+}
 
 func (a *app) link(host string) launch.Background {
-	return launch.Background{Dir: a.upDir(), Name: files.Name(host) + ".link"}
+	return launch.Background{Dir: a.upDir(), Name: fileio.Name(host) + ".link"}
 }
 
 func (a *app) hosts() (list []upHost, err error) {
@@ -60,7 +62,7 @@ func (a *app) hosts() (list []upHost, err error) {
 func (a *app) keepHost(h upHost) error {
 	text, err := json.Marshal(h)
 	if err == nil {
-		err = files.Replace(a.hostFile(h.Host), append(text, '\n'))
+		err = fileio.Replace(a.hostFile(h.Host), append(text, '\n'))
 	}
 	return err
 }
@@ -76,7 +78,7 @@ func nameOfHome(file string) (string, error) {
 	var b [5]byte
 	_, _ = rand.Read(b[:]) // it never fails
 	name := sweeps.Letters(b[:])
-	if err := files.Replace(file, []byte(name+"\n")); err != nil {
+	if err := fileio.Replace(file, []byte(name+"\n")); err != nil {
 		return "", fmt.Errorf("%w: save the name of this home: %w", sweeps.ErrStorage, err)
 	}
 	return name, nil

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/exchange/runs"
-	"swath/home"
+	"swath/cli/home"
+	"swath/results/importer"
 	"swath/sweeps"
 )
 
 func (a *app) importCommand() *cobra.Command {
-	var opt runs.Options
+	var opt importer.Options
 	var goal string
 	var dry bool
 	cmd := &cobra.Command{
@@ -59,7 +59,7 @@ files, such as W&B's table of runs, name the metrics with --metric; the other co
 	return cmd
 }
 
-func (a *app) importRuns(ctx context.Context, path string, opt runs.Options, dry bool) error {
+func (a *app) importRuns(ctx context.Context, path string, opt importer.Options, dry bool) error {
 	found, err := opt.Read(path, a.stdin)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (a *app) importRuns(ctx context.Context, path string, opt runs.Options, dry
 const maxNamed = 12
 
 // recorded describes what was found in a file.
-func recorded(f *runs.Found) string {
+func recorded(f *importer.Found) string {
 	counts := map[string]int{}
 	for _, t := range f.Trials {
 		state := string(t.State)

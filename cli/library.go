@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 	"swath/sweeps/library"
 	"swath/sweeps/spec"
@@ -79,7 +80,7 @@ func inLibrary(name string) (library.Sweep, error) {
 		return s, nil
 	}
 	hint := ""
-	if near := sweeps.Nearest(name, libraryNames("")); near != "" {
+	if near := suggest.Nearest(name, libraryNames("")); near != "" {
 		hint = fmt.Sprintf(" (did you mean %s?)", near)
 	}
 	return s, fmt.Errorf("%w: the library has no sweep %q%s: `swath library` lists them", sweeps.ErrNotFound, name, hint)

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/trainer"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/sweeps"
 )
 

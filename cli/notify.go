@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"swath/coordinator/news"
-	"swath/home"
+	"swath/cli/home"
+	"swath/coordinator/notify"
 )
 
 func addChannelFlag(f *pflag.FlagSet) {
@@ -55,7 +55,7 @@ func (a *app) notify(ctx context.Context, name string, known []string) error {
 		}
 		return fmt.Errorf("notify: the settings have no channel %s: they have %s", name, strings.Join(known, ", "))
 	}
-	m := news.Message{Event: "test", By: home.UserName(), Text: "this is a test of swath\nNews of your sweeps arrive here."}
+	m := notify.Message{Event: "test", By: home.UserName(), Text: "this is a test of swath\nNews of your sweeps arrive here."}
 	if err := channel.Send(ctx, m); err != nil {
 		return fmt.Errorf("notify: channel %s: %w", name, err)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/sweeps"
 )
 

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -195,7 +195,7 @@ func (c adaptation) apply() error {
 		err = os.WriteFile(c.kept, now, st.Mode())
 	}
 	if err == nil {
-		err = files.Replace(path, []byte(c.after))
+		err = fileio.Replace(path, []byte(c.after))
 	}
 	if err == nil {
 		err = os.Chmod(path, st.Mode())
@@ -248,7 +248,7 @@ func (a *app) aim(ctx context.Context, cl *home.Client, f *sweepFile, p *sweeps.
 	}
 	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.file, Resumes: true})
 	if err == nil {
-		err = files.Replace(f.file, aimed)
+		err = fileio.Replace(f.file, aimed)
 	}
 	if err != nil {
 		a.note("cannot make %s the objective: %s", o.Name, oneLine(err))

@@ -18,8 +18,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/launch"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -201,7 +202,7 @@ func (c *cluster) makeToken(ctx context.Context, addr string) error {
 	if err != nil {
 		return err
 	}
-	_ = files.ReadJSON(file, &kept) // there may be none yet
+	_ = fileio.ReadJSON(file, &kept) // there may be none yet
 	if !slices.ContainsFunc(tokens, func(t sweeps.JoinToken) bool { return t.ID == kept.ID && t.Expires.After(now().Add(life/2)) }) {
 		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker}, life)
 		if err != nil {
@@ -210,7 +211,7 @@ func (c *cluster) makeToken(ctx context.Context, addr string) error {
 		kept.ID, kept.Secret = t.ID, secret
 		text, err := json.Marshal(kept)
 		if err == nil {
-			err = files.ReplaceSecretly(file, text)
+			err = fileio.ReplaceSecretly(file, text)
 		}
 		if err != nil {
 			return fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
@@ -350,7 +351,7 @@ func outgrown(ctx context.Context, cl *home.Client, queue launch.Queue, all laun
 		need := all.Outgrown(t.WorkerName, largest())
 		i := slices.IndexFunc(list, func(d launch.Demand) bool { return d.Need == need })
 		if i < 0 {
-			note := "its job asks for " + sweeps.FormatBytes(need.Memory)
+			note := "its job asks for " + bytesize.Format(need.Memory)
 			switch {
 			case need.Memory == 0:
 				note = "say in the sweep file how much it needs, as in resources: {memory: 16GiB}"
@@ -438,13 +439,13 @@ func (k *autoscaler) lookOnce(ctx context.Context, file string) error {
 		RanOut []string           `json:"ran_out"`
 		Failed int                `json:"failed"`
 	}{Jobs: k.jobs}
-	_ = files.ReadJSON(file, &kept) // the first call has none
+	_ = fileio.ReadJSON(file, &kept) // the first call has none
 	if k.jobs, k.ranOut, k.failed = kept.Jobs, kept.RanOut, kept.Failed; k.failed >= tooManyJobs {
 		k.options.limit = 1 // which shows whether jobs work again
 	}
 	err := k.reconcile(ctx)
 	kept.Jobs, kept.RanOut, kept.Failed = k.jobs, k.ranOut, k.failed
-	if saved := files.ReplaceJSON(file, kept); saved != nil {
+	if saved := fileio.ReplaceJSON(file, kept); saved != nil {
 		err = errors.Join(err, fmt.Errorf("%w: save what is known of the jobs: %w", sweeps.ErrStorage, saved))
 	}
 	return err

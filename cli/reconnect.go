@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/sweeps"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/files"
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/launch"
 	"swath/sweeps"
 )
@@ -128,7 +128,7 @@ func workerHere(dir string) (launch.Background, error) {
 	if ok {
 		return earlier, nil
 	}
-	return launch.Background{Dir: filepath.Join(dir, "on", files.Machine()), Name: "worker"}, nil
+	return launch.Background{Dir: filepath.Join(dir, "on", fileio.Machine()), Name: "worker"}, nil
 }
 
 // asLogin runs a command in the user's login shell, so that trainers find the same programs as the user. Shells that do

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/launch"
 	"swath/results"
 	"swath/sweeps"

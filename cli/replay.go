@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/sweeps"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/results"
 	"swath/sweeps"
 )

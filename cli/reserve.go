@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/files"
-	"swath/home"
-	"swath/sweeps"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 )
 
 // reserve is how much of a disk stays free. Below the reserve nothing new begins, so that running trials have enough
@@ -30,7 +30,7 @@ func parseReserve(text string) (reserve, error) {
 		}
 		return reserve{percent: p}, nil
 	}
-	n, err := sweeps.ParseBytes(text)
+	n, err := bytesize.Parse(text)
 	if err != nil {
 		return reserve{}, err
 	}
@@ -50,17 +50,17 @@ func (r reserve) of(total int64) int64 {
 // the space is unknown.
 func (a *app) room() func() string {
 	return func() string {
-		free, total, known := files.Space(a.cfg.Home)
+		free, total, known := fileio.Space(a.cfg.Home)
 		least := max(a.cfg.DiskReserve.of(total), home.LeastSpace)
 		if !known || free >= least {
 			return ""
 		}
-		return fmt.Sprintf("the disk of %s has %s left, less than the reserve of %s", a.cfg.Home, sweeps.FormatBytes(free), sweeps.FormatBytes(least))
+		return fmt.Sprintf("the disk of %s has %s left, less than the reserve of %s", a.cfg.Home, bytesize.Format(free), bytesize.Format(least))
 	}
 }
 
 // full reports whether the home's disk cannot even hold the few files that a trial writes.
 func (a *app) full() bool {
-	free, _, known := files.Space(a.cfg.Home)
+	free, _, known := fileio.Space(a.cfg.Home)
 	return known && free < home.LeastSpace
 }

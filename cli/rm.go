@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/results"
 	"swath/sweeps"
 	"swath/worker"

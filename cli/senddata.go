@@ -13,8 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"swath/home"
-	"swath/pieces"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/chunk"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -22,7 +23,7 @@ import (
 // dataFolder is data of a sweep file that is on this machine.
 type dataFolder struct {
 	sweeps.Data
-	*pieces.Folder
+	*chunk.Folder
 }
 
 // lookAtData lists the data that the file names. Nothing of it is read.
@@ -39,7 +40,7 @@ func (f *sweepFile) lookAtData() (list []dataFolder, err error) {
 		if clean == "." || strings.HasPrefix(f.workDir+string(filepath.Separator), filepath.Join(f.workDir, clean)+string(filepath.Separator)) {
 			return nil, f.spec.ErrorAt("data", "data %s: the program runs in this folder: keep the data in a folder of its own, and name that", name)
 		}
-		folder, err := pieces.Look(filepath.Join(f.workDir, clean))
+		folder, err := chunk.Look(filepath.Join(f.workDir, clean))
 		if errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "the link") {
 			return nil, f.spec.ErrorAt("data", "data %s: no such file or folder in %s", name, f.workDir)
 		}
@@ -59,7 +60,7 @@ func (d dataFolder) describe() string {
 	if d.Data.Files != 1 {
 		files = thousands(d.Data.Files) + " files"
 	}
-	return fmt.Sprintf("data %s: %s, %s", d.Path, files, sweeps.FormatBytes(d.Data.Size))
+	return fmt.Sprintf("data %s: %s, %s", d.Path, files, bytesize.Format(d.Data.Size))
 }
 
 // sendData uploads the sweep's data to the coordinator, as far as the coordinator lacks it, and returns its description. If away
@@ -94,13 +95,13 @@ func (a *app) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, 
 // sendFolder describes a folder, and uploads what the coordinator lacks. The coordinator may read the folder at source itself, unless that is empty.
 func (a *app) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *dataFolder, source string, note func(string, ...any)) error {
 	read := a.newMove("reading "+d.Path, d.Data.Size)
-	m, err := d.Describe(ctx, pieces.Known(filepath.Join(a.cfg.Home, "code"), d.Root), read.add)
+	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.cfg.Home, "code"), d.Root), read.add)
 	read.end()
 	if err != nil {
 		return err
 	}
 	text := m.Encode()
-	d.Digest = pieces.Digest(text)
+	d.Digest = chunk.Digest(text)
 	send := func(digest string, data []byte, moved func(int64)) error {
 		return a.persist(ctx, func() error {
 			refused, err := cl.UploadData(ctx, id, digest, int64(len(data)), counted{bytes.NewReader(data), moved})
@@ -144,11 +145,11 @@ func (a *app) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID
 			note("%s, all of it at the coordinator already", d.describe())
 			return nil
 		default:
-			note("%s; copying %s to the coordinator", d.describe(), sweeps.FormatBytes(size))
+			note("%s; copying %s to the coordinator", d.describe(), bytesize.Format(size))
 			told = true
 		}
 		sent := a.newMove(d.Path, size)
-		err = pieces.Each(ctx, len(missing), func(i int, buf []byte) error {
+		err = chunk.Each(ctx, len(missing), func(i int, buf []byte) error {
 			n := int(missing[i])
 			data, err := m.Read(d.Root, n, buf)
 			if err != nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/sweeps"
 )
 

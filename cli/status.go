@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/tabular"

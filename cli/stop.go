@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
 )
 
 func (a *app) stopCommand() *cobra.Command {

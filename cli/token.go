@@ -12,7 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -74,7 +75,7 @@ const exampleToken = "k3v…q7.5ul…x2"
 
 // secretWord matches what others must not read in an argument: a token behind a coordinator's address, a password in an address,
 // and the address of a channel, which often has a key.
-var secretWord = sweeps.Pattern(`/[a-z2-7]{32,}\.[a-z2-7]+|:[^/:@\s]+@|=[\w+]*https?://.+`)
+var secretWord = lazyregexp.New(`/[a-z2-7]{32,}\.[a-z2-7]+|:[^/:@\s]+@|=[\w+]*https?://.+`)
 
 // hideSecrets overwrites secrets in this process's own command line, because every account of the machine can read it in the list
 // of processes. args are those of the system: their texts lie where the list is read from. They become copies.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/trainer/builtin"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // trainerCommand is the verb with which workers run built-in trainers: the worker starts this same program again.
@@ -38,10 +38,10 @@ worker, that is with the trainer protocol's environment, it trains the trial des
 			if !ok {
 				return fmt.Errorf("trainer %q does not exist: the built-in trainers are %s", args[0], strings.Join(builtin.Names(), ", "))
 			}
-			if !report.Attempted() {
+			if !protocol.Attempted() {
 				return a.describeTrainer(t)
 			}
-			session, err := report.FromEnv()
+			session, err := protocol.FromEnv()
 			if err != nil {
 				return err
 			}

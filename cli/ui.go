@@ -16,9 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/home"
 	"swath/coordinator/access"
 	"swath/coordinator/web"
-	"swath/home"
 	"swath/sweeps"
 )
 

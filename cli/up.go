@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/launch"
 	"swath/sweeps"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"

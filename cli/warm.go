@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"swath/sweeps"
+	"swath/internal/suggest"
 )
 
 // verbSynonyms maps the words that other programs use to the verbs of this program.
@@ -61,7 +61,7 @@ func suggestFlag(cmd *cobra.Command, problem string) string {
 	if flag == nil && len(m[1]) > 1 {
 		var names []string
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-		flag = cmd.Flags().Lookup(sweeps.Nearest(m[1], names))
+		flag = cmd.Flags().Lookup(suggest.Nearest(m[1], names))
 	}
 	if flag == nil && len(m[1]) > 1 {
 		flag = cmd.Flags().Lookup("set") // it may be an option of the program

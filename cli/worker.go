@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/launch"
 	"swath/sweeps"
 	"swath/worker"

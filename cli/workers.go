@@ -9,7 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/home"
+	"swath/cli/home"
+	"swath/internal/bytesize"
 	"swath/results"
 	"swath/sweeps"
 )
@@ -89,7 +90,7 @@ func gpuSummary(list []sweeps.GPU) string {
 			kind = "GPU"
 		}
 		if g.Memory > 0 {
-			kind += " (" + sweeps.FormatBytes(g.Memory) + ")"
+			kind += " (" + bytesize.Format(g.Memory) + ")"
 		}
 		if count[kind]++; count[kind] == 1 {
 			kinds = append(kinds, kind)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"swath/internal/bytesize"
 	"swath/sweeps"
 )
 
@@ -117,7 +118,7 @@ func (c *Coordinator) TrimArtifacts() {
 		c.cfg.Log.Warn("cannot remove artifacts beyond the quota", "err", err)
 	}
 	if dropped > 0 {
-		c.cfg.Log.Info("removed the oldest artifacts to make room for new ones: the workers still have them", "files", dropped, "quota", sweeps.FormatBytes(quota))
+		c.cfg.Log.Info("removed the oldest artifacts to make room for new ones: the workers still have them", "files", dropped, "quota", bytesize.Format(quota))
 	}
 }
 

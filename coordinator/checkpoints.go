@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"swath/coordinator/dispatch"
-	"swath/pieces"
+	"swath/internal/chunk"
 	"swath/sweeps"
 )
 
@@ -116,7 +116,7 @@ func (c *Coordinator) OpenBlob(digest string) (read func(offset int64, limit int
 	if k.store == nil {
 		return nil, fmt.Errorf("%w: no checkpoints are kept here", sweeps.ErrNotFound)
 	}
-	parts := []pieces.Piece{{Digest: digest, Size: math.MaxInt64}}
+	parts := []chunk.Piece{{Digest: digest, Size: math.MaxInt64}}
 	if !k.kept(digest) {
 		piece, there, err := k.readSource(digest)
 		if err != nil {

@@ -8,11 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"swath/pieces"
+	"swath/internal/bytesize"
+	"swath/internal/chunk"
 	"swath/sweeps"
 )
 
-// The data of a sweep is a manifest and the pieces that it names: see package pieces. Each is a blob like a checkpoint. Sweeps
+// The data of a sweep is a manifest and the pieces that it names: see package chunk. Each is a blob like a checkpoint. Sweeps
 // with the same data share them. They stay as long as one of the sweeps is recorded. If the disk is full, the data of sweeps that
 // have ended may be evicted. The pieces of data that is on the coordinator's own machine stay where they are. Data has no quota: it is as large as it is, and the submitter is told before it is uploaded.
 
@@ -94,7 +95,7 @@ func (c *Coordinator) FindData(id sweeps.SweepID, d sweeps.Data) (found FoundDat
 	}
 	if free, disk := k.store.Space(); disk > 0 && need+k.quota.Reserve > free+k.evictableData() {
 		return found, fmt.Errorf("%w: %s of it have to be copied, and the coordinator's disk has %s left, of which %s are reserved: free some space there, or remove sweeps with their data (swath rm)",
-			sweeps.ErrStorage, sweeps.FormatBytes(need), sweeps.FormatBytes(free), sweeps.FormatBytes(k.quota.Reserve))
+			sweeps.ErrStorage, bytesize.Format(need), bytesize.Format(free), bytesize.Format(k.quota.Reserve))
 	}
 	return found, nil
 }
@@ -125,13 +126,13 @@ func (c *Coordinator) dropAbandoned() {
 
 // source is a folder on this machine from which data is read.
 type source struct {
-	manifest *pieces.Manifest
+	manifest *chunk.Manifest
 	folder   string
 	numbers  map[string]int // of the pieces, by digest
 }
 
 // addSource lets data be read from its source. The caller holds mu.
-func (k *blobs) addSource(d sweeps.Data, m *pieces.Manifest) {
+func (k *blobs) addSource(d sweeps.Data, m *chunk.Manifest) {
 	s := source{m, d.Source, map[string]int{}}
 	for i, p := range m.Pieces {
 		s.numbers[p.Digest] = i
@@ -159,7 +160,7 @@ func (k *blobs) readSource(digest string) (piece []byte, there bool, err error) 
 	return piece, true, err
 }
 
-func blobsOf(manifest string, m *pieces.Manifest) []string {
+func blobsOf(manifest string, m *chunk.Manifest) []string {
 	list := []string{manifest}
 	for _, p := range m.Pieces {
 		list = append(list, p.Digest)
@@ -181,19 +182,19 @@ func (c *Coordinator) checkData(id sweeps.SweepID, data []sweeps.Data, code swee
 }
 
 // manifest reads a manifest. It is empty if the blob is none, but has the content itself.
-func (k *blobs) manifest(digest string) (*pieces.Manifest, error) {
+func (k *blobs) manifest(digest string) (*chunk.Manifest, error) {
 	size, _, err := k.store.Have(digest)
 	if err != nil {
 		return nil, err
 	}
-	if head, err := k.store.Read(digest, 0, len(pieces.Header)); err == nil && string(head) != pieces.Header {
-		return &pieces.Manifest{}, nil
+	if head, err := k.store.Read(digest, 0, len(chunk.Header)); err == nil && string(head) != chunk.Header {
+		return &chunk.Manifest{}, nil
 	}
 	text, err := k.store.Read(digest, 0, int(size))
 	if err != nil {
 		return nil, err
 	}
-	m, err := pieces.Parse(text)
+	m, err := chunk.Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", sweeps.ErrInvalid, err)
 	}
@@ -268,7 +269,7 @@ func (k *blobs) freeSpaceForData(digest string, size, have int64) (evicted []str
 	if free, disk := k.store.Space(); disk > 0 {
 		victims, enough := k.victims(left+size-have+k.quota.Reserve-free, func(d string) bool { return k.data[d] == 0 })
 		if !enough {
-			return nil, fmt.Sprintf("the coordinator's disk has %s left, of which %s are reserved: free some space there", sweeps.FormatBytes(free), sweeps.FormatBytes(k.quota.Reserve)), nil
+			return nil, fmt.Sprintf("the coordinator's disk has %s left, of which %s are reserved: free some space there", bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
 		}
 		evicted = victims
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"swath/coordinator/dispatch"
-	"swath/pieces"
+	"swath/internal/chunk"
 	"swath/sweeps"
 )
 
@@ -19,7 +19,7 @@ import (
 type faces struct {
 	sweeps.Data
 	dir      string
-	manifest *pieces.Manifest
+	manifest *chunk.Manifest
 }
 
 func newFaces(t *testing.T, texts ...string) faces {
@@ -28,18 +28,18 @@ func newFaces(t *testing.T, texts ...string) faces {
 	for i, text := range texts {
 		must(t, os.WriteFile(filepath.Join(f.dir, string(rune('a'+i))), []byte(strings.Repeat(text, 5<<20)), 0o644)) // large files have pieces of their own
 	}
-	folder, err := pieces.Look(f.dir)
+	folder, err := chunk.Look(f.dir)
 	must(t, err)
 	f.manifest, err = folder.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
 	must(t, err)
-	f.Data = sweeps.Data{Path: "faces", Digest: pieces.Digest(f.manifest.Encode()), Stamp: folder.Stamp()}
+	f.Data = sweeps.Data{Path: "faces", Digest: chunk.Digest(f.manifest.Encode()), Stamp: folder.Stamp()}
 	return f
 }
 
 // sendBlob uploads a manifest or a piece.
 func (w *world) sendBlob(id sweeps.SweepID, data []byte) {
 	w.Helper()
-	u, err := w.UploadData(w.Context(), id, pieces.Digest(data), int64(len(data)))
+	u, err := w.UploadData(w.Context(), id, chunk.Digest(data), int64(len(data)))
 	must(w.T, err)
 	defer u.Close()
 	if have := u.Have(); have < int64(len(data)) {
@@ -120,7 +120,7 @@ func TestProgramsOfReleasedVersions(t *testing.T) {
 		must(t, err)
 		whole = append(whole, piece...)
 	}
-	digest := pieces.Digest(whole)
+	digest := chunk.Digest(whole)
 	bubble(t, func(w *world) {
 		submit := func(id sweeps.SweepID, code sweeps.Code) error {
 			s := submission(id, 1, "")
@@ -196,7 +196,7 @@ func TestDataIsReadFromItsSource(t *testing.T) {
 			all.Write(b)
 			offset += int64(len(b))
 		}
-		if pieces.Digest(all.Bytes()) != f.manifest.Pieces[1].Digest {
+		if chunk.Digest(all.Bytes()) != f.manifest.Pieces[1].Digest {
 			t.Errorf("%d other bytes were read", all.Len())
 		}
 		must(t, os.WriteFile(filepath.Join(f.dir, "b"), []byte("changed"), 0o644))

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"swath/scrape/objective"
 	"swath/sweeps"
 	"swath/sweeps/columns"
-	"swath/sweeps/readings"
 )
 
 // doubt is what the output of a sweep's first trials says about its objective.
@@ -41,13 +41,13 @@ func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
 		c.cfg.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
 	}
-	known = doubt{finished, readings.Doubt(metric.Name, metric.Goal, trials)}
+	known = doubt{finished, objective.Doubt(metric.Name, metric.Goal, trials)}
 	c.doubts.Put(sw.ID, known)
 	return known.mayBe
 }
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
-func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []readings.Trial, err error) {
+func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []objective.Trial, err error) {
 	const most = 20 // the readings of so many trials differ if those of all trials do
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
@@ -69,7 +69,7 @@ func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (t
 		if values, has := t.Metrics[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
 		}
-		if trials = append(trials, readings.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == most {
+		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == most {
 			break
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"swath/internal/bytesize"
 	"swath/sweeps"
 )
 
@@ -52,7 +53,7 @@ func (c *Coordinator) ShortenLogs(ctx context.Context) error {
 		}
 	}
 	if freed > 0 {
-		c.cfg.Log.Info("shortened the output of earlier trials", "freed", sweeps.FormatBytes(freed), "quota", sweeps.FormatBytes(c.cfg.LogQuota))
+		c.cfg.Log.Info("shortened the output of earlier trials", "freed", bytesize.Format(freed), "quota", bytesize.Format(c.cfg.LogQuota))
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 // TestAnotherMachinesProcess: machines may share the folder. A process of this machine that has the recorded number by chance is
@@ -42,7 +42,7 @@ func TestAnotherMachinesProcess(t *testing.T) {
 		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "gpu7"}, "it runs on the machine gpu7"},
 		{Process{stranger.Process.Pid, []string{"swath", "worker"}, ""}, "it runs on another machine"}, // of an earlier version
 		{Process{stranger.Process.Pid, []string{"sleep", "100"}, ""}, ""},
-		{Process{stranger.Process.Pid, []string{"sleep", "100"}, files.Machine()}, ""},
+		{Process{stranger.Process.Pid, []string{"sleep", "100"}, fileio.Machine()}, ""},
 	} {
 		b := Background{Dir: t.TempDir(), Name: "worker"}
 		text, err := json.Marshal(c.record)
@@ -54,7 +54,7 @@ func TestAnotherMachinesProcess(t *testing.T) {
 			_, err = f.Write(text)
 		}
 		if err == nil {
-			err = files.TryLock(f) // as the process does
+			err = fileio.TryLock(f) // as the process does
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"swath/sweeps"
+	"swath/internal/memo"
 )
 
 // Interval returns the mean of the numbers, the sample standard deviation, and half the width of the 95 %
@@ -30,7 +30,7 @@ func Reach(freedom float64, intervals int) float64 {
 }
 
 // reaches caches Reach: the quantile is found by iteration, and every configuration of a sweep needs the same few.
-var reaches sweeps.Memo[[2]float64, float64]
+var reaches memo.Cache[[2]float64, float64]
 
 // Decimals returns how many decimals show two digits of an uncertainty, such as half of an interval. The
 // uncertain number needs no more decimals. ok is false if the uncertainty is 0 or unknown.

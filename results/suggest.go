@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"swath/sweeps"
+	"swath/internal/suggest"
 )
 
 // closestName returns the candidate that name is most likely a misspelling of, or "".
@@ -13,7 +13,7 @@ func closestName(name string, candidates []string) string {
 	best, bestDistance := "", 1+max(1, utf8.RuneCountInString(name)/3)
 	for _, c := range candidates {
 		lowC := strings.ToLower(c)
-		d := sweeps.EditDistance(low, lowC)
+		d := suggest.EditDistance(low, lowC)
 		if len(low) >= 3 && d > 1 && (strings.HasPrefix(lowC, low) || strings.HasSuffix(lowC, low)) {
 			d = 1 // half a name, as in accuracy for test_accuracy
 		}

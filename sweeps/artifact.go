@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"swath/internal/lazyregexp"
 )
 
 // Artifact is the record of a file that a trial left in its artifact folder, such as a picture.
@@ -18,7 +20,7 @@ type Artifact struct {
 	Kept bool
 }
 
-var stepInName = Pattern(`(?i)(?:^|[^\pL\pN])(epoch|step|iteration|iter|ep)s?[-_= .]*([0-9]{1,18})`)
+var stepInName = lazyregexp.New(`(?i)(?:^|[^\pL\pN])(epoch|step|iteration|iter|ep)s?[-_= .]*([0-9]{1,18})`)
 
 // Step returns the number of the epoch or step that the artifact's name contains. unit says which of the two it is;
 // it is empty if the name contains neither.

@@ -4,7 +4,7 @@ package sweeps
 type Data struct {
 	// Path is relative to the working directory of trials, with slashes.
 	Path string `json:"path"`
-	// Digest is the SHA-256, in hexadecimal digits, of the manifest: see package pieces. It is also the name of the manifest's file.
+	// Digest is the SHA-256, in hexadecimal digits, of the manifest: see package chunk. It is also the name of the manifest's file.
 	// If it is empty, the data was not copied, and only machines that have it can run trials.
 	Digest string `json:"digest,omitempty"`
 	// Stamp is a digest of names, sizes and times. Data with the same stamp need not be copied.

@@ -3,6 +3,8 @@ package sweeps
 import (
 	"fmt"
 	"math"
+
+	"swath/internal/bytesize"
 )
 
 // GPU is a device of a worker, or a part of one that the driver shows as a device.
@@ -112,7 +114,7 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 	case needs.CPUs > w.Total.CPUs+slack:
 		return fmt.Sprintf("cpus %g", needs.CPUs), fmt.Sprintf("%g", w.Total.CPUs)
 	case needs.Memory > w.Total.Memory:
-		return "memory " + FormatBytes(needs.Memory), FormatBytes(w.Total.Memory)
+		return "memory " + bytesize.Format(needs.Memory), bytesize.Format(w.Total.Memory)
 	case !needs.WantsGPU():
 		return "", ""
 	}
@@ -131,10 +133,10 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 	case n > 1 && needs.GPUMemory == 0:
 		return fmt.Sprintf("gpus %d", n), fmt.Sprintf("%d that one process can use together", fit)
 	case n > 1:
-		return fmt.Sprintf("gpus %d with gpu_memory %s", n, FormatBytes(needs.GPUMemory)), fmt.Sprintf("%d such", fit)
+		return fmt.Sprintf("gpus %d with gpu_memory %s", n, bytesize.Format(needs.GPUMemory)), fmt.Sprintf("%d such", fit)
 	case most == 0:
-		return "gpu_memory " + FormatBytes(needs.GPUMemory), "GPUs whose driver does not report their memory"
+		return "gpu_memory " + bytesize.Format(needs.GPUMemory), "GPUs whose driver does not report their memory"
 	default:
-		return "gpu_memory " + FormatBytes(needs.GPUMemory), FormatBytes(most) + " on a GPU"
+		return "gpu_memory " + bytesize.Format(needs.GPUMemory), bytesize.Format(most) + " on a GPU"
 	}
 }

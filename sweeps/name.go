@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"swath/internal/lazyregexp"
 )
 
 // maxName is the length that a sweep's name may have, in bytes.
@@ -26,7 +28,7 @@ func CheckName(name string) error {
 }
 
 var (
-	notInNames = Pattern(`[^\p{L}\p{M}\p{Nd}._-]+`)
+	notInNames = lazyregexp.New(`[^\p{L}\p{M}\p{Nd}._-]+`)
 	notASCII   = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 )
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"swath/internal/lazyregexp"
 )
 
 // Reading is a number in the output of a sweep's trials that may be the objective.
@@ -49,10 +51,10 @@ func Quoted(s string) string {
 }
 
 var (
-	plainWord = Pattern(`^[A-Za-z_][A-Za-z0-9_./@-]*$`)
+	plainWord = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_./@-]*$`)
 	// linePart matches what has a meaning in a line as people write it: the value, another number, and spaces.
-	linePart = Pattern(`[ \t]*(?:\{\}|#)[ \t]*|[ \t]+`)
-	isWord   = Pattern(`\pL`)
+	linePart = lazyregexp.New(`[ \t]*(?:\{\}|#)[ \t]*|[ \t]+`)
+	isWord   = lazyregexp.New(`\pL`)
 )
 
 // LinePattern returns the regular expression for a printed line, or a part of one, in which {} stands for the value and # for any other

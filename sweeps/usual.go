@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"swath/internal/lazyregexp"
 )
 
 // This file tells from the names of metrics which direction is good, and which metric a person most likely cares about.
@@ -15,8 +17,8 @@ var usual = map[Goal]string{
 }
 
 var (
-	camel    = Pattern(`([a-z])([A-Z])`) // where the next word of a name such as valAccuracy begins
-	wordless = Pattern(`[^\pL\pN]+`)
+	camel    = lazyregexp.New(`([a-z])([A-Z])`) // where the next word of a name such as valAccuracy begins
+	wordless = lazyregexp.New(`[^\pL\pN]+`)
 )
 
 // wordsOf returns the words of a metric's name in small letters.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"swath/trainer/data"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // CheckData returns an error for each request that a data set cannot meet, as far as its contents are known. The
@@ -39,7 +39,7 @@ func OpenData(ctx context.Context, dataset, dir string, o data.Options) (*data.D
 	d, err := data.Open(ctx, dataset, dir, o)
 	var request *data.RequestError
 	if errors.As(err, &request) {
-		return nil, fmt.Errorf("%w: %w", report.ErrSpec, withParameter(request))
+		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, withParameter(request))
 	}
 	return d, err
 }

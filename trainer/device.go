@@ -8,7 +8,7 @@ import (
 
 	"swath/trainer/checkpoint"
 	"swath/trainer/device"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // The values of the parameter device.
@@ -50,8 +50,8 @@ const EnvStandIn = "SWATH_GPU_STANDIN"
 func (o *Options) OpenDevice(choice, precision string) error {
 	api, gpu := givenGPU(), (*device.Device)(nil)
 	if choice != deviceCPU && (choice != deviceAuto || api != "") {
-		if api == "" && report.Attempted() {
-			return fmt.Errorf("%w: device gpu: the trial was given no GPU (add resources: {gpus: 1} to the sweep file, or use device auto)", report.ErrSpec)
+		if api == "" && protocol.Attempted() {
+			return fmt.Errorf("%w: device gpu: the trial was given no GPU (add resources: {gpus: 1} to the sweep file, or use device auto)", protocol.ErrSpec)
 		}
 		var err error
 		if gpu, err = openGPU(api); err != nil {

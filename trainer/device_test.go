@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"testing"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // TestOpenDevice: a GPU that was given is used, or its absence is an error. Without one, auto is the processor.
@@ -21,14 +21,14 @@ func TestOpenDevice(t *testing.T) {
 		{"gpu", "GPU-1", "", gpu},
 	} {
 		t.Setenv(EnvStandIn, "")
-		t.Setenv(report.EnvReport, "an attempt's")
+		t.Setenv(protocol.EnvReport, "an attempt's")
 		t.Setenv("CUDA_VISIBLE_DEVICES", c.cuda)
 		t.Setenv("ROCR_VISIBLE_DEVICES", c.amd)
 		o := Options{Log: slog.New(slog.DiscardHandler)}
 		err := o.OpenDevice(c.choice, float32Precision)
 		got := gpu
 		switch {
-		case errors.Is(err, report.ErrSpec):
+		case errors.Is(err, protocol.ErrSpec):
 			got = spec
 		case err == nil && o.Device == nil:
 			got = cpu

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Loop runs a training: epochs of steps, with an evaluation and a report after each epoch. The hooks do the work. Loop decides
@@ -129,7 +129,7 @@ func (l *Loop) step(at *Position) error {
 		return fmt.Errorf("step %d (epoch %d): %w", step, at.Epoch, err)
 	}
 	if math.IsNaN(loss) || math.IsInf(loss, 0) {
-		return fmt.Errorf("%w: the training loss is %v at step %d (epoch %d); a smaller learning rate may help", report.ErrDiverged, loss, step, at.Epoch)
+		return fmt.Errorf("%w: the training loss is %v at step %d (epoch %d); a smaller learning rate may help", protocol.ErrDiverged, loss, step, at.Epoch)
 	}
 	if l.RecentEvery <= 0 || step%int64(l.RecentEvery) != 0 {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 func TestLoop(t *testing.T) {
@@ -43,8 +43,8 @@ func TestLoopEnds(t *testing.T) {
 		is   error
 		says string
 	}{
-		"NaN":    {func(epoch, i int) (float64, error) { return []float64{1, math.NaN()}[epoch-1], nil }, report.ErrDiverged, "NaN at step 4 (epoch 2)"},
-		"Inf":    {func(int, int) (float64, error) { return math.Inf(1), nil }, report.ErrDiverged, "+Inf at step 1 (epoch 1)"},
+		"NaN":    {func(epoch, i int) (float64, error) { return []float64{1, math.NaN()}[epoch-1], nil }, protocol.ErrDiverged, "NaN at step 4 (epoch 2)"},
+		"Inf":    {func(int, int) (float64, error) { return math.Inf(1), nil }, protocol.ErrDiverged, "+Inf at step 1 (epoch 1)"},
 		"error":  {func(int, int) (float64, error) { return 0, failure }, failure, "step 1 (epoch 1): out of paper"},
 		"cancel": {func(int, int) (float64, error) { cancel(); return 0, nil }, context.Canceled, "canceled"},
 	} {

@@ -5,7 +5,7 @@ import (
 
 	"swath/trainer/device"
 	"swath/trainer/nn/kernel"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // The values of the parameter precision: the number format in which matrix products are computed.
@@ -28,12 +28,12 @@ func LacksBF16() error { return kernel.LacksBF16() }
 func setPrecision(p string, gpu *device.Device) error {
 	if gpu != nil {
 		if err := gpu.SetPrecision(p); err != nil {
-			return fmt.Errorf("%w: precision: %w (use float32)", report.ErrSpec, err)
+			return fmt.Errorf("%w: precision: %w (use float32)", protocol.ErrSpec, err)
 		}
 		return nil
 	}
 	if p == tf32 {
-		return fmt.Errorf("%w: precision: tf32 is for GPUs, and the trial was given none (use float32, or add resources: {gpus: 1} to the sweep file)", report.ErrSpec)
+		return fmt.Errorf("%w: precision: tf32 is for GPUs, and the trial was given none (use float32, or add resources: {gpus: 1} to the sweep file)", protocol.ErrSpec)
 	}
 	if err := kernel.SetPrecision(kernel.Precision(p)); err != nil {
 		return fmt.Errorf("precision: %w (use float32, or a machine that has it)", err)

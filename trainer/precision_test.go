@@ -7,21 +7,21 @@ import (
 
 	"swath/trainer/device"
 	"swath/trainer/device/wire"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // TestPrecisionRefused: whoever asks for a precision that there is not hears which parameter to change, and to what.
 func TestPrecisionRefused(t *testing.T) {
 	old := &device.Device{Device: wire.Device{Name: "an old GPU"}}
 	for _, p := range []string{bf16, tf32} {
-		if err := setPrecision(p, old); !errors.Is(err, report.ErrSpec) || !strings.Contains(err.Error(), "an old GPU cannot multiply in "+p) || !strings.Contains(err.Error(), "use float32") {
+		if err := setPrecision(p, old); !errors.Is(err, protocol.ErrSpec) || !strings.Contains(err.Error(), "an old GPU cannot multiply in "+p) || !strings.Contains(err.Error(), "use float32") {
 			t.Errorf("%s on an old GPU: %v", p, err)
 		}
 	}
 	if err := setPrecision(float32Precision, old); err != nil {
 		t.Errorf("float32 on an old GPU: %v", err)
 	}
-	if err := setPrecision(tf32, nil); !errors.Is(err, report.ErrSpec) || !strings.Contains(err.Error(), "resources: {gpus: 1}") {
+	if err := setPrecision(tf32, nil); !errors.Is(err, protocol.ErrSpec) || !strings.Contains(err.Error(), "resources: {gpus: 1}") {
 		t.Errorf("tf32 without a GPU: %v", err)
 	}
 	if LacksBF16() == nil {

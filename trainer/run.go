@@ -9,7 +9,7 @@ import (
 	"swath/trainer/data"
 	"swath/trainer/nn"
 	"swath/trainer/nn/kernel"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Recorder receives what a training measures. A report.Session is a Recorder.
@@ -88,10 +88,10 @@ func (o Options) Tell(d *data.Dataset) {
 
 // Begin does what every trainer does first in a process of its own. It reads the session's parameters, chooses the
 // numeric kernels and sets the number of threads. The trainer must have the parameter threads.
-func Begin(session *report.Session, name string, params []Param) (Values, Options, error) {
+func Begin(session *protocol.Session, name string, params []Param) (Values, Options, error) {
 	values, err := DecodeJSON(name, params, session.Params)
 	if err != nil {
-		return values, Options{}, fmt.Errorf("%w: %w", report.ErrSpec, err)
+		return values, Options{}, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
 	if err := kernel.Use(); err != nil {
 		return values, Options{}, fmt.Errorf("choosing numeric kernels: %w", err)

@@ -6,7 +6,7 @@ import (
 
 	"swath/trainer/data"
 	"swath/trainer/nn"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Steps are what a trainer of a model on images does in its own way. C is its checked configuration, and M its model.
@@ -33,14 +33,14 @@ func (s Steps[C, M]) With(t Trainer) Trainer {
 		}
 		return Join(s.CheckData(&c, set)...)
 	}
-	t.Run = func(ctx context.Context, session *report.Session) error {
+	t.Run = func(ctx context.Context, session *protocol.Session) error {
 		values, options, err := Begin(session, t.Name, t.Params)
 		if err != nil {
 			return err
 		}
 		config, err := s.Configure(values)
 		if err != nil {
-			return fmt.Errorf("%w: %w", report.ErrSpec, err)
+			return fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 		}
 		d, err := s.Open(ctx, &config, session.DataDir)
 		if err != nil {

@@ -26,7 +26,7 @@ import (
 	"context"
 
 	"swath/trainer/data"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Trainer is a built-in training program.
@@ -51,5 +51,5 @@ type Trainer struct {
 
 	// Run trains the session's trial. The error wraps report.ErrDiverged if the loss became NaN or infinite, and report.ErrSpec
 	// if the parameters cannot work. If the context ended the run, it is the context's error.
-	Run func(ctx context.Context, session *report.Session) error
+	Run func(ctx context.Context, session *protocol.Session) error
 }

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -212,12 +212,12 @@ func testReleasedRecord(t *testing.T, source string) {
 	o.pid()
 	file := filepath.Join(home, "worker", "0", "attempts", attemptDir(o.Ref), attemptFile)
 	var known map[string]any
-	testutil.Until(t, "the record", func() bool { return files.ReadJSON(file, &known) == nil })
+	testutil.Until(t, "the record", func() bool { return fileio.ReadJSON(file, &known) == nil })
 	first.signal(syscall.SIGKILL)
 	delete(known, "task")
 	known["sweep_name"], known["file"], known["work_dir"], known["source"] = "tests", "tests.yaml", "", source
 	known["rules"] = []any{map[string]any{"Name": "loss", "Pattern": "", "Goal": "minimize"}}
-	if err := files.ReplaceJSON(file, known); err != nil {
+	if err := fileio.ReplaceJSON(file, known); err != nil {
 		t.Fatal(err)
 	}
 	run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Binary, cfg.ReadTask = self(t), spec.ReadTask }))
@@ -445,11 +445,11 @@ func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 	}
 	first.signal(syscall.SIGKILL)
 	var known map[string]any
-	if err := files.ReadJSON(record(trials[1]), &known); err != nil {
+	if err := fileio.ReadJSON(record(trials[1]), &known); err != nil {
 		t.Fatal(err)
 	}
 	delete(known, "secret")
-	if err := files.ReplaceJSON(record(trials[1]), known); err != nil {
+	if err := fileio.ReplaceJSON(record(trials[1]), known); err != nil {
 		t.Fatal(err)
 	}
 	run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Binary = self(t) }))

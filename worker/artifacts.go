@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -38,7 +38,7 @@ func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string
 	if ours && owner.Attempt > ref.Attempt {
 		return to, merge(to, from, false)
 	}
-	if err := files.ReplaceJSON(filepath.Join(from, ownerFile), ref); err != nil {
+	if err := fileio.ReplaceJSON(filepath.Join(from, ownerFile), ref); err != nil {
 		return "", err
 	}
 	if ours {
@@ -65,7 +65,7 @@ func artifactsDir(root, sweep string, index int64) string {
 
 // ownerOf returns the last attempt that left its artifacts in the directory, and whether it was one of the same trial.
 func ownerOf(dir string, ref sweeps.AttemptRef) (owner sweeps.AttemptRef, ours bool) {
-	err := files.ReadJSON(filepath.Join(dir, ownerFile), &owner)
+	err := fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner)
 	return owner, err == nil && owner.TrialKey == ref.TrialKey
 }
 
@@ -109,7 +109,7 @@ func lockArtifacts(root string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := files.Lock(f); err != nil {
+	if err := fileio.Lock(f); err != nil {
 		return nil, errors.Join(fmt.Errorf("locking %s: %w", f.Name(), err), f.Close())
 	}
 	return func() { _ = f.Close() }, nil // nothing was written

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -108,7 +108,7 @@ func TestArtifactsAfterACrash(t *testing.T) {
 		root := t.TempDir()
 		keeps(t, root, leave(t, "!", "a", "maps/0", "a", "maps/1", "a", "z", "a"), artifactsOf("one", 1))
 		second, from := artifactsOf("one", 2), leave(t, left...)
-		if err := files.ReplaceJSON(filepath.Join(from, ownerFile), second); err != nil {
+		if err := fileio.ReplaceJSON(filepath.Join(from, ownerFile), second); err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range names[:moved] {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/exec"
 )
@@ -38,13 +38,13 @@ func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f, files.Lock(f)
+	return f, fileio.Lock(f)
 }
 
 // HandsOver reports whether the agent can end without a word, because another process of the home stands by for the sweep: the agent's trials
 // go on, and the agent of that process adopts them.
 func (a *Agent) HandsOver(id sweeps.SweepID) bool {
-	return a.launcher.current() != nil && files.Locked(environFile(a.home.root, id))
+	return a.launcher.current() != nil && fileio.Locked(environFile(a.home.root, id))
 }
 
 // submitted returns the variables in which the environment of the submitting process differs from that of this one.
@@ -84,7 +84,7 @@ func RemoveArtifacts(root string, id sweeps.SweepID) (trials int, err error) {
 		for _, trial := range list {
 			dir := filepath.Join(all, name.Name(), trial.Name())
 			var owner sweeps.AttemptRef
-			if files.ReadJSON(filepath.Join(dir, ownerFile), &owner) == nil && owner.Sweep == id {
+			if fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner) == nil && owner.Sweep == id {
 				trials++
 				err = errors.Join(err, os.RemoveAll(dir))
 			}

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/exec"
 )
@@ -49,7 +49,7 @@ const (
 // claimHome takes the first directory under root that no other agent holds, and no other machine has used. Machines may
 // share the root, and the trainers of an agent that has gone may still run on its machine.
 func claimHome(root string) (*home, error) {
-	if err := files.MakePrivate(root); err != nil {
+	if err := fileio.MakePrivate(root); err != nil {
 		return nil, homeError(root, err)
 	}
 	for n := range maxWorkers {
@@ -61,9 +61,9 @@ func claimHome(root string) (*home, error) {
 		if err != nil {
 			return nil, homeError(root, err)
 		}
-		if err := files.TryLock(f); err != nil {
+		if err := fileio.TryLock(f); err != nil {
 			_ = f.Close() // nothing was written
-			if errors.Is(err, files.ErrLocked) {
+			if errors.Is(err, fileio.ErrLocked) {
 				continue
 			}
 			return nil, homeError(root, err)
@@ -85,7 +85,7 @@ func claimHome(root string) (*home, error) {
 		h.place = exec.Place(f.Name())
 		if b, err := os.ReadFile(filepath.Join(h.dir, coordinatorFile)); err == nil {
 			h.coordinator = string(b)
-			_ = files.ReadJSON(filepath.Join(h.dir, reignFile), &h.known) // most coordinators were never replaced
+			_ = fileio.ReadJSON(filepath.Join(h.dir, reignFile), &h.known) // most coordinators were never replaced
 		}
 		return h, nil
 	}
@@ -95,7 +95,7 @@ func claimHome(root string) (*home, error) {
 // ownedHere reports whether a directory belongs to this machine, as its file says. A directory without the file belongs to
 // the machine that asks first. On some network file systems locks hold for one machine only: there the file decides.
 func ownedHere(file string) (bool, error) {
-	machine := files.Machine()
+	machine := fileio.Machine()
 	f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		owner, err := os.ReadFile(file)
@@ -116,7 +116,7 @@ func homeError(root string, err error) error {
 // setCoordinator saves which coordinator the attempts in this home belong to from now on.
 func (h *home) setCoordinator(coordinator string, reign sweeps.Reign) error {
 	if coordinator != "" && reign.Term != h.known.Term {
-		if err := files.ReplaceJSON(filepath.Join(h.dir, reignFile), reign); err != nil {
+		if err := fileio.ReplaceJSON(filepath.Join(h.dir, reignFile), reign); err != nil {
 			return err
 		}
 		h.known = reign
@@ -124,7 +124,7 @@ func (h *home) setCoordinator(coordinator string, reign sweeps.Reign) error {
 	if coordinator == "" || coordinator == h.coordinator {
 		return nil
 	}
-	if err := files.ReplaceDurably(filepath.Join(h.dir, coordinatorFile), []byte(coordinator)); err != nil {
+	if err := fileio.ReplaceDurably(filepath.Join(h.dir, coordinatorFile), []byte(coordinator)); err != nil {
 		return err
 	}
 	h.coordinator = coordinator
@@ -169,5 +169,5 @@ func workerID(file string) (sweeps.WorkerID, error) {
 		return "", err
 	}
 	id := hex.EncodeToString(random[:])
-	return sweeps.WorkerID(id), files.ReplaceDurably(file, []byte(id))
+	return sweeps.WorkerID(id), fileio.ReplaceDurably(file, []byte(id))
 }

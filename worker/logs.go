@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/worker/exec"
 )
@@ -174,7 +174,7 @@ func (o *output) saveMark(stream string, from, to int64, limit logLimit) int64 {
 	if min(offset, to)-max(from, limit.head()) < limit.step() {
 		return 0
 	}
-	if err := files.ReplaceJSON(filepath.Join(o.dir, markFile), savedMark{safe.next, safe.at}); err != nil {
+	if err := fileio.ReplaceJSON(filepath.Join(o.dir, markFile), savedMark{safe.next, safe.at}); err != nil {
 		o.log.Warn("cannot save the read position: the part of the output that is left out keeps its disk space", "err", err)
 		return 0
 	}

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/exec"
@@ -99,7 +99,7 @@ type savedMark struct {
 // restoreMark makes the first reporter begin at the position in markFile.
 func (o *output) restoreMark() {
 	var p savedMark
-	switch err := files.ReadJSON(filepath.Join(o.dir, markFile), &p); {
+	switch err := fileio.ReadJSON(filepath.Join(o.dir, markFile), &p); {
 	case err == nil:
 		o.setAcked(mark{p.Next, p.At})
 	case !errors.Is(err, fs.ErrNotExist):

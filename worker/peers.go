@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/chunk"
 	"swath/internal/panics"
-	"swath/pieces"
 	"swath/sweeps"
 	"swath/worker/upload"
 )
@@ -68,7 +68,7 @@ func newPeers(cfg Config, worker sweeps.WorkerID) *peers {
 func (p *peers) alone() bool { return p.tls == nil || p.locator == nil || p.host == "" }
 
 // get returns a piece, from wherever the coordinator says. byWorker says that another worker gave it.
-func (p *peers) get(ctx context.Context, piece pieces.Piece) (data []byte, byWorker bool, err error) {
+func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWorker bool, err error) {
 	for !p.alone() {
 		from, later, err := p.ask(ctx, piece.Digest)
 		if err != nil || from == "" && !later {
@@ -129,7 +129,7 @@ func (p *peers) judge(address string, err error) {
 }
 
 // fetch gets a piece from another worker.
-func (p *peers) fetch(ctx context.Context, from string, piece pieces.Piece) ([]byte, error) {
+func (p *peers) fetch(ctx context.Context, from string, piece chunk.Piece) ([]byte, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+from+"/"+piece.Digest, nil)
@@ -154,14 +154,14 @@ func (p *peers) fetch(ctx context.Context, from string, piece pieces.Piece) ([]b
 		}
 		silent.Reset(peerPause)
 	}
-	if pieces.Digest(data) != piece.Digest {
+	if chunk.Digest(data) != piece.Digest {
 		return nil, errors.New("the piece is damaged")
 	}
 	return data, nil
 }
 
 // has says that this worker has pieces, and can give them to others.
-func (p *peers) has(m *pieces.Manifest, tree string, numbers ...int) {
+func (p *peers) has(m *chunk.Manifest, tree string, numbers ...int) {
 	if p.alone() {
 		return
 	}

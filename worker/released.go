@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"swath/internal/memo"
 	"swath/sweeps"
 )
 
@@ -14,7 +15,7 @@ import (
 type released struct {
 	read func(*sweeps.Sweep) (*sweeps.Task, error) // Config.ReadTask
 
-	tasks sweeps.Memo[sweeps.SweepID, readTask]
+	tasks memo.Cache[sweeps.SweepID, readTask]
 }
 
 // readTask is what was made of a sweep file.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"swath/internal/memo"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
@@ -17,7 +18,7 @@ import (
 // runs records which program attempts run, and warns if a program is edited while its sweep
 // runs. The attempts of a sweep share what is common to them. The zero value is ready for use.
 type runs struct {
-	of sweeps.Memo[runKey, *programRun]
+	of memo.Cache[runKey, *programRun]
 	mu sync.Mutex // guards each programRun
 }
 

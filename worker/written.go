@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/lazyregexp"
+	"swath/internal/memo"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -25,7 +27,7 @@ import (
 // resultFiles remembers the files with results in the folders of programs.
 type resultFiles struct {
 	mu sync.Mutex
-	of sweeps.Memo[string, *resultFolder]
+	of memo.Cache[string, *resultFolder]
 }
 
 type resultFolder struct {
@@ -110,7 +112,7 @@ func (at *attempt) span() (began, ended time.Time) {
 }
 
 // inUse matches the message of a program that needs something that another process has.
-var inUse = sweeps.Pattern(`(?i)\block(?:ed|ing|s|file)?\b|temporarily unavailable|already (?:in use|running|open)|resource busy`)
+var inUse = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporarily unavailable|already (?:in use|running|open)|resource busy`)
 
 // collided says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
 func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
@@ -188,7 +190,7 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 	return file, text, own
 }
 
-var numbers = sweeps.Pattern(`\d+`)
+var numbers = lazyregexp.New(`\d+`)
 
 // isOutput reports whether a file has the output of this process, which quotes results.
 func isOutput(file fs.FileInfo) bool {
@@ -238,4 +240,4 @@ func namedParameters(path string, params sweeps.Params) (n int) {
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 // ending matches the extension of a file's name, which begins with a letter: 0.1 has none.
-var ending = sweeps.Pattern(`\.[A-Za-z]\w*$`)
+var ending = lazyregexp.New(`\.[A-Za-z]\w*$`)

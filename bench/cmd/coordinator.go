@@ -21,7 +21,7 @@ import (
 	"swath/coordinator/boltstore"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/web"
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -141,7 +141,7 @@ func openAccess(home string) (*access.Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	return members, files.ReplaceSecretly(ownerFile(home), text)
+	return members, fileio.ReplaceSecretly(ownerFile(home), text)
 }
 
 // readIdentity reads the identity file. For an empty name it returns nil.

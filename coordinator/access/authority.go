@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -83,7 +83,7 @@ func (a *Authority) readKey(file string) error {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if text, err = newAuthority(a.now()); err == nil {
-			err = files.ReplaceSecretly(file, text)
+			err = fileio.ReplaceSecretly(file, text)
 		}
 	}
 	if err != nil {

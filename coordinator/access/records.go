@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 // records are a folder with one file per record, and the same records in memory.
@@ -51,7 +51,7 @@ func (r records[T]) put(id string, rec *T) error {
 		return err
 	}
 	file := filepath.Join(r.dir, id+".json")
-	if err := files.ReplaceSecretly(file, append(text, '\n')); err != nil {
+	if err := fileio.ReplaceSecretly(file, append(text, '\n')); err != nil {
 		return failed("write", file, err)
 	}
 	r.all[id] = rec

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 const (
@@ -71,7 +71,7 @@ func (c *chunker) end() error {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
-		if err := files.ReplaceSecretly(path, c.chunk); err != nil {
+		if err := fileio.ReplaceSecretly(path, c.chunk); err != nil {
 			return err
 		}
 		c.stored += int64(len(c.chunk))

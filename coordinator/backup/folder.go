@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -57,8 +57,8 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 	if err != nil {
 		return w, err
 	}
-	defer func() { _ = lock.Close() }()                              // which unlocks it
-	if err := files.TryLock(lock); errors.Is(err, files.ErrLocked) { // some file systems have no locks
+	defer func() { _ = lock.Close() }()                                // which unlocks it
+	if err := fileio.TryLock(lock); errors.Is(err, fileio.ErrLocked) { // some file systems have no locks
 		return w, fmt.Errorf("another coordinator writes its backups there: choose another folder (%w)", err)
 	}
 	if err := by.Claim(dir); err != nil {
@@ -120,7 +120,7 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 	note()
 	w.Stored = c.stored
 	name := now.UTC().Format(nameLayout)
-	if err := files.ReplaceSecretly(filepath.Join(dir, name), text.Bytes()); err != nil {
+	if err := fileio.ReplaceSecretly(filepath.Join(dir, name), text.Bytes()); err != nil {
 		return w, err
 	}
 	return w, prune(dir, append(names, name), now)

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -32,7 +32,7 @@ func (e *ReplacedError) Unwrap() error { return sweeps.ErrUnavailable }
 
 // Read returns the writer of a folder; the zero value if it names none.
 func (w *Writer) read(dir string) error {
-	err := files.ReadJSON(filepath.Join(dir, writerFile), w)
+	err := fileio.ReadJSON(filepath.Join(dir, writerFile), w)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -62,5 +62,5 @@ func (w Writer) Claim(dir string) error {
 	case now == w:
 		return nil
 	}
-	return files.ReplaceJSON(filepath.Join(dir, writerFile), w)
+	return fileio.ReplaceJSON(filepath.Join(dir, writerFile), w)
 }

@@ -15,7 +15,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -202,7 +202,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 		if folder == accessFolder || folder == upFolder {
 			mode = 0o600 // others must not read or change them
 		}
-		if err := files.MakePrivate(dir); err != nil {
+		if err := fileio.MakePrivate(dir); err != nil {
 			return asOf, storageError("make the home", dir, err)
 		}
 		members = members || folder == accessFolder
@@ -238,7 +238,7 @@ func restoreFile(path string, mode fs.FileMode, r io.Reader, complete func(file 
 		}
 	}
 	if err == nil {
-		err = files.Rename(f.Name(), path)
+		err = fileio.Rename(f.Name(), path)
 	}
 	if err != nil {
 		return storageError("write", path, err)

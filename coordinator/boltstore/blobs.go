@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -115,7 +115,7 @@ func (c *blobStore) Complete(digest string) (err error) {
 	if err := f.Sync(); err != nil {
 		return storageError("write", part, err)
 	}
-	if err := files.Rename(part, path); err != nil {
+	if err := fileio.Rename(part, path); err != nil {
 		return storageError("complete", part, err)
 	}
 	return nil
@@ -193,6 +193,6 @@ func (c *blobStore) Space() (free, total int64) {
 	if _, err := os.Stat(dir); err != nil {
 		dir = filepath.Dir(dir)
 	}
-	free, total, _ = files.Space(dir)
+	free, total, _ = fileio.Space(dir)
 	return free, total
 }

@@ -9,18 +9,18 @@ import (
 	"path/filepath"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
 // claimHome takes the home for this process, unless it only reads. The locks of bbolt do not reach other machines on every file system.
-func claimHome(dir string, opts Options) (c *files.Claim, err error) {
+func claimHome(dir string, opts Options) (c *fileio.Claim, err error) {
 	if opts.ReadOnly || opts.LockTimeout < defaultLockTimeout {
-		err = files.Held(dir)
+		err = fileio.Held(dir)
 	}
-	held := (*files.HeldError)(nil)
+	held := (*fileio.HeldError)(nil)
 	for began := time.Now(); err == nil && c == nil && !opts.ReadOnly; {
-		c, err = files.Take(dir, opts.Waits)
+		c, err = fileio.Take(dir, opts.Waits)
 		if errors.As(err, &held) && time.Since(began) < opts.LockTimeout { // a command may change the home for a moment
 			time.Sleep(10 * time.Millisecond)
 			err = nil
@@ -48,7 +48,7 @@ func claimHome(dir string, opts Options) (c *files.Claim, err error) {
 // inUse says that another process works on the home.
 func inUse(dir string, who error) error {
 	return fmt.Errorf("%w: the home %s is in use (%w): stop that process, connect to it with --coordinator HOST:PORT, or choose another home with --home. If its machine is off, try again after %s",
-		sweeps.ErrConflict, dir, who, files.Silence())
+		sweeps.ErrConflict, dir, who, fileio.Silence())
 }
 
 // detach replaces a file by a copy. A process that fell silent in the middle of a commit may finish it later: it then writes into a
@@ -72,7 +72,7 @@ func detach(path string) error {
 	}
 	_, err = io.Copy(to, from)
 	if err = errors.Join(err, to.Sync(), to.Close()); err == nil {
-		err = files.Rename(copyOf(path), path)
+		err = fileio.Rename(copyOf(path), path)
 	}
 	if err != nil {
 		_ = os.Remove(copyOf(path)) // the first error tells more

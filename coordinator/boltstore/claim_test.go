@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -21,9 +21,9 @@ func TestLostHome(t *testing.T) {
 	if err := os.Rename(filepath.Join(dir, "claim-1"), filepath.Join(dir, "claim-2")); err != nil { // as if another process had taken it
 		t.Fatal(err)
 	}
-	told(t, s.State.Commit(seedChanges()), sweeps.ErrStorage, files.ErrLost.Error())
+	told(t, s.State.Commit(seedChanges()), sweeps.ErrStorage, fileio.ErrLost.Error())
 	_, err := s.Logs.Append(sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s1"}, Attempt: 1}, "stdout", 0, []byte("late"))
-	told(t, err, sweeps.ErrStorage, files.ErrLost.Error())
+	told(t, err, sweeps.ErrStorage, fileio.ErrLost.Error())
 	select {
 	case <-s.Lost():
 	case <-time.After(time.Minute):

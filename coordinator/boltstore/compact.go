@@ -9,7 +9,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"swath/files"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -59,9 +60,9 @@ func (f *file) reclaim(dir string, l layout, opts Options) (*file, error) {
 	if free < worthwhile || free < size/2 {
 		return f, nil
 	}
-	if room, _, known := files.Space(dir); known && room-spare < size-free {
+	if room, _, known := fileio.Space(dir); known && room-spare < size-free {
 		opts.Reclaim(Compaction{File: l.name}, fmt.Errorf("%w: %s of %s are free, but it is not compacted: a copy would leave less than %s free on that disk",
-			sweeps.ErrStorage, sweeps.FormatBytes(free), f.path, sweeps.FormatBytes(spare)))
+			sweeps.ErrStorage, bytesize.Format(free), f.path, bytesize.Format(spare)))
 		return f, nil
 	}
 	c, failed := f.compact()
@@ -121,7 +122,7 @@ func (f *file) compact() (c Compaction, err error) {
 	if c.After, err = fileSize(copyOf(f.path)); err != nil {
 		return c, err
 	}
-	if err := files.Rename(copyOf(f.path), f.path); err != nil {
+	if err := fileio.Rename(copyOf(f.path), f.path); err != nil {
 		return c, storageError("replace", f.path, err)
 	}
 	return c, nil

@@ -13,15 +13,15 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 // file is one of the home's bbolt files, open.
 type file struct {
 	db       *bbolt.DB
 	path     string
-	resident *residency   // nil while the file is being opened
-	claim    *files.Claim // likewise
+	resident *residency    // nil while the file is being opened
+	claim    *fileio.Claim // likewise
 }
 
 // openFile opens the file of a layout and upgrades its schema. A missing file is
@@ -91,7 +91,7 @@ func create(path string, l layout, opts Options) (err error) {
 		err = os.Rename(fresh, path)
 	}
 	if err == nil {
-		err = files.SyncDir(filepath.Dir(path))
+		err = fileio.SyncDir(filepath.Dir(path))
 	}
 	if err != nil {
 		return storageError("create", path, err)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"swath/coordinator"
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -25,7 +25,7 @@ type Options struct {
 	// 300 ms if zero.
 	LockTimeout time.Duration
 	// Waits is called if Open has to watch for a while whether the last process on the home lives; may be nil.
-	Waits func(files.Holder)
+	Waits func(fileio.Holder)
 	// Reclaim, unless nil, makes Open compact a file of which much is free (compact.go), and
 	// receives the result. After an error the file is unchanged and is used as it is.
 	Reclaim func(Compaction, error)
@@ -51,7 +51,7 @@ type Stores struct {
 	// Restored is when the home was last restored from a backup, in ms since 1970; 0 if never.
 	Restored int64
 
-	claim    *files.Claim // nil if the home is opened read-only
+	claim    *fileio.Claim // nil if the home is opened read-only
 	files    []*file
 	columns  *columnCache
 	preparer *preparer
@@ -150,7 +150,7 @@ func prepareHome(dir string, readOnly bool) error {
 	switch {
 	case err == nil && info.IsDir():
 		if !readOnly {
-			_ = files.MakePrivate(dir) // if the folder is unusable, its files will tell
+			_ = fileio.MakePrivate(dir) // if the folder is unusable, its files will tell
 		}
 		return nil
 	case err == nil:
@@ -158,7 +158,7 @@ func prepareHome(dir string, readOnly bool) error {
 	case errors.Is(err, fs.ErrNotExist) && readOnly:
 		return nothingStored(dir)
 	case errors.Is(err, fs.ErrNotExist):
-		if err = files.MakePrivate(dir); err == nil {
+		if err = fileio.MakePrivate(dir); err == nil {
 			return nil
 		}
 	}

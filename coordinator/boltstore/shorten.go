@@ -11,7 +11,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"swath/files"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -92,8 +93,8 @@ func (l *logStore) shorten(dir, path string) (freed int64, err error) {
 	if err != nil {
 		return 0, storageError("read", path, err)
 	}
-	text = fmt.Appendf(text, "\n[swath: %s of the output were here. The coordinator removed them, because all output together was larger than --log-quota]\n", sweeps.FormatBytes(left))
-	if err := errors.Join(files.Replace(filepath.Join(dir, shortened), nil), files.Replace(path, append(text, end...))); err != nil {
+	text = fmt.Appendf(text, "\n[swath: %s of the output were here. The coordinator removed them, because all output together was larger than --log-quota]\n", bytesize.Format(left))
+	if err := errors.Join(fileio.Replace(filepath.Join(dir, shortened), nil), fileio.Replace(path, append(text, end...))); err != nil {
 		return 0, storageError("write", path, err)
 	}
 	return left, nil

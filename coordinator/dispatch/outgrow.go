@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"swath/internal/bytesize"
 	"swath/sweeps"
 )
 
@@ -108,7 +109,7 @@ func (s *State) forgetLarger(now time.Time, sw *sweep) {
 // explain says what the trial waits for.
 func (l larger) explain() string {
 	if l.gpuMemory > 0 {
-		return fmt.Sprintf("it ran out of memory on a GPU with %s, so it waits for a GPU with more", sweeps.FormatBytes(l.gpuMemory))
+		return fmt.Sprintf("it ran out of memory on a GPU with %s, so it waits for a GPU with more", bytesize.Format(l.gpuMemory))
 	}
-	return fmt.Sprintf("it ran out of memory on a worker with %s, so it waits for a worker with more", sweeps.FormatBytes(l.memory))
+	return fmt.Sprintf("it ran out of memory on a worker with %s, so it waits for a worker with more", bytesize.Format(l.memory))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"swath/coordinator"
+	"swath/internal/memo"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -26,7 +27,7 @@ type dataset struct {
 
 	rest budget // while it lasts, the trials of a running sweep are not read again
 
-	answers sweeps.Memo[string, *cachedAnswer] // by question; pages mostly ask the same
+	answers memo.Cache[string, *cachedAnswer] // by question; pages mostly ask the same
 }
 
 // cachedAnswer is the cached answer to a question.

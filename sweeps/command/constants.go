@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file finds the numbers and texts that have a name in a program's source, and says how a sweep can set them.
@@ -19,7 +19,7 @@ type constant struct {
 	indented          bool
 }
 
-var assigned = sweeps.Pattern(`(?:^|[\n{(,])([ \t\r\n]*)((["']?)(\w+)["']?[ \t]*[:=][ \t]*)(?:([-+]?\d+)|([-+]?[\d.]+(?:e[-+]?\d+)?)|("[^"\n]*"|'[^'\n]*'))[ \t]*(?:[,})#\r\n]|$)`)
+var assigned = lazyregexp.New(`(?:^|[\n{(,])([ \t\r\n]*)((["']?)(\w+)["']?[ \t]*[:=][ \t]*)(?:([-+]?\d+)|([-+]?[\d.]+(?:e[-+]?\d+)?)|("[^"\n]*"|'[^'\n]*'))[ \t]*(?:[,})#\r\n]|$)`)
 
 // constants returns the constants of a file of Python.
 func (s *source) constants() (all []constant) {
@@ -98,10 +98,10 @@ func (p *Program) offer(s *source, c constant) {
 }
 
 // withDefault matches where Python reads a variable that has a default: float(os.environ.get("LR", 0.1)).
-var withDefault = sweeps.Pattern(`(?:\b(int|float)\()?\s*\bos\.(?:environ\.get|getenv)\(\s*["'](\w+)["']\s*,\s*([^()]*?)\)`)
+var withDefault = lazyregexp.New(`(?:\b(int|float)\()?\s*\bos\.(?:environ\.get|getenv)\(\s*["'](\w+)["']\s*,\s*([^()]*?)\)`)
 
 // shellDefault matches a variable with a default in a shell's script, ${LR:-0.1}, and in a Makefile, LR ?= 0.1.
-var shellDefault = sweeps.Pattern(`(?m)()\$\{([A-Za-z_]\w*):?[-=]["']?([^{}$"']+)["']?\}|^([A-Za-z_]\w*)[ \t]*\?=[ \t]*(\S+)[ \t]*$`)
+var shellDefault = lazyregexp.New(`(?m)()\$\{([A-Za-z_]\w*):?[-=]["']?([^{}$"']+)["']?\}|^([A-Za-z_]\w*)[ \t]*\?=[ \t]*(\S+)[ \t]*$`)
 
 // defaults adds the variables that a file reads with a default to what a first sweep could vary.
 func (p *Program) defaults(s *source) {
@@ -125,7 +125,7 @@ func (p *Program) defaults(s *source) {
 }
 
 // parsesInto matches where Python reads the arguments: into which variable, and with which parser.
-var parsesInto = sweeps.Pattern(`(?m)^[ \t]*(\w+)[ \t]*=[ \t]*(\w+)\.parse_args\(`)
+var parsesInto = lazyregexp.New(`(?m)^[ \t]*(\w+)[ \t]*=[ \t]*(\w+)\.parse_args\(`)
 
 // asOptions remembers how to make an option of each constant that stands once behind the reading of the arguments.
 func (p *Program) asOptions(s *source) {

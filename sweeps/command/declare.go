@@ -5,18 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file reads the options that a program declares with a call for each: add_argument("--lr", type=float).
 
 var (
 	// declaring matches a call that declares an option or a subcommand: the variable that it sets, @, what it is a method of, and its name.
-	declaring = sweeps.Pattern(`(?:(\w+)[ \t]*=[ \t]*)?(@?)(?:\b(\w+)\.|\b)(add_parser|command|group|callback|add_argument|add|add_option|make_option|option|argument|getopt|gnu_getopt|DEFINE_\w+)[ \t]*\(`)
+	declaring = lazyregexp.New(`(?:(\w+)[ \t]*=[ \t]*)?(@?)(?:\b(\w+)\.|\b)(add_parser|command|group|callback|add_argument|add|add_option|make_option|option|argument|getopt|gnu_getopt|DEFINE_\w+)[ \t]*\(`)
 	// quoted matches what may be the name of an option, however it is declared.
-	quoted = sweeps.Pattern(`["'](--?[A-Za-z][\w-]*)["']`)
+	quoted = lazyregexp.New(`["'](--?[A-Za-z][\w-]*)["']`)
 	// setting matches the names of options that take parameters which are no options themselves, as --set lr=0.1.
-	setting = sweeps.Pattern(`^--(?:gin[_-]?(?:bindings?|params?)|(?:cfg|config)[_-](?:options?|overrides?)|overrides?|opts?|set)$`)
+	setting = lazyregexp.New(`^--(?:gin[_-]?(?:bindings?|params?)|(?:cfg|config)[_-](?:options?|overrides?)|overrides?|opts?|set)$`)
 )
 
 // call is a call that may declare an option or a subcommand.

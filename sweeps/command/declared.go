@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file says what a program offers to a sweep: its options, and which of them a first sweep could vary.
@@ -167,7 +167,7 @@ func (d Declared) Value() string {
 }
 
 // device matches values that stand for a GPU.
-var device = sweeps.Pattern(`^"(?:cuda|gpu)(?::\d+)?"$`)
+var device = lazyregexp.New(`^"(?:cuda|gpu)(?::\d+)?"$`)
 
 // OnProcessor returns the value with which a program trains on the processor, if it uses a GPU by default; else it is empty.
 func (d Declared) OnProcessor() string {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file changes the source of a program so that a sweep can set its constants.
@@ -33,7 +33,7 @@ func (s *source) edit(c constant, expression string, sure bool) edit {
 }
 
 // outermost matches the beginnings of statements that are in no other.
-var outermost = sweeps.Pattern(`(?m)^[A-Za-z_]`)
+var outermost = lazyregexp.New(`(?m)^[A-Za-z_]`)
 
 // function returns where the function or the class begins that a place is in; -1 if it is in none.
 func (s *source) function(at int) int {
@@ -48,8 +48,8 @@ func (s *source) function(at int) int {
 }
 
 var (
-	importsOS   = sweeps.Pattern(`(?m)^import os[ \t]*(?:[,;#\r]|$)`)
-	firstImport = sweeps.Pattern(`(?m)^(?:import|from[ \t]+(?:[^_]|_[^_])\S*[ \t]+import)[ \t]`)
+	importsOS   = lazyregexp.New(`(?m)^import os[ \t]*(?:[,;#\r]|$)`)
+	firstImport = lazyregexp.New(`(?m)^(?:import|from[ \t]+(?:[^_]|_[^_])\S*[ \t]+import)[ \t]`)
 )
 
 // Edit returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as diff shows

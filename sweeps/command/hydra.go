@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file writes parameters as Hydra's overrides: +model.lr=0.1. Hydra has its own grammar for values: a,b is two
@@ -16,11 +16,11 @@ import (
 var hydraStyle = pyStyle{"null", "True", "False", hydraText}
 
 var (
-	hydraWord    = sweeps.Pattern(`^[A-Za-z_/.][A-Za-z0-9_/.-]*$`)
-	hydraLiteral = sweeps.Pattern(`(?i)^(?:null|true|false|nan|inf|[.][0-9_]+(?:e.*)?)$`)
+	hydraWord    = lazyregexp.New(`^[A-Za-z_/.][A-Za-z0-9_/.-]*$`)
+	hydraLiteral = lazyregexp.New(`(?i)^(?:null|true|false|nan|inf|[.][0-9_]+(?:e.*)?)$`)
 	// beforeQuote matches a quote, with the backslashes before it.
-	beforeQuote = sweeps.Pattern(`(\\*)'`)
-	atEnd       = sweeps.Pattern(`(\\+)$`)
+	beforeQuote = lazyregexp.New(`(\\*)'`)
+	atEnd       = lazyregexp.New(`(\\+)$`)
 )
 
 // hydraText quotes a text, unless it is a plain word: Hydra accepts the name of a config group's member only without

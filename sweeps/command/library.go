@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file knows the libraries that decide by themselves how a program takes its parameters. Many make options of a function's
@@ -114,14 +114,14 @@ type making struct {
 
 var (
 	// headed matches the head of a function or a class, up to where its parameters or its body begin.
-	headed = sweeps.Pattern(`(?m)^([ \t]*)(?:async )?(def|class) (\w+)[ \t]*[(:]`)
+	headed = lazyregexp.New(`(?m)^([ \t]*)(?:async )?(def|class) (\w+)[ \t]*[(:]`)
 	// outside matches the first line that does not belong to a class.
-	outside = sweeps.Pattern(`\n[^\s)]|$`)
+	outside = lazyregexp.New(`\n[^\s)]|$`)
 	// typed matches the beginning of a field with a type.
-	typed      = sweeps.Pattern(`(?m)^([ \t]+)\w+[ \t]*:`)
-	endsInWord = sweeps.Pattern(`\w$`)
-	isClass    = sweeps.Pattern(`^_?[A-Z]\w+$`)
-	lists      = sweeps.Pattern(`(?i)\b(?:list|sequence|set)\b`)
+	typed      = lazyregexp.New(`(?m)^([ \t]+)\w+[ \t]*:`)
+	endsInWord = lazyregexp.New(`\w$`)
+	isClass    = lazyregexp.New(`^_?[A-Z]\w+$`)
+	lists      = lazyregexp.New(`(?i)\b(?:list|sequence|set)\b`)
 )
 
 // define makes options of the function or the class that has a name, if the program has one. group begins the options' names.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -83,7 +84,7 @@ func likeness(a, b string) int {
 			common += len(word)
 		}
 	}
-	if common == 0 && sweeps.Closest(a, []string{b}) != "" {
+	if common == 0 && suggest.Closest(a, []string{b}) != "" {
 		return 1
 	}
 	return common

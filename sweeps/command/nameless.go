@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -24,17 +25,17 @@ type hole struct {
 }
 
 var (
-	printing = sweeps.Pattern(`\bprint[ \t]*\(`)
+	printing = lazyregexp.New(`\bprint[ \t]*\(`)
 	// reporting matches other ways to report results, which have names.
-	reporting = sweeps.Pattern(`(?i)\blogg(?:er|ing)\b|\blog_|wandb|mlflow|SummaryWriter|\.fit\(|callbacks`)
+	reporting = lazyregexp.New(`(?i)\blogg(?:er|ing)\b|\blog_|wandb|mlflow|SummaryWriter|\.fit\(|callbacks`)
 	// formatted matches a text into which values are put: "…" % (a, b) or "…".format(a, b).
-	formatted = sweeps.Pattern(`(?s)^[rRuU]?("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')\s*(?:%\s*(.+)|\.format\((.*)\))$`)
-	verbatim  = sweeps.Pattern(`^([rRuUfF]*)("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')$`)
-	percents  = sweeps.Pattern(`%[-+ #0]*[\d.*]*[a-zA-Z]`)
-	braces    = sweeps.Pattern(`\{([^{}:!]*)[^{}]*\}`)
-	lettered  = sweeps.Pattern(`\pL`)
+	formatted = lazyregexp.New(`(?s)^[rRuU]?("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')\s*(?:%\s*(.+)|\.format\((.*)\))$`)
+	verbatim  = lazyregexp.New(`^([rRuUfF]*)("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')$`)
+	percents  = lazyregexp.New(`%[-+ #0]*[\d.*]*[a-zA-Z]`)
+	braces    = lazyregexp.New(`\{([^{}:!]*)[^{}]*\}`)
+	lettered  = lazyregexp.New(`\pL`)
 	// pairs matches a dict, which is printed with its names.
-	pairs = sweeps.Pattern(`["']\s*:|\bdict\(`)
+	pairs = lazyregexp.New(`["']\s*:|\bdict\(`)
 )
 
 // escapes are what stands for blanks in texts of Python.

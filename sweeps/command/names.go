@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -79,7 +80,7 @@ func Misspelt(word string) (parts [][2]string) {
 	}
 	names := slices.Collect(maps.Values(nameVariables))
 	for _, m := range embedded.FindAllStringSubmatch(word, -1) {
-		if like := sweeps.Closest(m[1], names); like != "" && !slices.Contains(names, m[1]) {
+		if like := suggest.Closest(m[1], names); like != "" && !slices.Contains(names, m[1]) {
 			parts = append(parts, [2]string{m[0], "${" + like + "}"})
 		}
 	}

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file knows Makefiles and notebooks, whose parameters set variables.
 
-var makeVariable = sweeps.Pattern(`(?m)^[ \t]*(?:export )?(\w+)[ \t]*[:?+]?=|\$[({](\w+)[)}]|^[ \t]*ifn?def[ \t]+(\w+)`)
+var makeVariable = lazyregexp.New(`(?m)^[ \t]*(?:export )?(\w+)[ \t]*[:?+]?=|\$[({](\w+)[)}]|^[ \t]*ifn?def[ \t]+(\w+)`)
 
 // including matches the line by which a Makefile has another one read, whose name may depend on variables.
-var including = sweeps.Pattern(`(?m)^[ \t]*[-s]?include[ \t]`)
+var including = lazyregexp.New(`(?m)^[ \t]*[-s]?include[ \t]`)
 
 // make reads the variables of a Makefile. make ignores any other that it is given.
 func (p *Program) make(text []byte) *Program {
@@ -77,4 +77,4 @@ func (p *Program) notebook(text []byte) *Program {
 	return p
 }
 
-var assignment = sweeps.Pattern(`(?m)^(\w+)[ \t]*=[^=]`)
+var assignment = lazyregexp.New(`(?m)^(\w+)[ \t]*=[^=]`)

@@ -7,30 +7,30 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file reads the arguments that a program takes apart itself.
 
 var (
-	getopts = sweeps.Pattern(`\bgetopts\s+["']?:?([A-Za-z:]+)`)
-	cases   = sweeps.Pattern(`(?m)^\s*(?:-\w\s*\|\s*)?(--?[A-Za-z][\w-]*)(=\*)?\s*(?:\|\s*-\w\s*)?\)((?:[^;]|;[^;])*)`)
+	getopts = lazyregexp.New(`\bgetopts\s+["']?:?([A-Za-z:]+)`)
+	cases   = lazyregexp.New(`(?m)^\s*(?:-\w\s*\|\s*)?(--?[A-Za-z][\w-]*)(=\*)?\s*(?:\|\s*-\w\s*)?\)((?:[^;]|;[^;])*)`)
 	// compared matches a program that compares its arguments with the name of an option; the value is the next argument.
-	compared = sweeps.Pattern(`(?:===?|\beq) *["'](--?[A-Za-z][\w-]*)["']`)
-	position = sweeps.Pattern(`(?m)^\s*([A-Za-z_]\w*)\s*(?:=|<-)[^\n=]*?(?:\bsys\.argv\[(\d)\]|\$\{?(\d)\b|(?:\bargs|\bargv|commandArgs\([^()]*\))\[\[?(\d)\])`)
+	compared = lazyregexp.New(`(?:===?|\beq) *["'](--?[A-Za-z][\w-]*)["']`)
+	position = lazyregexp.New(`(?m)^\s*([A-Za-z_]\w*)\s*(?:=|<-)[^\n=]*?(?:\bsys\.argv\[(\d)\]|\$\{?(\d)\b|(?:\bargs|\bargv|commandArgs\([^()]*\))\[\[?(\d)\])`)
 	// passedOn matches an argument of a shell's script that becomes an option of another program: --lr $1 or lr=$1.
-	passedOn = sweeps.Pattern(`(?:--?([A-Za-z][\w.-]*)[= \t]+|\b([A-Za-z][\w.]*)=)["']?\$\{?(\d)\b`)
+	passedOn = lazyregexp.New(`(?:--?([A-Za-z][\w.-]*)[= \t]+|\b([A-Za-z][\w.]*)=)["']?\$\{?(\d)\b`)
 	// numbered matches an argument of a shell's script, and function what has arguments of its own.
-	numbered = sweeps.Pattern(`\$\{?[1-9]`)
-	columns  = sweeps.Pattern(`'[^'\n]*\{[^'\n]*'`) // of awk, as in '{print $1}'
-	function = sweeps.Pattern(`\(\)\s*\{|\bfunction\b|\bshift\b|\$[@*]|\$\{[@*]`)
+	numbered = lazyregexp.New(`\$\{?[1-9]`)
+	columns  = lazyregexp.New(`'[^'\n]*\{[^'\n]*'`) // of awk, as in '{print $1}'
+	function = lazyregexp.New(`\(\)\s*\{|\bfunction\b|\bshift\b|\$[@*]|\$\{[@*]`)
 	// numberDefault matches an argument of a shell's script that has a default: ${1:-0.1}.
-	numberDefault = sweeps.Pattern(`\$\{(\d):?[-=]["']?([^{}$"']+)["']?\}`)
+	numberDefault = lazyregexp.New(`\$\{(\d):?[-=]["']?([^{}$"']+)["']?\}`)
 	// unpacks matches code that takes the name off an argument, as in arg.split("=") and ${1#*=}.
-	unpacks = sweeps.Pattern(`["']=["']|["']--|\$\{\w+#`)
-	literal = sweeps.Pattern(`^--?[A-Za-z][\w-]*=?$`)
+	unpacks = lazyregexp.New(`["']=["']|["']--|\$\{\w+#`)
+	literal = lazyregexp.New(`^--?[A-Za-z][\w-]*=?$`)
 	// keyValue matches an option whose help says that it takes NAME=VALUE.
-	keyValue = sweeps.Pattern(`(--?[A-Za-z][\w-]*)[= ]?[^\w\n-]{0,3}(?:NAME|KEY|PARAM)=VAL`)
+	keyValue = lazyregexp.New(`(--?[A-Za-z][\w-]*)[= ]?[^\w\n-]{0,3}(?:NAME|KEY|PARAM)=VAL`)
 )
 
 // compares reads the options with whose names a script compares its arguments itself.

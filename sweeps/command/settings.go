@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -18,10 +19,10 @@ import (
 // a file, as in train.py --config configs/small.yaml.
 
 // makes matches a source that makes its parser itself, rather than adding options to that of a library.
-var makes = sweeps.Pattern(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?:click|\w+)\.command\b`)
+var makes = lazyregexp.New(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?:click|\w+)\.command\b`)
 
 // open matches parsers that accept other options than the source names.
-var open = sweeps.Pattern(`\bparse_known_args\(|\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
+var open = lazyregexp.New(`\bparse_known_args\(|\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
 
 // SettingsFile is a file of settings that a program reads.
 type SettingsFile struct {

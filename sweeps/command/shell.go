@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -27,13 +28,13 @@ func IsScript(command []string, i int) bool {
 
 var (
 	// output matches what is no part of the program: what a script writes to, and its comments.
-	output = sweeps.Pattern(`(?m)(?:^|\s)#.*$|(?:\d?>+&?|\btee\b(?:\s+-\w+)*)\s*[^\s;|&)]+`)
+	output = lazyregexp.New(`(?m)(?:^|\s)#.*$|(?:\d?>+&?|\btee\b(?:\s+-\w+)*)\s*[^\s;|&)]+`)
 	// separator matches what stands between the commands of a script.
-	separator = sweeps.Pattern(`[;|&\n()]+`)
+	separator = lazyregexp.New(`[;|&\n()]+`)
 	// ownArgs matches a script that has a variable by the name of the macro ${args}.
-	ownArgs   = sweeps.Pattern(`\bargs\+?=|\bread\b.*\bargs\b|\bfor\s+args\b`)
-	shellWord = sweeps.Pattern(`(?:"[^"]*"|'[^']*'|[^\s"'])+`)
-	plainWord = sweeps.Pattern(`^[A-Za-z0-9_./:@%+,=-]+$`)
+	ownArgs   = lazyregexp.New(`\bargs\+?=|\bread\b.*\bargs\b|\bfor\s+args\b`)
+	shellWord = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^\s"'])+`)
+	plainWord = lazyregexp.New(`^[A-Za-z0-9_./:@%+,=-]+$`)
 )
 
 // Words returns the words of a command. In place of a script for a shell, it has the words of the script.
@@ -72,7 +73,7 @@ func Calls(f Source) []string {
 }
 
 // allArguments matches where a shell's script passes all of its arguments on.
-var allArguments = sweeps.Pattern(`"?\$(?:[@*]|\{[@*]\})`)
+var allArguments = lazyregexp.New(`"?\$(?:[@*]|\{[@*]\})`)
 
 // Forwards returns the words of the program to which a shell's script passes all of its arguments, as in python train.py "$@". It is nil for
 // any other file.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file reads lists in source code: the arguments of a call, the parameters of a function, and the fields of a class. All have
@@ -25,7 +25,7 @@ func (s *source) part(from, to int) *source {
 }
 
 // hidden matches what is no code in Python and R: texts and comments.
-var hidden = sweeps.Pattern(`(?s)""".*?"""|'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|#[^\n]*`)
+var hidden = lazyregexp.New(`(?s)""".*?"""|'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|#[^\n]*`)
 
 // code returns the text with blanks in place of its comments and of what is between quotes. So all places are the same.
 func (s *source) code() string {
@@ -100,7 +100,7 @@ func (s *source) list(at int) (fields []field) {
 	}
 }
 
-var fieldName = sweeps.Pattern(`^\s*\**(\w+)\s*(?:(:)|=(?:[^=]|$))`)
+var fieldName = lazyregexp.New(`^\s*\**(\w+)\s*(?:(:)|=(?:[^=]|$))`)
 
 func (s *source) field(from, to int) field {
 	f := field{value: s.trimmed(from, to), from: from, to: to}
@@ -121,7 +121,7 @@ func (s *source) trimmed(from, to int) string {
 	return s.text[to-len(code) : to-len(code)+len(strings.TrimRightFunc(code, unicode.IsSpace))]
 }
 
-var quotedText = sweeps.Pattern(`"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'`)
+var quotedText = lazyregexp.New(`"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'`)
 
 // texts returns the texts that stand in a value, such as that of R: c("-d", "--max-depth").
 func texts(value string) (all []string) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file reads the options of programs whose own help declares them, as docopt reads it:
@@ -15,10 +15,10 @@ import (
 //	  --fast      skip the test
 
 var (
-	help = sweeps.Pattern(`(?is)\busage:(.*?)(?:"""|'''|["'])`)
+	help = lazyregexp.New(`(?is)\busage:(.*?)(?:"""|'''|["'])`)
 	// described matches an option and the name of its value.
-	described = sweeps.Pattern(`(--?[A-Za-z][\w-]*)(?:[= ](<[^>]+>|[A-Z][A-Z_]*\b))?`)
-	argument  = sweeps.Pattern(`^(?:<([^>]+)>|([A-Z][A-Z_]+))$`)
+	described = lazyregexp.New(`(--?[A-Za-z][\w-]*)(?:[= ](<[^>]+>|[A-Z][A-Z_]*\b))?`)
+	argument  = lazyregexp.New(`^(?:<([^>]+)>|([A-Z][A-Z_]+))$`)
 )
 
 // documented reads the options from a program's help. It reports whether the program does so itself.
@@ -61,4 +61,4 @@ func (p *Program) documented(source string) bool {
 	return true
 }
 
-var literalWord = sweeps.Pattern(`^[a-z][\w-]*$`)
+var literalWord = lazyregexp.New(`^[a-z][\w-]*$`)

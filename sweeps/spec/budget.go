@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 	"swath/sweeps/search"
 )
@@ -168,7 +169,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 	}
 	b.Parameter = name
 	if b.param = slices.IndexFunc(s.Space.params, func(p *param) bool { return p.name() == name }); b.param < 0 {
-		d.errorf(at, "budget: there is no parameter %q%s", name, sweeps.DidYouMean(name, s.Space.names()))
+		d.errorf(at, "budget: there is no parameter %q%s", name, suggest.DidYouMean(name, s.Space.names()))
 		return nil
 	}
 	p := s.Space.params[b.param]

@@ -5,6 +5,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -67,7 +68,7 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 		}
 	}
 	if at < 0 {
-		d.errorf(n, "continue: there is no parameter %q%s", name, sweeps.DidYouMean(name, s.Space.names()))
+		d.errorf(n, "continue: there is no parameter %q%s", name, suggest.DidYouMean(name, s.Space.names()))
 		return name
 	}
 	p := s.Space.params[at]

@@ -5,6 +5,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -166,6 +167,6 @@ func (d *decoder) thanOf(n *yaml.Node) (values []any) {
 // hasParameter reports an error for a name that is no parameter of the sweep.
 func (d *decoder) hasParameter(s *Spec, n *yaml.Node, name string) {
 	if !slices.Contains(s.Space.names(), name) {
-		d.errorf(n, "there is no parameter %q%s", shorten(name), sweeps.DidYouMean(name, s.Space.names()))
+		d.errorf(n, "there is no parameter %q%s", shorten(name), suggest.DidYouMean(name, s.Space.names()))
 	}
 }

@@ -9,7 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
+	"swath/internal/suggest"
 )
 
 // This file knows common mistakes in sweep files, so that a message can say what to write instead.
@@ -71,16 +72,16 @@ var syntaxHints = []struct {
 	line func() *regexp.Regexp
 	hint string
 }{
-	{sweeps.Pattern("^\\s*```"), "remove the lines with ```, which are Markdown's"},
-	{sweeps.Pattern("[" + hidden + "]"), "an invisible character, such as a no-break space, in this line: write it anew"},
-	{sweeps.Pattern(`^\s*//`), "a comment begins with #"},
-	{sweeps.Pattern(`"[^"']*\\[A-Za-z]`), "a backslash in double quotes begins an escape: write single quotes"},
-	{sweeps.Pattern(`^\s*-[^\s-]`), "write a space after the dash of an item"},
-	{sweeps.Pattern(`[\[,{]\s*\$\{`), `quote a macro in a list: "${args}"`},
-	{sweeps.Pattern(`^\s*(?:- )?[A-Za-z_][\w-]*:[^\s:/\\]`), "a space is missing after a colon"},
-	{sweeps.Pattern(`^\s*[A-Za-z_]\w*\s*=`), "YAML has a colon and a space between a key and its value, not ="},
-	{sweeps.Pattern("[:,\\[{]\\s*[@%`]"), "quote a text that begins with @, % or `"},
-	{sweeps.Pattern(`^\s*[\w-]+: [^'"\[{]+: `), "quote a text that has a colon and a space in it"},
+	{lazyregexp.New("^\\s*```"), "remove the lines with ```, which are Markdown's"},
+	{lazyregexp.New("[" + hidden + "]"), "an invisible character, such as a no-break space, in this line: write it anew"},
+	{lazyregexp.New(`^\s*//`), "a comment begins with #"},
+	{lazyregexp.New(`"[^"']*\\[A-Za-z]`), "a backslash in double quotes begins an escape: write single quotes"},
+	{lazyregexp.New(`^\s*-[^\s-]`), "write a space after the dash of an item"},
+	{lazyregexp.New(`[\[,{]\s*\$\{`), `quote a macro in a list: "${args}"`},
+	{lazyregexp.New(`^\s*(?:- )?[A-Za-z_][\w-]*:[^\s:/\\]`), "a space is missing after a colon"},
+	{lazyregexp.New(`^\s*[A-Za-z_]\w*\s*=`), "YAML has a colon and a space between a key and its value, not ="},
+	{lazyregexp.New("[:,\\[{]\\s*[@%`]"), "quote a text that begins with @, % or `"},
+	{lazyregexp.New(`^\s*[\w-]+: [^'"\[{]+: `), "quote a text that has a colon and a space in it"},
 }
 
 // operatorHints translate operators of other languages. A hint applies if the message has its first text, and the
@@ -183,7 +184,7 @@ func foreignFormat(entries []entry) string {
 	var keys []string
 	for _, e := range entries {
 		if e.key == "sweep" || foreignKeys[e.key] != "" && e.key != "params" && e.key != "direction" && e.key != "n_trials" || withoutEffect[e.key] != "" ||
-			sweeps.Nearest(e.key, supportedKeys) != "" || slices.Contains(supportedKeys, e.key) {
+			suggest.Nearest(e.key, supportedKeys) != "" || slices.Contains(supportedKeys, e.key) {
 			return ""
 		}
 		keys = append(keys, e.key)

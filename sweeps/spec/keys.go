@@ -6,16 +6,16 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // leftOut stands for a value of env that is a key. No new sweep runs with it.
 const leftOut = "(left out)"
 
 var (
-	keyName = sweeps.Pattern(`(?i)passw|passphrase|secret|credential|api_?key|(token|pwd|pass|key|auth|cookie|dsn|(^|_)pat)\d*($|[_.-])`)
+	keyName = lazyregexp.New(`(?i)passw|passphrase|secret|credential|api_?key|(token|pwd|pass|key|auth|cookie|dsn|(^|_)pat)\d*($|[_.-])`)
 	// keyValue matches keys of well-known services, addresses with a password, and long random text.
-	keyValue = sweeps.Pattern(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
+	keyValue = lazyregexp.New(`^(hf_|sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|AKIA|AIza|eyJ)[\w.-]{8,}$|://[^/\s:]*:[^/\s]+@|PRIVATE KEY|^[A-Za-z\d]{32,}$`)
 )
 
 // looksLikeKey reports whether a variable of env gives access to something, so that its value is not for others. It decides

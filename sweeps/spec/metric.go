@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -65,7 +66,7 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 			entry := map[string]string{"pattern": "pattern: …", "last": "last: true", "mean": "mean: true"}[e.key]
 			d.errorf(e.at, "%s belongs in metrics, not in metric: write metrics: [{name: %s, %s}]", e.key, cmp.Or(o.Name, "loss"), entry)
 		default:
-			near := sweeps.Closest(e.key, []string{"name", "goal", "target"})
+			near := suggest.Closest(e.key, []string{"name", "goal", "target"})
 			named = named || near == "name"
 			if near == "" {
 				d.warnf(e.at, "metric.%s has no effect: the keys of metric are name, goal and target", e.key)
@@ -97,7 +98,7 @@ func (d *decoder) goal(n *yaml.Node) sweeps.Goal {
 	if err == nil {
 		return g
 	}
-	g = cmp.Or(sweeps.Goal(sweeps.Nearest(name, []string{"minimize", "maximize"})), sweeps.Minimize)
+	g = cmp.Or(sweeps.Goal(suggest.Nearest(name, []string{"minimize", "maximize"})), sweeps.Minimize)
 	d.warnf(n, "goal %q is read as %s: write minimize or maximize", shorten(name), g)
 	return g
 }

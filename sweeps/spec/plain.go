@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 // This file reads scalars without quotes as PyYAML does, which reads the sweep files of W&B: yes, no, on and off are
@@ -16,15 +16,15 @@ import (
 // becomes the text that Python prints.
 
 var (
-	plainNull = sweeps.Pattern(`^(?:~|null|Null|NULL|)$`)
-	plainBool = sweeps.Pattern(`^(?:(yes|Yes|YES|true|True|TRUE|on|On|ON)|no|No|NO|false|False|FALSE|off|Off|OFF)$`)
-	plainInt  = sweeps.Pattern(`^[-+]?(?:0b[01_]+|0[0-7_]+|0|[1-9][0-9_]*|0x[0-9a-fA-F_]+)$`)
+	plainNull = lazyregexp.New(`^(?:~|null|Null|NULL|)$`)
+	plainBool = lazyregexp.New(`^(?:(yes|Yes|YES|true|True|TRUE|on|On|ON)|no|No|NO|false|False|FALSE|off|Off|OFF)$`)
+	plainInt  = lazyregexp.New(`^[-+]?(?:0b[01_]+|0[0-7_]+|0|[1-9][0-9_]*|0x[0-9a-fA-F_]+)$`)
 	// plainClock is a number in base 60.
-	plainClock = sweeps.Pattern(`^[-+]?(?:[1-9][0-9_]*(?::[0-5]?[0-9])+|[0-9][0-9_]*(?::[0-5]?[0-9])+\.[0-9_]*)$`)
-	plainFloat = sweeps.Pattern(`^[-+]?(?:[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9]+)?$`)
+	plainClock = lazyregexp.New(`^[-+]?(?:[1-9][0-9_]*(?::[0-5]?[0-9])+|[0-9][0-9_]*(?::[0-5]?[0-9])+\.[0-9_]*)$`)
+	plainFloat = lazyregexp.New(`^[-+]?(?:[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9]+)?$`)
 	// plainExponent is a number to W&B's service, and text to PyYAML.
-	plainExponent = sweeps.Pattern(`^[-+]?(?:0|[1-9][0-9_]*)[eE]([-+]?)[0-9]+$`)
-	plainNoNumber = sweeps.Pattern(`^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$`)
+	plainExponent = lazyregexp.New(`^[-+]?(?:0|[1-9][0-9_]*)[eE]([-+]?)[0-9]+$`)
+	plainNoNumber = lazyregexp.New(`^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$`)
 )
 
 // commitLength is the length of the shortest hash that git prints. So 1234e56 is taken for a commit, and 1e5 for a

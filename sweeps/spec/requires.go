@@ -15,6 +15,7 @@ import (
 	"github.com/expr-lang/expr/vm"
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -167,7 +168,7 @@ func (d *decoder) explainRequirement(x *expression, err error) {
 	case unknown:
 		names := slices.Sorted(maps.Keys(workerEnvironment(sweeps.Worker{})))
 		message = fmt.Sprintf("unknown name %q", name)
-		if hint := sweeps.DidYouMean(name, names); hint != "" {
+		if hint := suggest.DidYouMean(name, names); hint != "" {
 			message += hint
 		} else {
 			message += fmt.Sprintf("; for a worker's label write labels.%s; other names are %s", name, strings.Join(names, ", "))

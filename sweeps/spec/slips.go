@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 	"swath/sweeps/command"
 )
 
@@ -30,8 +30,8 @@ var ascii = strings.NewReplacer(
 	"０", "0", "１", "1", "２", "2", "３", "3", "４", "4", "５", "5", "６", "6", "７", "7", "８", "8", "９", "9")
 
 var (
-	wideKey      = sweeps.Pattern(`^[\w.-]+\s*：`)
-	decimalComma = sweeps.Pattern(`^[-+]?[0-9]+,[0-9]+$`)
+	wideKey      = lazyregexp.New(`^[\w.-]+\s*：`)
+	decimalComma = lazyregexp.New(`^[-+]?[0-9]+,[0-9]+$`)
 )
 
 // typographic describes the characters of a text that a word processor, a chat or a keyboard for another script has
@@ -102,20 +102,20 @@ func (d *decoder) slips(n *yaml.Node) {
 }
 
 var (
-	thousands = sweeps.Pattern(`^[-+]?[0-9]{1,3}(?:_[0-9]{3})+$`)
+	thousands = lazyregexp.New(`^[-+]?[0-9]{1,3}(?:_[0-9]{3})+$`)
 	// zeroBehind is a number whose last zero has no meaning, unless the text is a version.
-	zeroBehind = sweeps.Pattern(`^[1-9][0-9]*\.([1-9][0-9]*0)$`)
-	yesOrNo    = sweeps.Pattern(`^(?i:yes|no|on|off)$`)
-	onOrOff    = sweeps.Pattern(`^(?i:on|off)$`)
+	zeroBehind = lazyregexp.New(`^[1-9][0-9]*\.([1-9][0-9]*0)$`)
+	yesOrNo    = lazyregexp.New(`^(?i:yes|no|on|off)$`)
+	onOrOff    = lazyregexp.New(`^(?i:on|off)$`)
 )
 
 var (
-	inParentheses = sweeps.Pattern(`^\([^()]*$|^[^()]*\)$|^\([-\d., ]*\)$`)
-	semicolons    = sweeps.Pattern(`^[-+\d.eE]+(?: *; *[-+\d.eE]+)+$`)
+	inParentheses = lazyregexp.New(`^\([^()]*$|^[^()]*\)$|^\([-\d., ]*\)$`)
+	semicolons    = lazyregexp.New(`^[-+\d.eE]+(?: *; *[-+\d.eE]+)+$`)
 	// otherNumber matches 10^-3, 1x10-3 and 1..3.
-	otherNumber = sweeps.Pattern(`^[\d.]*\d(?:\^|\*\*| ?[x×*·] ?10\^?|\.\.\.?)[-+]?\d[\d.]*$`)
+	otherNumber = lazyregexp.New(`^[\d.]*\d(?:\^|\*\*| ?[x×*·] ?10\^?|\.\.\.?)[-+]?\d[\d.]*$`)
 	// shellVariable matches a variable that a shell would replace.
-	shellVariable = sweeps.Pattern(`\$(?:\{envvar:\w+\}|\{([A-Z][A-Z0-9_]+)\}|([A-Z][A-Z0-9_]+))`)
+	shellVariable = lazyregexp.New(`\$(?:\{envvar:\w+\}|\{([A-Z][A-Z0-9_]+)\}|([A-Z][A-Z0-9_]+))`)
 )
 
 // notation says how to write a text that is meant as a list or a number, as other languages write them. It is empty if the text looks like text.

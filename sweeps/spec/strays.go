@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"swath/sweeps"
+	"swath/internal/suggest"
 )
 
 // This file handles top-level keys that a sweep file does not have. W&B warns of them and runs the sweep, and so does
@@ -68,7 +68,7 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 // unknown adds a warning or an error for a key that does not exist.
 func (d *decoder) unknown(e entry, has func(string) bool, forWandb bool) {
 	foreign := foreignKeys[e.key]
-	meant := cmp.Or(foreign, sweeps.Closest(e.key, supportedKeys))
+	meant := cmp.Or(foreign, suggest.Closest(e.key, supportedKeys))
 	if forWandb && foreign == "" && meant != "" && !keysOfFile()[meant].value.takes(e.value) {
 		meant = "" // the value may be a comment, which is no command
 	}

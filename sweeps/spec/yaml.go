@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -21,9 +22,9 @@ import (
 const maxNodes = 1_000_000
 
 var (
-	yamlLine = sweeps.Pattern(`^yaml: (?:line (\d+): )?`)
+	yamlLine = lazyregexp.New(`^yaml: (?:line (\d+): )?`)
 	// parserProblem matches messages for which the library counts lines from 0.
-	parserProblem = sweeps.Pattern(`^did not find expected (<|node content|'-' indicator|key|',' or)`)
+	parserProblem = lazyregexp.New(`^did not find expected (<|node content|'-' indicator|key|',' or)`)
 )
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/suggest"
 	"swath/sweeps"
 )
 
@@ -71,7 +72,7 @@ func (d *decoder) couple(s *Spec, g coupling) {
 		}
 		if at < 0 {
 			if !d.tried[name] || len(d.errs) == 0 { // otherwise the parameter has an error of its own
-				d.errorf(g.nodes[i], "zip: there is no parameter %q%s", name, sweeps.DidYouMean(name, space.names()))
+				d.errorf(g.nodes[i], "zip: there is no parameter %q%s", name, suggest.DidYouMean(name, space.names()))
 			}
 			return
 		}

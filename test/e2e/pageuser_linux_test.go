@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/test/harness"
 )
 

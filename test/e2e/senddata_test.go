@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/chunk"
 	"swath/internal/testutil"
-	"swath/pieces"
 	"swath/test/harness"
 )
 
@@ -56,7 +56,7 @@ func sharedHome(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		for end := time.Now().Add(testutil.Patience); pieces.Remove(home) != nil && time.Now().Before(end); {
+		for end := time.Now().Add(testutil.Patience); chunk.Remove(home) != nil && time.Now().Before(end); {
 			time.Sleep(10 * time.Millisecond)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"swath/home"
+	"swath/cli/home"
 	"swath/internal/testutil"
 	"swath/results"
 	"swath/sweeps"

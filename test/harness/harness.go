@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"swath/cli"
-	"swath/home"
+	"swath/cli/home"
 	"swath/trainer/fake"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // AsProgram is the environment variable that makes the test binary the swath program. Its
@@ -31,9 +31,9 @@ const AsProgram = "TEST_SWATH_PROGRAM"
 func Main(m *testing.M, address string) {
 	home.DefaultAddress = address
 	switch {
-	case report.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
+	case protocol.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
 		os.Exit(runFake())
-	case os.Getenv(AsProgram) != "", report.Attempted():
+	case os.Getenv(AsProgram) != "", protocol.Attempted():
 		os.Exit(cli.Main())
 	case len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-"):
 		// It was to run as the program, and its environment was lost on the way. All tests would run, and start it again.
@@ -72,7 +72,7 @@ func atOnce(n int) {
 }
 
 func runFake() int {
-	session, err := report.FromEnv()
+	session, err := protocol.FromEnv()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

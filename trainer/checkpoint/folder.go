@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 // DefaultKeep is the number of checkpoints that a folder keeps: the latest, and the one before it in case the latest
@@ -117,7 +117,7 @@ func (f *Folder) write(c *Checkpoint) (err error) {
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
 	}
-	return files.Rename(temp, name)
+	return fileio.Rename(temp, name)
 }
 
 type file struct {

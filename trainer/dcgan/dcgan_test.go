@@ -20,7 +20,7 @@ import (
 	"swath/trainer/datatest"
 	"swath/trainer/nn"
 	"swath/trainer/nn/kernel"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // TestMain has the tests compute with one thread: their nets are so small that threads would wait for each other most of
@@ -533,12 +533,12 @@ func TestDivergenceNamesStepAndTensor(t *testing.T) {
 		}
 		p.Data()[1] = float32(math.NaN())
 		_, err = m.Step()
-		if !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), "the discriminator's loss on") || !strings.Contains(err.Error(), "first, ") {
+		if !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "the discriminator's loss on") || !strings.Contains(err.Error(), "first, ") {
 			t.Errorf("NaN in %s gives %v", name, err)
 		}
 	}
 	_, err := train(t.Context(), t, config(t, small(map[string]any{"learning_rate": 1e38, "epochs": 20})), &recorder{}, Options{})
-	if !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), "step ") {
+	if !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "step ") {
 		t.Errorf("a huge learning rate ends with %v, want a divergence with the step", err)
 	}
 }
@@ -564,7 +564,7 @@ func TestDivergenceAfterTheLastStep(t *testing.T) {
 			p.Data()[1] = float32(math.NaN())
 		}}
 		err = Train(t.Context(), m, d, rec, Options{ArtifactDir: t.TempDir()})
-		if !errors.Is(err, report.ErrDiverged) || !strings.HasPrefix(err.Error(), want) || !strings.Contains(err.Error(), "; first, weight generator.8.weight has 1 NaN") {
+		if !errors.Is(err, protocol.ErrDiverged) || !strings.HasPrefix(err.Error(), want) || !strings.Contains(err.Error(), "; first, weight generator.8.weight has 1 NaN") {
 			t.Errorf("a spoilt weight ends the training with %v, want %s and the tensor", err, want)
 		}
 	}
@@ -650,7 +650,7 @@ func TestOpen(t *testing.T) {
 			t.Errorf("%v of the set that is found gives %v, want %q", c.params, err, c.want)
 		}
 		conf := config(t, small(c.params))
-		if _, err := Open(t.Context(), &conf, dir); !errors.Is(err, report.ErrSpec) || !strings.Contains(err.Error(), c.want) {
+		if _, err := Open(t.Context(), &conf, dir); !errors.Is(err, protocol.ErrSpec) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v gives %v, want a spec error with %q", c.params, err, c.want)
 		}
 	}
@@ -734,7 +734,7 @@ func TestRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := report.NewSession(b, dir, io.Discard)
+		s, err := protocol.NewSession(b, dir, io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -754,7 +754,7 @@ func TestRun(t *testing.T) {
 			t.Errorf("the report lacks %s:\n%s", want, b)
 		}
 	}
-	if err := run(map[string]any{"image_size": 20}); !errors.Is(err, report.ErrSpec) {
+	if err := run(map[string]any{"image_size": 20}); !errors.Is(err, protocol.ErrSpec) {
 		t.Errorf("a wrong image size ends with %v, want a spec error", err)
 	}
 	var missing *data.MissingError

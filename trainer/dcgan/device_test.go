@@ -12,7 +12,7 @@ import (
 
 	"swath/trainer/device/devicetest"
 	"swath/trainer/nn"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // generators are the parameters of a small model with each generator.
@@ -249,7 +249,7 @@ func TestDeviceGeneratorDiverges(t *testing.T) {
 		fillReal(m)
 		m.d.Optimizer.SetLearningRate(1e38)
 		before := slices.Clone(m.g.Weights[0].Data())
-		if _, err := m.Step(); !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), "the generator's loss") {
+		if _, err := m.Step(); !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "the generator's loss") {
 			t.Errorf("on %v: error %v", on, err)
 		}
 		if err := m.Params.Download(); err != nil {
@@ -269,7 +269,7 @@ func TestDeviceDiverges(t *testing.T) {
 	}
 	fillReal(m)
 	m.Real()[3] = float32(math.NaN())
-	if _, err := m.Step(); !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), "first, input images has 1 NaN") {
+	if _, err := m.Step(); !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "first, input images has 1 NaN") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"swath/trainer"
 	"swath/trainer/data"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Open opens the data set of the configuration, below the folder dir. It takes only the
@@ -18,10 +18,10 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 		return nil, err
 	}
 	if d.Channels != channels {
-		return nil, fmt.Errorf("%w: dataset: %s has images of %d channels, want %d", report.ErrSpec, c.Dataset, d.Channels, channels)
+		return nil, fmt.Errorf("%w: dataset: %s has images of %d channels, want %d", protocol.ErrSpec, c.Dataset, d.Channels, channels)
 	}
 	if err := c.checkCounts(d.Train.Len(), d.Test.Len()); err != nil {
-		return nil, fmt.Errorf("%w: %w", report.ErrSpec, err)
+		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
 	d.Mean, d.Std = slices.Repeat([]float64{0.5}, channels), slices.Repeat([]float64{0.5}, channels)
 	return d, nil

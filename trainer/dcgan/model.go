@@ -5,7 +5,7 @@ import (
 
 	"swath/trainer"
 	"swath/trainer/nn"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Model is a generator and a discriminator, as graphs that share their weights. They also
@@ -196,7 +196,7 @@ func (g *graph) each(dst, x []float32, in, out int) ([]float32, error) {
 		}
 		results := g.Read(g.out)[:n/in*out]
 		if !nn.Finite(results) {
-			return nil, fmt.Errorf("%w: the generated images are not finite; %s", report.ErrDiverged, g.firstBad())
+			return nil, fmt.Errorf("%w: the generated images are not finite; %s", protocol.ErrDiverged, g.firstBad())
 		}
 		dst = append(dst, results...)
 		x = x[n:]

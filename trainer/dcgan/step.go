@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"swath/trainer/nn"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Result is the result of a step: the losses before its updates, and the discriminator's verdicts.
@@ -117,7 +117,7 @@ func (g *graph) finite(what string, loss float64, weights []*nn.Trainable) error
 	if err != nil || ok && !math.IsNaN(loss) && !math.IsInf(loss, 0) {
 		return err
 	}
-	return fmt.Errorf("%w: %s is %v; %s", report.ErrDiverged, what, loss, g.firstBad())
+	return fmt.Errorf("%w: %s is %v; %s", protocol.ErrDiverged, what, loss, g.firstBad())
 }
 
 // firstBad describes the first tensor of the last run that was not finite, for a message.

@@ -41,7 +41,7 @@ import (
 	"syscall"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // knobs are the parameters that control the trainer's behaviour.
@@ -127,11 +127,11 @@ func read(params map[string]any) (knobs, error) {
 			err = json.Unmarshal(b, fields[name])
 		}
 		if err != nil {
-			return k, fmt.Errorf("%w: %s: cannot be %v", report.ErrSpec, name, v)
+			return k, fmt.Errorf("%w: %s: cannot be %v", protocol.ErrSpec, name, v)
 		}
 	}
 	bad := func(name string, v any, want string) error {
-		return fmt.Errorf("%w: %s is %v: want %s", report.ErrSpec, name, v, want)
+		return fmt.Errorf("%w: %s is %v: want %s", protocol.ErrSpec, name, v, want)
 	}
 	switch {
 	case k.Steps < 0:
@@ -165,10 +165,10 @@ func (e exitError) ExitCode() int { return int(e) }
 
 // Run runs the trainer with the session's parameters. It returns early when ctx ends,
 // unless ignore_term is set. Pass its error to [report.Session.Finish].
-func Run(ctx context.Context, s *report.Session) error {
+func Run(ctx context.Context, s *protocol.Session) error {
 	var params map[string]any
 	if err := json.Unmarshal(s.Params, &params); err != nil {
-		return fmt.Errorf("%w: not a JSON object: %w", report.ErrSpec, err)
+		return fmt.Errorf("%w: not a JSON object: %w", protocol.ErrSpec, err)
 	}
 	k, err := read(params)
 	if err != nil {
@@ -198,7 +198,7 @@ func Run(ctx context.Context, s *report.Session) error {
 			return err
 		}
 		if step == k.DivergeAt {
-			return fmt.Errorf("step %d: the loss is NaN: %w", step, report.ErrDiverged)
+			return fmt.Errorf("step %d: the loss is NaN: %w", step, protocol.ErrDiverged)
 		}
 		if err := s.Progress(float64(step)/float64(k.Steps), step); err != nil {
 			return err

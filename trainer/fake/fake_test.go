@@ -12,19 +12,19 @@ import (
 	"strings"
 	"testing"
 
+	"swath/scrape"
 	"swath/trainer/fake"
-	"swath/trainer/output"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // run runs the trainer in this process and returns the points of its report.
-func run(t *testing.T, ctx context.Context, attempt int, params map[string]any) (points []report.Point, skipped int64, err error) {
+func run(t *testing.T, ctx context.Context, attempt int, params map[string]any) (points []protocol.Point, skipped int64, err error) {
 	t.Helper()
 	b, err := json.Marshal(params)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := report.NewSession(b, t.TempDir(), io.Discard)
+	s, err := protocol.NewSession(b, t.TempDir(), io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func run(t *testing.T, ctx context.Context, attempt int, params map[string]any) 
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	r := report.NewReader(s.ReportPath, report.Position{})
+	r := protocol.NewReader(s.ReportPath, protocol.Position{})
 	defer func() {
 		if err := r.Close(); err != nil {
 			t.Error(err)
@@ -66,7 +66,7 @@ func TestCurvesEndWhereFinalSays(t *testing.T) {
 		if len(points) != 8 || skipped != 7 {
 			t.Fatalf("%s: %d points and %d skipped lines, want 8 and 7", curve, len(points), skipped)
 		}
-		want := []report.Point{{Metric: "accuracy", Step: 4, Value: accuracy}, {Metric: "loss", Step: 4, Value: loss}}
+		want := []protocol.Point{{Metric: "accuracy", Step: 4, Value: accuracy}, {Metric: "loss", Step: 4, Value: loss}}
 		for i, got := range points[6:] {
 			if got.Metric != want[i].Metric || got.Step != want[i].Step || got.Value != want[i].Value {
 				t.Errorf("%s: last points %+v, want %+v", curve, got, want[i])
@@ -107,7 +107,7 @@ func TestKnobsThatFail(t *testing.T) {
 		want    func(error) bool
 	}{
 		{"diverges", t.Context(), 1, map[string]any{"diverge_at": 3}, 6,
-			func(err error) bool { return errors.Is(err, report.ErrDiverged) }},
+			func(err error) bool { return errors.Is(err, protocol.ErrDiverged) }},
 		{"crashes", t.Context(), 2, map[string]any{"crash_at": 2}, 10, func(err error) bool { return err != nil }},
 		{"crashes no more", t.Context(), 3, map[string]any{"crash_at": 2}, 20, func(err error) bool { return err == nil }},
 		{"exit code", t.Context(), 1, map[string]any{"exit_code": 7, "memory": 1}, 20, func(err error) bool {
@@ -116,7 +116,7 @@ func TestKnobsThatFail(t *testing.T) {
 		}},
 		{"stopped", ended, 1, map[string]any{"hang": true}, 0, func(err error) bool { return errors.Is(err, context.Canceled) }},
 		{"prints", t.Context(), 1, map[string]any{"print": true}, 0, func(err error) bool { return err == nil }},
-		{"refused", t.Context(), 1, map[string]any{"steps": -1}, 0, func(err error) bool { return errors.Is(err, report.ErrSpec) }},
+		{"refused", t.Context(), 1, map[string]any{"steps": -1}, 0, func(err error) bool { return errors.Is(err, protocol.ErrSpec) }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			points, _, err := run(t, tc.ctx, tc.attempt, tc.params)
@@ -135,18 +135,18 @@ func TestKnobsThatFail(t *testing.T) {
 
 func TestPrintedMetricsCanBeScanned(t *testing.T) {
 	var out bytes.Buffer
-	s, err := report.NewSession(json.RawMessage(`{"print":true,"steps":2,"x":0.5}`), t.TempDir(), &out)
+	s, err := protocol.NewSession(json.RawMessage(`{"print":true,"steps":2,"x":0.5}`), t.TempDir(), &out)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := fake.Run(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	points, _, err := output.ReadAll([]output.Rule{{Name: "loss"}}, bytes.NewReader(out.Bytes()), strings.NewReader(""))
+	points, _, err := scrape.ReadAll([]scrape.Rule{{Name: "loss"}}, bytes.NewReader(out.Bytes()), strings.NewReader(""))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(points) != 2 || points[1] != (report.Point{Metric: "loss", Step: 2, Value: 0}) {
+	if len(points) != 2 || points[1] != (protocol.Point{Metric: "loss", Step: 2, Value: 0}) {
 		t.Errorf("printed %q, which gives %+v", out.String(), points)
 	}
 }
@@ -159,7 +159,7 @@ func TestValidateNamesTheParameter(t *testing.T) {
 	} {
 		for _, v := range bad {
 			err := fake.Validate(map[string]any{name: v})
-			if !errors.Is(err, report.ErrSpec) || !strings.Contains(err.Error(), name) {
+			if !errors.Is(err, protocol.ErrSpec) || !strings.Contains(err.Error(), name) {
 				t.Errorf("%s = %v: error %v, want one that names it", name, v, err)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 	"swath/trainer/device/devicetest"
 	"swath/trainer/nn"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // trainOn trains on a device, or on the processor, and returns what was reported.
@@ -139,7 +139,7 @@ func TestDeviceDiverges(t *testing.T) {
 	}
 	before := weightBits(m)
 	m.TrainBatch().Images[3] = float32(math.NaN())
-	if _, err := m.Step(); !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), "first, input images has 1 NaN") {
+	if _, err := m.Step(); !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "first, input images has 1 NaN") {
 		t.Errorf("error %v", err)
 	}
 	if err := m.Params.Download(); err != nil {

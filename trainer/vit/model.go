@@ -6,7 +6,7 @@ import (
 
 	"swath/trainer"
 	"swath/trainer/nn"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Model is a Vision Transformer with several graphs over the same weights. One graph is for training, with
@@ -233,7 +233,7 @@ func (w *network) diverged(r Result) error {
 	} else {
 		first = "first, " + first
 	}
-	return fmt.Errorf("%w: the loss is %v; %s (a smaller learning rate may help)", report.ErrDiverged, r.Loss, first)
+	return fmt.Errorf("%w: the loss is %v; %s (a smaller learning rate may help)", protocol.ErrDiverged, r.Loss, first)
 }
 
 func (w *network) run() (Result, error) {

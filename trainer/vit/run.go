@@ -28,7 +28,7 @@ import (
 
 	"swath/trainer"
 	"swath/trainer/data"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // steps are the parts of this trainer. See [Train] for what it reports.
@@ -66,10 +66,10 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 		return nil, err
 	}
 	if err := trainer.Join(c.checkClasses(d.Classes), trainer.CheckBatch(c.BatchSize, d.Train.Len())); err != nil {
-		return nil, fmt.Errorf("%w: %w", report.ErrSpec, err)
+		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
 	if d.Channels != c.Channels || d.Height != c.ImageSize || d.Width != c.ImageSize {
-		return nil, fmt.Errorf("%w: data set %s has images of %d×%d×%d (channels, height, width), want %d×%d×%d", report.ErrSpec, c.Dataset,
+		return nil, fmt.Errorf("%w: data set %s has images of %d×%d×%d (channels, height, width), want %d×%d×%d", protocol.ErrSpec, c.Dataset,
 			d.Channels, d.Height, d.Width, c.Channels, c.ImageSize, c.ImageSize)
 	}
 	return d, nil

@@ -18,7 +18,7 @@ import (
 	"swath/trainer/datatest"
 	"swath/trainer/nn"
 	"swath/trainer/nn/kernel"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // TestMain has the tests compute with one thread: their nets are so small that threads would wait for each other most of
@@ -45,8 +45,8 @@ func tiny(t *testing.T, params map[string]any) Config {
 
 // TestKernelVariable: what a worker passes on is what the kernels read.
 func TestKernelVariable(t *testing.T) {
-	if report.EnvKernel != kernel.EnvVar {
-		t.Errorf("a worker passes on %s, the kernels read %s", report.EnvKernel, kernel.EnvVar)
+	if protocol.EnvKernel != kernel.EnvVar {
+		t.Errorf("a worker passes on %s, the kernels read %s", protocol.EnvKernel, kernel.EnvVar)
 	}
 }
 
@@ -454,7 +454,7 @@ func TestLearnsShapes(t *testing.T) {
 
 func TestDivergence(t *testing.T) {
 	_, err := train(t.Context(), t, tiny(t, map[string]any{"optimizer": "sgd", "learning_rate": 1e18, "epochs": 5}), &recorder{})
-	if !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), "step ") || !strings.Contains(err.Error(), "first, ") {
+	if !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "step ") || !strings.Contains(err.Error(), "first, ") {
 		t.Errorf("training at an absurd learning rate ends with %v", err)
 	}
 }
@@ -486,7 +486,7 @@ func TestDivergenceNamesTheTensor(t *testing.T) {
 		fillRandom(m, 1)
 		plant(m)
 		before := weightBits(m)
-		if _, err := m.Step(); !errors.Is(err, report.ErrDiverged) || !strings.Contains(err.Error(), want) {
+		if _, err := m.Step(); !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), want) {
 			t.Errorf("the step ends with %v, want %q", err, want)
 		}
 		if !slices.Equal(weightBits(m), before) {
@@ -509,7 +509,7 @@ func TestRunThroughTheProtocol(t *testing.T) {
 	defer kernel.SetThreads(before)
 	dir := t.TempDir()
 	run := func(params string) error {
-		s, err := report.NewSession(json.RawMessage(params), dir, os.Stderr)
+		s, err := protocol.NewSession(json.RawMessage(params), dir, os.Stderr)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -549,7 +549,7 @@ func TestRunThroughTheProtocol(t *testing.T) {
 		`{"dataset": "folder:pictures", "test_images": 5, "image_size": 16, "batch_size": 4}`:    "test_images: folder:" + pictures + " has 4 test images, not 5",
 		`{"dataset": "folder:pictures", "train_images": 0, "image_size": 16, "batch_size": 17}`:  "batch_size: 17 is more than the 16 training images (use at most 16)",
 	} {
-		if err := run(params); !errors.Is(err, report.ErrSpec) || !strings.Contains(err.Error(), want) {
+		if err := run(params); !errors.Is(err, protocol.ErrSpec) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s ends with %v, want a spec error with %q", params, err, want)
 		}
 	}
@@ -628,7 +628,7 @@ func TestReportsItsMetrics(t *testing.T) {
 // TestDivergenceInTheEvaluation: what no further step would notice, the evaluation does.
 func TestDivergenceInTheEvaluation(t *testing.T) {
 	_, err := train(t.Context(), t, tiny(t, map[string]any{"train_images": 20, "learning_rate": 1e38}), &recorder{})
-	if !errors.Is(err, report.ErrDiverged) || !strings.HasPrefix(err.Error(), "step 1 (epoch 1): evaluating: diverged: the loss is ") || !strings.Contains(err.Error(), "; first, ") {
+	if !errors.Is(err, protocol.ErrDiverged) || !strings.HasPrefix(err.Error(), "step 1 (epoch 1): evaluating: diverged: the loss is ") || !strings.Contains(err.Error(), "; first, ") {
 		t.Errorf("a huge step ends with %v", err)
 	}
 }

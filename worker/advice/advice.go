@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"swath/scrape"
 	"swath/sweeps"
-	"swath/trainer/output"
 	"swath/worker/exec"
 )
 
@@ -82,7 +82,7 @@ func (t *Trial) printed(stream exec.Stream) []byte {
 }
 
 // objective returns advice about the results of a trial that ended well: the objective has no value, or an ambiguous number was not read.
-// Which printed number may be the objective is asked when several trials have ended: see package readings.
+// Which printed number may be the objective is asked when several trials have ended: see package objective.
 func (t *Trial) objective() string {
 	objective, skipped := t.Task.Objective, t.Read.Skipped()
 	if t.Read.Has(objective) {
@@ -94,7 +94,7 @@ func (t *Trial) objective() string {
 	}
 	reported := slices.Sorted(maps.Keys(t.Read.Report.Steps))
 	for _, metric := range slices.Sorted(maps.Keys(t.Read.Sources)) {
-		if t.Read.Sources[metric].Kind == output.Logged {
+		if t.Read.Sources[metric].Kind == scrape.Logged {
 			reported = append(reported, metric)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"swath/pieces"
+	"swath/internal/chunk"
 )
 
 // Archive is the name of the file that PackTree writes.
@@ -23,7 +23,7 @@ const Archive = "program.tar"
 // The names have slashes and are sorted. Like a bundle, the same files always give the same bytes. Executable files stay executable. A link
 // within the folder stays a link. A link that leads out of the folder keeps its absolute target, such as a folder of data sets that other
 // machines may have, too.
-func PackTree(file, root string, names []string) (info Info, parts []pieces.Entry, err error) {
+func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry, err error) {
 	out, finish, err := create(file)
 	if err != nil {
 		return info, nil, err
@@ -46,10 +46,10 @@ func PackTree(file, root string, names []string) (info Info, parts []pieces.Entr
 		if err = cmp.Or(err, w.Flush()); err != nil {
 			return info, nil, fmt.Errorf("pack %s: %w", name, err)
 		}
-		parts, before = append(parts, pieces.Entry{Path: name, Size: all.n - before}), all.n
+		parts, before = append(parts, chunk.Entry{Path: name, Size: all.n - before}), all.n
 	}
 	err = cmp.Or(w.Close(), buffered.Flush())
-	return info, append(parts, pieces.Entry{Size: all.n - before}), err
+	return info, append(parts, chunk.Entry{Size: all.n - before}), err
 }
 
 // packNamed reads a file or a link. The content is read as a whole first. So its length is right

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"swath/pieces"
+	"swath/internal/chunk"
 )
 
 func write(t *testing.T, path, content string, mode fs.FileMode) {
@@ -94,7 +94,7 @@ func TestAnEditCostsItsPiece(t *testing.T) {
 		names = append(names, fmt.Sprintf("%03d.py", i))
 		write(t, filepath.Join(root, names[i]), strings.Repeat(names[i], 1000+i), 0o644)
 	}
-	had := map[pieces.Piece]bool{}
+	had := map[chunk.Piece]bool{}
 	sent := func() (bytes int64) {
 		t.Helper()
 		file := filepath.Join(t.TempDir(), Archive)
@@ -102,7 +102,7 @@ func TestAnEditCostsItsPiece(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := pieces.Look(file)
+		f, err := chunk.Look(file)
 		if err != nil {
 			t.Fatal(err)
 		}

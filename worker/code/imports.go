@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 	"swath/sweeps/command"
 )
 
@@ -46,11 +46,11 @@ func imports(source []byte, dir string, roots []string) (paths []string) {
 
 var (
 	// literal matches Python's comments and strings. The group is a string on one line: the others are mostly documentation.
-	literal = sweeps.Pattern(`#.*|(?s:""".*?"""|'''.*?''')|("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')`)
+	literal = lazyregexp.New(`#.*|(?s:""".*?"""|'''.*?''')|("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')`)
 	// fileName matches a path with an extension.
-	fileName = sweeps.Pattern(`[\w./-]*\w\.[A-Za-z]+\b`)
+	fileName = lazyregexp.New(`[\w./-]*\w\.[A-Za-z]+\b`)
 	// moduleName matches a module that is imported or run by its name in a string.
-	moduleName = sweeps.Pattern(`(?:\b(?:import_module|__import__|run_module)\(\s*["']|["']-m["'],\s*["']|\bpython3? -m )([\w.]+)`)
+	moduleName = lazyregexp.New(`(?:\b(?:import_module|__import__|run_module)\(\s*["']|["']-m["'],\s*["']|\bpython3? -m )([\w.]+)`)
 )
 
 // quotedScripts returns the scripts and modules that a Python file names in strings, as in subprocess.run(["python", "eval.py"]).

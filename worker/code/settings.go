@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"swath/internal/memo"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
@@ -33,7 +34,7 @@ func SetIn(dir string, f command.SettingsFile, params sweeps.Params) (name strin
 }
 
 // namedFiles are the files that [Named] has read, as programs, by folder and name.
-var namedFiles = sweeps.Memo[[2]string, *Program]{Most: 1000}
+var namedFiles = memo.Cache[[2]string, *Program]{Most: 1000}
 
 // Named returns what the values of parameters add to the version of a program in a folder: the names and digests of the files of settings and
 // code that they name. [sweeps.SameCode] compares such versions. If there is a submitted version, only the files count that it has.

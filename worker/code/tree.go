@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"swath/sweeps"
+	"swath/internal/bytesize"
 )
 
 // Tree is the part of a program's folder that is copied for machines without the folder.
@@ -220,7 +220,7 @@ func (t *Tree) tooLarge(limit int64) error {
 		most, _, _ = strings.Cut(most, "/")
 		return fmt.Errorf("%w: %s has more than %d files, most of them in %s", ErrTooLarge, t.Root, maxTreeFiles, most)
 	}
-	return fmt.Errorf("%w: the files of %s have more than %s, the largest are %s", ErrTooLarge, t.Root, sweeps.FormatBytes(limit), Largest(list))
+	return fmt.Errorf("%w: the files of %s have more than %s, the largest are %s", ErrTooLarge, t.Root, bytesize.Format(limit), Largest(list))
 }
 
 // Largest names the three largest files, but none that is a hundred times smaller than the first.
@@ -232,7 +232,7 @@ func Largest(list []Left) string {
 		if l.Size < list[0].Size/100 {
 			break
 		}
-		words = append(words, fmt.Sprintf("%s (%s)", l.Name, sweeps.FormatBytes(l.Size)))
+		words = append(words, fmt.Sprintf("%s (%s)", l.Name, bytesize.Format(l.Size)))
 	}
 	return strings.Join(words, ", ")
 }

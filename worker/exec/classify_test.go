@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"swath/sweeps"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // What real processes cannot be made to show everywhere; the rest is in exec_test.go.
@@ -30,11 +30,11 @@ func TestOutcomeOfAnEnding(t *testing.T) {
 		{"a script that is not there", ending{code: 2, stderr: "python3: can't open file '/x/train.py': [Errno 2] No such file or directory\n"}, sweeps.ClassSpec, "can't open file"},
 		{"arguments that the program does not know", ending{code: 2, stderr: "usage: t.py [--batch-size N]\nt.py: error: unrecognized arguments: --batch_size=32 --dims=[1, 2]\n"}, sweeps.ClassSpec, "exit code 2: t.py: error: unrecognized arguments: --batch_size --dims"},
 		{"an option that click does not know", ending{code: 2, stderr: "Usage: t.py [OPTIONS]\n\nError: No such option: --batch_size\n"}, sweeps.ClassSpec, "exit code 2: Error: No such option: --batch_size"},
-		{"our stop before all else", ending{code: 0, stop: &stop{class: sweeps.ClassTimeout, message: "m"}, end: &report.End{Class: report.ClassDiverged}}, sweeps.ClassTimeout, "m"},
-		{"done when our stop came, and it says so", ending{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &report.End{Class: report.ClassOK}}, sweeps.ClassOK, ""},
-		{"it says so, and fails", ending{code: 1, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &report.End{Class: report.ClassOK}}, sweeps.ClassPreempted, "m"},
+		{"our stop before all else", ending{code: 0, stop: &stop{class: sweeps.ClassTimeout, message: "m"}, end: &protocol.End{Class: protocol.ClassDiverged}}, sweeps.ClassTimeout, "m"},
+		{"done when our stop came, and it says so", ending{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &protocol.End{Class: protocol.ClassOK}}, sweeps.ClassOK, ""},
+		{"it says so, and fails", ending{code: 1, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &protocol.End{Class: protocol.ClassOK}}, sweeps.ClassPreempted, "m"},
 		{"an orderly exit after our stop", ending{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassPreempted, "m"},
-		{"diverged on a signal", ending{code: -1, signal: "SIGSEGV", end: &report.End{Class: report.ClassDiverged, Message: "NaN"}}, sweeps.ClassDiverged, "NaN"},
+		{"diverged on a signal", ending{code: -1, signal: "SIGSEGV", end: &protocol.End{Class: protocol.ClassDiverged, Message: "NaN"}}, sweeps.ClassDiverged, "NaN"},
 		{"colours and control characters", ending{code: 1, stderr: "\x1b[31mError:\x1b[0m \tbad\x00 \xff thing\r\n"}, sweeps.ClassExit, "Error:  bad \uFFFD thing"},
 	} {
 		o := tc.e.outcome()

@@ -1,6 +1,6 @@
 // Package exec runs one attempt of a trial as one process group, and reads what it
 // leaves: points, logs and the way it ended. It is the worker's half of the trainer
-// protocol, which package trainer/report specifies.
+// protocol, which package trainer/protocol specifies.
 //
 // # Vocabulary
 //

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -32,7 +32,7 @@ func SaveEnd(attemptDir string, end End) error {
 	}
 	b, err := json.Marshal(end)
 	if err == nil {
-		err = files.ReplaceDurably(endFile(attemptDir), append(b, '\n'))
+		err = fileio.ReplaceDurably(endFile(attemptDir), append(b, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("write the attempt's end: %w", err)

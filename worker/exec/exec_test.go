@@ -20,7 +20,7 @@ import (
 	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/trainer/fake"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
 
@@ -32,10 +32,10 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	s, err := report.FromEnv()
+	s, err := protocol.FromEnv()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(report.ExitFailed)
+		os.Exit(protocol.ExitFailed)
 	}
 	err = fake.Run(ctx, s)
 	if err != nil {
@@ -485,11 +485,11 @@ func TestAnOrphanIsKilledAndNobodyElse(t *testing.T) {
 	}
 }
 
-// TestClassesOfTheProtocol holds the words of package report to those of the domain.
+// TestClassesOfTheProtocol holds the words of package protocol to those of the domain.
 func TestClassesOfTheProtocol(t *testing.T) {
 	for word, class := range map[string]sweeps.Class{
-		report.ClassOK: sweeps.ClassOK, report.ClassDiverged: sweeps.ClassDiverged, report.ClassOOM: sweeps.ClassOOM,
-		report.ClassSpec: sweeps.ClassSpec, report.ClassExit: sweeps.ClassExit,
+		protocol.ClassOK: sweeps.ClassOK, protocol.ClassDiverged: sweeps.ClassDiverged, protocol.ClassOOM: sweeps.ClassOOM,
+		protocol.ClassSpec: sweeps.ClassSpec, protocol.ClassExit: sweeps.ClassExit,
 	} {
 		if got, err := sweeps.ParseClass(word); err != nil || got != class {
 			t.Errorf("%q is class %q, %v; want %q", word, got, err, class)

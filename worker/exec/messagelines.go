@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
-	"swath/trainer/output"
+	"swath/internal/lazyregexp"
+	"swath/scrape"
 )
 
 // messageLines returns the lines of a program's output that are neither blank nor a rule such as -----, without what launchers and
@@ -13,7 +13,7 @@ import (
 // Python's own.
 func messageLines(text string) []string {
 	const longest = 4 << 10 // of a line: some messages quote a whole tensor
-	lines := strings.FieldsFunc(string(output.PlainText([]byte(text))), func(r rune) bool { return r == '\n' || r == '\r' })
+	lines := strings.FieldsFunc(string(scrape.PlainText([]byte(text))), func(r rune) bool { return r == '\n' || r == '\r' })
 	isGroup := strings.Contains(text, "Exception Group Traceback")
 	for i, line := range lines {
 		lines[i] = rank().ReplaceAllString(cut(line, longest), "")
@@ -30,10 +30,10 @@ func messageLines(text string) []string {
 
 var (
 	// rank matches what launchers of several processes put before each line: [rank0]:, (train pid=12), [1/start (pid 12)], [1,0]<stderr>:
-	rank = sweeps.Pattern(`^(?:\[rank\d+\]:|\([^()]*\bpid=\d+[^()]*\)|[-\d:. ]*\[[^\[\]]*\(pid \d+\)\]|\[\d+,\d+\]<std\w+>:) ?`)
+	rank = lazyregexp.New(`^(?:\[rank\d+\]:|\([^()]*\bpid=\d+[^()]*\)|[-\d:. ]*\[[^\[\]]*\(pid \d+\)\]|\[\d+,\d+\]<std\w+>:) ?`)
 	// groupMember matches what Python draws before the lines of an exception group, and between its members.
-	groupMember = sweeps.Pattern(`^ +(?:\| ?|\+-[-+ \d]*$)+`)
-	frameTop    = sweeps.Pattern(`^\s*╭─+ (.*?) ─*(?:╮|$)`)
+	groupMember = lazyregexp.New(`^ +(?:\| ?|\+-[-+ \d]*$)+`)
+	frameTop    = lazyregexp.New(`^\s*╭─+ (.*?) ─*(?:╮|$)`)
 )
 
 // unframed returns lines without the frames that rich draws. A message in a frame becomes one line that

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 // processFile tells a restarted worker which process an attempt directory belongs to. It
@@ -31,7 +31,7 @@ func processPath(attemptDir string) string { return filepath.Join(attemptDir, "p
 func writeProcessFile(attemptDir string, pid int, started time.Time, argv []string) error {
 	b, err := json.Marshal(processFile{PID: pid, Started: started, Argv: argv, Birth: birth(pid), Place: Place(attemptDir)})
 	if err == nil { // atomically: a reader sees all of the file, or none
-		err = files.Replace(processPath(attemptDir), append(b, '\n'))
+		err = fileio.Replace(processPath(attemptDir), append(b, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("write the attempt's process file: %w", err)
@@ -61,7 +61,7 @@ func KillOrphan(attemptDir string) (bool, error) {
 // killNoted ends the group of the process in the process file.
 func killNoted(attemptDir string) (bool, error) {
 	var note processFile
-	if err := files.ReadJSON(processPath(attemptDir), &note); errors.Is(err, fs.ErrNotExist) {
+	if err := fileio.ReadJSON(processPath(attemptDir), &note); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	} else if err != nil {
 		return false, fmt.Errorf("look for an orphan: %w", err)

@@ -6,9 +6,9 @@ import (
 	"os"
 	"slices"
 
+	"swath/scrape"
 	"swath/sweeps"
-	"swath/trainer/output"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // Moment is when a trainer announced a checkpoint, as offsets in its report and its standard
@@ -29,7 +29,7 @@ type Moment struct {
 // the points that it inherited from earlier attempts. The result is that of a [Tail], with one
 // exception: a metric that was reported before the moment has no printed points, even if it was
 // printed first.
-func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (points []report.Point, err error) {
+func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (points []protocol.Point, err error) {
 	t, err := OpenTail(attemptDir, rules, Position{})
 	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.printed[0].Idle() {
 		return nil, err
@@ -58,7 +58,7 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (point
 			}
 			for _, p := range line {
 				if p.Anew {
-					points = slices.DeleteFunc(points, func(earlier report.Point) bool { return earlier.Metric == p.Metric })
+					points = slices.DeleteFunc(points, func(earlier protocol.Point) bool { return earlier.Metric == p.Metric })
 				}
 				if at <= offsets[0] || p.Step <= before.Step {
 					points = append(points, p)
@@ -72,7 +72,7 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (point
 // ReadOutput reads the metrics from the printed output of an attempt. lines has the line of each
 // metric's first value.
 func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, err error) {
-	found, sources, err := output.ReadAll(scanRules(rules), stdout, stderr)
+	found, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
 	for _, p := range found {
 		points = append(points, sweeps.Point(p))
 	}

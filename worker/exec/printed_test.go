@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"swath/sweeps"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
 
@@ -16,21 +16,21 @@ import (
 func TestPrintedIsCarriedOn(t *testing.T) {
 	rules := []sweeps.MetricRule{{Name: "loss"}, {Name: "acc"}, {Name: "both"}}
 	dir := t.TempDir()
-	lines := "{\"both\": 1}\n" + string(report.AppendPrinted(nil, report.Point{Metric: "acc", Step: 7, Value: math.NaN()}))
+	lines := "{\"both\": 1}\n" + string(protocol.AppendPrinted(nil, protocol.Point{Metric: "acc", Step: 7, Value: math.NaN()}))
 	appendTo(t, exec.ReportFile(dir), lines+"{\"loss\": 5}\n") // that after the checkpoint
 	before, around, after := "acc=1 both=2\n 10%|#  | loss=9 step=90\n", "loss=3 step=3\nloss=4 step=4\n", "loss=2 step=2\nlos"
 	appendTo(t, filepath.Join(dir, "stdout"), before+around+after)
 	got, err := exec.Printed(dir, rules, exec.Moment{
 		Report: int64(len(lines)), PrintedBefore: int64(len(before)), PrintedBy: int64(len(before + around)), Step: 3,
 	})
-	want := []report.Point{{Metric: "acc", Step: 8, Value: 1}, {Metric: "loss", Step: 90, Value: 9, Partial: true}, {Metric: "loss", Step: 3, Value: 3}}
+	want := []protocol.Point{{Metric: "acc", Step: 8, Value: 1}, {Metric: "loss", Step: 90, Value: 9, Partial: true}, {Metric: "loss", Step: 3, Value: 3}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v, printed (-want +got):\n%s", err, diff)
 	}
 
 	next := t.TempDir()
 	for _, p := range got {
-		lines += string(report.AppendPrinted(nil, p))
+		lines += string(protocol.AppendPrinted(nil, p))
 	}
 	appendTo(t, exec.ReportFile(next), lines)
 	appendTo(t, filepath.Join(next, "stdout"), "acc=2 both=3\n")

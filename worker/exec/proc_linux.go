@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // procStat has the fields of /proc/PID/stat that swath needs.
@@ -115,7 +115,7 @@ func killDescendants(attemptDir string) bool {
 // descendants are the processes whose environment says that they belong to the attempt in a
 // directory, which is absolute.
 func descendants(attemptDir string) (list []int) {
-	want := []byte("\x00" + report.EnvReport + "=" + ReportFile(attemptDir) + "\x00")
+	want := []byte("\x00" + protocol.EnvReport + "=" + ReportFile(attemptDir) + "\x00")
 	for _, pid := range pids() {
 		env, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ"))
 		if err != nil || !bytes.Contains(append([]byte{0}, env...), want) {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // SlotMark is a placeholder for the number of an attempt's slot in a command's arguments and
@@ -58,10 +58,10 @@ func (c Command) Seat(base []string) (Command, func(usedPort bool)) {
 	slot := strconv.Itoa(s.slot)
 	c.Seated = true
 	c.Argv = replaceMark(c.Argv, slot)
-	own := []string{report.EnvSlot + "=" + slot}
+	own := []string{protocol.EnvSlot + "=" + slot}
 	if s.port > 0 {
 		port := strconv.Itoa(s.port)
-		own = append(own, report.EnvPort+"="+port)
+		own = append(own, protocol.EnvPort+"="+port)
 		if master := "MASTER_PORT="; !defines(base, master) && !defines(c.Env, master) {
 			own = append(own, master+port)
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps"
+	"swath/internal/lazyregexp"
 )
 
 const traceback = "Traceback (most recent call last):"
@@ -126,10 +126,10 @@ func sourceOf(frames []string) string {
 func indented(line string) bool { return line[0] == ' ' || line[0] == '\t' }
 
 var (
-	assertion = sweeps.Pattern(`\bassert\b.*`)
+	assertion = lazyregexp.New(`\bassert\b.*`)
 	// launcherFailed matches the exceptions by which a launcher of processes reports that one of
 	// them failed.
-	launcherFailed = sweeps.Pattern(`^[\w.]*(ChildFailedError|CalledProcessError|ProcessExitedException)\b`)
+	launcherFailed = lazyregexp.New(`^[\w.]*(ChildFailedError|CalledProcessError|ProcessExitedException)\b`)
 	// plainError matches an error that was printed without a traceback.
-	plainError = sweeps.Pattern(`^(?:[\w./-]+: )?(?i:fatal|error)(?::| )`)
+	plainError = lazyregexp.New(`^(?:[\w./-]+: )?(?i:fatal|error)(?::| )`)
 )

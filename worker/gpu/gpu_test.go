@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"swath/sweeps"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 const (
@@ -260,7 +260,7 @@ func TestStrangers(t *testing.T) {
 		_ = exec.Command("sleep", "0.01").Run()
 	}
 	t.Cleanup(func() { _ = exec.Command("kill", strconv.Itoa(grandchild)).Run() })
-	away := run(report.EnvReport+"="+dir+"/report", "sleep", "100")
+	away := run(protocol.EnvReport+"="+dir+"/report", "sleep", "100")
 	other := run("A=b", "sleep", "100")
 
 	set := Set{Vendor: NVIDIA, Devices: []Device{{GPU: sweeps.GPU{ID: gpu1, Memory: 80 << 30}}, {GPU: sweeps.GPU{ID: gpu2, Memory: 80 << 30}}}}

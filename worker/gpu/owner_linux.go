@@ -6,7 +6,7 @@ import (
 	"os"
 	"strconv"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // ownerOf returns the trial that a process belongs to, nil for none; seen is false for a
@@ -34,7 +34,7 @@ func ownerOf(pid int, trials []Trial) (owner *Trial, seen bool) {
 		return nil, true // another user's
 	}
 	for v := range bytes.SplitSeq(env, []byte{0}) {
-		path, ok := bytes.CutPrefix(v, []byte(report.EnvReport+"="))
+		path, ok := bytes.CutPrefix(v, []byte(protocol.EnvReport+"="))
 		for i := range trials {
 			if ok && trials[i].Report == string(path) {
 				return &trials[i], true

@@ -3,6 +3,7 @@ package gpu
 import (
 	"fmt"
 
+	"swath/internal/bytesize"
 	"swath/sweeps"
 )
 
@@ -77,7 +78,7 @@ func (s Set) stranger(d Device, r Reading, trials []Trial, present map[string]bo
 	}
 	for _, now := range r.Devices {
 		if now.ID == d.ID && !held && now.Used > max(minUnseen, now.Memory/20) {
-			return sweeps.FormatBytes(now.Used) + " of its memory are used by processes that the worker cannot see"
+			return bytesize.Format(now.Used) + " of its memory are used by processes that the worker cannot see"
 		}
 	}
 	return ""
@@ -89,7 +90,7 @@ func (p Process) describe() string {
 		s += " (" + p.Name + ")"
 	}
 	if p.Memory > 0 {
-		s += ", " + sweeps.FormatBytes(p.Memory)
+		s += ", " + bytesize.Format(p.Memory)
 	}
 	return s
 }

@@ -25,7 +25,7 @@
 // # Rules
 //
 //   - The values fill gaps: they do not count for metrics that the program reports or prints. See package
-//     trainer/output.
+//     scrape.
 //   - How far the files were read is kept in the attempt's directory, for the next agent.
 //   - Short trials cost nothing: the watcher looks only at trials that have run for a moment.
 package loggers

@@ -14,7 +14,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // An event file is a TFRecord file. A record is its length (8 bytes), the length's checksum (4), the event, and
@@ -47,7 +47,7 @@ func (f *file) readEvents() ([]value, int64, error) {
 // readScalars returns the scalars in a piece of an event file, from an offset on, and the offset behind the piece.
 // The last event may be incomplete, as its writer goes on. An offset that does not move says that there is nothing
 // new.
-func readScalars(f *os.File, offset int64) (scalars []report.Point, next int64, err error) {
+func readScalars(f *os.File, offset int64) (scalars []protocol.Point, next int64, err error) {
 	st, err := f.Stat()
 	if err != nil || st.Size() <= offset {
 		return nil, offset, err
@@ -127,7 +127,7 @@ func fields(message []byte, f func(field protowire.Number, value []byte, number 
 }
 
 // appendScalars appends the scalars of an event.
-func appendScalars(list []report.Point, event []byte) []report.Point {
+func appendScalars(list []protocol.Point, event []byte) []protocol.Point {
 	var at time.Time
 	var step int64
 	var summary []byte
@@ -143,7 +143,7 @@ func appendScalars(list []report.Point, event []byte) []report.Point {
 		}
 	})
 	fields(summary, func(_ protowire.Number, value []byte, _ uint64) {
-		p, is := report.Point{Step: step, Time: at}, false
+		p, is := protocol.Point{Step: step, Time: at}, false
 		fields(value, func(field protowire.Number, value []byte, number uint64) {
 			switch field {
 			case 1:
@@ -154,7 +154,7 @@ func appendScalars(list []report.Point, event []byte) []report.Point {
 				p.Value, is = scalarTensor(value)
 			}
 		})
-		if is && p.Metric != "" && len(p.Metric) <= report.MaxName && !strings.HasPrefix(p.Metric, "_hparams_/") {
+		if is && p.Metric != "" && len(p.Metric) <= protocol.MaxName && !strings.HasPrefix(p.Metric, "_hparams_/") {
 			list = append(list, p)
 		}
 	})

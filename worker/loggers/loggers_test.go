@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"swath/files"
-	"swath/trainer/report"
+	"swath/internal/fileio"
+	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
 
@@ -38,7 +38,7 @@ func newWatcher(t *testing.T) *Watcher {
 // reported returns the points of an attempt's report, as metric step value.
 func reported(t *testing.T, of Trial) (list []string) {
 	t.Helper()
-	r := report.NewReader(exec.ReportFile(of.Dir), report.Position{})
+	r := protocol.NewReader(exec.ReportFile(of.Dir), protocol.Position{})
 	defer func() { _ = r.Close() }() // opened for reading
 	for {
 		record, err := r.Next()
@@ -196,7 +196,7 @@ func TestGrowingFile(t *testing.T) {
 		}
 		if n%3 == 0 { // another agent
 			var s state
-			if files.ReadJSON(filepath.Join(of.Dir, stateFile), &s) == nil && n%2 == 0 { // the earlier one was killed before it added its last lines
+			if fileio.ReadJSON(filepath.Join(of.Dir, stateFile), &s) == nil && n%2 == 0 { // the earlier one was killed before it added its last lines
 				if err := os.Truncate(exec.ReportFile(of.Dir), s.Size); err != nil {
 					t.Fatal(err)
 				}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // MLflow's client can keep its runs in a folder, without a server. An attempt gets such a folder. A metric of a run is
@@ -78,14 +78,14 @@ func (f *file) readMetric(opened *os.File) (values []value, next int64, err erro
 	piece = piece[:bytes.LastIndexByte(piece, '\n')+1]
 	for line := range strings.Lines(string(piece)) {
 		words := strings.Fields(line)
-		if len(words) < 2 || len(f.Metric) > report.MaxName {
+		if len(words) < 2 || len(f.Metric) > protocol.MaxName {
 			continue
 		}
-		number, ok := report.ParseNumber(words[1])
+		number, ok := protocol.ParseNumber(words[1])
 		if !ok {
 			continue
 		}
-		p := report.Point{Metric: f.Metric, Value: number}
+		p := protocol.Point{Metric: f.Metric, Value: number}
 		if at, err := strconv.ParseInt(words[0], 10, 64); err == nil {
 			p.Time = time.UnixMilli(at)
 		}

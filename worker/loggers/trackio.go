@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // trackio's client can write its records as lines of JSON, in place of a database. Each process has a folder below
@@ -63,7 +63,7 @@ func (f *file) readFragment() (values []value, next int64, err error) {
 			continue // measurements of the machine, and alerts
 		}
 		numbers(record.Metrics, "", func(name string, number float64) {
-			p := report.Point{Metric: name, Step: record.Step, Value: number, Time: record.Time}
+			p := protocol.Point{Metric: name, Step: record.Step, Value: number, Time: record.Time}
 			values = append(values, value{p, record.Run + "/" + record.ID})
 		})
 	}
@@ -83,7 +83,7 @@ func numbers(object map[string]any, prefix string, f func(name string, number fl
 			f(prefix+name, v)
 		case string:
 			if v == "NaN" || v == "Infinity" || v == "-Infinity" {
-				number, _ := report.ParseNumber(v)
+				number, _ := protocol.ParseNumber(v)
 				f(prefix+name, number)
 			}
 		case map[string]any:

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker/exec"
@@ -45,7 +45,7 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 	began := "{\"checkpoint\":\"a\"}\n"
 	report := filepath.Base(exec.ReportFile(""))
 	write(report, began)
-	if err := files.ReplaceJSON(filepath.Join(info.Dir, announcedFile), announced{At: exec.Moment{Report: int64(len(began))}}); err != nil {
+	if err := fileio.ReplaceJSON(filepath.Join(info.Dir, announcedFile), announced{At: exec.Moment{Report: int64(len(began))}}); err != nil {
 		t.Fatal(err)
 	}
 	first := u.Attempt(info)

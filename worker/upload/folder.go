@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
 
@@ -15,7 +15,7 @@ import (
 // fold-2 replaces fold-1, as checkpoint-200 replaces checkpoint-100.
 
 // folderLine is the line of a report that announces the whole checkpoint folder.
-const folderLine = `{"checkpoint": "` + report.WholeFolder + `"}` + "\n"
+const folderLine = `{"checkpoint": "` + protocol.WholeFolder + `"}` + "\n"
 
 // announceFolder announces the checkpoint folder if the program has written there, and has paused since or has ended. Whether the checkpoint is
 // complete is asked before it is packed. The line is written at once, because it says which metrics came before the checkpoint.

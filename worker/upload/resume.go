@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/bundle"
 	"swath/worker/exec"
@@ -32,7 +32,7 @@ func (at *Attempt) Resume(ctx context.Context, from sweeps.Checkpoint) {
 			// Another agent has to know that this attempt did not make the checkpoint in the
 			// report. An error does no harm: the agent would upload a checkpoint that the
 			// coordinator has already.
-			_ = files.ReplaceJSON(filepath.Join(at.Dir, announcedFile), announced{At: exec.Moment{Report: at.resumed}})
+			_ = fileio.ReplaceJSON(filepath.Join(at.Dir, announcedFile), announced{At: exec.Moment{Report: at.resumed}})
 			at.Log.Info("going on from a checkpoint", "step", from.Step, "fetched", fetched)
 			return
 		}

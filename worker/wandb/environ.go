@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -67,7 +68,7 @@ func (s *Server) Environ(t Trial, added []string) ([]string, error) {
 }
 
 // account matches the entry of a server of W&B in a netrc file. The client also notes logins at our own server there, which is 127.0.0.1.
-var account = sweeps.Pattern(`\bmachine\s+\S*(?:wandb|coreweave)`)
+var account = lazyregexp.New(`\bmachine\s+\S*(?:wandb|coreweave)`)
 
 // accounts knows who has logged in with `wandb login`. The answer is cached for a second, so that short trials
 // do not each read the files. The zero value is ready for use.

@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"swath/sweeps"
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 // trial is a trial whose clients may report.
@@ -138,7 +138,7 @@ func appendTo(file string, lines []byte) error {
 // historyLine converts a line of the history to a line of the report. A line that is no JSON object
 // stays as it is: the reader of the report warns of it.
 func (r *run) historyLine(line string) []byte {
-	fields, err := report.DecodeObject([]byte(line))
+	fields, err := protocol.DecodeObject([]byte(line))
 	if err != nil {
 		return append(bytes.ReplaceAll([]byte(line), []byte("\n"), []byte(" ")), '\n')
 	}
@@ -156,7 +156,7 @@ func (r *run) historyLine(line string) []byte {
 // summaryLine returns the metrics of the latest summary that are not in the history, if they have
 // changed. The summary may also hold a metric's minimum, for example, as a part of the metric.
 func (r *run) summaryLine() []byte {
-	fields, err := report.DecodeObject([]byte(r.latest))
+	fields, err := protocol.DecodeObject([]byte(r.latest))
 	r.latest = ""
 	if err != nil {
 		return nil // there is none
@@ -236,7 +236,7 @@ func flatten(metrics map[string]string, prefix string, fields map[string]json.Ra
 		}
 		switch c := raw[0]; {
 		case c == '{':
-			if inner, err := report.DecodeObject(raw); err == nil {
+			if inner, err := protocol.DecodeObject(raw); err == nil {
 				flatten(metrics, prefix+name+".", inner)
 			}
 		case c == '-', c >= '0' && c <= '9', slices.Contains(nonFinite, string(raw)):

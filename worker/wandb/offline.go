@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"swath/trainer/report"
-	"swath/worker/wandb/runfile"
+	"swath/internal/wandbfile"
+	"swath/trainer/protocol"
 )
 
 // readOffline appends to the report the metrics of the offline runs below dir. A script may choose that
@@ -31,19 +31,19 @@ func offlineRuns(dir string) ([]string, error) {
 // readRun appends one run's metrics to the report, in pieces of about a megabyte.
 func readRun(file, to string) error {
 	r := &run{steps: steps{}, logged: map[string]bool{}, summary: map[string]string{}}
-	summary := map[string]runfile.Item{}
+	summary := map[string]wandbfile.Item{}
 	var out []byte
-	err := readFile(file, func(record runfile.Record) error {
+	err := readFile(file, func(record wandbfile.Record) error {
 		switch record.Kind {
-		case runfile.Metric:
+		case wandbfile.Metric:
 			r.steps.define(record.Name, record.Steps)
-		case runfile.History:
+		case wandbfile.History:
 			metrics, time := r.metricsOf(record.Items)
 			out = append(out, r.render(metrics, time)...)
 			for name := range metrics {
 				r.logged[name] = true
 			}
-		case runfile.Summary:
+		case wandbfile.Summary:
 			for _, it := range record.Items {
 				summary[strings.Join(it.Path, "\x00")] = it
 			}
@@ -64,12 +64,12 @@ func readRun(file, to string) error {
 }
 
 // metricsOf returns the metrics among the items and their time, and stores their step in the run.
-func (r *run) metricsOf(items []runfile.Item) (metrics map[string]string, time json.RawMessage) {
+func (r *run) metricsOf(items []wandbfile.Item) (metrics map[string]string, time json.RawMessage) {
 	metrics = map[string]string{}
 	var media []string // the names of images and the like, whose parts are no metrics
 	for _, it := range items {
 		last := len(it.Path) - 1
-		value, err := report.DecodeObject(slices.Concat([]byte(`{"value": `), it.Value, []byte("}")))
+		value, err := protocol.DecodeObject(slices.Concat([]byte(`{"value": `), it.Value, []byte("}")))
 		switch name := it.Path[last]; {
 		case err != nil:
 		case it.Path[0] == "_step":

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"swath/trainer/report"
-	"swath/worker/wandb/runfile"
+	"swath/internal/wandbfile"
+	"swath/trainer/protocol"
 )
 
 // resumed returns the run that the client goes on with, as W&B's server would describe it; nil for none. The
@@ -55,10 +55,10 @@ func lastReported(file string) int64 {
 	}
 	defer func() { _ = f.Close() }() // opened for reading
 	lines := bufio.NewScanner(f)
-	lines.Buffer(nil, report.MaxLine+1)
+	lines.Buffer(nil, protocol.MaxLine+1)
 	for lines.Scan() {
 		var step int64
-		if fields, err := report.DecodeObject(lines.Bytes()); err == nil && json.Unmarshal(fields["step"], &step) == nil {
+		if fields, err := protocol.DecodeObject(lines.Bytes()); err == nil && json.Unmarshal(fields["step"], &step) == nil {
 			last = max(last, step)
 		}
 	}
@@ -73,10 +73,10 @@ func lastLogged(dir string) int64 {
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*", "run-*.wandb")) // the pattern is a good one
 	for _, file := range files {
-		_ = readFile(file, func(r runfile.Record) error { // up to the first damaged record
+		_ = readFile(file, func(r wandbfile.Record) error { // up to the first damaged record
 			for _, it := range r.Items {
 				var step int64
-				if r.Kind == runfile.History && slices.Equal(it.Path, []string{"_step"}) && json.Unmarshal(it.Value, &step) == nil {
+				if r.Kind == wandbfile.History && slices.Equal(it.Path, []string{"_step"}) && json.Unmarshal(it.Value, &step) == nil {
 					last = max(last, step)
 				}
 			}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"swath/worker/wandb/runfile"
+	"swath/internal/wandbfile"
 )
 
 // steps says which metrics have steps of their own. A script sets them with define_metric("val/*",
@@ -67,11 +67,11 @@ func stepsOf(dir, id string) steps {
 	for _, file := range files {
 		for range 20 {
 			clear(s)
-			if readFile(file, func(r runfile.Record) error {
+			if readFile(file, func(r wandbfile.Record) error {
 				switch r.Kind {
-				case runfile.Metric:
+				case wandbfile.Metric:
 					s.define(r.Name, r.Steps)
-				case runfile.History:
+				case wandbfile.History:
 					return errEnough
 				}
 				return nil
@@ -85,11 +85,11 @@ func stepsOf(dir, id string) steps {
 }
 
 // readFile calls fn with the records of a run's file.
-func readFile(file string, fn func(runfile.Record) error) error {
+func readFile(file string, fn func(wandbfile.Record) error) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	return runfile.Each(f, fn)
+	return wandbfile.Each(f, fn)
 }

@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"swath/trainer/report"
+	"swath/trainer/protocol"
 )
 
 //go:embed template.py
@@ -193,7 +193,7 @@ func prepare(path string, argv []string, options int, attr *os.ProcAttr) (*templ
 			return nil, fmt.Errorf("make a file in memory: %w", err)
 		}
 	}
-	env := slices.DeleteFunc(slices.Clone(attr.Env), func(kv string) bool { return strings.HasPrefix(kv, report.EnvPrefix) })
+	env := slices.DeleteFunc(slices.Clone(attr.Env), func(kv string) bool { return strings.HasPrefix(kv, protocol.EnvPrefix) })
 	env = slices.Clip(env)
 	// The process shows other processes the trial's command and report file in the place of its own arguments and of a
 	// variable.

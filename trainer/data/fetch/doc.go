@@ -13,5 +13,5 @@
 //   - Transient failures are retried with exponential back-off, for as long as the download makes progress. All other
 //     failures are reported at once.
 //   - Nothing is unpacked: package data does that when it first opens the set.
-//   - The package needs the standard library and package files only.
+//   - The package needs the standard library and package fileio only.
 package fetch

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 const (
@@ -104,7 +104,7 @@ func (d *download) openPart() error {
 		if err != nil {
 			return fmt.Errorf("open the part file: %w", err)
 		}
-		if err := files.TryLock(f); errors.Is(err, files.ErrLocked) { // a file system without locks must not prevent the download
+		if err := fileio.TryLock(f); errors.Is(err, fileio.ErrLocked) { // a file system without locks must not prevent the download
 			_ = f.Close() // nothing was written
 			return fmt.Errorf("another fetch seems to be writing %s (%w); wait for it", d.partPath(), err)
 		}
@@ -299,7 +299,7 @@ func (d *download) publish() error {
 	if sum != d.file.sha256 {
 		return joined(fmt.Errorf("the download from %s is corrupted or is another file: %s bytes with sha256 %s, want %s; it was removed: fetch again, or name another source with --url", d.url, count(d.have), sum, d.file.sha256), d.removePart())
 	}
-	if err := files.Rename(d.partPath(), d.path); err != nil {
+	if err := fileio.Rename(d.partPath(), d.path); err != nil {
 		return err
 	}
 	d.removeVersion()

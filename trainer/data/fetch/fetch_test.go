@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"swath/files"
+	"swath/internal/fileio"
 )
 
 // content is what the test server publishes: 1 MB without a period that a wrong offset could hit.
@@ -589,10 +589,10 @@ func TestFetchTwiceAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = part.Close() })
-	if err := files.TryLock(part); err != nil {
+	if err := fileio.TryLock(part); err != nil {
 		t.Fatal(err)
 	}
-	if files.TryLock(mustOpen(t, part.Name())) == nil {
+	if fileio.TryLock(mustOpen(t, part.Name())) == nil {
 		t.Skip("files cannot be locked here")
 	}
 	s := newServer(t, func(int, http.ResponseWriter, *http.Request) {})

@@ -1,0 +1,91 @@
+package home
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+// The files of this file have one line each, an address, with which processes find each other.
+
+// addressFile has the address of the home's coordinator.
+func addressFile(dir string) string { return filepath.Join(dir, "coordinator.addr") }
+
+// machineFile has the name of the coordinator's machine, because machines may share the home.
+func machineFile(dir string) string { return filepath.Join(dir, "coordinator.machine") }
+
+// Reach returns an address at which this machine reaches the home's coordinator; empty if none has run. The error says that
+// the coordinator runs on another machine, and answers only there.
+func Reach(dir string) (string, error) {
+	addr, err := reach(Address(dir), readLine(machineFile(dir)))
+	if err != nil {
+		return "", fmt.Errorf("%w: the coordinator of the home %s %w", sweeps.ErrUnavailable, dir, err)
+	}
+	return addr, nil
+}
+
+// reach returns the address at which this machine reaches a coordinator on another one.
+func reach(addr, machine string) (string, error) {
+	if machine == "" || machine == fileio.Machine() {
+		return addr, nil
+	}
+	host, port, err := net.SplitHostPort(addr)
+	ip := net.ParseIP(host)
+	switch {
+	case err != nil || ip == nil:
+		return addr, nil //nolint:nilerr // whoever dials the address reports what is wrong
+	case ip.IsUnspecified():
+		return net.JoinHostPort(machine, port), nil
+	case ip.IsLoopback():
+		return "", fmt.Errorf("runs on the machine %s, and answers only there: use swath on %s, or start the coordinator with --listen 0.0.0.0:7420", machine, machine)
+	}
+	return addr, nil
+}
+
+// runFile has the address of the home's coordinator if a `swath run` has it, which ends with its sweeps.
+func runFile(dir string) string { return filepath.Join(dir, "run.addr") }
+
+// pageFile has the address of the home's dashboard.
+func pageFile(dir string) string { return filepath.Join(dir, "page.addr") }
+
+// loginFile has the address at which commands look for a coordinator, after a login.
+func loginFile(dir string) string { return filepath.Join(dir, "identities", "login") }
+
+// Address returns the address of the home's coordinator; empty if none has run, or if it ended in order.
+func Address(dir string) string { return readLine(addressFile(dir)) }
+
+// PageAddress returns the address of the home's dashboard; empty if none has run, or if it ended in order.
+func PageAddress(dir string) string { return readLine(pageFile(dir)) }
+
+// SaveLogin keeps the address at which commands look for a coordinator.
+func SaveLogin(dir, addr string) error {
+	return writeLine(loginFile(dir), addr, "save the coordinator's address")
+}
+
+// readLine reads a file that has one line; empty if there is none.
+func readLine(file string) string {
+	b, err := os.ReadFile(file)
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSpace(string(b))
+}
+
+func writeLine(file, line, doing string) error {
+	if err := fileio.Replace(file, []byte(line+"\n")); err != nil {
+		return fmt.Errorf("%w: %s: %w", sweeps.ErrStorage, doing, err)
+	}
+	return nil
+}
+
+// removeLine removes the file, unless another process has written another line since.
+func removeLine(file, line string) {
+	if readLine(file) == line {
+		_ = os.Remove(file)
+	}
+}

@@ -1,0 +1,111 @@
+package home
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"time"
+
+	"swath/coordinator/backup"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+// DefaultBackupEvery is the time between two regular backups.
+const DefaultBackupEvery = 10 * time.Minute
+
+// backUp adds a backup of the home to a folder again and again, until ctx is done.
+func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, log *slog.Logger) {
+	snapshot := func(add func(name string, f *os.File) error) error {
+		return s.stores.Snapshot(func(name string, f *os.File) error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			return add(name, f)
+		})
+	}
+	if every == 0 {
+		every = DefaultBackupEvery
+	}
+	for {
+		began := time.Now()
+		w, err := backup.WriteTo(dir, s.writer, snapshot, began)
+		replaced := (*backup.ReplacedError)(nil)
+		switch {
+		case ctx.Err() != nil:
+			return
+		case errors.As(err, &replaced):
+			s.replaced <- replaced
+			return
+		case err != nil:
+			if s.Coordinator.BackedUp(ctx, dir, err) == 2 && s.news != nil { // the first may fail by chance
+				s.news.Announce("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.Machine(), err))
+			}
+			log.Error("cannot write the regular backup; it is tried again", "folder", dir, "in", every, "err", err)
+		default:
+			if s.Coordinator.BackedUp(ctx, dir, nil) > 1 && s.news != nil {
+				s.news.Announce("backup", fmt.Sprintf("the coordinator on %s writes its backups again", fileio.Machine()))
+			}
+			log.Info("backup written", "folder", dir, "home", bytesize.Format(w.Size), "new", bytesize.Format(w.Stored), "took", time.Since(began).Round(time.Millisecond))
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(every):
+		}
+	}
+}
+
+// TakeOver is Restore for a coordinator that goes on in place of another one, whose backup it is. It does nothing if the other one still answers.
+func TakeOver(dir, from string) (asOf time.Time, err error) {
+	old := backup.WriterOf(from)
+	if addr, err := reach(old.Address, old.Machine); err == nil && addr != "" {
+		if c, err := net.DialTimeout("tcp", addr, 2*time.Second); err == nil {
+			_ = c.Close() // nothing was said
+			return asOf, fmt.Errorf("%w: the coordinator at %s, whose backup this is, still runs: stop it first. To look at the backup, use `swath restore` with another --home", sweeps.ErrConflict, addr)
+		}
+	}
+	return Restore(dir, from)
+}
+
+// reign is what workers are told about this coordinator.
+func reign(w backup.Writer) sweeps.Reign {
+	host, port, _ := net.SplitHostPort(w.Address) // it is one
+	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
+		return sweeps.Reign{Term: w.Restored, Where: net.JoinHostPort(w.Machine, port)}
+	}
+	return sweeps.Reign{Term: w.Restored, Where: w.Address}
+}
+
+// stepDown ends this coordinator if a worker knows a later one with the same records, and that one answers. Its certificate shows that it
+// has the same members.
+func (s *Server) stepDown(by sweeps.Reign) {
+	own, _, err := identity(s.dir, Address(s.dir), sweeps.RoleUser)
+	if err != nil || own == nil || s.Members == nil || by.Where == reign(s.writer).Where || wire.Whose(by.Where, []*wire.Identity{own}) < 0 {
+		return // the worker is refused in any case
+	}
+	host, _, _ := net.SplitHostPort(by.Where) // it answered
+	select {
+	case s.replaced <- &backup.ReplacedError{By: backup.Writer{Machine: host, Address: by.Where}}:
+	default: // it is ending already
+	}
+}
+
+// claimFolders names this coordinator in the folders of backups. The error says that another coordinator has replaced it.
+func (s *Server) claimFolders(o Options) error {
+	for _, folder := range []string{o.BackupTo, o.Restored} {
+		err := s.writer.Claim(folder)
+		if replaced := (*backup.ReplacedError)(nil); errors.As(err, &replaced) {
+			return replaced
+		}
+		if err != nil {
+			o.Log.Warn("cannot name this coordinator in the folder of the backups: the one that it replaces would not notice that", "folder", folder, "err", err)
+		}
+	}
+	return nil
+}

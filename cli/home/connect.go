@@ -1,0 +1,233 @@
+package home
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"swath/coordinator/access"
+	"swath/internal/fileio"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+// DefaultAddress is the address where a coordinator listens, and where commands look for one, by default. Only tests change it.
+var DefaultAddress = "127.0.0.1:7420"
+
+// Route says where a command looks for a coordinator.
+type Route struct {
+	Home        string // the folder; absolute
+	Coordinator string // HOST:PORT that the user named; may be empty
+	HomeFirst   bool   // the command line names the home, and no coordinator
+	Proxy       bool   // whether the coordinator is reached through the proxy of the environment
+	Token       bool   // the address of the coordinator comes with a token, which a service keeps
+
+	Subject string                           // the sweep or trial that the command names; may be empty
+	Say     func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
+}
+
+// Purpose says what a command needs from a coordinator, and what may stand in if none runs on the home.
+type Purpose int
+
+// The purposes of commands.
+const (
+	ToRead     Purpose = iota // if none runs, the home's files are read
+	ToReadHome                // like ToRead, and the home comes before the coordinator of the last login
+	ToChange                  // a coordinator must run
+	ToTidy                    // if none runs, a coordinator in this process changes the home's files, and starts no trials
+	ToAdd                     // like ToTidy, and the home is created if there is none
+	ToEnd                     // like ToTidy, for a given sweep of the home, which may be ended
+	ToWork                    // if none runs, the home's files are read: this process may go on to run the given sweep itself
+)
+
+// Connect returns a client of the first of these that is there:
+//
+//  1. the coordinator that the user named, unless HomeFirst is set,
+//  2. the coordinator that runs on the home, unless a `swath run` has it,
+//  3. the coordinator of the last login,
+//  4. that of a `swath run` on the home, or the home's files, if the purpose allows that,
+//  5. the coordinator at the default address.
+//
+// If the command names a sweep or a trial, a place that has it comes before one that lacks it. With HomeFirst, the home's files come
+// before the coordinator of the last login.
+//
+// For ToEnd and ToWork, sweep is the sweep that the command works on.
+func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+	if r.Coordinator != "" && !r.HomeFirst {
+		return r.Dial(r.Coordinator)
+	}
+	if c, err := r.insteadOfHome(ctx, to); c != nil || err != nil {
+		return c, err
+	}
+	if c, err := r.OnHome(ctx, to, sweep...); c != nil || err != nil {
+		return c, err
+	}
+	if to == ToAdd && r.HomeFirst {
+		return alone(r.Home, true, nil)
+	}
+	if r.Coordinator != "" {
+		return r.Dial(r.Coordinator)
+	}
+	login := r.Login()
+	addr := login
+	if addr == "" {
+		var err error
+		if addr, err = r.Default(); err != nil && to == ToAdd {
+			return alone(r.Home, true, nil)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	c, err := r.Dial(addr)
+	if err != nil {
+		return nil, err
+	}
+	if answers, _ := c.Answers(ctx); !answers {
+		c.Close()
+		if to == ToAdd {
+			return alone(r.Home, true, nil)
+		}
+		if login != "" {
+			return nil, silent(login)
+		}
+		return nil, fmt.Errorf("%w: no coordinator runs on the home %s or at %s: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
+			sweeps.ErrUnavailable, r.Home, addr)
+	}
+	return c, nil
+}
+
+// systemAccounts is the first number of a person's account. Lower ones belong to services, which are meant to be shared.
+const systemAccounts = 1000
+
+// Default returns the default address. The error says that the coordinator there belongs to another person: on a machine with
+// several users, nobody should run programs in another account by accident.
+func (r Route) Default() (string, error) {
+	who := access.Listening(DefaultAddress)
+	if !who.Known || who.Own() || who.ID < systemAccounts {
+		return DefaultAddress, nil
+	}
+	return "", fmt.Errorf("%w: no coordinator runs on the home %s, and the one at %s belongs to %s: start your own with `swath coordinator --listen 127.0.0.1:0`, or use that one with --coordinator %s",
+		sweeps.ErrUnavailable, r.Home, DefaultAddress, who, DefaultAddress)
+}
+
+// OnHome returns a client of the coordinator that runs on the home. If none runs, it returns a client of the home's
+// files, or nil if there are none or the purpose does not allow that. The lock on the files shows whether a coordinator
+// runs. The address file does not: a killed coordinator leaves it behind, and another program may use the port by now.
+func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+	if !Exists(r.Home) {
+		return nil, nil
+	}
+	for began := time.Now(); ; {
+		c, err := alone(r.Home, to == ToTidy || to == ToAdd || to == ToEnd, sweep)
+		switch {
+		case err == nil && (to == ToChange || (to == ToEnd || to == ToWork) && !c.has(ctx, sweep)):
+			c.Close()
+			return nil, nil
+		case err == nil:
+			return c, nil
+		case !errors.Is(err, sweeps.ErrConflict):
+			return nil, err
+		}
+		patience, held := 3*time.Second, (*fileio.HeldError)(nil)
+		if errors.As(err, &held) && held.Doubtful {
+			patience += fileio.Doubt()
+		}
+		over := time.Since(began) > patience
+		addr, err := Reach(r.Home)
+		if err != nil && (over || held == nil || !held.Doubtful) {
+			return nil, err
+		}
+		if addr != "" {
+			if c, err := r.dial(addr, sweeps.RoleUser); err == nil {
+				if answers, _ := c.Answers(ctx); answers {
+					return c, nil
+				}
+				c.Close()
+			}
+		}
+		if over {
+			return nil, fmt.Errorf("%w: another swath process uses the home %s, but no coordinator answers there: try again, or give its address with --coordinator HOST:PORT",
+				sweeps.ErrUnavailable, r.Home)
+		}
+		select { // the coordinator may be starting or ending
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// Dial returns a client of the coordinator at an address, which may be on another machine. If this home has joined that
+// coordinator, the client is its member.
+func (r Route) Dial(addr string) (*Client, error) {
+	return r.dial(addr, sweeps.RoleUser, r.dialOptions()...)
+}
+
+// DialAsWorker is Dial for a worker, which prefers the home's identity as a worker. The worker finds its coordinator again at a new
+// address.
+func (r Route) DialAsWorker(addr string) (*Client, error) {
+	return r.dial(addr, sweeps.RoleWorker, r.dialOptions()...)
+}
+
+func (r Route) dialOptions() []grpc.DialOption {
+	if r.Proxy {
+		return []grpc.DialOption{wire.ThroughProxy}
+	}
+	return nil
+}
+
+func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Client, error) {
+	i, file, err := identity(r.Home, addr, role)
+	if err != nil {
+		return nil, err
+	}
+	if i != nil {
+		opts = append(opts, wire.As(i))
+	}
+	if role == sweeps.RoleWorker && !r.Proxy && !strings.HasPrefix(addr, "unix:") {
+		opts = append(opts, wire.Following(r.addresses(addr, i)))
+	}
+	c, err := dial(addr, opts...)
+	if err != nil {
+		return nil, err
+	}
+	c.Member = i != nil
+	c.identity, c.file = i, file
+	_ = c.KeepMember(context.Background()) // there is a month left to try again
+	return c, nil
+}
+
+// addresses returns a function with the addresses at which the coordinator at addr may be by now: that of the last login, if it was to the
+// same coordinator, and that of the home's coordinator, if it is that one. The last login may also be to another coordinator, which only a
+// member can tell. The address in a service's token is older than a login.
+func (r Route) addresses(addr string, i *wire.Identity) func() []string {
+	own, _ := Reach(r.Home)
+	return func() []string {
+		list := []string{addr}
+		if now, err := Reach(r.Home); err == nil && now != "" && now != addr && (i != nil || own == addr) {
+			list = append(list, now)
+		}
+		switch login := r.Login(); {
+		case i == nil || login == "" || slices.Contains(list, login):
+		case r.Token && r.joined(login, i.Fingerprint()):
+			list = slices.Insert(list, 0, login)
+		default:
+			list = append(list, login)
+		}
+		return list
+	}
+}
+
+// joined reports whether the home has joined the coordinator with this fingerprint at an address.
+func (r Route) joined(addr, fingerprint string) bool {
+	return slices.ContainsFunc([]sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}, func(role sweeps.Role) bool {
+		return slices.ContainsFunc(members(r.Home, role), func(m member) bool {
+			return m.file == identityFile(r.Home, addr, role) && m.Fingerprint() == fingerprint
+		})
+	})
+}

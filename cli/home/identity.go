@@ -1,0 +1,211 @@
+package home
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"swath/coordinator/access"
+	"swath/internal/fileio"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+// This file stores the identities of a home: its certificates as a member of coordinators. The folder "identities" has
+// two files for each coordinator, named after its address: one for workers and one for people.
+
+func identityFile(dir, addr string, role sweeps.Role) string {
+	name := fileio.Name(addr)
+	if role == sweeps.RoleWorker {
+		name += ".worker"
+	}
+	return filepath.Join(dir, "identities", name+".pem")
+}
+
+// ownerFile is the identity of the processes that can read the coordinator's home. It exists while an encrypted
+// coordinator runs.
+func ownerFile(dir string) string { return filepath.Join(accessFolder(dir), "owner.pem") }
+
+// accessFolder has the certificate authority, the tokens and the members of the home's coordinator.
+func accessFolder(dir string) string { return filepath.Join(dir, "access") }
+
+// identity returns the home's identity for the coordinator at an address, and its file; nil if the home has not joined
+// that coordinator. A worker prefers its own identity, and everybody else prefers the user's.
+func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error) {
+	roles := []sweeps.Role{sweeps.RoleUser, sweeps.RoleWorker}
+	if role == sweeps.RoleWorker {
+		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}
+	}
+	var list []string
+	if reached, _ := Reach(dir); addr == Address(dir) || addr == reached { // the home may be shared with the coordinator's machine
+		list = append(list, ownerFile(dir))
+	}
+	for _, role := range roles {
+		list = append(list, identityFile(dir, addr, role))
+	}
+	for _, file := range list {
+		text, err := os.ReadFile(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %w", addr, err)
+		}
+		i, err := wire.ParseIdentity(text)
+		if err != nil {
+			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %s: %w: remove the file and join again", addr, file, err)
+		}
+		return i, file, nil
+	}
+	return moved(dir, addr, roles)
+}
+
+// member is an identity in the folder of a home.
+type member struct {
+	*wire.Identity
+	file string
+}
+
+// members returns the identities of a home for a role that have not expired.
+func members(dir string, role sweeps.Role) (list []member) {
+	found, _ := filepath.Glob(filepath.Join(dir, "identities", "*.pem")) // the pattern has no mistake
+	for _, file := range found {
+		if strings.HasSuffix(file, ".worker.pem") != (role == sweeps.RoleWorker) {
+			continue
+		}
+		if text, err := os.ReadFile(file); err == nil {
+			if i, err := wire.ParseIdentity(text); err == nil && time.Now().Before(i.Expires()) {
+				list = append(list, member{i, file})
+			}
+		}
+	}
+	return list
+}
+
+// moved returns the identity for a coordinator that the home joined at another address. The certificate of the coordinator
+// shows which one it is. From then on, the home knows it at both addresses.
+func moved(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error) {
+	for _, role := range roles {
+		list := members(dir, role)
+		identities := make([]*wire.Identity, len(list))
+		for i, m := range list {
+			identities[i] = m.Identity
+		}
+		if i := wire.Whose(addr, identities); i >= 0 {
+			file := identityFile(dir, addr, role)
+			if err := saveIdentity(file, list[i].Identity); err != nil {
+				return nil, "", err
+			}
+			return list[i].Identity, file, nil
+		}
+	}
+	return nil, "", nil
+}
+
+// splitJoin splits the text with which machines and people join a coordinator: HOST:PORT/TOKEN.
+func splitJoin(text string) (addr, token string, err error) {
+	slash := max(0, strings.LastIndex(text, "/"))
+	addr, token = text[:slash], strings.TrimPrefix(text[slash:], "/")
+	if !isAddress(addr) || !strings.Contains(token, ".") {
+		return "", "", fmt.Errorf("%q is not an address with a token: want HOST:PORT/TOKEN, as `swath token create` prints it", shorten(text))
+	}
+	return addr, token, nil
+}
+
+// shorten keeps a secret out of messages.
+func shorten(text string) string {
+	if len(text) > 24 {
+		return text[:24] + "…"
+	}
+	return text
+}
+
+// JoinWith makes the home a member of a coordinator, as a user or a worker, with the text HOST:PORT/TOKEN. A name in the
+// token has precedence over name. A worker that is already a member keeps its certificate. So a service needs the token
+// only at its first start, and can be restarted with the same command line.
+func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name string) (addr string, i *wire.Identity, err error) {
+	addr, token, err := splitJoin(text)
+	if err != nil {
+		return "", nil, err
+	}
+	file := identityFile(r.Home, addr, role)
+	if role == sweeps.RoleWorker {
+		lock, err := r.lockJoining(ctx)
+		if err != nil {
+			return "", nil, err
+		}
+		defer func() { _ = lock.Close() }() // the lock goes with it
+		for _, m := range members(r.Home, role) {
+			if !strings.HasSuffix(token, "."+m.Fingerprint()) {
+				continue
+			}
+			if m.file != file { // the coordinator has a new address
+				err = saveIdentity(file, m.Identity)
+			}
+			return addr, m.Identity, err
+		}
+	}
+	i, err = wire.Join(ctx, addr, token, name, r.dialOptions()...)
+	if err != nil {
+		return "", nil, fmt.Errorf("join the coordinator at %s: %w", addr, err)
+	}
+	return addr, i, saveIdentity(file, i)
+}
+
+// lockJoining lets the workers of a home join one after the other. The first one makes the home a member, and the others find that. If each
+// joined by itself, a later worker could be another member than the one that its directory belongs to.
+func (r Route) lockJoining(ctx context.Context) (*os.File, error) {
+	dir := filepath.Join(r.Home, "identities")
+	err := os.MkdirAll(dir, 0o700)
+	var f *os.File
+	if err == nil {
+		f, err = os.OpenFile(filepath.Join(dir, "joining"), os.O_CREATE|os.O_RDWR, 0o600)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: join a coordinator with the home %s: %w", sweeps.ErrStorage, r.Home, err)
+	}
+	for errors.Is(fileio.TryLock(f), fileio.ErrLocked) { // some file systems have no locks
+		select {
+		case <-ctx.Done():
+			return nil, errors.Join(ctx.Err(), f.Close())
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+	return f, nil
+}
+
+func saveIdentity(file string, i *wire.Identity) error {
+	text, err := i.PEM()
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(file), 0o700)
+	}
+	if err == nil {
+		err = fileio.ReplaceSecretly(file, text)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: save this machine's certificate for the coordinator: %w", sweeps.ErrStorage, err)
+	}
+	return nil
+}
+
+// Members opens the home's authority for a dashboard without a coordinator.
+func Members(dir string) (*access.Authority, error) { return access.Open(accessFolder(dir), time.Now) }
+
+// openAccess opens the home's authority for a coordinator that other machines can reach, and makes the identity of
+// the home's own processes.
+func openAccess(dir string) (*access.Authority, error) {
+	authority, err := access.Open(accessFolder(dir), time.Now)
+	if err != nil {
+		return nil, err
+	}
+	i, err := wire.MakeIdentity(authority.Owner)
+	if err != nil {
+		return nil, err
+	}
+	return authority, saveIdentity(ownerFile(dir), i)
+}

@@ -1,0 +1,297 @@
+package home
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"swath/coordinator"
+	"swath/coordinator/access"
+	"swath/coordinator/api"
+	"swath/coordinator/backup"
+	"swath/coordinator/notify"
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+// Options say how a coordinator serves a home.
+type Options struct {
+	Listen    string        // HOST:PORT
+	Members   bool          // encrypts connections, and answers members only; else only the account of this process is answered
+	Everybody bool          // answers everybody who can reach the addresses
+	Dashboard Dashboard     // nil for none
+	Lease     time.Duration // how long a worker may be silent before its trials go to others
+	Log       *slog.Logger
+	Channels  map[string]notify.Channel // for news of sweeps, by name
+
+	Dormant  func(*sweeps.Sweep) bool // selects the sweeps that a run's coordinator leaves alone; nil for a coordinator that stays
+	DiskFull func() string            // why nothing new should begin; empty if there is room
+
+	Quotas           map[string]sweeps.Quota // what people may use, by name
+	SharedPriorities bool                    // priorities count among all people
+
+	BackupTo    string        // folder for regular backups; empty for none
+	BackupEvery time.Duration // how long after a backup the next one begins
+	Restored    string        // the backup with which the home began; empty for none
+
+	CheckpointQuota int64 // bytes of all checkpoints; 0 for the default
+	LogQuota        int64 // bytes of all output; 0 for the default
+	ArtifactQuota   int64 // bytes of all artifacts; 0 to leave them on the workers, negative for the default
+}
+
+// Dashboard is a server of pages beside a coordinator.
+type Dashboard interface {
+	// Listen opens the port.
+	Listen() error
+	// HasMembers reports whether the dashboard answers members only.
+	HasMembers() bool
+	// Serve serves the pages of a coordinator, and returns their address. members is nil if there are none.
+	Serve(c *coordinator.Coordinator, members *access.Authority) (url string)
+	// Close ends the dashboard, also one that serves nothing yet.
+	Close()
+}
+
+// Server is a running coordinator with its stores and its listener.
+type Server struct {
+	Addr        string
+	Coordinator *coordinator.Coordinator
+	Members     *access.Authority // nil if there are none
+
+	news      *notify.Teller // nil if there are no channels
+	dir       string
+	grpc      *grpc.Server
+	dashboard Dashboard
+	page      string // the dashboard's address
+	stores    *stores
+	cancel    context.CancelFunc
+	backups   sync.WaitGroup
+	noBackups context.CancelFunc // ends them
+	writer    backup.Writer
+	replaced  chan error // says that another coordinator goes on with the sweeps
+	ended     chan error // the results of Run and Serve, one each
+}
+
+// Serve starts a coordinator on the home.
+func Serve(dir string, o Options) (*Server, error) {
+	if err := CheckSpace(dir); err != nil {
+		return nil, err
+	}
+	// The ports are opened before the home is created: a coordinator that cannot serve leaves nothing behind.
+	listener, err := net.Listen("tcp", o.Listen)
+	if err != nil && InUse(dir) {
+		return nil, InUseError(dir)
+	}
+	if err != nil {
+		var op *net.OpError
+		if errors.As(err, &op) {
+			err = op.Err
+		}
+		return nil, fmt.Errorf("cannot listen on %s: %w: choose another address with --listen HOST:PORT", o.Listen, err)
+	}
+	if !o.Members && !o.Everybody && !access.KnowsAccounts(listener) {
+		o.Members = true // whoever can read the owner's key is the owner
+	}
+	unlisten := func() { _ = listener.Close() } // nobody was served
+	if o.Dashboard != nil {
+		if err := o.Dashboard.Listen(); err != nil {
+			unlisten()
+			return nil, err
+		}
+		unlisten = func() { _ = listener.Close(); o.Dashboard.Close() }
+	}
+	stores, err := open(dir, opening{log: o.Log})
+	if err != nil {
+		unlisten()
+		if errors.Is(err, sweeps.ErrConflict) {
+			err = InUseError(dir)
+		}
+		return nil, err
+	}
+	_ = os.Remove(ownerFile(dir)) // left by a coordinator that was killed
+	_ = os.Remove(runFile(dir))   // likewise
+	_ = os.Remove(pageFile(dir))  // likewise, and this coordinator may serve no dashboard
+	ofCalls, ofPages, err := o.members(dir)
+	if err != nil {
+		unlisten()
+		return nil, errors.Join(err, stores.Close())
+	}
+	dispatch := coordinator.DefaultDispatch()
+	dispatch.Lease, dispatch.SharedPriorities, dispatch.Quotas = o.Lease, o.SharedPriorities, o.Quotas
+	if o.Dormant != nil {
+		dispatch.Patience = 0 // a run has only its own worker
+	}
+	writer := backup.Writer{Home: stores.Identity, Restored: stores.Restored, Machine: fileio.Machine(), Address: listener.Addr().String()}
+	var s *Server
+	s = &Server{
+		Addr: listener.Addr().String(), Members: ofCalls, dir: dir, stores: stores,
+		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
+			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Reign: reign(writer), Replaced: func(by sweeps.Reign) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
+			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
+		}),
+		ended: make(chan error, 2), replaced: make(chan error, 1),
+		writer: writer,
+	}
+	if err := s.claimFolders(o); err != nil {
+		unlisten()
+		return nil, errors.Join(err, stores.Close())
+	}
+	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: ofCalls, Pages: ofPages, OwnAccount: !o.Everybody})
+	ctx, cancel := context.WithCancel(context.Background())
+	s.cancel = cancel
+	go func() { s.ended <- s.Coordinator.Run(ctx) }()
+	select {
+	case <-s.Coordinator.Ready(): // clients may submit as soon as they read that the coordinator is ready
+	case err := <-s.ended:
+		cancel()
+		unlisten()
+		return nil, errors.Join(err, stores.Close())
+	}
+	if len(o.Channels) > 0 {
+		s.news = notify.NewTeller(o.Channels, o.Log)
+		s.news.Follow(s.Coordinator)
+	}
+	var backing context.Context
+	backing, s.noBackups = context.WithCancel(ctx)
+	if o.BackupTo != "" {
+		s.backups.Go(func() { s.backUp(backing, o.BackupTo, o.BackupEvery, o.Log) })
+	}
+	go func() { s.ended <- s.grpc.Serve(listener) }()
+	s.dashboard = o.Dashboard
+	err = writeLine(machineFile(dir), fileio.Machine(), "write the name of the coordinator's machine")
+	if err == nil && o.Dormant != nil {
+		err = writeLine(runFile(dir), s.Addr, "write the address of this run")
+	}
+	if err == nil {
+		err = writeLine(addressFile(dir), s.Addr, "write the coordinator's address")
+	}
+	if err == nil && s.dashboard != nil {
+		s.page = s.dashboard.Serve(s.Coordinator, ofPages)
+		err = writeLine(pageFile(dir), s.page, "write the dashboard's address")
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
+	return s, nil
+}
+
+// members opens the home's authority for the callers and the dashboard; nil for those without members.
+func (o Options) members(dir string) (ofCalls, ofPages *access.Authority, err error) {
+	switch {
+	case o.Members:
+		ofCalls, err = openAccess(dir)
+		ofPages = ofCalls
+	case o.Dashboard != nil && o.Dashboard.HasMembers():
+		ofPages, err = Members(dir)
+	}
+	return ofCalls, ofPages, err
+}
+
+// checkpointQuota returns the space for checkpoints: the user's setting, or else a tenth of the disk, up to 50 GiB. A
+// twentieth of the disk, up to 1 GiB, always stays free, so that checkpoints never fill the disk of the store.
+func (o Options) checkpointQuota(files coordinator.BlobStore) coordinator.Quota {
+	_, disk := files.Space()
+	return coordinator.Quota{Total: cmp.Or(o.CheckpointQuota, min(disk/10, 50<<30)), Reserve: min(disk/20, 1<<30)}
+}
+
+// artifactQuota returns the space for artifacts: the user's setting, or else a twentieth of the disk, up to 10 GiB.
+// With the setting 0 the coordinator lists artifacts, but their contents stay on the workers.
+func (o Options) artifactQuota(files coordinator.BlobStore) int64 {
+	if o.ArtifactQuota >= 0 {
+		return cmp.Or(o.ArtifactQuota, -1)
+	}
+	_, disk := files.Space()
+	return min(disk/20, 10<<30)
+}
+
+// logQuota returns the space for the output of trials: the user's setting, or else a quarter of the disk.
+func (o Options) logQuota(files coordinator.BlobStore) int64 {
+	_, disk := files.Space()
+	return cmp.Or(o.LogQuota, disk/4)
+}
+
+// Client returns a client of the coordinator, for its own process.
+func (s *Server) Client() (*Client, error) {
+	if s.Members == nil {
+		return dial(s.Addr)
+	}
+	return Route{Home: s.dir}.Dial(s.Addr)
+}
+
+// Wait serves until ctx is done, and stops then. It returns an error if the coordinator ends earlier.
+func (s *Server) Wait(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return s.Stop()
+	case err := <-s.ended:
+		s.ended <- nil // Stop receives two results
+		stopErr := s.Stop()
+		if err == nil {
+			err = stopErr
+		}
+		return fmt.Errorf("the coordinator ended unexpectedly: %w", err)
+	case <-s.Lost():
+		return errors.Join(s.LostError(), s.Stop())
+	case err := <-s.replaced:
+		return errors.Join(err, s.Stop())
+	}
+}
+
+// Lost is closed when a process on another machine has taken the home, because this one was silent for too long.
+func (s *Server) Lost() <-chan struct{} { return s.stores.Lost() }
+
+// LostError says who has the home after Lost.
+func (s *Server) LostError() error {
+	err := fmt.Errorf("%w: this process gave no sign of life for %s, so another one took the home %s, and goes on there", sweeps.ErrConflict, fileio.Silence(), s.dir)
+	return errors.Join(err, fileio.Held(s.dir))
+}
+
+// Leave ends what the next coordinator of the home cannot take over from a process that was killed: the page, and messages on their way.
+func (s *Server) Leave() {
+	removeLine(addressFile(s.dir), s.Addr)
+	removeLine(runFile(s.dir), s.Addr)
+	if s.dashboard != nil {
+		removeLine(pageFile(s.dir), s.page)
+		s.dashboard.Close()
+	}
+	select {
+	case <-s.Lost(): // the next coordinator has made its own
+	default:
+		_ = os.Remove(ownerFile(s.dir))
+	}
+	s.noBackups()
+	s.backups.Wait() // before the news, which tell how they go
+	if s.news != nil {
+		s.news.Close()
+	}
+}
+
+// Stop ends the coordinator in order: the loop, the connections, the files.
+func (s *Server) Stop() error {
+	s.Leave()
+	s.cancel()
+	done := make(chan struct{})
+	go func() { s.grpc.GracefulStop(); close(done) }()
+	select {
+	case <-done:
+	case <-time.After(2 * time.Second):
+		s.grpc.Stop()
+		<-done
+	}
+	var errs []error
+	for range 2 {
+		if err := <-s.ended; err != nil && !errors.Is(err, grpc.ErrServerStopped) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(append(errs, s.stores.Close())...)
+}

@@ -1,0 +1,137 @@
+package home
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"time"
+
+	"swath/coordinator"
+	"swath/coordinator/backup"
+	"swath/coordinator/boltstore"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/worker/exec"
+)
+
+// Only this file knows the store of a home: another store would be chosen here.
+
+// stores are the stores of a home.
+type stores = boltstore.Stores
+
+// opening says how to open a home's stores.
+type opening struct {
+	readOnly bool
+	wait     time.Duration // how long to wait until another process closes them; 0 for the store's default
+	log      *slog.Logger  // logs the space that is given back to the disk; with nil, none is given back
+}
+
+func open(dir string, o opening) (*stores, error) {
+	opts := boltstore.Options{ReadOnly: o.readOnly, LockTimeout: o.wait}
+	if o.log != nil {
+		opts.Waits = func(h fileio.Holder) {
+			o.log.Warn("the process that worked on the home did not end in order: waiting for a sign of life", "machine", h.Machine, "for", fileio.Silence())
+		}
+		opts.Reclaim = func(c boltstore.Compaction, err error) {
+			if err != nil {
+				o.log.Warn("cannot compact a file of the home", "file", c.File, "err", err)
+				return
+			}
+			o.log.Info("compacted a file of the home", "file", c.File,
+				"before", bytesize.Format(c.Before), "after", bytesize.Format(c.After))
+		}
+	}
+	return boltstore.Open(dir, opts)
+}
+
+// newCoordinator returns a coordinator of the stores. backups is the folder of its regular backups; empty for none.
+func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
+	cfg.Blobs, cfg.Artifacts, cfg.ReadOutput = s.Blobs, s.Artifacts, exec.ReadOutput
+	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
+	cfg.Saved = func(from, sweep string) (coordinator.Saved, error) { return findSaved(s, cmp.Or(from, backups), sweep) }
+	return coordinator.New(s.State, s.Metrics, s.Logs, cfg)
+}
+
+// findSaved finds a removed sweep in a backup. In a folder, it takes the latest backup that has the sweep.
+func findSaved(s *stores, from, sweep string) (coordinator.Saved, error) {
+	if from == "" {
+		return nil, fmt.Errorf("%w: this coordinator makes no regular backups: name the backup that has the sweep", sweeps.ErrInvalid)
+	}
+	list, err := backup.Latest(from)
+	if err != nil {
+		return nil, onThisMachine(err)
+	}
+	var there error // the sweep was not removed
+	for _, path := range list {
+		archive, err := backup.Open(path)
+		if err != nil {
+			return nil, onThisMachine(err)
+		}
+		found, err := s.Saved(archive, sweep)
+		switch {
+		case err == nil:
+			return found, nil
+		case errors.Is(err, sweeps.ErrExists):
+			there = cmp.Or(there, err)
+		case !errors.Is(err, sweeps.ErrNotFound):
+			return nil, fmt.Errorf("restore sweep %q from the backup %s: %w", sweep, path, err)
+		}
+	}
+	if there != nil {
+		return nil, there
+	}
+	return nil, fmt.Errorf("%w: the backup %s has no sweep %q", sweeps.ErrNotFound, from, sweep)
+}
+
+// onThisMachine says who cannot read a backup: its path may come from a person on another machine.
+func onThisMachine(err error) error {
+	return fmt.Errorf("%w (on the machine %s, as the user %s)", err, fileio.Machine(), UserName())
+}
+
+// Exists reports whether anything was ever kept in the home.
+func Exists(dir string) bool { return boltstore.Exists(dir) }
+
+// Restore makes a home of a backup: an archive, or a folder of regular backups.
+func Restore(dir, from string) (asOf time.Time, err error) {
+	r, err := backup.Open(from)
+	if err != nil {
+		return asOf, err
+	}
+	defer func() { _ = r.Close() }() // it was only read
+	return boltstore.Restore(dir, r, UserName())
+}
+
+// Compact rewrites the home's files without their free space.
+func Compact(dir string) ([]boltstore.Compaction, error) { return boltstore.Compact(dir) }
+
+// atOnce is a lock timeout that does not wait.
+const atOnce = time.Millisecond
+
+// InUse reports whether another process holds the home's files: a coordinator, most likely.
+func InUse(dir string) bool {
+	if !Exists(dir) {
+		return false
+	}
+	stores, err := open(dir, opening{readOnly: true, wait: atOnce})
+	if err == nil {
+		_ = stores.Close() // it was only read
+	}
+	return errors.Is(err, sweeps.ErrConflict)
+}
+
+// InUseError is the error if a coordinator already runs on the home. It says what the user can do.
+func InUseError(dir string) error {
+	where, dead := "", ""
+	if addr := Address(dir); addr != "" {
+		where = " at " + addr
+	}
+	if held := (*fileio.HeldError)(nil); errors.As(fileio.Held(dir), &held) && held.Machine != fileio.Machine() {
+		where += " on the machine " + held.Machine
+		dead = fmt.Sprintf(". If that machine is off, try again after %s", fileio.Silence())
+	}
+	return fmt.Errorf("%w: the home %s is in use by another swath process%s: submit sweeps to it with `swath submit FILE`, stop it, or choose another home with --home DIR%s",
+		sweeps.ErrConflict, dir, where, dead)
+}

@@ -1,0 +1,185 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+)
+
+// Message is one piece of news.
+type Message struct {
+	Event string // ended, paused, failed, better, backup or test
+	Sweep string // the sweep's name; empty if it is about the coordinator
+	State string // of the sweep
+	By    string // who submitted the sweep; empty if it is not known
+	Text  string // for people, in several lines
+}
+
+// Channel delivers messages: a URL or a shell command.
+type Channel struct {
+	kind   string // of the service behind the URL; empty for a command
+	target string
+}
+
+// The services whose messages have a form of their own. Slack's form is also that of Mattermost, Rocket.Chat and others.
+const (
+	slack   = "slack"
+	discord = "discord"
+	teams   = "teams"
+	ntfy    = "ntfy"
+)
+
+// ParseChannel reads the target of a channel: the URL of a web hook, or a shell command. The service is known by its host.
+// For a server of one's own it stands before the URL, as in ntfy+https://news.lab/sweeps.
+func ParseChannel(target string) (Channel, error) {
+	target = strings.TrimSpace(target)
+	if target == "" {
+		return Channel{}, errors.New("want the URL of a web hook, or a shell command")
+	}
+	scheme, rest, isURL := strings.Cut(target, "://")
+	kind, plain, named := strings.Cut(scheme, "+")
+	if !named {
+		kind, plain = "", scheme
+	}
+	if !isURL || plain != "https" && plain != "http" {
+		return Channel{target: target}, nil
+	}
+	u, err := url.Parse(plain + "://" + rest)
+	if err != nil || u.Host == "" {
+		return Channel{}, errors.New("the URL is malformed") // without its text: it may be a secret
+	}
+	switch kind {
+	case "":
+		kind = serviceAt(u.Hostname())
+	case slack, discord, teams, ntfy:
+	default:
+		return Channel{}, fmt.Errorf("unknown service %q before the URL: want %s, %s, %s or %s", kind, slack, discord, teams, ntfy)
+	}
+	return Channel{kind: kind, target: u.String()}, nil
+}
+
+func serviceAt(host string) string {
+	switch {
+	case strings.HasSuffix(host, "discord.com"), strings.HasSuffix(host, "discordapp.com"):
+		return discord
+	case strings.HasSuffix(host, ".office.com"), strings.HasSuffix(host, ".logic.azure.com"), strings.HasSuffix(host, ".powerplatform.com"):
+		return teams
+	case host == "ntfy.sh", strings.HasPrefix(host, "ntfy."):
+		return ntfy
+	}
+	return slack
+}
+
+// The longest time that a web hook and a command may take.
+const (
+	hookTime    = 15 * time.Second
+	commandTime = time.Minute
+)
+
+// client follows only redirects that keep the message. After most of them a client has to ask for a page instead, which answers 200.
+var client = &http.Client{CheckRedirect: func(r *http.Request, via []*http.Request) error {
+	if r.Method != http.MethodPost {
+		return fmt.Errorf("it redirects to %s://%s, where the message would be lost: write the URL with this beginning", r.URL.Scheme, r.URL.Host)
+	}
+	if len(via) >= 10 {
+		return errors.New("it redirects without end")
+	}
+	return nil
+}}
+
+// Send delivers a message once.
+func (c Channel) Send(ctx context.Context, m Message) error {
+	if c.kind == "" {
+		return c.run(ctx, m)
+	}
+	ctx, cancel := context.WithTimeout(ctx, hookTime)
+	defer cancel()
+	kind, body := c.body(m)
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.target, bytes.NewReader(body))
+	if err != nil {
+		return errors.New("the URL is malformed")
+	}
+	r.Header.Set("Content-Type", kind)
+	answer, err := client.Do(r)
+	if err != nil {
+		var at *url.Error
+		if errors.As(err, &at) {
+			err = at.Err // the URL may be a secret
+		}
+		return fmt.Errorf("cannot reach the web hook: %w", err)
+	}
+	defer func() { _ = answer.Body.Close() }() // it was read as far as needed
+	if answer.StatusCode/100 != 2 {
+		said, _ := io.ReadAll(io.LimitReader(answer.Body, 300)) // the status counts, too
+		return fmt.Errorf("the web hook answered %s: %s", answer.Status, strings.TrimSpace(string(said)))
+	}
+	return nil
+}
+
+// body returns the message in the service's form, and the form's media type. The text is plain text in every service: a
+// sweep's name calls nobody, and no part of it is a link.
+func (c Channel) body(m Message) (mediaType string, body []byte) {
+	const asJSON = "application/json"
+	var x any
+	switch c.kind {
+	case ntfy:
+		return "text/plain; charset=utf-8", []byte(m.Text)
+	case discord:
+		const most = 1900 // characters
+		text := []rune(m.Text)
+		x = map[string]any{
+			"content":          "```\n" + strings.ReplaceAll(string(text[:min(len(text), most)]), "```", "'''") + "\n```",
+			"allowed_mentions": map[string]any{"parse": []string{}},
+		}
+	case teams:
+		var lines []any
+		for line := range strings.Lines(m.Text) {
+			run := map[string]any{"type": "TextRun", "text": strings.TrimRight(line, "\n")}
+			lines = append(lines, map[string]any{"type": "RichTextBlock", "spacing": "None", "inlines": []any{run}})
+		}
+		x = map[string]any{"type": "message", "attachments": []any{map[string]any{
+			"contentType": "application/vnd.microsoft.card.adaptive",
+			"content":     map[string]any{"type": "AdaptiveCard", "version": "1.2", "body": lines},
+		}}}
+	default:
+		text := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "```", "'''").Replace(m.Text)
+		x = map[string]any{
+			"text": "```\n" + text + "\n```",
+			// For programs of one's own behind the URL.
+			"event": m.Event, "sweep": m.Sweep, "state": m.State, "by": m.By,
+		}
+	}
+	body, err := json.Marshal(x)
+	if err != nil {
+		panic(err) // texts and lists always have a JSON form
+	}
+	return asJSON, body
+}
+
+// run runs the command. It finds the message in its environment, and the text also on its standard input.
+func (c Channel) run(ctx context.Context, m Message) error {
+	ctx, cancel := context.WithTimeout(ctx, commandTime)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-c", c.target)
+	cmd.WaitDelay = time.Second // a process in the background may hold the output open
+	cmd.Stdin = strings.NewReader(m.Text + "\n")
+	title, _, _ := strings.Cut(m.Text, "\n")
+	cmd.Env = append(os.Environ(),
+		"SWATH_NEWS_EVENT="+m.Event, "SWATH_NEWS_SWEEP="+m.Sweep, "SWATH_NEWS_STATE="+m.State, "SWATH_NEWS_BY="+m.By,
+		"SWATH_NEWS_TITLE="+title, "SWATH_NEWS_TEXT="+m.Text)
+	out, err := cmd.CombinedOutput()
+	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+		return fmt.Errorf("the command failed: %w: %s", err, lines[len(lines)-1])
+	}
+	return nil
+}

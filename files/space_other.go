@@ -1,6 +1,0 @@
-//go:build !linux && !darwin
-
-package files
-
-// Space is not known here: a disk shows that it is full when something fails to be written.
-func Space(string) (free, total int64, known bool) { return 0, 0, false }

@@ -1,6 +1,0 @@
-//go:build !unix
-
-package files
-
-// Writable reports whether this process may make files in a folder, as far as the system tells.
-func Writable(string) bool { return true }

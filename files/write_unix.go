@@ -1,8 +1,0 @@
-//go:build unix
-
-package files
-
-import "golang.org/x/sys/unix"
-
-// Writable reports whether this process may make files in a folder.
-func Writable(dir string) bool { return unix.Access(dir, unix.W_OK|unix.X_OK) == nil }

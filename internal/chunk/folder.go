@@ -1,0 +1,330 @@
+package chunk
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"swath/internal/fileio"
+)
+
+// Folder is a folder of data on this machine, as it was when it was listed.
+type Folder struct {
+	Root    string // the folder that the paths of Entries are relative to
+	Entries []Entry
+	// File is the name of the one file, if the data is a single file and not a folder. Root is the folder that has it.
+	File string
+	// Parts are what the one file consists of, if it is an archive: a part that changes costs the piece that it is in. Nil for others.
+	Parts []Entry
+	infos []fs.FileInfo // of the entries; nil for links
+}
+
+// ErrChanged says that somebody wrote to the folder while it was read.
+var ErrChanged = errors.New("it changed while it was read")
+
+// Look lists a folder, or a single file. Nothing is read but names, sizes and times. A link that leads out of the folder
+// counts as what it leads to, because no other machine has that.
+func Look(name string) (*Folder, error) {
+	root, err := filepath.EvalSymlinks(name)
+	if err != nil {
+		return nil, err
+	}
+	st, err := os.Stat(root)
+	if err != nil {
+		return nil, err
+	}
+	f := &Folder{Root: root}
+	if !st.IsDir() {
+		f.Root, f.File = filepath.Dir(root), filepath.Base(root)
+		return f, f.add(root, f.File, st, nil)
+	}
+	return f, f.list(root, "", []fs.FileInfo{st})
+}
+
+// On returns what the manifest describes, as it is in the folder root now. Other files there do not count. An error says that
+// something is missing.
+func (m *Manifest) On(root string) (*Folder, error) {
+	f := &Folder{Root: root, Entries: slices.Clone(m.Entries)}
+	for i := range f.Entries {
+		e := &f.Entries[i]
+		look := os.Lstat
+		if e.Mode&fs.ModeSymlink == 0 {
+			look = os.Stat // the original may have a link that leads out
+		}
+		info, err := look(filepath.Join(root, filepath.FromSlash(e.Path)))
+		if err != nil {
+			return nil, err
+		}
+		e.Mode, e.Size = info.Mode().Type()|e.Mode.Perm(), 0
+		if e.isFile() {
+			e.Size = info.Size()
+		}
+		f.infos = append(f.infos, info)
+	}
+	return f, nil
+}
+
+// list adds what is in the folder dir, whose path in the data is name. above are the folders that it is in, as far as links
+// can lead back to them.
+func (f *Folder) list(dir, name string, above []fs.FileInfo) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, d := range entries {
+		info, err := d.Info()
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // removed just now
+		}
+		if err == nil {
+			err = f.add(filepath.Join(dir, d.Name()), path.Join(name, d.Name()), info, above)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *Folder) add(file, name string, info fs.FileInfo, above []fs.FileInfo) error {
+	e := Entry{Path: name}
+	switch mode := info.Mode(); {
+	case mode.IsRegular():
+		if e.Size = info.Size(); mode&0o111 != 0 {
+			e.Mode = 0o111
+		}
+	case mode.IsDir():
+		e.Mode = fs.ModeDir
+	case mode&fs.ModeSymlink != 0:
+		return f.follow(file, e, above)
+	default:
+		return fmt.Errorf("%s is neither a file nor a folder: remove it, or keep it outside of the data", file)
+	}
+	f.Entries, f.infos = append(f.Entries, e), append(f.infos, info)
+	if e.Mode.IsDir() {
+		return f.list(file, name, above)
+	}
+	return nil
+}
+
+// follow adds a link, or what it leads to.
+func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
+	to, err := filepath.EvalSymlinks(file)
+	missing := errors.Is(err, fs.ErrNotExist)
+	if missing {
+		if to, err = os.Readlink(file); err == nil && !filepath.IsAbs(to) {
+			to = filepath.Join(f.Root, filepath.FromSlash(path.Dir(e.Path)), to)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("the link %s leads nowhere: repair or remove it (%w)", file, err)
+	}
+	if in, err := filepath.Rel(f.Root, to); err == nil && filepath.IsLocal(in) && f.File == "" {
+		if in, err = filepath.Rel(filepath.FromSlash(path.Dir(e.Path)), in); err == nil {
+			e.Mode, e.To = fs.ModeSymlink, filepath.ToSlash(in)
+			f.Entries, f.infos = append(f.Entries, e), append(f.infos, nil)
+			return nil
+		}
+	}
+	if missing {
+		return fmt.Errorf("the link %s leads to %s, which does not exist: repair or remove it", file, to)
+	}
+	info, err := os.Stat(to)
+	if err != nil {
+		return err
+	}
+	for _, a := range above {
+		if os.SameFile(a, info) {
+			return fmt.Errorf("the link %s leads to a folder that it is in: remove it", file)
+		}
+	}
+	return f.add(to, e.Path, info, append(above[:len(above):len(above)], info))
+}
+
+// Size is how many bytes the files have together.
+func (f *Folder) Size() int64 { return (&Manifest{Entries: f.Entries}).Size() }
+
+// Files is how many files there are.
+func (f *Folder) Files() int64 { return (&Manifest{Entries: f.Entries}).Files() }
+
+// Stamp is a digest of names, sizes and times. Another folder with the same stamp is the same folder, as on a file system that
+// machines share, or a copy that kept the times.
+func (f *Folder) Stamp() string {
+	h := sha256.New()
+	for i, e := range f.Entries {
+		changed := int64(0)
+		if e.isFile() {
+			changed = f.infos[i].ModTime().UnixNano()
+		}
+		fmt.Fprintf(h, "%q %o %d %d %q\n", e.Path, e.Mode, e.Size, changed, e.To)
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// Describe reads the folder and returns its manifest. known is a file that keeps the digests: the pieces whose files have not
+// changed since the last call are not read again. moved hears of the bytes that were read, or need not be.
+func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes int64)) (*Manifest, error) {
+	m := &Manifest{Entries: f.Entries, Pieces: cut(f.Entries, meanPiece)}
+	if f.Parts != nil {
+		m.Pieces = cut(f.Parts, meanOfParts)
+	}
+	if err := m.arrange(); err != nil {
+		return nil, err
+	}
+	before, now := map[string]string{}, map[string]string{}
+	_ = fileio.ReadJSON(known, &before) // without it everything is read
+	var mu sync.Mutex
+	err := Each(ctx, len(m.Pieces), func(i int, buf []byte) error {
+		p := &m.Pieces[i]
+		spans := m.spans(i)
+		key, settled := f.key(m, i, time.Now())
+		if p.Digest = before[key]; p.Digest == "" {
+			data, err := readSpans(f.Root, spans, buf)
+			if err != nil {
+				return err
+			}
+			if err := f.unchanged(m, i); err != nil {
+				return err
+			}
+			p.Digest = Digest(data)
+		}
+		if settled {
+			mu.Lock()
+			now[key] = p.Digest
+			mu.Unlock()
+		}
+		moved(p.Size)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(now) > 0 {
+		_ = os.MkdirAll(filepath.Dir(known), 0o755)
+		_ = fileio.ReplaceJSON(known, now) // without it the next call reads everything
+	}
+	return m, nil
+}
+
+// KnownFiles matches the names that [Known] gives.
+const KnownFiles = "known-*.json"
+
+// Known returns the name of the file, in the folder dir, that keeps the digests of the folder root for Describe.
+func Known(dir, root string) string {
+	return filepath.Join(dir, strings.Replace(KnownFiles, "*", Digest([]byte(root))[:16], 1))
+}
+
+// tick is longer than the resolution of times on any file system. A file that changed within it may change again and keep its
+// time.
+const tick = 2 * time.Second
+
+// key identifies the content of a piece by what the system says of its files. settled is false if they changed so recently
+// that a further change might not show.
+func (f *Folder) key(m *Manifest, piece int, now time.Time) (key string, settled bool) {
+	h, settled := sha256.New(), true
+	for _, s := range m.spans(piece) {
+		info := f.infos[s.index]
+		id := identify(info)
+		latest := info.ModTime()
+		if id.changed.After(latest) {
+			latest = id.changed
+		}
+		settled = settled && now.Sub(latest) > tick
+		fmt.Fprintf(h, "%q %d %d %d %d %d %d\n", s.Path, s.from, s.size, s.Size, info.ModTime().UnixNano(), id.changed.UnixNano(), id.number)
+	}
+	return hex.EncodeToString(h.Sum(nil)), settled
+}
+
+// identity is what the system says of a file beside its size and time. It shows changes that keep both.
+type identity struct {
+	number  uint64
+	changed time.Time
+}
+
+// unchanged returns an error if a file of the piece is not as it was listed.
+func (f *Folder) unchanged(m *Manifest, piece int) error {
+	for _, s := range m.spans(piece) {
+		file, was := filepath.Join(f.Root, filepath.FromSlash(s.Path)), f.infos[s.index]
+		now, err := os.Stat(file)
+		if err != nil || now.Size() != was.Size() || !now.ModTime().Equal(was.ModTime()) || identify(now) != identify(was) {
+			return fmt.Errorf("%s: %w: try again when nothing writes to the data", file, ErrChanged)
+		}
+	}
+	return nil
+}
+
+// Read returns a piece of the manifest's content from the files in root, in buf if that is large enough. The error wraps
+// [ErrChanged] if the files have another content.
+func (m *Manifest) Read(root string, piece int, buf []byte) ([]byte, error) {
+	data, err := readSpans(root, m.spans(piece), buf)
+	if err == nil && Digest(data) != m.Pieces[piece].Digest {
+		err = fmt.Errorf("%s: %w", filepath.Join(root, filepath.FromSlash(m.spans(piece)[0].Path)), ErrChanged)
+	}
+	return data, err
+}
+
+func readSpans(root string, spans []span, buf []byte) ([]byte, error) {
+	size := int64(0)
+	for _, s := range spans {
+		size += s.size
+	}
+	if int64(cap(buf)) < size {
+		buf = make([]byte, size)
+	}
+	data := buf[:0]
+	for _, s := range spans {
+		file := filepath.Join(root, filepath.FromSlash(s.Path))
+		f, err := os.Open(file)
+		if err != nil {
+			return nil, err
+		}
+		at := len(data)
+		data = data[:at+int(s.size)]
+		n, err := f.ReadAt(data[at:], s.from)
+		_ = f.Close() // it was only read
+		if n < int(s.size) {
+			if errors.Is(err, io.EOF) {
+				err = ErrChanged
+			}
+			return nil, fmt.Errorf("read %s: %w", file, err)
+		}
+	}
+	return data, nil
+}
+
+// Each calls do for the numbers below n, several at a time, until one fails. Each caller has a buffer of its own.
+func Each(ctx context.Context, n int, do func(i int, buf []byte) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var next atomic.Int64
+	var all sync.WaitGroup
+	for range min(n, max(4, runtime.GOMAXPROCS(0))) {
+		all.Go(func() {
+			buf := make([]byte, 0, MaxPiece)
+			for ctx.Err() == nil {
+				i := int(next.Add(1)) - 1
+				if i >= n {
+					return
+				}
+				if err := do(i, buf); err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+	all.Wait()
+	return context.Cause(ctx)
+}

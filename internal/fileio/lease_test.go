@@ -1,0 +1,129 @@
+package fileio
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func init() { beat = 200 * time.Millisecond }
+
+// elsewhere makes the last claim of a folder that of a process on another machine, whose locks do not reach this one.
+func elsewhere(t *testing.T, dir string, sign time.Time) {
+	t.Helper()
+	text, err := json.Marshal(Holder{Machine: "gpu7", Place: "another boot", PID: 1, Process: "x"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := claims(dir)
+	path := claimFile(dir, append([]int{1}, list...)[len(list)])
+	if err := errors.Join(Replace(path, text), os.Chtimes(path, sign, sign)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func isHeld(t *testing.T, err error) {
+	t.Helper()
+	if held := (*HeldError)(nil); !errors.As(err, &held) {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestClaimIsForOneProcess(t *testing.T) {
+	dir := t.TempDir()
+	for range 3 { // whoever comes first, and after one that ended in order
+		var won atomic.Pointer[Claim]
+		var all sync.WaitGroup
+		for range 8 {
+			all.Go(func() {
+				c, err := Take(dir, nil)
+				if err != nil {
+					isHeld(t, err)
+				} else if !won.CompareAndSwap(nil, c) {
+					t.Error("two have the folder")
+				}
+			})
+		}
+		all.Wait()
+		isHeld(t, Held(dir))
+		c := won.Load()
+		if err := c.Check(); err != nil || c.Forced {
+			t.Errorf("the winner has lost (%v), or used force (%t)", err, c.Forced)
+		}
+		c.Release()
+		c.Release()
+		if err := Held(dir); err != nil {
+			t.Errorf("after the end: %v", err)
+		}
+	}
+	if left, _ := filepath.Glob(filepath.Join(dir, "*")); len(left) != 1 {
+		t.Errorf("the folder has %v", left)
+	}
+}
+
+// TestClaimOfADeadProcess: it is known at once that a process of this machine has ended.
+func TestClaimOfADeadProcess(t *testing.T) {
+	dir := t.TempDir()
+	h := me()
+	h.Process, h.PID = "an earlier one", 1<<22+1 // beyond all process numbers
+	if h.Place == "" {
+		t.Skip("this system does not tell")
+	}
+	if err := ReplaceJSON(claimFile(dir, 7), h); err != nil {
+		t.Fatal(err)
+	}
+	if err := Held(dir); err != nil {
+		t.Error(err)
+	}
+	c, err := Take(dir, func(Holder) { t.Error("it waits") })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Release()
+	if c.Forced {
+		t.Error("a dead process does not go on")
+	}
+}
+
+// TestClaimOfAnotherMachine: whatever its clock says, a machine that shows signs of life keeps the folder. One that is silent loses it, and
+// notices that when it wakes up.
+func TestClaimOfAnotherMachine(t *testing.T) {
+	dir := t.TempDir()
+	hour := time.Now().Add(-time.Hour)
+	elsewhere(t, dir, hour)
+	alive := make(chan struct{})
+	go func() {
+		defer close(alive)
+		for i := range 8 {
+			time.Sleep(beat / 2)
+			sign := hour.Add(time.Duration(i+1) * time.Second)
+			_ = os.Chtimes(claimFile(dir, 1), sign, sign)
+		}
+	}()
+	_, err := Take(dir, nil)
+	isHeld(t, err)
+	<-alive
+
+	waited := false
+	c, err := Take(dir, func(h Holder) { waited = h.Machine == "gpu7" })
+	if err != nil || !waited || !c.Forced {
+		t.Fatalf("the folder of a silent machine: %v, waited %t", err, waited)
+	}
+	defer c.Release()
+	other, err := os.Stat(claimFile(dir, 1))
+	if err == nil {
+		t.Errorf("the silent machine still has %s", other.Name())
+	}
+	if err := os.Rename(c.path, claimFile(dir, 3)); err != nil { // as if a third one had taken it
+		t.Fatal(err)
+	}
+	if err := c.Check(); !errors.Is(err, ErrLost) {
+		t.Errorf("whoever lost the folder is told %v", err)
+	}
+	<-c.Lost()
+}

@@ -1,0 +1,12 @@
+package fileio
+
+import "os"
+
+// Machine returns the name of this machine, for files in a folder that machines share. It is empty if the machine has none.
+func Machine() string {
+	host, err := os.Hostname()
+	if err != nil {
+		return ""
+	}
+	return Name(host)
+}

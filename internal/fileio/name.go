@@ -1,0 +1,27 @@
+package fileio
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Name returns the name of a file for a machine or an address.
+func Name(of string) string {
+	return strings.Map(func(c rune) rune {
+		if strings.ContainsRune(`:/\[]%`, c) {
+			return '_'
+		}
+		return c
+	}, of)
+}
+
+// Existing returns the folder, or its closest parent that exists.
+func Existing(dir string) string {
+	for {
+		if _, err := os.Stat(dir); err == nil || filepath.Dir(dir) == dir {
+			return dir
+		}
+		dir = filepath.Dir(dir)
+	}
+}

@@ -1,0 +1,54 @@
+package fileio
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// closedFile is in a folder that was closed to other accounts. Whoever opens the folder since has chosen to.
+const closedFile = "private"
+
+// MakePrivate makes a folder that only its owner can enter, unless there is one with something in it.
+func MakePrivate(dir string) error {
+	if within, _ := os.ReadDir(dir); len(within) > 0 {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	_, err := ClosePrivate(dir)
+	return err
+}
+
+// ClosePrivate closes a folder to other accounts, if it has the mode that folders get by default. It does so once, and leaves every other
+// mode. It reports whether others could read what is in the folder.
+func ClosePrivate(dir string) (wasOpen bool, err error) {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return false, err
+	}
+	within, err := os.ReadDir(dir)
+	if err != nil {
+		return false, err
+	}
+	mark, err := os.OpenFile(filepath.Join(dir, closedFile), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	_, err = mark.WriteString("swath has closed this folder to other accounts. It does so once: if you open the folder, it stays open.\n")
+	if err = errors.Join(err, mark.Close()); err != nil {
+		return false, errors.Join(err, os.Remove(mark.Name()))
+	}
+	if info.Mode() != fs.ModeDir|0o755 {
+		return false, nil
+	}
+	return len(within) > 0, os.Chmod(dir, 0o700)
+}

@@ -1,0 +1,6 @@
+//go:build !linux && !darwin
+
+package fileio
+
+// Space is not known here: a disk shows that it is full when something fails to be written.
+func Space(string) (free, total int64, known bool) { return 0, 0, false }

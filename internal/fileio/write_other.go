@@ -1,0 +1,6 @@
+//go:build !unix
+
+package fileio
+
+// Writable reports whether this process may make files in a folder, as far as the system tells.
+func Writable(string) bool { return true }

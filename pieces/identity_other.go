@@ -1,8 +1,0 @@
-//go:build !linux
-
-package pieces
-
-import "io/fs"
-
-// identify knows nothing more here than size and time.
-func identify(fs.FileInfo) identity { return identity{} }

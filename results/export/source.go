@@ -1,0 +1,93 @@
+package export
+
+import (
+	"cmp"
+	"iter"
+	"time"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/spec"
+)
+
+// Source is the sweep to export, with functions that read its trials and points.
+type Source struct {
+	*sweeps.SweepStatus
+	Spec  *spec.Spec            // its file
+	Marks map[int64]sweeps.Mark // what people noted about trials, by index
+	Now   time.Time             // bounds the duration of trials that still run
+	// Trials visits the trials in order of index. It may be called several times.
+	Trials results.Trials
+	// Series visits the points of all trials in order of index, and metric by metric in each trial, until fn
+	// returns false. It may be called several times.
+	Series func(fn func(index int64, points []sweeps.Point) bool) error
+}
+
+// rows visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.
+func (s *Source) rows(fn func(t *sweeps.Trial, at results.Cursor) error) error {
+	return s.Trials.Batches(func(b *columns.Batch, records []*sweeps.Trial) (err error) {
+		readErr := results.EachRowOf(&results.Source{Name: s.Name, Marks: s.Marks}, results.AimsOf(s.Spec), b, s.Now, func(at results.Cursor) bool {
+			err = fn(records[0], at)
+			records = records[1:]
+			return err == nil
+		})
+		return cmp.Or(err, readErr)
+	})
+}
+
+// fields returns the names of the trials' parameters and metrics.
+func (s *Source) fields() (results.Fields, error) {
+	var fields results.Fields
+	for _, p := range s.Spec.Space.Parameters() {
+		fields.AddParam(p.Name)
+	}
+	fields.AddObjective(s.Spec.Objective)
+	if len(s.Marks) > 0 {
+		fields.AddMarks()
+	}
+	return fields, s.Trials.Batches(func(b *columns.Batch, _ []*sweeps.Trial) error {
+		fields.Observe(b, results.AimsOf(s.Spec))
+		return nil
+	})
+}
+
+// whole visits the trials together with their points. The points can only be read while fn runs.
+func (s *Source) whole(fn func(t *sweeps.Trial, at results.Cursor, points pointsOf) error) error {
+	type piece struct {
+		index  int64
+		points []sweeps.Point
+	}
+	var readErr error
+	next, stop := iter.Pull(func(yield func(piece) bool) {
+		readErr = s.Series(func(index int64, points []sweeps.Point) bool { return yield(piece{index, points}) })
+	})
+	defer stop()
+	now, more := next()
+	err := s.rows(func(t *sweeps.Trial, at results.Cursor) error {
+		for more && now.index < t.Index { // skip points that fn did not read, and points of trials that started after the rows were read
+			now, more = next()
+		}
+		err := fn(t, at, func(yield func(sweeps.Point) bool) {
+			for more && now.index == t.Index {
+				for _, p := range now.points {
+					if !yield(p) {
+						return
+					}
+				}
+				now, more = next()
+			}
+		})
+		if err == nil {
+			err = readErr
+		}
+		return err
+	})
+	if err == nil {
+		err = readErr
+	}
+	return err
+}
+
+// pointsOf are the points of a trial, metric by metric. They can be read once.
+type pointsOf = iter.Seq[sweeps.Point]

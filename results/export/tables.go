@@ -1,0 +1,111 @@
+package export
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"swath/internal/fileio"
+	"swath/results"
+	"swath/sweeps"
+)
+
+// Count is what an export wrote.
+type Count struct{ Trials, Points int64 }
+
+// CSV writes trials.csv and series.csv into a folder, or the trials alone into a file whose name ends in .csv.
+func CSV(s *Source, path string) (Count, error) {
+	return tables(s, path, "csv", func(w io.Writer, columns []results.Column) (*results.Writer[results.Cursor], error) {
+		return results.NewWriter(w, results.CSV, results.Layout{Columns: columns})
+	}, func(w io.Writer) (*results.Writer[results.SeriesRow], error) {
+		return results.NewSeriesWriter(w, results.CSV, results.Layout{})
+	})
+}
+
+// writer takes the rows of a table.
+type writer[T any] interface {
+	Write(row T) error
+	Close() error
+}
+
+// tables writes a table of the trials and, if path is a folder, a table of their points.
+func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
+	s *Source, path, ending string, trials func(io.Writer, []results.Column) (R, error), points func(io.Writer) (P, error),
+) (n Count, err error) {
+	fields, err := s.fields()
+	if err != nil {
+		return n, err
+	}
+	dir, alone := path, strings.EqualFold(filepath.Ext(path), "."+ending)
+	if alone {
+		dir = filepath.Dir(path)
+	} else {
+		path = filepath.Join(dir, "trials."+ending)
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return n, fmt.Errorf("make the folder of the export: %w", err)
+	}
+	err = write(path, func(w io.Writer) error {
+		out, err := trials(w, results.ExportColumns(fields))
+		if err != nil {
+			return err
+		}
+		if err := s.rows(func(_ *sweeps.Trial, at results.Cursor) error { n.Trials++; return out.Write(at) }); err != nil {
+			return err
+		}
+		return out.Close()
+	})
+	if err != nil || alone {
+		return n, err
+	}
+	err = write(filepath.Join(dir, "series."+ending), func(w io.Writer) error {
+		out, err := points(w)
+		if err != nil {
+			return err
+		}
+		err = s.whole(func(t *sweeps.Trial, _ results.Cursor, points pointsOf) error {
+			for p := range points {
+				n.Points++
+				row := results.SeriesRow{Trial: t.ID, Index: t.Index, Metric: p.Metric, Step: p.Step, Value: p.Value, Time: p.Time}
+				if err := out.Write(row); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return out.Close()
+	})
+	return n, err
+}
+
+// write replaces a file atomically: it fills a temporary file, then renames it.
+func write(path string, fill func(io.Writer) error) (err error) {
+	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
+	if err != nil {
+		return fmt.Errorf("export to %s: %w", path, err)
+	}
+	defer func() {
+		if err != nil {
+			_ = f.Close() // closed already, or about to be removed
+			_ = os.Remove(f.Name())
+		}
+	}()
+	out := bufio.NewWriterSize(f, 1<<20)
+	if err := fill(out); err != nil {
+		return err
+	}
+	for _, step := range []func() error{
+		out.Flush, func() error { return f.Chmod(0o644) }, f.Close, func() error { return fileio.Rename(f.Name(), path) },
+	} {
+		if err := step(); err != nil {
+			return fmt.Errorf("export to %s: %w", path, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// describe writes the sweep file of imported runs. It has the values that were tried, and the objective.
+func describe(f *Found) []byte {
+	var b strings.Builder
+	fmt.Fprintf(&b, "# These trials ran elsewhere, and were imported.\nname: %s\ntrainer: %s\nmethod: random\nrun_cap: %d\n", strconv.Quote(f.Name), spec.Imported, len(f.Trials))
+	if f.Objective.Name != "" {
+		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}\n", strconv.Quote(f.Objective.Name), f.Objective.Goal)
+	}
+	b.WriteString("parameters:\n")
+	for _, name := range f.Params {
+		fmt.Fprintf(&b, "  %s: %s\n", strconv.Quote(name), tried(f.Trials, name))
+	}
+	return []byte(b.String())
+}
+
+// mostTried bounds the list of a parameter's values in the sweep file, in bytes. Long texts, such as prompts, seldom repeat, and each trial has
+// its own value anyway.
+const mostTried = 64 << 10
+
+// tried describes the values that a parameter had: a list, or a range if there are more than 10 numbers that seldom repeat.
+func tried(trials []sweeps.ImportedTrial, name string) string {
+	var values []any
+	seen, had, numbers, whole := map[string]bool{}, 0, true, true
+	for _, t := range trials {
+		v, has := t.Params[name]
+		if !has {
+			continue
+		}
+		had++
+		if key := string(sweeps.AppendPoint(nil, v)); !seen[key] {
+			seen[key] = true
+			values = append(values, v)
+		}
+		_, integer := v.(int64)
+		_, real := v.(float64)
+		numbers, whole = numbers && (integer || real), whole && integer
+	}
+	if numbers {
+		slices.SortFunc(values, func(a, b any) int {
+			x, _ := number(a)
+			y, _ := number(b)
+			return cmp.Compare(x, y)
+		})
+		if len(values) > 10 && 2*len(values) > had {
+			if whole {
+				return fmt.Sprintf("{min: %d, max: %d}", values[0], values[len(values)-1])
+			}
+			low, _ := number(values[0])
+			high, _ := number(values[len(values)-1])
+			distribution := ""
+			if middle, _ := number(values[len(values)/2]); low > 0 && high/low >= 100 &&
+				math.Abs(math.Log(middle/low)/math.Log(high/low)-0.5) < math.Abs((middle-low)/(high-low)-0.5) { // half of the values are below the middle
+				distribution = "distribution: log_uniform_values, "
+			}
+			return fmt.Sprintf("{%smin: %s, max: %s}", distribution, inYAML(low), inYAML(high))
+		}
+	}
+	var texts []string
+	size, rest := 0, ""
+	for i, v := range values {
+		text := inYAML(v)
+		if size += len(text); size > mostTried && i > 0 {
+			rest = fmt.Sprintf("  # and %d others", len(values)-i)
+			break
+		}
+		texts = append(texts, text)
+	}
+	return "{values: [" + strings.Join(texts, ", ") + "]}" + rest
+}
+
+// inYAML writes a value so that YAML reads the same value. YAML takes 1e-5 for text, but 1.0e-5 for a number.
+func inYAML(v any) string {
+	text := string(sweeps.AppendJSON(nil, v))
+	if _, real := v.(float64); real && !strings.Contains(text, ".") {
+		text = strings.Replace(text, "e", ".0e", 1)
+	}
+	return text
+}

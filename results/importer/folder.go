@@ -1,0 +1,183 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/sweeps"
+)
+
+var errNoFolder = errors.New("the folder was not written by MLflow (mlruns), W&B (wandb) or `swath export`: name a file")
+
+// fromFolder reads the folders in which tools keep runs.
+func fromFolder(dir string) (*table, error) {
+	for _, ending := range []string{".parquet", ".csv"} {
+		if t, err := fromExport(dir, ending); !errors.Is(err, fs.ErrNotExist) {
+			return t, err
+		}
+	}
+	for _, where := range []string{"run-*.wandb", "*/run-*.wandb", "wandb/*/run-*.wandb"} {
+		if files, _ := filepath.Glob(filepath.Join(dir, where)); len(files) > 0 { // Glob fails only for malformed patterns
+			return fromWandb(slices.DeleteFunc(files, func(f string) bool { return filepath.Base(filepath.Dir(f)) == "latest-run" }))
+		}
+	}
+	for _, where := range []string{"*/meta.yaml", "*/*/meta.yaml", "mlruns/*/*/meta.yaml"} {
+		files, _ := filepath.Glob(filepath.Join(dir, where))
+		if files = slices.DeleteFunc(files, func(f string) bool { return metaOf(f)["run_id"] == "" }); len(files) > 0 {
+			return fromMLflow(files)
+		}
+	}
+	return nil, errNoFolder
+}
+
+// fromExport reads what `swath export` wrote: the trials, and their points.
+func fromExport(dir, ending string) (*table, error) {
+	t, err := read(filepath.Join(dir, "trials"+ending), nil)
+	if err != nil {
+		return nil, err
+	}
+	series, err := read(filepath.Join(dir, "series"+ending), nil)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNoRuns) {
+		return t, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("series%s: %w", ending, err)
+	}
+	trials, at := map[any]int{}, slices.Index(t.names, "index")
+	for i, row := range t.rows {
+		trials[row[max(at, 0)]] = i
+	}
+	var places [5]int
+	for i, name := range []string{"index", "metric", "step", "value", "time"} {
+		if places[i] = slices.Index(series.names, name); places[i] < 0 {
+			return nil, fmt.Errorf("series%s has no column %s", ending, name)
+		}
+	}
+	t.curves = make([]map[string][]sweeps.Point, len(t.rows))
+	for _, row := range series.rows {
+		i, known := trials[row[places[0]]]
+		if !known {
+			continue
+		}
+		step, _ := number(row[places[2]])
+		value, _ := number(row[places[3]])
+		at, _ := timeOf(row[places[4]])
+		t.addPoint(i, sweeps.Point{Metric: textOf(row[places[1]]), Step: int64(step), Value: value, Time: at})
+	}
+	return t, nil
+}
+
+// addPoint adds a point to a run.
+func (t *table) addPoint(row int, p sweeps.Point) {
+	if t.curves[row] == nil {
+		t.curves[row] = map[string][]sweeps.Point{}
+	}
+	t.curves[row][p.Metric] = append(t.curves[row][p.Metric], p)
+}
+
+// mlflowStates maps the numbers in MLflow's folders to states.
+var mlflowStates = map[string]string{"1": "running", "2": "scheduled", "3": "finished", "4": "failed", "5": "killed"}
+
+// fromMLflow reads the runs of one experiment. Each file is the meta.yaml of a run.
+func fromMLflow(files []string) (*table, error) {
+	counts := map[string]int{} // the number of runs of each experiment, by its folder
+	for _, file := range files {
+		counts[filepath.Dir(filepath.Dir(file))]++
+	}
+	if len(counts) > 1 {
+		var list []string
+		for dir, n := range counts {
+			list = append(list, fmt.Sprintf("%s (%s, %d runs)", dir, metaOf(filepath.Join(dir, "meta.yaml"))["name"], n))
+		}
+		slices.Sort(list)
+		return nil, fmt.Errorf("name the folder of one experiment: %s", strings.Join(list, ", "))
+	}
+	var runs []map[string]any
+	var curves []map[string][]sweeps.Point
+	for _, file := range files {
+		meta := metaOf(file)
+		if meta["lifecycle_stage"] == "deleted" {
+			continue
+		}
+		run := map[string]any{"status": mlflowStates[meta["status"]], "start_time": typed(meta["start_time"]), "end_time": typed(meta["end_time"])}
+		dir, points := filepath.Dir(file), map[string][]sweeps.Point{}
+		err := errors.Join(
+			eachFile(filepath.Join(dir, "params"), func(name, text string) error {
+				run["params."+name] = typed(strings.TrimRight(text, "\n"))
+				return nil
+			}),
+			eachFile(filepath.Join(dir, "metrics"), func(name, text string) error {
+				for i, line := range strings.Split(strings.TrimSpace(text), "\n") { // time, value and step
+					words := strings.Fields(line)
+					if len(words) < 2 {
+						return fmt.Errorf("line %d of the metric %s has no time and value: %q", i+1, name, line)
+					}
+					value, _ := number(words[1])
+					at, _ := timeOf(typed(words[0]))
+					step := int64(0) // old versions of MLflow write none
+					if len(words) > 2 {
+						step, _ = strconv.ParseInt(words[2], 10, 64) // the name and the digest of a data set may follow
+					}
+					points[name] = append(points[name], sweeps.Point{Metric: name, Step: step, Value: value, Time: at})
+					run["metrics."+name] = words[1]
+				}
+				return nil
+			}))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", dir, err)
+		}
+		runs, curves = append(runs, run), append(curves, points)
+	}
+	return withCurves(runs, curves)
+}
+
+// withCurves makes a table of runs and the points of their metrics.
+func withCurves(runs []map[string]any, curves []map[string][]sweeps.Point) (*table, error) {
+	if len(runs) == 0 {
+		return nil, errNoRuns
+	}
+	t := tableOf(runs)
+	t.curves = curves
+	return t, nil
+}
+
+// metaOf reads the names and values in a file meta.yaml of MLflow. Each line has one.
+func metaOf(file string) map[string]string {
+	source, err := os.ReadFile(file)
+	if err != nil {
+		return nil
+	}
+	meta := map[string]string{}
+	for line := range bytes.Lines(source) {
+		if name, value, ok := strings.Cut(strings.TrimSpace(string(line)), ":"); ok {
+			meta[name] = strings.Trim(value, ` '"`)
+		}
+	}
+	return meta
+}
+
+// eachFile calls fn with each file below a folder. Names in MLflow may have slashes, so files may be in subfolders.
+func eachFile(dir string, fn func(name, text string) error) error {
+	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), ".") {
+			return cmp.Or(err, nil)
+		}
+		text, err := os.ReadFile(filepath.Join(dir, filepath.FromSlash(path)))
+		if err != nil {
+			return err
+		}
+		return fn(path, string(text))
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // the run has no such values
+	}
+	return err
+}

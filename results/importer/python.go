@@ -1,0 +1,134 @@
+package importer
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// pythonValue parses a dict as Python prints it, or JSON, which is nearly the same. The values have the types
+// that encoding/json returns.
+func pythonValue(text string) (any, error) {
+	p := &pythonReader{rest: text}
+	v, err := p.value(0)
+	if err == nil && p.skip() != "" {
+		err = errors.New("text follows the value")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("it is not a Python dict: %w", err)
+	}
+	return v, nil
+}
+
+type pythonReader struct{ rest string }
+
+// skip skips white space, and returns the rest of the text.
+func (p *pythonReader) skip() string {
+	p.rest = strings.TrimLeft(p.rest, " \t\r\n")
+	return p.rest
+}
+
+// eat consumes the next character, after white space, if it is c.
+func (p *pythonReader) eat(c byte) bool {
+	if rest := p.skip(); rest != "" && rest[0] == c {
+		p.rest = rest[1:]
+		return true
+	}
+	return false
+}
+
+// mostNested limits the depth of nested values.
+const mostNested = 100
+
+func (p *pythonReader) value(depth int) (any, error) {
+	rest := p.skip()
+	if rest == "" {
+		return nil, errors.New("it ends early")
+	}
+	if depth > mostNested {
+		return nil, errors.New("it is nested too deeply")
+	}
+	switch rest[0] {
+	case '{':
+		p.rest = rest[1:]
+		group := map[string]any{}
+		for !p.eat('}') {
+			key, err := p.value(depth + 1)
+			if err != nil {
+				return nil, err
+			}
+			if !p.eat(':') {
+				return nil, fmt.Errorf("a colon is missing after %v", key)
+			}
+			if group[fmt.Sprint(key)], err = p.value(depth + 1); err != nil {
+				return nil, err
+			}
+			if !p.eat(',') && !strings.HasPrefix(p.skip(), "}") {
+				return nil, fmt.Errorf("a comma is missing after the value of %v", key)
+			}
+		}
+		return group, nil
+	case '[', '(':
+		end := map[byte]byte{'[': ']', '(': ')'}[rest[0]]
+		p.rest = rest[1:]
+		list := []any{}
+		for !p.eat(end) {
+			v, err := p.value(depth + 1)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, v)
+			if !p.eat(',') && !strings.HasPrefix(p.skip(), string(end)) {
+				return nil, errors.New("a comma is missing in a list")
+			}
+		}
+		return list, nil
+	case '\'', '"':
+		return p.text(rest[0])
+	}
+	word := rest
+	if i := strings.IndexAny(rest, ",:]}) \t\r\n"); i >= 0 {
+		word = rest[:i]
+	}
+	p.rest = rest[len(word):]
+	switch word {
+	case "True", "true":
+		return true, nil
+	case "False", "false":
+		return false, nil
+	case "None", "null":
+		return nil, nil
+	}
+	n, ok := number(word)
+	switch {
+	case !ok:
+		return nil, fmt.Errorf("%s is not a value", word)
+	case math.IsNaN(n) || math.IsInf(n, 0):
+		return word, nil
+	}
+	return json.Number(word), nil
+}
+
+// text parses a string that begins with the given quote.
+func (p *pythonReader) text(quote byte) (string, error) {
+	var b strings.Builder
+	for rest := p.rest[1:]; rest != ""; {
+		if rest[0] == quote {
+			p.rest = rest[1:]
+			return b.String(), nil
+		}
+		c, _, tail, err := strconv.UnquoteChar(rest, quote)
+		switch {
+		case err != nil && rest[0] == '\\' && len(rest) > 1: // an escaped quote of the other kind, or JSON's \/
+			c, tail = rune(rest[1]), rest[2:]
+		case err != nil:
+			return "", fmt.Errorf("a string is invalid: %w", err)
+		}
+		b.WriteRune(c)
+		rest = tail
+	}
+	return "", errors.New("a string has no closing quote")
+}

@@ -1,0 +1,249 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/sweeps"
+)
+
+// Options say what a file does not tell, or tells wrongly.
+type Options struct {
+	Name string // of the sweep; empty for the name of the file
+	// Params and Metrics name columns, the objective first. loss=value imports the column value under the name
+	// loss. Some column names do not show a role. These columns are parameters if only metrics are named,
+	// metrics if only parameters are named, and left out if both are.
+	Params, Metrics []string
+	Goal            sweeps.Goal // of the objective; empty to derive it from the file or from the objective's name
+}
+
+// Found are the runs of a file.
+type Found struct {
+	sweeps.Imported
+	Objective       sweeps.Objective
+	Params, Metrics []string // their names
+	Left            []string // the names of the columns that are left out
+	Notes           []string // other facts about the import that the user should know
+}
+
+// Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
+func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
+	t, err := read(path, stdin)
+	var f *Found
+	if err == nil {
+		f, err = o.runs(t)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, path, err)
+	}
+	f.File = path
+	f.Name = cmp.Or(o.Name, sweeps.AsName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "imported")
+	f.Source = describe(f)
+	return f, nil
+}
+
+// runs converts the rows of a table to runs.
+func (o Options) runs(t *table) (*Found, error) {
+	columns, objective, err := o.columns(t)
+	if err != nil {
+		return nil, err
+	}
+	f, states, open := &Found{}, slices.IndexFunc(columns, func(c column) bool { return c.role == state }), 0
+	words := t.words()
+	for i, row := range t.rows {
+		trial, ending := t.trial(columns, i)
+		if len(trial.Params) == 0 && len(trial.Points) == 0 {
+			continue
+		}
+		if states >= 0 && row[states] == nil && t.lines != nil { // a line of sums or units, as spreadsheets have
+			f.Notes = append(f.Notes, fmt.Sprintf("%s has no %s, and is left out", t.where(i), t.names[states]))
+			continue
+		}
+		if i == words {
+			f.Notes = append(f.Notes, t.where(i)+" has words where all other lines have numbers, and is left out")
+			continue
+		}
+		if ending.open {
+			open++
+		}
+		f.Trials = append(f.Trials, trial)
+	}
+	if len(f.Trials) == 0 {
+		return nil, errNoRuns
+	}
+	if !slices.ContainsFunc(f.Trials, func(t sweeps.ImportedTrial) bool { return t.Started.IsZero() }) {
+		// MLflow lists the latest run first.
+		slices.SortStableFunc(f.Trials, func(a, b sweeps.ImportedTrial) int { return a.Started.Compare(b.Started) })
+	}
+	if open > 0 {
+		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))
+	}
+	for i, c := range columns {
+		if c.role == left {
+			f.Left = append(f.Left, t.names[i])
+		}
+	}
+	f.Notes = append(f.Notes, t.strange(columns)...)
+	f.name()
+	if objective == "" && len(f.Metrics) == 1 {
+		objective = f.Metrics[0]
+	}
+	f.Objective = sweeps.Objective{Name: objective, Goal: cmp.Or(o.Goal, t.goal(columns, objective), sweeps.UsualGoal(objective))}
+	if f.Objective.Goal == "" {
+		f.Objective = sweeps.Objective{Goal: sweeps.Minimize} // as the file of a sweep without an objective has it
+	}
+	if f.Objective.Name != objective {
+		f.Notes = append(f.Notes, fmt.Sprintf("no trial is the best, because the file does not say whether small or large values of %s are good: import it with --goal minimize or --goal maximize", objective))
+	}
+	return f, nil
+}
+
+// words returns the only row of a text that has no number, if it has words in a column of numbers: units below the names, or a line around the
+// table. It returns -1 if there is none.
+func (t *table) words() int {
+	isNumber := func(cell any) bool { _, is := number(cell); return is }
+	hasNone := func(row []any) bool { return !slices.ContainsFunc(row, isNumber) }
+	found := slices.IndexFunc(t.rows, hasNone)
+	if found < 0 || t.lines == nil || len(t.rows) < 3 {
+		return -1
+	}
+	others := slices.Delete(slices.Clone(t.rows), found, found+1)
+	for column, cell := range t.rows[found] {
+		if cell != nil && !slices.ContainsFunc(others, func(row []any) bool { return !isNumber(row[column]) }) {
+			return found
+		}
+	}
+	return -1
+}
+
+// trial converts a row to a trial.
+func (t *table) trial(columns []column, row int) (sweeps.ImportedTrial, ending) {
+	trial, how := sweeps.ImportedTrial{Params: sweeps.Params{}}, ending{state: sweeps.TrialFinished}
+	var took time.Duration
+	var last []sweeps.Point // points of metrics without a curve: the last value, and the best
+	step, stopped := 0.0, false
+	for _, c := range columns {
+		cell := t.rows[row][c.at]
+		if cell == nil {
+			continue
+		}
+		switch c.role {
+		case param:
+			trial.Params[c.name] = cell
+		case metric, best:
+			if curve := t.curve(row, c.plain); len(curve) > 0 {
+				if c.role == metric {
+					for _, p := range curve {
+						p.Metric = c.name
+						trial.Points = append(trial.Points, p)
+					}
+				}
+				continue
+			}
+			value, ok := number(cell)
+			if !ok {
+				continue // strange reports it
+			}
+			point := sweeps.Point{Metric: c.name, Value: value}
+			if c.role == metric {
+				last = append(last, point)
+			} else if !slices.Contains(last, point) {
+				last = slices.Insert(last, 0, point) // in front, so that the metric's last value stays last
+			}
+		case state:
+			if known, ok := endingOf(cell); ok {
+				how = known
+			}
+		case started:
+			trial.Started, _ = timeOf(cell)
+		case ended:
+			trial.Ended, _ = timeOf(cell)
+		case duration:
+			took = lasted(cell)
+		case stepOf:
+			step, _ = number(cell)
+		case failure:
+			trial.Error = textOf(cell)
+		case class:
+			stopped = textOf(cell) == string(sweeps.ClassStopped)
+		}
+	}
+	switch {
+	case trial.Ended.IsZero() && !trial.Started.IsZero():
+		trial.Ended = trial.Started.Add(took)
+	case trial.Started.IsZero() && !trial.Ended.IsZero():
+		trial.Started = trial.Ended.Add(-took)
+	}
+	trial.State, trial.Stopped = how.state, how.stopped || stopped
+	for _, p := range last {
+		p.Time, p.Step = trial.Ended, int64(step)
+		trial.Points = append(trial.Points, p)
+	}
+	return trial, how
+}
+
+// strange describes values that do not fit their column, the first of each column. Such values are left out.
+func (t *table) strange(columns []column) (notes []string) {
+	readable := map[role]func(any) bool{
+		metric:  func(cell any) bool { return isNumber(cell) || missing[strings.ToLower(textOf(cell))] },
+		state:   func(cell any) bool { _, ok := endingOf(cell); return ok },
+		started: func(cell any) bool { _, ok := timeOf(cell); return ok },
+	}
+	readable[ended] = readable[started]
+	what := map[role]string{metric: "number", state: "state of a run", started: "time", ended: "time"}
+	for _, c := range columns {
+		for i, row := range t.rows {
+			if ok := readable[c.role]; ok != nil && row[c.at] != nil && !ok(row[c.at]) {
+				notes = append(notes, fmt.Sprintf("%s has %q as %s, which cannot be read as a %s", t.where(i), textOf(row[c.at]), t.names[c.at], what[c.role]))
+				break
+			}
+		}
+	}
+	return notes
+}
+
+// missing are words that stand for a missing value.
+var missing = map[string]bool{"n/a": true, "na": true, "#n/a": true, "none": true, "null": true, "-": true}
+
+// goal derives the goal of the objective from a run whose best value differs from its last one; empty if there is none.
+func (t *table) goal(columns []column, objective string) sweeps.Goal {
+	at := func(r role) int {
+		return slices.IndexFunc(columns, func(c column) bool { return c.name == objective && c.role == r })
+	}
+	last, top := at(metric), at(best)
+	if last < 0 || top < 0 {
+		return ""
+	}
+	for _, row := range t.rows {
+		a, some := number(row[last])
+		b, both := number(row[top])
+		switch {
+		case !some || !both:
+		case b < a:
+			return sweeps.Minimize
+		case b > a:
+			return sweeps.Maximize
+		}
+	}
+	return ""
+}
+
+// name sets Params and Metrics from the names in the trials.
+func (f *Found) name() {
+	params, metrics := map[string]bool{}, map[string]bool{}
+	for _, t := range f.Trials {
+		for name := range t.Params {
+			params[name] = true
+		}
+		for _, p := range t.Points {
+			metrics[p.Metric] = true
+		}
+	}
+	f.Params, f.Metrics = slices.Sorted(maps.Keys(params)), slices.Sorted(maps.Keys(metrics))
+}

@@ -1,0 +1,152 @@
+package importer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// table has a run in each row, whatever kind of file it came from.
+type table struct {
+	names []string
+	rows  [][]any // values as in sweeps.Params; nil where a run has none
+	lines []int   // the line number of each row in the file; nil if the format has none
+	// curves has the points of each run, by metric; nil if only the last values are known.
+	curves []map[string][]sweeps.Point
+}
+
+var (
+	errNoTable = errors.New("it is not a table with column names in the first line and a run in each other line")
+	errNoRuns  = errors.New("there are no runs in it")
+)
+
+// foreign has the first bytes of files that are not tables, and says what to do instead.
+var foreign = []struct{ magic, what string }{
+	{"PK\x03\x04", "an Excel workbook or another archive: save the table as csv"},
+	{"\x1f\x8b", "compressed: unpack it first"},
+}
+
+// errDatabase says how to export a table from a database. Reading databases would need a library as large as
+// all other readers together.
+func errDatabase(path string, source []byte) error {
+	ending := filepath.Ext(path)
+	csv := strings.TrimSuffix(path, ending) + ".csv"
+	has := func(table string) bool {
+		return bytes.Contains(source, []byte("CREATE TABLE "+table)) || bytes.Contains(source, []byte(`CREATE TABLE "`+table+`"`))
+	}
+	switch {
+	case has("studies"):
+		return fmt.Errorf(`it is a database of Optuna. This writes a csv file that can be imported:  python -c "import optuna; optuna.load_study(study_name=None, storage='sqlite:///%s').trials_dataframe().to_csv('%s')"`, path, csv)
+	case has("experiments"):
+		return fmt.Errorf("it is a database of MLflow. This writes a csv file that can be imported:  MLFLOW_TRACKING_URI=sqlite:///%s mlflow experiments csv -x 1 -o %s", path, csv)
+	}
+	return errors.New("it is a database: save the table as csv")
+}
+
+// read reads a table from a file or a folder; "-" is stdin.
+func read(path string, stdin io.Reader) (*table, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return fromFolder(path)
+	}
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, errors.Unwrap(err) // the caller adds the path
+		}
+		defer func() { _ = f.Close() }() // opened for reading
+		stdin = f
+	}
+	source, err := io.ReadAll(stdin)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range foreign {
+		if bytes.HasPrefix(source, []byte(f.magic)) {
+			return nil, fmt.Errorf("it is %s", f.what)
+		}
+	}
+	if bytes.HasPrefix(source, []byte("SQLite format 3\x00")) {
+		return nil, errDatabase(path, source)
+	}
+	if bytes.HasPrefix(source, []byte("PAR1")) {
+		return fromParquet(source)
+	}
+	text := spec.Decoded(source)
+	if strings.HasPrefix(text, ":W&B") {
+		return fromWandb([]string{path})
+	}
+	for i, line := range strings.Split(text, "\n") {
+		if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
+			return nil, fmt.Errorf("line %d is not in UTF-8: save the file as UTF-8", i+1)
+		}
+	}
+	if begin := strings.TrimSpace(text); strings.HasPrefix(begin, "{") || strings.HasPrefix(begin, "[") || strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".json") {
+		return fromJSON(begin)
+	}
+	return fromCSV(text)
+}
+
+// tooMany returns an error if a table has more runs than a sweep can have. It is asked before the rest of the work.
+func tooMany(runs int64) error {
+	if runs <= sweeps.MaxImported {
+		return nil
+	}
+	return fmt.Errorf("%d trials are more than the %d that can be imported at once: import them as several sweeps", runs, sweeps.MaxImported)
+}
+
+// tableOf makes a table from runs, which map names of columns to values.
+func tableOf(runs []map[string]any) *table {
+	has := map[string]bool{}
+	for _, run := range runs {
+		for name := range run {
+			has[name] = true
+		}
+	}
+	t := &table{names: slices.Sorted(maps.Keys(has))}
+	for _, run := range runs {
+		row := make([]any, len(t.names))
+		for i, name := range t.names {
+			row[i] = run[name]
+		}
+		t.rows = append(t.rows, row)
+	}
+	return t
+}
+
+// curve returns the points of a run's metric, or none if they are unknown.
+func (t *table) curve(row int, metric string) []sweeps.Point {
+	if t.curves == nil {
+		return nil
+	}
+	return t.curves[row][metric]
+}
+
+// curved reports whether any run has points of the metric.
+func (t *table) curved(metric string) bool {
+	return slices.ContainsFunc(t.curves, func(of map[string][]sweeps.Point) bool { return len(of[metric]) > 0 })
+}
+
+// where names a row for a message.
+func (t *table) where(row int) string {
+	if t.lines == nil {
+		return fmt.Sprintf("run %d", row+1)
+	}
+	return fmt.Sprintf("line %d", t.lines[row])
+}
+
+// any reports whether fn holds for a value of the column.
+func (t *table) any(column int, fn func(cell any) bool) bool {
+	return slices.ContainsFunc(t.rows, func(row []any) bool { return row[column] != nil && fn(row[column]) })
+}
+
+func isNumber(cell any) bool { _, ok := number(cell); return ok }

@@ -1,0 +1,109 @@
+package scrape
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// bar is the kind of progress bar that a line shows.
+type bar int
+
+const (
+	barNone bar = iota
+	barLive     // drawn again and again, with the values so far
+	barPart     // for a part of an epoch, with values of that part
+	barOpen     // a live one that does not know its end: 10it [00:01, 8.1it/s, loss=0.3]
+)
+
+// isCount reports whether a text has nothing but digits.
+func isCount(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+// barOn returns the kind of progress bar on a line. Keras writes 100/100 ━━━ 2s - loss: 0.3 for the whole epoch, and a
+// line like it for each part that is done. For a whole epoch, all is the number of its batches.
+func barOn(line string) (kind bar, all string) {
+	done, rest, _ := strings.Cut(strings.TrimLeft(line, " "), "/")
+	all, behind, _ := strings.Cut(rest, " ")
+	if isCount(done) && (isCount(all) || all == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0 {
+		if len(done) < len(all) || len(done) == len(all) && done < all { // Keras may end with 27/26
+			return barPart, ""
+		}
+		return barNone, all
+	}
+	if strings.Contains(line, "%|") || strings.Contains(line, "━") || strings.Contains(line, "%]") && strings.HasPrefix(strings.TrimLeft(line, " [0123456789."), "%]") {
+		return barLive, ""
+	}
+	if before, _, is := strings.Cut(line, "it ["); is && hasDigit(before[max(0, len(before)-1):]) {
+		return barOpen, ""
+	}
+	return barNone, ""
+}
+
+// partial reports whether the values on a line stand on a progress bar and are not final yet. On a bar that counts
+// batches, the values are final when the bar is full. On a bar that counts epochs, the final values of an epoch are the
+// first ones that the bar shows with the next count.
+func (s *Scanner) partial(line string) bool {
+	if s.bar != barLive {
+		return s.bar != barNone
+	}
+	done, all := progress(line)
+	if done == all {
+		return false
+	}
+	if !overEpochs.MatchString(line) {
+		return true
+	}
+	count := done + "/" + all
+	shown := count == s.state.Counted || done == "0"
+	s.state.Counted = count
+	return shown
+}
+
+var (
+	counted = regexp.MustCompile(`^.*[|━\]] *(?:\S+ )?(\d+)/(\d+)\b`)
+	share   = regexp.MustCompile(`(?:^|[^=.\d])(\d+)%`)
+	// overEpochs matches a bar whose label says that it counts epochs (Epochs: 30%|), or whose unit does (2.5s/epoch). In
+	// contrast, Epoch 3: 30%| is a bar over the batches of an epoch.
+	overEpochs = regexp.MustCompile(`(?i)epochs?[ :]*(?:\d+%\||━)|epochs?/s|/epoch`)
+)
+
+// progress returns the count of a bar, such as 45 and 100. A bar that shows none is taken for full.
+func progress(line string) (done, all string) {
+	if m := counted.FindStringSubmatch(line); m != nil {
+		return m[1], m[2]
+	}
+	if m := share.FindStringSubmatch(line); m != nil {
+		return m[1], "100"
+	}
+	return "", ""
+}
+
+// Partial reports whether a line shows a progress bar that is not full.
+func Partial(line string) bool {
+	kind, _ := barOn(line)
+	done, all := progress(line)
+	return kind == barPart || kind != barNone && done != all
+}
+
+// settle returns the values that are final: those of an earlier line that have become final, and those on this line. A bar
+// over the batches of an epoch may be drawn twice when it is full, with and without the validation. A bar that does not
+// know its end is drawn again and again. Their values are held back until another line follows, so that each epoch counts
+// once.
+func (s *Scanner) settle(line []byte, values []Value) (before, now []Value) {
+	if len(s.held) == 0 && !s.whole || len(bytes.Trim(line, " \b")) == 0 {
+		return nil, values
+	}
+	before, s.held = s.held, nil
+	if s.state.Text && len(before) > 0 && before[0].Kind == Unnamed {
+		before = nil // it is not all that is printed
+	}
+	if !s.whole || len(values) == 0 {
+		return before, values
+	}
+	before = slices.DeleteFunc(before, func(b Value) bool { // the same bar shows the value again
+		return slices.ContainsFunc(values, func(v Value) bool { return v.Metric == b.Metric && v.Label == b.Label && v.Step == b.Step })
+	})
+	s.held = slices.Clone(values)
+	return before, nil
+}

@@ -1,0 +1,320 @@
+package scrape
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/trainer/protocol"
+)
+
+// Choice decides which of the printed values are a metric's points:
+//
+//   - Only values of the best kind count. When a better kind appears, the metric's series begins
+//     anew. So the series never mixes kinds, and does not depend on which kind came first.
+//   - A summary never replaces a curve. A single value in a better form continues it.
+//     If better values come again and again, they are the curve, and the series begins anew.
+//   - Values with different labels are not of one series. The first label counts. If the label is no
+//     more than a guess, both count.
+//   - All values have the unit of the first one.
+//
+// Choice also numbers the points that have no step. The zero value is ready for use. It is not safe
+// for concurrent use.
+type Choice struct {
+	sources map[string]*Source
+	steps   protocol.Steps
+	units   map[string]string // in which metrics are recorded, if another trial has decided
+}
+
+// Source is where a metric's values are read.
+type Source struct {
+	Kind  Kind   `json:"kind"`
+	Form  Form   `json:"form,omitempty"`
+	Label string `json:"label,omitempty"`
+	// Unit is the unit of the first value. All values are recorded in it.
+	Unit string `json:"unit,omitempty"`
+	// First is the place of the first value, and Values is how many values there are.
+	First  Place `json:"first,omitzero"`
+	Values int64 `json:"values,omitempty"`
+	// Best says that all values were printed as the best one.
+	Best bool `json:"best,omitempty"`
+	// Stepped says that the program printed a step with the first value. So a mean that follows may be of the steps.
+	Stepped bool `json:"stepped,omitempty"`
+	// Step is the step that the program printed with the last value.
+	Step int64 `json:"step,omitempty"`
+	// Summary is the first value that is better than those of the series.
+	Summary *summary `json:"summary,omitempty"`
+	// Continued says that an earlier attempt has points of the metric. Its series never begins anew.
+	Continued bool `json:"continued,omitempty"`
+	// Parts are the values whose mean counts: see [Rule].
+	Parts []part `json:"parts,omitempty"`
+}
+
+// Place is where a number was printed.
+type Place struct {
+	Line string `json:"line"` // at most 200 bytes of it
+}
+
+// summary is a single value that is better than those of the series.
+type summary struct {
+	Form  Form   `json:"form"`
+	Place Place  `json:"place"`
+	Step  Step   `json:"step"`
+	Unit  string `json:"unit,omitempty"`
+	Bits  uint64 `json:"bits"` // of the number, because JSON has no NaN
+}
+
+// NewChoice restores a choice from what Sources and Steps returned.
+func NewChoice(sources map[string]Source, counted map[string]int64) *Choice {
+	c := &Choice{steps: maps.Clone(counted)}
+	for metric, s := range sources {
+		*c.source(metric) = s
+	}
+	return c
+}
+
+// Sources returns where each metric is read.
+func (c *Choice) Sources() map[string]Source {
+	all := make(map[string]Source, len(c.sources))
+	for metric, s := range c.sources {
+		all[metric] = *s
+	}
+	return all
+}
+
+// source returns the metric's source, which is zero for a metric that was not found yet.
+func (c *Choice) source(metric string) *Source {
+	s := c.sources[metric]
+	if s == nil {
+		if c.sources == nil {
+			c.sources = map[string]*Source{}
+		}
+		s = &Source{}
+		c.sources[metric] = s
+	}
+	return s
+}
+
+// Steps returns the last step of each metric.
+func (c *Choice) Steps() map[string]int64 { return maps.Clone(c.steps) }
+
+// Has reports whether the metric was found.
+func (c *Choice) Has(metric string) bool { return c.sources[metric] != nil }
+
+// Reported notes that a metric is in the report file: from now on its printed values do not
+// count. It reports whether the metric's series begins anew. Points that were printed as
+// name=value on standard output stay.
+func (c *Choice) Reported(metric string) (anew bool) {
+	s := c.source(metric)
+	before := *s
+	if before.Kind == Reported {
+		return false
+	}
+	*s = Source{Kind: Reported}
+	return before.Kind > 0 && !before.Continued && before.Form != Assigned|OnStdout
+}
+
+// AsValue is the form of metrics that were printed as name=value or matched a pattern. The first version read no others.
+const AsValue = 19
+
+// formKinds has the kinds of the forms that Restore takes; all others are Whole.
+var formKinds = map[uint8]Kind{
+	0: 0, 2: Running, 3: Running, 6: Training, 7: Training, 8: InTest, 9: InTest, 10: InValidation, 11: InValidation, 20: Reported,
+}
+
+// Restore notes how a metric was printed, as versions saved it that knew forms and no kinds. So the
+// series goes on with whatever is printed next, and never begins anew.
+func (c *Choice) Restore(metric string, form uint8) {
+	const continued = 1 << 7
+	kind, known := formKinds[form&^continued]
+	if !known {
+		kind = Whole
+	}
+	*c.source(metric) = Source{Kind: kind, Continued: true}
+}
+
+// Count notes a point that an earlier attempt printed. The points of this attempt continue that
+// series, whatever their kind. Count reports whether the series begins anew, because so far only a
+// logger had the metric.
+func (c *Choice) Count(earlier protocol.Point) (anew bool) {
+	s := c.source(earlier.Metric)
+	if anew = s.Kind == Logged; anew {
+		*s = Source{}
+	}
+	c.steps.Take(earlier.Metric, earlier.Step, true)
+	s.Continued = true
+	return anew
+}
+
+// Take returns the values of a line that are points. The line may be one of a text, or whatever a
+// program writes at once.
+func (c *Choice) Take(line []Value) []protocol.Point {
+	var points []protocol.Point
+	top := c.bestOn(line)
+	for i := range line {
+		v := &line[i]
+		if b := top[slices.IndexFunc(top, func(b *Value) bool { return b.Metric == v.Metric })]; v.order(b.Kind, b.Form) != 0 || differ(b.Label, v.Label) || plainer(b, v) {
+			continue
+		}
+		s := c.source(v.Metric)
+		if v.mean {
+			s.average(v)
+		}
+		before := s.Summary
+		counts, anew := s.take(v)
+		if !counts {
+			continue
+		}
+		if points == nil {
+			points = make([]protocol.Point, 0, len(line)-i+1)
+		}
+		if anew {
+			delete(c.steps, v.Metric)
+		}
+		if anew && before != nil && s.First == before.Place { // the series begins anew with what seemed to be a summary
+			first := &Value{Metric: v.Metric, Number: math.Float64frombits(before.Bits), Unit: before.Unit, Step: before.Step, Form: before.Form}
+			points = append(points, c.point(s, first, anew))
+			anew = false
+		}
+		points = append(points, c.point(s, v, anew))
+	}
+	return points
+}
+
+// point records a value in the series of its metric.
+func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
+	if s.Values == 0 {
+		s.Unit = cmp.Or(c.units[v.Metric], v.Unit)
+	}
+	s.Values++
+	s.Step = v.Step.N
+	return protocol.Point{Metric: v.Metric, Step: c.next(v.Metric, v.Step, v.Form), Value: inUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial}
+}
+
+// order compares how much a value is worth with a kind and a form. The form matters only between values of one kind.
+func (v *Value) order(kind Kind, form Form) int {
+	return (int(v.Kind)-int(kind))<<8 + int(v.Form) - int(form)
+}
+
+// take reports whether a value counts, and whether the series begins anew with it. It compares how values rank, and knows no text: what a
+// value is worth is decided where it is found.
+func (s *Source) take(v *Value) (counts, anew bool) {
+	order := v.order(s.Kind, s.Form)
+	isBest := v.Kind == Other && (v.Label == optimal || v.Label == best)
+	switch {
+	case isBest && s.Best: // a better one
+		return true, false
+	case isBest && s.isAside(), isBest && v.Label == optimal && s.Kind >= Other: // the result of a solver
+		anew = s.begin(v, v.place())
+		s.Kind, s.Label, s.Best = Whole, "", true
+		return true, anew
+	case order < 0: // something worse
+		return false, false
+	case v.last, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
+		return true, s.begin(v, v.place())
+	case order > 0 && s.Summary == nil: // a single better value is no curve
+		s.Summary = &summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number)}
+		return v.Kind == s.Kind, false
+	case order > 0:
+		return true, s.begin(v, s.Summary.Place)
+	case !differ(s.Label, v.Label): // the series goes on
+		s.Label, s.Best = cmp.Or(s.Label, v.Label), false
+		return true, false
+	case v.isPair() || v.loose && (v.Step.Says == nothing || v.Step.N != s.Step): // one value for each step, whatever the words say
+		s.Label = cmp.Or(v.Label, s.Label)
+		return true, false
+	}
+	return false, false
+}
+
+// begin begins the series with a value of another kind. It reports whether the points so far do not count.
+func (s *Source) begin(v *Value, first Place) (anew bool) {
+	anew = s.Kind > 0 && !s.Continued
+	*s = Source{Kind: v.Kind, Form: v.Form, Label: v.Label, First: first, Stepped: v.Step.Says != nothing, Continued: s.Continued, Parts: s.Parts}
+	return anew
+}
+
+// isAside reports whether the values so far may be no more than steps towards a result that is printed as the best one. A
+// solver prints the objective of heuristics and bounds like this. A curve has steps, or no words that tell its values apart.
+func (s *Source) isAside() bool {
+	return s.Kind >= Other && !s.Stepped && (s.Label != "" || s.Values == 1)
+}
+
+// plainer reports whether a value has no words that tell it apart from the metric, and another one on its line has some.
+func plainer(v, other *Value) bool { return v.Label == "" && other.Label != "" && !other.loose }
+
+// differ reports whether two labels are of different series. A value without a label may be of any.
+func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// bestOn returns, for each metric on the line, a value of the best kind and form: the one with the label of the series, or else
+// the last one. Values on the line that differ from it in kind, form or label do not count.
+func (c *Choice) bestOn(line []Value) (best []*Value) {
+	for i := range line {
+		v := &line[i]
+		at := slices.IndexFunc(best, func(b *Value) bool { return b.Metric == v.Metric })
+		if at < 0 {
+			best = append(best, v)
+		} else if order := v.order(best[at].Kind, best[at].Form); order > 0 || order == 0 && !plainer(best[at], v) && (best[at].Label == "" || best[at].Label != c.source(v.Metric).Label) {
+			best[at] = v
+		}
+	}
+	return best
+}
+
+// next returns the step of the metric's next point. If the metric is printed as name=value, an epoch
+// that is not printed as epoch=N counts only if it is beyond the last step.
+func (c *Choice) next(metric string, line Step, form Form) int64 {
+	last, has := c.steps[metric]
+	plain := form == Assigned|OnStdout
+	switch {
+	case line.Says == assigned, line.Says == labelled && !plain:
+		return c.steps.Take(metric, line.N, true)
+	case line.Says >= told && (line.N > last || !has && !plain):
+		return c.steps.Take(metric, line.N, true)
+	}
+	return c.steps.Take(metric, 0, false)
+}
+
+// maxQuoted bounds the length of a quoted line.
+const maxQuoted = 200
+
+// place returns where a value stands.
+func (v *Value) place() Place { return quote(v.Line, v.At) }
+
+// quote returns the part of a line that people are shown. The number is in it.
+func quote(line string, at int) Place {
+	if cut := at - maxQuoted/2; cut > 0 && len(line) > maxQuoted {
+		line = "…" + strings.ToValidUTF8(line[cut:min(len(line), cut+2*maxQuoted)], "")
+	}
+	return Place{shorten(strings.TrimSpace(strings.ToValidUTF8(line, "�")), maxQuoted)}
+}
+
+// part is the value of a fold or repetition.
+type part struct {
+	Label string `json:"label,omitempty"`
+	Bits  uint64 `json:"bits"` // of the number, because JSON has no NaN
+}
+
+// average replaces a value by the mean of it and the parts so far. Of a part that has several values, the last one counts.
+func (s *Source) average(v *Value) {
+	if order := v.order(s.Kind, s.Form); order < 0 {
+		return
+	} else if order > 0 {
+		s.Parts = nil
+	}
+	if s.Unit != "" {
+		v.Number, v.Unit = inUnit(v.Number, v.Unit, s.Unit), s.Unit
+	}
+	i := slices.IndexFunc(s.Parts, func(p part) bool { return v.Label != "" && p.Label == v.Label })
+	if s.Parts = slices.Clone(s.Parts); i < 0 { // positions share them
+		i, s.Parts = len(s.Parts), append(s.Parts, part{})
+	}
+	s.Parts[i] = part{v.Label, math.Float64bits(v.Number)}
+	sum := 0.0
+	for _, p := range s.Parts {
+		sum += math.Float64frombits(p.Bits)
+	}
+	v.Number, v.Step, v.last = sum/float64(len(s.Parts)), Step{}, true
+}

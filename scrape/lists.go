@@ -1,0 +1,178 @@
+package scrape
+
+import (
+	"regexp"
+	"strings"
+)
+
+// followed reports whether another number follows the one that a text begins with. It is fast, because it runs for every value.
+func followed(text string) bool {
+	end := 0
+	for end < len(text) && (isDigit(text[end]) || strings.IndexByte(".([-", text[end]) >= 0) {
+		end++
+	}
+	next := end
+	for next < len(text) && strings.IndexByte("%/, -", text[next]) >= 0 {
+		next++
+	}
+	return next > end && next < len(text) && isDigit(text[next])
+}
+
+// Names and numbers may stand in two lists: precision, recall, F1: (0.87, 0.84, 0.85). These patterns match the names before one of
+// them, and what follows it.
+var (
+	namesBefore = regexp.MustCompile(`(?:[A-Za-z]\w*(?:, ?|-))+$`)
+	listsBehind = regexp.MustCompile(`^((?:, ?[A-Za-z]\w*)*)(?: ?[:=] ?| )[(\[]?((?:\d+\.\d+%?(?:, ?|/| +))+\d+\.\d+)`)
+	separators  = regexp.MustCompile(`, ?|/| +|-`)
+)
+
+// inLists returns where the number of a name begins if both stand in such lists; 0 if they do not.
+func inLists(line string, p place) (from int) {
+	m := listsBehind.FindStringSubmatchIndex(line[p.end:])
+	if m == nil {
+		return 0
+	}
+	behind, gaps := line[p.end:][m[2]:m[3]], separators.FindAllStringIndex(line[p.end:][m[4]:m[5]], -1)
+	first := len(gaps) - strings.Count(behind, ",") // how many numbers stand before that of the name
+	if first < 0 || first > len(separators.FindAllString(namesBefore.FindString(line[:p.start]), -1)) {
+		return 0
+	}
+	if from = p.end + m[4]; first > 0 {
+		from += gaps[first-1][1]
+	}
+	return from
+}
+
+// slashed matches several numbers with slashes between them.
+const slashed = `[-+]?\d[\d.e+-]*%?(?: ?/ ?[-+]?\d[\d.e+-]*%?)+`
+
+// The last two patterns match the names in a list with slashes before one of them, and what follows it: acc/loss: 0.93/0.21.
+var (
+	numbersInSlashes = regexp.MustCompile(`^` + slashed)
+	slashesBefore    = regexp.MustCompile(`(?:[A-Za-z]\w*/)+$`)
+	slashesBehind    = regexp.MustCompile(`^((?:/[A-Za-z]\w*)*)(?: ?[:=] ?| )[(\[]?(` + slashed + `)`)
+)
+
+// alone returns the text of a number in a list without the numbers behind it: 45/50 is no quotient there.
+func alone(text string) string {
+	if !numbersInSlashes.MatchString(text) {
+		return text
+	}
+	return text[:strings.IndexByte(text, '/')]
+}
+
+// listedIn returns the names that a label lists for the numbers behind it: test_loss and test_acc for Test Loss/Acc, or train_acc and val_acc for
+// Train/Val acc. It returns any other label as it is.
+func listedIn(label, numbers string) (names []string) {
+	count := 0
+	if strings.Contains(label, "/") {
+		count = strings.Count(numbersInSlashes.FindString(numbers), "/")
+	}
+	for word := range strings.FieldsSeq(label) {
+		parts, phases := strings.Split(word, "/"), 0
+		for _, part := range parts {
+			if Phase(part) != 0 {
+				phases++
+			}
+		}
+		if count > 0 && count == len(parts)-1 && (phases == 0 || phases == len(parts)) {
+			for _, part := range parts {
+				names = append(names, strings.Replace(label, word, part, 1))
+			}
+			return names
+		}
+	}
+	return []string{label}
+}
+
+// InSlashes returns where the number of a name begins if names and numbers stand in such lists, and where the names begin. It returns 0 if they do
+// not. In train/acc, a slash is between the data and the name.
+func InSlashes(line string, start, end int) (at, names int) {
+	if !strings.HasPrefix(line[end:], "/") && !strings.HasSuffix(line[:start], "/") {
+		return 0, 0
+	}
+	before, m := slashesBefore.FindString(line[:start]), slashesBehind.FindStringSubmatchIndex(line[end:])
+	if m == nil || phaseIn(before+line[end:][m[2]:m[3]]) != 0 {
+		return 0, 0
+	}
+	index, numbers := strings.Count(before, "/"), strings.Split(line[end:][m[4]:m[5]], "/")
+	if index+strings.Count(line[end:][m[2]:m[3]], "/")+1 != len(numbers) {
+		return 0, 0
+	}
+	at = end + m[4] + len(strings.Join(numbers[:index], "/")) + min(index, 1)
+	return at + len(line[at:]) - len(strings.TrimLeft(line[at:], " ")), start - len(before)
+}
+
+// besidePhase is where a number begins that has its phase beside it, and the phase.
+type besidePhase struct {
+	at   int
+	kind Kind
+}
+
+// PhasesBefore returns where several phases begin that stand before a name or begin it: Train/Val accuracy. It returns the name's end if there are
+// fewer.
+func PhasesBefore(line string, start, end int) (from int) {
+	from, n := start, 0
+	for {
+		before := strings.TrimRight(line[:from], " /,&|")
+		word := lastName(before)
+		if word == "" || Phase(word) == 0 {
+			break
+		}
+		from, n = len(before)-len(word), n+1
+	}
+	if n == 1 {
+		if _, stop := nextWord(line, start); Phase(line[start:stop]) != 0 {
+			n++
+		}
+	}
+	if n < 2 {
+		return end
+	}
+	return from
+}
+
+// phasesBeside returns the numbers of a name that has several, each with its phase: 0.9 (train), 0.8 (test), or train: 0.9, test: 0.8. It
+// returns nothing unless each number has a phase.
+func (s *Scanner) phasesBeside(line string, p place) []besidePhase {
+	const gap = 8 // characters between two words
+	phases, numbers, listed := 0, 0, 0
+	for at := PhasesBefore(line, p.start, p.end); ; {
+		start, end := nextWord(line, at)
+		word := wordForm(line[start:end])
+		kind := Phase(word)
+		switch {
+		case kind == 0 && start >= p.start && start < p.end:
+			end = p.end
+		case start == end || start-at > gap || kind == 0 && !beside[word] && !isDigit(line[start]):
+			if phases < 2 || phases != numbers {
+				return nil
+			}
+			return s.beside[:phases]
+		case phases == len(s.beside) && kind != 0, numbers == len(s.beside) && isDigit(line[start]):
+			return nil
+		case isDigit(line[start]):
+			for start > at && strings.IndexByte("-+.", line[start-1]) >= 0 {
+				start--
+			}
+			_, length, r := readNumber(line[start:], new(decimalMark))
+			if r != whole {
+				return nil
+			}
+			if numbers == 0 {
+				listed = phases
+			}
+			s.beside[numbers].at, end = start, start+length
+			if numbers++; listed > 1 && numbers == listed {
+				return s.beside[:phases]
+			}
+		case kind != 0:
+			s.beside[phases].kind = kind
+			phases++
+		}
+		at = end
+	}
+}
+
+// beside are words that may stand between a number and its phase.
+var beside = map[string]bool{"on": true, "the": true, "set": true, "data": true, "split": true, "for": true, "and": true, "in": true}

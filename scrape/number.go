@@ -1,0 +1,217 @@
+package scrape
+
+import (
+	"math"
+	"regexp"
+	"strings"
+
+	"swath/trainer/protocol"
+)
+
+// reading is the result of trying to read a number from a line.
+type reading int
+
+const (
+	noNumber  reading = iota // something else stands there
+	whole                    // the number was read
+	ambiguous                // digits that have more than one meaning
+)
+
+// decimalMark is the decimal separator that a program prints: '.' or ','. It is 0 until a number of
+// the program has shown it.
+type decimalMark byte
+
+// readValue reads the value that s begins with, in the forms that people and programs print. The
+// number may be wrapped as tensor(0.31) or np.float64(0.31), be quoted, or have a unit. It is
+// read whole or not at all. end is the offset in s behind the value.
+func readValue(s string, m *decimalMark) (v float64, end int, r reading) {
+	rest := unwrap(s)
+	v, n, r := readNumber(rest, m)
+	if r != whole {
+		return 0, 0, r
+	}
+	end = len(s) - len(rest) + n
+	rest = rest[n:]
+	if part, n, is := quotient(rest, v); is {
+		return part, end + n, whole
+	}
+	if seconds, n, is := inSeconds(v, rest); is {
+		return seconds, end + n, whole
+	}
+	if strings.HasPrefix(rest, "=") {
+		return 0, 0, noNumber // a key: 50=68.60%
+	}
+	if !endsNumber(rest) && !(strings.HasPrefix(rest, "/") && anotherNumber.MatchString(rest) && strings.Contains(s[:end], ".")) {
+		return 0, 0, ambiguous
+	}
+	return v, end, whole
+}
+
+// anotherNumber matches the others of several numbers, as in 0.33/0.21, or the highest possible one, as in 0.91/1.
+var anotherNumber = regexp.MustCompile(`^(?:/[-+]?\d+(?:\.\d+)?)+(?:[^\d./]|$)`)
+
+// spelled matches the rest of a time behind its first number: 0m1.250s, or 0 hours 1 minutes 12 seconds (72.132 seconds).
+var spelled = regexp.MustCompile(`^(?: hours? +(\d+))?(?:m| minutes?) *(\d+(?:\.\d+)?)(?:s| seconds?)\b(?: \((\d+\.\d+) s)?`)
+
+// inSeconds reads the rest of a time that begins with v hours or minutes.
+func inSeconds(v float64, rest string) (seconds float64, n int, is bool) {
+	if !strings.HasPrefix(rest, "m") && !strings.HasPrefix(rest, " hour") && !strings.HasPrefix(rest, " min") {
+		return 0, 0, false
+	}
+	m := spelled.FindStringSubmatch(rest)
+	if m == nil || rest[0] == 'm' && !strings.Contains(m[2], ".") { // 1m30s
+		return 0, 0, false
+	}
+	number := func(text string) float64 { n, _ := protocol.ParseNumber(text); return n }
+	if m[3] != "" {
+		return number(m[3]), len(m[0]), true
+	}
+	if m[1] != "" {
+		v = 60*v + number(m[1])
+	}
+	return 60*v + number(m[2]), len(m[0]), true
+}
+
+// denominator matches the rest of a fraction such as 9914/10000 or 9914 / 10000.
+var denominator = regexp.MustCompile(`^(?: / |/)(\d+)`)
+
+// quotient reads the denominator of a fraction. part is the numerator.
+func quotient(rest string, part float64) (v float64, n int, is bool) {
+	if !strings.HasPrefix(rest, "/") && !strings.HasPrefix(rest, " / ") || part < 0 || part != math.Trunc(part) {
+		return 0, 0, false
+	}
+	m := denominator.FindStringSubmatch(rest)
+	if m == nil || strings.HasPrefix(rest[len(m[0]):], "/") || !endsNumber(rest[len(m[0]):]) {
+		return 0, 0, false
+	}
+	of, _ := protocol.ParseNumber(m[1])
+	return part / of, len(m[0]), of >= part && of > 0
+}
+
+// wrapping matches what programs and Python's libraries print before a number: quotes, and calls such as tensor(0.31) and
+// np.float64(0.31).
+var wrapping = regexp.MustCompile("^(?:(?:[\\w.]*\\.)?(?:[Tt]ensor|(?:Device)?[Aa]rray|b?float|u?int|Decimal)[0-9_]*\\(|<tf\\.[^>]*numpy=)?['\"`* $€£]*")
+
+// unwrap returns s without the quote, bracket or call before its number.
+func unwrap(s string) string {
+	if s == "" || isDigit(s[0]) {
+		return s
+	}
+	return unwrapList(s[len(wrapping.FindString(s)):])
+}
+
+// unwrapList returns s without the bracket of the list that it begins with, if the list has a single
+// element.
+func unwrapList(s string) string {
+	inner := strings.TrimLeft(s, "[ ")
+	i := strings.IndexAny(inner, ",]")
+	if i < 0 || inner[i] == ',' || strings.Contains(strings.TrimSpace(inner[:i]), " ") {
+		return s
+	}
+	return inner
+}
+
+// numeral matches a number in all the ways in which programs write it: its sign, a word such as nan, or else its digits with
+// their separators, the word with which old Windows runtimes end 1.#INF, and its exponent.
+var numeral = regexp.MustCompile(`^([-+−–﹣－]?)(?:([A-Za-z]+)|(\d+(?:[.,'’٫\x{a0}\x{2009}\x{202f}]\d+)+|\d+\.?|\.\d+(?:[.,]\d+)*)(?:#([A-Z]+)\d*)?([eE][-+−–﹣－]?\d+|[dD][-+−–﹣－]\d+)?)`)
+
+// readNumber reads the number that s begins with. n is its length in bytes.
+func readNumber(s string, m *decimalMark) (v float64, n int, r reading) {
+	if v, n, is := plainNumber(s, m); is {
+		return v, n, whole
+	}
+	found := numeral.FindStringSubmatch(s)
+	if found == nil {
+		return 0, 0, noNumber
+	}
+	sign, word, special, exponent := found[1], found[2], found[4], found[5]
+	if strings.HasPrefix(special, "INF") {
+		word = "inf"
+	} else if special != "" {
+		word = "nan" // 1.#IND, 1.#QNAN
+	}
+	v, is := protocol.ParseNumber(word) // NaN or an infinity
+	if word == "" {
+		digits, r := readDigits(found[3], m)
+		if r != whole {
+			return 0, 0, r
+		}
+		if exponent != "" {
+			digits += "e" + minus.Replace(exponent[1:])
+		}
+		v, is = protocol.ParseNumber(digits)
+	}
+	if !is {
+		return 0, 0, noNumber
+	}
+	if minus.Replace(sign) == "-" {
+		v = -v
+	}
+	return v, len(found[0]), whole
+}
+
+// minus replaces the characters that typesetting puts in place of a minus.
+var minus = strings.NewReplacer("−", "-", "–", "-", "﹣", "-", "－", "-")
+
+// plainNumber is the fast path for the usual case: a number as most languages print it, and behind it a character that cannot
+// belong to the number.
+func plainNumber(s string, m *decimalMark) (v float64, n int, is bool) {
+	v, n = protocol.ScanNumber(s)
+	if n < len(s) && strings.IndexByte(" )]};|%\"\t,", s[n]) < 0 || n+1 < len(s) && s[n] == ',' && isDigit(s[n+1]) {
+		return 0, 0, false
+	}
+	if point := strings.IndexByte(s[:n], '.'); point >= 0 && point+1 < n { // 5. does not show the decimal separator
+		if *m == ',' {
+			return 0, 0, false
+		}
+		*m = '.'
+	}
+	return v, n, n > 0
+}
+
+var (
+	// grouped matches digits in groups of thousands, and separator what stands between them.
+	grouped   = regexp.MustCompile(`^[1-9]\d{0,2}(?:(?:\.\d{3})*|(?:,\d{3})*|(?:['’\x{a0}\x{2009}\x{202f}]\d{3})*)$`)
+	separator = regexp.MustCompile(`\D`)
+)
+
+// readDigits returns digits with separators in the syntax of strconv. It stores the decimal separator in m.
+func readDigits(s string, m *decimalMark) (digits string, r reading) {
+	marks := separator.FindAllStringIndex(s, -1)
+	if len(marks) == 0 || strings.HasSuffix(s, ".") {
+		return s, whole
+	}
+	last := marks[len(marks)-1][0]
+	head, mark, single := s[:last], decimalMark(s[last]), len(marks) == 1
+	fraction := (mark == '.' || mark == ',') && (*m == 0 || *m == mark) && (single || grouped.MatchString(head) && strings.IndexByte(head, s[last]) < 0)
+	thousands := grouped.MatchString(s) && *m != mark && (single || mark != '.' || *m == ',') // 1.234.567 may be a version
+	switch {
+	case fraction && (!thousands || mark == '.'):
+		*m = mark
+		return separator.ReplaceAllString(head, "") + "." + s[last+1:], whole
+	case thousands && !fraction:
+		return separator.ReplaceAllString(s, ""), whole
+	}
+	return "", ambiguous // 1,234 may be 1.234 or 1234
+}
+
+// endsNumber reports whether a number may end where rest begins. It may end at a unit of
+// letters, at punctuation or at the end of the line, but not inside a word, a version, a time or
+// a date.
+func endsNumber(rest string) bool {
+	percent := strings.HasPrefix(rest, "%")
+	rest = strings.TrimLeftFunc(rest, func(r rune) bool {
+		return r < 0x80 && isLetter(byte(r)) || r == '%' || r == 'µ' || r == 'μ'
+	})
+	if rest == "" || percent && rest[0] == '/' { // 12.5%/80.1%
+		return true
+	}
+	if isDigit(rest[0]) || rest[0] == '_' {
+		return false
+	}
+	joins := rest[0] == '.' || rest[0] == ':' || rest[0] == '-' || rest[0] == '/' || rest[0] == ','
+	return !joins || len(rest) < 2 || !isDigit(rest[1])
+}
+
+func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
+func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }

@@ -1,0 +1,68 @@
+package objective
+
+import (
+	"math"
+	"strings"
+	"unicode"
+
+	"swath/internal/lazyregexp"
+	"swath/scrape"
+)
+
+// A token is a word or a number of a line.
+type token struct {
+	text       string // a word in lower case, and a number as it is printed
+	start, end int
+	number     bool
+	value      float64 // without the prefix of its unit: 350 ms is 0.35
+}
+
+var (
+	// index matches the numbers that R prints before its lines, as in [1] 0.105
+	index = lazyregexp.New(`^\[\d+\]`)
+	// inWord matches digits behind a sign that belong to a word, as in top-1 and acc@5.
+	inWord = lazyregexp.New(`^(?:-\d{1,2}(?:[^\d.e]|$)|@\d)`)
+)
+
+func isUnit(r rune) bool { return unicode.IsLetter(r) || r == '/' || r == '%' }
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+// tokens cuts a line into words and numbers.
+func tokens(s string, into []token) []token {
+	out := into[:0]
+	for at := len(index().FindString(s)); ; {
+		start, end := scrape.NextWord(s, at)
+		if start == end {
+			return out
+		}
+		if !isDigit(s[start]) {
+			for end < len(s) && (s[end] == '-' || s[end] == '@') && inWord().MatchString(s[end:]) {
+				_, end = scrape.NextWord(s, end)
+			}
+			t := token{text: strings.ToLower(s[start:end]), start: start, end: end}
+			switch t.text {
+			case "nan", "inf", "infinity":
+				t.number, t.value = start > 0 && strings.IndexByte(" =:[(-", s[start-1]) >= 0, math.NaN()
+			}
+			out, at = append(out, t), end
+			continue
+		}
+		for (start > at+1 || start == 1) && strings.IndexByte("-+.", s[start-1]) >= 0 { // 3-5 has no sign
+			start--
+		}
+		value, length := scrape.Amount(s[start:])
+		rest := s[start+max(length, 1):]
+		end = len(s) - len(strings.TrimLeftFunc(rest, isUnit))
+		if !strings.HasPrefix(rest, "%|") && !strings.HasPrefix(rest, "% ━") { // of a bar
+			out = append(out, token{text: s[start:end], start: start, end: end, number: true, value: value})
+		}
+		at = end
+	}
+}
+
+// apart reports whether two places of a line are in different cells.
+func apart(line string, from, to int) bool {
+	between := line[from:max(from, to)]
+	return strings.ContainsAny(between, "|\t│┃") || strings.Contains(between, "  ")
+}

@@ -1,0 +1,397 @@
+package objective
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"swath/scrape"
+	"swath/sweeps"
+)
+
+// Signs are the facts about a reading that count, each with its weight. There is no other rule. A chance falls by e^weight. The weights
+// were fitted to the outputs of testdata and others.
+const (
+	isAnother    = -2.127 // another name than asked: once in other letters, twice if abbreviated or longer
+	isForeign    = -3.145 // the number belongs to another name
+	isOtherData  = -3.420 // other data than asked
+	isLesserData = -1.394 // if no data is asked: once the test, twice not said, three times the training
+	isPartial    = -1.407 // a bar that is not full
+	isSummary    = 1.642  // called best, final, mean or total
+	isMerged     = 2.101  // of readings that differ by words alone, taken together
+)
+
+var summaries = []string{"best", "final", "finally", "optimal", "optimum", "result", "mean", "average", "avg", "total", "overall", "all", "whole"}
+
+// A reading is a candidate, with its best value in each trial.
+type reading struct {
+	key
+	last   bool // the last value counts, not the best one
+	mean   bool // the mean of the values counts
+	values []float64
+	winner string // the trials with the best value; empty if all are equal
+	from   *series
+	chance float64
+}
+
+// weight is the logarithm of how likely the reading is the asked one, up to a constant.
+func (r *reading) weight(asked scrape.Kind) float64 {
+	w := isAnother * float64(r.name)
+	for _, sign := range []struct {
+		is     bool
+		weight float64
+	}{
+		{r.foreign, isForeign}, {r.bar, isPartial}, {r.words == anyWords, isMerged}, {asked != 0 && r.data != asked, isOtherData},
+		{r.sums(), isSummary},
+	} {
+		if sign.is {
+			w += sign.weight
+		}
+	}
+	if asked == 0 {
+		w += isLesserData * worth[r.data]
+	}
+	return w
+}
+
+// sums reports whether the words say that the number sums others up.
+func (k key) sums() bool {
+	return slices.ContainsFunc(strings.FieldsFunc(k.words, isGap), func(word string) bool { return slices.Contains(summaries, word) })
+}
+
+func isGap(r rune) bool { return r == ' ' || r == '|' || r == '^' }
+
+// with returns the series together with another one of the same trial.
+func (s *series) with(o *series) *series {
+	if s == nil {
+		return o
+	}
+	sum := *s
+	sum.n, sum.sum = s.n+o.n, s.sum+o.sum
+	sum.min, sum.max, sum.rises, sum.falls = min(s.min, o.min), max(s.max, o.max), false, false
+	if o.at > s.at {
+		sum.last, sum.at = o.last, o.at
+	}
+	return &sum
+}
+
+// collect returns the readings of all trials, the plain ones first.
+func collect(trials []*scanner, goal sweeps.Goal) (all []*reading) {
+	groups := map[key][]*series{}
+	for i, t := range trials {
+		for _, k := range slices.SortedFunc(maps.Keys(t.found), key.compare) {
+			add := func(to key) {
+				if groups[to] == nil {
+					groups[to] = make([]*series, len(trials))
+				}
+				groups[to][i] = groups[to][i].with(t.found[k])
+			}
+			add(k)
+			if !k.sums() {
+				k := k
+				k.words = anyWords
+				add(k)
+			}
+		}
+	}
+	for _, k := range slices.SortedFunc(maps.Keys(groups), key.compare) {
+		repeated := k.part != "" && slices.ContainsFunc(trials, func(t *scanner) bool { n, has := t.parts[k.part]; return has && n == "" })
+		r := newReading(groups[k], goal, repeated)
+		if r == nil || k.words == anyWords && slices.ContainsFunc(all, func(o *reading) bool { return slices.EqualFunc(o.values, r.values, equal) }) {
+			continue // it adds nothing
+		}
+		r.key = k
+		all = append(all, r)
+	}
+	return all
+}
+
+// anyWords stands for the words of all readings that differ by words alone.
+const anyWords = "*"
+
+// compare orders readings: the plain ones first.
+func (k key) compare(o key) int {
+	rank := func(k key) (n int) {
+		for i, is := range []bool{k.bar, k.foreign, k.words == anyWords} {
+			if is {
+				n += 1 << i
+			}
+		}
+		return n
+	}
+	return cmp.Or(cmp.Compare(rank(k), rank(o)), cmp.Compare(k.slot, o.slot), strings.Compare(k.words, o.words), cmp.Compare(k.data, o.data), cmp.Compare(k.name, o.name), strings.Compare(k.part, o.part))
+}
+
+func equal(a, b float64) bool { return a == b || a != a && b != b }
+
+// newReading returns a reading from its series in each trial; nil if too few trials have one. The best value of a trial counts. Of a
+// count that only grows against the goal, and if all trials have the same best value, the last one counts.
+// Of repetitions, such as folds, the mean counts.
+func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
+	r := &reading{mean: repeated}
+	have, counts := 0, true
+	for _, s := range of {
+		if s == nil {
+			continue
+		}
+		if have++; r.from == nil {
+			r.from = s
+		}
+		counts = counts && s.n > 2 && (goal == sweeps.Maximize && s.falls || goal != sweeps.Maximize && s.rises)
+	}
+	if have < len(of) && (have < 2 || 3*have < 2*len(of)) {
+		return nil
+	}
+	for r.last = counts; ; r.last = true {
+		r.values = r.values[:0]
+		for _, s := range of {
+			switch {
+			case s == nil:
+				r.values = append(r.values, math.NaN())
+			case r.mean:
+				r.values = append(r.values, s.sum/float64(s.n))
+			case r.last:
+				r.values = append(r.values, s.last)
+			case goal == sweeps.Maximize:
+				r.values = append(r.values, s.max)
+			default:
+				r.values = append(r.values, s.min)
+			}
+		}
+		if r.winner = winners(r.values, goal); r.winner != "" || r.last || r.mean {
+			return r
+		}
+	}
+}
+
+// winners returns the indices of the best values, as the runes of a text; empty if all values are equal.
+func winners(values []float64, goal sweeps.Goal) string {
+	best, out, all := math.NaN(), []rune(nil), 0
+	for i, v := range values {
+		switch {
+		case v != v:
+			continue
+		case best != best || goal.Better(v, best):
+			best, out = v, []rune{rune(i)}
+		case v == best:
+			out = append(out, rune(i))
+		}
+		all++
+	}
+	if len(out) == all && all > 1 {
+		return ""
+	}
+	return string(out)
+}
+
+// An outcome is a winner, with the chance that it is the right one, and the likeliest reading that names it.
+type outcome struct {
+	winner string
+	chance float64
+	best   *reading
+}
+
+// decide weighs the readings. The likeliest winner comes first.
+func decide(all []*reading, asked scrape.Kind) (out []*outcome) {
+	sum := 0.0
+	for _, r := range all {
+		r.chance = math.Exp(r.weight(asked))
+		sum += r.chance
+	}
+	for _, r := range all {
+		r.chance /= sum
+		i := slices.IndexFunc(out, func(o *outcome) bool { return o.winner == r.winner })
+		if i < 0 {
+			i, out = len(out), append(out, &outcome{winner: r.winner, best: r})
+		}
+		o := out[i]
+		o.chance += r.chance
+		if r.chance > o.best.chance && (r.words != anyWords || o.best.words == anyWords) { // people are shown a reading that has one place
+			o.best = r
+		}
+	}
+	slices.SortStableFunc(out, func(a, b *outcome) int { return cmp.Compare(b.chance, a.chance) })
+	return out
+}
+
+// Trial is what is known of a trial that has finished.
+type Trial struct {
+	Index    int64
+	Recorded float64 // the best recorded value of the objective; NaN if there is none
+	Text     string  // what the trial printed
+}
+
+// Doubt returns the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is. It returns
+// nothing if the likeliest reading and the recorded values name the same trial.
+func Doubt(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.Reading) {
+	const most = 3
+	if len(trials) == 0 {
+		return nil
+	}
+	recorded := make([]float64, len(trials))
+	for i := range trials {
+		t := &trials[i]
+		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.Recorded
+	}
+	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
+	now := winners(recorded, goal)
+	var all []*reading
+	asked := scrape.Kind(0) // of data
+	// look finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
+	look := func(name string, nameless bool) (printed bool) {
+		scans := scan(name, trials, nameless)
+		all = slices.DeleteFunc(collect(scans, goal), func(r *reading) bool {
+			return r.winner == "" && !(has && now == "" && proportional(r.values, recorded))
+		})
+		asked = scans[0].data
+		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.named })
+	}
+	if !look(metric, false) && !has {
+		for _, part := range parts(metric) {
+			if scan(part, trials[:1], false)[0].named && look(part, false) && len(all) > 0 {
+				break
+			}
+		}
+	}
+	if !has && len(all) == 0 {
+		look(metric, true)
+	}
+	outcomes := decide(all, asked)
+	isEven := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
+	if len(outcomes) == 0 || has && len(trials) < 2 || now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1]) || len(outcomes) == 1 && outcomes[0].winner == "" {
+		return nil
+	}
+	for _, o := range outcomes {
+		if r, ok := o.best.show(trials, goal); ok && len(list) < most {
+			r.Chance = o.chance
+			if r.Recorded = has && proportional(o.best.values, recorded); r.Recorded && now != "" {
+				r.Value = recorded[[]rune(now)[0]]
+			}
+			list = append(list, r)
+		}
+	}
+	switch {
+	case !has || slices.ContainsFunc(list, func(r sweeps.Reading) bool { return r.Recorded }):
+	case len(list) > 0: // it is a choice, too
+		r := sweeps.Reading{Recorded: true, Trial: -1, Value: recorded[0]}
+		if now != "" {
+			best := []rune(now)[0]
+			r.Trial, r.Value = trials[best].Index, recorded[best]
+		}
+		list = append(list[:min(len(list), most-1)], r)
+	}
+	if len(list) == 1 && list[0].Recorded {
+		return nil
+	}
+	return list
+}
+
+// parts returns the parts of a name, the longest first: people may say number of conflicts where a program prints conflicts.
+func parts(name string) (list []string) {
+	words := strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' })
+	for n := len(words) - 1; n > 0; n-- {
+		for i := len(words) - n; i >= 0; i-- {
+			list = append(list, strings.Join(words[i:i+n], " "))
+		}
+	}
+	return list
+}
+
+// scan finds the readings of each trial.
+func scan(metric string, trials []Trial, nameless bool) (list []*scanner) {
+	for _, t := range trials {
+		s := newScanner(metric)
+		s.nameless = nameless
+		for line := range strings.Lines(t.Text) {
+			s.read(strings.TrimRight(line, "\n"))
+		}
+		list = append(list, s)
+	}
+	return list
+}
+
+// proportional reports whether values are equal but for their unit.
+func proportional(a, b []float64) bool {
+	ratio := math.NaN()
+	for i := range a {
+		switch r := a[i] / b[i]; {
+		case equal(a[i], b[i]):
+		case ratio != ratio:
+			ratio = r
+		case math.Abs(r/ratio-1) > 1e-6:
+			return false
+		}
+	}
+	return ratio != ratio || ratio > 0 && math.Abs(math.Log10(ratio)-math.Round(math.Log10(ratio))) < 1e-9
+}
+
+// show returns a reading as people see it: with the shortest part of its line that finds its values, or else the same best trial. It fails
+// if there is none.
+func (r *reading) show(trials []Trial, goal sweeps.Goal) (shown sweeps.Reading, ok bool) {
+	for _, read := range r.from.parts() {
+		found := newReading(seriesOf(read, trials), goal, r.mean)
+		if found == nil || found.winner != r.winner || ok && !proportional(found.values, r.values) {
+			continue
+		}
+		shown, ok = sweeps.Reading{Read: read, Last: found.last && found.winner != "", Mean: r.mean, Trial: -1, Value: found.values[0]}, true
+		if found.winner != "" {
+			best := []rune(found.winner)[0]
+			shown.Trial, shown.Value = trials[best].Index, found.values[best]
+		}
+		if proportional(found.values, r.values) {
+			break
+		}
+	}
+	return shown, ok
+}
+
+// seriesOf returns what a line as people write it finds in each trial.
+func seriesOf(read string, trials []Trial) []*series {
+	re := regexp.MustCompile("(?m)" + sweeps.LinePattern(read))
+	found := make([]*series, len(trials))
+	for i, t := range trials {
+		for _, m := range re.FindAllStringSubmatch(t.Text, -1) {
+			if number := tokens(m[1]+m[2], nil); len(number) > 0 {
+				if found[i] == nil {
+					found[i] = &series{}
+				}
+				found[i].add(number[0].value, 0)
+			}
+		}
+	}
+	return found
+}
+
+// parts returns the parts of a reading's line that have the name and the value, the shortest first, with # for other numbers.
+func (s *series) parts() (list []string) {
+	ts := tokens(s.line, nil)
+	from, to := len(ts), 0
+	for i, t := range ts {
+		if t.start == s.value || t.start >= s.from && t.end <= s.to {
+			from, to = min(from, i), max(to, i+1)
+		}
+	}
+	write := func(start, end int) {
+		var b strings.Builder
+		for _, t := range ts {
+			if !t.number || t.start < start || t.end > end {
+				continue
+			}
+			b.WriteString(s.line[start:t.start])
+			if start = t.end; t.start == s.value {
+				b.WriteString("{}")
+			} else {
+				b.WriteString("#")
+			}
+		}
+		list = append(list, strings.Join(strings.Fields(b.String()+s.line[start:end]), " "))
+	}
+	for ; from >= 0 && len(list) < 4; from-- {
+		write(ts[from].start, ts[to-1].end)
+	}
+	write(0, len(s.line))
+	return list
+}

@@ -1,0 +1,219 @@
+package scrape
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// phase is a word on a line that says of which data the values behind it are.
+type phase struct {
+	at   int
+	kind Kind // Validation, Test or Training
+}
+
+// phaseWord returns the kind of values that the word from start to end announces; 0 if it announces none.
+// The word for a phase begins the line or a part of it: val Loss: 0.2 Acc: 0.9.
+func phaseWord(line string, start, end int) Kind {
+	if end-start < len("val") || end-start > len("validation") || end == len(line) || strings.IndexByte(" :|)].'\"", line[end]) < 0 {
+		return 0
+	}
+	kind := Phase(line[start:end])
+	if kind == 0 {
+		return 0
+	}
+	before := strings.TrimRight(line[:start], " ")
+	begins := !strings.ContainsFunc(before, unicode.IsLetter) || strings.ContainsAny(before[len(before)-1:], "|:])>-([") && !endsInName(line[:start])
+	if line[end] == '\'' || line[end] == '"' { // {'train': {'acc': 0.9}, 'test': {'acc': 0.8}}, or {"mode": "val", "acc": 0.8}
+		isValue := strings.HasSuffix(strings.TrimRight(strings.TrimRight(before, `'"`), " "), ":")
+		begins = isValue || strings.HasPrefix(strings.ReplaceAll(line[end+1:min(end+4, len(line))], " ", ""), ":{")
+	}
+	titles := titled.MatchString(line[end:])
+	if !begins && !titles || line[end] == '.' && !titles {
+		return 0
+	}
+	return kind
+}
+
+// nextPhase returns the kind of values that a word announces behind the values of another phase: Train loss: 0.3, acc: 0.9 Valid loss: 0.4,
+// acc: 0.8. It returns 0 if the word announces none.
+func (s *Scanner) nextPhase(line string, start, end int) Kind {
+	before := strings.TrimRight(line[:start], " ")
+	if end == len(line) || line[end] != ' ' || strings.IndexByte("0123456789%,)", before[len(before)-1]) < 0 {
+		return 0
+	}
+	if kind := Phase(line[start:end]); kind != s.phases[len(s.phases)-1].kind {
+		return kind
+	}
+	return 0
+}
+
+// titled matches what follows a phase that is a title within a line: results on the test set: loss 0.3, split train. loss 0.3,
+// or time: 3s, test (loss: 0.3).
+var titled = regexp.MustCompile(`^(?: (?:set|split|data|images|samples))?(?:(?: ?:| ?\.{1,3}) [A-Za-z]| ?\([\w@]+[:=])`)
+
+// phaseAt returns the kind of the last phase before an offset of the line, or else that of the block; 0 if there is none.
+func (s *Scanner) phaseAt(at int) Kind {
+	for _, phase := range slices.Backward(s.phases) {
+		if phase.at < at {
+			return phase.kind
+		}
+	}
+	return s.state.Phase
+}
+
+// kindIn returns the kind of values that the words of a heading or of a row's label announce: a phase, or else a mean. It
+// returns 0 if they announce none.
+func kindIn(text string) (kind Kind) {
+	for word := range wordsIn(text) {
+		word = wordForm(word)
+		if phase := Phase(word); phase != 0 {
+			return phase
+		}
+		if means[word] {
+			kind = Mean
+		}
+	}
+	return kind
+}
+
+// phaseIn returns the phase that a text names; 0 if it names none.
+func phaseIn(text string) Kind {
+	if kind := kindIn(text); kind != Mean {
+		return kind
+	}
+	return 0
+}
+
+// Phase returns the kind of values that a word stands for; 0 if the word means no phase.
+func Phase(word string) Kind {
+	switch wordForm(word) {
+	case "val", "eval", "dev":
+		return Validation
+	case "test":
+		return Test
+	case "train":
+		return Training
+	}
+	return 0
+}
+
+var phaseNames = map[Kind]string{Validation: "val", Test: "test", Training: "train"}
+
+// endsInName reports whether the last rune of s can stand inside a metric's name.
+func endsInName(s string) bool {
+	if s == "" {
+		return false
+	}
+	if c := s[len(s)-1]; c < utf8.RuneSelf {
+		if strings.HasSuffix(s, "..") {
+			return false // loading...
+		}
+		return isLetter(c) || isDigit(c) || c == '_' || c == '-' || c == '.' || c == '/'
+	}
+	r, _ := utf8.DecodeLastRuneInString(s)
+	return inWord(r)
+}
+
+// inNamespace returns the kind of a metric whose namespace ends the text before its name, as in
+// eval/accuracy, val.accuracy or eval-rmse. It returns 0 if the text is part of another metric's name.
+func inNamespace(before string) Kind {
+	word := wordForm(strings.TrimRight(lastName(strings.TrimRight(before, "_/.-")), "0123456789_"))
+	switch phase := Phase(word); {
+	case phase == Test:
+		return InTest
+	case phase == Validation, means[word] && !strings.HasSuffix(before, "_"): // avg.loss, or total-time beside time
+		return InValidation
+	case phase == 0 && word != best && strings.HasSuffix(before, "/"): // as in charts/SPS
+		return Other
+	}
+	return 0
+}
+
+// lastName returns the name that a text ends with.
+func lastName(s string) string {
+	return s[len(strings.TrimRightFunc(s, func(r rune) bool { return inWord(r) || r == '_' })):]
+}
+
+// fillers are words that may stand before a metric's name without changing its meaning.
+var fillers = map[string]bool{
+	"info": true, "debug": true, "warning": true, "error": true, "root": true, "main": true, "step": true, "epoch": true, "iter": true, "episode": true,
+	"and": true, "with": true, "a": true, "an": true, "the": true, "final": true, "current": true, "result": true, "results": true, "metrics": true,
+	"set": true, "data": true, "split": true, "got": true, "has": true, "score": true, "now": true, "s": true, "ms": true, "it": true, "am": true, "pm": true,
+}
+
+// means are words for a value over several others.
+var means = map[string]bool{"mean": true, "average": true, "avg": true, "overall": true, "total": true, "all": true}
+
+// quantifiers are words that stand before of and a metric's name without changing its meaning.
+var quantifiers = map[string]bool{"number": true, "count": true, "amount": true, "sum": true}
+
+// initial are words for a value before the training.
+var initial = map[string]bool{"init": true, "initial": true}
+
+// best labels the best of several values, such as those so far, and optimal the result of a solver.
+const best, optimal = "best", "optimal"
+
+// phrase returns the kind of a value in view of the word before the metric's name, and that word if
+// it may make the name another one: in "mask loss", loss may be another metric than loss alone. It
+// returns 0 if the word certainly does, as in "train loss".
+func phrase(line string, p place, form Form) (kind Kind, word string) {
+	before, spaced := strings.CutSuffix(line[:p.start], " ")
+	if p.kind != Whole {
+		return p.kind, lastName(before[:len(before)-1])
+	}
+	if !spaced {
+		return Whole, ""
+	}
+	word = lastName(strings.TrimSuffix(before, "."))
+	if word != "" && (isDigit(word[0]) && !strings.HasSuffix(before, "-"+word) || strings.EqualFold(word, "nan") || strings.EqualFold(word, "inf")) || strings.HasSuffix(before, ".") && len(word) > 4 {
+		return Whole, "" // the end of a sentence; unlike Adj. R-squared and Top-5 error
+	}
+	before = strings.TrimRight(strings.TrimSuffix(before, "."), " ")
+	before = strings.TrimRight(before[:len(before)-len(word)], " ")
+	word = wordForm(word)
+	exact := form == Assigned && !p.similar && line[p.end] == '=' // in prompt eval time = 3, the name is not eval time
+	if word == "data" || word == "set" || word == "batch" {       // training data accuracy
+		if phase := Phase(lastName(before)); phase != 0 {
+			word = phaseNames[phase]
+		}
+	}
+	switch phase := Phase(word); {
+	case word == "of" && quantifiers[strings.ToLower(lastName(before))]: // Number of cells: 512
+		return Whole, ""
+	case word == "", fillers[word]:
+		return Whole, ""
+	case phase == Training && !exact:
+		return 0, ""
+	case word == optimal:
+		return Other, optimal
+	case word == best, (phase != 0 || means[word]) && strings.EqualFold(lastName(before), best):
+		return Other, best
+	case means[word]:
+		return Mean, ""
+	case phase != 0: // the EMA val loss is not the val loss
+		if of := subjectWord(lastName(before)); !endsPair(before, word) {
+			return phase, of
+		}
+		return phase, ""
+	case exact && word != "adj", endsPair(before, word):
+		return Whole, ""
+	case form == Spaced:
+		return 0, ""
+	}
+	if strings.HasSuffix(before, "-") { // Micro-averaged
+		word = wordForm(lastName(before[:len(before)-1])) + "-" + word
+	}
+	return Other, word
+}
+
+// endsPair reports whether a word behind a text is the value of a pair, as in device: cpu and saved=False, or the unit of a
+// time. Behind words such as INFO: it is none.
+func endsPair(text, word string) bool {
+	key, is := strings.CutSuffix(text, ":")
+	key = strings.ToLower(lastName(key))
+	return strings.HasSuffix(text, "=") || text != "" && isDigit(text[len(text)-1]) && isTime(word) ||
+		is && key != "" && !hasDigit(key) && !fillers[key] && Phase(key) == 0
+}

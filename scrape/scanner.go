@@ -1,0 +1,289 @@
+package scrape
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Scanner finds metrics in the lines that a program prints to one stream. It is for one goroutine.
+//
+// The metric's name must not be a part of a longer one. If the exact name is not on the line, a similar one counts, such as
+// Val Acc for val_acc. The words before and behind the name, and the title above the line, say of which [Kind] the value is.
+//
+// A number is read whole or not at all. 1,234 is ambiguous until other numbers of the program have shown its decimal
+// separator. Until then the metric gets no value, and the line is kept as a doubt, in the reader's position.
+//
+// The step of a line's metrics is, in this order:
+//
+//   - the whole number in step=N on the same line, else in epoch=N;
+//   - the last epoch or step that was printed (Epoch 3/10), if the metric's steps are not that far yet;
+//   - the metric's previous step plus one, from 1.
+//
+// A carriage return ends a line as a line feed does, because progress bars use it. Terminal escape sequences are ignored.
+type Scanner struct {
+	names    []name // the metrics without a pattern, longest name first
+	patterns []pattern
+	out      Form // OnStdout, or 0 for standard error
+	state    page
+	found    []Value // of the line
+	others   int     // how many of them are of the names before the current one
+	places   []place // of the current name
+	beside   [3]besidePhase
+	bar      bar       // on the line
+	batches  string    // of the epoch whose bar it is
+	phases   []phase   // of the line
+	parts    []int     // where the words begin that may say of what part the values are
+	whole    bool      // the line has the bar of a whole epoch, which may be drawn again
+	held     []Value   // of such a bar, until another line follows
+	last     []string  // the metrics of which only the last value counts
+	mean     []string  // those of which the mean counts
+	rest     *Scanner  // finds the metrics that have no rule; nil if nobody wants them
+	ended    bool      // the whole output is there, so that later numbers can make earlier ones clear
+	unclear  []unclear // numbers that wait for that
+}
+
+// page is the state that earlier lines leave for later ones.
+type page struct {
+	// Epoch is the last epoch that was printed, plus one; 0 for none.
+	Epoch int64 `json:"epoch,omitempty"`
+	// Fractions says that epochs have fractions.
+	Fractions bool `json:"fractions,omitempty"`
+	// Marks is the decimal separator.
+	Marks decimalMark `json:"marks,omitempty"`
+	// Table is the table that is being printed.
+	Table table `json:"table,omitzero"`
+	// Counted is the count of the last progress bar over epochs that had a value, such as
+	// 3/10.
+	Counted string `json:"counted,omitempty"`
+	// Section is the current section of a table, such as rollout/. Names in its rows lack this
+	// prefix.
+	Section string `json:"section,omitempty"`
+	// Phase is of which data the current block is, as its title says.
+	Phase Kind `json:"phase,omitempty"`
+	// Block is the title of the current block if it says whose values follow, such as Fold 1.
+	Block string `json:"block,omitempty"`
+	// Text says that a line was printed that is more than a number.
+	Text bool `json:"text,omitempty"`
+	// Doubt is the first line with an ambiguous number.
+	Doubt string `json:"doubt,omitempty"`
+	// Above is the last line that may have the headings of a table, if metrics are found without a rule of their own. Names are
+	// these metrics, and Rest is the page as their scanner sees it.
+	Above string   `json:"above,omitempty"`
+	Names []string `json:"names,omitempty"`
+	Rest  *page    `json:"rest,omitempty"`
+}
+
+// NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that
+// cannot work, and why.
+func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
+	s := &Scanner{out: stream}
+	named := map[string]bool{}
+	for _, r := range rules {
+		if r.Last {
+			s.last = append(s.last, r.Name)
+		}
+		if r.Mean {
+			s.mean = append(s.mean, r.Name)
+		}
+		if r.Pattern == "" {
+			if r.Name == "" {
+				return nil, errors.New("a metric needs a name or a pattern")
+			}
+			if r.Name == Everything {
+				s.rest = &Scanner{out: stream}
+			} else if !named[r.Name] {
+				s.addName(r.Name)
+			}
+			named[r.Name] = true
+			continue
+		}
+		p, err := compile(r)
+		if err != nil {
+			what := fmt.Sprintf("metric %q", r.Name)
+			if r.Name == "" {
+				what = "metrics"
+			}
+			return nil, fmt.Errorf("%s: pattern %q: %w", what, r.Pattern, err)
+		}
+		s.patterns = append(s.patterns, p)
+	}
+	return s, nil
+}
+
+// Idle reports whether there is no rule, so that reading lines is useless.
+func (s *Scanner) Idle() bool { return len(s.names) == 0 && len(s.patterns) == 0 && s.rest == nil }
+
+// read finds the values on a line without its line ending. They are valid until the next call.
+func (s *Scanner) read(line []byte) []Value {
+	found := s.byRules(line)
+	if s.rest != nil {
+		s.discover(line)
+		found = append(found, s.rest.byRules(line)...)
+		s.found, s.whole = found, s.whole || s.rest.whole
+	}
+	return found
+}
+
+// exception matches the line by which Python, Java and others say why a program ended. MeanSquaredError: 0.5 is a metric.
+var exception = regexp.MustCompile(`^(?:Exception in thread \S+ )?(?:[\w.]+\.)?[A-Z]\w*(?:Error|Exception): *[^-+.\d\s]`)
+
+// raises reports whether a line says why the program ended. Numbers there are no results.
+func raises(line string) bool {
+	return (strings.Contains(line, "Error: ") || strings.Contains(line, "Exception: ")) && exception.MatchString(line)
+}
+
+// byRules finds the values of the metrics that have a rule.
+func (s *Scanner) byRules(line []byte) []Value {
+	s.found, s.others, s.whole = s.found[:0], 0, false
+	if len(s.names) == 0 && len(s.patterns) == 0 {
+		return nil
+	}
+	if !s.state.Text && s.bare(line) {
+		return s.found
+	}
+	named := false
+	for i := range s.names {
+		named = named || s.names[i].mayMatch(line)
+	}
+	// Most of a program's output stops here, before the expensive steps.
+	begin := firstByte(line)
+	titled := named || strings.IndexByte(titleStarts, begin) >= 0 || bytes.HasSuffix(line, []byte(":")) || bytes.HasSuffix(line, []byte("{")) || endsInData(line)
+	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !titled && begin != '|' && begin != boxDrawing && !mayHaveEpoch(line) {
+		return nil
+	}
+	text := string(PlainText(line))
+	block := ""
+	if titled {
+		if s.title(text) {
+			return s.found
+		}
+		start, _ := nextWord(text, 0)
+		block, _ = single(text[start:])
+	}
+	s.bar, s.batches = barOn(text)
+	step := s.contextOn(text)
+	s.state.section(text)
+	switch {
+	case len(s.names) > 0 && s.inTable(text, step):
+	case named && !raises(text):
+		s.byName(text, step)
+	}
+	for i := range s.patterns {
+		s.byPattern(&s.patterns[i], text, step)
+	}
+	if len(s.found) > 0 && !s.whole && s.partial(text) {
+		for i := range s.found {
+			s.found[i].Partial = true
+		}
+	}
+	if block != "" && len(s.found) == 0 {
+		s.state.Block = block
+	}
+	return s.found
+}
+
+// bare reads a line that is only a number. If a program prints nothing else, the last number is the value of the only
+// metric that is asked for. So it is held back.
+func (s *Scanner) bare(line []byte) bool {
+	text := string(bytes.TrimSpace(PlainText(line)))
+	if text == "" {
+		return false
+	}
+	value := behindIndex(text)
+	_, end, r := readNumber(value, new(decimalMark))
+	s.state.Text = r != whole || end < len(value)
+	if s.state.Text || len(s.names) != 1 || len(s.patterns) > 0 {
+		return false
+	}
+	s.whole = true
+	s.add(Value{Metric: s.names[0].text, Line: text, At: len(text) - len(value), Kind: Unnamed, Form: Spaced | s.out}, value)
+	return true
+}
+
+// firstByte returns the first byte of a line that is no space or quote; 0 if there is none.
+func firstByte(line []byte) byte {
+	if line = bytes.TrimLeft(line, ` "'`); len(line) == 0 {
+		return 0
+	}
+	return line[0]
+}
+
+// byPattern adds the values that a pattern matches.
+func (s *Scanner) byPattern(p *pattern, line string, step Step) {
+	for _, m := range p.find(line) {
+		if n, ok := readStep(m.step); ok {
+			step = Step{n, assigned}
+		}
+		s.byMatch(unclear{m, line, step})
+	}
+	if len(s.unclear) > 0 && s.state.Marks == 0 {
+		s.learnMarks(line)
+	}
+}
+
+// unclear is a match whose number was ambiguous when it was printed.
+type unclear struct {
+	match
+	line string
+	step Step
+}
+
+// byMatch adds the value of a match.
+func (s *Scanner) byMatch(m unclear) {
+	number, end, r := readValue(m.value, &s.state.Marks)
+	if r == ambiguous {
+		s.learnMarks(m.line)
+		if number, end, r = readValue(m.value, &s.state.Marks); r == ambiguous {
+			s.state.noteAmbiguous(m.line)
+			if s.ended {
+				s.unclear = append(s.unclear, m)
+			}
+		}
+	}
+	if r != whole || strings.Trim(m.value[end:], ".,;:)]}'\"*") != "" {
+		return
+	}
+	_, unit := factor(m.unit)
+	s.found = append(s.found, Value{
+		Metric: m.metric, Number: inUnit(number, m.unit, unit), Unit: unit, Step: m.step, Line: m.line, At: m.at, Kind: Validation, Form: Assigned | s.out,
+		last: slices.Contains(s.last, m.metric), mean: slices.Contains(s.mean, m.metric),
+	})
+}
+
+// clear returns the values of matches that were ambiguous, and that later numbers have made clear.
+func (s *Scanner) clear() []Value {
+	matches := s.unclear
+	s.found, s.unclear = s.found[:0], nil
+	for _, m := range matches {
+		s.byMatch(m)
+	}
+	return s.found
+}
+
+var numberOn = regexp.MustCompile(`[-+]?(?:\d[\d.,]*|\.\d+)(?:[eE][-+]?\d+)?\pL*`)
+
+// learnMarks finds out what the separators in numbers mean, from all numbers of a line: 2,477 (41.3%)
+func (s *Scanner) learnMarks(line string) {
+	for _, at := range numberOn.FindAllStringIndex(line, -1) {
+		_, _, _ = readNumber(line[at[0]:], &s.state.Marks) // for the marks only
+	}
+}
+
+// noteAmbiguous remembers the first line with an ambiguous number.
+func (p *page) noteAmbiguous(line string) {
+	if p.Doubt == "" {
+		p.Doubt = quote(line, 0).Line
+	}
+}
+
+// shorten returns at most n bytes of a text.
+func shorten(s string, n int) string {
+	if len(s) <= n {
+		return s
+	}
+	return strings.ToValidUTF8(s[:n-len("…")], "") + "…"
+}

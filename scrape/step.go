@@ -1,0 +1,216 @@
+package scrape
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"swath/trainer/protocol"
+)
+
+// Step is the step that a line gives its metrics. The zero Step is for lines that say nothing.
+type Step struct {
+	N    int64 `json:"n,omitempty"`
+	Says says  `json:"says,omitempty"`
+}
+
+// StepAt returns the step of a value that was recorded with its step.
+func StepAt(n int64) Step { return Step{n, assigned} }
+
+// says is how a line gives a step, from vague to clear.
+type says int
+
+const (
+	nothing  says = iota
+	told          // Epoch 3/10: the metric has at least this step
+	labelled      // epoch: 3
+	assigned      // epoch=3
+)
+
+// mayHaveEpoch reports whether a line may have an epoch. Lines without a metric and without an
+// epoch need no further reading.
+func mayHaveEpoch(line []byte) bool {
+	return bytes.Contains(line, []byte("poch")) || bytes.Contains(line, []byte("POCH"))
+}
+
+// labels are the words that stand before a step, the best first. The last one may be a length: episode steps: 200.
+var labels = []string{"step", "epoch", "global_step", "global step", "iteration", "iter", "round", "episode", "steps"}
+
+// contextOn returns the step on the line. It remembers the epoch on the line for later lines, and for this one the words that
+// say of what its values are.
+func (s *Scanner) contextOn(line string) Step {
+	p := &s.state
+	s.phases, s.parts = s.phases[:0], s.parts[:0]
+	best, rank := Step{}, len(labels) // rank is the index in labels of the label of best
+	epoch := int64(-1)
+	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
+		kind := phaseWord(line, start, end)
+		if kind == 0 && len(s.phases) > 0 {
+			kind = s.nextPhase(line, start, end)
+		}
+		if kind != 0 {
+			s.phases = append(s.phases, phase{start, kind})
+		}
+		if strings.IndexByte("bcfBCF", line[start]) >= 0 || end < len(line) && line[end] == '/' && isDigit(line[start]) {
+			s.parts = append(s.parts, start)
+		}
+		i := labelAt(line, start)
+		if i < 0 {
+			continue
+		}
+		n, how, ok := stepAfter(line[start+len(labels[i]):])
+		if labels[i] == "epoch" {
+			// If some epochs have fractions, the integral ones are not steps either.
+			if p.Fractions = p.Fractions || !ok && how > nothing; p.Fractions {
+				continue
+			}
+			if ok && epoch < 0 {
+				epoch = n
+			}
+		}
+		if ok && (how > best.Says || how == best.Says && i < rank) {
+			best, rank = Step{n, how}, i
+		}
+	}
+	if epoch >= 0 && !p.Fractions {
+		p.Epoch = epoch + 1
+	}
+	if timeAlone(line) {
+		p.Epoch = max(p.Epoch, 1) + 1
+	}
+	if i := strings.Index(line, ".py:"); i > 0 { // logging_writer.py:48] [200] loss=0.5
+		_, line, _ = strings.Cut(line[i:], "] ")
+	}
+	if n, is := roundOf(line); is && best.Says == nothing {
+		best = Step{n, told}
+	}
+	if best.Says != nothing {
+		p.Phase = 0 // no line of a block about an evaluation has a step of its own
+	}
+	if best.Says > told || best.Says == told && epoch < 0 {
+		return best
+	}
+	if p.Epoch > 0 {
+		return Step{p.Epoch - 1, told}
+	}
+	return Step{}
+}
+
+// labelAt returns the index in labels of the label that begins at a word; -1 for none.
+func labelAt(line string, start int) int {
+	switch line[start] | 0x20 {
+	case 's', 'e', 'g', 'i', 'r':
+	default:
+		return -1
+	}
+	if endsInName(line[:start]) || strings.EqualFold(lastName(strings.TrimRight(line[:start], " ")), best) { // Best epoch: 8
+		return -1
+	}
+	for i, label := range labels {
+		end := start + len(label)
+		if end > len(line) || !strings.EqualFold(line[start:end], label) {
+			continue
+		}
+		if r, _ := utf8.DecodeRuneInString(line[end:]); !unicode.IsLetter(r) && r != '_' {
+			return i
+		}
+	}
+	return -1
+}
+
+// stepAfter returns the step behind a label, and how it is given. For a number that is not a
+// step, ok is false and how is not nothing.
+func stepAfter(rest string) (n int64, how says, ok bool) {
+	how = told
+	rest = strings.TrimLeft(rest, " \t'\"")
+	switch {
+	case strings.HasPrefix(rest, "="):
+		how, rest = assigned, rest[1:]
+	case strings.HasPrefix(rest, ":"), strings.HasPrefix(rest, "|"): // | Epoch | 3 |
+		how, rest = labelled, rest[1:]
+	case strings.HasPrefix(rest, "("): // Epoch(val) [3]
+		_, rest, _ = strings.Cut(rest, ")")
+	}
+	rest = strings.TrimLeft(rest, " \t[#(")
+	v, end, r := readNumber(rest, new(decimalMark))
+	tail := rest[end:]
+	unit, _, _ := strings.Cut(tail, " ")
+	if r != whole || !endsNumber(tail) && !strings.HasPrefix(tail, "/") || isTime(unit) { // Step: 19ms
+		return 0, nothing, false
+	}
+	n, ok = protocol.Integral(v)
+	return n, how, ok
+}
+
+// timeAlone reports whether a line is the heading of a simulation's time step, such as Time = 0.005.
+func timeAlone(line string) bool {
+	rest, is := strings.CutPrefix(line, "Time = ")
+	return is && isNumber(strings.TrimSpace(rest))
+}
+
+// roundOf returns the round in brackets with which XGBoost and its like begin a line: [10].
+func roundOf(line string) (n int64, is bool) {
+	inner, is := strings.CutPrefix(strings.TrimLeft(line, " "), "[")
+	if !is {
+		return 0, false
+	}
+	inner, _, closed := strings.Cut(inner, "]")
+	n, is = readStep(inner)
+	return n, is && closed
+}
+
+// readStep parses the whole of s as a step.
+func readStep(s string) (int64, bool) {
+	v, n, r := readNumber(s, new(decimalMark))
+	if r != whole || n != len(s) {
+		return 0, false
+	}
+	return protocol.Integral(v)
+}
+
+// numbered matches a word that names one of several things, and its number: Fold 1, batch 3/10.
+var numbered = regexp.MustCompile(`^(?i)(batch(?:_?i?dx?|_?index|es)?|benchmark|class|cross.validation|cv|fold)\W{0,3}(\d+)(?:[^.\w]|$)`)
+
+// partOn returns the best kind that the value at an offset of a line can have. It is lower on a line about a part of an
+// epoch or of the data: a batch, a fold, a class. The label names the fold or the class. An evaluation that has counted all
+// its batches is whole, unless each value is a batch's, with the mean so far behind it.
+func (s *Scanner) partOn(line string, from int, phase Kind, step Step) (kind Kind, label string) {
+	part := Part
+	if phase > Whole {
+		part = TestedPart
+	}
+	for _, start := range s.parts {
+		if done, rest, _ := strings.Cut(line[start:], "/"); isDigit(line[start]) {
+			at, end := nextWord(rest, 0)
+			before := strings.TrimRight(line[:start], " ")
+			label := strings.TrimRight(before, "[( :")
+			inBrackets := strings.HasSuffix(before, "[") || strings.HasSuffix(before, "(")
+			if !inBrackets && !strings.HasPrefix(rest[end:], " batches") || strings.EqualFold(label[max(0, len(label)-len("epoch")):], "epoch") {
+				continue // the count of epochs, or another one
+			}
+			if mean := meanSoFar(line[from:]) != line[from:]; mean || step.Says != nothing && (done != rest[at:end] || phase <= Whole) {
+				return part, ""
+			}
+		} else if label, batch := single(line[start:]); batch && step.Says != nothing {
+			return part, ""
+		} else if label != "" {
+			return Single, label
+		}
+	}
+	return Reported, ""
+}
+
+// single returns the thing that a text begins with if it is one of several that have a result of their own, such as fold 1.
+// It reports whether the thing is a batch instead.
+func single(text string) (label string, batch bool) {
+	if text == "" || strings.IndexByte("bcfBCF", text[0]) < 0 {
+		return "", false
+	}
+	m := numbered.FindStringSubmatch(text)
+	if batch = m != nil && len(m[1]) >= len("batch") && strings.EqualFold(m[1][:len("batch")], "batch"); m == nil || batch {
+		return "", batch
+	}
+	return strings.ToLower(m[1]) + " " + m[2], false
+}

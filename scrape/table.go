@@ -1,0 +1,447 @@
+package scrape
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// table is a table that is being printed: what its headings say, and where they stand.
+type table struct {
+	Headings []Cell `json:"headings,omitempty"`
+	// Lined says that lines separate the columns: | loss | acc |.
+	Lined bool `json:"lined,omitempty"`
+	// Steps says that a column has steps. Such a table grows while the program trains, and other
+	// lines may stand between its rows. Any other table ends with its last row.
+	Steps bool `json:"steps,omitempty"`
+	// Indent is the length of the text that a logger puts before each line: INFO: or [12:30].
+	Indent int `json:"indent,omitempty"`
+	// Begun says that there was a row. Before the first one, headings may go on on another line.
+	Begun bool `json:"begun,omitempty"`
+}
+
+// Cell is a cell of a table, such as the heading of a column. From and To are its place on the line, in characters.
+type Cell struct {
+	Text string `json:"text"`
+	From int    `json:"from,omitempty"`
+	To   int    `json:"to,omitempty"`
+	at   int    // where it begins, in bytes
+}
+
+// maxColumns bounds the number of headings of a table, and maxRow the length of its lines.
+const (
+	maxColumns = 64
+	maxRow     = 4 << 10
+)
+
+// lineMarks separate the columns of a table with lines, and ruleMarks are what its rules consist of.
+const (
+	lineMarks = "|│┃║"
+	ruleMarks = lineMarks + " \t-=+:#─━═┄┈╌┌┬┐├┼┤└┴┘┏┳┓┣╋┫┗┻┛╔╦╗╠╬╣╚╩╝╒╤╕╞╪╡╘╧╛┡╇┩╭╮╰╯╓╥╖╟╫╢╙╨╜┢╈┪╶╴╺╸"
+)
+
+// boxDrawing is the first byte of the characters that draw lines, such as │.
+const boxDrawing = 0xe2
+
+// inTable reads a line of a table. It reports whether the line belongs to one, as a row, as the
+// headings or as a rule.
+func (s *Scanner) inTable(line string, step Step) bool {
+	t := &s.state.Table
+	if len(line) > maxRow || len(t.Headings) == 0 && strings.IndexByte(line, '=') >= 0 {
+		return false
+	}
+	if line == "" || strings.IndexByte(ruleMarks, line[0]) >= 0 && strings.TrimLeft(line, ruleMarks) == "" {
+		return len(t.Headings) > 0
+	}
+	inner := onlyCells(line)
+	indent := max(strings.LastIndex(inner, ": "), strings.LastIndex(inner, "] ")) + len(": ")
+	if indent < len(": ") || indent != t.Indent && number.MatchString(inner[indent:]) {
+		indent = 0
+	}
+	inner = strings.Repeat(" ", indent) + inner[indent:]
+	if len(t.Headings) > 0 && !t.Begun && strings.HasPrefix(strings.TrimSpace(inner), "(") {
+		return true // units below the headings
+	}
+	found, known := s.headings(inner)
+	found.Indent = indent
+	if continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings); continued || known {
+		for i := 0; continued && i < len(t.Headings); i++ {
+			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
+		}
+		found.Steps = found.Steps || continued && t.Steps
+		*t = found
+		return true
+	}
+	if len(found.Headings) > 2 { // another table begins
+		*t = table{}
+	}
+	if len(t.Headings) == 0 {
+		return false
+	}
+	cells, label, is := t.row(inner)
+	if !is {
+		if !t.Steps {
+			*t = table{}
+		}
+		return false
+	}
+	t.Begun = true
+	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.Steps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
+		return false // the row has one value, that of its name: accuracy   0.91   200
+	}
+	for i, h := range t.Headings {
+		if isStep(h.Text) {
+			if n, _, ok := stepAfter(cells[i].Text); ok {
+				step = Step{n, labelled}
+			}
+		}
+	}
+	kind, tells := t.kindOf(label)
+	for _, c := range cells {
+		if tells != "" && c.Text != label && !isNumber(c.Text) {
+			tells += " " + c.Text // the rows of one model may differ in another column
+		}
+	}
+	kind = kindOn(kind, s.phaseAt(0), step)
+	for i := range s.names {
+		s.fromRow(&s.names[i], label, cells, Value{Step: step, Line: line, Kind: kind, Form: Column | s.out, Label: tells})
+	}
+	return len(s.found) > 0 || label == "" // a row may begin with a metric's name
+}
+
+// number matches a number that is no part of a name such as AP50.
+var number = regexp.MustCompile(`(?:^|\W)\d`)
+
+// barBehind matches a progress bar behind the headings or behind a row.
+var barBehind = regexp.MustCompile(`[ :]*\d+%(?:\|[█-▏ #]*\|| ━).*`)
+
+// onlyCells returns a line without the marks at its ends, and without a progress bar behind it: mAP50-95): 100%|███
+func onlyCells(line string) string {
+	if strings.Contains(line, "%") {
+		line = barBehind.ReplaceAllString(line, "")
+	}
+	line = oneMark.Replace(line)
+	if strings.HasPrefix(strings.TrimLeft(line, " "), "|") {
+		line = strings.Replace(strings.TrimSuffix(strings.TrimRight(line, " "), "|"), "|", " ", 1)
+	}
+	return line
+}
+
+// fromRow adds the metric's value in a row: under its name, or where the row and the column have the name between them.
+func (s *Scanner) fromRow(n *name, row string, cells []Cell, v Value) {
+	v.Metric = n.text
+	headings := s.state.Table.Headings
+	add := func(i int, kind Kind, label string) {
+		v := v
+		v.At, v.Kind, v.Label = cells[i].at, kind, label
+		v.Unit = cmp.Or(timeIn(headings[i].Text), timeIn(headings[0].Text))
+		s.add(v, cells[i].Text)
+	}
+	under := ""
+	for i, h := range slices.Backward(headings) { // of equal columns, the first counts
+		if kind := n.kindUnder(h.Text); kind != 0 {
+			if kind == Whole || kind >= v.Kind && v.Kind < Whole {
+				kind = v.Kind
+			}
+			add(i, kind, v.Label+under)
+			under = " (" + strconv.Itoa(i+1) + ")" // a further column with the same name
+		}
+	}
+	for i, h := range slices.Backward(headings) {
+		if kind, label := n.kindAt(row, h.Text); under == "" && kind != 0 {
+			add(i, kind, label)
+		}
+	}
+}
+
+// kindAt returns the kind of the metric's value where a row crosses a column, and the column if it tells the value apart.
+// The row and the column have the name between them, as macro avg and f1-score have macro_f1. If the row has the whole name,
+// the column may say of which data the value is. kindAt returns 0 if the metric is not there.
+func (n *name) kindAt(row, column string) (kind Kind, label string) {
+	name, _, _ := strings.Cut(row, " (") // RMSE (testset)
+	switch kind = kindIn(column); {
+	case !n.matchesHeading(name) && !n.madeOf(row, column):
+		return 0, ""
+	case !n.matchesHeading(name), strings.EqualFold(column, "value"):
+		return Whole, ""
+	}
+	return kind, ""
+}
+
+// kindOf returns the kind of the values in a row with a label, and the label if it tells the row apart
+// from others.
+func (t *table) kindOf(label string) (Kind, string) {
+	switch {
+	case t.Steps, label == "":
+		return Whole, ""
+	case strings.Trim(label, "0123456789.,%/ ") == "":
+		return Single, "" // the rows are numbered
+	}
+	return cmp.Or(kindIn(label), Single), label
+}
+
+func isStep(heading string) bool {
+	heading = strings.ToLower(heading)
+	return heading == "#" || heading == "epochs" || slices.Contains(labels, heading)
+}
+
+// Cells returns what may be the cells of a line.
+func Cells(line string) []Cell {
+	cells, _, _ := cellsOf(onlyCells(line))
+	return cells
+}
+
+// cellsOf returns what may be the cells of a line, and its words if no marks stand between the cells. They are tight if single spaces stand
+// between the cells, or between the words of a sentence.
+func cellsOf(line string) (cells, words []Cell, tight bool) {
+	if cells = split(line); cells == nil {
+		words = wordsOf(line)
+		if cells = phrases(words); len(cells) == 1 {
+			return words, words, true
+		}
+	}
+	return cells, words, false
+}
+
+// headings returns the table that begins with the line. known says that one of its headings is a
+// metric's name or a part of it. Headings are words without numbers.
+func (s *Scanner) headings(line string) (t table, known bool) {
+	if alone := titleOn(line); s.isMetric(alone) { // a table of one column
+		return table{Headings: []Cell{{Text: alone}}}, true
+	}
+	if strings.ContainsAny(line, "={}[]") || strings.Contains(line, ": ") || strings.HasSuffix(line, ":") {
+		return t, false
+	}
+	t.Lined = strings.ContainsAny(line, lineMarks)
+	cells, words, tight := cellsOf(line)
+	if len(cells) > maxColumns {
+		return t, false
+	}
+	texts, phases := 0, 0
+	for _, h := range cells {
+		if h.Text == "" {
+			continue
+		}
+		named := s.isMetric(h.Text)
+		number := isDigit((strings.TrimLeft(h.Text, "(") + " ")[0]) || isNumber(h.Text)
+		if quantile := strings.HasSuffix(h.Text, "%") && !tight; quantile && (!t.Lined || threeNames(cells)) {
+			number = false
+		}
+		if !named && (number || strings.Contains(h.Text, "  ") || tight && strings.ContainsAny(h.Text, ",;")) {
+			return t, false
+		}
+		known = known || named
+		texts++
+		if !hasDigit(h.Text) && kindIn(h.Text) != 0 || strings.EqualFold(h.Text, "value") {
+			phases++
+		}
+		t.Steps = t.Steps || isStep(h.Text) || texts == 1 && strings.EqualFold(h.Text, "time") // the progress of a solver
+		for i := range s.names {
+			known = known || !tight && s.names[i].hasPart(h.Text)
+		}
+	}
+	isMetric, isValue := func(h Cell) bool { return s.isMetric(h.Text) }, func(h Cell) bool { return isNumber(h.Text) }
+	if !known && texts > 1 && slices.ContainsFunc(words, isMetric) && !slices.ContainsFunc(words, isValue) {
+		cells, known = words, true // some of the headings have single spaces between them
+	}
+	if slices.ContainsFunc(cells, func(h Cell) bool { return valued.MatchString(h.Text) }) {
+		phases = 0
+	}
+	known = texts > 1 && (known || phases > 1 || phases > 0 && (t.Lined || texts > 2 && !tight)) // the rows may have the names
+	if known || !tight {
+		t.Headings = cells
+	}
+	return t, known
+}
+
+// valued matches a name with its value, which only looks like a heading: End of training | test loss 21.18.
+var valued = regexp.MustCompile(`^\pL.* -?\d+\.\d+$`)
+
+// threeNames reports whether at least three headings are names. Then others may be quantiles: Stat | 2.5% | 50% | Avg | Max.
+func threeNames(cells []Cell) bool {
+	return len(slices.DeleteFunc(slices.Clone(cells), func(h Cell) bool { return h.Text == "" || isNumber(h.Text) })) >= 3
+}
+
+// row returns the cell under each heading, and the text that tells the row apart from others: that before
+// the first heading, or else the first one that is no number. It reports whether the line is a row of the
+// table. Each number must stand under a heading of its own, or the line must have as many words as the
+// table has columns.
+func (t *table) row(line string) (cells []Cell, label string, is bool) {
+	if cells = split(line); cells == nil && len(t.Headings) == 1 {
+		cells = wordsOf(behindIndex(line))
+	} else if cells == nil {
+		if cells = wordsOf(line); !t.Steps || len(cells) != len(t.Headings) {
+			cells, label = t.underHeadings(cells)
+		}
+	}
+	if len(cells) != len(t.Headings) {
+		return nil, "", false
+	}
+	filled, numbers := 0, 0
+	for _, c := range cells {
+		switch {
+		case c.Text == "":
+			continue
+		case isNumber(c.Text):
+			numbers++
+		case label == "":
+			label = c.Text
+		}
+		filled++
+	}
+	return cells, label, numbers > 0 && (t.Lined || 2*numbers >= filled)
+}
+
+// underHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands
+// under two headings, or two numbers under one.
+func (t *table) underHeadings(words []Cell) (cells []Cell, before string) {
+	cells = make([]Cell, len(t.Headings))
+	for _, w := range words {
+		under := -1
+		for i, h := range t.Headings {
+			if h.Text == "" || w.From >= h.To || w.To <= h.From {
+				continue
+			}
+			under = i
+		}
+		switch {
+		case under < 0 && w.To <= t.Headings[0].From:
+			before = strings.TrimSpace(before + " " + w.Text)
+		case under < 0 && isNumber(w.Text) && w.From < t.Headings[len(t.Headings)-1].To:
+			return nil, ""
+		case under < 0: // behind the row, or a word
+		case cells[under].Text == "":
+			cells[under] = w
+		case !isNumber(cells[under].Text) || !isNumber(w.Text):
+			cells[under].Text += " " + w.Text
+		case strings.Contains(t.Headings[under].Text, " "):
+			cells[under].Text = "-" // the heading is two, with a single space between them
+		default:
+			return nil, ""
+		}
+	}
+	return cells, before
+}
+
+func isNumber(cell string) bool {
+	_, _, r := readValue(cell, new(decimalMark))
+	return r == whole
+}
+
+// oneMark replaces the lines between columns by a mark. The text keeps its length.
+var oneMark = strings.NewReplacer("│", "  |", "┃", "  |", "║", "  |")
+
+// split returns the cells of a line that has lines or tabs between them, or commas and no spaces. It returns nil for any other
+// line.
+func split(line string) (cells []Cell) {
+	rest, mark := strings.TrimLeft(line, " \t"), "|"
+	aligned := strings.Contains(rest, "\t|\t") // one or more tabs stand between any two cells
+	switch {
+	case strings.Contains(rest, mark) && !aligned:
+	case strings.Contains(rest, "\t"):
+		mark = "\t"
+	case strings.Contains(rest, ",") && !strings.Contains(rest, " "):
+		mark = ","
+	default:
+		return nil
+	}
+	at := len(line) - len(rest)
+	for cell := range strings.SplitSeq(strings.TrimRight(rest, " \t"), mark) {
+		if text := strings.TrimSpace(cell); text != "" || !aligned {
+			start := at + strings.Index(cell, text)
+			cells = append(cells, Cell{Text: text, From: start, To: start + utf8.RuneCountInString(text), at: start})
+		}
+		at += len(cell) + len(mark)
+	}
+	return cells
+}
+
+// wordsOf splits a line at spaces. A unit of time belongs to the number before it: 17636 ns.
+func wordsOf(line string) []Cell {
+	var words []Cell
+	column, from, start := 0, 0, -1
+	for i, r := range line + " " {
+		switch {
+		case r != ' ' && start < 0:
+			start, from = i, column
+		case r == ' ' && start >= 0:
+			text := line[start:i]
+			if n := len(words); n > 0 && from-words[n-1].To == 1 && isTime(text) && isNumber(words[n-1].Text) {
+				words[n-1].Text, words[n-1].To = words[n-1].Text+" "+text, column
+			} else {
+				words = append(words, Cell{text, from, column, start})
+			}
+			start = -1
+		}
+		column++
+	}
+	return words
+}
+
+// phrases joins the words that have a single space between them, because a heading may have several words.
+func phrases(words []Cell) (joined []Cell) {
+	for _, w := range words {
+		if n := len(joined); n > 0 && w.From-joined[n-1].To == 1 {
+			joined[n-1].Text, joined[n-1].To = joined[n-1].Text+" "+w.Text, w.To
+		} else {
+			joined = append(joined, w)
+		}
+	}
+	return joined
+}
+
+// matchesHeading reports whether a heading is the metric's name, or similar to it.
+func (n *name) matchesHeading(heading string) bool {
+	if heading == n.text {
+		return true
+	}
+	return len(heading) <= 2*len(n.text)+8 && len(n.words) > 0 && heading != "" && n.similarAt(heading, 0) == len(heading)
+}
+
+// kindUnder returns the kind of the metric's values under a heading: Whole if it is the metric's name, or what
+// the word before the name says, as in Validation Accuracy. It returns 0 if the metric is not there.
+func (n *name) kindUnder(heading string) Kind {
+	if at := strings.IndexByte(heading, '('); at > 0 && strings.HasSuffix(heading, ")") && !hasDigit(heading[at:]) {
+		heading = strings.TrimSpace(heading[:at]) // Latency (us)
+	}
+	heading = strings.Trim(heading, "()")
+	if n.matchesHeading(heading) {
+		return Whole
+	}
+	first, rest, is := strings.Cut(heading, " ")
+	if is && n.phase == 0 && n.matchesHeading(rest) {
+		return Phase(first)
+	}
+	return 0
+}
+
+// hasPart reports whether all telling words of a text are words of the metric's name, and not the whole name.
+func (n *name) hasPart(text string) bool {
+	if len(n.telling) < 2 || len(text) > 64 {
+		return false
+	}
+	words := tellingIn(text)
+	return len(words) > 0 && len(words) < len(n.telling) &&
+		!slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(n.telling, word) })
+}
+
+// madeOf reports whether a row and a column have the telling words of the metric's name between them, and no others.
+func (n *name) madeOf(row, column string) bool {
+	return n.hasPart(row) && n.hasPart(column) && slices.Equal(tellingIn(row+" "+column), n.telling)
+}
+
+// section remembers the section of a table that the line begins. Stable-Baselines writes |
+// rollout/ | | and then | ep_rew_mean | 21.5 |.
+func (p *page) section(line string) {
+	first, rest, ok := strings.Cut(strings.TrimPrefix(line, "|"), "|")
+	if !ok || line[0] != '|' {
+		p.Section = ""
+		return
+	}
+	if first = strings.TrimSpace(first); strings.HasSuffix(first, "/") && strings.Trim(rest, " |") == "" {
+		p.Section = first
+	}
+}

@@ -1,0 +1,101 @@
+package scrape
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// titleFrame are the characters that programs put around titles: === Test set ===.
+const titleFrame = "=*-#~─━"
+
+// titleStarts are the bytes that a title may begin with. Most lines need no further look.
+const titleStarts = titleFrame + "$tvedbcfTVEDBCF"
+
+// title reads the title of a block, which says what the next lines are about. It reports whether the line is one.
+func (s *Scanner) title(line string) bool {
+	if len(line) > maxQuoted {
+		return false
+	}
+	if hasDigit(line) {
+		if !strings.HasSuffix(line, ":") {
+			return false
+		}
+		on := onPhase.FindStringSubmatch(line)
+		if on == nil {
+			return false
+		}
+		s.contextOn(line) // the title may have an epoch
+		s.state.Phase = phaseIn(on[1])
+		return true
+	}
+	trimmed := strings.TrimSpace(line)
+	text := titleOn(trimmed)
+	if text == "" || strings.ContainsAny(text, "=,{}%/_"+lineMarks) || s.isMetric(text) {
+		return false
+	}
+	first, rest, _ := strings.Cut(text, " ")
+	framed := strings.ContainsRune(titleFrame, []rune(trimmed)[0])
+	title := framed || onPhase.MatchString(text) || Phase(first) != 0 && (strings.HasSuffix(strings.TrimRight(trimmed, " {"), ":") || onlyFillers(rest))
+	phase := phaseIn(text)
+	switch {
+	case phase == 0 && objectKey.MatchString(trimmed):
+		s.state.Block = text
+	case phase != 0 && title:
+		s.state.Phase = phase
+		return true
+	}
+	return false
+}
+
+// objectKey matches the key of an object that is printed over several lines: "both": {
+var objectKey = regexp.MustCompile(`^["'][^"']+["']: ?\{$`)
+
+// onPhase matches the end of a title that says of which data the next lines are: Performance on the training data. The time may stand
+// behind it: Evaluating the model on the sts-dev dataset in epoch 0 after 100 steps:
+var onPhase = regexp.MustCompile(`(?i)\b(?:on|for) (?:the )?(?:\w+-)?((?:train|val|test|dev|eval)[a-z]*) ?(?:data ?set|data|set)(?: (?:in|at|after) (?:epoch|step|iteration).*)?:?$`)
+
+// endsInData reports whether a line may end like this. It is fast, because it runs for every line.
+func endsInData(line []byte) bool {
+	return bytes.HasSuffix(line, []byte("data")) || bytes.HasSuffix(line, []byte("set"))
+}
+
+// titleOn returns a line without what programs put around titles.
+func titleOn(line string) string { return strings.Trim(line, titleFrame+"{ :.$'\"") }
+
+// isMetric reports whether a text is the name of a metric that is looked for.
+func (s *Scanner) isMetric(text string) bool { return s.metricOf(text) >= 0 }
+
+// metricOf returns the index of the metric whose name a text is; -1 if there is none.
+func (s *Scanner) metricOf(text string) int {
+	return slices.IndexFunc(s.names, func(n name) bool { return n.kindUnder(text) != 0 })
+}
+
+// behindIndex returns a text without the index that R prints before a value: [1] 0.9.
+func behindIndex(text string) string {
+	if _, is := roundOf(text); is {
+		_, text, _ = strings.Cut(text, "]")
+	}
+	return strings.TrimLeft(text, " ")
+}
+
+// below notes whose value it is, if the title of the block says so.
+func (p *page) below(v *Value) {
+	switch {
+	case p.Block == "" || v.Kind == Single:
+	case hasDigit(p.Block): // Fold 1
+		v.Kind, v.Label = min(v.Kind, Single), p.Block
+	case v.Label == "" && v.Step.Says == nothing:
+		v.Label, v.loose = p.Block, true
+		if v.Kind == Whole && kindIn(p.Block) == Mean { // "macro avg": {
+			v.Kind, v.loose = Mean, false
+		}
+	}
+}
+
+func onlyFillers(text string) bool {
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(text)), func(word string) bool { return !fillers[word] })
+}
+
+func hasDigit(s string) bool { return strings.ContainsAny(s, "0123456789") }

@@ -1,0 +1,125 @@
+package scrape
+
+import (
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"swath/trainer/protocol"
+)
+
+// Programs that measure choose the unit of each number by themselves: 353 nsec, and then 1.2 usec. So the values of a
+// series have the unit of its first value, if their units differ only by a prefix.
+
+// prefixes has the factors of units' prefixes, in billionths.
+var prefixes = map[rune]float64{'n': 1, 'u': 1e3, 'µ': 1e3, 'μ': 1e3, 'm': 1e6, 'k': 1e12, 'K': 1e12, 'M': 1e15, 'G': 1e18, 'T': 1e21}
+
+// measured returns the number that a text begins with, and the unit behind it, such as ms in 12ms, 12 ms and 12 [ms]. The
+// unit may be another word. Times such as 353 nsec per loop are returned in seconds.
+func measured(number float64, text string, end int) (float64, string) {
+	if end > 0 && text[end-1] == 's' { // 0m1.250s
+		return number, "s"
+	}
+	rest := text[end:]
+	word := strings.TrimLeft(rest, " [")
+	end = 0
+	for end < len(word) && (isLetter(word[end]) || word[end] == '%' || word[end] == '/' || word[end] >= 0x80) {
+		end++
+	}
+	unit := word[:end]
+	if end == 1 && len(word) == len(rest) && strings.IndexByte("kKMGT", unit[0]) >= 0 { // 10.5k
+		return number * prefixes[rune(unit[0])] / 1e9, ""
+	}
+	return number, unit
+}
+
+// NoUnit stands for no unit where an empty text has another meaning.
+const NoUnit = "1"
+
+// measures matches units without their prefix. The word behind a number may be any other one.
+var measures = regexp.MustCompile(`^(?:s|sec|[Bb]|bits?|[Bb]ytes?|[bB]ps|[Hh]z|(?i:flops?)|[JW]|\w*/\w+)$`)
+
+// Measure returns the unit of the values if it is one that programs print with several prefixes, or %. It is [NoUnit] otherwise, and
+// empty if there are no values.
+func (s Source) Measure() string {
+	_, of := factor(s.Unit)
+	switch {
+	case s.Values == 0:
+		return ""
+	case s.Unit == "%" || measures.MatchString(of):
+		return s.Unit
+	}
+	return NoUnit
+}
+
+// inUnit converts a number from one unit to another. It returns the same number if the units differ by more than a
+// prefix.
+func inUnit(number float64, from, to string) float64 {
+	if from == to {
+		return number
+	}
+	a, of := factor(from)
+	b, also := factor(to)
+	if of != also || a == b { // multiplying by 1 could change the last digit
+		return number
+	}
+	return number * a / b
+}
+
+// Amount reads the number that a text begins with. The number is without the prefix of its unit: 350 ms is 0.35. end is where the digits end,
+// or the prefix if it stands alone, as in 10.5k.
+func Amount(text string) (number float64, end int) {
+	mark := decimalMark('.')
+	number, end, r := readNumber(text, &mark)
+	if r != whole { // a version or a date
+		number, end = protocol.ScanNumber(text)
+	}
+	number, unit := measured(number, text, end)
+	if scale, of := factor(unit); len(of) < len(unit) && (of == "" || measures.MatchString(of)) && unit != "%" {
+		if number *= scale / 1e9; of == "" {
+			end += len(text[end:]) - len(strings.TrimLeft(text[end:], " [")) + len(unit)
+		}
+	}
+	return number, end
+}
+
+// isTime reports whether a word is a unit of time.
+func isTime(word string) bool {
+	_, of := factor(word)
+	return of == "s" || of == "sec"
+}
+
+// timeIn returns the unit of time in brackets that a heading ends with, as in Name (time in us).
+func timeIn(heading string) string {
+	if unit := heading[strings.LastIndexAny(heading, " (")+1:]; strings.HasSuffix(unit, ")") && isTime(unit[:len(unit)-1]) {
+		return unit[:len(unit)-1]
+	}
+	return ""
+}
+
+// factor splits a unit into its prefix, as a factor in billionths, and the unit without it.
+func factor(unit string) (billionths float64, of string) {
+	const one = 1e9
+	switch unit {
+	case NoUnit:
+		return one, ""
+	case "%":
+		return one / 100, ""
+	case "m", "min":
+		return one * 60, "s"
+	case "h":
+		return one * 3600, "s"
+	}
+	first, size := utf8.DecodeRuneInString(unit)
+	billionths, of = prefixes[first], unit[size:]
+	if billionths == 0 || billionths < one && of == "" {
+		return one, unit
+	}
+	if binary, is := strings.CutPrefix(of, "i"); is { // KiB
+		of = binary
+		for thousands := billionths; thousands > one; thousands /= 1000 {
+			billionths *= 1.024
+		}
+	}
+	return billionths, of
+}

@@ -1,0 +1,157 @@
+package protocol
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"strconv"
+)
+
+// WholeFolder is the name with which the worker announces the whole checkpoint folder, for a program that names no checkpoint.
+const WholeFolder = "."
+
+// Checkpoint is a report line that names a complete entry of the checkpoint folder.
+type Checkpoint struct {
+	Name string // of the file or folder, relative to the checkpoint folder
+	Step int64  // of the training; the checkpoint's number, from 1, if the line has no step
+	End  int64  // offset in the report file behind the line
+
+	Counted bool // the line has no step
+}
+
+// parseCheckpoint returns the name of the checkpoint in a line's fields. It returns false if
+// they have none, or a metric with the name checkpoint.
+func parseCheckpoint(fields map[string]json.RawMessage) (name string, ok bool) {
+	raw, ok := fields["checkpoint"]
+	if !ok || len(raw) == 0 || raw[0] != '"' || json.Unmarshal(raw, &name) != nil {
+		return "", false
+	}
+	return name, name != ""
+}
+
+// CheckpointReader follows a report file and finds the checkpoints in it. It reads only when
+// Last is called. It is not safe for concurrent use.
+type CheckpointReader struct {
+	// Named says that the program has named a checkpoint. Then lines with [WholeFolder] do not count: the worker may write such a line
+	// before it has read the program's line.
+	Named bool
+
+	lines  *Lines
+	count  int64
+	epochs counter
+}
+
+// NewCheckpointReader returns a reader of the file at path from an offset on. A line must
+// begin there. The file need not exist yet.
+func NewCheckpointReader(path string, from int64) *CheckpointReader {
+	return &CheckpointReader{lines: newLines(path, "\n", from)}
+}
+
+// Last returns the last checkpoint in the lines that were added since the previous call;
+// false if they have none.
+func (r *CheckpointReader) Last() (last Checkpoint, ok bool, err error) {
+	for {
+		line, _, err := r.lines.Next()
+		if errors.Is(err, errLineTooLong) {
+			continue
+		}
+		if errors.Is(err, io.EOF) {
+			return last, ok, nil
+		}
+		if err != nil {
+			return last, ok, err
+		}
+		if !bytes.Contains(line, []byte(`"checkpoint"`)) {
+			continue
+		}
+		fields, err := DecodeObject(bytes.TrimSpace(line))
+		if err != nil {
+			continue // the reader of the points reports the bad line
+		}
+		name, is := parseCheckpoint(fields)
+		if !is || r.Named && name == WholeFolder {
+			continue
+		}
+		r.Named = name != WholeFolder
+		r.count++
+		step, known, _ := r.epochs.stepOf(fields)
+		if !known {
+			step = r.count
+		}
+		last, ok = Checkpoint{Name: name, Step: step, End: r.lines.offset, Counted: !known}, true
+	}
+}
+
+// Close closes the file.
+func (r *CheckpointReader) Close() error { return r.lines.Close() }
+
+// AppendPrinted appends a report line to b for a point that was printed rather than
+// reported. The worker writes such lines into the report file with which the next attempt
+// begins.
+func AppendPrinted(b []byte, p Point) []byte {
+	b = append(b, `{"printed":{`...)
+	b = appendString(b, p.Metric)
+	b = append(b, ':')
+	b = appendValue(b, p.Value)
+	b = append(b, `},"step":`...)
+	b = strconv.AppendInt(b, p.Step, 10)
+	if p.Partial {
+		b = append(b, `,"partial":true`...)
+	}
+	return append(b, "}\n"...)
+}
+
+// parseWorkers returns the metrics of a line that the worker wrote, under the key printed or logged; nil for any
+// other line.
+func parseWorkers(fields map[string]json.RawMessage, key string) (metrics map[string]json.RawMessage) {
+	raw := fields[key]
+	if len(raw) == 0 || raw[0] != '{' || json.Unmarshal(raw, &metrics) != nil {
+		return nil // a number is a metric with the name of the key
+	}
+	return metrics
+}
+
+// LastValue returns the last value of a metric in a report's lines; false if they have none.
+func LastValue(lines []byte, metric string) (value float64, ok bool) {
+	quoted := appendString(nil, metric)
+	count := counter{}
+	for len(lines) > 0 {
+		line, rest, _ := bytes.Cut(lines, []byte{'\n'})
+		lines = rest
+		if !bytes.Contains(line, quoted) {
+			continue
+		}
+		record, err := parseRecord(bytes.TrimSpace(line), &count)
+		if err != nil {
+			continue
+		}
+		for _, p := range record.Points {
+			if p.Metric == metric {
+				value, ok = p.Value, true
+			}
+		}
+	}
+	return value, ok
+}
+
+// Checkpoint reports that an entry of the checkpoint folder is complete: the state of the
+// training at a step.
+func (s *Session) Checkpoint(name string, step int64) error {
+	if s.ReportPath == "" {
+		return nil
+	}
+	b := append([]byte(`{"checkpoint":`), appendString(nil, name)...)
+	b = append(b, `,"step":`...)
+	b = strconv.AppendInt(b, step, 10)
+	return s.append(append(b, "}\n"...))
+}
+
+// Reported says whether the report file already has lines from before the checkpoint from
+// which this attempt resumes. These need not be reported again. Call it before anything is
+// reported.
+func (s *Session) Reported() bool {
+	info, err := os.Stat(s.ReportPath)
+	return err == nil && info.Size() > 0
+}

@@ -1,0 +1,79 @@
+package protocol
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+)
+
+// Reader follows a report file while a trainer appends to it. It reads only when its
+// methods are called, and starts no goroutine. It is not safe for concurrent use.
+type Reader struct {
+	lines   *Lines
+	line    int64
+	skipped int64
+	count   counter
+}
+
+// NewReader returns a reader of the file at path that continues at a position. The file
+// need not exist yet.
+func NewReader(path string, from Position) *Reader {
+	return &Reader{
+		lines:   newLines(path, "\n", from.Offset),
+		line:    from.Line,
+		skipped: from.Skipped,
+		count:   counter{maps.Clone(from.Steps), from.Page.Fractions},
+	}
+}
+
+// Next returns the contents of the next line. It returns io.EOF if no further line is
+// complete; a later call may find one. A line that is not of the protocol yields a Record
+// with nothing but a Warning. Any other error means that the file cannot be read.
+func (r *Reader) Next() (Record, error) {
+	for {
+		line, restarted, err := r.lines.Next()
+		if restarted {
+			r.line = 0
+		}
+		if err != nil && !errors.Is(err, errLineTooLong) {
+			return Record{}, err
+		}
+		r.line++
+		var rec Record
+		if err == nil {
+			if line = bytes.TrimSpace(line); len(line) == 0 {
+				continue
+			}
+			rec, err = parseRecord(line, &r.count)
+		}
+		if err != nil {
+			r.skipped++
+			rec = Record{Warning: fmt.Sprintf("skipped: %v", err)}
+		}
+		if rec.Warning != "" {
+			rec.Warning = fmt.Sprintf("report line %d: %s", r.line, rec.Warning)
+		}
+		rec.Line, rec.Restarted = r.line, restarted
+		return rec, nil
+	}
+}
+
+// Finish says that the trainer writes no more. Next then returns a last line without a
+// line feed, too.
+func (r *Reader) Finish() { r.lines.Finish() }
+
+// Until treats an offset as the end of the file, as [Lines.Until] does.
+func (r *Reader) Until(offset int64) { r.lines.Until(offset) }
+
+// Position returns how far the file has been read: the offset behind the line that Next
+// returned last.
+func (r *Reader) Position() Position {
+	return Position{
+		Offset: r.lines.offset, Line: r.line, Skipped: r.skipped, Steps: maps.Clone(r.count.Steps),
+		Page: page{Fractions: r.count.fractions},
+	}
+}
+
+// Close closes the file.
+func (r *Reader) Close() error { return r.lines.Close() }

@@ -1,0 +1,324 @@
+package protocol
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Record is what one line of a report file says.
+type Record struct {
+	// Line is the line's number in the file, from 1.
+	Line int64
+	// Points are the line's measurements, sorted by metric.
+	Points []Point
+	// Printed says that an earlier attempt printed the points, and did not report them.
+	Printed bool
+	// Logged says that a logger recorded the points, and the program did not report them.
+	Logged bool
+	// Progress is the fraction done, 0 to 1; nil where the line has none.
+	Progress *float64
+	// End is how the trainer says that it ends; nil where it does not.
+	End *End
+	// Error is the trainer's explanation of its failure; empty where it gives none.
+	Error string
+	// Warning says which parts of the line were skipped and why, with the line's number.
+	// It is empty for a good line.
+	Warning string
+	// Restarted says that the file was truncated or replaced, and that this is the first
+	// line of the new file.
+	Restarted bool
+}
+
+// End is what the trainer says about how it ends.
+type End struct {
+	Class   string `json:"class"` // one of the Class constants
+	Message string `json:"message,omitempty"`
+}
+
+// MaxName bounds the length of a metric's name: a longer text is not a name.
+const MaxName = 256
+
+// errNotRecord says that a line has none of the protocol's keys.
+var errNotRecord = errors.New("no metric, progress, checkpoint, end or error in it")
+
+// parseRecord parses one line. It returns an error if no part of the line could be used.
+func parseRecord(line []byte, count *counter) (Record, error) {
+	fields, err := DecodeObject(line)
+	if err != nil {
+		return Record{}, err
+	}
+	var r Record
+	var warnings []string
+	flat, understood := true, false
+	values := fields
+	for _, name := range []string{"end", "error"} { // structured logs have all keys in each line
+		if raw := string(fields[name]); raw == "null" || raw == "false" {
+			delete(fields, name)
+		}
+	}
+	if _, isNumber := ParseNumber(string(fields["error"])); isNumber { // it is a metric
+		values = maps.Clone(fields)
+		delete(fields, "error")
+	}
+	if raw, ok := fields["end"]; ok {
+		flat, understood = false, true
+		end, warning := parseEnd(raw)
+		r.End = end
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	if raw, ok := fields["error"]; ok {
+		flat, understood = false, true
+		r.Error = rawText(raw)
+	}
+	if raw, ok := fields["progress"]; ok {
+		understood = true
+		if v, ok := rawNumber(raw); ok && !math.IsNaN(v) {
+			v = min(max(v, 0), 1)
+			r.Progress = &v
+		} else {
+			warnings = append(warnings, "progress is not a number")
+		}
+	}
+	_, checkpoint := parseCheckpoint(fields)
+	understood = understood || checkpoint
+	if !flat {
+		values = nil
+	}
+	if raw, ok := fields["metrics"]; ok {
+		flat, understood = false, true
+		values = nil
+		if err := json.Unmarshal(raw, &values); err != nil {
+			warnings = append(warnings, "metrics is not an object")
+		}
+	} else if printed := parseWorkers(fields, "printed"); printed != nil {
+		flat, understood, r.Printed = false, true, true
+		values, count = printed, new(counter) // reported points have a counter of their own
+	} else if logged := parseWorkers(fields, "logged"); logged != nil {
+		flat, understood, r.Logged = false, true, true
+		values, count = logged, new(counter)
+	}
+
+	step, known, bad := count.stepOf(fields)
+	if bad {
+		warnings = append(warnings, "step is not an integer")
+	}
+	at := timeOf(fields)
+	names := make([]string, 0, len(values))
+	for name := range values {
+		if !flat || !reserved(name) && !(checkpoint && name == "checkpoint") {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names) // map iteration has no fixed order
+	for _, name := range names {
+		v, ok := rawNumber(values[name])
+		switch {
+		case !ok:
+			if !flat && !isNull(values[name]) {
+				warnings = append(warnings, fmt.Sprintf("metric %.40q is not a number", name))
+			}
+		case name == "" || len(name) > MaxName:
+			warnings = append(warnings, fmt.Sprintf("%.40q cannot be a metric's name", name))
+		default:
+			r.Points = append(r.Points, Point{
+				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at,
+				Partial: r.Printed && string(fields["partial"]) == "true",
+				Result:  !flat && string(fields["result"]) == "true",
+			})
+		}
+	}
+	if !understood && len(r.Points) == 0 && len(warnings) == 0 {
+		return Record{}, errNotRecord
+	}
+	r.Warning = strings.Join(warnings, "; ")
+	return r, nil
+}
+
+func reserved(name string) bool {
+	switch name {
+	case "step", "epoch", "time", "timestamp", "progress":
+		return true
+	}
+	return strings.HasPrefix(name, "_")
+}
+
+// counter numbers the points of a report.
+type counter struct {
+	Steps
+	// fractions says that epochs have fractions. Then integral epochs are not steps
+	// either.
+	fractions bool
+}
+
+// stepOf returns the line's step. A fractional epoch is common and is not a step. A
+// fractional step is a mistake worth a warning.
+func (c *counter) stepOf(fields map[string]json.RawMessage) (step int64, known, bad bool) {
+	if raw, ok := fields["step"]; ok && !isNull(raw) {
+		v, ok := rawInteger(raw)
+		return v, ok, !ok
+	}
+	if raw, ok := fields["epoch"]; ok {
+		v, ok := rawInteger(raw)
+		if _, number := rawNumber(raw); number && !ok {
+			c.fractions = true
+		}
+		return v, ok && !c.fractions, false
+	}
+	return 0, false, false
+}
+
+func timeOf(fields map[string]json.RawMessage) time.Time {
+	raw, ok := fields["time"]
+	if !ok {
+		raw = fields["timestamp"]
+	}
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
+			return t
+		}
+	}
+	// A number beyond the year 9999 is not in seconds, but probably in milliseconds.
+	if v, ok := rawNumber(raw); ok && v > 0 && v < 253402300800 {
+		whole, part := math.Modf(v)
+		return time.Unix(int64(whole), int64(part*1e9)).UTC()
+	}
+	return time.Time{}
+}
+
+// parseEnd parses the value of the key end: an object, or only the class as a string.
+func parseEnd(raw json.RawMessage) (end *End, warning string) {
+	var e End
+	if err := json.Unmarshal(raw, &e); err != nil {
+		e = End{}
+		if err := json.Unmarshal(raw, &e.Class); err != nil {
+			return nil, "end must be an object with class and message, or only a class"
+		}
+	}
+	if !knownClass(e.Class) {
+		warning = fmt.Sprintf("unknown end class %.40q, treated as %q", e.Class, ClassExit)
+		e.Class = ClassExit
+	}
+	return &e, warning
+}
+
+// rawText returns a string's text, the message of an object that has one, or else the
+// JSON itself.
+func rawText(raw json.RawMessage) string {
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		return text
+	}
+	var object struct {
+		Message string `json:"message"`
+	}
+	if json.Unmarshal(raw, &object) == nil && object.Message != "" {
+		return object.Message
+	}
+	return string(raw)
+}
+
+func isNull(raw json.RawMessage) bool { return string(raw) == "null" }
+
+// rawNumber parses a JSON number, or a string that spells a number.
+func rawNumber(raw json.RawMessage) (float64, bool) {
+	if len(raw) == 0 {
+		return 0, false
+	}
+	if raw[0] != '"' {
+		return ParseNumber(string(raw))
+	}
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		return 0, false
+	}
+	return ParseNumber(strings.TrimSpace(text))
+}
+
+// rawInteger parses an integral number that fits into an int64.
+func rawInteger(raw json.RawMessage) (int64, bool) {
+	var n int64
+	if json.Unmarshal(raw, &n) == nil && !isNull(raw) {
+		return n, true
+	}
+	v, ok := rawNumber(raw)
+	if !ok {
+		return 0, false
+	}
+	return Integral(v)
+}
+
+// Integral converts v to an int64 if it is integral and fits.
+func Integral(v float64) (int64, bool) {
+	if v != math.Trunc(v) || v < -(1<<63) || v >= 1<<63 {
+		return 0, false
+	}
+	return int64(v), true
+}
+
+// DecodeObject decodes a line as a JSON object. JSON has no tokens such as NaN and
+// Infinity, but Python and printf write them. They are decoded as strings.
+func DecodeObject(line []byte) (map[string]json.RawMessage, error) {
+	var fields map[string]json.RawMessage
+	err := json.Unmarshal(line, &fields)
+	if err != nil {
+		if quoted, changed := quoteNonFinite(line); changed {
+			err = json.Unmarshal(quoted, &fields)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("not a JSON object: %w", err)
+	}
+	if fields == nil {
+		return nil, errNotRecord // the line is null
+	}
+	return fields, nil
+}
+
+// quoteNonFinite puts quotes around the words that spell NaN or an infinity, except
+// inside strings.
+func quoteNonFinite(line []byte) (quoted []byte, changed bool) {
+	out := make([]byte, 0, len(line)+16)
+	for i := 0; i < len(line); {
+		switch c := line[i]; {
+		case c == '"':
+			end := i + 1
+			for end < len(line) && line[end] != '"' {
+				if line[end] == '\\' {
+					end++
+				}
+				end++
+			}
+			end = min(end+1, len(line))
+			out = append(out, line[i:end]...)
+			i = end
+		case c == '+' || c == '-' || isLetter(c):
+			end := i + 1
+			for end < len(line) && isLetter(line[end]) {
+				end++
+			}
+			word := line[i:end]
+			// Only words that parse as numbers are quoted: not a number's sign, nor true,
+			// false and null.
+			if _, ok := ParseNumber(string(word)); ok {
+				out = append(append(append(out, '"'), word...), '"')
+				changed = true
+			} else {
+				out = append(out, word...)
+			}
+			i = end
+		default:
+			out = append(out, c)
+			i++
+		}
+	}
+	return out, changed
+}
