@@ -15,7 +15,7 @@ import (
 type batchWriter struct {
 	*results.Writer[results.Cursor] // for formats whose lines depend on each other, and for an answer without trials
 
-	aims  results.Aims
+	aims  results.Objectives
 	lines func(b *columns.Batch, now time.Time, first bool) lines // nil if lines depend on each other
 	queue chan chan lines
 	begun bool
@@ -36,7 +36,7 @@ type lines struct {
 const waitingBatches = 16
 
 // newBatchWriter returns a writer of batches to w. aims are those of the sweeps' files.
-func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, aims results.Aims) (*batchWriter, error) {
+func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, aims results.Objectives) (*batchWriter, error) {
 	rows, err := results.NewWriter(w, format, layout)
 	if err != nil {
 		return nil, err

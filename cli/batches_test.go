@@ -29,7 +29,7 @@ func TestBatchesArePrintedInOrder(t *testing.T) {
 				t.Fatal(err)
 			}
 			batches = append(batches, batch)
-			fields.Observe(batch, results.Aims{})
+			fields.Observe(batch, results.Objectives{})
 		}
 	}
 	for _, format := range results.Formats() {
@@ -44,12 +44,12 @@ func TestBatchesArePrintedInOrder(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, batch := range batches[:n] {
-				err = errors.Join(err, results.WriteBatch(all, results.Aims{}, batch, time.Time{}))
+				err = errors.Join(err, results.WriteBatch(all, results.Objectives{}, batch, time.Time{}))
 			}
 			if err = errors.Join(err, all.Close()); err != nil {
 				t.Fatal(err)
 			}
-			w, err := newBatchWriter(&got, format, results.Layout{Columns: list}, results.Aims{})
+			w, err := newBatchWriter(&got, format, results.Layout{Columns: list}, results.Objectives{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -63,7 +63,7 @@ func TestBatchesArePrintedInOrder(t *testing.T) {
 			}
 		}
 	}
-	w, err := newBatchWriter(closedPipe{}, results.CSV, results.Layout{}, results.Aims{})
+	w, err := newBatchWriter(closedPipe{}, results.CSV, results.Layout{}, results.Objectives{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 // bestTrial is the best trial of a sweep among those that have finished. If no trial keeps the limits on results, it is the one
 // that breaks them by the least.
 type bestTrial struct {
-	aims      results.Aims
+	aims      results.Objectives
 	objective sweeps.Objective // without a name: the sweep has none, or several
 	names     []string         // the parameters that vary
 	trial     *sweeps.Trial    // nil if there is none yet

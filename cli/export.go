@@ -117,12 +117,12 @@ func (a *app) toMLflow(ctx context.Context, s *export.Source, address string) (e
 }
 
 // marksOf returns what people noted about the trials of a sweep.
-func (a *app) marksOf(ctx context.Context, cl *home.Client, of *subject) (map[int64]sweeps.Mark, error) {
-	marks := map[int64]sweeps.Mark{}
+func (a *app) marksOf(ctx context.Context, cl *home.Client, of *subject) (map[int64]sweeps.Annotation, error) {
+	marks := map[int64]sweeps.Annotation{}
 	_, _, err := cl.QueryColumns(ctx, of.question(results.Question{Where: `tags != [] or note != ""`}, "index, tags, note"), func(_ sweeps.TrialNames, b *columns.Batch) error {
-		return results.EachRow(results.Aims{}, b, now(), func(c results.Cursor) bool {
+		return results.EachRow(results.Objectives{}, b, now(), func(c results.Cursor) bool {
 			row := c.Row()
-			marks[row.Index] = sweeps.Mark{Tags: row.Tags, Note: row.Note}
+			marks[row.Index] = sweeps.Annotation{Tags: row.Tags, Note: row.Note}
 			return true
 		})
 	})

@@ -43,7 +43,7 @@ func (a *app) watchMachine(ctx context.Context, s *home.Server, sweep runTarget,
 					return
 				}
 			}
-			what, stuck := s.Coordinator.Obstacle()
+			what, stuck := s.Coordinator.HealthProblem()
 			switch {
 			case what != "" && said == "":
 				a.note("waiting: %s (the sweep goes on when there is room)", oneLine(errors.New(what)))

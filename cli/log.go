@@ -48,12 +48,12 @@ func (a *app) log(ctx context.Context, sweep string, most int, asJSON bool) erro
 		return err
 	}
 	defer cl.Close()
-	acts, err := cl.Acts(ctx, sweep, most)
+	acts, err := cl.AuditLog(ctx, sweep, most)
 	if err != nil {
 		return err
 	}
 	if asJSON {
-		return jsonLines(a, acts, results.FromAct)
+		return jsonLines(a, acts, results.FromAuditEntry)
 	}
 	if len(acts) == 0 {
 		a.note("no acts are recorded")
@@ -68,7 +68,7 @@ func (a *app) log(ctx context.Context, sweep string, most int, asJSON bool) erro
 
 // lastAct describes the latest act on a sweep; empty if there is none.
 func lastAct(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
-	acts, err := cl.Acts(ctx, string(id), 1)
+	acts, err := cl.AuditLog(ctx, string(id), 1)
 	if err != nil || len(acts) == 0 || acts[0].Verb == "submit" { // status shows who submitted the sweep, and when
 		return ""
 	}

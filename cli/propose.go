@@ -233,7 +233,7 @@ func (a *app) aim(ctx context.Context, cl *home.Client, f *sweepFile, p *sweeps.
 		return false
 	}
 	slices.SortStableFunc(printed, func(a, b string) int {
-		return strings.Compare(string(sweeps.UsualGoal(b)), string(sweeps.UsualGoal(a)))
+		return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
 	}) // results first
 	o := sweeps.LikelyObjective(printed)
 	if o.Name == "" {

@@ -117,7 +117,7 @@ func (a *app) reported(ctx context.Context, cl *home.Client, name, where string,
 		return s, err
 	}
 	s.Records = recordsOf(ctx, cl, st)
-	s.Used = func(trials []int64) ([]sweeps.Used, error) {
+	s.Used = func(trials []int64) ([]sweeps.ResourceUsage, error) {
 		points := map[int64][]sweeps.Point{}
 		err := cl.Curves(ctx, string(st.ID), sweeps.UsagePrefix, trials, 0, func(p wire.SeriesPiece) bool {
 			points[p.Index] = append(points[p.Index], p.Points...)
@@ -126,7 +126,7 @@ func (a *app) reported(ctx context.Context, cl *home.Client, name, where string,
 		if errors.Is(err, sweeps.ErrNotFound) {
 			return nil, nil // nothing was measured
 		}
-		var used []sweeps.Used
+		var used []sweeps.ResourceUsage
 		for _, list := range points {
 			used = append(used, sweeps.UsedBy(list))
 		}

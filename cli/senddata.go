@@ -40,14 +40,14 @@ func (f *sweepFile) lookAtData() (list []dataFolder, err error) {
 		if clean == "." || strings.HasPrefix(f.workDir+string(filepath.Separator), filepath.Join(f.workDir, clean)+string(filepath.Separator)) {
 			return nil, f.spec.ErrorAt("data", "data %s: the program runs in this folder: keep the data in a folder of its own, and name that", name)
 		}
-		folder, err := chunk.Look(filepath.Join(f.workDir, clean))
+		folder, err := chunk.Scan(filepath.Join(f.workDir, clean))
 		if errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "the link") {
 			return nil, f.spec.ErrorAt("data", "data %s: no such file or folder in %s", name, f.workDir)
 		}
 		if err != nil {
 			return nil, f.spec.ErrorAt("data", "data %s: %s", name, oneLine(err))
 		}
-		d := sweeps.Data{Path: clean, File: folder.File, Stamp: folder.Stamp(), Size: folder.Size(), Files: folder.Files()}
+		d := sweeps.Data{Path: clean, File: folder.File, Stamp: folder.Fingerprint(), Size: folder.Size(), Files: folder.Files()}
 		list = append(list, dataFolder{d, folder})
 	}
 	f.data = list

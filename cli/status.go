@@ -130,7 +130,7 @@ func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fi
 	if err != nil {
 		return ""
 	}
-	d := results.Digest{Counts: st.Counts}
+	d := results.Summary{Counts: st.Counts}
 	for _, g := range groups.Groups {
 		d.Over += int64(g.Aggregates[0])
 		d.Broken = append(d.Broken, results.Broken{Limit: sweeps.FormatValue(g.By["breaks"]), Trials: int64(g.Aggregates[0])})
@@ -284,11 +284,11 @@ func (a *app) sparks(ctx context.Context, cl *home.Client, st *sweeps.SweepStatu
 	name := results.CurveName(file.Objective.Name)
 	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "running"`, Sort: "index", Show: "index, " + name, Limit: maxSparks}
 	_, _, _ = cl.QueryColumns(ctx, q, func(n sweeps.TrialNames, b *columns.Batch) error {
-		column, err := results.ParseColumns(name, results.FieldsTold(n, results.Aims{}))
+		column, err := results.ParseColumns(name, results.FieldsTold(n, results.Objectives{}))
 		if err != nil {
 			return err
 		}
-		return results.EachRow(results.Aims{}, b, now(), func(c results.Cursor) bool {
+		return results.EachRow(results.Objectives{}, b, now(), func(c results.Cursor) bool {
 			if curve := column[0].Text(c); curve != "" {
 				curves[c.Index] = curve
 			}

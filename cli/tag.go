@@ -61,7 +61,7 @@ dashboard. results finds the trials with --where '"paper" in tags' and --where '
 					return fmt.Errorf("%w: no trial of %s matches --where '%s', so none was tagged", sweeps.ErrNotFound, sweep, where)
 				}
 			}
-			m := sweeps.Marking{Sweep: sweeps.SweepID(sweep), Indices: indices, Add: args[words:]}
+			m := sweeps.AnnotationChange{Sweep: sweeps.SweepID(sweep), Indices: indices, Add: args[words:]}
 			if remove {
 				m.Add, m.Remove = nil, m.Add
 			}
@@ -71,7 +71,7 @@ dashboard. results finds the trials with --where '"paper" in tags' and --where '
 			if err := m.Check(); err != nil {
 				return fmt.Errorf("tag: %w", err)
 			}
-			if err := cl.Mark(cmd.Context(), m); err != nil {
+			if err := cl.Annotate(cmd.Context(), m); err != nil {
 				return err
 			}
 			fmt.Fprintf(a.stdout, "%s: %s\n", sweep, m)

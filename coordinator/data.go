@@ -88,7 +88,7 @@ func (c *Coordinator) FindData(id sweeps.SweepID, d sweeps.Data) (found FoundDat
 		}
 	}
 	if need > 0 && d.Source != "" {
-		if folder, err := m.On(d.Source); err == nil && folder.Stamp() == d.Stamp {
+		if folder, err := m.On(d.Source); err == nil && folder.Fingerprint() == d.Stamp {
 			k.addSource(d, m)
 			return FoundData{Known: true, HasSource: true}, nil
 		}

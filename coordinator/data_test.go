@@ -28,11 +28,11 @@ func newFaces(t *testing.T, texts ...string) faces {
 	for i, text := range texts {
 		must(t, os.WriteFile(filepath.Join(f.dir, string(rune('a'+i))), []byte(strings.Repeat(text, 5<<20)), 0o644)) // large files have pieces of their own
 	}
-	folder, err := chunk.Look(f.dir)
+	folder, err := chunk.Scan(f.dir)
 	must(t, err)
 	f.manifest, err = folder.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
 	must(t, err)
-	f.Data = sweeps.Data{Path: "faces", Digest: chunk.Digest(f.manifest.Encode()), Stamp: folder.Stamp()}
+	f.Data = sweeps.Data{Path: "faces", Digest: chunk.Digest(f.manifest.Encode()), Stamp: folder.Fingerprint()}
 	return f
 }
 

@@ -11,13 +11,13 @@ import (
 // lookInterval is the shortest time between two looks at the disk.
 const lookInterval = time.Second
 
-// look tells the dispatcher when the disk has become full, or has room again.
-func (c *Coordinator) look(state *dispatch.State, now time.Time) {
+// checkDisk tells the dispatcher when the disk has become full, or has room again.
+func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
 	if c.cfg.DiskFull == nil {
 		return
 	}
-	if now.Sub(c.looked) >= lookInterval || now.Before(c.looked) {
-		c.looked, c.full = now, c.cfg.DiskFull()
+	if now.Sub(c.diskChecked) >= lookInterval || now.Before(c.diskChecked) {
+		c.diskChecked, c.full = now, c.cfg.DiskFull()
 	}
 	was := state.Halted()
 	if c.full == was {
@@ -32,8 +32,8 @@ func (c *Coordinator) look(state *dispatch.State, now time.Time) {
 	_ = state.Step(now, dispatch.Halt{Reason: c.full}) // no caller waits for an answer
 }
 
-// trouble records what keeps the coordinator from working.
-type trouble struct {
+// health records what keeps the coordinator from working.
+type health struct {
 	mu     sync.Mutex
 	halted string    // why the dispatcher is halted; empty if it is not
 	idle   bool      // no worker holds a trial
@@ -46,11 +46,11 @@ type trouble struct {
 // this.
 const recent = 10 * time.Second
 
-// Obstacle returns what keeps the coordinator from going on: a disk below its reserve, or a disk that cannot be
+// HealthProblem returns what keeps the coordinator from going on: a disk below its reserve, or a disk that cannot be
 // written. The text is empty if there is no obstacle. stuck says that running trials do not progress either: none runs,
 // or their reports cannot be recorded.
-func (c *Coordinator) Obstacle() (what string, stuck bool) {
-	t := &c.trouble
+func (c *Coordinator) HealthProblem() (what string, stuck bool) {
+	t := &c.health
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -70,7 +70,7 @@ func (c *Coordinator) Disk() (free, total int64) {
 	return c.cfg.Blobs.Space()
 }
 
-func (t *trouble) note(halted string, idle bool) {
+func (t *health) note(halted string, idle bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.halted, t.idle = halted, idle
@@ -79,7 +79,7 @@ func (t *trouble) note(halted string, idle bool) {
 // cannotWrite records that a write failed, and logs it. The same error is logged at most once a minute, because failed
 // writes are retried every few seconds.
 func (c *Coordinator) cannotWrite(ctx context.Context, what string, err error) {
-	t := &c.trouble
+	t := &c.health
 	now := c.cfg.Now()
 	t.mu.Lock()
 	again := t.failed != nil && t.failed.Error() == err.Error() && now.Sub(t.logged) < time.Minute

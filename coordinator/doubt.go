@@ -11,8 +11,8 @@ import (
 	"swath/sweeps/columns"
 )
 
-// doubt is what the output of a sweep's first trials says about its objective.
-type doubt struct {
+// objectiveAmbiguity is what the output of a sweep's first trials says about its objective.
+type objectiveAmbiguity struct {
 	trials int64 // that had finished
 	mayBe  []sweeps.Reading
 }
@@ -21,7 +21,7 @@ type doubt struct {
 // the program reports the objective, or if a rule says where it is printed. While the sweep goes on, the output is read each time that
 // four times as many trials have finished.
 func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
-	known, _ := c.doubts.Get(sw.ID)
+	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
 	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
 		return known.mayBe
@@ -41,8 +41,8 @@ func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
 		c.cfg.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
 	}
-	known = doubt{finished, objective.Doubt(metric.Name, metric.Goal, trials)}
-	c.doubts.Put(sw.ID, known)
+	known = objectiveAmbiguity{finished, objective.Candidates(metric.Name, metric.Goal, trials)}
+	c.ambiguities.Put(sw.ID, known)
 	return known.mayBe
 }
 

@@ -16,7 +16,7 @@ func TestThinKeepsWhatIsSeen(t *testing.T) {
 	points[31_415].Value = 7 // a spike of one step
 	points[60_000].Value = math.NaN()
 	points = append(points, sweeps.Point{Metric: "short", Step: 1, Value: 2}, sweeps.Point{Metric: "short", Step: 2, Value: 3})
-	got := Thin(slices.Values(points), 400)
+	got := Downsample(slices.Values(points), 400)
 	if len(got) < 202 || len(got) > 402 {
 		t.Errorf("%d points are left of %d, want 200 to 400 and the short series", len(got), len(points))
 	}
@@ -43,7 +43,7 @@ func TestThinHoldsLittle(t *testing.T) {
 		"one step":               func(int) int64 { return 0 },
 		"a dense beginning":      func(i int) int64 { return int64(max(i/1000, 100*(i-99_000))) },
 	} {
-		got := Thin(func(yield func(sweeps.Point) bool) {
+		got := Downsample(func(yield func(sweeps.Point) bool) {
 			for i := range 100_000 {
 				if !yield(sweeps.Point{Metric: "loss", Step: step(i), Value: float64(i)}) {
 					return

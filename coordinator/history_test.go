@@ -15,15 +15,15 @@ import (
 // where a session told that once; and status of a program that was changed meanwhile.
 func TestExplainTellsOfAllAttempts(t *testing.T) {
 	bubble(t, func(w *world) {
-		old := &sweeps.Run{
+		old := &sweeps.Provenance{
 			ID: "r1", Command: []string{"python3", "train.py", "${args}", "--out=${index}"}, Program: "/usr/bin/python3", Dir: "/w", Host: "box", Code: "aaaa",
 			Commit: "0123456789abcdef", Dirty: true, GPUs: []string{"H100 (GPU-a)"},
 		}
-		brief := &sweeps.Run{ID: "r1"}
-		edited := &sweeps.Run{ID: "r2", Command: []string{"true", "${x}"}, Program: "/bin/true", Dir: "/w", Host: "box", Code: "bbbb edited"}
+		brief := &sweeps.Provenance{ID: "r1"}
+		edited := &sweeps.Provenance{ID: "r2", Command: []string{"true", "${x}"}, Program: "/bin/true", Dir: "/w", Host: "box", Code: "bbbb edited"}
 		a := w.connect("a", 1)
 		w.submit("s", 1, "retries: 3")
-		for i, run := range []*sweeps.Run{old, brief, edited} {
+		for i, run := range []*sweeps.Provenance{old, brief, edited} {
 			ref := at("s", 0, i+1)
 			a.Started(ref, 0, run)
 			synctest.Wait()

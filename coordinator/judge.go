@@ -12,20 +12,20 @@ import (
 	"swath/sweeps/search"
 )
 
-// judges decide on early stops while points are recorded. They belong to the ingest loop.
-type judges map[sweeps.SweepID]*judged
+// earlyStoppers decide on early stops while points are recorded. They belong to the ingest loop.
+type earlyStoppers map[sweeps.SweepID]*earlyStopper
 
-// judged is a sweep with a rule for early stopping or a target; nil for any other sweep.
-type judged struct {
-	search.Judge // nil where every trial may run to its end
-	target       *float64
-	objective    sweeps.Objective
-	limits       sweeps.Limits          // that a trial must keep in order to reach the target
-	attempts     map[int64]seen         // by the index of the trial
-	reached      map[int64]string       // trials that reached the target, perhaps without keeping the limits
-	last         map[lastKey]float64    // the last values of metrics with a limit
-	judged       map[int64]sweeps.Point // the last value of each trial that its Judge got
-	lengths      lengths
+// earlyStopper is a sweep with a rule for early stopping or a target; nil for any other sweep.
+type earlyStopper struct {
+	search.Pruner // nil where every trial may run to its end
+	target        *float64
+	objective     sweeps.Objective
+	limits        sweeps.Limits          // that a trial must keep in order to reach the target
+	attempts      map[int64]seen         // by the index of the trial
+	reached       map[int64]string       // trials that reached the target, perhaps without keeping the limits
+	last          map[lastKey]float64    // the last values of metrics with a limit
+	judged        map[int64]sweeps.Point // the last value of each trial that its Judge got
+	lengths       lengths
 }
 
 // lengths tracks how many values each trial has reported, in order to recognize the end of a training.
@@ -67,9 +67,9 @@ type seen struct {
 func (c *Coordinator) addJudges(batches []Batch) {
 	for _, b := range batches {
 		if _, edited := c.edited.LoadAndDelete(b.Ref.Sweep); edited {
-			delete(c.judges, b.Ref.Sweep)
+			delete(c.earlyStoppers, b.Ref.Sweep)
 		}
-		if _, known := c.judges[b.Ref.Sweep]; known {
+		if _, known := c.earlyStoppers[b.Ref.Sweep]; known {
 			continue
 		}
 		j, err := c.newJudge(b.Ref.Sweep)
@@ -78,22 +78,22 @@ func (c *Coordinator) addJudges(batches []Batch) {
 			continue
 		}
 		c.dropJudges()
-		c.judges[b.Ref.Sweep] = j
+		c.earlyStoppers[b.Ref.Sweep] = j
 	}
 }
 
 // dropJudges forgets the judges of sweeps that have ended.
 func (c *Coordinator) dropJudges() {
-	for id := range c.judges {
+	for id := range c.earlyStoppers {
 		if sw, err := c.store.Sweep(string(id)); isNotFound(err) || err == nil && sw.State.Terminal() {
-			delete(c.judges, id)
+			delete(c.earlyStoppers, id)
 		}
 	}
 }
 
 // newJudge creates the judge of a sweep and feeds it the values that are already recorded. Errors are those of the
 // store.
-func (c *Coordinator) newJudge(id sweeps.SweepID) (*judged, error) {
+func (c *Coordinator) newJudge(id sweeps.SweepID) (*earlyStopper, error) {
 	sw, err := c.store.Sweep(string(id))
 	if isNotFound(err) {
 		return nil, nil // it was removed
@@ -105,14 +105,14 @@ func (c *Coordinator) newJudge(id sweeps.SweepID) (*judged, error) {
 	if err != nil || l.spec.EarlyStop == nil && l.spec.Target == nil {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
-	j := &judged{target: l.spec.Target, objective: l.spec.Objective, attempts: map[int64]seen{}}
+	j := &earlyStopper{target: l.spec.Target, objective: l.spec.Objective, attempts: map[int64]seen{}}
 	if j.target != nil {
 		j.limits, j.reached, j.last = l.spec.Limits, map[int64]string{}, map[lastKey]float64{}
 	}
 	if l.spec.EarlyStop == nil {
 		return j, nil
 	}
-	j.Judge = l.spec.EarlyStop.Judge()
+	j.Pruner = l.spec.EarlyStop.NewPruner()
 	trials, err := c.rows(id)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (c *Coordinator) newJudge(id sweeps.SweepID) (*judged, error) {
 }
 
 // judgedPoints reads the recorded points of the metrics that a judge takes.
-func (c *Coordinator) judgedPoints(j *judged, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
+func (c *Coordinator) judgedPoints(j *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
 	metrics := []string{j.objective.Name}
 	for _, l := range j.limits {
 		if !slices.Contains(metrics, l.Metric) {
@@ -145,11 +145,11 @@ func (c *Coordinator) judgedPoints(j *judged, ref sweeps.AttemptRef) (points []s
 	return points, err
 }
 
-// judge passes the points that were just recorded to the judges of their sweeps. It ends sweeps that have found enough,
+// checkEarlyStopping passes the points that were just recorded to the judges of their sweeps. It ends sweeps that have found enough,
 // and returns the attempts to stop. next is how many points each attempt now has.
-func (c *Coordinator) judge(batches []Batch, next []int64) (stops []dispatch.EndEarly) {
+func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops []dispatch.EndEarly) {
 	for i, b := range batches {
-		j := c.judges[b.Ref.Sweep]
+		j := c.earlyStoppers[b.Ref.Sweep]
 		if j == nil || next[i] < b.First+int64(len(b.Points)) {
 			continue // a gap: nothing was recorded
 		}
@@ -183,7 +183,7 @@ func (c *Coordinator) judge(batches []Batch, next []int64) (stops []dispatch.End
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
 		if enough != "" {
-			c.post(dispatch.Suffice{Sweep: b.Ref.Sweep, Why: enough})
+			c.enqueue(dispatch.TargetReached{Sweep: b.Ref.Sweep, Why: enough})
 		}
 	}
 	return stops
@@ -191,7 +191,7 @@ func (c *Coordinator) judge(batches []Batch, next []int64) (stops []dispatch.End
 
 // atEnd reports whether a trial that a rule wants to stop has finished its training anyway. The ingest loop is not told when trials
 // end, so atEnd reads the records of the trials of the same length. If that fails, the trial keeps running until its next value.
-func (c *Coordinator) atEnd(j *judged, trial sweeps.TrialKey) bool {
+func (c *Coordinator) atEnd(j *earlyStopper, trial sweeps.TrialKey) bool {
 	l := &j.lengths
 	if l.result[trial.Index] {
 		return true
@@ -219,12 +219,12 @@ func (c *Coordinator) atEnd(j *judged, trial sweeps.TrialKey) bool {
 }
 
 // restart forgets the values of a trial.
-func (j *judged) restart(trial int64) {
+func (j *earlyStopper) restart(trial int64) {
 	j.lengths.set(trial, 0)
 	delete(j.lengths.result, trial)
 	delete(j.reached, trial)
 	delete(j.judged, trial)
-	if j.Judge != nil {
+	if j.Pruner != nil {
 		j.Restart(trial)
 	}
 }
@@ -232,7 +232,7 @@ func (j *judged) restart(trial int64) {
 // take feeds the judge further points of a trial. It returns why the trial should be stopped, and why the sweep needs
 // no more trials; both are empty to go on. The first value that meets a rule decides, however many points come
 // together.
-func (j *judged) take(trial int64, points []sweeps.Point) (stop, enough string) {
+func (j *earlyStopper) take(trial int64, points []sweeps.Point) (stop, enough string) {
 	if j.judged == nil {
 		j.judged = map[int64]sweeps.Point{}
 	}
@@ -261,7 +261,7 @@ func (j *judged) take(trial int64, points []sweeps.Point) (stop, enough string) 
 		last, has := j.judged[trial]
 		isRepeated := has && search.Repeats(p, last)
 		hasResult = p.Result // with its result the trial ends by itself
-		if j.Judge != nil && !isRepeated && !p.Result {
+		if j.Pruner != nil && !isRepeated && !p.Result {
 			j.judged[trial] = p
 			count++
 			if v := j.Report(trial, j.objective.Goal.Cost(p.Value)); stop == "" {
@@ -275,7 +275,7 @@ func (j *judged) take(trial int64, points []sweeps.Point) (stop, enough string) 
 }
 
 // keeping says that a trial reached the target, if it keeps the limits on results.
-func (j *judged) keeping(trial int64) string {
+func (j *earlyStopper) keeping(trial int64) string {
 	value := func(metric string) float64 {
 		if v, has := j.last[lastKey{trial, metric}]; has {
 			return v

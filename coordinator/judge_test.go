@@ -20,7 +20,7 @@ func (r *remembers) Report(_ int64, value float64) search.Verdict {
 // A running mean decides nothing: neither that the trial lags behind nor that the target is reached.
 func TestJudgeWaitsForAFullBar(t *testing.T) {
 	judge, target := &remembers{}, 0.2
-	j := &judged{Judge: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
+	j := &earlyStopper{Pruner: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
 	if _, enough := j.take(0, []sweeps.Point{{Metric: "loss", Value: 0.1, Partial: true}, {Metric: "loss", Value: 0.3}}); enough != "" || !slices.Equal(judge.values, []float64{0.3}) {
 		t.Errorf("the judge knows %v, and says %q", judge.values, enough)
 	}
@@ -30,7 +30,7 @@ func TestJudgeWaitsForAFullBar(t *testing.T) {
 // the metric itself.
 func TestJudgeForgetsWhatDoesNotCount(t *testing.T) {
 	judge := &remembers{}
-	j := &judged{Judge: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
+	j := &earlyStopper{Pruner: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
 	j.take(0, []sweeps.Point{{Metric: "loss", Value: 0.1}, {Metric: "acc", Value: 7, Anew: true}, {Metric: "loss", Value: 0.2}})
 	if !slices.Equal(judge.values, []float64{0.1, 0.2}) {
 		t.Errorf("the judge knows %v, want 0.1 and 0.2", judge.values)
@@ -44,7 +44,7 @@ func TestJudgeForgetsWhatDoesNotCount(t *testing.T) {
 // Each process of a trial on several GPUs may print the value of each epoch. These are no further epochs.
 func TestJudgeCountsAStepOnce(t *testing.T) {
 	judge := &remembers{}
-	j := &judged{Judge: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
+	j := &earlyStopper{Pruner: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
 	for step := range int64(3) {
 		for range 4 {
 			j.take(0, []sweeps.Point{{Metric: "loss", Step: step, Value: float64(9 - step)}})
@@ -58,7 +58,7 @@ func TestJudgeCountsAStepOnce(t *testing.T) {
 // A trial that has its result is not stopped any more, but its result may reach the target.
 func TestJudgeLeavesAResultAlone(t *testing.T) {
 	judge, target := &remembers{}, 0.2
-	j := &judged{Judge: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}, reached: map[int64]string{}}
+	j := &earlyStopper{Pruner: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}, reached: map[int64]string{}}
 	_, enough := j.take(0, []sweeps.Point{{Metric: "loss", Step: 1, Value: 0.5}, {Metric: "loss", Step: 2, Value: 0.1, Result: true}})
 	if !slices.Equal(judge.values, []float64{0.5}) || enough == "" {
 		t.Errorf("the judge knows %v, and says %q", judge.values, enough)
@@ -68,7 +68,7 @@ func TestJudgeLeavesAResultAlone(t *testing.T) {
 // A trial reaches the target once it keeps the limits on results, too, whichever metric comes last.
 func TestJudgeTargetWithLimits(t *testing.T) {
 	target := 0.2
-	j := &judged{
+	j := &earlyStopper{
 		target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, limits: sweeps.Limits{{Metric: "ms", Bound: 10}},
 		reached: map[int64]string{}, last: map[lastKey]float64{},
 	}

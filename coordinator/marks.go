@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// Mark changes the tags and notes of trials that were started. m.Sweep may also be the sweep's name.
-func (c *Coordinator) Mark(ctx context.Context, m sweeps.Marking) error {
+// Annotate changes the tags and notes of trials that were started. m.Sweep may also be the sweep's name.
+func (c *Coordinator) Annotate(ctx context.Context, m sweeps.AnnotationChange) error {
 	if err := m.Check(); err != nil {
 		return err
 	}
@@ -29,13 +29,13 @@ func (c *Coordinator) Mark(ctx context.Context, m sweeps.Marking) error {
 			return err
 		}
 	}
-	act := &sweeps.Act{Verb: "tag", Sweep: sw.ID, Of: sw.Name, Detail: m.String()}
+	act := &sweeps.AuditEntry{Verb: "tag", Sweep: sw.ID, Of: sw.Name, Detail: m.String()}
 	return c.request(ctx, request{act: act, mark: &m}.personal(ctx))
 }
 
-// Marks returns what people noted about the trials of a sweep, by index.
-func (c *Coordinator) Marks(id sweeps.SweepID) (map[int64]sweeps.Mark, error) {
-	marks, err := c.store.Marks(id)
+// Annotations returns what people noted about the trials of a sweep, by index.
+func (c *Coordinator) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error) {
+	marks, err := c.store.Annotations(id)
 	if err != nil {
 		return nil, fmt.Errorf("read the tags of sweep %s: %w", id, err)
 	}

@@ -22,7 +22,7 @@ func TestPanicInAQueryOfTheLoopFailsOnlyThatQuery(t *testing.T) {
 		{ask: func(*dispatch.State) { _ = workers[0] }, reply: make(chan error, 1)},
 		{ask: func(*dispatch.State) { answered = true }, reply: make(chan error, 1)},
 	}
-	if _, err := c.turn(context.Background(), dispatch.New(c.cfg.Dispatch), batch); err != nil {
+	if _, err := c.processBatch(context.Background(), dispatch.New(c.cfg.Dispatch), batch); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-batch[0].reply; err == nil || !strings.Contains(err.Error(), "index out of range") {

@@ -22,7 +22,7 @@ func (c *Coordinator) People(ctx context.Context, span string) ([]sweeps.PersonU
 	}
 	using := map[string]*sweeps.PersonUsage{}
 	since, _ := time.ParseInLocation(time.DateOnly, first, now.Location()) // the zero time for all days
-	if err := c.ask(ctx, func(s *dispatch.State) { using = s.Using(now, since) }); err != nil && !errors.Is(err, errNotRunning) {
+	if err := c.inLoop(ctx, func(s *dispatch.State) { using = s.Using(now, since) }); err != nil && !errors.Is(err, errNotRunning) {
 		return nil, err
 	}
 	days, err := c.store.People(first)

@@ -27,11 +27,11 @@ type Store interface {
 	Cordoned() ([]dispatch.Cordoned, error)
 	// People returns what people used from a day on, by day, then person.
 	People(from string) ([]sweeps.PersonDay, error)
-	// Acts returns the acts for which which is true, the latest first, at most most of them; 0 for no bound. The store keeps
+	// AuditLog returns the acts for which which is true, the latest first, at most most of them; 0 for no bound. The store keeps
 	// the latest MaxActs. which must not call the store.
-	Acts(which func(sweeps.Act) bool, most int) ([]sweeps.Act, error)
-	// Marks returns the tags and notes of the sweep's trials, by index; none for a sweep that does not exist.
-	Marks(id sweeps.SweepID) (map[int64]sweeps.Mark, error)
+	AuditLog(which func(sweeps.AuditEntry) bool, most int) ([]sweeps.AuditEntry, error)
+	// Annotations returns the tags and notes of the sweep's trials, by index; none for a sweep that does not exist.
+	Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error)
 	// Trials calls fn for the sweep's rows in order of index, from the index `from`
 	// on, until fn returns false. Only trials that were started have rows. The
 	// trials may be kept. fn must not call the store.

@@ -23,7 +23,7 @@ type preparation struct {
 // Preparing says, in a sentence, what an attempt waits for before its process starts; empty if it waits no longer.
 func (s *Session) Preparing(ref sweeps.AttemptRef, what string) {
 	if waits := what != ""; waits != (s.c.preparing.find(ref.TrialKey) != "") { // the rest is progress
-		s.c.post(dispatch.Preparing{Worker: s.worker, Ref: ref, Waits: waits})
+		s.c.enqueue(dispatch.Preparing{Worker: s.worker, Ref: ref, Waits: waits})
 	}
 	p := &s.c.preparing
 	p.mu.Lock()

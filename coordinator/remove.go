@@ -23,7 +23,7 @@ func (c *Coordinator) Remove(ctx context.Context, nameOrID string) (*sweeps.Swee
 	if !sw.State.Terminal() {
 		return nil, fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, sw.Name, sw.State)
 	}
-	if err := c.do(ctx, dispatch.Remove{Sweep: sw.ID}); err != nil {
+	if err := c.apply(ctx, dispatch.Remove{Sweep: sw.ID}); err != nil {
 		return nil, err
 	}
 	c.cfg.Log.Info("sweep removed", "sweep", sw.Name, "id", sw.ID)

@@ -60,8 +60,8 @@ func (c *Coordinator) Restore(ctx context.Context, backup, nameOrID, name string
 		return nil, asOf, err
 	}
 	detail := "from the backup of " + asOf.Local().Format(time.DateTime)
-	if err = c.bringBack(saved); err == nil {
-		err = c.request(ctx, request{event: dispatch.Import{Sweep: sw, Returns: true}, act: &sweeps.Act{Verb: "restore", Sweep: sw.ID, Of: sw.Name, Detail: detail}}.personal(ctx))
+	if err = c.restoreSweep(saved); err == nil {
+		err = c.request(ctx, request{event: dispatch.Import{Sweep: sw, Returns: true}, act: &sweeps.AuditEntry{Verb: "restore", Sweep: sw.ID, Of: sw.Name, Detail: detail}}.personal(ctx))
 	}
 	if err != nil {
 		if _, found := c.store.Sweep(string(sw.ID)); isNotFound(found) && ctx.Err() == nil {
@@ -75,8 +75,8 @@ func (c *Coordinator) Restore(ctx context.Context, backup, nameOrID, name string
 	return st, asOf, err
 }
 
-// bringBack copies what a sweep has besides its record, and the files that it names. Its record is changed to that of a sweep that has ended.
-func (c *Coordinator) bringBack(saved Saved) error {
+// restoreSweep copies what a sweep has besides its record, and the files that it names. Its record is changed to that of a sweep that has ended.
+func (c *Coordinator) restoreSweep(saved Saved) error {
 	sw := saved.Sweep()
 	ended := sw.State.Terminal()
 	if !ended {
@@ -103,7 +103,7 @@ func (c *Coordinator) bringBack(saved Saved) error {
 	return c.blobs.bringBack(saved, owners)
 }
 
-// bringBack brings the files back that a sweep and its trials name, as far as the backup has them.
+// restoreSweep brings the files back that a sweep and its trials name, as far as the backup has them.
 func (k *blobs) bringBack(saved Saved, owners dispatch.Changes) error {
 	if k.store == nil {
 		return nil

@@ -176,7 +176,7 @@ func TestNoRoom(t *testing.T) {
 		full.Store("the disk has 3 MiB left")
 		m.Started(at("s", 0, 1), 0, nil)
 		wait()
-		if what, stuck := c.Obstacle(); what != full.Load() || stuck {
+		if what, stuck := c.HealthProblem(); what != full.Load() || stuck {
 			t.Errorf("obstacle %q, stuck %v, and a trial runs", what, stuck)
 		}
 		if err := m.Exited(at("s", 0, 1), sweeps.Outcome{Class: sweeps.ClassOK}, 0, 0, nil); err != nil {
@@ -199,7 +199,7 @@ func TestNoRoom(t *testing.T) {
 		if _, err := c.Submit(ctx, submission("t", 1, "")); err == nil || !strings.Contains(err.Error(), full.Load().(string)) {
 			t.Errorf("submit: %v", err)
 		}
-		if what, stuck := c.Obstacle(); what != full.Load() || !stuck {
+		if what, stuck := c.HealthProblem(); what != full.Load() || !stuck {
 			t.Errorf("obstacle %q, stuck %v", what, stuck)
 		}
 		full.Store("")
@@ -207,7 +207,7 @@ func TestNoRoom(t *testing.T) {
 		if got := counts(); got != (sweeps.Counts{Finished: 1, Running: 1}) {
 			t.Errorf("trials: %+v", got)
 		}
-		if what, _ := c.Obstacle(); what != "" {
+		if what, _ := c.HealthProblem(); what != "" {
 			t.Errorf("obstacle %q", what)
 		}
 		m.Close()

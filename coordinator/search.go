@@ -26,7 +26,7 @@ func (c *Coordinator) propose(ctx context.Context, q dispatch.Propose) {
 	for {
 		planned, err := c.proposal(q)
 		if failed := (*storeError)(nil); !errors.As(err, &failed) {
-			c.post(dispatch.Proposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question, Trial: planned, Err: err})
+			c.enqueue(dispatch.Proposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question, Trial: planned, Err: err})
 			return
 		}
 		c.cfg.Log.Error("cannot read the trials of a search: trying again", "sweep", q.Sweep, "err", err)

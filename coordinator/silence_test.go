@@ -16,7 +16,7 @@ func TestSilentTrials(t *testing.T) {
 		a := w.connect("a", 2)
 		w.submit("s", 2, "retries: 3")
 		for i := range int64(2) {
-			a.Started(at("s", i, 1), 0, &sweeps.Run{ID: "r", Command: []string{"true"}})
+			a.Started(at("s", i, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
 		}
 		says := func(part string) bool {
 			w.T.Helper()

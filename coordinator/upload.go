@@ -64,7 +64,7 @@ func (c *Coordinator) Upload(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt
 	u.record = func(ctx context.Context) error {
 		c.refused.clear(ref.TrialKey)
 		// The context's end is ignored: the checkpoint has arrived, and counts even if the worker has just died.
-		return c.do(context.WithoutCancel(ctx), dispatch.Checkpointed{Worker: worker, Ref: ref, Checkpoint: ckpt, Barred: c.overLimit(ref)})
+		return c.apply(context.WithoutCancel(ctx), dispatch.Checkpointed{Worker: worker, Ref: ref, Checkpoint: ckpt, Barred: c.overLimit(ref)})
 	}
 	noRoom, err := u.begin()
 	if noRoom != "" {

@@ -77,7 +77,7 @@ func (c *Coordinator) advise(sw *sweeps.Sweep) []string {
 		indices = append(indices, i*sw.Dispatched/min(some, sw.Dispatched))
 	}
 	known = advised{ended: sw.Counts.Ended(), at: now}
-	var used []sweeps.Used
+	var used []sweeps.ResourceUsage
 	rows, err := c.store.Rows(sw.ID, indices)
 	for _, t := range rows {
 		if t == nil || t.Attempts() == 0 {

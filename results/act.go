@@ -6,8 +6,8 @@ import (
 	"swath/sweeps"
 )
 
-// Act is what a person did, for programs.
-type Act struct {
+// AuditEntry is what a person did, for programs.
+type AuditEntry struct {
 	Time   time.Time `json:"time"`
 	By     string    `json:"by"`
 	Act    string    `json:"act"`
@@ -16,7 +16,7 @@ type Act struct {
 	Detail string    `json:"detail,omitempty"`
 }
 
-// FromAct returns an act for programs.
-func FromAct(a sweeps.Act) Act {
-	return Act{a.At, a.By, a.Verb, string(a.Sweep), a.Of, a.Detail}
+// FromAuditEntry returns an act for programs.
+func FromAuditEntry(a sweeps.AuditEntry) AuditEntry {
+	return AuditEntry{a.At, a.By, a.Verb, string(a.Sweep), a.Of, a.Detail}
 }

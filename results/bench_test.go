@@ -72,7 +72,7 @@ func BenchmarkQuestions(b *testing.B) {
 // BenchmarkLines prints trials as a coordinator sends them.
 func BenchmarkLines(b *testing.B) {
 	batches := benchBatches(b)
-	aims := Aims{Goals: map[string]sweeps.Goal{"test_accuracy": sweeps.Maximize}}
+	aims := Objectives{Goals: map[string]sweeps.Goal{"test_accuracy": sweeps.Maximize}}
 	var fields Fields
 	fields.Observe(batches[0], aims)
 	for format, list := range map[Format][]Column{CSV: AllColumns(fields), JSONL: nil} {

@@ -24,7 +24,7 @@ type cells struct {
 	first  int64          // index of the batch's first trial
 	dense  bool           // the indices have no gaps
 	turn   int            // number of the batch, counted by move
-	aims   Aims
+	aims   Objectives
 	now    time.Time
 	open   []openColumn
 	next   int // index in open of the column that is probably read next: all rows are read in the same order of columns
@@ -224,12 +224,12 @@ func (c Cursor) stopped() (step int64, is bool) {
 
 // EachRow calls fn with the trials of a batch, in their order, until fn returns false. aims are those of the
 // sweep's file, and now is as in Ask.
-func EachRow(aims Aims, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
+func EachRow(aims Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
 	return EachRowOf(nil, aims, b, now, fn)
 }
 
 // EachRowOf is EachRow for a batch of a sweep's records. The marks of the trials come from the sweep.
-func EachRowOf(sweep *Source, aims Aims, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
+func EachRowOf(sweep *Source, aims Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
 	c := &cells{aims: aims, now: now}
 	c.move(sweep, b)
 	for place := range b.Rows() {

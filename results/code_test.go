@@ -12,7 +12,7 @@ import (
 // of the same name.
 func TestCodeTellsVersionsApart(t *testing.T) {
 	trial := func(code string, params sweeps.Params) Row {
-		return FromTrial(&sweeps.Trial{Params: params, Run: &sweeps.Run{Code: code}}, Aims{}, time.Now())
+		return FromTrial(&sweeps.Trial{Params: params, Run: &sweeps.Provenance{Code: code}}, Objectives{}, time.Now())
 	}
 	has := func(rows ...Row) bool {
 		return slices.ContainsFunc(DefaultColumns(FieldsOf(rows), sweeps.Objective{}), func(c Column) bool { return c.Name() == "code" })

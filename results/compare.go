@@ -79,9 +79,9 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 			return textOrNil(r.of(t.Run))
 		})
 	}
-	each("run", "worker", func(t *sweeps.Trial) any { return textOrNil(FromTrial(t, Aims{}, t.Ended).Worker) })
+	each("run", "worker", func(t *sweeps.Trial) any { return textOrNil(FromTrial(t, Objectives{}, t.Ended).Worker) })
 	each("outcome", "state", func(t *sweeps.Trial) any { return string(t.State.Shown(t.Started)) })
-	each("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(FromTrial(t, Aims{}, t.Ended).Error) })
+	each("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(FromTrial(t, Objectives{}, t.Ended).Error) })
 	each("outcome", "duration_s", func(t *sweeps.Trial) any {
 		if t.Ended.IsZero() {
 			return nil
@@ -108,21 +108,21 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 // runParts are the properties of an attempt's run.
 var runParts = []struct {
 	name string
-	of   func(r *sweeps.Run) string
+	of   func(r *sweeps.Provenance) string
 }{
-	{"code", func(r *sweeps.Run) string { return r.Code }},
-	{"commit", func(r *sweeps.Run) string {
+	{"code", func(r *sweeps.Provenance) string { return r.Code }},
+	{"commit", func(r *sweeps.Provenance) string {
 		if r.Dirty {
 			return r.Commit + " with changes"
 		}
 		return r.Commit
 	}},
-	{"command", func(r *sweeps.Run) string { return strings.Join(r.Command, " ") }},
-	{"program", func(r *sweeps.Run) string { return r.Program }},
-	{"folder", func(r *sweeps.Run) string { return r.Dir }},
-	{"host", func(r *sweeps.Run) string { return r.Host }},
-	{"processor", func(r *sweeps.Run) string { return r.Processor }},
-	{"gpus", func(r *sweeps.Run) string { return strings.Join(r.GPUs, ", ") }},
+	{"command", func(r *sweeps.Provenance) string { return strings.Join(r.Command, " ") }},
+	{"program", func(r *sweeps.Provenance) string { return r.Program }},
+	{"folder", func(r *sweeps.Provenance) string { return r.Dir }},
+	{"host", func(r *sweeps.Provenance) string { return r.Host }},
+	{"processor", func(r *sweeps.Provenance) string { return r.Processor }},
+	{"gpus", func(r *sweeps.Provenance) string { return strings.Join(r.GPUs, ", ") }},
 }
 
 // textOrNil is a text, or nil if it is empty.

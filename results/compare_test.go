@@ -11,7 +11,7 @@ import (
 // Values are compared as they are, not as they are printed: NaN is like NaN, 1 is like 1.0, and a
 // parameter that a trial lacks is a difference.
 func TestCompareTrials(t *testing.T) {
-	trial := func(params sweeps.Params, loss float64, run *sweeps.Run) *sweeps.Trial {
+	trial := func(params sweeps.Params, loss float64, run *sweeps.Provenance) *sweeps.Trial {
 		return &sweeps.Trial{
 			Params: params, State: sweeps.TrialFinished, Run: run, Started: start0, Ended: start0,
 			Metrics: map[string]sweeps.Summary{
@@ -21,8 +21,8 @@ func TestCompareTrials(t *testing.T) {
 		}
 	}
 	c := CompareTrials([]string{"s/0", "s/1"}, []*sweeps.Trial{
-		trial(sweeps.Params{"weight decay": 0.1, "größe": int64(1), "net": map[string]any{"deep": true}}, math.Inf(1), &sweeps.Run{Commit: "aaa", Dirty: true}),
-		trial(sweeps.Params{"weight decay": 0.2, "größe": 1.0, "extra": "x"}, 0.5, &sweeps.Run{Commit: "aaa"}),
+		trial(sweeps.Params{"weight decay": 0.1, "größe": int64(1), "net": map[string]any{"deep": true}}, math.Inf(1), &sweeps.Provenance{Commit: "aaa", Dirty: true}),
+		trial(sweeps.Params{"weight decay": 0.2, "größe": 1.0, "extra": "x"}, 0.5, &sweeps.Provenance{Commit: "aaa"}),
 	}, map[string]sweeps.Goal{"val/loss": sweeps.Minimize})
 	var out bytes.Buffer
 	if err := WriteComparison(&out, c, false, Layout{}); err != nil {

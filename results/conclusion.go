@@ -218,7 +218,7 @@ func (c *Conclusion) tradeoffs() {
 		for _, goal := range c.Goals {
 			v, has := s.Goals[goal.Name]
 			if !has {
-				v = Known(math.NaN())
+				v = NullFloat(math.NaN())
 			}
 			costs[i] = append(costs[i], goal.Goal.Cost(float64(v)))
 		}

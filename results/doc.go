@@ -15,7 +15,7 @@
 //   - A [Writer] prints trials in a [Format].
 //   - A [Setting] has the trials that differ in nothing but the seed. A [Conclusion] is the answer to a sweep: it compares the settings, and
 //     says what each parameter does. All views show it.
-//   - A [Digest] counts the trials of a sweep, and finds the best one; [Dataset.Report] prints all this.
+//   - A [Summary] counts the trials of a sweep, and finds the best one; [Dataset.Report] prints all this.
 //   - A [Sweep], a [Worker] and an [Event] are objects that programs read with --json.
 //
 // # Names

@@ -126,7 +126,7 @@ func (f *Fields) AddObjective(o sweeps.Objective) {
 
 // Observe adds the names that the trials of a batch have, and remembers which parameters vary. aims are those of the
 // sweep's file.
-func (f *Fields) Observe(b *columns.Batch, aims Aims) {
+func (f *Fields) Observe(b *columns.Batch, aims Objectives) {
 	f.rows += b.Rows()
 	f.limited = f.limited || len(aims.Limits) > 0
 	for _, h := range b.Heads() {
@@ -241,7 +241,7 @@ func (f *Fields) Tell() sweeps.TrialNames {
 // FieldsTold restores Fields from the names that Tell returned. They know what a column is and which columns to
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
 // aims are those of the sweeps' files.
-func FieldsTold(n sweeps.TrialNames, aims Aims) Fields {
+func FieldsTold(n sweeps.TrialNames, aims Objectives) Fields {
 	f := Fields{rows: 2, reused: n.Reused, codes: n.Versions, sweeps: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, peaked: map[string]bool{}, values: map[string]oneValue{}, limited: len(aims.Limits) > 0, marked: n.Marked}
 	for _, name := range n.Params {
 		f.params.add(name)

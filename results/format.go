@@ -131,7 +131,7 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 }
 
 // WriteBatch prints the trials of a batch. aims are those of the sweep's file, and now is as in Ask.
-func WriteBatch(w *Writer[Cursor], aims Aims, b *columns.Batch, now time.Time) error {
+func WriteBatch(w *Writer[Cursor], aims Objectives, b *columns.Batch, now time.Time) error {
 	var err error
 	readErr := EachRow(aims, b, now, func(c Cursor) bool {
 		err = w.Write(c)
@@ -142,7 +142,7 @@ func WriteBatch(w *Writer[Cursor], aims Aims, b *columns.Batch, now time.Time) e
 
 // Lines returns what WriteBatch prints for a batch in csv or jsonl. The lines of several batches can be joined:
 // only the first batch begins with csv's header.
-func Lines(format Format, layout Layout, aims Aims, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
+func Lines(format Format, layout Layout, aims Objectives, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
 	layout.headless = !first
 	var text bytes.Buffer
 	w, err := NewWriter(&text, format, layout)

@@ -173,7 +173,7 @@ func (g *grouping) leftOut(trials, unfinished int, lacking []int) (notes []strin
 }
 
 // table computes the aggregates and sorts the groups.
-func (g *grouping) table(all []*gathered, limit int) sweeps.TrialGroups {
+func (g *grouping) table(all []*groupState, limit int) sweeps.TrialGroups {
 	for _, group := range all {
 		group.cells = group.by
 		for _, c := range g.columns {
@@ -187,7 +187,7 @@ func (g *grouping) table(all []*gathered, limit int) sweeps.TrialGroups {
 			group.cells = append(group.cells, floatValue(result))
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *gathered) int {
+	slices.SortStableFunc(all, func(a, b *groupState) int {
 		for _, k := range g.order {
 			if c := compareKeys(a.cells[k.column], b.cells[k.column], k.descending); c != 0 {
 				return c

@@ -110,7 +110,7 @@ func recordOf(r Row) *sweeps.Trial {
 		Started: r.Started, Ended: r.Ended, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error}, Metrics: map[string]sweeps.Summary{},
 	}
 	if r.Code != "" {
-		t.Run = &sweeps.Run{Code: r.Code}
+		t.Run = &sweeps.Provenance{Code: r.Code}
 	}
 	if r.Duration > 0 && r.Started.IsZero() {
 		t.Started, t.Ended = start0, start0.Add(r.Duration)

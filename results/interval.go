@@ -11,17 +11,17 @@ import (
 // Interval returns the mean of the numbers, the sample standard deviation, and half the width of the 95 %
 // confidence interval of the mean by Student's t. A result is NaN if there are too few numbers for it.
 func Interval(numbers []float64) (mean, sd, half float64) {
-	var t tally
+	var t accumulator
 	for _, v := range numbers {
 		t.add(v, false)
 	}
 	return t.mean(), t.sd(), halfOf(t.sd(), t.count)
 }
 
-// Reach returns how many standard errors a 95 % confidence interval extends to each side, by Student's t with
+// CriticalT returns how many standard errors a 95 % confidence interval extends to each side, by Student's t with
 // the given degrees of freedom; NaN if there are none. Several intervals become wider, so that all of them hold
 // together in 95 % of cases (Bonferroni).
-func Reach(freedom float64, intervals int) float64 {
+func CriticalT(freedom float64, intervals int) float64 {
 	if !(freedom > 0) {
 		return math.NaN()
 	}

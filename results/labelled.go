@@ -10,10 +10,10 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 	}
 	out := *c
 	out.labels = labels
-	times := func(name string, numbers ...*Known) {
+	times := func(name string, numbers ...*NullFloat) {
 		_, factor := labels.Of(name)
 		for _, v := range numbers {
-			*v *= Known(factor)
+			*v *= NullFloat(factor)
 		}
 	}
 	copies := map[*Setting]*Setting{}
@@ -23,7 +23,7 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 			if copies[s] == nil {
 				again := *s
 				times(c.Metric, &again.Mean, &again.CI, &again.Behind, &again.BehindCI)
-				again.Goals = map[string]Known{}
+				again.Goals = map[string]NullFloat{}
 				for name, v := range s.Goals {
 					times(name, &v)
 					again.Goals[name] = v

@@ -10,16 +10,16 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Aims are what the files of sweeps want of results. A row is read with them, because they say which trials can be the
+// Objectives are what the files of sweeps want of results. A row is read with them, because they say which trials can be the
 // best.
-type Aims struct {
+type Objectives struct {
 	Goals  map[string]sweeps.Goal // as GoalsOf returns them
 	Limits sweeps.Limits          // of all files; none if the files differ in them
 }
 
 // AimsOf returns the aims of the files of sweeps.
-func AimsOf(files ...*spec.Spec) Aims {
-	a := Aims{Goals: GoalsOf(files...)}
+func AimsOf(files ...*spec.Spec) Objectives {
+	a := Objectives{Goals: GoalsOf(files...)}
 	if len(files) > 0 && DifferentLimits(files...) == "" {
 		a.Limits = files[0].Limits
 	}

@@ -9,12 +9,12 @@ import (
 
 // The columns of what people noted about trials. Tables show them if some trial has a mark.
 var (
-	tagsField = markField(columns.Tags, func(m sweeps.Mark) string { return strings.Join(m.Tags, " ") })
-	noteField = markField(columns.Note, func(m sweeps.Mark) string { return m.Note })
+	tagsField = markField(columns.Tags, func(m sweeps.Annotation) string { return strings.Join(m.Tags, " ") })
+	noteField = markField(columns.Note, func(m sweeps.Annotation) string { return m.Note })
 )
 
 // markField returns a column of marks. They come from the sweep, or else from the column that Gather made of them.
-func markField(name string, of func(sweeps.Mark) string) field {
+func markField(name string, of func(sweeps.Annotation) string) field {
 	f := yielding(field{name: name, kind: text, mark: true, get: func(c Cursor) value {
 		if c.source != nil {
 			return textValue(of(c.source.Marks[c.Index]))

@@ -41,7 +41,7 @@ type Answer struct {
 	Groups    sweeps.TrialGroups // or the groups
 	Hints     []string           // about names in the question that may have another meaning
 
-	aims Aims
+	aims Objectives
 }
 
 // Ask answers a question about the trials of a sweep. now bounds the duration of trials that still run.

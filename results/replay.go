@@ -89,7 +89,7 @@ func ReplayStops(rule spec.EarlyStop, o sweeps.Objective, limits sweeps.Limits, 
 	slices.SortStableFunc(reports, func(a, b report) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.value, b.value))
 	})
-	judge := rule.Judge()
+	judge := rule.NewPruner()
 	stopped := make([]bool, len(curves))
 	all, left := make([]*Scored, len(curves)), make([]*Scored, len(curves))
 	for _, p := range reports {

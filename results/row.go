@@ -50,7 +50,7 @@ type Row struct {
 // FromTrial returns the row of a trial. aims are those of the sweep's file. now
 // bounds the duration of a trial that still runs. The row shares the trial's parameters. Messages about single trials are
 // made in this way, because a batch of one trial takes 170 times as long.
-func FromTrial(t *sweeps.Trial, aims Aims, now time.Time) Row {
+func FromTrial(t *sweeps.Trial, aims Objectives, now time.Time) Row {
 	r := Row{
 		Trial:    t.ID,
 		Index:    t.Index,

@@ -25,7 +25,7 @@ func TestFromTrial(t *testing.T) {
 		Metrics: map[string]sweeps.Summary{"loss": loss, "acc": acc, "other": acc, "none": {}},
 	}
 	goals := map[string]sweeps.Goal{"loss": sweeps.Minimize, "acc": sweeps.Maximize, "absent": sweeps.Maximize}
-	got := FromTrial(trial, Aims{Goals: goals}, start0.Add(90*time.Second))
+	got := FromTrial(trial, Objectives{Goals: goals}, start0.Add(90*time.Second))
 	want := Row{
 		Trial: "abc", Index: 7, State: sweeps.TrialRunning, Params: sweeps.Params{"lr": 0.1},
 		Metrics:  map[string]float64{"loss": 2, "acc": 0.2, "other": 0.2},
@@ -40,7 +40,7 @@ func TestFromTrial(t *testing.T) {
 	}
 
 	trial.WorkerName = ""
-	got = FromTrial(trial, Aims{}, start0.Add(-time.Minute))
+	got = FromTrial(trial, Objectives{}, start0.Add(-time.Minute))
 	if got.Worker != "w1" || got.Duration != 0 || got.Best != nil {
 		t.Errorf("worker %q, duration %v, best %v; want w1, 0 (the clocks differ), none", got.Worker, got.Duration, got.Best)
 	}

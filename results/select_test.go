@@ -149,7 +149,7 @@ func anyTrial(r *rand.Rand, index int64) *sweeps.Trial {
 		tr.Params["optimizer"] = map[string]any{"name": "adam", "beta": r.Float64()}
 	}
 	if r.IntN(8) == 0 {
-		tr.Run = &sweeps.Run{Code: "c1"}
+		tr.Run = &sweeps.Provenance{Code: "c1"}
 	}
 	for _, name := range []string{"loss", "acc", "val/loss"} {
 		if r.IntN(5) == 0 {

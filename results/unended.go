@@ -16,9 +16,9 @@ func (c *Conclusion) Deciding() []*Setting {
 	return c.compared[:min(len(c.compared), mostUnended)]
 }
 
-// Unended adds to the answer that the order may change, if a setting would overtake the best one in as many steps again. curves has the values
+// CheckConvergence adds to the answer that the order may change, if a setting would overtake the best one in as many steps again. curves has the values
 // of the objective in each trial.
-func (c *Conclusion) Unended(curves map[int64][]float64) {
+func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	list := c.Deciding()
 	if len(list) < 2 {
 		return
@@ -66,8 +66,8 @@ func further(costs []float64) float64 {
 	if n < parts {
 		return 0
 	}
-	var part [3]tally
-	var all tally
+	var part [3]accumulator
+	var all accumulator
 	for i, v := range costs {
 		if !finite(v) {
 			return 0

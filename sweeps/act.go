@@ -2,8 +2,8 @@ package sweeps
 
 import "time"
 
-// Act is what a person did to a sweep, to a worker, or to the members of a coordinator.
-type Act struct {
+// AuditEntry is what a person did to a sweep, to a worker, or to the members of a coordinator.
+type AuditEntry struct {
 	At     time.Time `json:"at"`               // set by the coordinator
 	By     string    `json:"by,omitempty"`     // as in Sweep; empty if the person is not known
 	Verb   string    `json:"verb"`             // such as pause

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Used is what a trial used of its machine, on average over its time.
-type Used struct {
+// ResourceUsage is what a trial used of its machine, on average over its time.
+type ResourceUsage struct {
 	Cores     float64 // that were busy
 	GPUs      float64 // that it was given; 0 if it had none
 	GPU       float64 // percentage of the time in which its GPUs computed; NaN if it is not known
@@ -18,7 +18,7 @@ type Used struct {
 }
 
 // UsedBy sums up the points of the series in Usage.
-func UsedBy(points []Point) Used {
+func UsedBy(points []Point) ResourceUsage {
 	sum, n, greatest := map[string]float64{}, map[string]float64{}, math.NaN()
 	for _, p := range points {
 		sum[p.Metric] += p.Value
@@ -28,7 +28,7 @@ func UsedBy(points []Point) Used {
 		}
 	}
 	mean := func(name string) float64 { return sum[name] / n[name] } // NaN without points
-	u := Used{GPU: mean(UsageGPU), GPUMemory: greatest, GPUSize: mean(UsageGPUSize), Power: mean(UsagePower), Points: int(n[UsageGPU])}
+	u := ResourceUsage{GPU: mean(UsageGPU), GPUMemory: greatest, GPUSize: mean(UsageGPUSize), Power: mean(UsagePower), Points: int(n[UsageGPU])}
 	if n[UsageCPU] > 0 {
 		u.Cores = mean(UsageCPU)
 	}
@@ -41,13 +41,13 @@ func UsedBy(points []Point) Used {
 
 // Advise says how the trials of a sweep could use their GPUs better. It speaks only of trials that had a whole GPU and were
 // measured for a while, and only if all of them agree.
-func Advise(trials []Used) (advice []string) {
+func Advise(trials []ResourceUsage) (advice []string) {
 	const (
 		enough = 6  // measurements of a trial
 		most   = 8  // trials on a GPU: more have hardly been tried
 		idle   = 50 // percent of the time
 	)
-	trials = slices.DeleteFunc(slices.Clone(trials), func(u Used) bool { return u.GPUs != 1 || u.Points < enough || math.IsNaN(u.GPU) })
+	trials = slices.DeleteFunc(slices.Clone(trials), func(u ResourceUsage) bool { return u.GPUs != 1 || u.Points < enough || math.IsNaN(u.GPU) })
 	if len(trials) == 0 {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // usedBy is what a trial used that had some GPUs for ten looks.
-func usedBy(cores, gpus, busy, memory float64) Used {
+func usedBy(cores, gpus, busy, memory float64) ResourceUsage {
 	var points []Point
 	for range 10 {
 		for name, v := range map[string]float64{UsageCPU: cores, UsageGPUs: gpus, UsageGPU: busy, UsageGPUMemory: memory, UsageGPUSize: 24, UsagePower: 300} {
@@ -22,20 +22,20 @@ func TestAdvise(t *testing.T) {
 		return "trials use 3.0 of the 24 GiB of a GPU, and compute on it 20 % of the time: " + n + " would fit on one, with `resources: {gpus: " + share + "}` in the sweep file and as many slots"
 	}
 	for name, c := range map[string]struct {
-		trials []Used
+		trials []ResourceUsage
 		want   []string
 	}{
 		"nothing is known":                  {nil, nil},
-		"no GPU":                            {[]Used{UsedBy([]Point{{Metric: UsageCPU, Value: 2}})}, nil},
-		"small trials":                      {[]Used{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 10, 2)}, []string{fits("5", "0.2")}},
-		"a third":                           {[]Used{usedBy(0.3, 1, 20, 7)}, []string{"trials use 7.0 of the 24 GiB of a GPU, and compute on it 20 % of the time: 3 would fit on one, with `resources: {gpus: 0.33}` in the sweep file and as many slots"}},
-		"one of them is large":              {[]Used{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 20, 20)}, nil},
-		"the GPU is busy":                   {[]Used{usedBy(2, 1, 90, 3)}, nil},
-		"it waits for data":                 {[]Used{usedBy(2, 1, 20, 20)}, []string{loads}},
-		"both":                              {[]Used{usedBy(2, 1, 20, 3)}, []string{fits("5", "0.2"), loads}},
-		"they share GPUs already":           {[]Used{usedBy(2, 0.25, 20, 3)}, nil},
-		"too short to say":                  {[]Used{{GPUs: 1, GPU: 20, GPUMemory: 3, GPUSize: 24, Points: 2}}, nil},
-		"the driver tells no memory at all": {[]Used{UsedBy(slices.Repeat([]Point{{Metric: UsageGPUs, Value: 1}, {Metric: UsageGPU, Value: 10}}, 10))}, nil},
+		"no GPU":                            {[]ResourceUsage{UsedBy([]Point{{Metric: UsageCPU, Value: 2}})}, nil},
+		"small trials":                      {[]ResourceUsage{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 10, 2)}, []string{fits("5", "0.2")}},
+		"a third":                           {[]ResourceUsage{usedBy(0.3, 1, 20, 7)}, []string{"trials use 7.0 of the 24 GiB of a GPU, and compute on it 20 % of the time: 3 would fit on one, with `resources: {gpus: 0.33}` in the sweep file and as many slots"}},
+		"one of them is large":              {[]ResourceUsage{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 20, 20)}, nil},
+		"the GPU is busy":                   {[]ResourceUsage{usedBy(2, 1, 90, 3)}, nil},
+		"it waits for data":                 {[]ResourceUsage{usedBy(2, 1, 20, 20)}, []string{loads}},
+		"both":                              {[]ResourceUsage{usedBy(2, 1, 20, 3)}, []string{fits("5", "0.2"), loads}},
+		"they share GPUs already":           {[]ResourceUsage{usedBy(2, 0.25, 20, 3)}, nil},
+		"too short to say":                  {[]ResourceUsage{{GPUs: 1, GPU: 20, GPUMemory: 3, GPUSize: 24, Points: 2}}, nil},
+		"the driver tells no memory at all": {[]ResourceUsage{UsedBy(slices.Repeat([]Point{{Metric: UsageGPUs, Value: 1}, {Metric: UsageGPU, Value: 10}}, 10))}, nil},
 	} {
 		if got := Advise(c.trials); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

@@ -18,8 +18,8 @@ type Machine struct {
 	Outcome Outcome
 }
 
-// Group is the place of a machine among those that run an attempt together.
-type Group struct {
+// Rendezvous is the place of a machine among those that run an attempt together.
+type Rendezvous struct {
 	Rank     int `json:"rank"`     // of this machine, from 0
 	Machines int `json:"machines"` // how many there are
 	// Address and Port are where the programs of the attempt meet, on the first machine.

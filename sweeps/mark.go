@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// Mark is what people noted about a trial. It is no part of the trial's record, and results do not depend on it.
-type Mark struct {
+// Annotation is what people noted about a trial. It is no part of the trial's record, and results do not depend on it.
+type Annotation struct {
 	Tags []string `json:"tags,omitempty"` // in alphabetical order
 	Note string   `json:"note,omitempty"`
 }
@@ -18,10 +18,10 @@ type Mark struct {
 const Star = "star"
 
 // Empty reports whether nothing is noted.
-func (m Mark) Empty() bool { return len(m.Tags) == 0 && m.Note == "" }
+func (m Annotation) Empty() bool { return len(m.Tags) == 0 && m.Note == "" }
 
-// Marking changes the marks of trials.
-type Marking struct {
+// AnnotationChange changes the marks of trials.
+type AnnotationChange struct {
 	Sweep       SweepID
 	Indices     []int64
 	Add, Remove []string // tags
@@ -35,7 +35,7 @@ const (
 
 // Check returns an error if a tag or the note cannot be recorded. Tags are words, so that a list of tags can be written with spaces
 // between them. They have no slash, so that they differ from the names of trials.
-func (m Marking) Check() error {
+func (m AnnotationChange) Check() error {
 	for _, tag := range append(slices.Clone(m.Add), m.Remove...) {
 		odd := func(r rune) bool {
 			return r == utf8.RuneError || !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("-_.:", r)
@@ -54,7 +54,7 @@ func (m Marking) Check() error {
 }
 
 // Apply returns a trial's mark after the change.
-func (m Marking) Apply(to Mark) Mark {
+func (m AnnotationChange) Apply(to Annotation) Annotation {
 	tags := slices.Concat(to.Tags, m.Add)
 	tags = slices.DeleteFunc(tags, func(tag string) bool { return slices.Contains(m.Remove, tag) })
 	slices.Sort(tags)
@@ -66,7 +66,7 @@ func (m Marking) Apply(to Mark) Mark {
 }
 
 // String describes the change for people.
-func (m Marking) String() string {
+func (m AnnotationChange) String() string {
 	var parts []string
 	for _, tag := range m.Add {
 		parts = append(parts, "+"+tag)

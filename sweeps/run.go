@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Run describes what an attempt ran, and where. It is immutable after Identify, because most attempts of a sweep on a
+// Provenance describes what an attempt ran, and where. It is immutable after Identify, because most attempts of a sweep on a
 // worker share one Run.
-type Run struct {
+type Provenance struct {
 	ID string `json:"id,omitempty"` // a digest of the other fields; see Identify
 	// Command is the command line. The parts that differ between trials are written as macros of the sweep file.
 	Command []string `json:"command"`
@@ -33,7 +33,7 @@ type Run struct {
 }
 
 // Identify sets the ID.
-func (r *Run) Identify() {
+func (r *Provenance) Identify() {
 	text := fmt.Appendf(nil, "%q %q %q %q %q %t %q %q %g %q",
 		r.Command, r.Program, r.Dir, r.Code, r.Commit, r.Dirty, r.Host, r.Processor, r.Cores, r.GPUs)
 	sum := sha256.Sum256(append(text, r.Warm...))
@@ -46,15 +46,15 @@ type PastAttempt struct {
 	WorkerName     string
 	Started, Ended time.Time // Started is zero if the worker never reported that the attempt runs
 	Outcome        Outcome
-	Run            *Run // nil if it is not known
+	Run            *Provenance // nil if it is not known
 }
 
 // maxPast bounds the past attempts in a trial's record: a trial that is preempted again and again has many.
 const maxPast = 50
 
-// Follow prepares the record for the next attempt: the latest attempt, if it has ended, moves to Past. An attempt
+// BeginAttempt prepares the record for the next attempt: the latest attempt, if it has ended, moves to Past. An attempt
 // that was given back before it started is left out.
-func (t *Trial) Follow() {
+func (t *Trial) BeginAttempt() {
 	if t.Attempt > 0 && !t.Ended.IsZero() && !(t.Started.IsZero() && t.Outcome.Class == ClassPreempted) {
 		past := t.Past[max(0, len(t.Past)+1-maxPast):]
 		t.Past = append(past[:len(past):len(past)], PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
@@ -91,7 +91,7 @@ func CodeEdited(code string) bool { return strings.HasSuffix(code, editedMark) }
 
 // Edited returns a copy of the run which records that the program was edited while the attempt ran. Programs load modules and
 // start scripts at any time, so such an attempt may have run a mixture of versions.
-func (r *Run) Edited() *Run {
+func (r *Provenance) Edited() *Provenance {
 	if CodeEdited(r.Code) {
 		return r
 	}

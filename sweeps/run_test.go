@@ -10,8 +10,8 @@ func TestFollowRemembersAttempts(t *testing.T) {
 	began := time.Unix(1_700_000_000, 0)
 	tr := &Trial{}
 	end := func(class Class, started bool) {
-		tr.Follow()
-		tr.Run, tr.WorkerName = &Run{ID: fmt.Sprint(tr.Attempt)}, "w"
+		tr.BeginAttempt()
+		tr.Run, tr.WorkerName = &Provenance{ID: fmt.Sprint(tr.Attempt)}, "w"
 		tr.Started, tr.Ended = time.Time{}, began.Add(time.Minute)
 		if started {
 			tr.Started = began
@@ -26,7 +26,7 @@ func TestFollowRemembersAttempts(t *testing.T) {
 	if len(tr.Past) != 2 || tr.Past[0].Attempt != 1 || tr.Past[1].Attempt != 3 || tr.Past[0].Run.ID != "1" || tr.Run.ID != "4" {
 		t.Errorf("attempt %d remembers %+v", tr.Attempt, tr.Past)
 	}
-	copied.Follow()
+	copied.BeginAttempt()
 	if copied.Past[1].Attempt != 3 || tr.Past[1].Run.ID != "3" {
 		t.Error("copies share what comes later")
 	}
@@ -76,7 +76,7 @@ func TestSameCode(t *testing.T) {
 
 func TestIdentifyTellsRunsApart(t *testing.T) {
 	seen := map[string]bool{}
-	for _, r := range []Run{
+	for _, r := range []Provenance{
 		{Command: []string{"a", "b"}}, {Command: []string{"a b"}}, {Command: []string{"a"}, Program: "b"}, {Command: []string{"a"}, Dirty: true},
 		{Command: []string{"a"}, GPUs: []string{"b"}}, {Command: []string{"a"}, Host: "b"}, {Command: []string{"a"}, Commit: "b"},
 	} {

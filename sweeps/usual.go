@@ -26,9 +26,9 @@ func wordsOf(metric string) []string {
 	return wordless().Split(strings.ToLower(camel().ReplaceAllString(metric, "${1}_$2")), -1)
 }
 
-// UsualGoal returns the goal that a metric has by its name; empty if the name does not tell. The last word that tells counts: the
+// InferGoal returns the goal that a metric has by its name; empty if the name does not tell. The last word that tells counts: the
 // accuracy_loss is a loss.
-func UsualGoal(metric string) (goal Goal) {
+func InferGoal(metric string) (goal Goal) {
 	for _, word := range wordsOf(metric) {
 		for _, word := range []string{strings.TrimRight(word, "0123456789"), word} { // acc1, but also f1
 			for _, g := range []Goal{Minimize, Maximize} {
@@ -69,7 +69,7 @@ func LikelyObjective(metrics []string) (o Objective) {
 	}
 	order := func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), strings.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(slices.Values(metrics), order) {
-		goal, worth := UsualGoal(name), -1
+		goal, worth := InferGoal(name), -1
 		if goal == "" {
 			continue
 		}

@@ -13,7 +13,7 @@ func TestNamesOfMetricsTellTheirGoal(t *testing.T) {
 		"loss": sweeps.Minimize, "accuracy_loss": sweeps.Minimize, "test.rmse": sweeps.Minimize,
 		"score": "", "accumulated": "", "epoch": "", "": "",
 	} {
-		if got := sweeps.UsualGoal(name); got != want {
+		if got := sweeps.InferGoal(name); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
@@ -41,7 +41,7 @@ func TestTheLikelyObjective(t *testing.T) {
 		"valid_best_wer valid_loss valid_wer": "valid_wer",
 		"new_node_val_auc val_auc":            "val_auc",
 	} {
-		if got := sweeps.LikelyObjective(strings.Fields(names)); got.Name != want || want != "" && got.Goal != sweeps.UsualGoal(want) {
+		if got := sweeps.LikelyObjective(strings.Fields(names)); got.Name != want || want != "" && got.Goal != sweeps.InferGoal(want) {
 			t.Errorf("%s: %+v, want %s", names, got, want)
 		}
 	}

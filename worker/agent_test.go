@@ -214,7 +214,7 @@ func TestSilentCoordinatorIsGreetedAgain(t *testing.T) {
 		return pass
 	}
 	a := newAgent(t, c, t.TempDir(), nil)
-	a.times.ackTimeout = 30 * time.Millisecond
+	a.timeouts.ackTimeout = 30 * time.Millisecond
 	run(t, a)
 	m := shell(4, "echo loss=1")
 	c.start(m)
@@ -372,7 +372,7 @@ func TestEndSurvivesTheAgent(t *testing.T) {
 	c.keepEnds = true
 	home := t.TempDir()
 	a := newAgent(t, c, home, nil)
-	a.times.leaveTimeout = time.Millisecond
+	a.timeouts.leaveTimeout = time.Millisecond
 	r := run(t, a)
 	m := shell(9, "seq 1 3000 | sed 's/^/loss=/'\nexit 3")
 	c.start(m)

@@ -11,15 +11,15 @@ import (
 // The machine may be lent for a limited time, as by a cluster. Then no trial should begin that cannot end before: its
 // training would be lost, or interrupted at best. How long a trial takes is known from the earlier trials of its sweep.
 
-// lengths remembers how long trials take.
-type lengths struct {
+// trialDurations remembers how long trials take.
+type trialDurations struct {
 	mu      sync.Mutex
 	sweep   sweeps.SweepID // whose trial ended, or came, last
 	longest time.Duration  // of the trials of this sweep that have finished
 }
 
 // note notes that a trial took so long, here or elsewhere.
-func (l *lengths) note(id sweeps.SweepID, ran time.Duration) {
+func (l *trialDurations) note(id sweeps.SweepID, ran time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.sweep != id {
@@ -30,7 +30,7 @@ func (l *lengths) note(id sweeps.SweepID, ran time.Duration) {
 
 // tooLate says why no further trial should begin before the machine is taken away; empty if one may. If trials take nearly as long as the
 // machine is there in all, no time is better than now: they go on from a checkpoint, if at all.
-func (l *lengths) tooLate(now, until time.Time, lent time.Duration) string {
+func (l *trialDurations) tooLate(now, until time.Time, lent time.Duration) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if until.IsZero() || now.Add(l.longest).Before(until) || lent > 0 && l.longest > lent/10*9 {
@@ -48,4 +48,4 @@ func (a *Agent) TooLate() string {
 }
 
 // tooLate is lengths.tooLate for this moment.
-func (a *Agent) tooLate() string { return a.lengths.tooLate(time.Now(), a.cfg.Until, a.cfg.Lent) }
+func (a *Agent) tooLate() string { return a.durations.tooLate(time.Now(), a.cfg.Until, a.cfg.Lent) }

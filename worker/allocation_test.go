@@ -9,7 +9,7 @@ import (
 func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	in := now.Add
-	var l lengths
+	var l trialDurations
 	if why := l.tooLate(now, in(time.Minute), 0); why != "" {
 		t.Errorf("nothing is known of trials, and %s", why)
 	}

@@ -57,7 +57,7 @@ func BenchmarkTrials(b *testing.B) {
 					bc.change(cfg)
 				}
 			})
-			a.times = defaultTimes
+			a.timeouts = defaultTimes
 			before := cpuTime(b)
 			b.ResetTimer()
 			r := run(b, a)

@@ -384,7 +384,7 @@ func TestCacheGivesWay(t *testing.T) {
 		}
 		cfg.DiskFull = full.Load
 	})
-	a.uploads.Look, a.times.disk = 5*time.Millisecond, 5*time.Millisecond
+	a.uploads.Look, a.timeouts.disk = 5*time.Millisecond, 5*time.Millisecond
 	r := run(t, a)
 	for i, low := range []*atomic.Bool{&short, &full} {
 		m := shell(int64(i), saves+"step; save; exit 1")

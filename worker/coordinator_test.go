@@ -80,7 +80,7 @@ type conn struct {
 	once    sync.Once
 	replies chan wire.CoordinatorMessage
 	hello   bool
-	runs    map[string]*sweeps.Run // by ID, as they were told
+	runs    map[string]*sweeps.Provenance // by ID, as they were told
 }
 
 var errBroken = errors.New("connection reset by test")
@@ -377,9 +377,9 @@ func newAgent(t testing.TB, c *coordinator, home string, change func(*Config)) *
 
 // shorten makes the agent's times short.
 func (a *Agent) shorten() {
-	a.times.brief, a.times.poll = time.Millisecond, 5*time.Millisecond
-	a.times.backoffMin, a.times.backoffMax = time.Millisecond, 10*time.Millisecond
-	a.times.trim = 10 * time.Millisecond
+	a.timeouts.brief, a.timeouts.poll = time.Millisecond, 5*time.Millisecond
+	a.timeouts.backoffMin, a.timeouts.backoffMax = time.Millisecond, 10*time.Millisecond
+	a.timeouts.trim = 10 * time.Millisecond
 }
 
 // run starts the agent; it is stopped at the end of the test at the latest.
@@ -480,7 +480,7 @@ func (c *coordinator) report(ref sweeps.AttemptRef) wire.Exited {
 }
 
 // whole returns what a run was when all of it was told in the session, which is to be once.
-func (s *conn) whole(run *sweeps.Run) *sweeps.Run {
+func (s *conn) whole(run *sweeps.Provenance) *sweeps.Provenance {
 	if run == nil {
 		return nil
 	}
@@ -489,7 +489,7 @@ func (s *conn) whole(run *sweeps.Run) *sweeps.Run {
 			s.c.violation = append(s.c.violation, "a run is told in full twice")
 		}
 		if s.runs == nil {
-			s.runs = map[string]*sweeps.Run{}
+			s.runs = map[string]*sweeps.Provenance{}
 		}
 		s.runs[run.ID] = run
 	}

@@ -14,7 +14,7 @@ func (a *Agent) watchDiskSpace() {
 	if a.cfg.LowDisk == nil && a.cfg.DiskFull == nil {
 		return
 	}
-	tick := time.NewTicker(a.times.disk)
+	tick := time.NewTicker(a.timeouts.disk)
 	defer tick.Stop()
 	for {
 		a.checkDiskSpace()
@@ -84,7 +84,7 @@ func (a *Agent) blameDisk(started time.Time, out sweeps.Outcome) sweeps.Outcome 
 	}
 	// The disk may have filled up since the last check. If it is still full, this check also pauses the slots, so
 	// that the next attempt does not fail in the same way.
-	if full := a.checkDiskSpace(); full.IsZero() || full.Before(started.Add(-a.times.disk)) {
+	if full := a.checkDiskSpace(); full.IsZero() || full.Before(started.Add(-a.timeouts.disk)) {
 		return out
 	}
 	out.Message = "the disk of worker " + a.cfg.Name + " was full: " + out.Describe()

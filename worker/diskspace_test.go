@@ -69,7 +69,7 @@ func TestNothingBeginsOnAFullDisk(t *testing.T) {
 				return ""
 			}
 		})
-		a.times.disk = time.Hour
+		a.timeouts.disk = time.Hour
 		r := run(t, a)
 		dir := t.TempDir()
 		began, end := filepath.Join(dir, "began"), filepath.Join(dir, "end")

@@ -120,7 +120,7 @@ func (a *Agent) watchGPUs(ctx context.Context) {
 	if a.gpus.none() || a.gpus.set.Vendor == "" {
 		return
 	}
-	tick := time.NewTicker(a.times.gpus)
+	tick := time.NewTicker(a.timeouts.gpus)
 	defer tick.Stop()
 	for {
 		select {

@@ -122,7 +122,7 @@ func TestGPUsOfStrangersAreLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs, cfg.Slots = set, 4 })
-	a.times.gpus = 10 * time.Millisecond
+	a.timeouts.gpus = 10 * time.Millisecond
 	run(t, a)
 	runs := given(g.trial(0), sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU})
 	c.start(runs)

@@ -12,11 +12,11 @@ import (
 // An attempt may run on several machines at once, each with a worker. The first machine's attempt is reported like any other.
 // Of the others only the output and the end are reported: their metrics, checkpoints and artifacts stay here.
 
-// further reports whether the attempt runs on another machine than the first of several.
-func (at *attempt) further() bool { return at.start.Group != nil && at.start.Group.Rank > 0 }
+// isSecondary reports whether the attempt runs on another machine than the first of several.
+func (at *attempt) isSecondary() bool { return at.start.Group != nil && at.start.Group.Rank > 0 }
 
 // portTaken reports whether another program uses the port where the processes of an attempt are to meet on this machine.
-func portTaken(g *sweeps.Group) bool {
+func portTaken(g *sweeps.Rendezvous) bool {
 	if g == nil || g.Rank > 0 {
 		return false
 	}
@@ -30,7 +30,7 @@ func portTaken(g *sweeps.Group) bool {
 
 // groupEnv returns the variables by which the processes of an attempt on several machines find each other. Torchrun reads those
 // that begin with PET_ in place of its flags, and the programs of most frameworks the others. address is this machine's.
-func groupEnv(g *sweeps.Group, gpus int, address string) []string {
+func groupEnv(g *sweeps.Rendezvous, gpus int, address string) []string {
 	if g == nil {
 		return nil
 	}

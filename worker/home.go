@@ -34,7 +34,7 @@ type home struct {
 	// coordinator is the home of the coordinator whose attempts are in here, as its Welcome
 	// names it; empty if that is not known.
 	coordinator string
-	known       sweeps.Reign // the latest of the coordinators with this home that the worker has met
+	known       sweeps.Generation // the latest of the coordinators with this home that the worker has met
 }
 
 // Files in the directory.
@@ -114,7 +114,7 @@ func homeError(root string, err error) error {
 }
 
 // setCoordinator saves which coordinator the attempts in this home belong to from now on.
-func (h *home) setCoordinator(coordinator string, reign sweeps.Reign) error {
+func (h *home) setCoordinator(coordinator string, reign sweeps.Generation) error {
 	if coordinator != "" && reign.Term != h.known.Term {
 		if err := fileio.ReplaceJSON(filepath.Join(h.dir, reignFile), reign); err != nil {
 			return err

@@ -10,13 +10,13 @@ import (
 	"swath/worker/exec"
 )
 
-// life is the state of an attempt, from Start to Forget, and what others wait for:
+// lifecycle is the state of an attempt, from Start to Forget, and what others wait for:
 //
 //	Start ──► waiting ──a slot falls free──► running ──process ends──► ended ──Forget──► forgotten
 //	             ├──Stop, shutdown: ended without ever running───────────▲                  ▲
 //	             ├──Recall: returned      └──────────────Forget: killed─────────────────────┤
 //	             └──Forget──────────────────────────────────────────────────────────────────┘
-type life struct {
+type lifecycle struct {
 	halted    context.Context // done when the attempt must not begin any more: after the first stop, forget or recall
 	halt      func()          // ends halted
 	news      chan struct{}   // closed when there is something to report before the end: the output of a setup, or the start
@@ -27,11 +27,11 @@ type life struct {
 
 	mu        sync.Mutex
 	phase     phase
-	proc      process         // nil before it was sent to the keeper, or started
-	onProcess []func(process) // what to do with proc when there is one
-	stopped   *sweeps.Outcome // what to report if it is stopped before it runs; set by the first stop
-	end       *exec.End       // how it ended; nil before, and never changed afterwards
-	ran       *sweeps.Run     // what its process runs; nil before the start, and if it is not known
+	proc      process            // nil before it was sent to the keeper, or started
+	onProcess []func(process)    // what to do with proc when there is one
+	stopped   *sweeps.Outcome    // what to report if it is stopped before it runs; set by the first stop
+	end       *exec.End          // how it ended; nil before, and never changed afterwards
+	ran       *sweeps.Provenance // what its process runs; nil before the start, and if it is not known
 }
 
 // phase is the state of an attempt.
@@ -75,9 +75,9 @@ type process interface {
 	Silent() bool
 }
 
-func newLife() life {
+func newLife() lifecycle {
 	halted, halt := context.WithCancel(context.Background())
-	return life{
+	return lifecycle{
 		halted: halted, halt: halt,
 		news:      make(chan struct{}),
 		done:      make(chan struct{}),
@@ -89,7 +89,7 @@ func newLife() life {
 
 // enter moves the attempt to another phase, and reports whether the transition is allowed.
 // The caller holds mu.
-func (l *life) enter(next phase) bool {
+func (l *lifecycle) enter(next phase) bool {
 	if !slices.Contains(nextPhases[l.phase], next) {
 		return false
 	}
@@ -98,7 +98,7 @@ func (l *life) enter(next phase) bool {
 }
 
 // progress returns the attempt's phase, and its outcome, which is nil before the end.
-func (l *life) progress() (phase, *sweeps.Outcome) {
+func (l *lifecycle) progress() (phase, *sweeps.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.end == nil {
@@ -109,7 +109,7 @@ func (l *life) progress() (phase, *sweeps.Outcome) {
 
 // ages returns how long the attempt has run, or ran if it has ended, and how long ago it ended.
 // A value is 0 if it is not known.
-func (l *life) ages() (ran, ago time.Duration) {
+func (l *lifecycle) ages() (ran, ago time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var began time.Time
@@ -128,14 +128,14 @@ func (l *life) ages() (ran, ago time.Duration) {
 }
 
 // runInfo returns what the attempt's process runs, or ran; nil if it is not known.
-func (l *life) runInfo() *sweeps.Run {
+func (l *lifecycle) runInfo() *sweeps.Provenance {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.ran
 }
 
 // announce says that there is something to report. Only the attempt's own goroutine calls it.
-func (l *life) announce() {
+func (l *lifecycle) announce() {
 	select {
 	case <-l.news:
 	default:
@@ -145,7 +145,7 @@ func (l *life) announce() {
 
 // stop ends the attempt with SIGTERM, and with SIGKILL after the grace. The outcome gets
 // the given class, unless the attempt has ended or was stopped before. stop does not wait.
-func (l *life) stop(class sweeps.Class, message string) {
+func (l *lifecycle) stop(class sweeps.Class, message string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.end != nil {
@@ -160,7 +160,7 @@ func (l *life) stop(class sweeps.Class, message string) {
 
 // stoppedEarly returns the outcome of an attempt that was stopped before it ran, nil if it was
 // not.
-func (l *life) stoppedEarly() *sweeps.Outcome {
+func (l *lifecycle) stoppedEarly() *sweeps.Outcome {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase > phaseEnded {
@@ -170,7 +170,7 @@ func (l *life) stoppedEarly() *sweeps.Outcome {
 }
 
 // withProcess calls do with the attempt's process, as soon as there is one. The caller holds mu.
-func (l *life) withProcess(do func(process)) {
+func (l *lifecycle) withProcess(do func(process)) {
 	if l.proc == nil {
 		l.onProcess = append(l.onProcess, do)
 		return
@@ -179,7 +179,7 @@ func (l *life) withProcess(do func(process)) {
 }
 
 // launched stores the attempt's process, and makes the calls that waited for it.
-func (l *life) launched(proc process) {
+func (l *lifecycle) launched(proc process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.proc = proc
@@ -190,7 +190,7 @@ func (l *life) launched(proc process) {
 }
 
 // begin says that the attempt's process runs, or ran, and what.
-func (l *life) begin(ran *sweeps.Run) {
+func (l *lifecycle) begin(ran *sweeps.Provenance) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.enter(phaseRunning) // unless it was forgotten
@@ -198,7 +198,7 @@ func (l *life) begin(ran *sweeps.Run) {
 }
 
 // finish publishes how the attempt ended. It returns false for an attempt that was given back.
-func (l *life) finish(end exec.End) bool {
+func (l *lifecycle) finish(end exec.End) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == phaseReturned {
@@ -213,7 +213,7 @@ func (l *life) finish(end exec.End) bool {
 
 // forget kills the process if it still runs. It returns false if the attempt was given back, or
 // forgotten before.
-func (l *life) forget() bool {
+func (l *lifecycle) forget() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.enter(phaseForgotten) {
@@ -228,7 +228,7 @@ func (l *life) forget() bool {
 }
 
 // giveBack ends an attempt that waits for a slot, and reports whether it was still waiting.
-func (l *life) giveBack() bool {
+func (l *lifecycle) giveBack() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.enter(phaseReturned) {
@@ -240,7 +240,7 @@ func (l *life) giveBack() bool {
 
 // silent reports whether an attempt that has ended wrote nothing, and no process is left that
 // could.
-func (l *life) silent() bool {
+func (l *lifecycle) silent() bool {
 	l.mu.Lock()
 	proc := l.proc
 	l.mu.Unlock()

@@ -105,7 +105,7 @@ func (a *Agent) trimOutputs() {
 	if a.logLimit.none() {
 		return
 	}
-	tick := time.NewTicker(a.times.trim)
+	tick := time.NewTicker(a.timeouts.trim)
 	defer tick.Stop()
 	for {
 		select {

@@ -27,7 +27,7 @@ type output struct {
 	// reporter begins there. Only the reporter uses acked, and an attempt has one reporter
 	// at a time, as sessions come one after the other.
 	acked struct {
-		points mark
+		points readCursor
 		logs   map[string]int64
 	}
 	warned int // how many warnings were logged; only the reporter uses it
@@ -35,12 +35,12 @@ type output struct {
 	freed map[string]freed // by stream; only trimOutputs uses it
 
 	mu   sync.Mutex
-	safe mark // how far points need not be read again: the furthest acked.points; guarded by mu
+	safe readCursor // how far points need not be read again: the furthest acked.points; guarded by mu
 }
 
-// mark is a position between two points: the number of the next point, from 0, and where in
+// readCursor is a position between two points: the number of the next point, from 0, and where in
 // the files to read on.
-type mark struct {
+type readCursor struct {
 	next int64
 	at   exec.Position
 }
@@ -52,7 +52,7 @@ func newOutput(dir string, rules []sweeps.MetricRule, limit logLimit, log *slog.
 }
 
 // setAcked moves the position of the points that the coordinator has acknowledged.
-func (o *output) setAcked(m mark) {
+func (o *output) setAcked(m readCursor) {
 	o.acked.points = m
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -101,7 +101,7 @@ func (o *output) restoreMark() {
 	var p savedMark
 	switch err := fileio.ReadJSON(filepath.Join(o.dir, markFile), &p); {
 	case err == nil:
-		o.setAcked(mark{p.Next, p.At})
+		o.setAcked(readCursor{p.Next, p.At})
 	case !errors.Is(err, fs.ErrNotExist):
 		o.log.Warn("cannot read the saved read position: points may get wrong numbers, as a part of the output was freed", "err", err)
 	}

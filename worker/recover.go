@@ -26,7 +26,7 @@ func (a *Agent) recover() error {
 		return a.errPlace(err)
 	}
 	if st, err := os.Lstat(a.home.attempts()); err == nil {
-		a.spares.mode = st.Mode() // an agent made this directory, with the same mode as a spare
+		a.dirPool.mode = st.Mode() // an agent made this directory, with the same mode as a spare
 	}
 	kept := a.launcher.find()
 	for _, e := range entries {

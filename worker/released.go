@@ -9,10 +9,10 @@ import (
 	"swath/sweeps"
 )
 
-// released makes tasks from what earlier versions of swath sent and wrote: their coordinators send
+// legacyTasks makes tasks from what earlier versions of swath sent and wrote: their coordinators send
 // the sweep file with each Start, and their agents kept the file in the records of attempts. The
 // worker does not know the sweep language: read does.
-type released struct {
+type legacyTasks struct {
 	read func(*sweeps.Sweep) (*sweeps.Task, error) // Config.ReadTask
 
 	tasks memo.Cache[sweeps.SweepID, readTask]
@@ -26,7 +26,7 @@ type readTask struct {
 }
 
 // task returns the task of a sweep. The trials of a sweep share a file, until it is edited.
-func (r *released) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
+func (r *legacyTasks) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
 	if t, is := r.tasks.Get(sw.ID); is && bytes.Equal(t.source, sw.Source) {
 		return t.task, t.err
 	}
@@ -43,7 +43,7 @@ func (r *released) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
 }
 
 // recordedTask returns the task of an attempt's record that has the sweep file instead.
-func (r *released) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Task, error) {
+func (r *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Task, error) {
 	var was struct {
 		SweepName string              `json:"sweep_name"`
 		File      string              `json:"file"`

@@ -32,7 +32,7 @@ type runKey struct {
 type programRun struct {
 	program *code.Program // nil of a built-in trainer
 	version code.Version
-	alike   map[string]*sweeps.Run // of that version, by the attempts' GPUs and command, and how they were started
+	alike   map[string]*sweeps.Provenance // of that version, by the attempts' GPUs and command, and how they were started
 }
 
 // maxAlike bounds the cached runs of a program, because each trial may have a command of its own.
@@ -100,7 +100,7 @@ func (at *attempt) markEdited() {
 }
 
 // find returns what an attempt that has just started runs. how says in which way it was started.
-func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
+func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenance {
 	task, p := at.task, r.program(at, cmd)
 	var now code.Version // read without the lock, so that other programs need not wait
 	named := ""
@@ -124,21 +124,21 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Run {
 	name := strings.Join(slices.Concat(gpus, []string{how, named}, words), "\x00")
 	run := p.alike[name]
 	if run == nil {
-		run = &sweeps.Run{
+		run = &sweeps.Provenance{
 			Command: words, Program: cmd.Path, Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
 			Host: hostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
 		}
 		run.Identify()
 		if p.alike == nil || len(p.alike) >= maxAlike {
-			p.alike = map[string]*sweeps.Run{}
+			p.alike = map[string]*sweeps.Provenance{}
 		}
 		p.alike[name] = run
 	}
 	return run
 }
 
-// recordedCommand returns the attempt's command for [sweeps.Run], so that [command.Expand] gives a line that repeats the trial.
+// recordedCommand returns the attempt's command for [sweeps.Provenance], so that [command.Expand] gives a line that repeats the trial.
 // It begins with env if parameters or the sweep file set variables. Values from ${envvar:NAME} are omitted, because they may be secrets.
 func (at *attempt) recordedCommand(cmd exec.Command) []string {
 	task := at.task

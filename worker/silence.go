@@ -15,7 +15,7 @@ import (
 // too, because their metrics are added to the report.
 func (at *attempt) watchSilence() {
 	limit := at.task.Silence
-	if limit <= 0 || at.further() { // most programs print on the first machine only
+	if limit <= 0 || at.isSecondary() { // most programs print on the first machine only
 		return
 	}
 	began := at.proc.Started()

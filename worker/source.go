@@ -25,8 +25,8 @@ import (
 // survive the agent, but not the machine, whose crash also ends the trainer.
 const batchesFile = "batches.jsonl"
 
-// source yields an attempt's points, in the same order whenever it is read.
-type source struct {
+// pointReader yields an attempt's points, in the same order whenever it is read.
+type pointReader struct {
 	of        *output
 	pos       exec.Position
 	journal   *os.File      // batchesFile; nil as long as there is none
@@ -37,8 +37,8 @@ type source struct {
 }
 
 // openSource opens the points from a position on.
-func (o *output) openSource(from exec.Position) (*source, error) {
-	s := &source{of: o, pos: from}
+func (o *output) openSource(from exec.Position) (*pointReader, error) {
+	s := &pointReader{of: o, pos: from}
 	if o.dir == "" {
 		return s, nil // it never came to run
 	}
@@ -52,11 +52,11 @@ func (o *output) openSource(from exec.Position) (*source, error) {
 	return s, nil
 }
 
-func (s *source) journalPath() string { return filepath.Join(s.of.dir, batchesFile) }
+func (s *pointReader) journalPath() string { return filepath.Join(s.of.dir, batchesFile) }
 
 // read returns further points, about limit at most; none if nothing is new. ended says that
 // the attempt has ended, so that a last line without a newline counts.
-func (s *source) read(limit int, ended bool) ([]sweeps.Point, error) {
+func (s *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 	if s.of.dir == "" {
 		return nil, nil
 	}
@@ -95,7 +95,7 @@ func (s *source) read(limit int, ended bool) ([]sweeps.Point, error) {
 
 // readAgain returns the points up to the next position in the journal, if they were not
 // read yet.
-func (s *source) readAgain() ([]sweeps.Point, error) {
+func (s *pointReader) readAgain() ([]sweeps.Point, error) {
 	line, err := s.replay.ReadBytes('\n')
 	if errors.Is(err, io.EOF) {
 		// A last line that a crash cut off is removed, so that new lines can follow.
@@ -129,7 +129,7 @@ func (s *source) readAgain() ([]sweeps.Point, error) {
 // writeJournal writes the end of the batch to the journal if the order of the points could not be
 // reproduced otherwise. It also does so after every pointsBatch points, to bound how much
 // readAgain reads at once.
-func (s *source) writeJournal(before exec.Position) {
+func (s *pointReader) writeJournal(before exec.Position) {
 	if printed, _ := s.pos.Moved(before); !printed && s.pos.Seq-s.journaled < pointsBatch {
 		return
 	}
@@ -149,9 +149,9 @@ func (s *source) writeJournal(before exec.Position) {
 }
 
 // position returns how far the points have been read.
-func (s *source) position() exec.Position { return s.pos }
+func (s *pointReader) position() exec.Position { return s.pos }
 
-func (s *source) close() {
+func (s *pointReader) close() {
 	if s.tail != nil {
 		_ = s.tail.Close() // opened for reading
 	}

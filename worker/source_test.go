@@ -22,7 +22,7 @@ func TestPointsKeepTheirNumbers(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		out := newOutput(t.TempDir(), []sweeps.MetricRule{{Name: "loss"}, {Name: "acc"}}, 0, slog.New(slog.DiscardHandler))
 		var seen []sweeps.Point // by number, as first read
-		marks := []mark{{}}
+		marks := []readCursor{{}}
 		s, err := out.openSource(exec.Position{})
 		if err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func TestPointsKeepTheirNumbers(t *testing.T) {
 			if s.position().Seq != next {
 				t.Fatalf("seed %d: at point %d the position says %d", seed, next, s.position().Seq)
 			}
-			marks = append(marks, mark{next, s.position()})
+			marks = append(marks, readCursor{next, s.position()})
 		}
 		written := 0
 		for range 200 {

@@ -15,7 +15,7 @@ import (
 	"swath/worker/exec"
 )
 
-// spares are directories of ended attempts that other attempts can reuse. They are as they
+// dirPool are directories of ended attempts that other attempts can reuse. They are as they
 // were before their attempts began: empty folders, empty files for the output, parameters
 // that will be overwritten. Making and removing all these costs more than the rest of a
 // short attempt, and on some file systems more than its process. A spare is renamed
@@ -25,17 +25,17 @@ import (
 // may still write to it. It is not enough that the attempt's group is gone, as processes
 // can leave their group. So the system is asked who has the files open. Where it does not
 // tell, the files are made anew.
-type spares struct {
+type dirPool struct {
 	mu    sync.Mutex
-	free  []*spare
+	free  []*pooledDir
 	made  int         // how many there ever were
 	named int         // how many were renamed by park
 	mode  os.FileMode // of directories as they are made here
 	due   *time.Timer // calls park; nil if all have names of their own
 }
 
-// spare is a directory that can be reused.
-type spare struct {
+// pooledDir is a directory that can be reused.
+type pooledDir struct {
 	dir   string
 	freed time.Time // when it became free; zero once it has a name of its own
 	// was has the directory and its two folders as inspect found them. sure is false if
@@ -57,7 +57,7 @@ const (
 )
 
 // take gives an attempt a spare for its directory; nil if there is none.
-func (s *spares) take(dir string) *spare {
+func (s *dirPool) take(dir string) *pooledDir {
 	s.mu.Lock()
 	n := len(s.free)
 	if n == 0 {
@@ -65,7 +65,7 @@ func (s *spares) take(dir string) *spare {
 		return nil
 	}
 	// If an attempt comes again, it has to get its own directory.
-	i := slices.IndexFunc(s.free, func(p *spare) bool { return p.dir == dir })
+	i := slices.IndexFunc(s.free, func(p *pooledDir) bool { return p.dir == dir })
 	if i < 0 {
 		i = n - 1
 	}
@@ -82,7 +82,7 @@ func (s *spares) take(dir string) *spare {
 
 // give makes a spare of the directory of an ended attempt, and reports whether that was
 // possible.
-func (s *spares) give(at *attempt) bool {
+func (s *dirPool) give(at *attempt) bool {
 	spare := at.spare
 	if spare == nil || !at.silent() {
 		if spare = s.inspect(at.dir); spare == nil {
@@ -105,11 +105,11 @@ func (s *spares) give(at *attempt) bool {
 
 // park renames spares that were not taken at once, so that nobody finds them under the names of
 // their attempts.
-func (s *spares) park() {
+func (s *dirPool) park() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.due = nil
-	s.free = slices.DeleteFunc(s.free, func(p *spare) bool {
+	s.free = slices.DeleteFunc(s.free, func(p *pooledDir) bool {
 		if p.freed.IsZero() || time.Since(p.freed) < parkAfter {
 			return false
 		}
@@ -129,7 +129,7 @@ func (s *spares) park() {
 
 // unchanged reports whether nothing was made, removed or renamed in the spare since
 // inspect, and its permissions have not changed.
-func (p *spare) unchanged() bool {
+func (p *pooledDir) unchanged() bool {
 	if !p.sure {
 		return false
 	}
@@ -142,14 +142,14 @@ func (p *spare) unchanged() bool {
 	return true
 }
 
-func (p *spare) folders() [3]string {
+func (p *pooledDir) folders() [3]string {
 	const sep = string(os.PathSeparator)
 	return [3]string{p.dir, p.dir + sep + "checkpoint", p.dir + sep + "artifacts"}
 }
 
 // inspect makes a spare of a directory; nil if the directory cannot be reused.
-func (s *spares) inspect(dir string) *spare {
-	p := &spare{dir: dir}
+func (s *dirPool) inspect(dir string) *pooledDir {
+	p := &pooledDir{dir: dir}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil
@@ -178,7 +178,7 @@ func (s *spares) inspect(dir string) *spare {
 }
 
 // close removes the spares.
-func (s *spares) close() {
+func (s *dirPool) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, spare := range s.free {

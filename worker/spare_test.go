@@ -60,9 +60,9 @@ func TestSparesAreUsed(t *testing.T) {
 		c.ended(m.Ref)
 		gone(t, attemptPath(r.Agent, m))
 	}
-	r.spares.mu.Lock()
-	made, free := r.spares.made, len(r.spares.free)
-	r.spares.mu.Unlock()
+	r.dirPool.mu.Lock()
+	made, free := r.dirPool.made, len(r.dirPool.free)
+	r.dirPool.mu.Unlock()
 	if made != 5 || free != 1 {
 		t.Errorf("after 5 attempts there were %d spares, and are %d", made, free)
 	}

@@ -45,7 +45,7 @@ func (a *Agent) watchUsage() {
 		select {
 		case <-a.closing:
 			return
-		case <-time.After(max(a.times.usage, pause)):
+		case <-time.After(max(a.timeouts.usage, pause)):
 		}
 		var due []usage.Points
 		due, pause = meter.Look(time.Now(), a.measurable())
@@ -66,7 +66,7 @@ func (a *Agent) measurable() (list []usage.Trial) {
 		at.mu.Lock()
 		proc, runs := at.proc, at.phase == phaseRunning
 		at.mu.Unlock()
-		if !runs || at.further() {
+		if !runs || at.isSecondary() {
 			continue
 		}
 		t := usage.Trial{Ref: at.start.Ref, PID: proc.Pid(), Began: proc.Started()}

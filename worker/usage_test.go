@@ -32,7 +32,7 @@ esac
 	}
 	c, g := newCoordinator(t), newGate(t)
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs, cfg.Slots = set, 2 })
-	a.times.gpus, a.times.usage = 20*time.Millisecond, 20*time.Millisecond
+	a.timeouts.gpus, a.timeouts.usage = 20*time.Millisecond, 20*time.Millisecond
 	r := run(t, a)
 	on, off := given(g.trial(0), sweeps.GPUShare{GPU: "GPU-a", Part: halfGPU}), g.trial(1)
 	c.start(on)

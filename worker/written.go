@@ -45,7 +45,7 @@ type seenFile struct {
 // written the file, it adds nothing and says so.
 func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint) {
 	run, objective := at.runInfo(), at.task.Objective
-	if run == nil || run.Dir == "" || objective == "" || at.task.Trainer != "" || at.further() || read.Has(objective) {
+	if run == nil || run.Dir == "" || objective == "" || at.task.Trainer != "" || at.isSecondary() || read.Has(objective) {
 		return false, hint
 	}
 	began, ended := at.span()

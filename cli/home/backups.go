@@ -74,17 +74,17 @@ func TakeOver(dir, from string) (asOf time.Time, err error) {
 }
 
 // reign is what workers are told about this coordinator.
-func reign(w backup.Writer) sweeps.Reign {
+func reign(w backup.Writer) sweeps.Generation {
 	host, port, _ := net.SplitHostPort(w.Address) // it is one
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-		return sweeps.Reign{Term: w.Restored, Where: net.JoinHostPort(w.Machine, port)}
+		return sweeps.Generation{Term: w.Restored, Where: net.JoinHostPort(w.Machine, port)}
 	}
-	return sweeps.Reign{Term: w.Restored, Where: w.Address}
+	return sweeps.Generation{Term: w.Restored, Where: w.Address}
 }
 
 // stepDown ends this coordinator if a worker knows a later one with the same records, and that one answers. Its certificate shows that it
 // has the same members.
-func (s *Server) stepDown(by sweeps.Reign) {
+func (s *Server) stepDown(by sweeps.Generation) {
 	own, _, err := identity(s.dir, Address(s.dir), sweeps.RoleUser)
 	if err != nil || own == nil || s.Members == nil || by.Where == reign(s.writer).Where || wire.Whose(by.Where, []*wire.Identity{own}) < 0 {
 		return // the worker is refused in any case

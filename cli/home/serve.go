@@ -67,7 +67,7 @@ type Server struct {
 	Coordinator *coordinator.Coordinator
 	Members     *access.Authority // nil if there are none
 
-	news      *notify.Teller // nil if there are no channels
+	news      *notify.Notifier // nil if there are no channels
 	dir       string
 	grpc      *grpc.Server
 	dashboard Dashboard
@@ -135,7 +135,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	s = &Server{
 		Addr: listener.Addr().String(), Members: ofCalls, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
-			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Reign: reign(writer), Replaced: func(by sweeps.Reign) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
+			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: reign(writer), Replaced: func(by sweeps.Generation) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
 			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
 		}),
 		ended: make(chan error, 2), replaced: make(chan error, 1),
@@ -251,7 +251,7 @@ func (s *Server) Lost() <-chan struct{} { return s.stores.Lost() }
 
 // LostError says who has the home after Lost.
 func (s *Server) LostError() error {
-	err := fmt.Errorf("%w: this process gave no sign of life for %s, so another one took the home %s, and goes on there", sweeps.ErrConflict, fileio.Silence(), s.dir)
+	err := fmt.Errorf("%w: this process gave no sign of life for %s, so another one took the home %s, and goes on there", sweeps.ErrConflict, fileio.LeaseTimeout(), s.dir)
 	return errors.Join(err, fileio.Held(s.dir))
 }
 

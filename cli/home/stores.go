@@ -33,7 +33,7 @@ func open(dir string, o opening) (*stores, error) {
 	opts := boltstore.Options{ReadOnly: o.readOnly, LockTimeout: o.wait}
 	if o.log != nil {
 		opts.Waits = func(h fileio.Holder) {
-			o.log.Warn("the process that worked on the home did not end in order: waiting for a sign of life", "machine", h.Machine, "for", fileio.Silence())
+			o.log.Warn("the process that worked on the home did not end in order: waiting for a sign of life", "machine", h.Machine, "for", fileio.LeaseTimeout())
 		}
 		opts.Reclaim = func(c boltstore.Compaction, err error) {
 			if err != nil {
@@ -130,7 +130,7 @@ func InUseError(dir string) error {
 	}
 	if held := (*fileio.HeldError)(nil); errors.As(fileio.Held(dir), &held) && held.Machine != fileio.Machine() {
 		where += " on the machine " + held.Machine
-		dead = fmt.Sprintf(". If that machine is off, try again after %s", fileio.Silence())
+		dead = fmt.Sprintf(". If that machine is off, try again after %s", fileio.LeaseTimeout())
 	}
 	return fmt.Errorf("%w: the home %s is in use by another swath process%s: submit sweeps to it with `swath submit FILE`, stop it, or choose another home with --home DIR%s",
 		sweeps.ErrConflict, dir, where, dead)

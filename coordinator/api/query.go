@@ -67,7 +67,7 @@ func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source,
 		if err != nil {
 			return nil, nil, err
 		}
-		marks, err := s.c.Marks(sw.ID)
+		marks, err := s.c.Annotations(sw.ID)
 		if err != nil {
 			return nil, nil, err
 		}

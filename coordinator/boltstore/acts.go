@@ -12,7 +12,7 @@ import (
 )
 
 // putActs appends acts, and drops the oldest ones beyond coordinator.MaxActs.
-func putActs(tx *bbolt.Tx, list []sweeps.Act) error {
+func putActs(tx *bbolt.Tx, list []sweeps.AuditEntry) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -42,8 +42,8 @@ func putActs(tx *bbolt.Tx, list []sweeps.Act) error {
 	return nil
 }
 
-// Acts implements coordinator.Store.
-func (s *stateStore) Acts(which func(sweeps.Act) bool, most int) (list []sweeps.Act, err error) {
+// AuditLog implements coordinator.Store.
+func (s *stateStore) AuditLog(which func(sweeps.AuditEntry) bool, most int) (list []sweeps.AuditEntry, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
 		list = nil
 		bucket := tx.Bucket(actsBucket)
@@ -52,7 +52,7 @@ func (s *stateStore) Acts(which func(sweeps.Act) bool, most int) (list []sweeps.
 		}
 		c := bucket.Cursor()
 		for k, v := c.Last(); k != nil && (most <= 0 || len(list) < most); k, v = c.Prev() {
-			var a sweeps.Act
+			var a sweeps.AuditEntry
 			if err := json.Unmarshal(v, &a); err != nil {
 				return damaged(s.f.path, fmt.Sprintf("the record of an act: %v", err))
 			}

@@ -14,7 +14,7 @@ import (
 )
 
 // claimHome takes the home for this process, unless it only reads. The locks of bbolt do not reach other machines on every file system.
-func claimHome(dir string, opts Options) (c *fileio.Claim, err error) {
+func claimHome(dir string, opts Options) (c *fileio.DirLease, err error) {
 	if opts.ReadOnly || opts.LockTimeout < defaultLockTimeout {
 		err = fileio.Held(dir)
 	}
@@ -48,7 +48,7 @@ func claimHome(dir string, opts Options) (c *fileio.Claim, err error) {
 // inUse says that another process works on the home.
 func inUse(dir string, who error) error {
 	return fmt.Errorf("%w: the home %s is in use (%w): stop that process, connect to it with --coordinator HOST:PORT, or choose another home with --home. If its machine is off, try again after %s",
-		sweeps.ErrConflict, dir, who, fileio.Silence())
+		sweeps.ErrConflict, dir, who, fileio.LeaseTimeout())
 }
 
 // detach replaces a file by a copy. A process that fell silent in the middle of a commit may finish it later: it then writes into a

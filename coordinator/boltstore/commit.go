@@ -53,10 +53,10 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 		if err := addPeople(tx, c.Used); err != nil {
 			return err
 		}
-		if err := putActs(tx, c.Acts); err != nil {
+		if err := putActs(tx, c.Audit); err != nil {
 			return fmt.Errorf("record what people did: %w", err)
 		}
-		if err := putMarks(tx, c.Marks); err != nil {
+		if err := putMarks(tx, c.Annotations); err != nil {
 			return fmt.Errorf("record tags: %w", err)
 		}
 		for _, id := range c.Removed {
@@ -145,9 +145,9 @@ type row struct {
 	key    sweeps.TrialKey
 	record []byte
 	live   bool
-	kept   bool           // it has checkpoints
-	origin sweeps.SweepID // the sweep whose result it reuses; empty for none
-	runs   []*sweeps.Run  // what its attempts ran
+	kept   bool                 // it has checkpoints
+	origin sweeps.SweepID       // the sweep whose result it reuses; empty for none
+	runs   []*sweeps.Provenance // what its attempts ran
 }
 
 // encodeRows encodes trials and sorts them by key, which saves seeking in the file. If a trial has
@@ -159,8 +159,8 @@ func encodeRows(trials []*sweeps.Trial) ([]row, error) {
 		if t.Index < 0 {
 			return nil, fmt.Errorf("%w: trial %s has a negative index", sweeps.ErrInvalid, t.TrialKey)
 		}
-		var runs []*sweeps.Run
-		_ = runsOf(t, func(r **sweeps.Run) error { runs = append(runs, *r); return nil }) // this function returns no errors
+		var runs []*sweeps.Provenance
+		_ = runsOf(t, func(r **sweeps.Provenance) error { runs = append(runs, *r); return nil }) // this function returns no errors
 		begin := len(buf)
 		buf = appendTrial(buf, t)
 		rows[i] = row{

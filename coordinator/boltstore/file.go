@@ -20,8 +20,8 @@ import (
 type file struct {
 	db       *bbolt.DB
 	path     string
-	resident *residency    // nil while the file is being opened
-	claim    *fileio.Claim // likewise
+	resident *residency       // nil while the file is being opened
+	claim    *fileio.DirLease // likewise
 }
 
 // openFile opens the file of a layout and upgrades its schema. A missing file is

@@ -23,7 +23,7 @@ import (
 type logStore struct {
 	root     string
 	readOnly bool
-	claim    *fileio.Claim
+	claim    *fileio.DirLease
 	seed     maphash.Seed
 	// locks make it atomic to read the length of a file and to append to it. Each lock
 	// is for a stripe of the files.
@@ -31,7 +31,7 @@ type logStore struct {
 	groups groups
 }
 
-func newLogStore(root string, readOnly bool, claim *fileio.Claim) *logStore {
+func newLogStore(root string, readOnly bool, claim *fileio.DirLease) *logStore {
 	return &logStore{root: root, readOnly: readOnly, claim: claim, seed: maphash.MakeSeed()}
 }
 

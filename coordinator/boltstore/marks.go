@@ -11,7 +11,7 @@ import (
 )
 
 // putMarks changes what people noted about trials. The sweep may have been removed meanwhile: then there is nothing to note.
-func putMarks(tx *bbolt.Tx, list []sweeps.Marking) error {
+func putMarks(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -26,7 +26,7 @@ func putMarks(tx *bbolt.Tx, list []sweeps.Marking) error {
 		}
 		for _, i := range m.Indices {
 			key := rowKey(number, i)
-			var mark sweeps.Mark
+			var mark sweeps.Annotation
 			if old := bucket.Get(key); old != nil {
 				if err := json.Unmarshal(old, &mark); err != nil {
 					return fmt.Errorf("the tags of trial %s/%d: %w", m.Sweep, i, err)
@@ -47,17 +47,17 @@ func putMarks(tx *bbolt.Tx, list []sweeps.Marking) error {
 	return nil
 }
 
-// Marks implements coordinator.Store.
-func (s *stateStore) Marks(id sweeps.SweepID) (marks map[int64]sweeps.Mark, err error) {
+// Annotations implements coordinator.Store.
+func (s *stateStore) Annotations(id sweeps.SweepID) (marks map[int64]sweeps.Annotation, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
-		marks = map[int64]sweeps.Mark{}
+		marks = map[int64]sweeps.Annotation{}
 		bucket, number := tx.Bucket(marksBucket), numberOf(tx.Bucket(sweepIDsBucket), id)
 		if bucket == nil || number == 0 {
 			return nil
 		}
 		c := bucket.Cursor()
 		for k, v := c.Seek(rowKey(number, 0)); k != nil && binary.BigEndian.Uint32(k) == number; k, v = c.Next() {
-			var mark sweeps.Mark
+			var mark sweeps.Annotation
 			if err := json.Unmarshal(v, &mark); err != nil {
 				return damaged(s.f.path, fmt.Sprintf("the tags of trial %s/%d: %v", id, rowIndex(k), err))
 			}

@@ -51,7 +51,7 @@ type Stores struct {
 	// Restored is when the home was last restored from a backup, in ms since 1970; 0 if never.
 	Restored int64
 
-	claim    *fileio.Claim // nil if the home is opened read-only
+	claim    *fileio.DirLease // nil if the home is opened read-only
 	files    []*file
 	columns  *columnCache
 	preparer *preparer

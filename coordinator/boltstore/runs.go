@@ -18,7 +18,7 @@ func runKey(number uint32, id string) []byte {
 }
 
 // putRun writes a run, unless it is there.
-func putRun(runs *bbolt.Bucket, number uint32, r *sweeps.Run) error {
+func putRun(runs *bbolt.Bucket, number uint32, r *sweeps.Provenance) error {
 	key := runKey(number, r.ID)
 	if runs.Get(key) != nil {
 		return nil
@@ -33,12 +33,12 @@ func putRun(runs *bbolt.Bucket, number uint32, r *sweeps.Run) error {
 }
 
 // readRun returns a run. It keeps runs that were read, because the trials of a sweep share them.
-func (s *stateStore) readRun(tx *bbolt.Tx, number uint32, id string) (*sweeps.Run, error) {
+func (s *stateStore) readRun(tx *bbolt.Tx, number uint32, id string) (*sweeps.Provenance, error) {
 	key := runKey(number, id)
 	if r, has := s.runs.Get(string(key)); has {
 		return r, nil
 	}
-	r := &sweeps.Run{ID: id}
+	r := &sweeps.Provenance{ID: id}
 	if err := json.Unmarshal(tx.Bucket(runsBucket).Get(key), r); err != nil {
 		return nil, fmt.Errorf("run %s: %w", id, err)
 	}
@@ -47,7 +47,7 @@ func (s *stateStore) readRun(tx *bbolt.Tx, number uint32, id string) (*sweeps.Ru
 }
 
 // runsOf calls fn for every run that the record of a trial names.
-func runsOf(t *sweeps.Trial, fn func(**sweeps.Run) error) error {
+func runsOf(t *sweeps.Trial, fn func(**sweeps.Provenance) error) error {
 	if t.Run != nil {
 		if err := fn(&t.Run); err != nil {
 			return err
@@ -67,7 +67,7 @@ func runsOf(t *sweeps.Trial, fn func(**sweeps.Run) error) error {
 func (s *stateStore) readTrial(tx *bbolt.Tx, number uint32, key sweeps.TrialKey) (*sweeps.Trial, error) {
 	t, err := decodeTrial(key, tx.Bucket(trialsBucket).Get(rowKey(number, key.Index)))
 	if err == nil {
-		err = runsOf(t, func(r **sweeps.Run) (err error) {
+		err = runsOf(t, func(r **sweeps.Provenance) (err error) {
 			*r, err = s.readRun(tx, number, (*r).ID)
 			return err
 		})

@@ -43,7 +43,7 @@ func away(t *testing.T, leases int) {
 	}
 	for second := range leases * int(DefaultConfig().Lease/time.Second) {
 		now = now.Add(time.Second)
-		starts := step(Alive{Worker: "busy", Session: 2}, Tick{})
+		starts := step(Heartbeat{Worker: "busy", Session: 2}, Tick{})
 		if len(starts) > 0 && leases < 10 {
 			t.Fatalf("the busy worker is to queue %v after %d s", starts[0].Ref, second)
 		}

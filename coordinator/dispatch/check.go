@@ -83,7 +83,7 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 				continue
 			}
 			n++
-			if m := in.list[i]; m.w != w || m.burden != burden(w) || i > 0 && in.Less(i, (i-1)/2) {
+			if m := in.list[i]; m.w != w || m.load != burden(w) || i > 0 && in.Less(i, (i-1)/2) {
 				bad("I10: worker %s is out of order among those that %s", id, what)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"swath/sweeps"
 )
 
-func (s *State) onSuffice(now time.Time, e Suffice) {
+func (s *State) onTargetReached(now time.Time, e TargetReached) {
 	sw := s.sweeps[e.Sweep]
 	if sw == nil || sw.Closed {
 		return

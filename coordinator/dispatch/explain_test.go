@@ -60,7 +60,7 @@ func TestExplainsATrialWithoutAttempts(t *testing.T) {
 		stepAssign(t, s, now, sub)
 		stepAssign(t, s, now, Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 1}, Session: 1})
 		stepAssign(t, s, now, Exited{Worker: "a", Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
-		stepAssign(t, s, now, Gone{Worker: "a", Session: 1})
+		stepAssign(t, s, now, Disconnected{Worker: "a", Session: 1})
 		failed := s.TakeChanges().Trials[1]
 		if failed.State != sweeps.TrialFailed {
 			t.Fatalf("trial 1 is %s, want a trial that cannot be computed", failed.State)

@@ -107,8 +107,8 @@ func (s *State) shares() bool { return s.rivals && !s.cfg.SharedPriorities }
 // hasMore reports whether the sweep has trials that are on no worker yet.
 func (sw *sweep) hasMore() bool { return sw.head != nil || sw.waiting.len() > 0 || sw.unseen() }
 
-// line is the sweeps that priorities order among each other: those of one person, or those of all.
-type line struct {
+// priorityGroup is the sweeps that priorities order among each other: those of one person, or those of all.
+type priorityGroup struct {
 	by     string
 	slots  int      // that the person has; see least
 	served uint64   // as in State.turns
@@ -117,15 +117,15 @@ type line struct {
 }
 
 // lines returns the lines that have ready or queued trials.
-func (s *State) lines(now time.Time) []*line {
+func (s *State) lines(now time.Time) []*priorityGroup {
 	if !s.shares() {
-		return []*line{{levels: s.levels(now, s.order)}}
+		return []*priorityGroup{{levels: s.levels(now, s.order)}}
 	}
-	var lines []*line
+	var lines []*priorityGroup
 	of := map[string][]*sweep{}
 	for _, sw := range s.order {
 		if of[sw.By] == nil {
-			lines = append(lines, &line{by: sw.By})
+			lines = append(lines, &priorityGroup{by: sw.By})
 		}
 		of[sw.By] = append(of[sw.By], sw)
 	}
@@ -141,7 +141,7 @@ func (s *State) lines(now time.Time) []*line {
 
 // serveInTurn fills the free slots. It serves the person with the fewest slots, and of that person's sweeps those of
 // the highest priority.
-func (s *State) serveInTurn(now time.Time, lines []*line) {
+func (s *State) serveInTurn(now time.Time, lines []*priorityGroup) {
 	for _, l := range lines {
 		l.slots = s.least(l)
 	}
@@ -178,7 +178,7 @@ func (s *State) serveInTurn(now time.Time, lines []*line) {
 
 // least returns how much a person has at least of what the next trial in the line takes. Which trial is next shows when places are
 // looked for.
-func (s *State) least(l *line) int {
+func (s *State) least(l *priorityGroup) int {
 	least := math.MaxInt
 	for i, level := range l.levels {
 		ready := level.ready
@@ -193,7 +193,7 @@ func (s *State) least(l *line) int {
 }
 
 // stepBack puts the first line behind those who have less, and reports whether there are any.
-func stepBack(lines []*line) (moved bool) {
+func stepBack(lines []*priorityGroup) (moved bool) {
 	first := lines[0]
 	for i := 1; i < len(lines) && compareLines(lines[i], first) < 0; i++ {
 		lines[i-1], lines[i], moved = lines[i], first, true
@@ -202,7 +202,7 @@ func stepBack(lines []*line) (moved bool) {
 }
 
 // compareLines orders people by their slots, and people with as many by who was served longest ago.
-func compareLines(a, b *line) int {
+func compareLines(a, b *priorityGroup) int {
 	return cmp.Or(cmp.Compare(a.slots, b.slots), cmp.Compare(a.served, b.served))
 }
 

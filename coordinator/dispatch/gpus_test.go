@@ -462,7 +462,7 @@ func TestRetriesWaitForMoreMemory(t *testing.T) {
 	given := step(oom(startsOf(s)[0]))
 	for range 4 { // it is due, and the small worker is idle
 		now = now.Add(time.Minute)
-		given = append(given, step(Alive{Worker: "a", Session: 1}, Tick{})...)
+		given = append(given, step(Heartbeat{Worker: "a", Session: 1}, Tick{})...)
 	}
 	if len(given) > 0 {
 		t.Fatalf("the small worker got %+v", given)
@@ -474,7 +474,7 @@ func TestRetriesWaitForMoreMemory(t *testing.T) {
 	// Nothing larger comes: after a while, the trial is tried where it can be.
 	given = step(oom(given[0]), Leaving{Worker: "b", Session: 2})
 	now = now.Add(DefaultConfig().BackoffMax)
-	if given = append(given, step(Alive{Worker: "a", Session: 1}, Tick{})...); len(given) != 1 || given[0].Worker != "a" {
+	if given = append(given, step(Heartbeat{Worker: "a", Session: 1}, Tick{})...); len(given) != 1 || given[0].Worker != "a" {
 		t.Errorf("no larger worker came, and given were %+v", given)
 	}
 }

@@ -45,7 +45,7 @@ func (x *index) acquire(pol Policy, workers []*worker) *request {
 		r := &request{needs: pol.Needs, requires: pol.Requires, priority: pol.Priority, unqueued: pol.Unqueued, fits: map[*worker]fit{}}
 		x.requests = append(x.requests, r)
 		for _, w := range workers {
-			r.note(w)
+			r.update(w)
 		}
 	}
 	x.requests[i].sweeps++
@@ -59,23 +59,23 @@ func (x *index) release(r *request) {
 	}
 }
 
-// note updates the index after a change of the worker.
-func (x *index) note(w *worker) {
+// update updates the index after a change of the worker.
+func (x *index) update(w *worker) {
 	for _, r := range x.requests {
-		r.note(w)
+		r.update(w)
 		if w.host == nil {
 			continue
 		}
 		for _, other := range w.host.workers { // they have the GPUs that this one has not
 			if other != w {
-				r.note(other)
+				r.update(other)
 			}
 		}
 	}
 	x.queues.put(w, len(w.queue) > 0, 0)
 }
 
-func (r *request) note(w *worker) {
+func (r *request) update(w *worker) {
 	could := w.couldRun(r)
 	free := could && w.fitsNow(r)
 	full := could && !free && w.full(r.needs)
@@ -111,8 +111,8 @@ type set struct {
 }
 
 type member struct {
-	w      *worker
-	burden int
+	w    *worker
+	load int
 }
 
 // put adds the worker, updates its burden, or removes it if in is false.
@@ -123,8 +123,8 @@ func (s *set) put(w *worker, in bool, burden int) {
 		heap.Remove(s, i)
 	case in && !is:
 		heap.Push(s, member{w, burden})
-	case in && s.list[i].burden != burden:
-		s.list[i].burden = burden
+	case in && s.list[i].load != burden:
+		s.list[i].load = burden
 		heap.Fix(s, i)
 	}
 }
@@ -167,7 +167,7 @@ func (s *set) fill(list []*worker, n int, does func(*worker) bool) []*worker {
 func (s *set) Len() int { return len(s.list) }
 func (s *set) Less(i, j int) bool {
 	a, b := s.list[i], s.list[j]
-	return cmp.Or(cmp.Compare(a.burden, b.burden), compare(a.w.ID, b.w.ID)) < 0
+	return cmp.Or(cmp.Compare(a.load, b.load), compare(a.w.ID, b.w.ID)) < 0
 }
 func (s *set) Swap(i, j int) {
 	s.list[i], s.list[j] = s.list[j], s.list[i]

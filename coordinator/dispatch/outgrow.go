@@ -20,14 +20,14 @@ import (
 // How much a trial needs is kept in memory only. After a restart of the coordinator the trial may fail
 // once more where it failed before.
 
-// larger is the least memory that a trial needs, as its failures have shown.
-type larger struct {
+// memoryFloor is the least memory that a trial needs, as its failures have shown.
+type memoryFloor struct {
 	memory, gpuMemory int64 // more than that many bytes; 0 if it is not known
 	nowhere           bool  // no worker had more when the trial failed
 }
 
 // on returns the sweep's request with the memory that the trial needs.
-func (l larger) on(needs sweeps.Resources) sweeps.Resources {
+func (l memoryFloor) on(needs sweeps.Resources) sweeps.Resources {
 	if l.memory > 0 {
 		needs.Memory = max(needs.Memory, l.memory+1)
 	}
@@ -64,14 +64,14 @@ func (s *State) outgrew(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcom
 		return false
 	}
 	if sw.waiting.larger == nil {
-		sw.waiting.larger = map[int64]larger{}
+		sw.waiting.larger = map[int64]memoryFloor{}
 	}
 	sw.waiting.larger[t.Index] = l
 	return !l.nowhere
 }
 
 // suitsAny reports whether any worker that takes trials, once idle, has the memory that a trial needs.
-func (s *State) suitsAny(sw *sweep, l larger) bool {
+func (s *State) suitsAny(sw *sweep, l memoryFloor) bool {
 	r := &request{needs: l.on(sw.policy.Needs), requires: sw.policy.Requires}
 	for _, w := range s.byID {
 		if w.open() && r.try(w).suits {
@@ -94,8 +94,8 @@ func (sw *sweep) largeEnough(t *sweeps.Trial, w *worker) bool {
 
 // forgetLarger lets trials start anywhere that have waited long enough while no worker has the memory that they need.
 func (s *State) forgetLarger(now time.Time, sw *sweep) {
-	suits := map[larger]bool{}
-	maps.DeleteFunc(sw.waiting.larger, func(i int64, l larger) bool {
+	suits := map[memoryFloor]bool{}
+	maps.DeleteFunc(sw.waiting.larger, func(i int64, l memoryFloor) bool {
 		if t := sw.waiting.find(i); t == nil || now.Sub(t.Ended) < s.cfg.Patience {
 			return false
 		}
@@ -107,7 +107,7 @@ func (s *State) forgetLarger(now time.Time, sw *sweep) {
 }
 
 // explain says what the trial waits for.
-func (l larger) explain() string {
+func (l memoryFloor) explain() string {
 	if l.gpuMemory > 0 {
 		return fmt.Sprintf("it ran out of memory on a GPU with %s, so it waits for a GPU with more", bytesize.Format(l.gpuMemory))
 	}

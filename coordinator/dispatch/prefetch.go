@@ -213,7 +213,7 @@ func (s *State) queueWhere(now time.Time, sw *sweep, may func(*worker) bool) *wo
 		if w.takesMore(sw.policy.Priority) {
 			return w
 		}
-		s.index.note(w)
+		s.index.update(w)
 	}
 }
 

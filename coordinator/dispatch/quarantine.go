@@ -62,7 +62,7 @@ func (s *State) cordonIfBroken(now time.Time, sw *sweep, w *worker) {
 	}
 	w.blamed = true
 	s.cordon(w, fmt.Sprintf("%d trials in a row failed on this worker while others finished on other workers; the last error: %s", st.length, st.last))
-	s.index.note(w)
+	s.index.update(w)
 	for _, other := range s.order {
 		if st := other.streaks[w]; st != nil {
 			for _, t := range st.trials {
@@ -124,7 +124,7 @@ func (s *State) onAdmit(e Admit) error {
 	case w.lease.IsZero() && len(w.running) == 0:
 		s.removeWorker(w) // it was in memory only because it was cordoned
 	}
-	s.index.note(w)
+	s.index.update(w)
 	return nil
 }
 

@@ -71,7 +71,7 @@ func (f *fleet) run(subs ...Submit) *fleet {
 		}
 		f.step(Tick{})
 		for i, m := range f.machines {
-			f.step(Alive{m.id, uint64(i + 1)})
+			f.step(Heartbeat{m.id, uint64(i + 1)})
 			m.running = slices.DeleteFunc(m.running, func(a attempt) bool {
 				if a.ends.After(f.now) {
 					return false
@@ -253,7 +253,7 @@ func TestStreaksAreBounded(t *testing.T) {
 	if len(st.trials) != maxStreakTrials || st.length < 900-4 {
 		t.Errorf("of %d failures in a row, %d are kept", st.length, len(st.trials))
 	}
-	f.step(Gone{"w", 1})
+	f.step(Disconnected{"w", 1})
 	if n := len(f.state.sweeps["s"].streaks); n != 0 {
 		t.Errorf("%d streaks are kept of workers that are gone", n)
 	}

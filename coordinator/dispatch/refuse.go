@@ -32,7 +32,7 @@ func (s *State) Idle() bool {
 	return true
 }
 
-func (s *State) onRefuse(e Refuse) {
+func (s *State) onUnschedulable(e Unschedulable) {
 	if w := s.current(e.Worker, e.Session); w != nil {
 		s.refuse(w, e.Reason)
 	}
@@ -42,7 +42,7 @@ func (s *State) onRefuse(e Refuse) {
 // back that it has not started. An empty reason says that it takes trials again.
 func (s *State) refuse(w *worker, reason string) {
 	w.refusing = reason
-	s.index.note(w)
+	s.index.update(w)
 	if reason == "" {
 		return
 	}

@@ -12,8 +12,8 @@ import (
 // themselves have their own queue, so that the others do not wait behind them.
 type waiting struct {
 	shared, alone retryQueue
-	by            map[int64]*waiter // trials of both queues, by index
-	larger        map[int64]larger  // the needs of trials that ran out of memory, by index
+	by            map[int64]*waiter     // trials of both queues, by index
+	larger        map[int64]memoryFloor // the needs of trials that ran out of memory, by index
 }
 
 // waiter is a trial's place in its queue.

@@ -19,7 +19,7 @@ func (s *sim) fault() {
 		w.stalled = s.now.Add(time.Duration(s.rng.IntN(30_000)) * time.Millisecond)
 	case 2: // the connection breaks and the coordinator notices
 		if w.connected {
-			s.post(w, Gone{w.ID, w.session})
+			s.post(w, Disconnected{w.ID, w.session})
 			w.connected = false
 		}
 	case 3: // the connection breaks and the coordinator does not notice
@@ -30,7 +30,7 @@ func (s *sim) fault() {
 		s.lie(w)
 	case 6: // the agent ends in order; what it could not give back yet it reports later
 		s.post(w, Leaving{w.ID, w.session})
-		s.post(w, Gone{w.ID, w.session})
+		s.post(w, Disconnected{w.ID, w.session})
 		w.connected = false
 	case 7:
 		if s.rng.IntN(4) == 0 {
@@ -50,7 +50,7 @@ func (s *sim) fault() {
 		s.offer(w, func() bool { return s.rng.IntN(2) == 0 })
 	case 14: // the worker's disk fills up, or is emptied
 		w.hold = []string{"", "its disk is full"}[s.rng.IntN(2)]
-		s.post(w, Refuse{w.ID, w.session, w.hold})
+		s.post(w, Unschedulable{w.ID, w.session, w.hold})
 	case 15: // and so does the coordinator's
 		s.halt = []string{"", "", "the disk is full"}[s.rng.IntN(3)]
 		s.turn(Halt{s.halt})
@@ -60,7 +60,7 @@ func (s *sim) fault() {
 		s.edit()
 	case 20: // a trial reaches the target
 		if s.rng.IntN(4) == 0 {
-			s.command(func(id sweeps.SweepID) Event { return Suffice{id, "it found enough"} })
+			s.command(func(id sweeps.SweepID) Event { return TargetReached{id, "it found enough"} })
 		}
 	case 18, 19: // a user stops some trials
 		s.command(func(id sweeps.SweepID) Event {

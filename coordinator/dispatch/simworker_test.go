@@ -318,7 +318,7 @@ func (s *sim) live(w *simWorker) {
 	}
 	if !w.nextBeat.After(s.now) {
 		w.nextBeat = s.now.Add(2 * time.Second)
-		s.post(w, Alive{w.ID, w.session})
+		s.post(w, Heartbeat{w.ID, w.session})
 	}
 	if len(w.held) == 0 {
 		return

@@ -166,7 +166,7 @@ func (s *story) event(line string) string {
 	case "propose":
 		ev = s.proposed(sweeps.SweepID(arg(0)), map[string]error{"none": sweeps.ErrExcluded, "wait": sweeps.ErrNotYet}[strings.Join(plain[1:], "")])
 	case "enough":
-		ev = Suffice{Sweep: sweeps.SweepID(arg(0)), Why: strings.Join(plain[1:], " ")}
+		ev = TargetReached{Sweep: sweeps.SweepID(arg(0)), Why: strings.Join(plain[1:], " ")}
 	case "early":
 		ev = EndEarly{Ref: s.ref(arg(0)), Why: strings.Join(plain[1:], " ")}
 	case "stop":
@@ -190,11 +190,11 @@ func (s *story) event(line string) string {
 	case "hello":
 		ev = s.hello(sweeps.WorkerID(arg(0)), args)
 	case "alive":
-		ev = Alive{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
+		ev = Heartbeat{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
 	case "gone":
-		ev = Gone{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
+		ev = Disconnected{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
 	case "hold":
-		ev = Refuse{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args), strings.Join(plain[1:], " ")}
+		ev = Unschedulable{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args), strings.Join(plain[1:], " ")}
 	case "halt":
 		ev = Halt{strings.Join(plain, " ")}
 	case "leaving":

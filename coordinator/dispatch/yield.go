@@ -31,7 +31,7 @@ func (s *State) onPreparing(e Preparing) {
 			s.send(Recall{w.ID, e.Ref})
 		}
 	}
-	s.index.note(w)
+	s.index.update(w)
 }
 
 // preparesGPU reports whether a trial of the sweep, other than t, has a GPU of the worker and waits for its data.
@@ -82,7 +82,7 @@ func (s *State) swap(w *worker, began *sweeps.Trial) {
 		s.recallQueued(w, func(q *queued) bool { return q.trial == late })
 	}
 	s.settled = false
-	s.index.note(w)
+	s.index.update(w)
 }
 
 // fillIn fills only the slots that trials have yielded.

@@ -19,7 +19,7 @@ func Command(sw *sweeps.Sweep, t *sweeps.Trial) string {
 }
 
 // commandLines describes an attempt's command. The first line repeats the attempt if it is pasted into a shell in the sweep's directory.
-func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Run) []string {
+func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string {
 	steps, artifacts := repeat(sw, t, r)
 	if r.Dir != "" && sw.WorkDir != "" && r.Dir != sw.WorkDir {
 		steps = slices.Insert(steps, 0, "cd "+command.Quoted(r.Dir))
@@ -40,7 +40,7 @@ func reference(sw *sweeps.Sweep, t *sweeps.Trial) string {
 
 // repeat returns the shell commands that repeat an attempt in its working directory. The attempt's own files are gone, so paths in /tmp
 // replace them. artifacts is the replacement for the artifact directory; it is empty if the commands do not use it.
-func repeat(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Run) (steps []string, artifacts string) {
+func repeat(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
 	base := fmt.Sprintf("/tmp/%s-%d", sw.ID, t.Index)
 	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+".json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"

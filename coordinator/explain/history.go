@@ -71,7 +71,7 @@ func duration(d time.Duration) string {
 }
 
 // runLines describes what an attempt ran.
-func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Run) []string {
+func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string {
 	lines := append(commandLines(sw, t, r), fmt.Sprintf("  program: %s, in %s on host %s", r.Program, r.Dir, r.Host))
 	code := r.Code
 	if r.Commit != "" {

@@ -16,8 +16,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Teller follows the sweeps of a coordinator, and sends news to the channels that their files name.
-type Teller struct {
+// Notifier follows the sweeps of a coordinator, and sends news to the channels that their files name.
+type Notifier struct {
 	channels map[string]Channel
 	log      *slog.Logger
 	from     *coordinator.Coordinator
@@ -34,12 +34,12 @@ type Teller struct {
 }
 
 // NewTeller returns a teller with these channels, by name.
-func NewTeller(channels map[string]Channel, log *slog.Logger) *Teller {
-	return &Teller{channels: channels, log: log, known: map[sweeps.SweepID]bool{}, ended: map[sweeps.SweepID]time.Time{}}
+func NewTeller(channels map[string]Channel, log *slog.Logger) *Notifier {
+	return &Notifier{channels: channels, log: log, known: map[sweeps.SweepID]bool{}, ended: map[sweeps.SweepID]time.Time{}}
 }
 
 // Follow begins to follow the coordinator's sweeps.
-func (t *Teller) Follow(c *coordinator.Coordinator) {
+func (t *Notifier) Follow(c *coordinator.Coordinator) {
 	var ctx context.Context
 	ctx, t.follow = context.WithCancel(context.Background())
 	t.send, t.giveUp = context.WithCancel(context.Background())
@@ -60,7 +60,7 @@ func (t *Teller) Follow(c *coordinator.Coordinator) {
 const closeTime = 10 * time.Second
 
 // Close sends the last news, and ends the teller. It is called before the coordinator ends.
-func (t *Teller) Close() {
+func (t *Notifier) Close() {
 	t.follow()
 	t.sweeps.Wait()
 	late := time.AfterFunc(closeTime, t.giveUp)
@@ -71,7 +71,7 @@ func (t *Teller) Close() {
 
 // watch tells what happens to a sweep until the sweep has ended. before is the sweep as it was when the teller first heard
 // of it.
-func (t *Teller) watch(ctx context.Context, before *sweeps.Sweep) {
+func (t *Notifier) watch(ctx context.Context, before *sweeps.Sweep) {
 	last, best := before, leader{seen: time.Now(), trial: -1}
 	for {
 		err := t.from.Watch(ctx, string(before.ID), func(p *sweeps.Progress) error {
@@ -99,7 +99,7 @@ func (t *Teller) watch(ctx context.Context, before *sweeps.Sweep) {
 }
 
 // compare tells what happened between two records of a sweep.
-func (t *Teller) compare(before, now *sweeps.Sweep) {
+func (t *Notifier) compare(before, now *sweeps.Sweep) {
 	paused := now.State == sweeps.SweepPaused && before.State != sweeps.SweepPaused
 	failed := now.Counts.Failed > 0 && before.Counts.Failed == 0
 	over := now.State.Terminal() && !before.State.Terminal()
@@ -123,7 +123,7 @@ func (t *Teller) compare(before, now *sweeps.Sweep) {
 }
 
 // told reports whether people know of a sweep's end, and notes that they do.
-func (t *Teller) told(sw *sweeps.Sweep) bool {
+func (t *Notifier) told(sw *sweeps.Sweep) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.ended[sw.ID].Equal(sw.Ended)
@@ -141,7 +141,7 @@ type leader struct {
 }
 
 // lookForBetter tells that a sweep that goes on has another best trial.
-func (t *Teller) lookForBetter(sw *sweeps.Sweep, best *leader) {
+func (t *Notifier) lookForBetter(sw *sweeps.Sweep, best *leader) {
 	if sw.State != sweeps.SweepRunning || time.Since(best.seen) < betterEvery {
 		return
 	}
@@ -164,7 +164,7 @@ func (t *Teller) lookForBetter(sw *sweeps.Sweep, best *leader) {
 }
 
 // results reads the trials of a sweep.
-func (t *Teller) results(sw *sweeps.Sweep, file *spec.Spec) (*results.Dataset, []results.Row, error) {
+func (t *Notifier) results(sw *sweeps.Sweep, file *spec.Spec) (*results.Dataset, []results.Row, error) {
 	batches, err := t.from.Columns(string(sw.ID))
 	if err != nil {
 		return nil, nil, err
@@ -175,7 +175,7 @@ func (t *Teller) results(sw *sweeps.Sweep, file *spec.Spec) (*results.Dataset, [
 }
 
 // failure names the first failed trial of a sweep, and its error.
-func (t *Teller) failure(sw *sweeps.Sweep) (text string) {
+func (t *Notifier) failure(sw *sweeps.Sweep) (text string) {
 	err := t.from.Trials(string(sw.ID), func(tr *sweeps.Trial) bool {
 		if tr.State == sweeps.TrialFailed {
 			text = fmt.Sprintf(": trial %d: %s", tr.Index, tr.Outcome.Describe())
@@ -189,7 +189,7 @@ func (t *Teller) failure(sw *sweeps.Sweep) (text string) {
 }
 
 // ending says how a sweep ended, and what the best trial is.
-func (t *Teller) ending(sw *sweeps.Sweep, file *spec.Spec) string {
+func (t *Notifier) ending(sw *sweeps.Sweep, file *spec.Spec) string {
 	text := fmt.Sprintf("sweep %s is %s", sw.Name, sw.State)
 	if sw.Reason != "" {
 		text += ": " + sw.Reason
@@ -202,7 +202,7 @@ func (t *Teller) ending(sw *sweeps.Sweep, file *spec.Spec) string {
 }
 
 // Announce sends a message about the coordinator itself to all channels.
-func (t *Teller) Announce(event, text string) {
+func (t *Notifier) Announce(event, text string) {
 	t.tell(slices.Sorted(maps.Keys(t.channels)), Message{Event: event, Text: text})
 }
 
@@ -210,7 +210,7 @@ func (t *Teller) Announce(event, text string) {
 var pauses = []time.Duration{time.Second, 10 * time.Second, time.Minute, 10 * time.Minute}
 
 // tell sends a message to the channels in the background.
-func (t *Teller) tell(names []string, m Message) {
+func (t *Notifier) tell(names []string, m Message) {
 	for _, name := range names {
 		channel, is := t.channels[name]
 		if !is {

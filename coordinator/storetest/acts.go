@@ -11,31 +11,31 @@ import (
 
 // testActs verifies that the latest acts are kept, in order.
 func testActs(t *testing.T, s coordinator.Store) {
-	all := func(sweeps.Act) bool { return true }
-	if list, err := s.Acts(all, 0); err != nil || len(list) > 0 {
+	all := func(sweeps.AuditEntry) bool { return true }
+	if list, err := s.AuditLog(all, 0); err != nil || len(list) > 0 {
 		t.Fatalf("at first: %v, %v", list, err)
 	}
-	first := sweeps.Act{At: epoch, By: "anna", Verb: "pause", Sweep: "s1", Of: "lr", Detail: "d"}
-	commit := func(list ...sweeps.Act) {
+	first := sweeps.AuditEntry{At: epoch, By: "anna", Verb: "pause", Sweep: "s1", Of: "lr", Detail: "d"}
+	commit := func(list ...sweeps.AuditEntry) {
 		t.Helper()
-		if err := s.Commit(dispatch.Changes{Acts: list}); err != nil {
+		if err := s.Commit(dispatch.Changes{Audit: list}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	commit(first)
-	if list, err := s.Acts(all, 0); err != nil || len(list) != 1 || !list[0].At.Equal(epoch) || list[0].By+list[0].Verb+string(list[0].Sweep)+list[0].Of+list[0].Detail != "annapauses1lrd" {
+	if list, err := s.AuditLog(all, 0); err != nil || len(list) != 1 || !list[0].At.Equal(epoch) || list[0].By+list[0].Verb+string(list[0].Sweep)+list[0].Of+list[0].Detail != "annapauses1lrd" {
 		t.Errorf("recorded is %+v, %v", list, err)
 	}
-	many := make([]sweeps.Act, coordinator.MaxActs)
+	many := make([]sweeps.AuditEntry, coordinator.MaxActs)
 	for i := range many {
-		many[i] = sweeps.Act{At: epoch, Verb: "cancel", Sweep: sweeps.SweepID(fmt.Sprint("s", i%2)), Detail: fmt.Sprint(i)}
+		many[i] = sweeps.AuditEntry{At: epoch, Verb: "cancel", Sweep: sweeps.SweepID(fmt.Sprint("s", i%2)), Detail: fmt.Sprint(i)}
 	}
 	commit(many...)
-	list, err := s.Acts(all, 0)
+	list, err := s.AuditLog(all, 0)
 	if err != nil || len(list) != coordinator.MaxActs || list[0].Detail != fmt.Sprint(len(many)-1) || list[len(list)-1].Detail != "0" {
 		t.Errorf("%d acts are kept, from %+v on, %v", len(list), list[0], err)
 	}
-	if list, err := s.Acts(func(a sweeps.Act) bool { return a.Sweep == "s0" }, 2); err != nil || len(list) != 2 || list[1].Detail != fmt.Sprint(len(many)-4) {
+	if list, err := s.AuditLog(func(a sweeps.AuditEntry) bool { return a.Sweep == "s0" }, 2); err != nil || len(list) != 2 || list[1].Detail != fmt.Sprint(len(many)-4) {
 		t.Errorf("the last two of a sweep are %+v, %v", list, err)
 	}
 }

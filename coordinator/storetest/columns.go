@@ -86,7 +86,7 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 		tr.Params["optimizer"] = map[string]any{"name": "adam", "beta": map[string]any{"1": 0.9}}
 	}
 	if r.IntN(3) == 0 {
-		tr.Run = &sweeps.Run{ID: fmt.Sprintf("r%d", r.IntN(3)), Command: []string{"x"}, Code: "c1"}
+		tr.Run = &sweeps.Provenance{ID: fmt.Sprintf("r%d", r.IntN(3)), Command: []string{"x"}, Code: "c1"}
 	}
 	if r.IntN(9) == 0 {
 		tr.ReusedFrom = sweeps.Origin{AttemptRef: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s2", Index: 7}, Attempt: 2}, SweepName: "other"}

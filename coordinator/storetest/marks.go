@@ -18,24 +18,24 @@ func testMarks(t *testing.T, s coordinator.Store) {
 			t.Fatal(err)
 		}
 	}
-	are := func(id sweeps.SweepID, want map[int64]sweeps.Mark) {
+	are := func(id sweeps.SweepID, want map[int64]sweeps.Annotation) {
 		t.Helper()
-		got, err := s.Marks(id)
-		same := func(a, b sweeps.Mark) bool { return a.Note == b.Note && slices.Equal(a.Tags, b.Tags) }
+		got, err := s.Annotations(id)
+		same := func(a, b sweeps.Annotation) bool { return a.Note == b.Note && slices.Equal(a.Tags, b.Tags) }
 		if err != nil || !maps.EqualFunc(got, want, same) {
 			t.Errorf("the marks of %s are %v, %v, want %v", id, got, err, want)
 		}
 	}
-	mark := func(m ...sweeps.Marking) { t.Helper(); commit(dispatch.Changes{Marks: m}) }
+	mark := func(m ...sweeps.AnnotationChange) { t.Helper(); commit(dispatch.Changes{Annotations: m}) }
 	commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "a", Name: "a", Created: epoch}, {ID: "b", Name: "b", Created: epoch}}})
 	are("a", nil)
 	text, none := "the best", ""
-	mark(sweeps.Marking{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"paper", "keep"}}, sweeps.Marking{Sweep: "a", Indices: []int64{3}, Note: &text})
-	mark(sweeps.Marking{Sweep: "b", Indices: []int64{0}, Add: []string{"keep"}}, sweeps.Marking{Sweep: "gone", Indices: []int64{0}, Add: []string{"keep"}})
-	are("a", map[int64]sweeps.Mark{3: {Tags: []string{"keep", "paper"}, Note: text}, 300: {Tags: []string{"keep", "paper"}}})
-	mark(sweeps.Marking{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"keep"}, Remove: []string{"paper"}})
-	are("a", map[int64]sweeps.Mark{3: {Tags: []string{"keep"}, Note: text}, 300: {Tags: []string{"keep"}}})
-	mark(sweeps.Marking{Sweep: "a", Indices: []int64{3, 300}, Remove: []string{"keep"}, Note: &none})
+	mark(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"paper", "keep"}}, sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3}, Note: &text})
+	mark(sweeps.AnnotationChange{Sweep: "b", Indices: []int64{0}, Add: []string{"keep"}}, sweeps.AnnotationChange{Sweep: "gone", Indices: []int64{0}, Add: []string{"keep"}})
+	are("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep", "paper"}, Note: text}, 300: {Tags: []string{"keep", "paper"}}})
+	mark(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"keep"}, Remove: []string{"paper"}})
+	are("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep"}, Note: text}, 300: {Tags: []string{"keep"}}})
+	mark(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Remove: []string{"keep"}, Note: &none})
 	are("a", nil)
 	commit(dispatch.Changes{Removed: []sweeps.SweepID{"b"}})
 	are("b", nil)

@@ -23,7 +23,7 @@ type Mem struct {
 	removed  map[sweeps.SweepID]bool
 	cordoned map[sweeps.WorkerID]dispatch.Cordoned
 	people   []sweeps.PersonDay
-	acts     []sweeps.Act
+	acts     []sweeps.AuditEntry
 }
 
 var _ coordinator.Store = (*Mem)(nil)
@@ -34,7 +34,7 @@ type memSweep struct {
 	rows   map[int64]*sweeps.Trial
 	order  []int64            // the indices of rows, ascending
 	live   map[int64]struct{} // the indices of the pending and running trials
-	marks  map[int64]sweeps.Mark
+	marks  map[int64]sweeps.Annotation
 }
 
 // NewMem returns an empty store.
@@ -74,7 +74,7 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 			delete(m.cordoned, a.Worker)
 		}
 	}
-	m.acts = append(m.acts, c.Acts...)
+	m.acts = append(m.acts, c.Audit...)
 	m.acts = m.acts[max(0, len(m.acts)-coordinator.MaxActs):]
 	for _, u := range c.Used {
 		i, is := slices.BinarySearchFunc(m.people, u, compareDays)
@@ -83,14 +83,14 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 		}
 		m.people[i] = sweeps.PersonDay{By: u.By, Day: u.Day, Trials: m.people[i].Trials + u.Trials, Slots: m.people[i].Slots + u.Slots, GPUs: m.people[i].GPUs + u.GPUs}
 	}
-	for _, change := range c.Marks {
+	for _, change := range c.Annotations {
 		s := m.sweeps[change.Sweep]
 		for _, i := range change.Indices {
 			if s == nil {
 				break
 			}
 			if s.marks == nil {
-				s.marks = map[int64]sweeps.Mark{}
+				s.marks = map[int64]sweeps.Annotation{}
 			}
 			if s.marks[i] = change.Apply(s.marks[i]); s.marks[i].Empty() {
 				delete(s.marks, i)
@@ -143,8 +143,8 @@ func compareDays(a, b sweeps.PersonDay) int {
 	return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.By, b.By))
 }
 
-// Acts implements coordinator.Store.
-func (m *Mem) Acts(which func(sweeps.Act) bool, most int) (list []sweeps.Act, err error) {
+// AuditLog implements coordinator.Store.
+func (m *Mem) AuditLog(which func(sweeps.AuditEntry) bool, most int) (list []sweeps.AuditEntry, err error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for _, a := range slices.Backward(m.acts) {
@@ -155,8 +155,8 @@ func (m *Mem) Acts(which func(sweeps.Act) bool, most int) (list []sweeps.Act, er
 	return list, nil
 }
 
-// Marks implements coordinator.Store.
-func (m *Mem) Marks(id sweeps.SweepID) (map[int64]sweeps.Mark, error) {
+// Annotations implements coordinator.Store.
+func (m *Mem) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if s := m.sweeps[id]; s != nil {

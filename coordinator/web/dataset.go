@@ -21,7 +21,7 @@ type dataset struct {
 	from   *coordinator.Coordinator // the coordinator that was read; another coordinator needs a new dataset, as the old one's files may be closed
 	sweep  *sweeps.Sweep
 	file   *spec.Spec
-	marks  map[int64]sweeps.Mark
+	marks  map[int64]sweeps.Annotation
 	parts  []*dataset // of a joint dataset: one for each of its sweeps
 	read   time.Time
 
@@ -104,7 +104,7 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 	if err != nil {
 		return nil, err
 	}
-	marks, err := c.Marks(sw.ID)
+	marks, err := c.Annotations(sw.ID)
 	if err != nil {
 		return nil, err
 	}

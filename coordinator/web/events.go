@@ -257,7 +257,7 @@ type progress struct {
 const maxEnded = 300
 
 func (s *Server) follow(ctx context.Context, c *coordinator.Coordinator, sw *sweeps.Sweep, tell func([]byte)) {
-	var aims results.Aims
+	var aims results.Objectives
 	objective := ""
 	if file, err := spec.Parse(sw.Source, sw.File); err == nil {
 		aims, objective = results.AimsOf(file), file.Objective.Name
@@ -321,7 +321,7 @@ func moreOf(trials []*sweeps.Trial, objective string) map[int64]more {
 	return all
 }
 
-func rowsOf(trials []*sweeps.Trial, aims results.Aims, now time.Time) []results.Row {
+func rowsOf(trials []*sweeps.Trial, aims results.Objectives, now time.Time) []results.Row {
 	rows := make([]results.Row, 0, len(trials))
 	for _, t := range trials {
 		rows = append(rows, results.FromTrial(t, aims, now))

@@ -140,11 +140,11 @@ type groups struct {
 }
 
 type group struct {
-	Values sweeps.Params `json:"values"`
-	Trials int           `json:"trials"`
-	Mean   results.Known `json:"mean"` // of the best values of the objective
-	CI     results.Known `json:"ci"`   // half the width of the 95 % confidence interval of the mean
-	Over   int           `json:"over"` // trials that break a limit on results
+	Values sweeps.Params     `json:"values"`
+	Trials int               `json:"trials"`
+	Mean   results.NullFloat `json:"mean"` // of the best values of the objective
+	CI     results.NullFloat `json:"ci"`   // half the width of the 95 % confidence interval of the mean
+	Over   int               `json:"over"` // trials that break a limit on results
 }
 
 // groups answers as `swath results --group-by` does with all parameters that vary but the seed.

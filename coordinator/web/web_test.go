@@ -69,7 +69,7 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 			TrialKey: sweeps.TrialKey{Sweep: "s1", Index: int64(i)}, ID: sweeps.TrialID(fmt.Sprintf("%016x", i+1)), State: sweeps.TrialFinished, Attempt: 1,
 			Params:     sweeps.Params{"lr": []float64{0.1, 0.01, 0.001}[i/2], "seed": int64(1 + i%2), "note": "</script><b>"},
 			WorkerName: "box", Started: begun, Ended: begun.Add(time.Second), Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
-			Run: &sweeps.Run{ID: "r", Command: []string{"train", "--lr", "a b"}, Program: "/bin/train", Dir: "/tmp"},
+			Run: &sweeps.Provenance{ID: "r", Command: []string{"train", "--lr", "a b"}, Program: "/bin/train", Dir: "/tmp"},
 		}
 		if i == 4 {
 			trial.State, trial.Outcome = sweeps.TrialFailed, sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1"}

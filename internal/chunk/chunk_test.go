@@ -46,7 +46,7 @@ func removed(file string) error {
 
 func describe(t *testing.T, dir string) *Manifest {
 	t.Helper()
-	f, err := Look(dir)
+	f, err := Scan(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func TestACopyIsCompletedAndRepaired(t *testing.T) {
 		if err != nil {
 			return err.Error()
 		}
-		return f.Stamp()
+		return f.Fingerprint()
 	}
 	damaged := stamp()
 	damage(os.Remove(filepath.Join(to, "l")))
@@ -201,7 +201,7 @@ func TestAChangeCostsItsPiece(t *testing.T) {
 	known := filepath.Join(t.TempDir(), "known")
 	pieces := func() map[Piece]bool {
 		t.Helper()
-		f, err := Look(dir)
+		f, err := Scan(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -265,7 +265,7 @@ func TestOddFolders(t *testing.T) {
 		t.Errorf("a folder without files has %+v", m)
 	}
 	one := lay(t, map[string]string{"table.csv": "1,2\n", "other": "x"})
-	f, err := Look(filepath.Join(one, "table.csv"))
+	f, err := Scan(filepath.Join(one, "table.csv"))
 	if err != nil || f.File != "table.csv" || len(f.Entries) != 1 || f.Size() != 4 || f.Files() != 1 {
 		t.Errorf("a single file is %+v, %v", f, err)
 	}
@@ -275,7 +275,7 @@ func TestOddFolders(t *testing.T) {
 		"that it is in": lay(t, map[string]string{"b": "->" + loop}),
 		"no such file":  filepath.Join(one, "missing"),
 	} {
-		if _, err := Look(dir); err == nil || !strings.Contains(err.Error(), name) {
+		if _, err := Scan(dir); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("the error is %v, and says nothing about %q", err, name)
 		}
 	}
@@ -313,7 +313,7 @@ func FuzzParse(f *testing.F) {
 
 func TestAFolderThatChangesIsAnError(t *testing.T) {
 	dir := lay(t, map[string]string{"a": "1", "b": "2"})
-	f, err := Look(dir)
+	f, err := Scan(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@
 //     content have the same manifest, wherever they are and however old their files are.
 //   - The content of a folder is the content of all its files, one after the other. It is cut into pieces of some MB. So
 //     thousands of small files travel together, and a large file travels in parts.
-//   - The [Folder.Stamp] tells whether two folders are the same or copies of each other, without reading their files.
+//   - The [Folder.Fingerprint] tells whether two folders are the same or copies of each other, without reading their files.
 //
 // # Rules
 //

@@ -35,9 +35,9 @@ type Folder struct {
 // ErrChanged says that somebody wrote to the folder while it was read.
 var ErrChanged = errors.New("it changed while it was read")
 
-// Look lists a folder, or a single file. Nothing is read but names, sizes and times. A link that leads out of the folder
+// Scan lists a folder, or a single file. Nothing is read but names, sizes and times. A link that leads out of the folder
 // counts as what it leads to, because no other machine has that.
-func Look(name string) (*Folder, error) {
+func Scan(name string) (*Folder, error) {
 	root, err := filepath.EvalSymlinks(name)
 	if err != nil {
 		return nil, err
@@ -160,9 +160,9 @@ func (f *Folder) Size() int64 { return (&Manifest{Entries: f.Entries}).Size() }
 // Files is how many files there are.
 func (f *Folder) Files() int64 { return (&Manifest{Entries: f.Entries}).Files() }
 
-// Stamp is a digest of names, sizes and times. Another folder with the same stamp is the same folder, as on a file system that
+// Fingerprint is a digest of names, sizes and times. Another folder with the same stamp is the same folder, as on a file system that
 // machines share, or a copy that kept the times.
-func (f *Folder) Stamp() string {
+func (f *Folder) Fingerprint() string {
 	h := sha256.New()
 	for i, e := range f.Entries {
 		changed := int64(0)

@@ -16,12 +16,12 @@ import (
 	"time"
 )
 
-// A Claim says which process works in a folder that machines may share. It also holds where the locks of a file system count
+// A DirLease says which process works in a folder that machines may share. It also holds where the locks of a file system count
 // on one machine only, or where there are none.
 //
 // The folder has one file, claim-N. Whoever takes the folder creates claim-N+1, which only one process can, and removes claim-N.
 // The holder renews the time of its file as a sign of life. It has lost the folder when its file is gone.
-type Claim struct {
+type DirLease struct {
 	path string
 	file *os.File      // locked, which shows others at once that this process lives, if locks reach them
 	lost chan struct{} // closed when the loss was noticed
@@ -132,8 +132,8 @@ func look(path string) (h Holder, sign time.Time, err error) {
 	return h, info.ModTime(), nil
 }
 
-// Silence returns how long Take watches a holder that gives no sign of life.
-func Silence() time.Duration { return silence * beat }
+// LeaseTimeout returns how long Take watches a holder that gives no sign of life.
+func LeaseTimeout() time.Duration { return silence * beat }
 
 // Held returns a HeldError if another process seems to work in the folder. It compares clocks, which may differ between
 // machines. So the answer is good enough for readers only.
@@ -152,12 +152,12 @@ func Held(dir string) error {
 
 // Take takes a folder for this process until Release. If the last holder has not certainly ended, Take first watches for a sign
 // of life. It calls waits before that, unless waits is nil.
-func Take(dir string, waits func(Holder)) (*Claim, error) {
+func Take(dir string, waits func(Holder)) (*DirLease, error) {
 	last := 0
 	if list := claims(dir); len(list) > 0 {
 		last = list[len(list)-1]
 	}
-	c := &Claim{path: claimFile(dir, last+1), lost: make(chan struct{}), stop: make(chan struct{})}
+	c := &DirLease{path: claimFile(dir, last+1), lost: make(chan struct{}), stop: make(chan struct{})}
 	h, sign, err := look(claimFile(dir, last))
 	if err != nil {
 		return nil, err
@@ -226,7 +226,7 @@ func Locked(path string) bool {
 	return errors.Is(TryLock(f), ErrLocked)
 }
 
-func (c *Claim) renew() {
+func (c *DirLease) renew() {
 	for {
 		select {
 		case <-c.stop:
@@ -241,7 +241,7 @@ func (c *Claim) renew() {
 }
 
 // note returns ErrLost if err says that the file of the claim is gone.
-func (c *Claim) note(err error) error {
+func (c *DirLease) note(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) {
 		c.once.Do(func() { close(c.lost) })
 		return ErrLost
@@ -251,7 +251,7 @@ func (c *Claim) note(err error) error {
 
 // Check returns ErrLost if another process has taken the folder. Call it before each change: this process may have slept.
 // Without a claim, nothing can be lost.
-func (c *Claim) Check() error {
+func (c *DirLease) Check() error {
 	if c == nil {
 		return nil
 	}
@@ -263,10 +263,10 @@ func (c *Claim) Check() error {
 }
 
 // Lost is closed when this process has noticed that it lost the folder.
-func (c *Claim) Lost() <-chan struct{} { return c.lost }
+func (c *DirLease) Lost() <-chan struct{} { return c.lost }
 
 // Release gives the folder back. It may be called again.
-func (c *Claim) Release() {
+func (c *DirLease) Release() {
 	if c == nil {
 		return
 	}
@@ -282,7 +282,7 @@ func (c *Claim) Release() {
 }
 
 // Withdraw is Release of a folder in which nothing was stored: no file is left.
-func (c *Claim) Withdraw() {
+func (c *DirLease) Withdraw() {
 	if c != nil {
 		c.Release()
 		_ = os.Remove(c.path) // an old claim does no harm

@@ -37,7 +37,7 @@ func isHeld(t *testing.T, err error) {
 func TestClaimIsForOneProcess(t *testing.T) {
 	dir := t.TempDir()
 	for range 3 { // whoever comes first, and after one that ended in order
-		var won atomic.Pointer[Claim]
+		var won atomic.Pointer[DirLease]
 		var all sync.WaitGroup
 		for range 8 {
 			all.Go(func() {

@@ -11,23 +11,23 @@ import (
 	"swath/sweeps"
 )
 
-// ActToProto converts an act.
-func ActToProto(a sweeps.Act) *pb.Act {
+// AuditEntryToProto converts an act.
+func AuditEntryToProto(a sweeps.AuditEntry) *pb.Act {
 	return &pb.Act{At: timestamppb.New(a.At), By: a.By, Verb: a.Verb, Sweep: string(a.Sweep), Of: a.Of, Detail: a.Detail}
 }
 
-// ActFromProto is the inverse of ActToProto.
-func ActFromProto(p *pb.Act) sweeps.Act {
-	return sweeps.Act{At: p.GetAt().AsTime(), By: p.GetBy(), Verb: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Of: p.GetOf(), Detail: p.GetDetail()}
+// AuditEntryFromProto is the inverse of AuditEntryToProto.
+func AuditEntryFromProto(p *pb.Act) sweeps.AuditEntry {
+	return sweeps.AuditEntry{At: p.GetAt().AsTime(), By: p.GetBy(), Verb: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Of: p.GetOf(), Detail: p.GetDetail()}
 }
 
-// Acts returns what people did to a sweep, or to anything if the name is empty, the latest act first.
-func (c *Client) Acts(ctx context.Context, nameOrID string, most int) ([]sweeps.Act, error) {
+// AuditLog returns what people did to a sweep, or to anything if the name is empty, the latest act first.
+func (c *Client) AuditLog(ctx context.Context, nameOrID string, most int) ([]sweeps.AuditEntry, error) {
 	r, err := c.sweeps.ListActs(ctx, &pb.ListActsRequest{Sweep: nameOrID, Most: int32(most)})
 	if err != nil {
 		return nil, c.explain(err)
 	}
-	return Each(r.GetActs(), ActFromProto), nil
+	return Each(r.GetActs(), AuditEntryFromProto), nil
 }
 
 // userKey is the metadata in which a client names its user. The suffix lets the name have letters of any script.

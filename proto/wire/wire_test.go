@@ -119,7 +119,7 @@ func TestOutcomeOfReleasedWorkers(t *testing.T) {
 }
 
 func TestMessagesRoundTrip(t *testing.T) {
-	run := &sweeps.Run{
+	run := &sweeps.Provenance{
 		ID: "r", Command: []string{"python", "a b.py", "${args}"}, Program: "/usr/bin/python3", Dir: "/w", Code: "c", Commit: "d", Dirty: true, Host: "h",
 		Processor: "p", Cores: 1.5, GPUs: []string{"g"},
 	}
@@ -132,11 +132,11 @@ func TestMessagesRoundTrip(t *testing.T) {
 			Worker: sweeps.Worker{ID: "w", Name: "n", Address: "10.0.0.1", Slots: 4, Prefetch: 2, Burst: 9, Total: sweeps.Resources{CPUs: 2.5, GPUs: 1, GPUMemory: 3, Memory: 1 << 40},
 				GPUs: gpus, GPUNote: "the driver sleeps", GPUsUnknown: true, OwnGPU: true, Labels: map[string]string{"zone": "lab", "os": "linux"}, BringsData: true, Version: "v",
 				Agent: sweeps.Agent{Place: "boot/1", File: "/d/id", Host: "h", PID: 7}},
-			Attempts: []sweeps.AttemptRef{ref}, Home: "home", Tasks: true, Known: sweeps.Reign{Term: 4, Where: "gpu2:7420"},
+			Attempts: []sweeps.AttemptRef{ref}, Home: "home", Tasks: true, Known: sweeps.Generation{Term: 4, Where: "gpu2:7420"},
 			GPUs: map[sweeps.AttemptRef][]sweeps.GPUShare{ref: {{GPU: "GPU-a", Part: 500_000, Memory: 5 << 30}}},
 		},
 		Offer{GPUs: gpus, Note: "n"}, Offer{},
-		Heartbeat{}, Heartbeat{[]Usage{{ref, []sweeps.Point{{Metric: sweeps.UsageCPU, Step: 5, Value: 1.5, Time: time.Unix(1, 0).UTC(), Anew: true}}}}}, Started{ref, time.Second, nil}, Started{ref, 0, run}, Started{ref, 0, &sweeps.Run{ID: "r"}},
+		Heartbeat{}, Heartbeat{[]Usage{{ref, []sweeps.Point{{Metric: sweeps.UsageCPU, Step: 5, Value: 1.5, Time: time.Unix(1, 0).UTC(), Anew: true}}}}}, Started{ref, time.Second, nil}, Started{ref, 0, run}, Started{ref, 0, &sweeps.Provenance{ID: "r"}},
 		Points{ref, 5, []sweeps.Point{{Metric: "loss", Step: -1, Value: math.Inf(1), Time: at}, {Metric: "x", Step: 1 << 40, Value: 0.1}}, source},
 		LogChunk{ref, Stderr, 99, []byte("a\x00b")}, LogChunk{ref, Stdout, 0, []byte("x")},
 		Exited{ref, sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 137, Message: "m", Hint: sweeps.Remark("h"), Source: &printed}, time.Hour, time.Minute, run}, Leaving{}, Refuse{"its disk is full"}, Refuse{}, Returned{ref}, Preparing{ref, "its data"},
@@ -151,10 +151,10 @@ func TestMessagesRoundTrip(t *testing.T) {
 		}
 	}
 	toWorker := []CoordinatorMessage{
-		Welcome{time.Second, time.Minute, "home", sweeps.Reign{Term: 5, Where: "gpu1:7420"}}, Stop{Ref: ref}, Stop{ref, sweeps.ClassStopped, "hopeless", time.Second}, Forget{ref}, Recall{ref}, PointsAck{ref, 12}, LogAck{ref, Stdout, 13},
+		Welcome{time.Second, time.Minute, "home", sweeps.Generation{Term: 5, Where: "gpu1:7420"}}, Stop{Ref: ref}, Stop{ref, sweeps.ClassStopped, "hopeless", time.Second}, Forget{ref}, Recall{ref}, PointsAck{ref, 12}, LogAck{ref, Stdout, 13},
 		Start{ref, "id", sweeps.Params{"a": int64(1), "b": "c"}, 0, &sweeps.Sweep{ID: "s1", Name: "sweep", Source: []byte("src"), File: "f.yaml", WorkDir: "/dir", Code: code},
 			[]sweeps.GPUShare{{GPU: "GPU-a", Part: 1_000_000, Memory: 80 << 30}}, nil, nil, time.Hour, true, time.Minute},
-		Start{ref, "id", sweeps.Params{}, 7, nil, nil, &sweeps.Group{Rank: 1, Machines: 2, Address: "10.0.0.1", Port: 21000}, &sweeps.Checkpoint{Attempt: 1, Step: 2, Digest: "d", Size: 3, Value: 0.5, Saved: time.Unix(4, 5).UTC()}, 0, false, 0},
+		Start{ref, "id", sweeps.Params{}, 7, nil, nil, &sweeps.Rendezvous{Rank: 1, Machines: 2, Address: "10.0.0.1", Port: 21000}, &sweeps.Checkpoint{Attempt: 1, Step: 2, Digest: "d", Size: 3, Value: 0.5, Saved: time.Unix(4, 5).UTC()}, 0, false, 0},
 		Task{7, sweeps.Task{
 			Sweep: "sweep", Trainer: "vit", Program: "train.py", Command: []string{"python", "${program}", "${args}"}, Env: map[string]string{"A": "${trial}"},
 			WorkDir: "/dir", Code: code, Snapshot: true, Setup: []string{"pip install x"},

@@ -24,7 +24,7 @@ func (e estimate) half(intervals int) float64 {
 	if e.deviation == 0 {
 		return 0
 	}
-	return results.Reach(e.freedom, intervals) * e.deviation
+	return results.CriticalT(e.freedom, intervals) * e.deviation
 }
 
 // single reports whether the value was measured only once, so its uncertainty is unknown.

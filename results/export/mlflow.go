@@ -224,7 +224,7 @@ func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cu
 }
 
 // markTags returns what people noted about a trial as tags of its run. MLflow's page shows the note as the run's description.
-func markTags(m sweeps.Mark) (list []object) {
+func markTags(m sweeps.Annotation) (list []object) {
 	if len(m.Tags) > 0 {
 		list = append(list, tag("tags", strings.Join(m.Tags, " ")))
 	}

@@ -14,9 +14,9 @@ import (
 // Source is the sweep to export, with functions that read its trials and points.
 type Source struct {
 	*sweeps.SweepStatus
-	Spec  *spec.Spec            // its file
-	Marks map[int64]sweeps.Mark // what people noted about trials, by index
-	Now   time.Time             // bounds the duration of trials that still run
+	Spec  *spec.Spec                  // its file
+	Marks map[int64]sweeps.Annotation // what people noted about trials, by index
+	Now   time.Time                   // bounds the duration of trials that still run
 	// Trials visits the trials in order of index. It may be called several times.
 	Trials results.Trials
 	// Series visits the points of all trials in order of index, and metric by metric in each trial, until fn

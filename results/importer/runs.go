@@ -94,7 +94,7 @@ func (o Options) runs(t *table) (*Found, error) {
 	if objective == "" && len(f.Metrics) == 1 {
 		objective = f.Metrics[0]
 	}
-	f.Objective = sweeps.Objective{Name: objective, Goal: cmp.Or(o.Goal, t.goal(columns, objective), sweeps.UsualGoal(objective))}
+	f.Objective = sweeps.Objective{Name: objective, Goal: cmp.Or(o.Goal, t.goal(columns, objective), sweeps.InferGoal(objective))}
 	if f.Objective.Goal == "" {
 		f.Objective = sweeps.Objective{Goal: sweeps.Minimize} // as the file of a sweep without an objective has it
 	}

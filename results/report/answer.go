@@ -81,7 +81,7 @@ func (s *Sweep) conclude() error {
 			}
 		}
 	}
-	s.found.Unended(curves)
+	s.found.CheckConvergence(curves)
 	if early {
 		s.found.Compare(s.File, s.Rows, values)
 	}

@@ -137,11 +137,11 @@ func TestReportNamesTheHardware(t *testing.T) {
 		tr.WorkerName = []string{"a", "b", "c"}[tr.Index%3]
 		switch {
 		case tr.Index%3 == 2:
-			tr.Run = &sweeps.Run{Host: "old"} // recorded by an earlier version
+			tr.Run = &sweeps.Provenance{Host: "old"} // recorded by an earlier version
 		case tr.Index == 7:
-			tr.Run = &sweeps.Run{Processor: "Xeon", Cores: 1}
+			tr.Run = &sweeps.Provenance{Processor: "Xeon", Cores: 1}
 		default:
-			tr.Run = &sweeps.Run{Processor: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}}
+			tr.Run = &sweeps.Provenance{Processor: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}}
 		}
 	})
 	_, markdown := both(t, s)
@@ -149,9 +149,9 @@ func TestReportNamesTheHardware(t *testing.T) {
 	if !strings.Contains(markdown, want) {
 		t.Errorf("the report does not say %q:\n%s", want, markdown)
 	}
-	s.Used = func(trials []int64) (used []sweeps.Used, err error) {
+	s.Used = func(trials []int64) (used []sweeps.ResourceUsage, err error) {
 		for range trials {
-			used = append(used, sweeps.Used{GPUs: 1, GPU: 90, Power: 400, Points: 10})
+			used = append(used, sweeps.ResourceUsage{GPUs: 1, GPU: 90, Power: 400, Points: 10})
 		}
 		return used, nil
 	}

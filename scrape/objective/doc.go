@@ -12,7 +12,7 @@
 //   - Every number that may belong to the name is a reading. What is equal in all trials tells nothing and is dropped, unless it is recorded.
 //   - If the name is not printed, a part of it is looked for. If nothing is printed with that, the numbers on lines without words are the
 //     readings.
-//   - The chances of readings that name the same trial add up. [Doubt] is silent if the likeliest trial is also the best one by the recorded
+//   - The chances of readings that name the same trial add up. [Candidates] is silent if the likeliest trial is also the best one by the recorded
 //     values. Otherwise people choose.
 //   - People see a reading as a part of its line: see [sweeps.LinePattern]. It is shown only if that part finds the same best trial.
 //   - There is one table of signs with fitted weights, and no rule for a single program. Another program is another output in testdata. A

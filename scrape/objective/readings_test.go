@@ -81,7 +81,7 @@ func TestRecordedOutputs(t *testing.T) {
 		}
 		isRight := func(r sweeps.Reading) bool { return slices.Contains(s.Right, r.Trial) }
 		end, now := "no value", winners(values, goal)
-		switch list := Doubt(s.Metric, goal, trials); {
+		switch list := Candidates(s.Metric, goal, trials); {
 		case slices.ContainsFunc(list, isRight):
 			end = "asked"
 		case list != nil:
@@ -147,7 +147,7 @@ func TestDoubts(t *testing.T) {
 		for i, text := range c.prints {
 			trials = append(trials, Trial{int64(i), recorded(t, c.metric, c.goal, text, ""), text})
 		}
-		list := Doubt(c.metric, c.goal, trials)
+		list := Candidates(c.metric, c.goal, trials)
 		if c.want == "" && list != nil || c.want != "" && (len(list) == 0 || list[0].Entry(c.metric) != c.want || list[0].Trial != c.trial) {
 			t.Errorf("%s in %q: got %+v, want trial %d by %s", c.metric, c.prints, list, c.trial, c.want)
 		}
@@ -162,7 +162,7 @@ func TestTheQuestionStays(t *testing.T) {
 		for k, text := range []string{"mAP@0.1 = 0.84 mAP@0.5:0.95 = 0.22", "mAP@0.2 = 0.52 mAP@0.5:0.95 = 0.39", "mAP@0.3 = 0.69 mAP@0.5:0.95 = 0.46"} {
 			trials = append(trials, Trial{int64(k), math.NaN(), text})
 		}
-		list := Doubt("mAP", sweeps.Maximize, trials)
+		list := Candidates("mAP", sweeps.Maximize, trials)
 		if i == 0 {
 			first = list
 		}

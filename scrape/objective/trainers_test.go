@@ -45,7 +45,7 @@ func TestTrainersLeaveNoDoubt(t *testing.T) {
 			}
 			trials = append(trials, Trial{int64(i), recorded(t, c.metric, goal, b.String(), ""), b.String()})
 		}
-		if list := Doubt(c.metric, goal, trials); list != nil {
+		if list := Candidates(c.metric, goal, trials); list != nil {
 			t.Errorf("%s in %q is in doubt: %+v", c.metric, c.lines, list)
 		}
 	}

@@ -224,9 +224,9 @@ type Trial struct {
 	Text     string  // what the trial printed
 }
 
-// Doubt returns the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is. It returns
+// Candidates returns the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is. It returns
 // nothing if the likeliest reading and the recorded values name the same trial.
-func Doubt(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.Reading) {
+func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.Reading) {
 	const most = 3
 	if len(trials) == 0 {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"swath/sweeps"
 )
 
-// Judge decides which trials to stop early. It sees every value of the objective, in the order in which a trial
+// Pruner decides which trials to stop early. It sees every value of the objective, in the order in which a trial
 // reports them. Values of stopped and ended trials still count.
-type Judge interface {
+type Pruner interface {
 	// Report takes a trial's next value, smaller is better, and judges the trial. It ignores NaN and the infinities.
 	Report(trial int64, value float64) Verdict
 	// Restart removes the values of a trial that starts from scratch.
@@ -88,7 +88,7 @@ func (r *rungs) add(trial int64, value float64) *curve {
 	return c
 }
 
-// Restart implements [Judge].
+// Restart implements [Pruner].
 func (r *rungs) Restart(trial int64) {
 	c := r.trials[trial]
 	if c == nil {
@@ -131,8 +131,8 @@ func (h Hyperband) Bands() []int {
 	return slices.Compact(bands)
 }
 
-// Judge makes a judge with this rule.
-func (h Hyperband) Judge() Judge { return &hyperband{newRungs(h.Bands()), h} }
+// NewPruner makes a judge with this rule.
+func (h Hyperband) NewPruner() Pruner { return &hyperband{newRungs(h.Bands()), h} }
 
 type hyperband struct {
 	rungs
@@ -172,8 +172,8 @@ type Median struct {
 	MinTrials int // how many other trials must have reported as many values
 }
 
-// Judge makes a judge with this rule.
-func (m Median) Judge() Judge {
+// NewPruner makes a judge with this rule.
+func (m Median) NewPruner() Pruner {
 	// Every count up to 20, then steps of 5 %, so that the records of long trainings stay small.
 	var counts []int
 	for at := 1; at < math.MaxInt32; at += max(1, at/20) {
@@ -212,8 +212,8 @@ type Threshold struct {
 	MinIter int // values before a trial may be stopped
 }
 
-// Judge makes a judge with this rule.
-func (t Threshold) Judge() Judge { return &threshold{newRungs(nil), t} }
+// NewPruner makes a judge with this rule.
+func (t Threshold) NewPruner() Pruner { return &threshold{newRungs(nil), t} }
 
 type threshold struct {
 	rungs
@@ -234,8 +234,8 @@ type Plateau struct {
 	MinDelta float64 // a smaller improvement is none
 }
 
-// Judge makes a judge with this rule.
-func (p Plateau) Judge() Judge { return &plateau{map[int64]*stall{}, p} }
+// NewPruner makes a judge with this rule.
+func (p Plateau) NewPruner() Pruner { return &plateau{map[int64]*stall{}, p} }
 
 // stall counts the values since a trial last improved.
 type stall struct {

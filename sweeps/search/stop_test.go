@@ -35,7 +35,7 @@ func TestHyperbandBands(t *testing.T) {
 
 // play reports the values of all trials in turn and returns the trials that are stopped, each with
 // the number of its last value.
-func play(j Judge, trials ...[]float64) map[int]int {
+func play(j Pruner, trials ...[]float64) map[int]int {
 	stopped := map[int]int{}
 	for n := range slices.MaxFunc(trials, func(a, b []float64) int { return len(a) - len(b) }) {
 		for trial, values := range trials {
@@ -57,23 +57,23 @@ func TestJudges(t *testing.T) {
 	nan := math.NaN()
 	for _, c := range []struct {
 		name   string
-		judge  Judge
+		judge  Pruner
 		trials [][]float64
 		want   map[int]int
 	}{
-		{"hyperband: of three, the best goes on", Hyperband{MinIter: 2, Eta: 3, Strict: true}.Judge(),
+		{"hyperband: of three, the best goes on", Hyperband{MinIter: 2, Eta: 3, Strict: true}.NewPruner(),
 			[][]float64{{9, 1, 1}, {9, 2, 2}, {9, 3, 3}}, map[int]int{1: 2, 2: 2}},
-		{"hyperband: alone, or as good as the best", Hyperband{MinIter: 2, Eta: 3, Strict: true}.Judge(),
+		{"hyperband: alone, or as good as the best", Hyperband{MinIter: 2, Eta: 3, Strict: true}.NewPruner(),
 			[][]float64{{1, 1, 1}, {1, 1, 1}}, map[int]int{}},
-		{"hyperband: NaN is no value", Hyperband{MinIter: 2, Eta: 3, Strict: true}.Judge(),
+		{"hyperband: NaN is no value", Hyperband{MinIter: 2, Eta: 3, Strict: true}.NewPruner(),
 			[][]float64{{1, 1, 1}, {nan, 5, 5, 5}}, map[int]int{1: 3}},
-		{"hyperband, not strict: the best value so far counts", Hyperband{MinIter: 2, Eta: 3}.Judge(),
+		{"hyperband, not strict: the best value so far counts", Hyperband{MinIter: 2, Eta: 3}.NewPruner(),
 			[][]float64{{5, 4}, {3, 9}, {9, 5}, {9, 6}}, map[int]int{3: 2}},
-		{"median", Median{MinIter: 2, MinTrials: 2}.Judge(),
+		{"median", Median{MinIter: 2, MinTrials: 2}.NewPruner(),
 			[][]float64{{1, 1, 1}, {2, 2, 2}, {0, 9, 9}, {9, 9, 9}}, map[int]int{3: 2}},
-		{"threshold", Threshold{Limit: 3, MinIter: 2}.Judge(),
+		{"threshold", Threshold{Limit: 3, MinIter: 2}.NewPruner(),
 			[][]float64{{9, 1, 1}, {1, 9, 1}, {3, 3, 3}}, map[int]int{1: 2}},
-		{"plateau", Plateau{Patience: 2, MinDelta: 0.1}.Judge(),
+		{"plateau", Plateau{Patience: 2, MinDelta: 0.1}.NewPruner(),
 			[][]float64{{5, 4, 3, 2}, {5, 4.95, 4.92, 1}, {5, 6, 4, 4, 4}}, map[int]int{1: 3, 2: 5}},
 	} {
 		got := play(c.judge, c.trials...)
@@ -91,7 +91,7 @@ func TestJudges(t *testing.T) {
 
 // A trial that begins anew must not be compared with its own earlier values.
 func TestRestart(t *testing.T) {
-	j := Hyperband{MinIter: 1, Eta: 2, Strict: true}.Judge()
+	j := Hyperband{MinIter: 1, Eta: 2, Strict: true}.NewPruner()
 	j.Report(1, 5)
 	j.Restart(1)
 	if v := j.Report(1, 6); v.Stop {
@@ -136,7 +136,7 @@ func TestHyperbandAsWandB(t *testing.T) {
 			if variant != "as_given" {
 				rule.Strict = variant == "True"
 			}
-			j := rule.Judge().(*hyperband)
+			j := rule.NewPruner().(*hyperband)
 			for i, run := range answer.Runs {
 				for _, row := range run.History {
 					if v, ok := row[answer.Metric.Name].(float64); ok {
@@ -178,7 +178,7 @@ func TestReasonsOfStops(t *testing.T) {
 			"plateau: 1 values without an improvement on -5",
 		},
 	} {
-		for i, rule := range []interface{ Judge() Judge }{
+		for i, rule := range []interface{ Judge() Pruner }{
 			Hyperband{MinIter: 2, Eta: 3, Strict: true}, Median{MinIter: 1, MinTrials: 2}, Threshold{Limit: 4.5, MinIter: 1}, Plateau{Patience: 1},
 		} {
 			judge, why := rule.Judge(), ""

@@ -87,7 +87,7 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 }
 
 // usualGoal returns the goal to write for a metric whose goal is missing.
-func usualGoal(metric string) sweeps.Goal { return cmp.Or(sweeps.UsualGoal(metric), sweeps.Minimize) }
+func usualGoal(metric string) sweeps.Goal { return cmp.Or(sweeps.InferGoal(metric), sweeps.Minimize) }
 
 func (d *decoder) goal(n *yaml.Node) sweeps.Goal {
 	name, ok := d.text(n, "goal")

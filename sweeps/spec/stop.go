@@ -12,7 +12,7 @@ import (
 )
 
 // EarlyStop is the rule by which trials are stopped early.
-type EarlyStop interface{ Judge() search.Judge }
+type EarlyStop interface{ NewPruner() search.Pruner }
 
 // stopKeys are the keys of each type of early_terminate, apart from type.
 var stopKeys = map[string][]string{

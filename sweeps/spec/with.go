@@ -54,7 +54,7 @@ func WithUsualGoal(source []byte) []byte {
 	if metric.Kind == yaml.MappingNode {
 		name = entryOf(metric, "name")
 	}
-	if name == nil || name.Kind != yaml.ScalarNode || goal != nil && !isNull(goal) || sweeps.UsualGoal(name.Value) != sweeps.Maximize {
+	if name == nil || name.Kind != yaml.ScalarNode || goal != nil && !isNull(goal) || sweeps.InferGoal(name.Value) != sweeps.Maximize {
 		return source
 	}
 	return WithObjective(source, sweeps.Objective{Name: name.Value, Goal: sweeps.Maximize})

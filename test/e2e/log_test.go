@@ -42,7 +42,7 @@ func TestLog(t *testing.T) {
 		t.Helper()
 		var list []string
 		for line := range strings.Lines(harness.Swath(t, append([]string{"log", "--json", "--home", dir}, args...)...).Want(t, 0).Out) {
-			var a results.Act
+			var a results.AuditEntry
 			if err := json.Unmarshal([]byte(line), &a); err != nil {
 				t.Fatal(err)
 			}

@@ -37,7 +37,7 @@ func TestAnotherPersonsSweep(t *testing.T) {
 	if o := do("edit", "of-anna", file); o.Code == 0 || strings.Contains(o.Err, "changed") {
 		t.Errorf("edit: exit code %d, %s", o.Code, o.Err)
 	}
-	if acts, err := cl.Acts(t.Context(), "of-anna", 0); err != nil || len(acts) != 1 {
+	if acts, err := cl.AuditLog(t.Context(), "of-anna", 0); err != nil || len(acts) != 1 {
 		t.Errorf("acts that were not confirmed are on record, or %v: %v", err, acts)
 	}
 	do("pause", "of-").Want(t, 0)

@@ -102,7 +102,7 @@ func TestAnEditCostsItsPiece(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := chunk.Look(file)
+		f, err := chunk.Scan(file)
 		if err != nil {
 			t.Fatal(err)
 		}

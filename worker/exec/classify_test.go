@@ -13,29 +13,29 @@ func TestOutcomeOfAnEnding(t *testing.T) {
 	trace := "warming up\npanic: index out of range [3]\n\ngoroutine 1 [running]:\nmain.main()\n\t/src/main.go:7 +0x1d\nexit status 2\n"
 	for _, tc := range []struct {
 		name    string
-		e       ending
+		e       exitInfo
 		class   sweeps.Class
 		message string
 	}{
-		{"the kernel's SIGKILL", ending{code: -1, signal: "SIGKILL", oomKill: true}, sweeps.ClassOOM, "killed by SIGKILL: the kernel ran out of memory"},
-		{"the same, seen by a shell", ending{code: 137, oomKill: true}, sweeps.ClassOOM, "exit code 137: the kernel"},
-		{"the kernel's SIGKILL, and then a service's end", ending{code: -1, signal: "SIGKILL", oomKill: true, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassOOM, "the kernel ran out of memory"},
-		{"our own SIGKILL at a service's end", ending{code: -1, signal: "SIGKILL", oomKill: true, killed: true, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassPreempted, "m"},
-		{"nobody's any more", ending{code: -1, signal: "SIGKILL", oomKill: true, stop: &stop{class: sweeps.ClassPreempted, message: "m", kill: true}}, sweeps.ClassPreempted, "m"},
-		{"137 without evidence", ending{code: 137}, sweeps.ClassSignal, "exit code 137"},
-		{"an OOM kill of somebody else", ending{code: 1, oomKill: true}, sweeps.ClassExit, "exit code 1"},
-		{"abort for want of memory", ending{code: -1, signal: "SIGABRT", stderr: "terminate called after throwing an instance of 'std::bad_alloc'\n"}, sweeps.ClassOOM, "killed by SIGABRT"},
-		{"a handled error with a similar name", ending{code: 1, stderr: "caught MemoryError, going on\nValueError: x\n"}, sweeps.ClassExit, "ValueError: x"},
-		{"a Go panic", ending{code: 2, stderr: trace}, sweeps.ClassExit, "exit code 2: panic: index out of range [3]"},
-		{"a script that is not there", ending{code: 2, stderr: "python3: can't open file '/x/train.py': [Errno 2] No such file or directory\n"}, sweeps.ClassSpec, "can't open file"},
-		{"arguments that the program does not know", ending{code: 2, stderr: "usage: t.py [--batch-size N]\nt.py: error: unrecognized arguments: --batch_size=32 --dims=[1, 2]\n"}, sweeps.ClassSpec, "exit code 2: t.py: error: unrecognized arguments: --batch_size --dims"},
-		{"an option that click does not know", ending{code: 2, stderr: "Usage: t.py [OPTIONS]\n\nError: No such option: --batch_size\n"}, sweeps.ClassSpec, "exit code 2: Error: No such option: --batch_size"},
-		{"our stop before all else", ending{code: 0, stop: &stop{class: sweeps.ClassTimeout, message: "m"}, end: &protocol.End{Class: protocol.ClassDiverged}}, sweeps.ClassTimeout, "m"},
-		{"done when our stop came, and it says so", ending{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &protocol.End{Class: protocol.ClassOK}}, sweeps.ClassOK, ""},
-		{"it says so, and fails", ending{code: 1, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &protocol.End{Class: protocol.ClassOK}}, sweeps.ClassPreempted, "m"},
-		{"an orderly exit after our stop", ending{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassPreempted, "m"},
-		{"diverged on a signal", ending{code: -1, signal: "SIGSEGV", end: &protocol.End{Class: protocol.ClassDiverged, Message: "NaN"}}, sweeps.ClassDiverged, "NaN"},
-		{"colours and control characters", ending{code: 1, stderr: "\x1b[31mError:\x1b[0m \tbad\x00 \xff thing\r\n"}, sweeps.ClassExit, "Error:  bad \uFFFD thing"},
+		{"the kernel's SIGKILL", exitInfo{code: -1, signal: "SIGKILL", oomKill: true}, sweeps.ClassOOM, "killed by SIGKILL: the kernel ran out of memory"},
+		{"the same, seen by a shell", exitInfo{code: 137, oomKill: true}, sweeps.ClassOOM, "exit code 137: the kernel"},
+		{"the kernel's SIGKILL, and then a service's end", exitInfo{code: -1, signal: "SIGKILL", oomKill: true, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassOOM, "the kernel ran out of memory"},
+		{"our own SIGKILL at a service's end", exitInfo{code: -1, signal: "SIGKILL", oomKill: true, killed: true, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassPreempted, "m"},
+		{"nobody's any more", exitInfo{code: -1, signal: "SIGKILL", oomKill: true, stop: &stop{class: sweeps.ClassPreempted, message: "m", kill: true}}, sweeps.ClassPreempted, "m"},
+		{"137 without evidence", exitInfo{code: 137}, sweeps.ClassSignal, "exit code 137"},
+		{"an OOM kill of somebody else", exitInfo{code: 1, oomKill: true}, sweeps.ClassExit, "exit code 1"},
+		{"abort for want of memory", exitInfo{code: -1, signal: "SIGABRT", stderr: "terminate called after throwing an instance of 'std::bad_alloc'\n"}, sweeps.ClassOOM, "killed by SIGABRT"},
+		{"a handled error with a similar name", exitInfo{code: 1, stderr: "caught MemoryError, going on\nValueError: x\n"}, sweeps.ClassExit, "ValueError: x"},
+		{"a Go panic", exitInfo{code: 2, stderr: trace}, sweeps.ClassExit, "exit code 2: panic: index out of range [3]"},
+		{"a script that is not there", exitInfo{code: 2, stderr: "python3: can't open file '/x/train.py': [Errno 2] No such file or directory\n"}, sweeps.ClassSpec, "can't open file"},
+		{"arguments that the program does not know", exitInfo{code: 2, stderr: "usage: t.py [--batch-size N]\nt.py: error: unrecognized arguments: --batch_size=32 --dims=[1, 2]\n"}, sweeps.ClassSpec, "exit code 2: t.py: error: unrecognized arguments: --batch_size --dims"},
+		{"an option that click does not know", exitInfo{code: 2, stderr: "Usage: t.py [OPTIONS]\n\nError: No such option: --batch_size\n"}, sweeps.ClassSpec, "exit code 2: Error: No such option: --batch_size"},
+		{"our stop before all else", exitInfo{code: 0, stop: &stop{class: sweeps.ClassTimeout, message: "m"}, end: &protocol.End{Class: protocol.ClassDiverged}}, sweeps.ClassTimeout, "m"},
+		{"done when our stop came, and it says so", exitInfo{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &protocol.End{Class: protocol.ClassOK}}, sweeps.ClassOK, ""},
+		{"it says so, and fails", exitInfo{code: 1, stop: &stop{class: sweeps.ClassPreempted, message: "m"}, end: &protocol.End{Class: protocol.ClassOK}}, sweeps.ClassPreempted, "m"},
+		{"an orderly exit after our stop", exitInfo{code: 0, stop: &stop{class: sweeps.ClassPreempted, message: "m"}}, sweeps.ClassPreempted, "m"},
+		{"diverged on a signal", exitInfo{code: -1, signal: "SIGSEGV", end: &protocol.End{Class: protocol.ClassDiverged, Message: "NaN"}}, sweeps.ClassDiverged, "NaN"},
+		{"colours and control characters", exitInfo{code: 1, stderr: "\x1b[31mError:\x1b[0m \tbad\x00 \xff thing\r\n"}, sweeps.ClassExit, "Error:  bad \uFFFD thing"},
 	} {
 		o := tc.e.outcome()
 		if o.Class != tc.class || !strings.Contains(o.Message, tc.message) || o.ExitCode != tc.e.code {

@@ -21,12 +21,12 @@ const (
 	defaultSlack = 50_000    // the kernel's
 )
 
-// Relax lets the timers of this process fire up to 2 ms late. To reach all threads it
+// SetTimerSlack lets the timers of this process fire up to 2 ms late. To reach all threads it
 // executes the program again, in the same process and from its beginning. So it must be
 // called before anything else. It returns at once in three cases: in the second run, if the
 // slack cannot be set, and if somebody has set another slack than the system's default.
 // Trainers have the default.
-func Relax() {
+func SetTimerSlack() {
 	path, err := os.Executable()
 	if err != nil {
 		return

@@ -40,8 +40,8 @@ func Reusable(string, string) bool { return false }
 
 func unused(*os.File) bool { return false }
 
-// Relax does nothing: only Linux has a slack of timers for each thread.
-func Relax() {}
+// SetTimerSlack does nothing: only Linux has a slack of timers for each thread.
+func SetTimerSlack() {}
 
 func withDefaultSlack(start func()) { start() }
 
