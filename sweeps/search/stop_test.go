@@ -178,10 +178,10 @@ func TestReasonsOfStops(t *testing.T) {
 			"plateau: 1 values without an improvement on -5",
 		},
 	} {
-		for i, rule := range []interface{ Judge() Pruner }{
+		for i, rule := range []interface{ NewPruner() Pruner }{
 			Hyperband{MinIter: 2, Eta: 3, Strict: true}, Median{MinIter: 1, MinTrials: 2}, Threshold{Limit: 4.5, MinIter: 1}, Plateau{Patience: 1},
 		} {
-			judge, why := rule.Judge(), ""
+			judge, why := rule.NewPruner(), ""
 			for trial, value := range []float64{3, 4, 5} {
 				for range 2 {
 					if v := judge.Report(int64(trial), value); trial == 2 && why == "" {
