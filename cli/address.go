@@ -6,8 +6,8 @@ import (
 	"os"
 )
 
-// exposed reports whether other machines can reach an address to listen on.
-func exposed(listen string) (bool, error) {
+// isExposed reports whether other machines can reach an address to listen on.
+func isExposed(listen string) (bool, error) {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
 		return false, fmt.Errorf("--listen %s: want HOST:PORT", listen)
@@ -26,8 +26,8 @@ func isLoopbackAddress(addr string) bool {
 	return err != nil || isLoopback(host)
 }
 
-// dialable is an address at which this machine reaches a listener.
-func dialable(listener string) string {
+// dialableAddress is an address at which this machine reaches a listener.
+func dialableAddress(listener string) string {
 	host, port, err := net.SplitHostPort(listener)
 	if ip := net.ParseIP(host); err == nil && ip != nil && ip.IsUnspecified() {
 		return net.JoinHostPort("localhost", port)
@@ -35,21 +35,21 @@ func dialable(listener string) string {
 	return listener
 }
 
-// reachableAt is the address at which the trials of other machines most likely reach those of this one: the address from which
+// trialAddress is the address at which the trials of other machines most likely reach those of this one: the address from which
 // it speaks to the coordinator, unless that is on this machine.
-func reachableAt(coordinator string) string {
+func trialAddress(coordinator string) string {
 	if conn, err := net.Dial("udp", coordinator); err == nil { // it sends nothing
 		defer func() { _ = conn.Close() }()
 		if local, ok := conn.LocalAddr().(*net.UDPAddr); ok && !local.IP.IsLoopback() {
 			return local.IP.String()
 		}
 	}
-	host, _, _ := net.SplitHostPort(reachable("0.0.0.0:0"))
+	host, _, _ := net.SplitHostPort(reachableAddress("0.0.0.0:0"))
 	return host
 }
 
-// reachable is the address at which other machines most likely reach a listener.
-func reachable(listener string) string {
+// reachableAddress is the address at which other machines most likely reach a listener.
+func reachableAddress(listener string) string {
 	host, port, err := net.SplitHostPort(listener)
 	if err != nil {
 		return listener

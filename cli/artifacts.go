@@ -51,7 +51,7 @@ func findArtifacts(ctx context.Context, cl *home.Client, name string) (list []wi
 }
 
 func (a *app) artifacts(ctx context.Context, name string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (a *app) artifacts(ctx context.Context, name string, asJSON bool) error {
 		return err
 	}
 	if asJSON {
-		return jsonLines(a, list, artifactJSON)
+		return printJSONLines(a, list, artifactJSON)
 	}
 	if len(list) == 0 {
 		a.note("%s has no artifacts: a trainer puts them into the folder SWATH_ARTIFACT_DIR", name)
@@ -76,9 +76,9 @@ func (a *app) artifacts(ctx context.Context, name string, asJSON bool) error {
 		if !x.Kept {
 			at = "worker " + x.Worker
 		}
-		rows = append(rows, cells(x.Index, x.Name, step, bytesOf(x.Size), x.Saved.Local().Format(time.DateTime), at))
+		rows = append(rows, cells(x.Index, x.Name, step, ByteSize(x.Size), x.Saved.Local().Format(time.DateTime), at))
 	}
-	return a.table([]string{"INDEX", "NAME", "STEP", "SIZE", "SAVED", "KEPT BY"}, rows)
+	return a.printTable([]string{"INDEX", "NAME", "STEP", "SIZE", "SAVED", "KEPT BY"}, rows)
 }
 
 // jsonArtifact is an artifact for programs.
@@ -142,7 +142,7 @@ func named(artifact, pattern string) bool {
 }
 
 func (a *app) getArtifacts(ctx context.Context, name, pattern, out string, force bool) (err error) {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -169,12 +169,12 @@ func (a *app) getArtifacts(ctx context.Context, name, pattern, out string, force
 		return fmt.Errorf("%w: the coordinator has no such artifact of %s: `swath artifacts %s` lists them", sweeps.ErrNotFound, name, name)
 	}
 	if err := os.MkdirAll(out, 0o755); err != nil {
-		return fmt.Errorf("make the folder %s: %w", out, cause(err))
+		return fmt.Errorf("make the folder %s: %w", out, WithoutPath(err))
 	}
 	// Trainers choose the names, so the root keeps every file inside the folder.
 	root, err := os.OpenRoot(out)
 	if err != nil {
-		return fmt.Errorf("write to %s: %w", out, cause(err))
+		return fmt.Errorf("write to %s: %w", out, WithoutPath(err))
 	}
 	defer func() { err = errors.Join(err, root.Close()) }()
 	fetched := 0
@@ -190,7 +190,7 @@ func (a *app) getArtifacts(ctx context.Context, name, pattern, out string, force
 		case err == nil && !force:
 			return fmt.Errorf("%s exists already, with other contents: choose another folder with --out, or replace it with --force", filepath.Join(out, to))
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			return fmt.Errorf("write %s: %w", filepath.Join(out, to), cause(err))
+			return fmt.Errorf("write %s: %w", filepath.Join(out, to), WithoutPath(err))
 		}
 		if err := fetchArtifact(ctx, cl, x.Artifact, root, to); err != nil {
 			return fmt.Errorf("fetch %s: %w", x.Name, err)
@@ -204,12 +204,12 @@ func (a *app) getArtifacts(ctx context.Context, name, pattern, out string, force
 // fetchArtifact first writes to a temporary file, so that a partial file never has the artifact's name.
 func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, root *os.Root, to string) error {
 	if err := root.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return cause(err)
+		return WithoutPath(err)
 	}
 	part := to + ".part"
 	f, err := root.Create(part)
 	if err != nil {
-		return cause(err)
+		return WithoutPath(err)
 	}
 	err = cl.ReadArtifact(ctx, x, f)
 	if err = errors.Join(err, f.Close()); err == nil {

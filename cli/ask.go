@@ -17,19 +17,19 @@ import (
 	"swath/sweeps/spec"
 )
 
-// subject are the sweeps that a question is about.
-type subject struct {
+// sweepSet are the sweeps that a question is about.
+type sweepSet struct {
 	sweeps []*sweeps.SweepStatus
 	files  []*spec.Spec
 }
 
-// subjectOf finds sweeps by name or id, or by patterns of names.
-func (a *app) subjectOf(ctx context.Context, cl *home.Client, names []string) (*subject, error) {
+// findSweeps finds sweeps by name or id, or by patterns of names.
+func (a *app) findSweeps(ctx context.Context, cl *home.Client, names []string) (*sweepSet, error) {
 	list, err := sweepsNamed(ctx, cl, names)
 	if err != nil {
 		return nil, err
 	}
-	of := &subject{sweeps: list}
+	of := &sweepSet{sweeps: list}
 	for _, st := range list {
 		file, err := spec.Parse(st.Source, st.File)
 		if err != nil {
@@ -90,8 +90,8 @@ func matching(ctx context.Context, cl *home.Client, pattern string) (found []*sw
 	return found, nil
 }
 
-// each calls do for each sweep that is named. Of the sweeps that match a pattern, it leaves out those that do not concern the verb.
-func (a *app) each(ctx context.Context, names []string, concerns func(sweeps.SweepState) bool, do func(sweep string) error) error {
+// forEachSweep calls do for each sweep that is named. Of the sweeps that match a pattern, it leaves out those that do not concern the verb.
+func (a *app) forEachSweep(ctx context.Context, names []string, concerns func(sweeps.SweepState) bool, do func(sweep string) error) error {
 	for _, name := range names {
 		if !isPattern(name) {
 			if err := do(name); err != nil {
@@ -99,7 +99,7 @@ func (a *app) each(ctx context.Context, names []string, concerns func(sweeps.Swe
 			}
 			continue
 		}
-		cl, err := a.cfg.Connect(ctx, home.ToRead)
+		cl, err := a.Config.Connect(ctx, home.ToRead)
 		if err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ func (a *app) each(ctx context.Context, names []string, concerns func(sweeps.Swe
 		}
 		n := len(found)
 		if found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !concerns(st.State) }); len(found) == 0 {
-			a.note("none of the %d sweeps that match %s is left to %s", n, name, a.verb)
+			a.note("none of the %d sweeps that match %s is left to %s", n, name, a.command)
 		}
 		for _, st := range found {
 			if err := do(string(st.ID)); err != nil {
@@ -124,7 +124,7 @@ func (a *app) each(ctx context.Context, names []string, concerns func(sweeps.Swe
 func isPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
 
 // String names the sweeps.
-func (s *subject) String() string {
+func (s *sweepSet) String() string {
 	names := make([]string, len(s.sweeps))
 	for i, st := range s.sweeps {
 		names[i] = st.Name
@@ -133,10 +133,10 @@ func (s *subject) String() string {
 }
 
 // objective is the name of the metric that the sweeps optimise; empty if they have several.
-func (s *subject) objective() string { return results.ObjectiveOf(s.files...).Name }
+func (s *sweepSet) objective() string { return results.ObjectiveOf(s.files...).Name }
 
 // question converts q into the question that is sent to the coordinator.
-func (s *subject) question(q results.Question, show string) wire.Question {
+func (s *sweepSet) question(q results.Question, show string) wire.Question {
 	out := wire.Question{Where: q.Where, Sort: q.Sort, Limit: q.Limit, Show: show, GroupBy: q.GroupBy, Agg: q.Agg, Pareto: q.Pareto}
 	for _, st := range s.sweeps {
 		out.Sweeps = append(out.Sweeps, string(st.ID))
@@ -144,8 +144,8 @@ func (s *subject) question(q results.Question, show string) wire.Question {
 	return out
 }
 
-// fewer reports whether a question can find at most most trials; limit is 0 for all trials.
-func (s *subject) fewer(limit, most int) bool {
+// hasAtMost reports whether a question can find at most most trials; limit is 0 for all trials.
+func (s *sweepSet) hasAtMost(limit, most int) bool {
 	begun := int64(0)
 	for _, st := range s.sweeps {
 		begun += st.Dispatched
@@ -196,7 +196,7 @@ func (a *app) ask(ctx context.Context, cl *home.Client, sweep string, q results.
 	if metric != "" {
 		show += "," + results.ViewName(metric)
 	}
-	of := subject{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}}
+	of := sweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}}
 	names, hints, err := cl.QueryColumns(ctx, of.question(q, "*, code, "+show), func(n sweeps.TrialNames, b *columns.Batch) error {
 		list, err := results.ParseColumns("index, "+show, results.FieldsTold(n, aims))
 		if err != nil {

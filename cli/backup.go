@@ -37,7 +37,7 @@ func (a *app) backup(ctx context.Context, file string) (err error) {
 	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %s is there already: give the backup another name", sweeps.ErrConflict, file)
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToReadHome)
+	cl, err := a.Config.Connect(ctx, home.ToReadHome)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (a *app) backup(ctx context.Context, file string) (err error) {
 	part := file + ".part"
 	f, err := os.OpenFile(part, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600) // it may hold the coordinator's key
 	if err != nil {
-		return fmt.Errorf("%w: write the backup %s: %w", sweeps.ErrStorage, file, cause(err))
+		return fmt.Errorf("%w: write the backup %s: %w", sweeps.ErrStorage, file, WithoutPath(err))
 	}
 	if err := errors.Join(cl.Backup(ctx, f), f.Sync()); err != nil {
 		return errors.Join(fmt.Errorf("write the backup %s: %w", file, err), f.Close(), os.Remove(part))
@@ -98,7 +98,7 @@ cancelled, and starts nothing before swath resume.`,
 			if err := a.restore(home.Restore, args[0]); err != nil {
 				return err
 			}
-			a.note("the home %s is restored: `swath coordinator --home %s` continues its sweeps", a.cfg.Home, a.cfg.Home)
+			a.note("the home %s is restored: `swath coordinator --home %s` continues its sweeps", a.Config.Home, a.Config.Home)
 			return nil
 		},
 	}
@@ -117,7 +117,7 @@ func (a *app) restoreSweep(ctx context.Context, from []string, sweep, name strin
 			return err
 		}
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (a *app) restoreSweep(ctx context.Context, from []string, sweep, name strin
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, "%s is back from the backup of %s: %s, %s trials ended\n", st.Name, asOf.Local().Format(time.DateTime), st.State, ofTotal(st))
+	fmt.Fprintf(a.stdout, "%s is back from the backup of %s: %s, %s trials ended\n", st.Name, asOf.Local().Format(time.DateTime), st.State, EndedOfTotal(st))
 	if st.Reason != "" && st.Closed {
 		a.note("%s: `swath resume %s` goes on with it", st.Reason, st.Name)
 	}
@@ -135,7 +135,7 @@ func (a *app) restoreSweep(ctx context.Context, from []string, sweep, name strin
 
 // restore makes the home from a backup, and says which revocations the backup cannot know.
 func (a *app) restore(restore func(dir, from string) (asOf time.Time, err error), from string) error {
-	asOf, err := restore(a.cfg.Home, from)
+	asOf, err := restore(a.Config.Home, from)
 	if err == nil && !asOf.IsZero() {
 		a.note("who was revoked after %s has access again: `swath token ls` lists the members, and `swath token revoke` revokes them again",
 			asOf.Local().Format(time.DateTime))

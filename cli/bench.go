@@ -9,8 +9,8 @@ import (
 func (a *app) benchCommand() *cobra.Command {
 	return cmd.Command(func() *cmd.App {
 		return &cmd.App{
-			Home: a.cfg.Home, Verbose: a.cfg.Verbose, Version: version(), Offer: a.cfg.offer(),
+			Home: a.Config.Home, Verbose: a.Config.Verbose, Version: a.version, Offer: a.Config.Resources(),
 			Stdin: a.stdin, Stdout: a.stdout, Stderr: a.stderr,
 		}
-	}, serving, func() { roomyHeap() })
+	}, serving, func() { GCBallast() })
 }

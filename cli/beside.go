@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 )
 
-// beside finds the files that a sweep file takes values from: in the current folder, or else beside the sweep file.
-type beside string
+// includeResolver finds the files that a sweep file takes values from: in the current folder, or else beside the sweep file.
+type includeResolver string
 
-func (file beside) list(pattern string) (names []string, err error) {
+func (file includeResolver) list(pattern string) (names []string, err error) {
 	if names, err = filepath.Glob(pattern); err == nil && names == nil {
 		dir := filepath.Dir(string(file))
 		names, err = filepath.Glob(filepath.Join(dir, pattern))
@@ -25,7 +25,7 @@ func (file beside) list(pattern string) (names []string, err error) {
 	return names, err
 }
 
-func (file beside) read(name string) ([]byte, error) {
+func (file includeResolver) read(name string) ([]byte, error) {
 	if !filepath.IsAbs(name) && !exists(name) {
 		name = filepath.Join(filepath.Dir(string(file)), name)
 	}

@@ -86,8 +86,8 @@ func (l *bestTrial) String() string {
 	return fmt.Sprintf("%s %s, trial %d", l.objective.Name, results.Short(l.value, 4), l.trial.Index)
 }
 
-// settings are the parameters of the best trial, each behind a space.
-func (l *bestTrial) settings() (s string) {
+// parameters are the parameters of the best trial, each behind a space.
+func (l *bestTrial) parameters() (s string) {
 	if l.alike() {
 		return " the parameters had no effect"
 	}

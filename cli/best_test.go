@@ -64,7 +64,7 @@ func TestLeader(t *testing.T) {
 		}
 		l.add(trial)
 	}
-	if got := l.String() + ":" + l.settings(); got != "accuracy 0.7, trial 2: heads=2" {
+	if got := l.String() + ":" + l.parameters(); got != "accuracy 0.7, trial 2: heads=2" {
 		t.Errorf("%q leads", got)
 	}
 	same := newBestTrial(file)
@@ -72,7 +72,7 @@ func TestLeader(t *testing.T) {
 		trial := &sweeps.Trial{State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i)}, Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: 0.5})}}
 		same.add(trial)
 	}
-	if got := same.String() + ":" + same.settings(); got != "none, as all trials have the same accuracy, 0.5: the parameters had no effect" {
+	if got := same.String() + ":" + same.parameters(); got != "none, as all trials have the same accuracy, 0.5: the parameters had no effect" {
 		t.Errorf("%q leads, though the trials do not differ", got)
 	}
 	var out bytes.Buffer

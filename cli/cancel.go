@@ -22,7 +22,7 @@ interrupted swath run, the sweep is cancelled in the home's files.`,
   swath cancel 'vit-*'`,
 		Args: someSweeps,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.each(cmd.Context(), args, func(s sweeps.SweepState) bool { return !s.Terminal() && s != sweeps.SweepCancelling },
+			return a.forEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return !s.Terminal() && s != sweeps.SweepCancelling },
 				func(sweep string) error { return a.cancel(cmd.Context(), sweep) })
 		},
 	}
@@ -31,7 +31,7 @@ interrupted swath run, the sweep is cancelled in the home's files.`,
 }
 
 func (a *app) cancel(ctx context.Context, sweep string) error {
-	cl, err := a.cfg.Connect(ctx, home.ToEnd, sweep)
+	cl, err := a.Config.Connect(ctx, home.ToEnd, sweep)
 	if err != nil {
 		return err
 	}
@@ -44,6 +44,6 @@ func (a *app) cancel(ctx context.Context, sweep string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, "%s is %s: %s trials ended, %d being stopped\n", st.Name, st.State, ofTotal(st), st.Counts.Running)
+	fmt.Fprintf(a.stdout, "%s is %s: %s trials ended, %d being stopped\n", st.Name, st.State, EndedOfTotal(st), st.Counts.Running)
 	return nil
 }

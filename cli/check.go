@@ -104,9 +104,9 @@ func (f *sweepFile) refused(r refusals) spec.FileErrors {
 	case r.all == 1:
 		which = "in the sweep's only trial"
 	case r.bad == r.all:
-		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.beginning(), thousands(r.all))
+		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.beginning(), Thousands(r.all))
 	case r.bad > 1:
-		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, thousands(r.bad), f.beginning(), thousands(r.all))
+		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, Thousands(r.bad), f.beginning(), Thousands(r.all))
 	}
 	return f.atParameters(r.first, which)
 }
@@ -245,9 +245,9 @@ func dataSet(t builtin.Trainer, p sweeps.Params) string {
 	return ""
 }
 
-// lacks returns the function that tells a worker which data set a trial lacks; see [worker.Config]. It remembers the
+// missingDataset returns the function that tells a worker which data set a trial lacks; see [worker.Config]. It remembers the
 // data sets that it found.
-func lacks(dir string) func(trainer string, p sweeps.Params) (string, error) {
+func missingDataset(dir string) func(trainer string, p sweeps.Params) (string, error) {
 	var found sync.Map
 	return func(trainer string, p sweeps.Params) (string, error) {
 		t, ok := builtin.Lookup(trainer)

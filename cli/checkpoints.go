@@ -37,7 +37,7 @@ can ask for more. Get fetches one checkpoint: the trained model, for instance.`,
 }
 
 func (a *app) checkpoints(ctx context.Context, sweep string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (a *app) checkpoints(ctx context.Context, sweep string, asJSON bool) error 
 		return err
 	}
 	if asJSON {
-		return jsonLines(a, list, checkpointJSON)
+		return printJSONLines(a, list, checkpointJSON)
 	}
 	if len(list) == 0 {
 		a.note("no checkpoints of %s are kept: finished trials keep checkpoints only if the sweep file asks for it, as in `checkpoints: {keep_last: 1}`", sweep)
@@ -59,9 +59,9 @@ func (a *app) checkpoints(ctx context.Context, sweep string, asJSON bool) error 
 		if !math.IsNaN(k.Value) {
 			value = fmt.Sprintf("%.6g", k.Value)
 		}
-		rows = append(rows, cells(k.Index, k.Trial, k.Attempt, k.Step, value, bytesOf(k.Size), k.Saved.Local().Format(time.DateTime), keptAs(k)))
+		rows = append(rows, cells(k.Index, k.Trial, k.Attempt, k.Step, value, ByteSize(k.Size), k.Saved.Local().Format(time.DateTime), keptAs(k)))
 	}
-	return a.table([]string{"INDEX", "TRIAL", "ATTEMPT", "STEP", "OBJECTIVE", "SIZE", "SAVED", "KEPT AS"}, rows)
+	return a.printTable([]string{"INDEX", "TRIAL", "ATTEMPT", "STEP", "OBJECTIVE", "SIZE", "SAVED", "KEPT AS"}, rows)
 }
 
 func keptAs(k wire.ListedCheckpoint) string {
@@ -123,7 +123,7 @@ TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX.`,
 }
 
 func (a *app) getCheckpoint(ctx context.Context, trial, out string, best bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -148,10 +148,10 @@ func (a *app) getCheckpoint(ctx context.Context, trial, out string, best bool) e
 	case err == nil && len(entries) > 0:
 		return fmt.Errorf("the folder %s is not empty: choose another with --out", out)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("read the folder %s: %w", out, cause(err))
+		return fmt.Errorf("read the folder %s: %w", out, WithoutPath(err))
 	}
 	if err := os.MkdirAll(out, 0o755); err != nil {
-		return fmt.Errorf("make the folder %s: %w", out, cause(err))
+		return fmt.Errorf("make the folder %s: %w", out, WithoutPath(err))
 	}
 	// The bundle is written beside the files that it will become, so that nothing of it is unpacked before it is
 	// verified.
@@ -184,14 +184,14 @@ func (a *app) noteBetter(ctx context.Context, cl *home.Client, k *wire.ListedChe
 	if err != nil {
 		return err
 	}
-	f, err := parsed(st)
+	f, err := parseRecorded(st)
 	if err != nil {
 		return err
 	}
 	o := f.spec.Objective
 	if value, step := found[0].Metrics[o.Name].Best(o.Goal); found[0].Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
 		a.note("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d. swath takes a checkpoint at most every %s: --checkpoint-every 1s of swath run and swath worker takes more",
-			o.Name, value, step, k.Value, k.Step, a.cfg.CheckpointEvery)
+			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
 	}
 	return nil
 }
@@ -200,7 +200,7 @@ func (a *app) noteBetter(ctx context.Context, cl *home.Client, k *wire.ListedChe
 func fetchCheckpoint(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint, file string) error {
 	f, err := os.Create(file)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", file, cause(err))
+		return fmt.Errorf("write %s: %w", file, WithoutPath(err))
 	}
 	err = cl.ReadCheckpoint(ctx, k.Digest, 0, f)
 	if err = errors.Join(err, f.Close()); err != nil {

@@ -18,7 +18,7 @@ import (
 // again, and the sweep file gets the entry.
 func (a *app) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepFile) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if _, seen := terminal(a.stderr); err != nil || len(st.MayBe) == 0 || !seen || !a.canAsk() {
+	if _, seen := terminalWidth(a.stderr); err != nil || len(st.MayBe) == 0 || !seen || !a.canAsk() {
 		return err
 	}
 	a.note("To choose now, press 1 to %d. Any other key leaves it open", len(st.MayBe))
@@ -54,13 +54,13 @@ func (a *app) record(ctx context.Context, cl *home.Client, st *sweeps.SweepStatu
 	entry := choice.Entry(objective)
 	more := fmt.Appendf(bytes.TrimRight(bytes.Clone(f.source), "\n"), "\n%s\n", entry)
 	var err error
-	if _, unread := spec.Parse(more, f.file); unread == nil && len(f.spec.Metrics) == 0 && f.untouched() {
-		err = fileio.Replace(f.file, more)
+	if _, unread := spec.Parse(more, f.path); unread == nil && len(f.spec.Metrics) == 0 && f.isUnchanged() {
+		err = fileio.Replace(f.path, more)
 		a.note("%s has the line: %s", f.describe(), entry)
 	} else {
 		a.note("add to the sweep file: %s", entry)
 	}
 	best := bestTrialOf(ctx, cl, st.ID, f.spec)
-	fmt.Fprintf(a.stdout, "best trial: %s:%s\n", &best, best.settings())
+	fmt.Fprintf(a.stdout, "best trial: %s:%s\n", &best, best.parameters())
 	return err
 }

@@ -28,28 +28,28 @@ of the larger file. If compact is killed, nothing is lost.`,
 }
 
 func (a *app) compact() error {
-	if !home.Exists(a.cfg.Home) {
-		return fmt.Errorf("%w: nothing is stored in the home %s: name another with --home", sweeps.ErrNotFound, a.cfg.Home)
+	if !home.Exists(a.Config.Home) {
+		return fmt.Errorf("%w: nothing is stored in the home %s: name another with --home", sweeps.ErrNotFound, a.Config.Home)
 	}
-	if home.InUse(a.cfg.Home) {
-		return fmt.Errorf("%w: the home %s is in use by another swath process: stop it first", sweeps.ErrConflict, a.cfg.Home)
+	if home.InUse(a.Config.Home) {
+		return fmt.Errorf("%w: the home %s is in use by another swath process: stop it first", sweeps.ErrConflict, a.Config.Home)
 	}
 	var largest int64
 	for _, name := range []string{"state.db", "metrics.db"} {
-		if st, err := os.Stat(filepath.Join(a.cfg.Home, name)); err == nil {
+		if st, err := os.Stat(filepath.Join(a.Config.Home, name)); err == nil {
 			largest = max(largest, st.Size())
 		}
 	}
-	if free, _, known := fileio.Space(a.cfg.Home); known && free < largest {
+	if free, _, known := fileio.Space(a.Config.Home); known && free < largest {
 		return fmt.Errorf("%w: there is no room for a copy: %s are free on the disk of %s, and the larger file has %s: free some space first",
-			sweeps.ErrStorage, bytesize.Format(free), a.cfg.Home, bytesize.Format(largest))
+			sweeps.ErrStorage, bytesize.Format(free), a.Config.Home, bytesize.Format(largest))
 	}
-	done, err := home.Compact(a.cfg.Home)
+	done, err := home.Compact(a.Config.Home)
 	for _, c := range done {
 		fmt.Fprintf(a.stdout, "%s: %s before, %s after\n", c.File, bytesize.Format(c.Before), bytesize.Format(c.After))
 	}
 	if errors.Is(err, sweeps.ErrConflict) {
-		return home.InUseError(a.cfg.Home)
+		return home.InUseError(a.Config.Home)
 	}
 	return err
 }

@@ -44,7 +44,7 @@ shows what a change of the code does, without the influence of the parameters.`,
 }
 
 func (a *app) compare(ctx context.Context, names []string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (a *app) compare(ctx context.Context, names []string, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	width, out := forReaders(a.stdout)
+	width, out := sanitizingWriter(a.stdout)
 	empty := fmt.Sprintf("no difference: %d properties are the same", c.Same)
 	if err := results.WriteComparison(out, c, asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || asJSON {
 		return err
@@ -106,7 +106,7 @@ func (a *app) compareTrials(ctx context.Context, cl *home.Client, names []string
 }
 
 func (a *app) compareSweeps(ctx context.Context, cl *home.Client, names []string) (c results.Comparison, err error) {
-	of, err := a.subjectOf(ctx, cl, names)
+	of, err := a.findSweeps(ctx, cl, names)
 	if err != nil {
 		return c, err
 	}
@@ -117,7 +117,7 @@ func (a *app) compareSweeps(ctx context.Context, cl *home.Client, names []string
 	params := map[string]bool{}
 	for i, st := range of.sweeps {
 		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.Spread{}
-		one := &subject{sweeps: of.sweeps[i : i+1], files: of.files[i : i+1]}
+		one := &sweepSet{sweeps: of.sweeps[i : i+1], files: of.files[i : i+1]}
 		show := []string{"index"}
 		for _, p := range of.files[i].Space.Parameters() {
 			show = append(show, "params["+strconv.Quote(p.Name)+"]")
@@ -160,7 +160,7 @@ func (a *app) compareSweeps(ctx context.Context, cl *home.Client, names []string
 }
 
 // compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
-func (a *app) compareMetrics(ctx context.Context, cl *home.Client, of *subject, shared []string, c *results.Comparison) error {
+func (a *app) compareMetrics(ctx context.Context, cl *home.Client, of *sweepSet, shared []string, c *results.Comparison) error {
 	goals := results.GoalsOf(of.files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
@@ -170,7 +170,7 @@ func (a *app) compareMetrics(ctx context.Context, cl *home.Client, of *subject, 
 	if len(agg) == 0 {
 		return nil
 	}
-	a.hint([]string{results.DifferentLimits(of.files...)})
+	a.printHints([]string{results.DifferentLimits(of.files...)})
 	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
 	if len(results.AimsOf(of.files...).Limits) > 0 { // only trials that keep them can be the best
 		q.Where = `breaks == ""`

@@ -10,9 +10,9 @@ import (
 	"swath/sweeps/spec"
 )
 
-// complaint formats an error for the user. Each mistake in a sweep file has a line that begins with file:line:column,
+// formatError formats an error for the user. Each mistake in a sweep file has a line that begins with file:line:column,
 // so that editors find the place. The line of the file follows. Any other error is one line.
-func (a *app) complaint(err error) string {
+func (a *app) formatError(err error) string {
 	var all spec.FileErrors
 	var one *spec.FileError
 	switch {
@@ -20,22 +20,22 @@ func (a *app) complaint(err error) string {
 	case errors.As(err, &one):
 		all = spec.FileErrors{one}
 	default:
-		return a.pasteable("swath: " + tabular.Clean(oneLine(err)))
+		return a.withConnFlags("swath: " + tabular.Clean(oneLine(err)))
 	}
 	var out []string
 	for i, e := range all {
-		out = append(out, a.pasteable(tabular.Clean(a.place(e)+": "+e.Message)))
-		if a.call == "" && (i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column) {
-			out = append(out, a.quote(e.Line, e.Column)...)
+		out = append(out, a.withConnFlags(tabular.Clean(a.errorPosition(e)+": "+e.Message)))
+		if a.lastFile.call == "" && (i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column) {
+			out = append(out, a.quoteLine(e.Line, e.Column)...)
 		}
 	}
 	return strings.Join(out, "\n")
 }
 
-// place returns where a mistake is: file:line:column, or the call that wrote the file.
-func (a *app) place(e *spec.FileError) string {
-	if a.call != "" {
-		return a.call
+// errorPosition returns where a mistake is: file:line:column, or the call that wrote the file.
+func (a *app) errorPosition(e *spec.FileError) string {
+	if a.lastFile.call != "" {
+		return a.lastFile.call
 	}
 	return fmt.Sprintf("%s:%d:%d", e.File, e.Line, e.Column)
 }
@@ -46,12 +46,12 @@ const (
 	shownAfter  = 40
 )
 
-// quote shows a line of the sweep file, and a caret under the column.
-func (a *app) quote(line, column int) []string {
-	if line > len(a.lines) {
+// quoteLine shows a line of the sweep file, and a caret under the column.
+func (a *app) quoteLine(line, column int) []string {
+	if line > len(a.lastFile.lines) {
 		return nil
 	}
-	text := []rune(a.lines[line-1])
+	text := []rune(a.lastFile.lines[line-1])
 	at := min(column-1, len(text))
 	from, to := 0, len(text)
 	before, after := "", ""
@@ -67,7 +67,7 @@ func (a *app) quote(line, column int) []string {
 	show := func(part []rune) string { return tabular.Clean(strings.ReplaceAll(string(part), "\t", "    ")) }
 	before += show(text[from:at])
 	caret := "^"
-	if redraws(a.stderr) && os.Getenv("NO_COLOR") == "" {
+	if canRedraw(a.stderr) && os.Getenv("NO_COLOR") == "" {
 		caret = "\x1b[1;31m^\x1b[0m"
 	}
 	return []string{

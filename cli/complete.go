@@ -28,7 +28,7 @@ func (a *app) completions(cmd *cobra.Command) {
 		cmd.ValidArgsFunction = a.argument(args)
 	}
 	for flag, complete := range map[string]cobra.CompletionFunc{
-		"format":  fixed(results.Formats()),
+		"format":  completeWith(results.Formats()),
 		"metric":  a.inSweep(func(f *results.Fields, _ []results.Row) []string { return f.Metrics() }),
 		"trial":   a.inSweep(func(_ *results.Fields, rows []results.Row) []string { return indicesOf(rows) }),
 		"columns": a.names, "x": a.names, "sort": a.names, "where": a.inExpression, "group-by": a.names, "pivot": a.names,
@@ -97,10 +97,10 @@ func (a *app) offer(cmd *cobra.Command, ask func(context.Context, *home.Client) 
 	if err != nil {
 		return nil
 	}
-	a.cfg = cfg
+	a.Config = cfg
 	ctx, cancel := context.WithTimeout(cmd.Context(), completing)
 	defer cancel()
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return nil
 	}
@@ -177,8 +177,8 @@ func (a *app) aggregates(cmd *cobra.Command, args []string, typed string) (list 
 // lastName is the name at the end of what was typed.
 var lastName = lazyregexp.New(`[\pL\pN_./]*$`)
 
-// fixed completes with values that are always the same.
-func fixed[T ~string](values []T) cobra.CompletionFunc {
+// completeWith completes with values that are always the same.
+func completeWith[T ~string](values []T) cobra.CompletionFunc {
 	list := make([]string, len(values))
 	for i, v := range values {
 		list[i] = string(v)

@@ -115,7 +115,7 @@ func addDiskFlags(f *pflag.FlagSet) {
 // defaultSlots is a guess for machines without a GPU: a few trials side by side, each with
 // its share of the cores.
 func defaultSlots() int {
-	cpus, _ := size()
+	cpus, _ := machineCapacity()
 	return slotsOf(cpus)
 }
 
@@ -393,7 +393,7 @@ func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
 		if errors.As(err, &parse) {
 			err = parse.Unwrap()
 		}
-		return fmt.Errorf("settings file %s: want YAML with a line `key: value` for each setting: %s", file, strings.Join(strings.Fields(cause(err).Error()), " "))
+		return fmt.Errorf("settings file %s: want YAML with a line `key: value` for each setting: %s", file, strings.Join(strings.Fields(WithoutPath(err).Error()), " "))
 	}
 	if v.InConfig("method") || v.InConfig("parameters") {
 		if named {

@@ -39,11 +39,11 @@ which workers join; swath token create prints more.`,
   swath coordinator --listen 0.0.0.0:7420`,
 		Args: exactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			reach, err := exposed(a.cfg.Listen)
+			reach, err := isExposed(a.Config.Listen)
 			if err != nil {
 				return err
 			}
-			if restore != "" && !home.Exists(a.cfg.Home) {
+			if restore != "" && !home.Exists(a.Config.Home) {
 				if err := a.restore(home.TakeOver, restore); err != nil {
 					return err
 				}
@@ -57,7 +57,7 @@ which workers join; swath token create prints more.`,
 	cmd.Flags().String("backup-to", "", "folder for regular backups, on another disk or machine; only changes are written")
 	cmd.Flags().Duration("backup-every", home.DefaultBackupEvery, "time between two regular backups")
 	cmd.Flags().StringVar(&restore, "restore", "", "if the home has no sweeps yet, create it from this backup, as swath restore does")
-	addPageFlag(cmd.Flags())
+	addDashboardFlag(cmd.Flags())
 	addServerFlags(cmd.Flags())
 	addDiskFlags(cmd.Flags())
 	return cmd
@@ -65,21 +65,21 @@ which workers join; swath token create prints more.`,
 
 func (a *app) coordinate(ctx context.Context, members bool) error {
 	defer surviveBrokenPipe()()
-	s, page, err := a.serve(a.cfg.Listen, members, a.logger(a.stderr, slog.LevelInfo), nil)
+	s, page, err := a.serve(a.Config.Listen, members, a.logger(a.stderr, slog.LevelInfo), nil)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, "coordinator ready at %s (home %s)\n", s.Addr, a.cfg.Home)
-	page.tell("")
+	fmt.Fprintf(a.stdout, "coordinator ready at %s (home %s)\n", s.Addr, a.Config.Home)
+	page.printAddress("")
 	switch {
 	case s.Members != nil && inJournal():
 		fmt.Fprintln(a.stdout, "other machines join with the command that `swath token create` prints")
 	case s.Members != nil:
-		t, secret, err := s.Members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, tokenLife)
+		t, secret, err := s.Members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, tokenLifetime)
 		if err != nil {
 			return errors.Join(err, s.Stop())
 		}
-		fmt.Fprintf(a.stdout, "other machines join until %s with: %s\n", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, reachable(s.Addr), secret))
+		fmt.Fprintf(a.stdout, "other machines join until %s with: %s\n", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, reachableAddress(s.Addr), secret))
 	}
 	if err := tellSystemd("READY=1"); err != nil {
 		a.note("cannot tell systemd that the coordinator is ready: %s", err)
@@ -110,33 +110,33 @@ func tellSystemd(message string) error {
 
 // closeHome closes a home of an earlier version to other accounts, unless people work in the folder itself.
 func (a *app) closeHome() {
-	if dir, _ := os.Getwd(); dir == a.cfg.Home {
+	if dir, _ := os.Getwd(); dir == a.Config.Home {
 		return
 	}
-	wasOpen, err := fileio.ClosePrivate(a.cfg.Home)
+	wasOpen, err := fileio.ClosePrivate(a.Config.Home)
 	switch {
 	case wasOpen && err == nil:
-		a.note("other accounts of this machine could read the home %[1]s: it is closed to them, once (`chmod 755 %[1]s` opens it again)", a.cfg.Home)
+		a.note("other accounts of this machine could read the home %[1]s: it is closed to them, once (`chmod 755 %[1]s` opens it again)", a.Config.Home)
 	case wasOpen:
-		a.note("other accounts of this machine can read the home %s, and it cannot be closed to them: %v", a.cfg.Home, err)
+		a.note("other accounts of this machine can read the home %s, and it cannot be closed to them: %v", a.Config.Home, err)
 	}
 }
 
 // serve starts a coordinator on the home, with a dashboard unless the user turned it off. With members it encrypts
 // connections, and answers only members. dormant selects the sweeps that it leaves alone; nil for none.
-func (a *app) serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *page, error) {
-	roomyHeap()
+func (a *app) serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *dashboard, error) {
+	GCBallast()
 	o := home.Options{
-		Listen: listen, Members: members, Everybody: a.insecure, Lease: a.cfg.Lease, Log: log, Dormant: dormant, DiskFull: a.room(),
-		BackupTo: a.cfg.BackupTo, BackupEvery: a.cfg.BackupEvery, Restored: a.restored,
-		Channels: a.cfg.Channels, Quotas: a.cfg.Quotas, SharedPriorities: a.cfg.SharedPriorities, CheckpointQuota: a.cfg.CheckpointQuota, ArtifactQuota: a.cfg.ArtifactQuota, LogQuota: a.cfg.LogQuota,
+		Listen: listen, Members: members, Everybody: a.insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.diskReserveCheck(),
+		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, Restored: a.restored,
+		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota, ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota,
 	}
-	var p *page
-	if a.cfg.HTTP != noPage {
-		p = a.newPage(log)
+	var p *dashboard
+	if a.Config.HTTP != noDashboard {
+		p = a.newDashboard(log)
 		o.Dashboard = p
 	}
-	s, err := home.Serve(a.cfg.Home, o)
+	s, err := home.Serve(a.Config.Home, o)
 	if err == nil {
 		a.closeHome()
 	}

@@ -36,7 +36,7 @@ func (a *app) dataLsCommand() *cobra.Command {
 		Example: `  swath data ls --data ~/datasets`,
 		Args:    exactArgs(0, "no arguments"),
 		RunE: func(*cobra.Command, []string) error {
-			list, err := data.List(a.cfg.Data)
+			list, err := data.List(a.Config.Data)
 			if err != nil {
 				return err
 			}
@@ -50,7 +50,7 @@ func (a *app) dataLsCommand() *cobra.Command {
 				if e.Problem != "" {
 					there = "broken: " + e.Problem
 				}
-				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, orDash(e.Train), orDash(e.Test), bytesOf(e.Bytes), pathOf(e.Path), e.Description)
+				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, orDash(e.Train), orDash(e.Test), ByteSize(e.Bytes), pathOf(e.Path), e.Description)
 			}
 			return w.Flush()
 		},
@@ -61,7 +61,7 @@ func orDash(n int) string {
 	if n == 0 {
 		return "-"
 	}
-	return thousands(int64(n))
+	return Thousands(int64(n))
 }
 
 func pathOf(p string) string {
@@ -71,8 +71,8 @@ func pathOf(p string) string {
 	return p
 }
 
-// bytesOf formats a size for a table; - for none.
-func bytesOf(n int64) string {
+// ByteSize formats a size for a table; - for none.
+func ByteSize(n int64) string {
 	if n == 0 {
 		return "-"
 	}
@@ -99,7 +99,7 @@ where it stopped. A file that has the right checksum is not downloaded again.`,
 func (a *app) fetch(ctx context.Context, name, url, sum string) error {
 	p := newDownload(a.stderr, name)
 	o := fetch.Options{URL: url, SHA256: sum, Progress: p.update, Space: fileio.Space}
-	r, err := fetch.Fetch(ctx, name, a.cfg.Data, o)
+	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
 	for said := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; said = true {
 		if !said {
 			a.note("another process is downloading %s: waiting for it", name)
@@ -108,7 +108,7 @@ func (a *app) fetch(ctx context.Context, name, url, sum string) error {
 		case <-ctx.Done():
 		case <-time.After(time.Second):
 		}
-		r, err = fetch.Fetch(ctx, name, a.cfg.Data, o)
+		r, err = fetch.Fetch(ctx, name, a.Config.Data, o)
 	}
 	p.end()
 	if err != nil {
@@ -122,7 +122,7 @@ func (a *app) fetch(ctx context.Context, name, url, sum string) error {
 		a.note("%s is there already", name)
 	}
 	// Opening the set unpacks it, so that no trial has to.
-	if _, err := data.Open(ctx, name, a.cfg.Data, data.Options{}); err != nil {
+	if _, err := data.Open(ctx, name, a.Config.Data, data.Options{}); err != nil {
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
@@ -144,7 +144,7 @@ type download struct {
 }
 
 func newDownload(out io.Writer, name string) *download {
-	_, live := terminal(out)
+	_, live := terminalWidth(out)
 	return &download{out: out, name: name, live: live, began: now(), start: -1}
 }
 
@@ -161,15 +161,15 @@ func (d *download) update(done, total int64) {
 		return
 	}
 	d.printed = at
-	line := fmt.Sprintf("%s: %s", d.name, bytesOf(done))
+	line := fmt.Sprintf("%s: %s", d.name, ByteSize(done))
 	if total > 0 {
-		line = fmt.Sprintf("%s: %3.0f%% of %s", d.name, 100*float64(done)/float64(total), bytesOf(total))
+		line = fmt.Sprintf("%s: %3.0f%% of %s", d.name, 100*float64(done)/float64(total), ByteSize(total))
 	}
 	if s := at.Sub(d.began).Seconds(); s > 0 && done > d.start {
 		speed := float64(done-d.start) / s
-		line += fmt.Sprintf(", %s/s", bytesOf(int64(speed)))
+		line += fmt.Sprintf(", %s/s", ByteSize(int64(speed)))
 		if done < total {
-			line += fmt.Sprintf(", %s left", short(time.Duration(float64(total-done)/speed*float64(time.Second))))
+			line += fmt.Sprintf(", %s left", Duration(time.Duration(float64(total-done)/speed*float64(time.Second))))
 		}
 	}
 	if d.live {

@@ -29,7 +29,7 @@ rerun runs it again. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`
 			if len(indices) == 0 {
 				return fmt.Errorf("discard %s: name a trial, as in %s/0: `swath rm %s` removes the whole sweep", sweep, sweep, sweep)
 			}
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToTidy)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToTidy)
 			if err != nil {
 				return err
 			}
@@ -42,9 +42,9 @@ rerun runs it again. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`
 			if undo {
 				done, before = "back", "there"
 			}
-			fmt.Fprintf(a.stdout, "results of %s of %s are %s\n", trials(n), st.Name, done)
+			fmt.Fprintf(a.stdout, "results of %s of %s are %s\n", TrialCount(n), st.Name, done)
 			if had := int64(len(indices)) - n; had > 0 {
-				a.note("results of %s were %s before", trials(had), before)
+				a.note("results of %s were %s before", TrialCount(had), before)
 			}
 			if !undo && n > 0 {
 				a.note("`swath discard %s --undo` brings them back", strings.Join(args, " "))

@@ -88,17 +88,17 @@ func (a *app) doctor(ctx context.Context, asJSON bool) error {
 		}
 	}
 	if bad {
-		return exitCode(exitFailed)
+		return ExitCode(exitFailed)
 	}
 	return nil
 }
 
 // checkHome checks whether files can be written to the home, or where the home would be created.
 func (a *app) checkHome(context.Context) finding {
-	dir := fileio.Existing(a.cfg.Home)
+	dir := fileio.Existing(a.Config.Home)
 	f, err := os.CreateTemp(dir, ".swath-doctor-*")
 	if err != nil {
-		return wrong("choose another home with --home DIR", "%s cannot be written to: %v", dir, cause(err))
+		return wrong("choose another home with --home DIR", "%s cannot be written to: %v", dir, WithoutPath(err))
 	}
 	locks := fileio.TryLock(f)
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
@@ -107,25 +107,25 @@ func (a *app) checkHome(context.Context) finding {
 	if locks != nil {
 		return wrong("mount it with locks, on Lustre with -o flock, or choose another home with --home DIR", "the file system of %s has no locks: %v", dir, locks)
 	}
-	if !home.Exists(a.cfg.Home) {
-		return fine("%s can be written to, and has no sweeps yet", a.cfg.Home)
+	if !home.Exists(a.Config.Home) {
+		return fine("%s can be written to, and has no sweeps yet", a.Config.Home)
 	}
-	return fine("%s can be written to, and has sweeps", a.cfg.Home)
+	return fine("%s can be written to, and has sweeps", a.Config.Home)
 }
 
 func (a *app) checkDisk(context.Context) finding {
-	free, total, known := fileio.Space(fileio.Existing(a.cfg.Home))
+	free, total, known := fileio.Space(fileio.Existing(a.Config.Home))
 	if !known {
 		return finding{}
 	}
-	if least := a.cfg.DiskReserve.of(total); free < least {
+	if least := a.Config.DiskReserve.of(total); free < least {
 		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s", bytesize.Format(free), bytesize.Format(least))
 	}
 	return fine("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
 }
 
 func (a *app) checkMachine(context.Context) finding {
-	offer := a.cfg.offer()
+	offer := a.Config.Resources()
 	if offer.Memory == 0 {
 		return fine("a worker here offers %.4g cores", offer.CPUs)
 	}
@@ -136,7 +136,7 @@ func (a *app) checkMachine(context.Context) finding {
 var driverFiles = map[string]string{"/dev/nvidiactl": "nvidia-smi", "/dev/kfd": "amd-smi or rocm-smi"}
 
 func (a *app) checkGPUs(ctx context.Context) finding {
-	set, err := gpu.Find(ctx, a.cfg.GPUs, os.LookupEnv)
+	set, err := gpu.Find(ctx, a.Config.GPUs, os.LookupEnv)
 	if err != nil {
 		return wrong("correct the setting gpus", "%s", oneLine(err))
 	}
@@ -172,14 +172,14 @@ func (a *app) checkPython(context.Context) finding {
 // checkCoordinator checks the coordinator that the verbs would use. If there is none, it checks whether a coordinator
 // could listen.
 func (a *app) checkCoordinator(ctx context.Context) finding {
-	addr := a.cfg.Coordinator
-	if addr == "" && home.InUse(a.cfg.Home) {
-		if addr = home.Address(a.cfg.Home); addr == "" {
-			return wrong("try again, and look for its process", "another swath process uses the home %s, and its address is unknown", a.cfg.Home)
+	addr := a.Config.Coordinator
+	if addr == "" && home.InUse(a.Config.Home) {
+		if addr = home.Address(a.Config.Home); addr == "" {
+			return wrong("try again, and look for its process", "another swath process uses the home %s, and its address is unknown", a.Config.Home)
 		}
 	}
 	if addr != "" {
-		cl, err := a.cfg.Dial(addr)
+		cl, err := a.Config.Dial(addr)
 		if err != nil {
 			return wrong("give --coordinator HOST:PORT", "%s", oneLine(err))
 		}
@@ -194,7 +194,7 @@ func (a *app) checkCoordinator(ctx context.Context) finding {
 		}
 		return fine("a coordinator answers at %s", addr)
 	}
-	listen := cmp.Or(a.cfg.Listen, home.DefaultAddress)
+	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
 		return wrong("choose another address with --listen HOST:PORT, or, if a coordinator listens there, name it with --coordinator", "a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))

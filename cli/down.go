@@ -40,7 +40,7 @@ func (a *app) down(ctx context.Context, names []string, forget bool) error {
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(h upHost) bool { return h.Host == name }) {
-			return fmt.Errorf("%w: no worker on %s was started from the home %s: `swath up --status` lists them", sweeps.ErrNotFound, name, a.cfg.Home)
+			return fmt.Errorf("%w: no worker on %s was started from the home %s: `swath up --status` lists them", sweeps.ErrNotFound, name, a.Config.Home)
 		}
 	}
 	repaired, err := a.repairer().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
@@ -83,7 +83,7 @@ func (a *app) down(ctx context.Context, names []string, forget bool) error {
 		}
 		return err
 	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := left.Load(n); return ok }):
-		return exitCode(exitFailed)
+		return ExitCode(exitFailed)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ trial's id, the beginning of the id, or SWEEP/INDEX. SWEEP/next is the trial tha
   swath explain 4f1c9b`,
 		Args: exactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToRead)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToRead)
 			if err != nil {
 				return err
 			}
@@ -32,7 +32,7 @@ trial's id, the beginning of the id, or SWEEP/INDEX. SWEEP/next is the trial tha
 				return err
 			}
 			for _, s := range sentences {
-				fmt.Fprintln(a.stdout, tabular.Clean(a.pasteable(s)))
+				fmt.Fprintln(a.stdout, tabular.Clean(a.withConnFlags(s)))
 			}
 			a.standing(cmd.Context(), cl, args[0])
 			return nil

@@ -52,7 +52,7 @@ MLFLOW_TRACKING_USERNAME and MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.
 	}
 	cmd.Flags().StringVar(&format, "format", "parquet", "parquet, csv, tensorboard or mlflow (default what --out says, or parquet)")
 	cmd.Flags().StringVarP(&out, "out", "o", "", "`path` to write to, or the address of the MLflow server (default a folder with the sweep's name, or MLFLOW_TRACKING_URI)")
-	_ = cmd.RegisterFlagCompletionFunc("format", fixed(exportFormats)) // the flag is there
+	_ = cmd.RegisterFlagCompletionFunc("format", completeWith(exportFormats)) // the flag is there
 	return cmd
 }
 
@@ -80,7 +80,7 @@ func (a *app) export(ctx context.Context, sweep, format, out string) error {
 			return errors.New("name the MLflow server, as in -o http://HOST:5000")
 		}
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -96,9 +96,9 @@ func (a *app) export(ctx context.Context, sweep, format, out string) error {
 	}
 	points := ""
 	if n.Points > 0 { // a table of the trials has none
-		points = fmt.Sprintf(" and %s points", thousands(n.Points))
+		points = fmt.Sprintf(" and %s points", Thousands(n.Points))
 	}
-	a.note("%s: %s trials%s written", source.Name, thousands(n.Trials), points)
+	a.note("%s: %s trials%s written", source.Name, Thousands(n.Trials), points)
 	fmt.Fprintln(a.stdout, out)
 	return nil
 }
@@ -107,7 +107,7 @@ func (a *app) export(ctx context.Context, sweep, format, out string) error {
 func (a *app) toMLflow(ctx context.Context, s *export.Source, address string) (export.Count, error) {
 	server := export.MLflow{
 		URL: address, User: os.Getenv("MLFLOW_TRACKING_USERNAME"), Password: os.Getenv("MLFLOW_TRACKING_PASSWORD"), Token: os.Getenv("MLFLOW_TRACKING_TOKEN"),
-		Progress: a.eachWhile(func(n export.Count) { a.note("%s of %s trials", thousands(n.Trials), thousands(s.Dispatched)) }),
+		Progress: a.eachWhile(func(n export.Count) { a.note("%s of %s trials", Thousands(n.Trials), Thousands(s.Dispatched)) }),
 	}
 	n, err := server.Export(ctx, s)
 	if err != nil && n.Trials > 0 {
@@ -117,7 +117,7 @@ func (a *app) toMLflow(ctx context.Context, s *export.Source, address string) (e
 }
 
 // marksOf returns what people noted about the trials of a sweep.
-func (a *app) marksOf(ctx context.Context, cl *home.Client, of *subject) (map[int64]sweeps.Annotation, error) {
+func (a *app) marksOf(ctx context.Context, cl *home.Client, of *sweepSet) (map[int64]sweeps.Annotation, error) {
 	marks := map[int64]sweeps.Annotation{}
 	_, _, err := cl.QueryColumns(ctx, of.question(results.Question{Where: `tags != [] or note != ""`}, "index, tags, note"), func(_ sweeps.TrialNames, b *columns.Batch) error {
 		return results.EachRow(results.Objectives{}, b, now(), func(c results.Cursor) bool {
@@ -153,7 +153,7 @@ func (a *app) source(ctx context.Context, cl *home.Client, sweep string) (*expor
 	if err != nil {
 		return nil, err
 	}
-	marks, err := a.marksOf(ctx, cl, &subject{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}})
+	marks, err := a.marksOf(ctx, cl, &sweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}})
 	if err != nil {
 		return nil, err
 	}

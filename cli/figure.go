@@ -63,7 +63,7 @@ func (a *app) put(sweep string, f figures.Figure, d figures.Data, fl plotFlags, 
 		return fmt.Errorf("%s was not written: none of the chosen trials of %s has a value of %s yet", fl.out, sweep, d.Metric)
 	}
 	if err := os.WriteFile(fl.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
-		return fmt.Errorf("%s: cannot write the figure: %w", fl.out, cause(err))
+		return fmt.Errorf("%s: cannot write the figure: %w", fl.out, WithoutPath(err))
 	}
 	a.note("%s: %s", fl.out, f.Caption)
 	return nil

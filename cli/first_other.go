@@ -2,5 +2,5 @@
 
 package cli
 
-// first has nothing to do where there are no containers.
-func first() (code int, is bool) { return 0, false }
+// runAsInit has nothing to do where there are no containers.
+func runAsInit() (code int, is bool) { return 0, false }

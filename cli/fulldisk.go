@@ -58,9 +58,9 @@ func (a *app) watchMachine(ctx context.Context, s *home.Server, sweep runTarget,
 			if stuckSince.IsZero() {
 				stuckSince = time.Now()
 			}
-			if a.cfg.DiskWait > 0 && time.Since(stuckSince) >= a.cfg.DiskWait {
+			if a.Config.DiskWait > 0 && time.Since(stuckSince) >= a.Config.DiskWait {
 				a.note("swath: giving up after %s: %s; nothing that was recorded is lost: free some space, and the same command goes on with %s",
-					a.cfg.DiskWait, oneLine(errors.New(what)), sweep.name)
+					a.Config.DiskWait, oneLine(errors.New(what)), sweep.name)
 				cancel(errGaveUp)
 				return
 			}

@@ -20,7 +20,7 @@ func TestBegunSweepsKeepTheirGoal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := (&sweepFile{file: "s.yaml", source: directed, aimless: []byte(written), spec: s, plan: plan}).keeping(begun)
+		f := (&sweepFile{path: "s.yaml", source: directed, withoutGoal: []byte(written), spec: s, plan: plan}).withGoalOf(begun)
 		if f.spec.Objective.Goal != want || string(f.source) != source {
 			t.Errorf("a sweep to %s val_accuracy goes on to %s it, with the file\n%s", want, f.spec.Objective.Goal, f.source)
 		}

@@ -20,9 +20,9 @@ var standalone = []string{"help", "version", "plan", "data", "trainer", "bench",
 // homeOnly are the verbs that use a home, but no coordinator.
 var homeOnly = []string{"run", "coordinator", "compact"}
 
-// pasteable adds flags to the commands in a message, so that they use the same coordinator or home as this command.
-func (a *app) pasteable(text string) string {
-	if a.where == "" {
+// withConnFlags adds flags to the commands in a message, so that they use the same coordinator or home as this command.
+func (a *app) withConnFlags(text string) string {
+	if a.connFlags == "" {
 		return text
 	}
 	return hinted.ReplaceAllStringFunc(text, func(hint string) string {
@@ -33,13 +33,13 @@ func (a *app) pasteable(text string) string {
 			return hint
 		case words[1] == "run" && len(words) == 2: // the verb is only mentioned, not meant to be run
 			return hint
-		case slices.Contains(homeOnly, words[1]) && strings.Contains(a.where, "--coordinator"):
+		case slices.Contains(homeOnly, words[1]) && strings.Contains(a.connFlags, "--coordinator"):
 			return hint
 		}
 		if at := strings.Index(command, " --"); at >= 0 {
-			command = command[:at] + a.where + command[at:] // the subject of the hint stays at the end
+			command = command[:at] + a.connFlags + command[at:] // the subject of the hint stays at the end
 		} else {
-			command += a.where
+			command += a.connFlags
 		}
 		if quote {
 			command += "`"
@@ -48,8 +48,8 @@ func (a *app) pasteable(text string) string {
 	})
 }
 
-// whereabouts returns the flag with which the command line chose a coordinator or a home.
-func whereabouts(flags *pflag.FlagSet, cfg Config) string {
+// connFlags returns the flag with which the command line chose a coordinator or a home.
+func connFlags(flags *pflag.FlagSet, cfg Config) string {
 	switch {
 	case flags.Changed("coordinator"):
 		return " --coordinator " + command.Quoted(cfg.Coordinator)

@@ -30,7 +30,7 @@ type upHost struct {
 
 const throughSSH = "ssh"
 
-func (a *app) upDir() string { return filepath.Join(a.cfg.Home, "up") }
+func (a *app) upDir() string { return filepath.Join(a.Config.Home, "up") }
 
 func (a *app) hostFile(host string) string {
 	return filepath.Join(a.upDir(), fileio.Name(host)+".host")
@@ -52,7 +52,7 @@ func (a *app) hosts() (list []upHost, err error) {
 			err = json.Unmarshal(text, &h)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the list of machines with workers: %s: %w", name, cause(err))
+			return nil, fmt.Errorf("read the list of machines with workers: %s: %w", name, WithoutPath(err))
 		}
 		list = append(list, h)
 	}
@@ -107,7 +107,7 @@ func (a *app) upStatus(ctx context.Context, names []string, asJSON bool) error {
 		return nil
 	}
 	var workers []sweeps.WorkerStatus
-	cl, unreached := a.cfg.Connect(ctx, home.ToChange)
+	cl, unreached := a.Config.Connect(ctx, home.ToChange)
 	if unreached == nil {
 		defer cl.Close()
 		if workers, err = cl.Workers(ctx); err != nil {
@@ -116,14 +116,14 @@ func (a *app) upStatus(ctx context.Context, names []string, asJSON bool) error {
 	}
 	status := func(h upHost) hostStatus { return a.hostStatus(h, workers, unreached) }
 	if asJSON {
-		return jsonLines(a, list, status)
+		return printJSONLines(a, list, status)
 	}
 	var rows [][]string
 	for _, h := range list {
 		s := status(h)
 		rows = append(rows, cells(s.Host, s.Worker, s.State, s.Running, s.Slots, s.GPUs, s.Through, s.Problem))
 	}
-	return a.table([]string{"HOST", "WORKER", "STATE", "RUNNING", "SLOTS", "GPUS", "THROUGH", "PROBLEM"}, rows)
+	return a.printTable([]string{"HOST", "WORKER", "STATE", "RUNNING", "SLOTS", "GPUS", "THROUGH", "PROBLEM"}, rows)
 }
 
 func (a *app) hostStatus(h upHost, workers []sweeps.WorkerStatus, unreached error) hostStatus {

@@ -55,7 +55,7 @@ files, such as W&B's table of runs, name the metrics with --metric; the other co
 	cmd.Flags().StringSliceVar(&opt.Params, "param", nil, "`columns` that are parameters; lr=x renames the column x to lr")
 	cmd.Flags().StringVar(&goal, "goal", "", "minimize or maximize the objective (default from the file, or from the name of the objective)")
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "only show what would be recorded")
-	_ = cmd.RegisterFlagCompletionFunc("goal", fixed([]string{string(sweeps.Minimize), string(sweeps.Maximize)})) // the flag is there
+	_ = cmd.RegisterFlagCompletionFunc("goal", completeWith([]string{string(sweeps.Minimize), string(sweeps.Maximize)})) // the flag is there
 	return cmd
 }
 
@@ -68,7 +68,7 @@ func (a *app) importRuns(ctx context.Context, path string, opt importer.Options,
 		a.note("%s", recorded(found))
 		return nil
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToAdd)
+	cl, err := a.Config.Connect(ctx, home.ToAdd)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func recorded(f *importer.Found) string {
 	var states []string
 	for _, state := range []string{"finished", "stopped early", "failed", "cancelled"} {
 		if n := counts[state]; n > 0 {
-			states = append(states, fmt.Sprintf("%s %s", thousands(int64(n)), state))
+			states = append(states, fmt.Sprintf("%s %s", Thousands(int64(n)), state))
 		}
 	}
 	lines := []string{fmt.Sprintf("%s: %s", f.Name, strings.Join(states, ", "))}

@@ -43,7 +43,7 @@ func (a *app) importance(ctx context.Context, sweep, where string, pairs bool, f
 	if err != nil {
 		return err
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -59,8 +59,8 @@ func (a *app) importance(ctx context.Context, sweep, where string, pairs bool, f
 	if file.Objective.Name == "" {
 		return fmt.Errorf("sweep %s has no objective to rank its trials by: name one as metric in the sweep file", st.Name)
 	}
-	a.hint(found.Hints)
-	width, out := forReaders(a.stdout)
+	a.printHints(found.Hints)
+	width, out := sanitizingWriter(a.stdout)
 	if pairs {
 		list := results.InteractionsOf(file, found.Rows)
 		empty := fmt.Sprintf("the parameters explain nothing of %s, as far as %d %ss can tell", file.Objective.Name, list.Trials, list.Unit)

@@ -55,7 +55,7 @@ func (a *app) library() error {
 		data, _ := first.Params["dataset"].(string)
 		rows = append(rows, cells(s.Name, plan.Count().Trials, s.Takes, data, s.Question))
 	}
-	return a.table([]string{"NAME", "TRIALS", "TAKES", "DATA", "QUESTION"}, rows)
+	return a.printTable([]string{"NAME", "TRIALS", "TAKES", "DATA", "QUESTION"}, rows)
 }
 
 // readSweep reads a sweep file, or the sweep of the library that @NAME means. If a file has that name, the file is

@@ -24,13 +24,13 @@ type liveView struct {
 func (v *liveView) update(p *sweeps.Progress) error {
 	v.learn(p)
 	at := now()
-	width, height, _ := sizeOf(v.out)
+	width, height, _ := terminalSize(v.out)
 	lines := []string{bar(p, min(20, width/4)) + " " + v.headline(p, at)}
 	if p.State == sweeps.SweepPaused {
 		lines = append(lines, "  paused: "+p.Reason)
 	}
 	if best := v.best.String(); best != "" && len(p.MayBe) == 0 {
-		lines = append(lines, "  best so far: "+best+":"+v.best.settings())
+		lines = append(lines, "  best so far: "+best+":"+v.best.parameters())
 	}
 	var running []*sweeps.Trial
 	for _, t := range p.Running {
@@ -82,7 +82,7 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 		if len(t.Metrics) > 0 {
 			step, metric, speed = "step "+stepOf(t), shownMetric(t, file), speedOf(t, at)
 		}
-		rows = append(rows, append(row, metric, step, short(t.Duration(at)), speed))
+		rows = append(rows, append(row, metric, step, Duration(t.Duration(at)), speed))
 	}
 	params := max(1, len(names))
 	columns := tabular.Columns(make([]string, params+4), rows)

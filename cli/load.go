@@ -22,7 +22,7 @@ import (
 
 // sweepFile is a sweep file that was read, and that can be run.
 type sweepFile struct {
-	file    string
+	path    string
 	call    string // what messages name in its place, if a program wrote the file; else empty
 	source  []byte
 	spec    *spec.Spec
@@ -31,26 +31,35 @@ type sweepFile struct {
 	workDir string       // relative paths of the program begin here
 	data    []dataFolder // once it was listed
 	code    *code.Program
-	// aimless is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
+	// withoutGoal is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
 	// tells.
-	aimless []byte
-	// unaimed says that the file leaves its metric open, as a proposed file does. Then the objective comes from what the first trial prints.
-	unaimed bool
+	withoutGoal []byte
+	// objectiveOpen says that the file leaves its metric open, as a proposed file does. Then the objective comes from what the first trial prints.
+	objectiveOpen bool
 }
 
-// addFileFlags are the flags of the verbs that read a sweep file.
-func (a *app) addFileFlags(f *pflag.FlagSet) {
-	f.StringVar(&a.program, "program", "", "`file` to run, for a sweep file that names no program")
-	f.Uint64Var(&a.runCap, "run-cap", 0, "maximum number of trials, instead of the sweep file's run_cap")
-	f.StringArrayVar(&a.set, "set", nil, "`NAME=VALUE` gives a parameter one value, instead of the values in the file; repeat it for others")
-	f.BoolVar(&a.strict, "strict", false, "treat warnings about the sweep file as errors")
-	f.StringVar(&a.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
+// fileOptions are the flags of the commands that read a sweep file.
+type fileOptions struct {
+	program string
+	runCap  uint64 // 0 keeps the file's run_cap
+	set     []string
+	strict  bool
+	call    string
+}
+
+// AddFlags adds the options to a command's flags.
+func (opt *fileOptions) AddFlags(f *pflag.FlagSet) {
+	f.StringVar(&opt.program, "program", "", "`file` to run, for a sweep file that names no program")
+	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials, instead of the sweep file's run_cap")
+	f.StringArrayVar(&opt.set, "set", nil, "`NAME=VALUE` gives a parameter one value, instead of the values in the file; repeat it for others")
+	f.BoolVar(&opt.strict, "strict", false, "treat warnings about the sweep file as errors")
+	f.StringVar(&opt.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
 	_ = f.MarkHidden("call") // it exists
 }
 
 // load reads a sweep file that is to be run.
-func (a *app) load(file string) (*sweepFile, error) {
-	f, err := a.read(file)
+func (a *app) load(file string, opt fileOptions) (*sweepFile, error) {
+	f, err := a.read(file, opt)
 	if err == nil && len(f.spec.Refused) > 0 {
 		return nil, f.spec.Refused
 	}
@@ -58,22 +67,22 @@ func (a *app) load(file string) (*sweepFile, error) {
 }
 
 // read reads and parses a sweep file, and prints its warnings.
-func (a *app) read(file string) (*sweepFile, error) {
+func (a *app) read(file string, opt fileOptions) (*sweepFile, error) {
 	source, err := a.readSweep(file)
 	if err != nil {
 		return nil, err
 	}
 	proposed := isProgram(file, source)
 	if proposed {
-		if file, source, err = a.propose(file); err != nil {
+		if file, source, err = a.propose(file, opt.set); err != nil {
 			return nil, err
 		}
 	}
-	a.lines = spec.Lines(source)
-	if source, err = spec.Expand(source, file, beside(file).list, beside(file).read); err != nil {
+	a.lastFile = sweepSource{lines: spec.Lines(source), call: opt.call}
+	if source, err = spec.Expand(source, file, includeResolver(file).list, includeResolver(file).read); err != nil {
 		return nil, err
 	}
-	for _, change := range a.set {
+	for _, change := range opt.set {
 		if proposed {
 			break // the file has it
 		}
@@ -81,11 +90,11 @@ func (a *app) read(file string) (*sweepFile, error) {
 			return nil, err
 		}
 	}
-	if a.program != "" {
-		source = spec.WithProgram(source, a.program)
+	if opt.program != "" {
+		source = spec.WithProgram(source, opt.program)
 	}
-	if a.runCap != 0 {
-		source = spec.WithRunCap(source, a.runCap)
+	if opt.runCap != 0 {
+		source = spec.WithRunCap(source, opt.runCap)
 	}
 	written := source
 	source = spec.WithUsualGoal(source)
@@ -103,7 +112,7 @@ func (a *app) read(file string) (*sweepFile, error) {
 	var warnings spec.FileErrors
 	if s != nil {
 		for _, w := range s.Warnings {
-			if w.Line <= len(a.lines) { // lines beyond the file's own come from flags
+			if w.Line <= len(a.lastFile.lines) { // lines beyond the file's own come from flags
 				warnings = append(warnings, &w)
 			}
 		}
@@ -113,11 +122,11 @@ func (a *app) read(file string) (*sweepFile, error) {
 			warnings = append(warnings, w)
 		}
 	}
-	if a.strict && len(warnings) > 0 && (err == nil || s != nil) {
+	if opt.strict && len(warnings) > 0 && (err == nil || s != nil) {
 		return nil, warnings
 	}
 	for _, w := range warnings {
-		a.note("%s: warning: %s", a.place(w), w.Message)
+		a.note("%s: warning: %s", a.errorPosition(w), w.Message)
 	}
 	if err != nil {
 		if isSettings(source) {
@@ -129,18 +138,18 @@ func (a *app) read(file string) (*sweepFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("working directory: %w", err)
 	}
-	f := &sweepFile{file: file, call: a.call, source: source, spec: s, plan: plan, count: plan.Count(), workDir: cwd, unaimed: spec.LeavesObjective(source)}
+	f := &sweepFile{path: file, call: opt.call, source: source, spec: s, plan: plan, count: plan.Count(), workDir: cwd, objectiveOpen: spec.LeavesObjective(source)}
 	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
-		f.aimless = written
+		f.withoutGoal = written
 	}
 	f.chooseWorkDir()
 	var grave spec.FileErrors
 	for _, m := range f.mistakes() {
-		if a.strict && m.grave {
+		if opt.strict && m.grave {
 			grave = append(grave, m.FileError)
 			continue
 		}
-		a.note("%s: warning: %s", a.place(m.FileError), m.Message)
+		a.note("%s: warning: %s", a.errorPosition(m.FileError), m.Message)
 	}
 	if grave != nil {
 		return nil, grave
@@ -148,27 +157,27 @@ func (a *app) read(file string) (*sweepFile, error) {
 	return f, nil
 }
 
-// keeping returns the file for a sweep that has begun. If the file does not say the goal of its objective, the sweep keeps the one that it has.
-func (f *sweepFile) keeping(before *spec.Spec) *sweepFile {
-	if f.aimless == nil || before.Objective.Name != f.spec.Objective.Name || before.Objective.Goal == f.spec.Objective.Goal {
+// withGoalOf returns the file for a sweep that has begun. If the file does not say the goal of its objective, the sweep keeps the one that it has.
+func (f *sweepFile) withGoalOf(before *spec.Spec) *sweepFile {
+	if f.withoutGoal == nil || before.Objective.Name != f.spec.Objective.Name || before.Objective.Goal == f.spec.Objective.Goal {
 		return f
 	}
-	s, plan, err := spec.Read(f.aimless, f.file)
+	s, plan, err := spec.Read(f.withoutGoal, f.path)
 	if err != nil {
 		return f
 	}
 	kept := *f
-	kept.source, kept.spec, kept.plan, kept.aimless = f.aimless, s, plan, nil
+	kept.source, kept.spec, kept.plan, kept.withoutGoal = f.withoutGoal, s, plan, nil
 	return &kept
 }
 
 // chooseWorkDir chooses the current directory, as W&B's agent does. If the program, or the data of a command that names no
 // program, exists only beside the sweep file, it chooses that directory.
 func (f *sweepFile) chooseWorkDir() {
-	if f.file == "-" {
+	if f.path == "-" {
 		return
 	}
-	dir, err := filepath.Abs(filepath.Dir(f.file))
+	dir, err := filepath.Abs(filepath.Dir(f.path))
 	if err != nil {
 		return
 	}
@@ -304,7 +313,7 @@ func (a *app) readFile(file string) ([]byte, error) {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil, fmt.Errorf("%s: no such file", file)
 		case err != nil:
-			return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, cause(err))
+			return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, WithoutPath(err))
 		}
 		defer func() { _ = f.Close() }() // opened for reading
 		in = f
@@ -312,15 +321,15 @@ func (a *app) readFile(file string) ([]byte, error) {
 	b, err := io.ReadAll(io.LimitReader(in, maxFile+1))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, cause(err))
+		return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, WithoutPath(err))
 	case len(b) > maxFile:
 		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file: is it the right file? Write a range of whole numbers with min and max, not as a list", file, maxFile>>20)
 	}
 	return b, nil
 }
 
-// cause is the system's error without the path, which the message has already.
-func cause(err error) error {
+// WithoutPath is the system's error without the path, which the message has already.
+func WithoutPath(err error) error {
 	var p *fs.PathError
 	if errors.As(err, &p) {
 		return p.Err

@@ -43,7 +43,7 @@ the latest 20,000 acts, also those on sweeps that were removed. What a trial pri
 }
 
 func (a *app) log(ctx context.Context, sweep string, most int, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (a *app) log(ctx context.Context, sweep string, most int, asJSON bool) erro
 		return err
 	}
 	if asJSON {
-		return jsonLines(a, acts, results.FromAuditEntry)
+		return printJSONLines(a, acts, results.FromAuditEntry)
 	}
 	if len(acts) == 0 {
 		a.note("no acts are recorded")
@@ -63,7 +63,7 @@ func (a *app) log(ctx context.Context, sweep string, most int, asJSON bool) erro
 	for _, x := range acts {
 		rows = append(rows, cells(x.At.Local().Format(time.DateTime), cmp.Or(x.By, "-"), x.Verb, x.Of, x.Detail))
 	}
-	return a.table([]string{"TIME", "BY", "ACT", "OF", "DETAILS"}, rows)
+	return a.printTable([]string{"TIME", "BY", "ACT", "OF", "DETAILS"}, rows)
 }
 
 // lastAct describes the latest act on a sweep; empty if there is none.

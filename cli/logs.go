@@ -42,7 +42,7 @@ as colours are left out unless --raw is given; files and pipes get every byte.`,
 }
 
 func (a *app) logs(ctx context.Context, trial string, opt logsOptions) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (a *app) logs(ctx context.Context, trial string, opt logsOptions) error {
 	p := printer{to: map[string]io.Writer{wire.Stdout: a.stdout, wire.Stderr: a.stderr}, printed: map[string]int64{}}
 	if !opt.raw {
 		for stream, w := range p.to {
-			_, p.to[stream] = forReaders(w)
+			_, p.to[stream] = sanitizingWriter(w)
 		}
 	}
 	err = cl.Log(ctx, trial, opt.attempt, opt.machine, opt.follow, p.print)

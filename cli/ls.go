@@ -58,8 +58,8 @@ func (a *app) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
 			return err
 		}
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
-	if errors.Is(err, sweeps.ErrUnavailable) && a.cfg.Coordinator == "" && a.cfg.Login() == "" && !home.Exists(a.cfg.Home) {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" && a.Config.Login() == "" && !home.Exists(a.Config.Home) {
 		a.note("no sweeps yet: run one with `swath run @quickstart`")
 		return nil
 	}
@@ -74,7 +74,7 @@ func (a *app) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
 	all := len(list)
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !of.selects(st) })
 	if asJSON {
-		return jsonLines(a, list, results.FromSweep)
+		return printJSONLines(a, list, results.FromSweep)
 	}
 	if all > 0 && len(list) == 0 {
 		a.note("none of the %d sweeps is like that", all)
@@ -99,7 +99,7 @@ func (a *app) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
 		asked.Go(func() { rows[i][bestColumn] = bestValue(ctx, cl, st) })
 	}
 	asked.Wait()
-	return a.table(heads, rows)
+	return a.printTable(heads, rows)
 }
 
 const (
@@ -147,7 +147,7 @@ func sweepTable(list []*sweeps.SweepStatus, user string) (heads []string, rows [
 		heads = append(heads, "BY")
 	}
 	for _, s := range list {
-		row := cells(s.Name, s.ID, s.State, ofTotal(s), s.Begun, s.Counts.Failed, bytesOf(s.Disk), s.Created.Local().Format(time.DateTime))
+		row := cells(s.Name, s.ID, s.State, EndedOfTotal(s), s.Begun, s.Counts.Failed, ByteSize(s.Disk), s.Created.Local().Format(time.DateTime))
 		if shared {
 			row = append(row, cmp.Or(s.By, "-"))
 		}
@@ -156,8 +156,8 @@ func sweepTable(list []*sweeps.SweepStatus, user string) (heads []string, rows [
 	return heads, rows
 }
 
-// ofTotal is how many trials have ended, of how many.
-func ofTotal(s *sweeps.SweepStatus) string {
+// EndedOfTotal is how many trials have ended, of how many.
+func EndedOfTotal(s *sweeps.SweepStatus) string {
 	if s.Total < 0 {
 		return fmt.Sprintf("%d", s.Counts.Ended())
 	}

@@ -31,23 +31,23 @@ type machine struct {
 	address string
 }
 
-// size returns how many cores and how much memory this process may use, as measured at the first call.
-var size = sync.OnceValues(capacity.Available)
+// machineCapacity returns how many cores and how much memory this process may use, as measured at the first call.
+var machineCapacity = sync.OnceValues(capacity.Available)
 
-// offer returns the cores and the memory that this machine offers. The user's settings override what was measured.
-func (c Config) offer() sweeps.Resources {
-	cpus, memory := size()
+// Resources returns the cores and the memory that this machine offers. The user's settings override what was measured.
+func (c Config) Resources() sweeps.Resources {
+	cpus, memory := machineCapacity()
 	return sweeps.Resources{CPUs: cmp.Or(c.CPUs, cpus), Memory: cmp.Or(c.Memory, memory)}
 }
 
 // thisMachine detects what this machine has, and applies the user's settings. A label of the user replaces a detected
 // label of the same name.
 func (a *app) thisMachine(ctx context.Context) (machine, error) {
-	set, err := gpu.Find(ctx, a.cfg.GPUs, os.LookupEnv)
+	set, err := gpu.Find(ctx, a.Config.GPUs, os.LookupEnv)
 	if err != nil {
 		return machine{}, err
 	}
-	m := machine{total: a.cfg.offer(), gpus: set, labels: map[string]string{"os": runtime.GOOS, "arch": runtime.GOARCH}}
+	m := machine{total: a.Config.Resources(), gpus: set, labels: map[string]string{"os": runtime.GOOS, "arch": runtime.GOARCH}}
 	if host, err := os.Hostname(); err == nil {
 		m.labels["host"] = host
 	}
@@ -58,16 +58,16 @@ func (a *app) thisMachine(ctx context.Context) (machine, error) {
 		m.labels[sweeps.LabelBF16] = "amx"
 	}
 	set.Share(m.total.Memory)
-	if !a.cfg.slotsGiven {
-		a.cfg.Slots = max(slotsOf(m.total.CPUs), len(set.Devices)) // no GPU is idle for want of a slot
+	if !a.Config.slotsGiven {
+		a.Config.Slots = max(slotsOf(m.total.CPUs), len(set.Devices)) // no GPU is idle for want of a slot
 		m.ownGPU = len(set.Devices) > 0
 	}
-	maps.Copy(m.labels, a.cfg.labels())
+	maps.Copy(m.labels, a.Config.WorkerLabels())
 	return m, nil
 }
 
-// labels returns the labels that the user gives to workers.
-func (c Config) labels() map[string]string {
+// WorkerLabels returns the labels that the user gives to workers.
+func (c Config) WorkerLabels() map[string]string {
 	labels := map[string]string{}
 	for _, l := range c.Labels {
 		name, value, _ := strings.Cut(l, "=")
@@ -76,8 +76,8 @@ func (c Config) labels() map[string]string {
 	return labels
 }
 
-// unmentioned describes which GPUs a trial sees if its file does not mention GPUs; empty if the machine has none.
-func (m machine) unmentioned() string {
+// defaultGPUs describes which GPUs a trial sees if its file does not mention GPUs; empty if the machine has none.
+func (m machine) defaultGPUs() string {
 	n := len(m.gpus.Devices)
 	switch {
 	case n == 0:
@@ -89,29 +89,29 @@ func (m machine) unmentioned() string {
 	}
 }
 
-// tells says which GPUs the trials of a sweep see, unless its file does.
-func (m machine) tells(f *sweepFile) string {
+// gpuNote says which GPUs the trials of a sweep see, unless its file does.
+func (m machine) gpuNote(f *sweepFile) string {
 	if needs := f.spec.Needs(); needs.WantsGPU() || needs.NoGPU {
-		return f.idles(len(m.gpus.Devices))
+		return f.idleGPUsNote(len(m.gpus.Devices))
 	}
-	return m.unmentioned()
+	return m.defaultGPUs()
 }
 
-// idles says that a built-in trainer leaves GPUs idle, because the file does not request one. It is empty if the file decides.
-func (f *sweepFile) idles(gpus int) string {
+// idleGPUsNote says that a built-in trainer leaves GPUs idle, because the file does not request one. It is empty if the file decides.
+func (f *sweepFile) idleGPUsNote(gpus int) string {
 	onCPU := func(p spec.ParameterInfo) bool { return p.Name == "device" && p.Text == "cpu" }
 	if gpus == 0 || f.spec.Trainer == "" || f.spec.GivesGPU() || f.spec.Resources.NoGPU || slices.ContainsFunc(f.spec.Space.Parameters(), onCPU) {
 		return ""
 	}
 	file := "the sweep file"
-	if name, is := strings.CutPrefix(f.file, "@"); is {
+	if name, is := strings.CutPrefix(f.path, "@"); is {
 		file = fmt.Sprintf("a copy of the file (`swath library show %s > %[1]s.yaml`)", name)
 	}
 	return fmt.Sprintf("the trials train on the processor, and the GPUs stay idle (%d): to use them, add resources: {gpus: 1} to %s", gpus, file)
 }
 
-// idlesThere is idles for the workers of a coordinator.
-func (f *sweepFile) idlesThere(ctx context.Context, cl *home.Client) string {
+// idleClusterGPUsNote is idles for the workers of a coordinator.
+func (f *sweepFile) idleClusterGPUsNote(ctx context.Context, cl *home.Client) string {
 	workers, err := cl.Workers(ctx)
 	if err != nil {
 		return "" // it is only a hint
@@ -122,12 +122,12 @@ func (f *sweepFile) idlesThere(ctx context.Context, cl *home.Client) string {
 			gpus += len(w.GPUs)
 		}
 	}
-	return f.idles(gpus)
+	return f.idleGPUsNote(gpus)
 }
 
-// fill returns how many slots it takes to use every GPU with trials that need these resources. The number of cores
+// slotsToFillGPUs returns how many slots it takes to use every GPU with trials that need these resources. The number of cores
 // bounds it.
-func (m machine) fill(needs sweeps.Resources) int {
+func (m machine) slotsToFillGPUs(needs sweeps.Resources) int {
 	if !needs.WantsGPU() {
 		return 0
 	}

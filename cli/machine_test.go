@@ -25,7 +25,7 @@ func TestSlotsThatFillTheGPUs(t *testing.T) {
 		{sweeps.Resources{GPUMemory: 100 << 30}, 0},
 		{sweeps.Resources{GPUs: 0.01}, 32}, // a core each
 	} {
-		if got := m.fill(c.needs); got != c.slots {
+		if got := m.slotsToFillGPUs(c.needs); got != c.slots {
 			t.Errorf("%v: %d slots, want %d", c.needs, got, c.slots)
 		}
 	}
@@ -34,15 +34,15 @@ func TestSlotsThatFillTheGPUs(t *testing.T) {
 // TestTheUserKnowsTheMachineBetter: what is offered is what was said, and the slots follow it.
 func TestTheUserKnowsTheMachineBetter(t *testing.T) {
 	t.Setenv("PATH", t.TempDir()) // no GPU
-	a := &app{cfg: Config{CPUs: 2.5, Memory: 3 << 30, Slots: 4}}
+	a := &app{Config: Config{CPUs: 2.5, Memory: 3 << 30, Slots: 4}}
 	m, err := a.thisMachine(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.total.CPUs != 2.5 || m.total.Memory != 3<<30 || a.cfg.Slots != 2 {
-		t.Errorf("%v with %d slots", m.total, a.cfg.Slots)
+	if m.total.CPUs != 2.5 || m.total.Memory != 3<<30 || a.Config.Slots != 2 {
+		t.Errorf("%v with %d slots", m.total, a.Config.Slots)
 	}
-	if none := (Config{}).offer(); none.CPUs <= 0 {
+	if none := (Config{}).Resources(); none.CPUs <= 0 {
 		t.Errorf("without a word: %v", none)
 	}
 }

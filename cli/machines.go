@@ -11,9 +11,9 @@ import (
 
 // planMachines says how many of the present workers could run a trial together.
 func (a *app) planMachines(ctx context.Context, f *sweepFile) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if errors.Is(err, sweeps.ErrUnavailable) {
-		a.note("%s", f.onMachines(nil))
+		a.note("%s", f.multiNodeNote(nil))
 		return nil
 	}
 	if err != nil {
@@ -30,13 +30,13 @@ func (a *app) noteMachines(ctx context.Context, cl *home.Client, f *sweepFile) e
 	}
 	list, err := cl.Workers(ctx)
 	if err == nil {
-		a.note("%s", f.onMachines(list))
+		a.note("%s", f.multiNodeNote(list))
 	}
 	return err
 }
 
-// onMachines says whether workers could run a trial of the sweep, which runs on several machines at once.
-func (f *sweepFile) onMachines(workers []sweeps.WorkerStatus) string {
+// multiNodeNote says whether workers could run a trial of the sweep, which runs on several machines at once.
+func (f *sweepFile) multiNodeNote(workers []sweeps.WorkerStatus) string {
 	needs, could := f.spec.Needs(), 0
 	for _, w := range workers {
 		lacks, _ := w.Lacks(needs)

@@ -30,7 +30,7 @@ notify: CHANNEL sends its news there when it ends, is paused, or has a first fai
   swath notify phone --channel phone=https://ntfy.sh/my-secret-topic`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			names := slices.Sorted(maps.Keys(a.cfg.Channels))
+			names := slices.Sorted(maps.Keys(a.Config.Channels))
 			if len(args) == 0 {
 				if len(names) == 0 {
 					a.note("there is no channel: add one to the settings file swath.yaml, as in channel: {lab-chat: https://…}")
@@ -48,7 +48,7 @@ notify: CHANNEL sends its news there when it ends, is paused, or has a first fai
 }
 
 func (a *app) notify(ctx context.Context, name string, known []string) error {
-	channel, is := a.cfg.Channels[name]
+	channel, is := a.Config.Channels[name]
 	if !is {
 		if len(known) == 0 {
 			return errors.New("notify: the settings have no channel: add one to the settings file swath.yaml, as in channel: {lab-chat: https://…}, or use --channel NAME=TARGET")

@@ -19,7 +19,7 @@ func (a *app) mayChange(of error) error {
 	if a.yes {
 		return nil
 	}
-	return a.confirm(fmt.Sprintf("%s: %s it?", oneLine(of), a.verb), "nothing was changed")
+	return a.confirm(fmt.Sprintf("%s: %s it?", oneLine(of), a.command), "nothing was changed")
 }
 
 // ofAnother names the person to whom a sweep belongs, unless it is the user's own.

@@ -20,22 +20,22 @@ import (
 	"swath/sweeps/spec"
 )
 
-// defaultPage is the default address of the dashboard. If the port is taken, any free port is used.
-const defaultPage = "127.0.0.1:7421"
+// defaultDashboardAddress is the default address of the dashboard. If the port is taken, any free port is used.
+const defaultDashboardAddress = "127.0.0.1:7421"
 
-// noPage is the setting that serves no dashboard.
-const noPage = "off"
+// noDashboard is the setting that serves no dashboard.
+const noDashboard = "off"
 
-func addPageFlag(f *pflag.FlagSet) {
-	f.String("http", "", "address HOST:PORT of the dashboard, or off (SWATH_HTTP; default "+defaultPage+", or any free port)")
+func addDashboardFlag(f *pflag.FlagSet) {
+	f.String("http", "", "address HOST:PORT of the dashboard, or off (SWATH_HTTP; default "+defaultDashboardAddress+", or any free port)")
 }
 
 func (a *app) addInsecureFlag(f *pflag.FlagSet) {
 	f.BoolVar(&a.insecure, "insecure", false, "do not encrypt connections, and answer everybody who can reach the address, also other accounts of this machine")
 }
 
-// page is a server of the dashboard.
-type page struct {
+// dashboard is a server of the dashboard.
+type dashboard struct {
 	*app
 	log      *slog.Logger
 	listener net.Listener      // since Listen
@@ -45,12 +45,12 @@ type page struct {
 	http     *http.Server
 }
 
-func (a *app) newPage(log *slog.Logger) *page { return &page{app: a, log: log} }
+func (a *app) newDashboard(log *slog.Logger) *dashboard { return &dashboard{app: a, log: log} }
 
 // Listen opens the port of the dashboard. If the port is taken, another one is used, and the user is told if the first
 // was set explicitly. Only a malformed address is an error.
-func (p *page) Listen() error {
-	wanted := cmp.Or(p.cfg.HTTP, defaultPage)
+func (p *dashboard) Listen() error {
+	wanted := cmp.Or(p.Config.HTTP, defaultDashboardAddress)
 	host, port, err := net.SplitHostPort(wanted)
 	if err != nil {
 		return fmt.Errorf("--http %s: want HOST:PORT, or off", wanted)
@@ -69,38 +69,38 @@ func (p *page) Listen() error {
 	if p.listener, anyErr = net.Listen("tcp", net.JoinHostPort(host, "0")); anyErr != nil {
 		return fmt.Errorf("cannot serve the dashboard on %s: %w: choose another address with --http HOST:PORT, or turn the dashboard off with --http off", wanted, err)
 	}
-	if p.cfg.HTTP != "" {
+	if p.Config.HTTP != "" {
 		p.note("cannot serve the dashboard on %s: %v: using another port instead", wanted, err)
 	}
 	return nil
 }
 
 // HasMembers reports whether other machines can reach the dashboard, so that it is encrypted and answers members only.
-func (p *page) HasMembers() bool {
-	host, _, _ := net.SplitHostPort(cmp.Or(p.cfg.HTTP, defaultPage)) // Listen reports a malformed address
+func (p *dashboard) HasMembers() bool {
+	host, _, _ := net.SplitHostPort(cmp.Or(p.Config.HTTP, defaultDashboardAddress)) // Listen reports a malformed address
 	return !isLoopback(host) && !p.insecure
 }
 
 // Serve serves the dashboard of a coordinator in this process, and returns its address.
-func (p *page) Serve(c *coordinator.Coordinator, members *access.Authority) string {
+func (p *dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
 	p.build(members, func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil })
 	p.start()
 	return p.url
 }
 
 // build makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
-func (p *page) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
-	host, _, _ := net.SplitHostPort(p.cfg.HTTP) // Listen has checked the address
+func (p *dashboard) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
+	host, _, _ := net.SplitHostPort(p.Config.HTTP) // Listen has checked the address
 	at := p.listener.Addr().String()
 	hosts := append(web.Hostname(), strings.ToLower(host))
 	p.members, p.url = members, "http://"+at
 	p.server = web.New(web.Options{
-		Open: open, Prepare: prepare, Home: p.cfg.Home, WorkDir: p.cfg.WorkDir, Version: version(), Log: p.log, Hosts: hosts, Access: members,
+		Open: open, Prepare: prepare, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.version, Log: p.log, Hosts: hosts, Access: members,
 		OwnAccount: !p.HasMembers() && !p.insecure,
 	})
 	p.http = p.server.HTTP()
 	if p.HasMembers() {
-		at = reachable(at)
+		at = reachableAddress(at)
 		p.url = "https://" + at
 		name, _, _ := net.SplitHostPort(at)
 		p.http.TLSConfig = members.PageTLS(append(hosts, name, "localhost", "127.0.0.1"))
@@ -108,7 +108,7 @@ func (p *page) build(members *access.Authority, open func(context.Context) (*coo
 }
 
 // start answers requests, encrypted if other machines can send them.
-func (p *page) start() {
+func (p *dashboard) start() {
 	serve := p.http.Serve
 	if p.HasMembers() {
 		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
@@ -120,15 +120,15 @@ func (p *page) start() {
 	}()
 }
 
-// tell prints the address of a page of the dashboard.
-func (p *page) tell(path string) {
+// printAddress prints the address of a page of the dashboard.
+func (p *dashboard) printAddress(path string) {
 	if address := p.address(path); address != "" {
 		p.note("dashboard: %s", address)
 	}
 }
 
 // address returns the address of a page of the dashboard; empty if there is none.
-func (p *page) address(path string) string {
+func (p *dashboard) address(path string) string {
 	if p == nil {
 		return ""
 	}
@@ -137,7 +137,7 @@ func (p *page) address(path string) string {
 		p.note("cannot create a token for the dashboard, so only browsers that joined before can open it: %v", err)
 		return ""
 	}
-	if strings.HasPrefix(key, pageKey) {
+	if strings.HasPrefix(key, tokenFragment) {
 		path = cmp.Or(path, "/")
 	}
 	return p.url + path + key
@@ -145,23 +145,23 @@ func (p *page) address(path string) string {
 
 // key returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
 // the account.
-func (p *page) key() (string, error) {
+func (p *dashboard) key() (string, error) {
 	switch {
 	case p.members == nil || !p.HasMembers() && access.KnowsAccounts(p.listener):
 		return "", nil
 	case inJournal():
 		return " (`swath ui` prints the address with a key)", nil
 	}
-	_, secret, err := p.members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, tokenLife)
-	return pageKey + secret, err
+	_, secret, err := p.members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, tokenLifetime)
+	return tokenFragment + secret, err
 }
 
-// pageKey precedes a token in the address of the dashboard. Browsers do not send the part after #, so no server logs
+// tokenFragment precedes a token in the address of the dashboard. Browsers do not send the part after #, so no server logs
 // the token.
-const pageKey = "#key="
+const tokenFragment = "#key="
 
 // Close ends the dashboard. Open pages retry, and find the next dashboard at the address.
-func (p *page) Close() {
+func (p *dashboard) Close() {
 	if p.http == nil {
 		_ = p.listener.Close() // nobody was served
 		return
@@ -183,12 +183,12 @@ func prepare(sub *sweeps.Submission) (notes []string, err error) {
 	if s.Snapshot {
 		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the program's folder: submit the file with `swath submit`")
 	}
-	f := &sweepFile{file: sub.File, source: sub.Source, spec: s, plan: plan, count: plan.Count(), workDir: sub.WorkDir}
+	f := &sweepFile{path: sub.File, source: sub.Source, spec: s, plan: plan, count: plan.Count(), workDir: sub.WorkDir}
 	if err := f.check(); err != nil {
 		return nil, err
 	}
 	sub.Program = f.programDigest()
-	if _, err := f.lookAtData(); err != nil {
+	if _, err := f.scanData(); err != nil {
 		return nil, err
 	}
 	if s.Trainer == "" && f.program().Local() || len(s.Data) > 0 {

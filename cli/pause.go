@@ -21,7 +21,7 @@ slots at once, for something urgent. After resume they go on from their last che
   swath pause 'vit-*' --now`,
 		Args: someSweeps,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.each(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepRunning || atOnce && s == sweeps.SweepPaused }, func(sweep string) error {
+			return a.forEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepRunning || atOnce && s == sweeps.SweepPaused }, func(sweep string) error {
 				return a.control(cmd.Context(), sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
 					return cl.Pause(cmd.Context(), sweep, atOnce)
 				})
@@ -48,14 +48,14 @@ The flags for slots, resources, disk and dashboard have an effect only then.`,
   swath resume 'vit-*'`,
 		Args: someSweeps,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.each(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepPaused }, func(sweep string) error {
+			return a.forEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepPaused }, func(sweep string) error {
 				return a.onSweep(cmd.Context(), sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 					return a.resume(ctx, cl, sweep)
 				})
 			})
 		},
 	}
-	a.addRunFlags(cmd.Flags())
+	a.addFlags(cmd.Flags())
 	a.addYesFlag(cmd.Flags())
 	return cmd
 }
@@ -90,7 +90,7 @@ func (a *app) resume(ctx context.Context, cl *home.Client, sweep string) (*sweep
 // control changes a sweep and prints its new status. If no coordinator runs on the home, the change is made in the
 // home's files.
 func (a *app) control(ctx context.Context, sweep string, change func(*home.Client) (*sweeps.SweepStatus, error)) error {
-	cl, err := a.cfg.Connect(ctx, home.ToEnd, sweep)
+	cl, err := a.Config.Connect(ctx, home.ToEnd, sweep)
 	if err != nil {
 		return err
 	}
@@ -105,5 +105,5 @@ func (a *app) control(ctx context.Context, sweep string, change func(*home.Clien
 
 // say prints the progress of a sweep.
 func (a *app) say(st *sweeps.SweepStatus) {
-	fmt.Fprintf(a.stdout, "%s is %s: %s trials ended, %d running\n", st.Name, st.State, ofTotal(st), st.Begun)
+	fmt.Fprintf(a.stdout, "%s is %s: %s trials ended, %d running\n", st.Name, st.State, EndedOfTotal(st), st.Begun)
 }

@@ -17,5 +17,5 @@ func surviveBrokenPipe() (restore func()) {
 	return func() { signal.Stop(c) }
 }
 
-// brokenPipe reports whether err says that nobody reads the output any more.
-func brokenPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }
+// isBrokenPipe reports whether err says that nobody reads the output any more.
+func isBrokenPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }

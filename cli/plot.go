@@ -88,7 +88,7 @@ func (a *app) plot(ctx context.Context, sweep string, fl plotFlags) error {
 	if err != nil {
 		return err
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (a *app) drawable(ctx context.Context, cl *home.Client, sweep string, q res
 		}
 		return nil, d, err
 	}
-	a.hint(found.Hints)
+	a.printHints(found.Hints)
 	d.File, err = spec.Parse(st.Source, st.File)
 	if err != nil {
 		return st, d, err
@@ -239,9 +239,9 @@ func (a *app) nothingToDraw(sweep, why string) error {
 
 // canvas is the room that a figure has: the terminal's, without the lines of a prompt.
 func (a *app) canvas() plot.Size {
-	width, height, is := sizeOf(a.stdout)
+	width, height, is := terminalSize(a.stdout)
 	if !is {
 		return plot.Size{Width: 80, Height: 24}
 	}
-	return plot.Size{Width: width - 1, Height: min(height-2, 30), Colour: redraws(a.stdout) && os.Getenv("NO_COLOR") == ""}
+	return plot.Size{Width: width - 1, Height: min(height-2, 30), Colour: canRedraw(a.stdout) && os.Getenv("NO_COLOR") == ""}
 }

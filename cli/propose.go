@@ -34,20 +34,20 @@ func isProgram(file string, text []byte) bool {
 
 // propose prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
 // needs is asked first.
-func (a *app) propose(program string) (file string, source []byte, err error) {
+func (a *app) propose(program string, set []string) (file string, source []byte, err error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", nil, fmt.Errorf("working directory: %w", err)
 	}
 	reads := code.Values(dir, &sweeps.Task{Program: program}).Program
-	draft := spec.Draft{Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: a.set, Result: reads.Nameless(), Trains: reads.Trains(), Modules: code.Elsewhere(dir, program)}
-	asks := a.verb == "run" && a.canAsk()
-	if a.verb == "run" {
-		draft.Given = slices.Concat(a.withoutGPU(draft.Options), apart(draft.Options), begun(draft.Options), a.set)
+	draft := spec.Draft{Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: set, Result: reads.Nameless(), Trains: reads.Trains(), Modules: code.Elsewhere(dir, program)}
+	asks := a.command == "run" && a.canAsk()
+	if a.command == "run" {
+		draft.Given = slices.Concat(a.withoutGPU(draft.Options), apart(draft.Options), begun(draft.Options), set)
 	}
 	source, missing := draft.Propose()
 	for asks && len(missing) > 0 && missing[0] != spec.Unvaried {
-		value, err := a.answer(fmt.Sprintf("%s needs a value for %s:", program, missing[0]))
+		value, err := a.prompt(fmt.Sprintf("%s needs a value for %s:", program, missing[0]))
 		if err != nil {
 			return "", nil, err
 		}
@@ -118,7 +118,7 @@ func (a *app) withoutGPU(options []command.Declared) (given []string) {
 	if given == nil {
 		return nil
 	}
-	if set, err := gpu.Find(context.Background(), a.cfg.GPUs, os.LookupEnv); err != nil || len(set.Devices) > 0 {
+	if set, err := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv); err != nil || len(set.Devices) > 0 {
 		return nil
 	}
 	return given
@@ -206,15 +206,15 @@ func (c adaptation) apply() error {
 	return nil
 }
 
-// untouched reports whether the sweep file still has the text that was read.
-func (f *sweepFile) untouched() bool {
-	now, err := os.ReadFile(f.file)
+// isUnchanged reports whether the sweep file still has the text that was read.
+func (f *sweepFile) isUnchanged() bool {
+	now, err := os.ReadFile(f.path)
 	return err == nil && bytes.Equal(now, f.source)
 }
 
-// aim gives a sweep that leaves its metric open its objective as soon as a trial has finished: the likeliest of the metrics that the program prints. It reports
+// chooseObjective gives a sweep that leaves its metric open its objective as soon as a trial has finished: the likeliest of the metrics that the program prints. It reports
 // whether the file has changed.
-func (a *app) aim(ctx context.Context, cl *home.Client, f *sweepFile, p *sweeps.Progress) bool {
+func (a *app) chooseObjective(ctx context.Context, cl *home.Client, f *sweepFile, p *sweeps.Progress) bool {
 	var printed []string
 	finished := false
 	for _, t := range p.Ended {
@@ -225,11 +225,11 @@ func (a *app) aim(ctx context.Context, cl *home.Client, f *sweepFile, p *sweeps.
 	if !finished {
 		return false
 	}
-	f.unaimed = false
+	f.objectiveOpen = false
 	program := cmp.Or(f.spec.Program, "the program")
 	const nameless = "give the result a name, as in metric: {name: loss, goal: minimize}, in %s, and repeat the command: swath then looks for the number"
 	if len(printed) == 0 {
-		a.note("swath finds no number with a name in what %s prints: "+nameless, program, f.file)
+		a.note("swath finds no number with a name in what %s prints: "+nameless, program, f.path)
 		return false
 	}
 	slices.SortStableFunc(printed, func(a, b string) int {
@@ -238,24 +238,24 @@ func (a *app) aim(ctx context.Context, cl *home.Client, f *sweepFile, p *sweeps.
 	o := sweeps.LikelyObjective(printed)
 	if o.Name == "" {
 		a.note("%s prints %s: say which of them is the result, as in metric: {name: %s, goal: maximize}, in %s. If none of them is, "+nameless,
-			program, few(printed), printed[0], f.file, f.file)
+			program, TruncateList(printed), printed[0], f.path, f.path)
 		return false
 	}
 	aimed := spec.WithObjective(f.source, o)
-	if !f.untouched() {
-		a.note("the result may be %s: if it is, write metric: {name: %[1]s, goal: %s} in %s, and repeat the command", o.Name, o.Goal, f.file)
+	if !f.isUnchanged() {
+		a.note("the result may be %s: if it is, write metric: {name: %[1]s, goal: %s} in %s, and repeat the command", o.Name, o.Goal, f.path)
 		return false // the user has changed the file, or the command line does
 	}
-	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.file, Resumes: true})
+	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.path, Resumes: true})
 	if err == nil {
-		err = fileio.Replace(f.file, aimed)
+		err = fileio.Replace(f.path, aimed)
 	}
 	if err != nil {
 		a.note("cannot make %s the objective: %s", o.Name, oneLine(err))
 		return false
 	}
-	a.note("the objective is to %s %s, because %s prints %s. For another one, change metric in %s, and repeat `swath run %s`", o.Goal, o.Name, program, few(printed), f.file, command.Quoted(f.file))
-	current, err := parsed(st)
+	a.note("the objective is to %s %s, because %s prints %s. For another one, change metric in %s, and repeat `swath run %s`", o.Goal, o.Name, program, TruncateList(printed), f.path, command.Quoted(f.path))
+	current, err := parseRecorded(st)
 	if err != nil {
 		return false
 	}

@@ -109,7 +109,7 @@ whose settings choose the cluster.`,
 					err = json.Unmarshal([]byte(spec.Decoded(text)), &queue.Pod)
 				}
 				if err != nil {
-					return fmt.Errorf("--pod %s: want a file with a JSON object of the pod's specification: %w", pod, cause(err))
+					return fmt.Errorf("--pod %s: want a file with a JSON object of the pod's specification: %w", pod, WithoutPath(err))
 				}
 			}
 			return a.launchKubernetes(cmd.Context(), queue, o)
@@ -159,7 +159,7 @@ func (a *app) cluster(ctx context.Context, kind string, o queueOptions) (*cluste
 	if o.limit < 1 || o.slots < 1 {
 		return nil, errors.New("--max and --slots have to be 1 or more")
 	}
-	dir, err := filepath.Abs(filepath.Join(a.cfg.Home, kind))
+	dir, err := filepath.Abs(filepath.Join(a.Config.Home, kind))
 	if err == nil {
 		err = os.MkdirAll(dir, 0o700)
 	}
@@ -170,18 +170,18 @@ func (a *app) cluster(ctx context.Context, kind string, o queueOptions) (*cluste
 	if err != nil {
 		return nil, err
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToChange)
+	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return nil, err
 	}
-	addr := reachable(cl.Addr)
+	addr := reachableAddress(cl.Addr)
 	if isLoopbackAddress(addr) {
 		a.note("other machines cannot reach the coordinator at %s: start it with --listen 0.0.0.0:7420", addr)
 	}
 	c := &cluster{cl: cl, name: name, dir: dir, worker: []string{
 		"worker", "--coordinator", addr, "--slots", strconv.Itoa(o.slots), "--idle-exit", o.idle.String(),
 	}}
-	for _, l := range a.cfg.Labels {
+	for _, l := range a.Config.Labels {
 		c.worker = append(c.worker, "--label", l)
 	}
 	if cl.Member && !o.dryRun {
@@ -231,7 +231,7 @@ func (a *app) launchSlurm(ctx context.Context, o queueOptions) error {
 		return err
 	}
 	defer c.cl.Close()
-	queue := launch.Slurm{Name: c.name, Dir: c.dir, Args: o.args, Worker: append(append([]string{program}, c.worker...), "--data", a.cfg.Data)}
+	queue := launch.Slurm{Name: c.name, Dir: c.dir, Args: o.args, Worker: append(append([]string{program}, c.worker...), "--data", a.Config.Data)}
 	if c.join != "" {
 		queue.Env = []string{"SWATH_JOIN=" + c.join}
 	}
@@ -316,7 +316,7 @@ func (a *app) waiting(ctx context.Context, cl *home.Client, queue launch.Queue, 
 		if left <= 0 {
 			continue
 		}
-		if never := s.NeverMet(a.cfg.labels()); never != "" {
+		if never := s.NeverMet(a.Config.WorkerLabels()); never != "" {
 			unmet = append(unmet, fmt.Sprintf("%s gets no jobs, because it requires %s: give the workers of jobs a label with --label NAME=VALUE", full.Name, never))
 			continue
 		}

@@ -17,14 +17,14 @@ const patience = 10 * time.Minute
 // reconnect waits until a coordinator has the sweep again, or the home's files show that the sweep has ended. was is
 // the lost connection, and lost its error. A coordinator that refuses this person, perhaps since a moment ago, is not waited for.
 func (a *app) reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
-	gone, login := false, was.Addr != "" && was.Addr == a.cfg.Login()
+	gone, login := false, was.Addr != "" && was.Addr == a.Config.Login()
 	for end := now().Add(patience); now().Before(end); {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-time.After(time.Second):
 		}
-		cl, err := a.cfg.Only(login).Connect(ctx, home.ToRead)
+		cl, err := a.Config.Only(login).Connect(ctx, home.ToRead)
 		if err == nil {
 			var st *sweeps.SweepStatus
 			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {
@@ -43,5 +43,5 @@ func (a *app) reconnect(ctx context.Context, was *home.Client, sweep string, los
 			gone = true
 		}
 	}
-	return nil, fmt.Errorf("%w (waited for %s)", lost, short(patience))
+	return nil, fmt.Errorf("%w (waited for %s)", lost, Duration(patience))
 }

@@ -108,7 +108,7 @@ func (a *app) launchHere(ctx context.Context) error {
 	said, err := b.Start(ctx, asLogin(command), env, workerReady)
 	if ended := (*launch.EndedError)(nil); errors.As(err, &ended) {
 		a.note("%s", ended.Text)
-		return exitCode(ended.Code)
+		return ExitCode(ended.Code)
 	}
 	if err != nil {
 		return fmt.Errorf("start a worker: %w", err)
@@ -152,9 +152,9 @@ func (a *app) keepLink(ctx context.Context, host, socket string) error {
 	const shortest, longest = time.Second, 30 * time.Second
 	wait, connected := shortest, false
 	for {
-		addr := a.cfg.Coordinator
+		addr := a.Config.Coordinator
 		if addr == "" {
-			addr = home.Address(a.cfg.Home)
+			addr = home.Address(a.Config.Home)
 		}
 		if addr != "" {
 			err := a.tunnel(ctx, host, socket, addr, func() {
@@ -182,10 +182,10 @@ func (a *app) keepLink(ctx context.Context, host, socket string) error {
 func (a *app) tunnel(ctx context.Context, host, socket, addr string, up func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if a.cfg.Coordinator == "" {
+	if a.Config.Coordinator == "" {
 		go func() {
 			for ctx.Err() == nil {
-				if now := home.Address(a.cfg.Home); now != "" && now != addr {
+				if now := home.Address(a.Config.Home); now != "" && now != addr {
 					cancel(fmt.Errorf("%w: the coordinator is at another address now, %s", sweeps.ErrUnavailable, now))
 				}
 				select {
@@ -195,5 +195,5 @@ func (a *app) tunnel(ctx context.Context, host, socket, addr string, up func()) 
 			}
 		}()
 	}
-	return launch.SSH{}.Tunnel(ctx, host, socket, dialable(addr), up)
+	return launch.SSH{}.Tunnel(ctx, host, socket, dialableAddress(addr), up)
 }

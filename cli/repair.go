@@ -27,9 +27,9 @@ func (a *app) repairer() launch.Background {
 
 // keepRepairing starts the repairer, unless it runs.
 func (a *app) keepRepairing(ctx context.Context, program string) error {
-	command := []string{program, "launch", "repair", "--home", a.cfg.Home}
-	if a.cfg.Coordinator != "" {
-		command = append(command, "--coordinator", a.cfg.Coordinator)
+	command := []string{program, "launch", "repair", "--home", a.Config.Home}
+	if a.Config.Coordinator != "" {
+		command = append(command, "--coordinator", a.Config.Coordinator)
 	}
 	return a.repairer().Keep(ctx, command, repairLater)
 }
@@ -59,7 +59,7 @@ func (a *app) repair(ctx context.Context, every time.Duration) error {
 		if err != nil || len(list) == 0 {
 			return err
 		}
-		cl, err := a.cfg.Connect(ctx, home.ToChange)
+		cl, err := a.Config.Connect(ctx, home.ToChange)
 		if err != nil {
 			continue // a coordinator that is away misses no worker
 		}

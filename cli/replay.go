@@ -42,7 +42,7 @@ is the sweep's own rule. Replay cannot know which trials would have started in t
 }
 
 func (a *app) replay(ctx context.Context, sweep, text string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (a *app) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, error)
 		}
 		name = text
 	}
-	a.lines = spec.Lines(source)
+	a.lastFile.lines = spec.Lines(source)
 	return spec.ParseEarlyStop(source, name, o)
 }
 
@@ -118,14 +118,14 @@ func (a *app) printReplay(sweep string, o sweeps.Objective, r results.Replay) er
 		fmt.Fprintf(a.stdout, "no trial of %s has reported %s\n", sweep, o.Name)
 		return nil
 	}
-	width, out := forReaders(a.stdout)
+	width, out := sanitizingWriter(a.stdout)
 	if len(r.Stopped) > 0 {
 		if err := results.WriteReplay(out, o.Name, r, results.Layout{MaxWidth: width}); err != nil {
 			return err
 		}
 		fmt.Fprintln(a.stdout)
 	}
-	length := func(seconds float64) string { return short(time.Duration(seconds * float64(time.Second))) }
+	length := func(seconds float64) string { return Duration(time.Duration(seconds * float64(time.Second))) }
 	fmt.Fprintf(a.stdout, "%d of %d trials would have been stopped: %s of %s saved\n", len(r.Stopped), r.Trials, length(r.Saved), length(r.Seconds))
 	if r.Best == nil {
 		fmt.Fprintln(a.stdout, "no trial is the best: none keeps the limits on results")

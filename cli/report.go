@@ -62,7 +62,7 @@ func (a *app) report(ctx context.Context, names []string, out, where, images, cl
 	if !slices.Contains([]string{".html", ".htm", ".md"}, ending) {
 		return fmt.Errorf("say where to write the report with -o FILE: a name that ends in .html or .md")
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -92,9 +92,9 @@ func (a *app) report(ctx context.Context, names []string, out, where, images, cl
 		return err
 	}
 	if err := os.WriteFile(out, b.Bytes(), 0o644); err != nil { //nolint:gosec // a report is for others to read
-		return fmt.Errorf("%s: cannot write the report: %w", out, cause(err))
+		return fmt.Errorf("%s: cannot write the report: %w", out, WithoutPath(err))
 	}
-	a.note("%s: the report, %s", out, bytesOf(int64(b.Len())))
+	a.note("%s: the report, %s", out, ByteSize(int64(b.Len())))
 	return nil
 }
 
@@ -104,7 +104,7 @@ func (a *app) reported(ctx context.Context, cl *home.Client, name, where string,
 	if err != nil {
 		return s, err
 	}
-	a.hint(found.Hints)
+	a.printHints(found.Hints)
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil {
 		return s, err
@@ -209,14 +209,14 @@ func (a *app) writeMarkdown(d report.Document, out string) error {
 	folder := strings.TrimSuffix(out, filepath.Ext(out)) + "-figures"
 	write := func(name string, content []byte) error {
 		if err := os.WriteFile(name, content, 0o644); err != nil { //nolint:gosec // a report is for others to read
-			return fmt.Errorf("%s: cannot write the report: %w", name, cause(err))
+			return fmt.Errorf("%s: cannot write the report: %w", name, WithoutPath(err))
 		}
 		return nil
 	}
 	pictures := d.Pictures()
 	if len(pictures) > 0 {
 		if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // likewise
-			return fmt.Errorf("%s: cannot make the folder of the figures: %w", folder, cause(err))
+			return fmt.Errorf("%s: cannot make the folder of the figures: %w", folder, WithoutPath(err))
 		}
 	}
 	for _, p := range pictures {

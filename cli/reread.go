@@ -80,7 +80,7 @@ func (a *app) reread(ctx context.Context, sweep string, metrics []string, asJSON
 			rules = append(rules, rule)
 		}
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
 		return err
 	}
@@ -98,18 +98,18 @@ func (a *app) reread(ctx context.Context, sweep string, metrics []string, asJSON
 			Reused  int64            `json:"reused,omitempty"`
 		}{done.Sweep.Name, done.Trials, done.Changed, done.Without, done.Reused})
 	}
-	fmt.Fprintf(a.stdout, "%s: read the output of %s again\n", done.Sweep.Name, trials(done.Trials))
+	fmt.Fprintf(a.stdout, "%s: read the output of %s again\n", done.Sweep.Name, TrialCount(done.Trials))
 	for _, name := range slices.Sorted(maps.Keys(done.Changed)) {
-		fmt.Fprintf(a.stdout, "%s: the values changed in %s\n", name, trials(done.Changed[name]))
+		fmt.Fprintf(a.stdout, "%s: the values changed in %s\n", name, TrialCount(done.Changed[name]))
 	}
 	if len(done.Changed) == 0 {
 		fmt.Fprintln(a.stdout, "nothing changed")
 	}
 	if done.Without > 0 {
-		fmt.Fprintf(a.stdout, "%s finished without a value of the objective: `swath explain` says more about each\n", trials(done.Without))
+		fmt.Fprintf(a.stdout, "%s finished without a value of the objective: `swath explain` says more about each\n", TrialCount(done.Without))
 	}
 	if done.Reused > 0 {
-		fmt.Fprintf(a.stdout, "%s reused a result of another sweep: use `swath reread` on that sweep\n", trials(done.Reused))
+		fmt.Fprintf(a.stdout, "%s reused a result of another sweep: use `swath reread` on that sweep\n", TrialCount(done.Reused))
 	}
 	return nil
 }

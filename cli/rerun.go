@@ -47,7 +47,7 @@ The flags for slots, resources, disk and dashboard have an effect only then.`,
 	}
 	cmd.Flags().BoolVar(&failed, "failed", false, "run the failed trials again")
 	cmd.Flags().StringVar(&where, "where", "", "run the trials again that match this expression (as for swath results) and failed or were cancelled")
-	a.addRunFlags(cmd.Flags())
+	a.addFlags(cmd.Flags())
 	a.addYesFlag(cmd.Flags())
 	return cmd
 }
@@ -90,7 +90,7 @@ func (a *app) rerun(ctx context.Context, cl *home.Client, sweep, where string, w
 	if which.Unbegun {
 		rest = ", and the trials that had not begun when it was cancelled start, too"
 	}
-	fmt.Fprintf(a.stdout, "%s of %s will run again%s\n", trials(n), st.Name, rest)
+	fmt.Fprintf(a.stdout, "%s of %s will run again%s\n", TrialCount(n), st.Name, rest)
 	if before.Closed && !which.Unbegun && len(unbegun(before, 1)) > 0 {
 		a.note("trials of %s that had not begun when it was cancelled do not start: `swath resume %s` starts them, too", st.Name, st.Name)
 	}
@@ -103,7 +103,7 @@ func (a *app) matching(ctx context.Context, cl *home.Client, sweep, where string
 	if err != nil {
 		return nil, err
 	}
-	a.hint(found.Hints)
+	a.printHints(found.Hints)
 	var indices []int64
 	for _, r := range found.Rows {
 		if may(r) {
@@ -119,7 +119,7 @@ func mayRerun(r results.Row) bool {
 
 // unbegun returns the first trials that had not begun when their sweep was cancelled, as cancelled trials.
 func unbegun(st *sweeps.SweepStatus, most int) (list []*sweeps.Trial) {
-	f, err := parsed(st)
+	f, err := parseRecorded(st)
 	if err != nil {
 		return nil
 	}
@@ -140,7 +140,7 @@ func unbegun(st *sweeps.SweepStatus, most int) (list []*sweeps.Trial) {
 // unbegunMatch reports whether an expression matches the trials that had not begun when their sweep was cancelled. It
 // checks the first thousand.
 func unbegunMatch(st *sweeps.SweepStatus, where string) bool {
-	f, err := parsed(st)
+	f, err := parseRecorded(st)
 	if err != nil {
 		return false
 	}

@@ -46,21 +46,21 @@ func (r reserve) of(total int64) int64 {
 	return r.bytes + part
 }
 
-// room returns a function that says why nothing new should begin on the home's disk; empty if there is enough space, or
+// diskReserveCheck returns a function that says why nothing new should begin on the home's disk; empty if there is enough space, or
 // the space is unknown.
-func (a *app) room() func() string {
+func (a *app) diskReserveCheck() func() string {
 	return func() string {
-		free, total, known := fileio.Space(a.cfg.Home)
-		least := max(a.cfg.DiskReserve.of(total), home.LeastSpace)
+		free, total, known := fileio.Space(a.Config.Home)
+		least := max(a.Config.DiskReserve.of(total), home.LeastSpace)
 		if !known || free >= least {
 			return ""
 		}
-		return fmt.Sprintf("the disk of %s has %s left, less than the reserve of %s", a.cfg.Home, bytesize.Format(free), bytesize.Format(least))
+		return fmt.Sprintf("the disk of %s has %s left, less than the reserve of %s", a.Config.Home, bytesize.Format(free), bytesize.Format(least))
 	}
 }
 
-// full reports whether the home's disk cannot even hold the few files that a trial writes.
-func (a *app) full() bool {
-	free, _, known := fileio.Space(a.cfg.Home)
+// diskFull reports whether the home's disk cannot even hold the few files that a trial writes.
+func (a *app) diskFull() bool {
+	free, _, known := fileio.Space(a.Config.Home)
 	return known && free < home.LeastSpace
 }

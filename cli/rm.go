@@ -45,7 +45,7 @@ that starts on the home returns much of it.`,
 }
 
 func (a *app) remove(ctx context.Context, names []string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (a *app) remove(ctx context.Context, names []string, asJSON bool) error {
 			return fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, st.Name, st.State)
 		}
 		ids = append(ids, st.ID)
-		what = append(what, fmt.Sprintf("%s%s (%s trials, of %s)", st.Name, ofAnother(cl, st), ofTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
+		what = append(what, fmt.Sprintf("%s%s (%s trials, of %s)", st.Name, ofAnother(cl, st), EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
 	if !a.yes {
 		if err := a.confirm("remove "+strings.Join(what, ", ")+" for good?", "nothing was removed"); err != nil {
@@ -79,9 +79,9 @@ func (a *app) remove(ctx context.Context, names []string, asJSON bool) error {
 		if err != nil {
 			return err
 		}
-		here, err := worker.RemoveArtifacts(a.cfg.Home, id)
+		here, err := worker.RemoveArtifacts(a.Config.Home, id)
 		if err != nil {
-			return fmt.Errorf("%s is removed, but not the copies of its artifacts in %s: %w", st.Name, a.cfg.Home, err)
+			return fmt.Errorf("%s is removed, but not the copies of its artifacts in %s: %w", st.Name, a.Config.Home, err)
 		}
 		if here == 0 && len(left) > 0 {
 			a.note("copies of the artifacts of %s remain on the machines that ran it, in the folder artifacts of the workers' homes", st.Name)
@@ -92,7 +92,7 @@ func (a *app) remove(ctx context.Context, names []string, asJSON bool) error {
 			}
 			continue
 		}
-		fmt.Fprintf(a.stdout, "%s is removed, with %s\n", st.Name, trials(st.Dispatched))
+		fmt.Fprintf(a.stdout, "%s is removed, with %s\n", st.Name, TrialCount(st.Dispatched))
 	}
 	if err := a.removeFunctions(ctx, cl, list); err != nil {
 		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)
@@ -103,9 +103,9 @@ func (a *app) remove(ctx context.Context, names []string, asJSON bool) error {
 // removeFunctions removes what the Python module saved in the home to call the functions of removed sweeps. A function stays while
 // another sweep calls it, and an array while another function has it.
 func (a *app) removeFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
-	all := filepath.Join(a.cfg.Home, "functions")
+	all := filepath.Join(a.Config.Home, "functions")
 	folders, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
-	if err != nil || a.cfg.Coordinator != "" { // whose sweeps are not all that use this home's functions
+	if err != nil || a.Config.Coordinator != "" { // whose sweeps are not all that use this home's functions
 		return err
 	}
 	unused := slices.DeleteFunc(folders, func(program string) bool {
@@ -166,9 +166,9 @@ func (a *app) canAsk() bool {
 // confirm asks the user to confirm the verb, and needs a terminal for that. otherwise is the error if the answer is no.
 func (a *app) confirm(question, otherwise string) error {
 	if !a.canAsk() {
-		return fmt.Errorf("%s: %s There is no terminal to ask for confirmation: confirm with --yes", a.verb, question)
+		return fmt.Errorf("%s: %s There is no terminal to ask for confirmation: confirm with --yes", a.command, question)
 	}
-	answer, err := a.answer(question + " [y/N]")
+	answer, err := a.prompt(question + " [y/N]")
 	if err != nil {
 		return err
 	}
@@ -180,8 +180,8 @@ func (a *app) confirm(question, otherwise string) error {
 	return errors.New(otherwise)
 }
 
-// answer asks somebody at a terminal.
-func (a *app) answer(question string) (string, error) {
+// prompt asks somebody at a terminal.
+func (a *app) prompt(question string) (string, error) {
 	fmt.Fprint(a.stderr, question, " ")
 	answer, err := bufio.NewReader(a.stdin).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {

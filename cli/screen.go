@@ -30,7 +30,7 @@ func (o *output) Write(b []byte) (int, error) {
 	if !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}
-	width, _, _ := sizeOf(o)
+	width, _, _ := terminalSize(o)
 	if _, err := io.WriteString(o.w, o.erased(width)+text+strings.Join(o.live, "")); err != nil {
 		return 0, err
 	}
@@ -42,7 +42,7 @@ func (o *output) Write(b []byte) (int, error) {
 func (o *output) draw(lines []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	width, height, _ := sizeOf(o)
+	width, height, _ := terminalSize(o)
 	text := o.erased(width)
 	o.live = nil
 	for _, l := range lines[:min(len(lines), max(1, height-1))] {
@@ -62,28 +62,28 @@ func (o *output) erased(width int) string {
 	return strings.Repeat("\x1b[A", rows) + "\r\x1b[J"
 }
 
-// terminal reports whether w is a terminal, and how wide it is.
-func terminal(w io.Writer) (width int, is bool) {
-	width, _, is = sizeOf(w)
+// terminalWidth reports whether w is a terminal, and how wide it is.
+func terminalWidth(w io.Writer) (width int, is bool) {
+	width, _, is = terminalSize(w)
 	return width, is
 }
 
-// forReaders returns w for output with users' texts, and its width if it is a terminal. Escape sequences are removed
+// sanitizingWriter returns w for output with users' texts, and its width if it is a terminal. Escape sequences are removed
 // for a terminal. Any other w gets every byte.
-func forReaders(w io.Writer) (width int, out io.Writer) {
-	if width, is := terminal(w); is {
+func sanitizingWriter(w io.Writer) (width int, out io.Writer) {
+	if width, is := terminalWidth(w); is {
 		return width, tabular.Harmless(w)
 	}
 	return 0, w
 }
 
-// redraws reports whether w is a terminal that can move its cursor, so that lines can be redrawn.
-func redraws(w io.Writer) bool {
-	_, is := terminal(w)
+// canRedraw reports whether w is a terminal that can move its cursor, so that lines can be redrawn.
+func canRedraw(w io.Writer) bool {
+	_, is := terminalWidth(w)
 	return is && os.Getenv("TERM") != "dumb"
 }
 
-func sizeOf(w io.Writer) (width, height int, is bool) {
+func terminalSize(w io.Writer) (width, height int, is bool) {
 	if o, is := w.(*output); is {
 		if o.size != nil {
 			width, height = o.size()

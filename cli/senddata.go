@@ -26,8 +26,8 @@ type dataFolder struct {
 	*chunk.Folder
 }
 
-// lookAtData lists the data that the file names. Nothing of it is read.
-func (f *sweepFile) lookAtData() (list []dataFolder, err error) {
+// scanData lists the data that the file names. Nothing of it is read.
+func (f *sweepFile) scanData() (list []dataFolder, err error) {
 	if f.data != nil { // it may have millions of files
 		return f.data, nil
 	}
@@ -58,7 +58,7 @@ func (f *sweepFile) lookAtData() (list []dataFolder, err error) {
 func (d dataFolder) describe() string {
 	files := "1 file"
 	if d.Data.Files != 1 {
-		files = thousands(d.Data.Files) + " files"
+		files = Thousands(d.Data.Files) + " files"
 	}
 	return fmt.Sprintf("data %s: %s, %s", d.Path, files, bytesize.Format(d.Data.Size))
 }
@@ -66,7 +66,7 @@ func (d dataFolder) describe() string {
 // sendData uploads the sweep's data to the coordinator, as far as the coordinator lacks it, and returns its description. If away
 // is false, only this machine runs trials, and finds the data where it is.
 func (a *app) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepFile, away bool) (list []sweeps.Data, err error) {
-	folders, err := f.lookAtData()
+	folders, err := f.scanData()
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (a *app) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, 
 // sendFolder describes a folder, and uploads what the coordinator lacks. The coordinator may read the folder at source itself, unless that is empty.
 func (a *app) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *dataFolder, source string, note func(string, ...any)) error {
 	read := a.newMove("reading "+d.Path, d.Data.Size)
-	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.cfg.Home, "code"), d.Root), read.add)
+	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
 	read.end()
 	if err != nil {
 		return err

@@ -52,12 +52,12 @@ func (a *app) series(ctx context.Context, sweep, metric, trial string, points in
 	if points < 0 {
 		return fmt.Errorf("--points %d: want 0 or more", points)
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	width, out := forReaders(a.stdout)
+	width, out := sanitizingWriter(a.stdout)
 	layout := results.Layout{MaxWidth: width}
 	var w *results.Writer[results.SeriesRow]
 	var writeErr error

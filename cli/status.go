@@ -35,7 +35,7 @@ func (a *app) statusCommand() *cobra.Command {
 }
 
 func (a *app) status(ctx context.Context, sweep string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -74,12 +74,12 @@ func (a *app) status(ctx context.Context, sweep string, asJSON bool) error {
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		best, over = bestTrialOf(ctx, cl, st.ID, file), overLimits(ctx, cl, st, file)
 	}
-	if f, err := parsed(st); err == nil && !cl.Offline { // else another version wrote it
-		so := paceOf(ctx, cl, st.ID)
-		if o, ok := so.outlook(st, f, now()); ok {
+	if f, err := parseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
+		so := trialTimesOf(ctx, cl, st.ID)
+		if o, ok := so.eta(st, f, now()); ok {
 			left = o.String()
 		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.trials > 0 {
-			left = fmt.Sprintf("no end without run_cap; a trial takes %s", brevity(so.trial()))
+			left = fmt.Sprintf("no end without run_cap; a trial takes %s", ExactDuration(so.meanTrial()))
 		}
 	}
 	if st.By == cl.User() {
@@ -156,9 +156,9 @@ func (a *app) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus,
 		stopped = fmt.Sprintf(" (%d stopped early)", answer.Stopped)
 	}
 	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d waiting for another attempt",
-		ofTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
+		EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
 	if st.Reused > 0 {
-		row("reused", "%s reused the result of an equal trial of another sweep", trials(st.Reused))
+		row("reused", "%s reused the result of an equal trial of another sweep", TrialCount(st.Reused))
 	}
 	if st.Excluded > 0 {
 		by := "by constraints or when"
@@ -175,7 +175,7 @@ func (a *app) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus,
 		row("edited", "%s: version %d of the file applies", st.Versions[n-1].Until.Local().Format(time.DateTime), n+1)
 	}
 	if !st.Ended.IsZero() {
-		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), short(st.Ended.Sub(st.Created)))
+		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), Duration(st.Ended.Sub(st.Created)))
 	}
 	if act != "" {
 		row("last act", "%s", act)
@@ -184,7 +184,7 @@ func (a *app) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus,
 		row("time", "%s", left)
 	}
 	if best.trial != nil && len(st.MayBe) == 0 && (answer == nil || len(answer.Tradeoffs) == 0) {
-		row("best", "%s:%s", best, best.settings())
+		row("best", "%s:%s", best, best.parameters())
 	}
 	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {
 		row("answer", "%s", answer.Answer)
@@ -212,7 +212,7 @@ func (a *app) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus,
 		row("note", "%s", note)
 	}
 	for _, sentence := range why {
-		sentence = a.pasteable(sentence)
+		sentence = a.withConnFlags(sentence)
 		if !slices.Contains(st.Notes, sentence) {
 			row("next trial", "%s", sentence)
 		}
@@ -256,7 +256,7 @@ func (a *app) printRunning(st *sweeps.SweepStatus, sparks map[int64]string) erro
 		if len(sparks) > 0 {
 			row = append(row, cmp.Or(sparks[t.Index], "-"))
 		}
-		row = append(row, short(t.Duration(at)))
+		row = append(row, Duration(t.Duration(at)))
 		for _, name := range names {
 			v, _ := t.Params.Get(name)
 			row = append(row, name+"="+sweeps.FormatValue(v))
@@ -270,14 +270,14 @@ func (a *app) printRunning(st *sweeps.SweepStatus, sparks map[int64]string) erro
 		return nil
 	}
 	fmt.Fprintln(a.stdout)
-	return a.table(heads, rows)
+	return a.printTable(heads, rows)
 }
 
 // sparks draws the objective of running trials for a terminal, one line each. Errors are ignored, because the curves
 // are optional.
 func (a *app) sparks(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) map[int64]string {
 	file, err := spec.Parse(st.Source, st.File)
-	if _, is := terminal(a.stdout); !is || err != nil || file.Objective.Name == "" || st.Begun == 0 {
+	if _, is := terminalWidth(a.stdout); !is || err != nil || file.Objective.Name == "" || st.Begun == 0 {
 		return nil
 	}
 	curves := map[int64]string{}
@@ -319,8 +319,8 @@ func paramsLine(p sweeps.Params) string {
 	return strings.Join(parts, " ")
 }
 
-// short prints a duration as people say it: 0.4s, 12s, 3m05s, 2h10m.
-func short(d time.Duration) string {
+// Duration prints a duration as people say it: 0.4s, 12s, 3m05s, 2h10m.
+func Duration(d time.Duration) string {
 	switch {
 	case d < 10*time.Second:
 		return fmt.Sprintf("%.1fs", d.Seconds())

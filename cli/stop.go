@@ -30,7 +30,7 @@ are. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`,
 			if len(indices) == 0 {
 				return fmt.Errorf("stop %s: name a trial, as in %s/0: `swath cancel %s` stops the whole sweep", sweep, sweep, sweep)
 			}
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToChange)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
 			if err != nil {
 				return err
 			}
@@ -39,9 +39,9 @@ are. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.stdout, "%s of %s %s\n", trials(n), st.Name, map[bool]string{true: "is being stopped", false: "are being stopped"}[n == 1])
+			fmt.Fprintf(a.stdout, "%s of %s %s\n", TrialCount(n), st.Name, map[bool]string{true: "is being stopped", false: "are being stopped"}[n == 1])
 			if had := int64(len(indices)) - n; had > 0 {
-				a.note("%s had ended before", trials(had))
+				a.note("%s had ended before", TrialCount(had))
 			}
 			return nil
 		},

@@ -13,6 +13,7 @@ import (
 
 func (a *app) submitCommand() *cobra.Command {
 	var noCheck bool
+	var loading fileOptions
 	cmd := &cobra.Command{
 		Use:   "submit FILE",
 		Short: "Submit a sweep to a coordinator, and print its name",
@@ -22,7 +23,7 @@ func (a *app) submitCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := ""
 			if cmd.Flags().Changed("name") {
-				name = a.cfg.Name
+				name = a.Config.Name
 				if err := sweeps.CheckName(name); err != nil {
 					return err
 				}
@@ -31,12 +32,12 @@ func (a *app) submitCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.submit(cmd.Context(), args[0], name, reuse, !noCheck)
+			return a.submit(cmd.Context(), args[0], name, reuse, loading, !noCheck)
 		},
 	}
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
 	addReuseFlags(cmd.Flags())
-	a.addFileFlags(cmd.Flags())
+	loading.AddFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&noCheck, "no-check", false, "do not look for the program on this machine")
 	return cmd
 }
@@ -55,8 +56,8 @@ func (a *app) checkChannels(ctx context.Context, cl *home.Client, f *sweepFile, 
 	}
 }
 
-func (a *app) submit(ctx context.Context, file, name string, reuse *bool, check bool) error {
-	f, err := a.load(file)
+func (a *app) submit(ctx context.Context, file, name string, reuse *bool, loading fileOptions, check bool) error {
+	f, err := a.load(file, loading)
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (a *app) submit(ctx context.Context, file, name string, reuse *bool, check 
 			return err
 		}
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToChange)
+	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func (a *app) submit(ctx context.Context, file, name string, reuse *bool, check 
 	if err != nil {
 		return err
 	}
-	st, err := cl.Submit(ctx, sweeps.Submission{ID: id, Source: f.source, File: f.file, Name: name, WorkDir: f.workDir, By: home.UserName(), Code: code, Data: data, Reuse: reuse, Program: f.programDigest()})
+	st, err := cl.Submit(ctx, sweeps.Submission{ID: id, Source: f.source, File: f.path, Name: name, WorkDir: f.workDir, By: home.UserName(), Code: code, Data: data, Reuse: reuse, Program: f.programDigest()})
 	if err != nil {
 		if errors.Is(err, sweeps.ErrExists) {
 			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.describe(), oneLine(err))
@@ -97,7 +98,7 @@ func (a *app) submit(ctx context.Context, file, name string, reuse *bool, check 
 	if err := a.noteMachines(ctx, cl, f); err != nil {
 		return err
 	}
-	if idle := f.idlesThere(ctx, cl); idle != "" {
+	if idle := f.idleClusterGPUsNote(ctx, cl); idle != "" {
 		a.note("%s", idle)
 	}
 	fmt.Fprintln(a.stdout, st.Name)

@@ -11,9 +11,9 @@ import (
 // cheap are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
 var cheap = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID", "TRIAL"}
 
-// table prints rows under their heads, as wide as the terminal at most, without columns that
+// printTable prints rows under their heads, as wide as the terminal at most, without columns that
 // are empty.
-func (a *app) table(heads []string, rows [][]string) error {
+func (a *app) printTable(heads []string, rows [][]string) error {
 	columns := slices.DeleteFunc(tabular.Columns(heads, rows), func(c tabular.Column) bool {
 		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })
 	})
@@ -22,7 +22,7 @@ func (a *app) table(heads []string, rows [][]string) error {
 			columns[i].Rank = 2 + at
 		}
 	}
-	width, _ := terminal(a.stdout)
+	width, _ := terminalWidth(a.stdout)
 	return tabular.Write(a.stdout, columns, width)
 }
 
@@ -35,8 +35,8 @@ func cells(values ...any) []string {
 	return row
 }
 
-// jsonLines prints a line of JSON for each item of a list. forPrograms converts an item.
-func jsonLines[T, J any](a *app, list []T, forPrograms func(T) J) error {
+// printJSONLines prints a line of JSON for each item of a list. forPrograms converts an item.
+func printJSONLines[T, J any](a *app, list []T, forPrograms func(T) J) error {
 	enc := json.NewEncoder(a.stdout)
 	for _, x := range list {
 		if err := enc.Encode(forPrograms(x)); err != nil {

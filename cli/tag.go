@@ -48,7 +48,7 @@ dashboard. results finds the trials with --where '"paper" in tags' and --where '
 			if err != nil {
 				return err
 			}
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToTidy)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToTidy)
 			if err != nil {
 				return err
 			}

@@ -17,8 +17,8 @@ import (
 	"swath/sweeps"
 )
 
-// tokenLife is the default lifetime of a token. It is short, because machines usually join at once.
-const tokenLife = 24 * time.Hour
+// tokenLifetime is the default lifetime of a token. It is short, because machines usually join at once.
+const tokenLifetime = 24 * time.Hour
 
 func (a *app) loginCommand() *cobra.Command {
 	return &cobra.Command{
@@ -35,14 +35,14 @@ a new address, login needs no token again.`,
 			if !strings.Contains(args[0], "/") {
 				return a.moveLogin(cmd.Context(), args[0])
 			}
-			addr, i, err := a.cfg.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
+			addr, i, err := a.Config.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
 			if err != nil {
 				return err
 			}
 			if i.Role() == sweeps.RoleWorker {
 				return fmt.Errorf("%w: the token is for workers: use it with `swath worker --join`, or make one with `swath token create --role user`", sweeps.ErrInvalid)
 			}
-			if err := home.SaveLogin(a.cfg.Home, addr); err != nil {
+			if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 				return err
 			}
 			fmt.Fprintf(a.stdout, "%s is %s of the coordinator at %s\n", i.Name(), article(i.Role()), addr)
@@ -53,7 +53,7 @@ a new address, login needs no token again.`,
 
 // moveLogin changes the address of the last login: the coordinator that the home has joined has a new one.
 func (a *app) moveLogin(ctx context.Context, addr string) error {
-	cl, err := a.cfg.Dial(addr)
+	cl, err := a.Config.Dial(addr)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (a *app) moveLogin(ctx context.Context, addr string) error {
 	if !cl.Member {
 		return fmt.Errorf("%w: this home has not joined the coordinator at %s: add a token, as in HOST:PORT/TOKEN, from `swath token create`", sweeps.ErrInvalid, addr)
 	}
-	if err := home.SaveLogin(a.cfg.Home, addr); err != nil {
+	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.stdout, "%s is logged in to the coordinator at %s\n", cl.User(), addr)
@@ -129,23 +129,23 @@ func (a *app) tokenCreateCommand() *cobra.Command {
   swath token create --role viewer --name anna --uses 1`,
 		Args: exactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToChange)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
 			if err != nil {
 				return err
 			}
 			defer cl.Close()
-			t, secret, err := cl.CreateToken(cmd.Context(), sweeps.JoinToken{Role: sweeps.Role(role), Name: a.cfg.Name, Uses: uses}, life)
+			t, secret, err := cl.CreateToken(cmd.Context(), sweeps.JoinToken{Role: sweeps.Role(role), Name: a.Config.Name, Uses: uses}, life)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(a.stdout, joinLine(t.Role, cmp.Or(address, reachable(cl.Addr)), secret))
+			fmt.Fprintln(a.stdout, joinLine(t.Role, cmp.Or(address, reachableAddress(cl.Addr)), secret))
 			a.note("for %s, until %s", a.forWhom(t), t.Expires.Local().Format(time.DateTime))
-			if page := home.PageAddress(a.cfg.Home); cl.Addr == home.Address(a.cfg.Home) && t.Role != sweeps.RoleWorker && page != "" {
+			if page := home.PageAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
 				where := ""
 				if strings.HasPrefix(page, "http:") {
 					where = " on this machine"
 				}
-				a.note("or in a browser%s: %s/%s%s", where, page, pageKey, secret)
+				a.note("or in a browser%s: %s/%s%s", where, page, tokenFragment, secret)
 			}
 			return nil
 		},
@@ -153,7 +153,7 @@ func (a *app) tokenCreateCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&role, "role", string(sweeps.RoleWorker), "worker, viewer, user or admin")
 	f.String("name", "", "name of the new member (default the name of the machine or the user)")
-	f.DurationVar(&life, "expires", tokenLife, "how long the token can be used; members that joined with it stay")
+	f.DurationVar(&life, "expires", tokenLifetime, "how long the token can be used; members that joined with it stay")
 	f.IntVar(&uses, "uses", 0, "how many machines or people may join with it (default any number)")
 	f.StringVar(&address, "address", "", "HOST:PORT at which the other machine reaches the coordinator (default a guess)")
 	return cmd
@@ -195,7 +195,7 @@ func (a *app) tokenListCommand() *cobra.Command {
 }
 
 func (a *app) listAccess(ctx context.Context, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToChange)
+	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
 	}
@@ -205,10 +205,10 @@ func (a *app) listAccess(ctx context.Context, asJSON bool) error {
 		return err
 	}
 	if asJSON {
-		if err := jsonLines(a, tokens, func(t sweeps.JoinToken) any { return t }); err != nil {
+		if err := printJSONLines(a, tokens, func(t sweeps.JoinToken) any { return t }); err != nil {
 			return err
 		}
-		return jsonLines(a, members, func(m sweeps.Member) any { return m })
+		return printJSONLines(a, members, func(m sweeps.Member) any { return m })
 	}
 	var rows [][]string
 	for _, t := range tokens {
@@ -231,7 +231,7 @@ func (a *app) listAccess(ctx context.Context, asJSON bool) error {
 		}
 		rows = append(rows, cells(m.ID, m.Name, string(m.Role), state, m.Joined.Local().Format(time.DateTime), m.Expires.Local().Format(time.DateTime)))
 	}
-	return a.table([]string{"ID", "NAME", "ROLE", "STATE", "SINCE", "UNTIL"}, rows)
+	return a.printTable([]string{"ID", "NAME", "ROLE", "STATE", "SINCE", "UNTIL"}, rows)
 }
 
 func (a *app) tokenRevokeCommand() *cobra.Command {
@@ -246,7 +246,7 @@ a revoked token stay.`,
   swath token revoke t-5f1c20aa`,
 		Args: exactArgs(1, "one token or member, by id or name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToChange)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
 			if err != nil {
 				return err
 			}
@@ -279,8 +279,8 @@ func (a *app) memberName(role sweeps.Role) string {
 		host = "unknown"
 	}
 	if role == sweeps.RoleWorker {
-		if a.cfg.Name != "" {
-			return a.cfg.Name
+		if a.Config.Name != "" {
+			return a.Config.Name
 		}
 		return host
 	}

@@ -50,7 +50,7 @@ worker, that is with the trainer protocol's environment, it trains the trial des
 				fmt.Fprintln(a.stderr, err)
 			}
 			if code := session.Finish(err); code != 0 {
-				return exitCode(code)
+				return ExitCode(code)
 			}
 			return nil
 		},

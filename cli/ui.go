@@ -47,15 +47,15 @@ starts on the home, the same page shows its sweeps.`,
 			return a.ui(cmd.Context(), path, !noBrowser)
 		},
 	}
-	addPageFlag(cmd.Flags())
+	addDashboardFlag(cmd.Flags())
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the address")
 	return cmd
 }
 
 func (a *app) ui(ctx context.Context, path string, browse bool) error {
-	if a.cfg.Coordinator != "" && !a.cfg.HomeFirst {
+	if a.Config.Coordinator != "" && !a.Config.HomeFirst {
 		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed: "+
-			"reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.cfg.Coordinator, defaultPage)
+			"reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, defaultDashboardAddress)
 	}
 	show := func(base, key string) {
 		fmt.Fprintln(a.stdout, base+path+key)
@@ -63,10 +63,10 @@ func (a *app) ui(ctx context.Context, path string, browse bool) error {
 			openBrowser(base + path + key)
 		}
 	}
-	if home.InUse(a.cfg.Home) {
-		base := home.PageAddress(a.cfg.Home)
+	if home.InUse(a.Config.Home) {
+		base := home.PageAddress(a.Config.Home)
 		if base == "" {
-			return fmt.Errorf("%w: the swath process that works on the home %s serves no dashboard: start it without --http off", sweeps.ErrUnavailable, a.cfg.Home)
+			return fmt.Errorf("%w: the swath process that works on the home %s serves no dashboard: start it without --http off", sweeps.ErrUnavailable, a.Config.Home)
 		}
 		key, err := a.pageToken(ctx, base)
 		if err == nil {
@@ -74,17 +74,22 @@ func (a *app) ui(ctx context.Context, path string, browse bool) error {
 		}
 		return err
 	}
-	if !home.Exists(a.cfg.Home) {
-		return fmt.Errorf("%w: the home %s has no sweeps yet: run one with `swath run @quickstart`", sweeps.ErrNotFound, a.cfg.Home)
+	if !home.Exists(a.Config.Home) {
+		return fmt.Errorf("%w: the home %s has no sweeps yet: run one with `swath run @quickstart`", sweeps.ErrNotFound, a.Config.Home)
 	}
-	if a.cfg.HTTP == noPage {
+	if a.Config.HTTP == noDashboard {
 		return errors.New("--http off: swath ui has to serve the dashboard: leave this setting out")
 	}
-	p := a.newPage(a.logger(a.stderr, slog.LevelWarn))
+	return a.serveRecords(ctx, show)
+}
+
+// serveRecords serves the dashboard of a home without a coordinator, until ctx is done. show gets its address and its token.
+func (a *app) serveRecords(ctx context.Context, show func(url, key string)) error {
+	p := a.newDashboard(a.logger(a.stderr, slog.LevelWarn))
 	if p.HasMembers() {
-		return fmt.Errorf("--http %s: swath ui serves only this machine: for other machines, `swath coordinator --http %s` serves a dashboard that answers members", a.cfg.HTTP, a.cfg.HTTP)
+		return fmt.Errorf("--http %s: swath ui serves only this machine: for other machines, `swath coordinator --http %s` serves a dashboard that answers members", a.Config.HTTP, a.Config.HTTP)
 	}
-	records := home.NewRecords(a.cfg.Home)
+	records := home.NewRecords(a.Config.Home)
 	defer records.Close()
 	if err := p.Listen(); err != nil {
 		return err
@@ -93,7 +98,7 @@ func (a *app) ui(ctx context.Context, path string, browse bool) error {
 	var members *access.Authority
 	if !access.KnowsAccounts(p.listener) {
 		var err error
-		if members, err = home.Members(a.cfg.Home); err != nil {
+		if members, err = home.Members(a.Config.Home); err != nil {
 			return err
 		}
 	}
@@ -102,9 +107,9 @@ func (a *app) ui(ctx context.Context, path string, browse bool) error {
 	if err != nil {
 		return err
 	}
-	p.http.Handler = orRunning(a.cfg.Home, p.server)
+	p.http.Handler = orRunning(a.Config.Home, p.server)
 	p.start()
-	a.note("no coordinator runs on the home %s: the dashboard shows its records until you press Ctrl-C", a.cfg.Home)
+	a.note("no coordinator runs on the home %s: the dashboard shows its records until you press Ctrl-C", a.Config.Home)
 	show(p.url, key)
 	<-ctx.Done()
 	return nil
@@ -115,7 +120,7 @@ func (a *app) pageToken(ctx context.Context, base string) (string, error) {
 	if at, ok := strings.CutPrefix(base, "http://"); ok && access.Listening(at).Known {
 		return "", nil
 	}
-	cl, err := a.cfg.Only(false).Connect(ctx, home.ToChange)
+	cl, err := a.Config.Only(false).Connect(ctx, home.ToChange)
 	if err != nil {
 		return "", err
 	}
@@ -124,7 +129,7 @@ func (a *app) pageToken(ctx context.Context, base string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("create a token for the dashboard: %w", err)
 	}
-	return pageKey + secret, nil
+	return tokenFragment + secret, nil
 }
 
 // orRunning forwards requests to the dashboard of a coordinator that has started on the home meanwhile. The coordinator takes them for

@@ -115,12 +115,12 @@ func (a *app) up(ctx context.Context, hosts []upHost) error {
 	if err := os.MkdirAll(a.upDir(), 0o700); err != nil {
 		return fmt.Errorf("%w: create the folder for the list of machines with workers: %w", sweeps.ErrStorage, err)
 	}
-	cl, err := a.cfg.Connect(ctx, home.ToChange)
-	if errors.Is(err, sweeps.ErrUnavailable) && a.cfg.Coordinator == "" {
+	cl, err := a.Config.Connect(ctx, home.ToChange)
+	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" {
 		if err := a.startCoordinator(ctx, program); err != nil {
 			return err
 		}
-		cl, err = a.cfg.Connect(ctx, home.ToChange)
+		cl, err = a.Config.Connect(ctx, home.ToChange)
 	}
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (a *app) up(ctx context.Context, hosts []upHost) error {
 		}
 	}
 	if errors.Join(failed...) != nil {
-		return exitCode(exitFailed)
+		return ExitCode(exitFailed)
 	}
 	return nil
 }
@@ -163,12 +163,12 @@ func (a *app) up(ctx context.Context, hosts []upHost) error {
 // only on loopback.
 func (a *app) startCoordinator(ctx context.Context, program string) error {
 	b := a.upCoordinator()
-	said, err := b.Start(ctx, []string{program, "coordinator", "--home", a.cfg.Home, "--listen", "127.0.0.1:0"}, nil, "coordinator ready")
+	said, err := b.Start(ctx, []string{program, "coordinator", "--home", a.Config.Home, "--listen", "127.0.0.1:0"}, nil, "coordinator ready")
 	if err != nil {
 		return fmt.Errorf("start a coordinator: %w", err)
 	}
 	a.note("%s", said)
-	if url := home.PageAddress(a.cfg.Home); url != "" {
+	if url := home.PageAddress(a.Config.Home); url != "" {
 		a.note("dashboard: %s", url)
 	}
 	return nil
@@ -203,7 +203,7 @@ func (s *upSession) start(ctx context.Context, h upHost) (string, error) {
 	r := hereRequest{Name: s.name, Worker: append([]string{"--name", host}, h.Args...)}
 	through := throughSSH
 	var said string
-	if addr := reachable(s.cl.Addr); !isLoopbackAddress(addr) {
+	if addr := reachableAddress(s.cl.Addr); !isLoopbackAddress(addr) {
 		if said, err = s.ask(ctx, host, p, r, addr); err == nil {
 			through = addr
 		} else if ended := (*launch.EndedError)(nil); !errors.As(err, &ended) || ended.Code != exitUnavailable {
@@ -245,7 +245,7 @@ func (s *upSession) other(binary, system, here string) (launch.Program, error) {
 	file := cmp.Or(binary, filepath.Join(filepath.Dir(s.program), "swath-"+strings.ReplaceAll(system, "/", "-")))
 	p, err := launch.ReadProgram(file)
 	if err != nil {
-		return p, fmt.Errorf("the machine is %s, but this program is for %s: put a swath for that machine at %s, or name its file with --binary FILE: %w", system, here, file, cause(err))
+		return p, fmt.Errorf("the machine is %s, but this program is for %s: put a swath for that machine at %s, or name its file with --binary FILE: %w", system, here, file, WithoutPath(err))
 	}
 	return p, nil
 }
@@ -271,8 +271,8 @@ func (s *upSession) ask(ctx context.Context, host string, p launch.Program, r he
 
 // connectBack keeps a connection to the machine, through which its worker reaches the coordinator.
 func (s *upSession) connectBack(ctx context.Context, host, socket string) error {
-	command := []string{s.program, "launch", "link", host, socket, "--home", s.cfg.Home}
-	if s.cl.Addr != home.Address(s.cfg.Home) {
+	command := []string{s.program, "launch", "link", host, socket, "--home", s.Config.Home}
+	if s.cl.Addr != home.Address(s.Config.Home) {
 		command = append(command, "--coordinator", s.cl.Addr)
 	}
 	return s.link(host).Keep(ctx, command, linkUp)

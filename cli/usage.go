@@ -33,7 +33,7 @@ after a slash.`,
 }
 
 func (a *app) usage(ctx context.Context, span string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (a *app) usage(ctx context.Context, span string, asJSON bool) error {
 		return err
 	}
 	if asJSON {
-		return jsonLines(a, people, results.FromPerson)
+		return printJSONLines(a, people, results.FromPerson)
 	}
 	if len(people) == 0 {
 		a.note("nobody used a worker in this time")
@@ -58,7 +58,7 @@ func (a *app) usage(ctx context.Context, span string, asJSON bool) error {
 		rows = append(rows, cells(cmp.Or(x.By, "-"), of(float64(x.SlotsNow), float64(x.Quota.Slots)), of(x.GPUsNow, x.Quota.GPUs),
 			x.Trials, fmt.Sprintf("%.1f", x.Slots.Hours()), hours))
 	}
-	return a.table([]string{"NAME", "SLOTS", "GPUS", "TRIALS", "SLOT HOURS", "GPU HOURS"}, rows)
+	return a.printTable([]string{"NAME", "SLOTS", "GPUS", "TRIALS", "SLOT HOURS", "GPU HOURS"}, rows)
 }
 
 // of prints an amount, and its limit if there is one.

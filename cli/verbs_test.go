@@ -13,7 +13,7 @@ func TestHelpFits(t *testing.T) {
 	t.Parallel()
 	help := func(args ...string) (text string, root *cobra.Command) {
 		var out bytes.Buffer
-		a := newApp(strings.NewReader(""), &out, &out)
+		a := newApp("test", strings.NewReader(""), &out, &out)
 		a.stdout.(*output).size = func() (int, int) { return 80, 24 }
 		root = a.root()
 		if code := a.execute(t.Context(), root, append(args, "--help")); code != exitOK {

@@ -37,12 +37,12 @@ type view interface {
 	report(last *sweeps.Progress, d *results.Dataset, answer *results.Conclusion) error
 }
 
-func (a *app) newView(f *sweepFile, opt followOptions, so pace) view {
+func (a *app) newView(f *sweepFile, opt followOptions, so trialTimes) view {
 	r := reporter{a: a, f: f, pace: so}
 	if opt.asJSON {
 		return &jsonView{reporter: r, out: json.NewEncoder(a.stdout), page: opt.page, since: a.began, told: map[int64]int{}}
 	}
-	if out, is := a.stderr.(*output); is && redraws(out) {
+	if out, is := a.stderr.(*output); is && canRedraw(out) {
 		return &liveView{reporter: r, out: out}
 	}
 	return &logView{reporter: r, out: a.stderr}
@@ -52,7 +52,7 @@ func (a *app) newView(f *sweepFile, opt followOptions, so pace) view {
 type reporter struct {
 	a    *app
 	f    *sweepFile
-	pace pace
+	pace trialTimes
 	best bestTrial
 }
 
@@ -67,7 +67,7 @@ func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *res
 	if err != nil {
 		return err
 	}
-	width, _ := terminal(r.a.stdout)
+	width, _ := terminalWidth(r.a.stdout)
 	if err := d.Report(r.a.stdout, rows, results.ReportOptions{Limit: 20, MaxWidth: width, Answer: answer, MayBe: last.MayBe}); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *res
 		r.a.note("%s", tabular.Clean(last.Hint.Text))
 	}
 	if last.Reused > 0 {
-		r.a.note("%s reused the results of equal trials in other sweeps: see the column reused_from", trials(last.Reused))
+		r.a.note("%s reused the results of equal trials in other sweeps: see the column reused_from", TrialCount(last.Reused))
 	}
 	if n := len(last.Codes); n > 1 {
 		r.a.note("%d versions of the program ran: it was changed, or differs between machines; see the column code", n)
@@ -94,7 +94,7 @@ func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *res
 		r.a.note("stopped early:     swath results %s --where 'class == \"stopped\"'", name)
 	}
 	if last.Counts.Failed > 0 {
-		r.a.note("%s failed:  swath results %s --where 'state == \"failed\"' --columns index,trial,error", trials(last.Counts.Failed), name)
+		r.a.note("%s failed:  swath results %s --where 'state == \"failed\"' --columns index,trial,error", TrialCount(last.Counts.Failed), name)
 		r.a.note("what one printed:  swath logs %s/%d", name, firstFailed(rows))
 	}
 	q := d.Example(rows)
@@ -106,12 +106,12 @@ func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *res
 	return nil
 }
 
-// trials counts trials in words.
-func trials(n int64) string {
+// TrialCount counts trials in words.
+func TrialCount(n int64) string {
 	if n == 1 {
 		return "1 trial"
 	}
-	return thousands(n) + " trials"
+	return Thousands(n) + " trials"
 }
 
 func firstFailed(rows []results.Row) int64 {
@@ -135,7 +135,7 @@ func (r *reporter) learn(p *sweeps.Progress) {
 // headline is a sweep's progress in a line.
 func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s trials", ofTotal(&p.SweepStatus))
+	fmt.Fprintf(&b, "%s trials", EndedOfTotal(&p.SweepStatus))
 	if n := p.Begun; n > 0 {
 		fmt.Fprintf(&b, ", %d running", n)
 	}
@@ -151,8 +151,8 @@ func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 	if p.Slots == 0 && !p.State.Terminal() {
 		b.WriteString(", waiting for a worker")
 	}
-	fmt.Fprintf(&b, ", %s", short(at.Sub(p.Created)))
-	if o, ok := r.pace.outlook(&p.SweepStatus, r.f, at); ok {
+	fmt.Fprintf(&b, ", %s", Duration(at.Sub(p.Created)))
+	if o, ok := r.pace.eta(&p.SweepStatus, r.f, at); ok {
 		fmt.Fprintf(&b, ", %s", o)
 	}
 	if n := len(p.Codes); n > 1 {
@@ -185,7 +185,7 @@ func tellWaits(a *app, w io.Writer, p *sweeps.Progress, why []string, told *told
 	told.waits = text
 	fmt.Fprintf(w, "%s: no trial runs:\n", p.Name)
 	for _, sentence := range why {
-		fmt.Fprintf(w, "  %s\n", tabular.Clean(a.pasteable(sentence)))
+		fmt.Fprintf(w, "  %s\n", tabular.Clean(a.withConnFlags(sentence)))
 	}
 }
 
@@ -230,7 +230,7 @@ func withoutNumbers(text string) string {
 func readFrom(s *sweeps.MetricSource) string {
 	values := "1 value"
 	if s.Values != 1 {
-		values = thousands(s.Values) + " values"
+		values = Thousands(s.Values) + " values"
 	}
 	if s.Logger != "" {
 		return fmt.Sprintf("%s comes from %s, not from what the program prints (%s in trial %d)", s.Metric, s.Logger, values, s.Trial)
@@ -246,11 +246,11 @@ func alsoPrinted(sweep string, s *sweeps.MetricSource) string {
 	if len(s.Others) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the program also prints %s. To record them: metrics: all in the sweep file, or later swath reread %s --metrics all", few(s.Others), command.Quoted(sweep))
+	return fmt.Sprintf("the program also prints %s. To record them: metrics: all in the sweep file, or later swath reread %s --metrics all", TruncateList(s.Others), command.Quoted(sweep))
 }
 
-// few lists the first names of many.
-func few(names []string) string {
+// TruncateList lists the first names of many.
+func TruncateList(names []string) string {
 	const most = 6
 	text := strings.Join(names[:min(most, len(names))], ", ")
 	if more := len(names) - most; more > 0 {
@@ -327,7 +327,7 @@ func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
 	if v.best.trial != nil && len(v.best.row.Breaks) == 0 {
 		e.Best = &v.best.row
 	}
-	if o, ok := v.pace.outlook(&p.SweepStatus, v.f, at); ok {
+	if o, ok := v.pace.eta(&p.SweepStatus, v.f, at); ok {
 		e.Left = o.left.Seconds()
 	}
 	v.emit(e)

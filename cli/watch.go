@@ -33,7 +33,7 @@ does nothing to the sweep.`,
 }
 
 func (a *app) watch(ctx context.Context, sweep string, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
@@ -44,9 +44,9 @@ func (a *app) watch(ctx context.Context, sweep string, asJSON bool) error {
 	}
 	if cl.Offline && !st.State.Terminal() {
 		return fmt.Errorf("%w: sweep %s has not ended, and no coordinator runs on the home %s: continue the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
-			sweeps.ErrUnavailable, st.Name, a.cfg.Home, st.Name)
+			sweeps.ErrUnavailable, st.Name, a.Config.Home, st.Name)
 	}
-	f, err := parsed(st)
+	f, err := parseRecorded(st)
 	if err != nil {
 		return err
 	}
@@ -65,13 +65,13 @@ type followOptions struct {
 	waits bool
 }
 
-// parsed is the file of a sweep that is recorded.
-func parsed(st *sweeps.SweepStatus) (*sweepFile, error) {
+// parseRecorded is the file of a sweep that is recorded.
+func parseRecorded(st *sweeps.SweepStatus) (*sweepFile, error) {
 	s, plan, err := spec.ReadSweep(st.Sweep)
 	if err != nil {
 		return nil, err
 	}
-	return &sweepFile{file: st.File, source: st.Source, spec: s, plan: plan, count: plan.Count(), workDir: st.WorkDir}, nil
+	return &sweepFile{path: st.File, source: st.Source, spec: s, plan: plan, count: plan.Count(), workDir: st.WorkDir}, nil
 }
 
 var errStopped = errors.New("the coordinator stopped sending the sweep's progress: see `swath status`")
@@ -79,7 +79,7 @@ var errStopped = errors.New("the coordinator stopped sending the sweep's progres
 // follow shows a sweep's progress until the sweep has ended, and then its results. The error is errTrialsFailed if
 // trials failed.
 func (a *app) follow(ctx context.Context, cl *home.Client, id string, f *sweepFile, opt followOptions) error {
-	view := a.newView(f, opt, paceOf(ctx, cl, sweeps.SweepID(id)))
+	view := a.newView(f, opt, trialTimesOf(ctx, cl, sweeps.SweepID(id)))
 	last, err := a.showProgress(ctx, cl, id, f, view, opt.leaves)
 	for opt.waits && ctx.Err() == nil && (errors.Is(err, sweeps.ErrUnavailable) || err == nil && (last == nil || !last.State.Terminal())) {
 		again, lost := a.reconnect(ctx, cl, id, cmp.Or(err, errStopped))
@@ -151,7 +151,7 @@ func (a *app) showProgress(ctx context.Context, cl *home.Client, id string, f *s
 		case p := <-told:
 			first := last == nil
 			last = p
-			if f.unaimed && a.aim(ctx, cl, f, last) || f.update(ctx, cl, last) || first {
+			if f.objectiveOpen && a.chooseObjective(ctx, cl, f, last) || f.update(ctx, cl, last) || first {
 				view.judge(ctx, cl, last.ID)
 			}
 			if err = view.update(last); err == nil && first {
@@ -181,7 +181,7 @@ func (f *sweepFile) update(ctx context.Context, cl *home.Client, p *sweeps.Progr
 	if err != nil {
 		return false // the next message tries again
 	}
-	current, err := parsed(st)
+	current, err := parseRecorded(st)
 	if err != nil { // a later version of swath wrote it: the results are shown by the file before
 		f.source = p.Source
 		return false

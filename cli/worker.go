@@ -57,33 +57,33 @@ sees only the GPUs that it was given.`,
 
 func (a *app) work(ctx context.Context) error {
 	defer surviveBrokenPipe()()
-	roomyHeap()
+	GCBallast()
 	if user := os.Getenv("HOME"); user == "" || user == "/" { // containers run under numbers without an account, and trials keep caches there
-		if err := os.Setenv("HOME", a.cfg.Home); err != nil {
+		if err := os.Setenv("HOME", a.Config.Home); err != nil {
 			return err
 		}
 	}
-	addr := a.cfg.Coordinator
-	if a.cfg.Join != "" {
+	addr := a.Config.Coordinator
+	if a.Config.Join != "" {
 		var err error
-		if addr, _, err = a.cfg.JoinWith(ctx, a.cfg.Join, sweeps.RoleWorker, a.memberName(sweeps.RoleWorker)); err != nil {
+		if addr, _, err = a.Config.JoinWith(ctx, a.Config.Join, sweeps.RoleWorker, a.memberName(sweeps.RoleWorker)); err != nil {
 			return err
 		}
-		a.cfg.Token = true
+		a.Config.Token = true
 	}
-	if addr == "" && home.InUse(a.cfg.Home) {
+	if addr == "" && home.InUse(a.Config.Home) {
 		var err error
-		if addr, err = home.Reach(a.cfg.Home); err != nil {
+		if addr, err = home.Reach(a.Config.Home); err != nil {
 			return err
 		}
 	}
 	if addr == "" {
 		var err error
-		if addr, err = a.cfg.Default(); err != nil {
+		if addr, err = a.Config.Default(); err != nil {
 			return err
 		}
 	}
-	cl, err := a.cfg.DialAsWorker(addr)
+	cl, err := a.Config.DialAsWorker(addr)
 	if err != nil {
 		return err
 	}
@@ -92,17 +92,17 @@ func (a *app) work(ctx context.Context) error {
 	// once. Later it retries for as long as it takes. A worker that takes over trials of an earlier one also retries
 	// from the start, because the trainers wait for it.
 	answers, refusal := cl.Answers(ctx)
-	switch left := worker.LeftBehind(a.cfg.Home); {
+	switch left := worker.LeftBehind(a.Config.Home); {
 	case refusal != nil:
 		return refusal
 	case answers:
 	case left > 0:
-		a.note("cannot reach the coordinator at %s: the worker takes over %s of an earlier worker, and keeps trying to connect", addr, trials(int64(left)))
+		a.note("cannot reach the coordinator at %s: the worker takes over %s of an earlier worker, and keeps trying to connect", addr, TrialCount(int64(left)))
 	default:
 		return fmt.Errorf("%w: cannot reach the coordinator at %s: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
 			sweeps.ErrUnavailable, addr)
 	}
-	if err := home.CheckSpace(a.cfg.Home); err != nil {
+	if err := home.CheckSpace(a.Config.Home); err != nil {
 		return err
 	}
 	if cl.Member && answers {
@@ -112,17 +112,17 @@ func (a *app) work(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.address = cmp.Or(a.cfg.Address, reachableAt(addr))
-	if gpus := m.unmentioned(); gpus != "" {
+	m.address = cmp.Or(a.Config.Address, trialAddress(addr))
+	if gpus := m.defaultGPUs(); gpus != "" {
 		a.note("%s", gpus)
 	}
 	ends := a.allocation(ctx)
-	ends.idle = a.cfg.IdleExit
+	ends.idle = a.Config.IdleExit
 	// Two leases are long enough to show that another agent of this worker is alive.
-	ends.refused = 2 * a.cfg.Lease
+	ends.refused = 2 * a.Config.Lease
 	run := func() error {
 		agent, err := a.newAgent(cl, m, a.logger(a.stderr, slog.LevelInfo), ends, func(id sweeps.WorkerID) {
-			fmt.Fprintf(a.stdout, "worker %s ready: %d slots for the coordinator at %s\n", id, a.cfg.Slots, addr)
+			fmt.Fprintf(a.stdout, "worker %s ready: %d slots for the coordinator at %s\n", id, a.Config.Slots, addr)
 		})
 		if err != nil {
 			return err
@@ -139,20 +139,20 @@ func (a *app) work(ctx context.Context) error {
 }
 
 // allocation returns when this machine is taken away, as the user or Slurm says.
-func (a *app) allocation(ctx context.Context) limits {
-	if a.cfg.TimeLeft > 0 {
-		return limits{until: now().Add(a.cfg.TimeLeft)}
+func (a *app) allocation(ctx context.Context) workerLimits {
+	if a.Config.TimeLeft > 0 {
+		return workerLimits{until: now().Add(a.Config.TimeLeft)}
 	}
 	end := launch.AllocationEnd(ctx, now())
 	if end.IsZero() {
-		return limits{}
+		return workerLimits{}
 	}
-	return limits{until: end, lent: launch.AllocationLength(end, now())}
+	return workerLimits{until: end, lent: launch.AllocationLength(end, now())}
 }
 
 // warnOfAdmins warns if trials run as an account that manages the coordinator's members, and people submit sweeps who may not do that.
 func (a *app) warnOfAdmins(ctx context.Context, addr string) {
-	cl, err := a.cfg.Dial(addr)
+	cl, err := a.Config.Dial(addr)
 	if err != nil {
 		return // the worker itself has connected
 	}

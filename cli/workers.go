@@ -29,7 +29,7 @@ func (a *app) workersCommand() *cobra.Command {
 }
 
 func (a *app) workers(ctx context.Context, asJSON bool) error {
-	cl, err := a.cfg.Connect(ctx, home.ToChange)
+	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (a *app) workers(ctx context.Context, asJSON bool) error {
 		return err
 	}
 	if asJSON {
-		return jsonLines(a, list, results.FromWorker)
+		return printJSONLines(a, list, results.FromWorker)
 	}
 	if len(list) == 0 {
 		a.note("no workers: start one with `swath worker`")
@@ -57,10 +57,10 @@ func (a *app) workers(ctx context.Context, asJSON bool) error {
 		if len(versions) > 1 { // otherwise it says nothing
 			version = x.Version
 		}
-		rows = append(rows, cells(x.Name, x.ID, results.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, bytesOf(x.Total.Memory),
+		rows = append(rows, cells(x.Name, x.ID, results.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, ByteSize(x.Total.Memory),
 			gpuSummary(x.GPUs), labelLine(x.Labels), version, x.NoTrials))
 	}
-	err = a.table([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
+	err = a.printTable([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ others finish elsewhere. --undo gives the worker trials again.`,
   swath drain gpu-box-3 --undo`,
 		Args: exactArgs(1, "one worker, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := a.cfg.Connect(cmd.Context(), home.ToChange)
+			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
 			if err != nil {
 				return err
 			}
@@ -142,7 +142,7 @@ others finish elsewhere. --undo gives the worker trials again.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.stdout, "worker %s is %s: %s running\n", w.Name, results.FromWorker(w).State, trials(int64(w.Running)))
+			fmt.Fprintf(a.stdout, "worker %s is %s: %s running\n", w.Name, results.FromWorker(w).State, TrialCount(int64(w.Running)))
 			return nil
 		},
 	}
