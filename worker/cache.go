@@ -90,7 +90,7 @@ func (f *folders) ensure(at *attempt, name string, ready func(dir string) bool, 
 		}
 		if m.begun.Load() {
 			waited = true
-			at.agent.slots.yield(at.claim)
+			at.agent.slots.Yield(at.request)
 			follow()
 		}
 	}

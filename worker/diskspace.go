@@ -47,7 +47,7 @@ func (a *Agent) checkDiskSpace() (lastFull time.Time) {
 	}
 	lastFull = a.lastFull
 	a.mu.Unlock()
-	a.slots.pause(full != "")
+	a.slots.Pause(full != "")
 	switch {
 	case was == "" && full != "":
 		a.log.Warn("the disk is almost full: no new trials start until there is room; running ones go on", "why", full)

@@ -71,7 +71,7 @@
 //   - Before the machine is taken away, the agent asks for no attempt that would take too long; see
 //     allocation.go.
 //   - The agent refuses an attempt only if others began to use its GPU while Start was on its
-//     way. Every other attempt is accepted, and waits for a slot; see slots.go. The
+//     way. Every other attempt is accepted, and waits for a slot; see package slots. The
 //     coordinator says which GPUs an attempt gets. An attempt that cannot be started is
 //     reported as ended, with the reason.
 //   - A slot is free as soon as its process has ended, before the end is reported. While short

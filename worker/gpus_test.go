@@ -71,7 +71,7 @@ func TestGPUsAreVacatedFirst(t *testing.T) {
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
 	c.start(two)
 	testutil.Until(t, "the second to arrive", func() bool { return len(r.held()) == 2 })
-	if busy, waiting := r.slots.count(); busy != 1 || waiting != 1 {
+	if busy, waiting := r.slots.Count(); busy != 1 || waiting != 1 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}
 	g.open()

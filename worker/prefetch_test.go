@@ -235,7 +235,7 @@ func TestWaitingTrialsNeedTheirResources(t *testing.T) {
 	}
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
 	testutil.Until(t, "the trials to arrive", func() bool { return len(r.held()) == 3 })
-	if busy, waiting := r.slots.count(); busy != 1 || waiting != 2 {
+	if busy, waiting := r.slots.Count(); busy != 1 || waiting != 2 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}
 	g.open()

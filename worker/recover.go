@@ -91,7 +91,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		if err := a.wandb.Adopt(at.wandbTrial(dir)); err != nil {
 			at.log.Warn("metrics that the trial reports through W&B's client are not recorded any more", "err", err)
 		}
-		a.slots.adopt(at.claim)
+		a.slots.Adopt(at.request)
 		a.pool.Go(at.adopt)
 		return true
 	case isKept:

@@ -1,4 +1,4 @@
-package worker
+package slots
 
 import (
 	"slices"
@@ -10,7 +10,7 @@ import (
 )
 
 // isReady reports whether the attempt was told that it has a slot.
-func (c *claim) isReady() bool {
+func (c *Request) isReady() bool {
 	select {
 	case <-c.ready:
 		return true
@@ -19,31 +19,31 @@ func (c *claim) isReady() bool {
 	}
 }
 
-// claims are those of a test, by name.
-type claims struct {
+// fixture is a pool and its requests, by name.
+type fixture struct {
 	t *testing.T
-	*slots
+	*Pool
 	names []string
-	made  map[string]*claim
+	made  map[string]*Request
 }
 
-// newClaims has slots on a machine with 4 cores.
-func newClaims(t *testing.T, total int) *claims {
-	return &claims{t: t, slots: newSlots(total, 2, sweeps.Resources{CPUs: 4}, false), made: map[string]*claim{}}
+// newFixture returns a pool on a machine with 4 cores.
+func newFixture(t *testing.T, total int) *fixture {
+	return &fixture{t: t, Pool: NewPool(total, 2, sweeps.Resources{CPUs: 4}, false), made: map[string]*Request{}}
 }
 
-func (c *claims) add(name string, cpus float64, priority int, gpus ...sweeps.GPUShare) {
+func (c *fixture) add(name string, cpus float64, priority int, gpus ...sweeps.GPUShare) {
 	c.names = append(c.names, name)
-	c.made[name] = newClaim(sweeps.Resources{CPUs: cpus}, gpus, priority)
-	c.enqueue(c.made[name])
+	c.made[name] = NewRequest(sweeps.Resources{CPUs: cpus}, gpus, priority)
+	c.Enqueue(c.made[name])
 }
 
-// expect checks which claims have a slot; the others wait.
-func (c *claims) expect(running ...string) {
+// expect checks which requests have a slot; the others wait.
+func (c *fixture) expect(running ...string) {
 	c.t.Helper()
 	var got []string
 	for _, name := range c.names {
-		if c.made[name].state == claimRunning {
+		if c.made[name].state == stateRunning {
 			got = append(got, name)
 		}
 	}
@@ -51,17 +51,17 @@ func (c *claims) expect(running ...string) {
 		c.t.Errorf("%v run, not %v", got, running)
 	}
 	for _, name := range c.names {
-		if made := c.made[name]; made.isReady() != (made.state == claimRunning) && made.state != claimReleased {
+		if made := c.made[name]; made.isReady() != (made.state == stateRunning) && made.state != stateReleased {
 			c.t.Errorf("%s is in state %d, and ready is %t", name, made.state, made.isReady())
 		}
 	}
 }
 
-func (c *claims) end(name string) { c.release(c.made[name]) }
+func (c *fixture) end(name string) { c.Release(c.made[name]) }
 
 // Where each trial gets GPUs of its own, these are its slot.
 func TestGPUsAreSlots(t *testing.T) {
-	c := newClaims(t, 1)
+	c := newFixture(t, 1)
 	c.ownGPU = true
 	first, second := sweeps.GPUShare{GPU: "a", Part: sweeps.WholeGPU}, sweeps.GPUShare{GPU: "b", Part: sweeps.WholeGPU}
 	c.add("processor", 0, 0)
@@ -79,7 +79,7 @@ func TestGPUsAreSlots(t *testing.T) {
 }
 
 func TestSlotsGoByPriorityThenInOrder(t *testing.T) {
-	c := newClaims(t, 1)
+	c := newFixture(t, 1)
 	c.add("first", 0, 0)
 	c.add("late", 0, 0)
 	c.add("low", 0, -1)
@@ -88,14 +88,14 @@ func TestSlotsGoByPriorityThenInOrder(t *testing.T) {
 		c.expect(next)
 		c.end(next)
 	}
-	if running, waiting := c.count(); running != 0 || waiting != 0 {
+	if running, waiting := c.Count(); running != 0 || waiting != 0 {
 		t.Errorf("%d run and %d wait in the end", running, waiting)
 	}
 }
 
 // Preparing takes files and memory, so an attempt prepares when its turn is near.
 func TestOnlyTheNextAttemptsPrepare(t *testing.T) {
-	c := newClaims(t, 1)
+	c := newFixture(t, 1)
 	prepare := func(want ...string) {
 		t.Helper()
 		var got []string
@@ -114,7 +114,7 @@ func TestOnlyTheNextAttemptsPrepare(t *testing.T) {
 		c.add(name, 0, 0)
 	}
 	prepare("runs", "1", "2")
-	c.yield(c.made["1"]) // it waits for its data, so the next one should be ready
+	c.Yield(c.made["1"]) // it waits for its data, so the next one should be ready
 	prepare("runs", "1", "2", "3")
 	c.end("runs")
 	c.expect("2")
@@ -125,7 +125,7 @@ func TestOnlyTheNextAttemptsPrepare(t *testing.T) {
 }
 
 func TestSlotsNeedResources(t *testing.T) {
-	c := newClaims(t, 3)
+	c := newFixture(t, 3)
 	c.add("half", 2, 0)
 	c.add("whole", 4, 0)
 	c.add("small", 1, 0) // fits, but whole comes first
@@ -142,7 +142,7 @@ func TestSlotsNeedResources(t *testing.T) {
 }
 
 func TestSlotsWaitForGPUsInUse(t *testing.T) {
-	c := newClaims(t, 3)
+	c := newFixture(t, 3)
 	share := sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU / 2}
 	c.add("one", 0, 0, share)
 	c.add("two", 0, 0, share)
@@ -151,81 +151,81 @@ func TestSlotsWaitForGPUsInUse(t *testing.T) {
 	c.end("one")
 	c.expect("two", "three")
 	c.end("two")
-	if !c.usesGPUs() {
+	if !c.UsesGPUs() {
 		t.Error("the GPU of the third counts as free")
 	}
-	if c.end("three"); c.usesGPUs() {
+	if c.end("three"); c.UsesGPUs() {
 		t.Error("a GPU counts as used when nothing runs")
 	}
 }
 
 func TestSlotsPausedAndWithdrawn(t *testing.T) {
-	c := newClaims(t, 1)
-	c.pause(true)
+	c := newFixture(t, 1)
+	c.Pause(true)
 	c.add("first", 0, 0)
 	c.add("second", 0, 0)
 	c.expect()
-	if !c.withdraw(c.made["first"]) || c.withdraw(c.made["first"]) {
-		t.Error("a claim that waits can be withdrawn once")
+	if !c.Withdraw(c.made["first"]) || c.Withdraw(c.made["first"]) {
+		t.Error("a request that waits can be withdrawn once")
 	}
-	c.pause(false)
+	c.Pause(false)
 	c.expect("second")
-	if c.withdraw(c.made["second"]) {
-		t.Error("a claim was withdrawn that has a slot")
+	if c.Withdraw(c.made["second"]) {
+		t.Error("a request was withdrawn that has a slot")
 	}
 }
 
 // When the agent shuts down, no attempt takes the slot of one that was stopped.
 func TestSlotsClosed(t *testing.T) {
-	c := newClaims(t, 1)
+	c := newFixture(t, 1)
 	c.add("first", 0, 0)
 	c.add("second", 0, 0)
-	c.close()
+	c.Close()
 	c.end("first")
-	c.pause(false) // the disk has room again
+	c.Pause(false) // the disk has room again
 	c.expect()
 }
 
 // What was adopted of an earlier agent takes slots, also more than there are.
 func TestSlotsOfAdoptedAttempts(t *testing.T) {
-	c := newClaims(t, 1)
-	one, two := newClaim(sweeps.Resources{}, nil, 0), newClaim(sweeps.Resources{}, nil, 0)
-	c.adopt(one)
-	c.adopt(two)
+	c := newFixture(t, 1)
+	one, two := NewRequest(sweeps.Resources{}, nil, 0), NewRequest(sweeps.Resources{}, nil, 0)
+	c.Adopt(one)
+	c.Adopt(two)
 	c.add("next", 0, 0)
-	c.release(one)
+	c.Release(one)
 	c.expect()
-	c.release(two)
+	c.Release(two)
 	c.expect("next")
 }
 
 // The ends of attempts that follow each other are reported together, and at once when a slot stays free.
 func TestEndsAreReportedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newClaims(t, 2)
+		c := newFixture(t, 2)
 		for _, name := range []string{"a", "b", "c", "d"} {
 			c.add(name, 0, 0)
 		}
 		began := time.Now()
-		vacate := func(name string) (after func() time.Duration) {
+		Vacate := func(name string) (after func() time.Duration) {
 			returned := make(chan time.Duration, 1)
 			go func() {
-				c.vacate(c.made[name])
+				c.Vacate(c.made[name])
 				returned <- time.Since(began)
 			}()
 			synctest.Wait()
 			return func() time.Duration { return <-returned }
 		}
-		a := vacate("a")
+		a := Vacate("a")
 		time.Sleep(time.Millisecond)
-		b := vacate("b")
+		b := Vacate("b")
 		c.expect("c", "d")
 		if a, b := a(), b(); a != b || a == time.Millisecond {
 			t.Errorf("the first two are reported after %s and %s", a, b)
 		}
 		ended := time.Since(began)
-		last := vacate("c")
-		c.vacate(c.made["c"]) // once more
+		last := Vacate("c")
+		c.Vacate(c.made["c"]) // once more
 		if got := last(); got != ended {
 			t.Errorf("one whose slot stays free is reported after %s, not at once", got-ended)
 		}
@@ -234,35 +234,35 @@ func TestEndsAreReportedTogether(t *testing.T) {
 
 // While an attempt waits for its data, others use its slot. Then it is the next.
 func TestWaitingAttemptsYield(t *testing.T) {
-	c := newClaims(t, 1)
+	c := newFixture(t, 1)
 	c.add("a", 0, 0)
 	c.add("b", 0, 0)
 	c.add("c", 0, 0)
 	c.expect("a")
-	c.yield(c.made["a"])
+	c.Yield(c.made["a"])
 	c.expect("b")
 	c.end("b")
 	c.expect("c")
 	c.add("d", 0, 0)
-	c.resume(c.made["a"])
+	c.Resume(c.made["a"])
 	c.expect("c")
 	c.end("c")
 	c.expect("a")
-	c.yield(c.made["d"]) // it had no slot
+	c.Yield(c.made["d"]) // it had no slot
 	c.end("a")
 	c.expect()
-	c.resume(c.made["d"])
+	c.Resume(c.made["d"])
 	c.expect("d")
 	c.add("on a GPU", 0, 0, sweeps.GPUShare{GPU: "x", Part: sweeps.WholeGPU})
 	c.end("d")
-	c.yield(c.made["on a GPU"])
+	c.Yield(c.made["on a GPU"])
 	c.expect("on a GPU")
-	c.resume(c.made["on a GPU"])
-	if c.withdraw(c.made["on a GPU"]) {
-		t.Error("a claim was withdrawn that waits for nothing")
+	c.Resume(c.made["on a GPU"])
+	if c.Withdraw(c.made["on a GPU"]) {
+		t.Error("a request was withdrawn that waits for nothing")
 	}
-	c.yield(c.made["on a GPU"])
-	if !c.withdraw(c.made["on a GPU"]) {
-		t.Error("a claim that waits with a GPU was not withdrawn")
+	c.Yield(c.made["on a GPU"])
+	if !c.Withdraw(c.made["on a GPU"]) {
+		t.Error("a request that waits with a GPU was not withdrawn")
 	}
 }

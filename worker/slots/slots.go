@@ -1,0 +1,321 @@
+// Package slots decides when the attempts on a worker may start. One attempt runs in each slot, provided that the running
+// attempts fit into the machine's CPUs, memory and GPUs. Attempts start in order of priority, then of arrival.
+//
+// The package does not manage processes. Each attempt has a [Request], and tells the [Pool] when it begins to wait and when it
+// ends.
+package slots
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"swath/sweeps"
+)
+
+// Pool is a worker's slots and the queue of requests for them. It is safe for concurrent use.
+type Pool struct {
+	total   int
+	ahead   int // how many attempts that wait for a slot are prepared
+	offered sweeps.Resources
+	// ownGPU says that an attempt with GPUs needs no slot besides them; see worker.Config.OwnGPU.
+	ownGPU bool
+
+	mu      sync.Mutex
+	paused  bool             // no attempt starts until the pool is resumed
+	closed  bool             // no attempt starts ever again
+	queue   []*Request       // by priority, then by arrival
+	running int              // the number of running requests
+	taken   int              // the number of running requests that occupy a slot
+	used    sweeps.Resources // by the running requests
+	gpus    map[string]int   // how much of each GPU the running requests use, by its ID; see sweeps.GPUShare.Part
+	ended   chan struct{}    // closed when the attempts that wait in Vacate may return; nil if none waits
+	due     *time.Timer      // closes ended; nil if none waits
+}
+
+// Request is an attempt's request for a slot.
+type Request struct {
+	needs    sweeps.Resources
+	gpus     []sweeps.GPUShare // chosen by the coordinator
+	priority int
+
+	state    state // guarded by Pool.mu
+	yielding bool  // the attempt waits for its program or data; guarded by Pool.mu
+	notified bool  // next is closed; guarded by Pool.mu
+
+	next  chan struct{} // see Next
+	ready chan struct{} // see Ready
+}
+
+// state is the state of a request. It only moves down this list, except in Yield.
+type state int
+
+const (
+	stateNew     state = iota // created, but not queued
+	stateQueued               // waits for a slot
+	stateRunning              // has a slot
+	stateReleased
+)
+
+// NewRequest returns a request that is not queued yet.
+func NewRequest(needs sweeps.Resources, gpus []sweeps.GPUShare, priority int) *Request {
+	return &Request{needs: needs, gpus: gpus, priority: priority, next: make(chan struct{}), ready: make(chan struct{})}
+}
+
+// NewPool returns a pool of total slots that share the offered resources. The first ahead waiting attempts are told to prepare.
+// If ownGPU is set, an attempt that has GPUs does not occupy a slot.
+func NewPool(total, ahead int, offered sweeps.Resources, ownGPU bool) *Pool {
+	return &Pool{total: total, ahead: ahead, offered: offered, ownGPU: ownGPU, gpus: map[string]int{}}
+}
+
+// Next is closed when the request is near the front of the queue, so the attempt should prepare.
+func (r *Request) Next() <-chan struct{} { return r.next }
+
+// Ready is closed when the request has a slot. Call it again after [Pool.Yield], which may replace the channel.
+func (r *Request) Ready() <-chan struct{} { return r.ready }
+
+// slotless reports whether the request runs on its GPUs without occupying a slot.
+func (p *Pool) slotless(r *Request) bool { return p.ownGPU && len(r.gpus) > 0 }
+
+// Enqueue adds the request to the queue, and returns the number of requests that wait for a slot.
+func (p *Pool) Enqueue(r *Request) (waiting int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := slices.IndexFunc(p.queue, func(other *Request) bool { return other.priority < r.priority })
+	if i < 0 {
+		i = len(p.queue)
+	}
+	r.state = stateQueued
+	p.queue = slices.Insert(p.queue, i, r)
+	p.fill()
+	for _, r := range p.queue {
+		if !r.yielding {
+			waiting++
+		}
+	}
+	return waiting
+}
+
+// Yield lets other attempts use the request's slot while its attempt waits for its program or data. After Resume, a request that
+// had a slot gets another one before later requests of the same priority. A request with GPUs keeps its slot, because the
+// coordinator has reserved the GPUs for it, but it can be withdrawn. Only the attempt's own goroutine may call Yield and Resume,
+// because Yield replaces the Ready channel.
+func (p *Pool) Yield(r *Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.yielding || len(r.gpus) > 0 && r.state != stateRunning || r.state == stateReleased {
+		return
+	}
+	r.yielding = true
+	if r.state != stateRunning || len(r.gpus) > 0 {
+		p.notifyNext()
+		return
+	}
+	p.drop(r)
+	i := slices.IndexFunc(p.queue, func(other *Request) bool { return other.priority <= r.priority })
+	if i < 0 {
+		i = len(p.queue)
+	}
+	r.state, r.ready = stateQueued, make(chan struct{})
+	p.queue = slices.Insert(p.queue, i, r)
+}
+
+// Resume undoes Yield.
+func (p *Pool) Resume(r *Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.yielding {
+		r.yielding = false
+		p.fill()
+	}
+}
+
+// Adopt gives a slot to an attempt that is already running, even if no slot is free.
+func (p *Pool) Adopt(r *Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.take(r)
+}
+
+// Withdraw releases a request that is waiting or yielding, and reports whether it did.
+func (p *Pool) Withdraw(r *Request) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.state != stateQueued && !(r.state == stateRunning && r.yielding) {
+		return false
+	}
+	p.drop(r)
+	return true
+}
+
+// Release frees the request's slot, or removes the request from the queue.
+func (p *Pool) Release(r *Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.drop(r)
+}
+
+// Vacate frees the slot of an attempt that has ended. If another attempt takes the slot, Vacate blocks briefly, and returns
+// together with the calls of all attempts that end meanwhile. The ends of short trials are therefore reported together, and wake
+// the coordinator once.
+func (p *Pool) Vacate(r *Request) {
+	p.mu.Lock()
+	p.drop(r)
+	if p.ended == nil {
+		p.ended = make(chan struct{})
+	}
+	ended := p.ended
+	switch {
+	case p.taken < p.total:
+		p.wake(ended)
+	case p.due == nil:
+		moment := 5 * time.Millisecond
+		if len(p.queue) > p.running { // the queue keeps the slots busy meanwhile
+			moment = 60 * time.Millisecond
+		}
+		p.due = time.AfterFunc(moment, func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.wake(ended)
+		})
+	}
+	p.mu.Unlock()
+	<-ended
+}
+
+// wake unblocks the Vacate calls that wait on ended, unless that has already happened. The caller holds mu.
+func (p *Pool) wake(ended chan struct{}) {
+	if p.ended != ended {
+		return
+	}
+	if p.due != nil {
+		p.due.Stop()
+	}
+	close(ended)
+	p.ended, p.due = nil, nil
+}
+
+// drop implements Release. The caller holds mu.
+func (p *Pool) drop(r *Request) {
+	switch r.state {
+	case stateNew, stateReleased:
+		return
+	case stateQueued:
+		i := slices.Index(p.queue, r)
+		p.queue = slices.Delete(p.queue, i, i+1)
+	case stateRunning:
+		p.running--
+		if !p.slotless(r) {
+			p.taken--
+		}
+		p.used = p.used.Sub(r.needs)
+		p.countGPUs(r, -1)
+	}
+	r.state = stateReleased
+	p.fill()
+}
+
+// Count returns the numbers of running and waiting requests.
+func (p *Pool) Count() (running, waiting int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.running, len(p.queue)
+}
+
+// Pause stops or resumes starting attempts. Running attempts are not affected.
+func (p *Pool) Pause(paused bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.paused = paused
+	p.fill()
+}
+
+// Close permanently stops starting attempts. Running attempts are not affected.
+func (p *Pool) Close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closed = true
+}
+
+// UsesGPUs reports whether any running attempt has a GPU.
+func (p *Pool) UsesGPUs() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.gpus) > 0
+}
+
+// fill gives slots to waiting requests, in order. If the first request does not fit, the others wait behind it. If nothing is
+// running, the first request gets a slot even if it does not fit, because the machine will never have more free resources.
+// Slotless requests wait only for their GPUs. The caller holds mu.
+func (p *Pool) fill() {
+	defer p.notifyNext()
+	blocked := false // an earlier request waits for a slot
+	for i := 0; i < len(p.queue) && !p.paused && !p.closed && (!blocked || p.ownGPU); {
+		r := p.queue[i]
+		if r.yielding {
+			i++
+			continue
+		}
+		slotless := p.slotless(r)
+		if p.running > 0 && !p.fits(r) || !slotless && (blocked || p.taken >= p.total) {
+			blocked = blocked || !slotless
+			i++
+			continue
+		}
+		p.queue = slices.Delete(p.queue, i, i+1)
+		p.take(r)
+		close(r.ready)
+	}
+}
+
+// notifyNext tells the first waiting attempts to prepare. Hundreds of short trials may be waiting, and each prepared attempt uses
+// files and memory. The caller holds mu.
+func (p *Pool) notifyNext() {
+	notified := 0
+	for i := 0; i < len(p.queue) && notified < p.ahead; i++ {
+		p.queue[i].notify()
+		if !p.queue[i].yielding {
+			notified++
+		}
+	}
+}
+
+// notify tells the attempt to prepare. The caller holds Pool.mu.
+func (r *Request) notify() {
+	if !r.notified {
+		r.notified = true
+		close(r.next)
+	}
+}
+
+// fits reports whether all resources that the request needs are free. A GPU that the coordinator has reassigned may still be used
+// by the exiting process of an attempt that has moved to another worker. The caller holds mu.
+func (p *Pool) fits(r *Request) bool {
+	for _, g := range r.gpus {
+		if p.gpus[g.GPU]+g.Part > sweeps.WholeGPU {
+			return false
+		}
+	}
+	return p.offered.Sub(p.used).Fits(r.needs)
+}
+
+// take gives the request a slot. The caller holds mu.
+func (p *Pool) take(r *Request) {
+	r.state = stateRunning
+	r.notify()
+	p.running++
+	if !p.slotless(r) {
+		p.taken++
+	}
+	p.used = p.used.Add(r.needs)
+	p.countGPUs(r, 1)
+}
+
+// countGPUs adds the request's GPU shares to the usage (sign 1) or subtracts them (sign -1). The caller holds mu.
+func (p *Pool) countGPUs(r *Request, sign int) {
+	for _, g := range r.gpus {
+		if p.gpus[g.GPU] += sign * g.Part; p.gpus[g.GPU] <= 0 {
+			delete(p.gpus, g.GPU)
+		}
+	}
+}
