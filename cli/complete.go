@@ -9,7 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
+	"swath/cli/config"
 	"swath/cli/home"
+	"swath/cli/sweepfile"
 	"swath/internal/lazyregexp"
 	"swath/results"
 )
@@ -19,7 +22,7 @@ const completing = 3 * time.Second
 
 // completions registers completions for the arguments of all verbs, by the words in their usage, and for the values of
 // flags. The names come from the coordinator or the home that the verb itself would ask.
-func (a *app) completions(cmd *cobra.Command) {
+func (a *invocation) completions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		a.completions(sub)
 	}
@@ -28,7 +31,7 @@ func (a *app) completions(cmd *cobra.Command) {
 		cmd.ValidArgsFunction = a.argument(args)
 	}
 	for flag, complete := range map[string]cobra.CompletionFunc{
-		"format":  completeWith(results.Formats()),
+		"format":  app.CompleteWith(results.Formats()),
 		"metric":  a.inSweep(func(f *results.Fields, _ []results.Row) []string { return f.Metrics() }),
 		"trial":   a.inSweep(func(_ *results.Fields, rows []results.Row) []string { return indicesOf(rows) }),
 		"columns": a.names, "x": a.names, "sort": a.names, "where": a.inExpression, "group-by": a.names, "pivot": a.names,
@@ -41,7 +44,7 @@ func (a *app) completions(cmd *cobra.Command) {
 }
 
 // argument completes the arguments that a usage names.
-func (a *app) argument(usage string) cobra.CompletionFunc {
+func (a *invocation) argument(usage string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		words := argumentWords.FindAllString(usage, -1)
 		if strings.Contains(usage, "...") {
@@ -79,7 +82,7 @@ func (a *app) argument(usage string) cobra.CompletionFunc {
 			}), cobra.ShellCompDirectiveNoFileComp
 		case "FILE":
 			if strings.HasPrefix(typed, "@") {
-				return libraryNames("@"), cobra.ShellCompDirectiveNoFileComp
+				return sweepfile.LibraryNames("@"), cobra.ShellCompDirectiveNoFileComp
 			}
 			return []string{"yaml", "yml"}, cobra.ShellCompDirectiveFilterFileExt
 		default:
@@ -92,8 +95,8 @@ func (a *app) argument(usage string) cobra.CompletionFunc {
 var argumentWords = regexp.MustCompile(`[A-Z]+`)
 
 // offer asks the coordinator or home for names. Errors are dropped here: the verb hits them again and reports them.
-func (a *app) offer(cmd *cobra.Command, ask func(context.Context, *home.Client) []string) []cobra.Completion {
-	cfg, err := readConfig(cmd.Flags())
+func (a *invocation) offer(cmd *cobra.Command, ask func(context.Context, *home.Client) []string) []cobra.Completion {
+	cfg, err := config.ReadConfig(cmd.Flags())
 	if err != nil {
 		return nil
 	}
@@ -108,7 +111,7 @@ func (a *app) offer(cmd *cobra.Command, ask func(context.Context, *home.Client) 
 	return ask(ctx, cl)
 }
 
-func (a *app) sweepNames(ctx context.Context, cl *home.Client) (names []string) {
+func (a *invocation) sweepNames(ctx context.Context, cl *home.Client) (names []string) {
 	list, _ := cl.Sweeps(ctx)
 	for _, s := range list {
 		names = append(names, s.Name)
@@ -117,8 +120,8 @@ func (a *app) sweepNames(ctx context.Context, cl *home.Client) (names []string) 
 }
 
 // beginning are the first trials of a sweep, and the names that they have.
-func (a *app) beginning(ctx context.Context, cl *home.Client, sweep string) (fields results.Fields, rows []results.Row) {
-	_, found, err := a.ask(ctx, cl, sweep, results.Question{Sort: "index", Limit: 200}, "", "")
+func (a *invocation) beginning(ctx context.Context, cl *home.Client, sweep string) (fields results.Fields, rows []results.Row) {
+	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index", Limit: 200}, "", "")
 	if err != nil {
 		return fields, nil
 	}
@@ -126,7 +129,7 @@ func (a *app) beginning(ctx context.Context, cl *home.Client, sweep string) (fie
 }
 
 // inSweep completes a flag's value with something of the sweep that the line names.
-func (a *app) inSweep(choose func(*results.Fields, []results.Row) []string) cobra.CompletionFunc {
+func (a *invocation) inSweep(choose func(*results.Fields, []results.Row) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) == 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -139,16 +142,16 @@ func (a *app) inSweep(choose func(*results.Fields, []results.Row) []string) cobr
 }
 
 // names completes the last of the names in a list of columns or a sort key.
-func (a *app) names(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (a *invocation) names(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return a.lastOf((*results.Fields).Names, cmd, args, typed)
 }
 
 // inExpression completes the last name in an expression.
-func (a *app) inExpression(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (a *invocation) inExpression(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return a.lastOf((*results.Fields).Spelled, cmd, args, typed)
 }
 
-func (a *app) lastOf(names func(*results.Fields) []string, cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (a *invocation) lastOf(names func(*results.Fields) []string, cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	before := typed[:len(typed)-len(lastName().FindString(typed))]
 	list, directive := a.inSweep(func(f *results.Fields, _ []results.Row) []string { return names(f) })(cmd, args, typed)
 	for i, name := range list {
@@ -158,7 +161,7 @@ func (a *app) lastOf(names func(*results.Fields) []string, cmd *cobra.Command, a
 }
 
 // aggregates completes the value of --agg: first a function, then the name in its parentheses.
-func (a *app) aggregates(cmd *cobra.Command, args []string, typed string) (list []cobra.Completion, directive cobra.ShellCompDirective) {
+func (a *invocation) aggregates(cmd *cobra.Command, args []string, typed string) (list []cobra.Completion, directive cobra.ShellCompDirective) {
 	last := typed[strings.LastIndexByte(typed, ',')+1:]
 	if strings.Contains(last, "(") && !strings.Contains(last, ")") {
 		list, directive = a.names(cmd, args, typed)
@@ -176,15 +179,6 @@ func (a *app) aggregates(cmd *cobra.Command, args []string, typed string) (list 
 
 // lastName is the name at the end of what was typed.
 var lastName = lazyregexp.New(`[\pL\pN_./]*$`)
-
-// completeWith completes with values that are always the same.
-func completeWith[T ~string](values []T) cobra.CompletionFunc {
-	list := make([]string, len(values))
-	for i, v := range values {
-		list[i] = string(v)
-	}
-	return cobra.FixedCompletions(list, cobra.ShellCompDirectiveNoFileComp)
-}
 
 func indicesOf(rows []results.Row) (list []string) {
 	for _, r := range rows {

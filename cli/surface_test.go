@@ -3,6 +3,7 @@ package cli
 import (
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"swath/cli/app"
+	"swath/cli/config"
 	"swath/cli/home"
 	"swath/trainer/builtin"
 	"swath/trainer/nn/kernel"
@@ -55,17 +58,17 @@ func surface() (list []string) {
 			visit(sub)
 		}
 	}
-	visit((&app{}).root())
-	for _, key := range settings {
+	visit(newInvocation(nil, io.Discard, io.Discard).root())
+	for _, key := range config.Settings {
 		list = append(list, "setting "+key)
-		if !slices.Contains(notFromEnvironment, key) {
-			list = append(list, "environment "+envName(key))
+		if !slices.Contains(config.NotFromEnvironment, key) {
+			list = append(list, "environment "+config.EnvName(key))
 		}
 	}
 	list = append(list, "environment "+kernel.EnvVar)
 	for name, code := range map[string]int{
-		"all well": exitOK, "trials failed": exitFailed, "bad usage or file": exitUsage, "the coordinator cannot be reached": exitUnavailable,
-		"interrupted": exitInterrupted, "the reader went away": exitPipe,
+		"all well": app.ExitOK, "trials failed": app.ExitFailed, "bad usage or file": app.ExitUsage, "the coordinator cannot be reached": app.ExitUnavailable,
+		"interrupted": app.ExitInterrupted, "the reader went away": app.ExitPipe,
 	} {
 		list = append(list, fmt.Sprintf("exit %d %s", code, name))
 	}

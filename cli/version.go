@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"swath/cli/app"
 )
 
 // release is the version that a release is built with (-ldflags "-X swath/cli.release=…").
@@ -33,14 +35,14 @@ func versionLine() string {
 	return fmt.Sprintf("swath %s %s %s/%s", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-func (a *app) versionCommand() *cobra.Command {
+func (a *invocation) versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",
 		Example: `  swath version`,
-		Args:    exactArgs(0, "no arguments"),
+		Args:    app.ExactArgs(0, "no arguments"),
 		Run: func(*cobra.Command, []string) {
-			fmt.Fprintln(a.stdout, versionLine())
+			fmt.Fprintln(a.Stdout, versionLine())
 		},
 	}
 }

@@ -1,0 +1,45 @@
+package app
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"time"
+
+	"swath/cli/config"
+	"swath/cli/console"
+)
+
+// App is one invocation of swath. Commands share it by pointer, because some of them adjust the configuration after it was read.
+type App struct {
+	Config         config.Config
+	Version        string    // of this binary
+	Command        string    // the last word of the command's name
+	Began          time.Time // when the command started
+	Yes            bool      // --yes was given, or the user has confirmed the command
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+	ConnFlags      string      // the flags that hints need in order to reach the same coordinator or home
+	LastFile       SweepSource // the sweep file that was read last
+}
+
+// Serving annotates the verbs whose process runs for long and wakes up often.
+var Serving = map[string]string{"serving": "yes"}
+
+// New starts an invocation. Its configuration is read once the command is known.
+func New(version string, stdin io.Reader, stdout, stderr io.Writer) *App {
+	return &App{Version: version, Began: console.Now(), Stdin: stdin, Stdout: &console.Output{W: stdout}, Stderr: &console.Output{W: stderr}}
+}
+
+// Note prints a line for people.
+func (a *App) Note(format string, args ...any) {
+	fmt.Fprintln(a.Stderr, console.Sanitize(a.WithConnFlags(fmt.Sprintf(format, args...))))
+}
+
+// Logger returns a logger to w, at the level, or at debug level with --verbose.
+func (a *App) Logger(w io.Writer, level slog.Level) *slog.Logger {
+	if a.Config.Verbose {
+		level = slog.LevelDebug
+	}
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
+}

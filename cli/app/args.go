@@ -1,0 +1,48 @@
+package app
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// SomeSweeps returns an error unless the arguments name a sweep.
+func SomeSweeps(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return fmt.Errorf("%s needs the name of a sweep, or several names and patterns: `swath ls` lists them", cmd.CommandPath())
+	}
+	return nil
+}
+
+// ExactArgs returns an error unless there are n arguments. what describes them in the message.
+func ExactArgs(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if strings.HasPrefix(what, "one sweep, by") && len(args) == 0 {
+			return fmt.Errorf("%s needs the name of a sweep: `swath ls` lists them", cmd.CommandPath())
+		}
+		if len(args) != n {
+			return fmt.Errorf("%s takes %s, got %d arguments: see `%s --help`", cmd.CommandPath(), what, len(args), cmd.CommandPath())
+		}
+		return nil
+	}
+}
+
+// CompleteWith completes with values that are always the same.
+func CompleteWith[T ~string](values []T) cobra.CompletionFunc {
+	list := make([]string, len(values))
+	for i, v := range values {
+		list[i] = string(v)
+	}
+	return cobra.FixedCompletions(list, cobra.ShellCompDirectiveNoFileComp)
+}
+
+// SplitList splits names at commas.
+func SplitList(s string) (names []string) {
+	for name := range strings.SplitSeq(s, ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}

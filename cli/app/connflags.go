@@ -1,0 +1,61 @@
+package app
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"swath/cli/config"
+	"swath/sweeps/command"
+)
+
+// hinted matches a command that a message has the reader type: in backquotes, or at the end of a
+// line behind two spaces.
+var hinted = regexp.MustCompile("`swath [a-z][^`\n]*`|  swath [a-z][^\n]*")
+
+// standalone are the verbs that use neither a coordinator nor a home.
+var standalone = []string{"help", "version", "plan", "data", "trainer", "bench", "completion", "library", "schema"}
+
+// homeOnly are the verbs that use a home, but no coordinator.
+var homeOnly = []string{"run", "coordinator", "compact"}
+
+// WithConnFlags adds flags to the commands in a message, so that they use the same coordinator or home as this command.
+func (a *App) WithConnFlags(text string) string {
+	if a.ConnFlags == "" {
+		return text
+	}
+	return hinted.ReplaceAllStringFunc(text, func(hint string) string {
+		command, quote := strings.CutSuffix(hint, "`")
+		words := strings.Fields(strings.Trim(command, "` "))
+		switch {
+		case slices.Contains(standalone, words[1]), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
+			return hint
+		case words[1] == "run" && len(words) == 2: // the verb is only mentioned, not meant to be run
+			return hint
+		case slices.Contains(homeOnly, words[1]) && strings.Contains(a.ConnFlags, "--coordinator"):
+			return hint
+		}
+		if at := strings.Index(command, " --"); at >= 0 {
+			command = command[:at] + a.ConnFlags + command[at:] // the subject of the hint stays at the end
+		} else {
+			command += a.ConnFlags
+		}
+		if quote {
+			command += "`"
+		}
+		return command
+	})
+}
+
+// ConnFlags returns the flag with which the command line chose a coordinator or a home.
+func ConnFlags(flags *pflag.FlagSet, cfg config.Config) string {
+	switch {
+	case flags.Changed("coordinator"):
+		return " --coordinator " + command.Quoted(cfg.Coordinator)
+	case flags.Changed("home"):
+		return " --home " + command.Quoted(cfg.Home)
+	}
+	return ""
+}

@@ -1,0 +1,61 @@
+package app
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"swath/cli/console"
+	"swath/results/tabular"
+	"swath/sweeps/spec"
+)
+
+// SweepSource is what messages need in order to point at an error in a sweep file.
+type SweepSource struct {
+	Lines []string
+	Call  string // replaces the file's name and position if a program generated the file
+}
+
+// ErrorPosition returns where a mistake is: file:line:column, or the call that wrote the file.
+func (a *App) ErrorPosition(e *spec.FileError) string {
+	if a.LastFile.Call != "" {
+		return a.LastFile.Call
+	}
+	return fmt.Sprintf("%s:%d:%d", e.File, e.Line, e.Column)
+}
+
+// How many characters of a line are shown around a mistake.
+const (
+	shownBefore = 60
+	shownAfter  = 40
+)
+
+// QuoteLine shows a line of the sweep file, and a caret under the column.
+func (a *App) QuoteLine(line, column int) []string {
+	if line > len(a.LastFile.Lines) {
+		return nil
+	}
+	text := []rune(a.LastFile.Lines[line-1])
+	at := min(column-1, len(text))
+	from, to := 0, len(text)
+	before, after := "", ""
+	if at > shownBefore {
+		from, before = at-shownBefore, "…"
+	}
+	if to > at+shownAfter {
+		to, after = at+shownAfter, "…"
+	}
+	if strings.TrimSpace(string(text)) == "" {
+		return nil
+	}
+	show := func(part []rune) string { return tabular.Clean(strings.ReplaceAll(string(part), "\t", "    ")) }
+	before += show(text[from:at])
+	caret := "^"
+	if console.CanRedraw(a.Stderr) && os.Getenv("NO_COLOR") == "" {
+		caret = "\x1b[1;31m^\x1b[0m"
+	}
+	return []string{
+		fmt.Sprintf("%5d | %s%s%s", line, before, show(text[at:to]), after),
+		strings.Repeat(" ", 5) + " | " + strings.Repeat(" ", tabular.Width(before)) + caret,
+	}
+}

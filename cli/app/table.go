@@ -1,0 +1,48 @@
+package app
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"swath/cli/console"
+	"swath/results/tabular"
+)
+
+// cheap are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
+var cheap = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID", "TRIAL"}
+
+// PrintTable prints rows under their heads, as wide as the terminal at most, without columns that
+// are empty.
+func (a *App) PrintTable(heads []string, rows [][]string) error {
+	columns := slices.DeleteFunc(tabular.Columns(heads, rows), func(c tabular.Column) bool {
+		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })
+	})
+	for i := range columns {
+		if at := slices.Index(cheap, columns[i].Head); at >= 0 {
+			columns[i].Rank = 2 + at
+		}
+	}
+	width, _ := console.TerminalWidth(a.Stdout)
+	return tabular.Write(a.Stdout, columns, width)
+}
+
+// Cells are the cells of a row.
+func Cells(values ...any) []string {
+	row := make([]string, len(values))
+	for i, v := range values {
+		row[i] = fmt.Sprint(v)
+	}
+	return row
+}
+
+// PrintJSONLines prints a line of JSON for each item of a list. forPrograms converts an item.
+func PrintJSONLines[T, J any](a *App, list []T, forPrograms func(T) J) error {
+	enc := json.NewEncoder(a.Stdout)
+	for _, x := range list {
+		if err := enc.Encode(forPrograms(x)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

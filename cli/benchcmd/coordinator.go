@@ -1,0 +1,243 @@
+package benchcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/pprof"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/coordinator"
+	"swath/coordinator/access"
+	"swath/coordinator/api"
+	"swath/coordinator/boltstore"
+	"swath/coordinator/dispatch"
+	"swath/coordinator/web"
+	"swath/internal/fileio"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+func (a *commands) coordinatorCommand() *cobra.Command {
+	var (
+		noSync                bool
+		encrypted             bool
+		listen, http, profile string
+	)
+	cmd := &cobra.Command{
+		Use:   "coordinator",
+		Short: "The process that the benchmarks put load on",
+		Args:  takes("no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if profile != "" {
+				f, err := os.Create(profile)
+				if err != nil {
+					return fmt.Errorf("write the profile: %w", err)
+				}
+				if err := pprof.StartCPUProfile(f); err != nil {
+					return fmt.Errorf("write the profile: %w", err)
+				}
+				defer func() { pprof.StopCPUProfile(); _ = f.Close() }() // a profile that is cut short does not open
+			}
+			return a.serveLoad(cmd.Context(), listen, http, noSync, encrypted)
+		},
+	}
+	cmd.Flags().BoolVar(&noSync, "no-sync", false, "do not sync commits to the disk")
+	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt connections and accept members only")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address HOST:PORT to listen on")
+	cmd.Flags().StringVar(&http, "http", "", "address HOST:PORT to serve the dashboard on; none if empty")
+	cmd.Flags().StringVar(&profile, "profile", "", "write a processor profile to this file")
+	return cmd
+}
+
+// serveLoad runs a coordinator on the home until the input of the process ends.
+func (a *commands) serveLoad(ctx context.Context, listen, http string, noSync, encrypted bool) (err error) {
+	stores, err := boltstore.Open(a.Config.Home, boltstore.Options{NoSync: noSync})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, stores.Close()) }()
+	listener, err := net.Listen("tcp", listen)
+	if err != nil {
+		return fmt.Errorf("listen for the benchmark's workers: %w", err)
+	}
+	log := slog.New(slog.DiscardHandler)
+	if a.Config.Verbose {
+		log = slog.New(slog.NewTextHandler(a.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	}
+	c := coordinator.New(stores.State, stores.Metrics, stores.Logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Pace: coordinator.DefaultPace})
+	var members *access.Authority
+	if encrypted {
+		if members, err = openAccess(a.Config.Home); err != nil {
+			return err
+		}
+	}
+	server := api.NewServer(c, log, api.Options{Access: members})
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan error, 2)
+	go func() { ended <- c.Run(ctx) }()
+	go func() { ended <- server.Serve(listener) }()
+	defer func() {
+		cancel()
+		server.Stop()
+		_, _ = <-ended, <-ended // both end because they were stopped
+	}()
+	select {
+	case <-c.Ready(): // workers are accepted from now on
+	case err := <-ended:
+		ended <- err // the deferred function waits for both
+		return err
+	}
+	if http != "" {
+		if err := a.servePage(http, c); err != nil {
+			return err
+		}
+	}
+	return a.answerUsage(listener.Addr().String(), stores.Sizes)
+}
+
+// servePage serves the dashboard until the process ends.
+func (a *commands) servePage(address string, c *coordinator.Coordinator) error {
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return fmt.Errorf("serve the dashboard: %w", err)
+	}
+	open := func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil }
+	go func() { _ = web.New(web.Options{Open: open, Home: a.Config.Home}).HTTP().Serve(l) }()
+	fmt.Fprintln(a.Stderr, "dashboard: http://"+l.Addr().String())
+	return nil
+}
+
+// ownerFile is the file in which the coordinator leaves the identity of its workers and of the benchmark.
+func ownerFile(home string) string { return filepath.Join(home, "owner.pem") }
+
+// identityOf returns the identity file of a coordinator with these options; empty if it needs none.
+func identityOf(o loadOptions) string {
+	if !o.encrypted {
+		return ""
+	}
+	return ownerFile(o.home)
+}
+
+func openAccess(home string) (*access.Authority, error) {
+	members, err := access.Open(filepath.Join(home, "access"), time.Now)
+	if err != nil {
+		return nil, err
+	}
+	i, err := wire.MakeIdentity(members.Owner)
+	if err != nil {
+		return nil, err
+	}
+	text, err := i.PEM()
+	if err != nil {
+		return nil, err
+	}
+	return members, fileio.ReplaceSecretly(ownerFile(home), text)
+}
+
+// readIdentity reads the identity file. For an empty name it returns nil.
+func readIdentity(file string) (*wire.Identity, error) {
+	if file == "" {
+		return nil, nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	return wire.ParseIdentity(text)
+}
+
+// underLoad is a coordinator in a process of its own, with a client of it.
+type underLoad struct {
+	*benchProcess
+	*wire.Client
+	addr  string
+	owner *wire.Identity // nil without encryption
+}
+
+// loadOptions say how to start a coordinator for a benchmark.
+type loadOptions struct {
+	home    string
+	listen  string // any free port if empty
+	noSync  bool
+	profile string
+
+	encrypted bool
+}
+
+// startUnderLoad starts the process and returns when it listens.
+func startUnderLoad(ctx context.Context, o loadOptions) (*underLoad, error) {
+	if o.listen == "" {
+		o.listen = "127.0.0.1:0"
+	}
+	p, err := startBench("the coordinator under load", "coordinator", "--home", o.home, "--listen", o.listen,
+		fmt.Sprintf("--no-sync=%t", o.noSync), fmt.Sprintf("--encrypted=%t", o.encrypted), "--profile", o.profile)
+	if err != nil {
+		return nil, err
+	}
+	u := &underLoad{benchProcess: p, addr: p.ready}
+	if u.owner, err = readIdentity(identityOf(o)); err != nil {
+		return nil, errors.Join(err, p.stop())
+	}
+	if u.Client, err = wire.DialAs(u.owner, u.addr); err != nil {
+		return nil, errors.Join(err, p.stop())
+	}
+	for {
+		if _, err := u.Workers(ctx); err == nil {
+			return u, nil
+		}
+		if ctx.Err() != nil {
+			return nil, errors.Join(ctx.Err(), u.stop())
+		}
+	}
+}
+
+// stop shuts the coordinator down, unless it was killed.
+func (u *underLoad) stop() error {
+	if u == nil {
+		return nil
+	}
+	_ = u.Close() // nobody uses it any more
+	return u.benchProcess.stop()
+}
+
+// kill ends the coordinator as a crash would.
+func (u *underLoad) kill() {
+	_ = u.Close()
+	u.benchProcess.kill()
+}
+
+// benchHome makes a folder for a benchmark's files inside the home, so that they are on the
+// same disk as those of real sweeps. The system's folder for temporary files may be in memory,
+// where a sync costs nothing. remove deletes the folder.
+func (a *commands) benchHome() (dir string, remove func() error, err error) {
+	_, err = os.Stat(a.Config.Home)
+	fresh := errors.Is(err, fs.ErrNotExist)
+	if err := os.MkdirAll(a.Config.Home, 0o755); err != nil {
+		return "", nil, fmt.Errorf("%w: make the home: %w", sweeps.ErrStorage, err)
+	}
+	dir, err = os.MkdirTemp(a.Config.Home, "bench-")
+	if err != nil {
+		return "", nil, fmt.Errorf("%w: make a folder for the benchmark's files: %w", sweeps.ErrStorage, err)
+	}
+	return dir, func() error {
+		if err := os.RemoveAll(dir); err != nil {
+			return fmt.Errorf("remove the benchmark's files: %w", err)
+		}
+		if fresh {
+			_ = os.Remove(a.Config.Home) // fails if anybody else uses it by now
+		}
+		return nil
+	}, nil
+}
+
+// processors returns how many processors this process may use.
+func processors() int { return runtime.GOMAXPROCS(0) }

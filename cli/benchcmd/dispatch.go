@@ -1,0 +1,405 @@
+package benchcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/bench/load"
+	"swath/sweeps"
+)
+
+// dispatchBench has the flags of `swath bench dispatch`.
+type dispatchBench struct {
+	trials, workers, slots, prefetch int
+	people, output                   int
+	noSpawn, simulate                bool
+	noSync, restart                  bool
+	profile                          string
+	encrypted                        bool
+	identity                         string // the file that agents identify themselves with; empty for none
+}
+
+// dispatchResult is the result; --json prints it as one line.
+type dispatchResult struct {
+	Trials          int     `json:"trials"`
+	TrialsPerSecond float64 `json:"trials_per_second"`
+	Durable         bool    `json:"durable"`
+	Spawn           bool    `json:"spawn"`
+	Workers         int     `json:"workers"`
+	Slots           int     `json:"slots"` // of each worker
+	People          int     `json:"people"`
+	// BarePerSecond is how many processes a second a loop without swath starts and awaits, as
+	// many at a time as there are slots. The loop discards their output. Ratio is swath's trials
+	// per second, divided by this figure. LoggedPerSecond and LoggedRatio are the same for a loop
+	// that keeps the output in files, as swath does. All four are missing if the trials started
+	// no processes.
+	BarePerSecond   float64 `json:"bare_per_second,omitempty"`
+	Ratio           float64 `json:"ratio,omitempty"`
+	LoggedPerSecond float64 `json:"logged_per_second,omitempty"`
+	LoggedRatio     float64 `json:"logged_ratio,omitempty"`
+	// ShellPerSecond and ShellRatio are the same for xargs -P, if the machine has it.
+	ShellPerSecond float64 `json:"shell_per_second,omitempty"`
+	ShellRatio     float64 `json:"shell_ratio,omitempty"`
+	// The refills are measured in a second, short sweep. Its trials take long enough for the
+	// next one to be prefetched.
+	RefillP50  float64 `json:"refill_p50_ms"`
+	RefillP99  float64 `json:"refill_p99_ms"`
+	Refills    int     `json:"refills"`
+	Submit     float64 `json:"submit_ms"`
+	Restart    float64 `json:"restart_ms,omitempty"` // from a kill to the answer to a submission
+	RSS        float64 `json:"rss_mb"`               // of the coordinator at its highest, in 10⁶ bytes
+	HalfRSS    float64 `json:"rss_half_mb"`          // the same, when half of the trials had ended
+	CPUPer1000 float64 `json:"coordinator_cpu_ms_per_1000"`
+	// WorkersCPU is the processor time of the workers' process, without that of their keepers
+	// and of the trials.
+	WorkersCPU float64 `json:"workers_cpu_ms_per_1000"`
+	BytesTrial float64 `json:"bytes_per_trial"`
+	LogFiles   int     `json:"log_files,omitempty"` // that the trials' output takes, folders included
+}
+
+func (a *commands) dispatchCommand() *cobra.Command {
+	var (
+		b        dispatchBench
+		jsonForm bool
+	)
+	cmd := &cobra.Command{
+		Use:   "dispatch",
+		Short: "Measure how many trials a second go through a coordinator",
+		Long: `Dispatch starts a coordinator in a process of its own, on new files beside the home's, gives
+it a sweep of trials that do nothing (the command true), and measures the time from the
+submission to the last result. Every change of state is synced to the disk before the
+coordinator reports it, unless --no-sync is given.
+
+Each trial is a process, as in a real sweep. For comparison, bare loops start the same
+processes without swath, as many at a time as there are slots. They run before the sweep and
+again after it. The first loop discards the output of the processes. The second loop writes it
+to files, as a shell script would. The third loop is xargs -P, if it is installed. With
+--no-spawn the workers start no processes, which leaves swath's own work. With --simulate in
+addition, the coordinator's work is left.
+
+With --people the trials are of as many people, each with a sweep of their own. Then the coordinator
+gives every free slot to the person who has the fewest. With --output every trial prints something.
+
+A second, short sweep of trials that take 50 ms measures how long a slot is free between two
+trials. The second of the two trials is prefetched.`,
+		Example: `  swath bench dispatch
+  swath bench dispatch --no-spawn --trials 100000 --json
+  swath bench dispatch --no-spawn --trials 1000000 --restart
+  swath bench dispatch --no-spawn --simulate --workers 1000 --slots 1 --people 50 --trials 200000 --output 100`,
+		Args: takes("no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if b.simulate && !b.noSpawn {
+				return errors.New("--simulate: simulated workers start no processes: add --no-spawn")
+			}
+			if b.output > 0 && !b.simulate {
+				return errors.New("--output: only simulated workers print: add --no-spawn --simulate")
+			}
+			if b.people > 1 && b.restart {
+				return errors.New("--restart: it is measured with the sweep of one person")
+			}
+			if !cmd.Flags().Changed("slots") && b.noSpawn {
+				b.slots = 256 / max(1, min(b.workers, 256))
+			}
+			if b.simulate && b.prefetch == 0 {
+				b.prefetch = b.slots
+			}
+			for name, n := range map[string]int{"trials": b.trials, "workers": b.workers, "slots": b.slots, "people": b.people} {
+				if n < 1 {
+					return fmt.Errorf("--%s %d: want at least 1", name, n)
+				}
+			}
+			r, err := a.benchDispatch(cmd.Context(), b)
+			if err != nil {
+				return err
+			}
+			if jsonForm {
+				return json.NewEncoder(a.Stdout).Encode(r)
+			}
+			a.printDispatch(r)
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.IntVar(&b.trials, "trials", 20_000, "trials of the sweep")
+	f.IntVar(&b.workers, "workers", 1, "number of workers")
+	f.IntVar(&b.people, "people", 1, "number of people who share the workers")
+	f.IntVar(&b.output, "output", 0, "with --simulate: bytes that each trial prints")
+	f.IntVar(&b.slots, "slots", 2*processors(), "slots of each worker (with --no-spawn, default 256 over all workers)")
+	f.IntVar(&b.prefetch, "prefetch", 0, "trials that a worker holds beyond its slots (default: as swath worker)")
+	f.BoolVar(&b.noSpawn, "no-spawn", false, "start no processes: every trial succeeds at once")
+	f.BoolVar(&b.simulate, "simulate", false, "with --no-spawn: simulate the workers' protocol instead of running agents")
+	f.BoolVar(&b.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
+	f.BoolVar(&b.restart, "restart", false, "kill the coordinator after half of the trials, and measure how long until it serves again")
+	f.BoolVar(&b.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
+	f.StringVar(&b.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	return cmd
+}
+
+func (a *commands) benchDispatch(ctx context.Context, b dispatchBench) (r dispatchResult, err error) {
+	dir, remove, err := a.benchHome()
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, remove()) }()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	r = dispatchResult{
+		Trials: b.trials, Durable: !b.noSync, Spawn: !b.noSpawn, Workers: b.workers, Slots: b.slots, People: b.people,
+	}
+	loops := bareLoops{dir: filepath.Join(dir, "bare"), n: min(b.trials, 5000) / 2, parallel: b.workers * b.slots}
+	if !b.noSpawn {
+		if err := loops.run(ctx); err != nil {
+			return r, err
+		}
+	}
+	if err := a.dispatchTrials(ctx, b, filepath.Join(dir, "trials"), &r); err != nil {
+		return r, err
+	}
+	if !b.noSpawn {
+		if err := loops.run(ctx); err != nil {
+			return r, err
+		}
+		r.BarePerSecond, r.LoggedPerSecond = round3(loops.bare.perSecond()), round3(loops.logged.perSecond())
+		r.Ratio, r.LoggedRatio = round3(r.TrialsPerSecond/r.BarePerSecond), round3(r.TrialsPerSecond/r.LoggedPerSecond)
+		if loops.shell.n > 0 {
+			r.ShellPerSecond = round3(loops.shell.perSecond())
+			r.ShellRatio = round3(r.TrialsPerSecond / r.ShellPerSecond)
+		}
+	}
+	if err := a.refills(ctx, b, filepath.Join(dir, "refills"), &r); err != nil {
+		return r, err
+	}
+	return r, nil
+}
+
+// dispatchTrials measures the throughput.
+func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home string, r *dispatchResult) (err error) {
+	options := loadOptions{home: home, noSync: b.noSync, profile: b.profile, encrypted: b.encrypted}
+	b.identity = identityOf(options)
+	c, err := startUnderLoad(ctx, options)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.stop()) }()
+	workers, err := a.benchWorkers(ctx, b, c.addr, filepath.Join(home, "workers"), 0, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, workers.stop()) }()
+	before, err := measure(c, workers)
+	if err != nil {
+		return err
+	}
+
+	sweep, each := load.Sweep("bench", b.trials/b.people, "true"), b.trials/b.people
+	errHalf := errors.New("half of the trials have ended")
+	var half usage
+	begun := time.Now()
+	var others []sweeps.Submission
+	for i := 1; i < b.people; i++ {
+		s := load.Sweep(fmt.Sprintf("bench-%d", i), each, "true")
+		s.By = fmt.Sprintf("person-%d", i)
+		if _, err := c.Submit(ctx, s); err != nil {
+			return err
+		}
+		others = append(others, s)
+	}
+	ran, err := load.RunSweep(ctx, c, sweep, each, func(ended int64) (err error) {
+		if half.CPU == 0 && ended >= int64(each/2) {
+			if half, err = c.usage(); err == nil && b.restart {
+				err = errHalf
+			}
+		}
+		return err
+	})
+	for _, s := range others {
+		err = errors.Join(err, load.Wait(ctx, c, s, each, nil))
+	}
+	ran.Elapsed = time.Since(begun)
+	var first usage // of the coordinator that was killed
+	if errors.Is(err, errHalf) {
+		first = half
+		options.listen = c.addr
+		c.kill()
+		if b.simulate {
+			_ = workers.stop() // its error is that the workers lost their coordinator
+		}
+		down := time.Now()
+		if c, err = resumeUnderLoad(ctx, options, sweep); err != nil {
+			return err
+		}
+		r.Restart = milliseconds(time.Since(down))
+		if b.simulate {
+			if workers, err = a.benchWorkers(ctx, b, c.addr, filepath.Join(home, "workers"), 0, nil); err != nil {
+				return err
+			}
+		}
+		err = load.Wait(ctx, c, sweep, b.trials, nil)
+		ran.Elapsed = time.Since(begun)
+	}
+	if err != nil {
+		return err
+	}
+	after, err := measure(c, workers)
+	if err != nil {
+		return err
+	}
+	trials := float64(each * b.people)
+	r.TrialsPerSecond = round3(trials / ran.Elapsed.Seconds())
+	r.Submit = milliseconds(ran.Submit)
+	r.RSS = megabytes(max(first.PeakRSS, after.coordinator.PeakRSS))
+	r.HalfRSS = megabytes(half.PeakRSS)
+	if r.LogFiles, err = countFiles(filepath.Join(home, "logs")); err != nil {
+		return err
+	}
+	r.CPUPer1000 = round3((first.CPU + after.coordinator.CPU - before.coordinator.CPU).Seconds() * 1e6 / trials)
+	r.WorkersCPU = round3((after.workers.CPU - before.workers.CPU).Seconds() * 1e6 / trials)
+	r.BytesTrial = round3(float64(after.coordinator.Files["state.db"]) / trials)
+	return nil
+}
+
+// countFiles returns how many files and folders are in a folder, which may not exist.
+func countFiles(dir string) (n int, err error) {
+	err = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if path == dir && errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		n++
+		return err
+	})
+	return n, err
+}
+
+// usages are what a coordinator under load and the workers' process have used.
+type usages struct{ coordinator, workers usage }
+
+func measure(c *underLoad, w benchWorkers) (u usages, err error) {
+	if u.coordinator, err = c.usage(); err != nil {
+		return u, err
+	}
+	u.workers, err = w.usage()
+	return u, err
+}
+
+// resumeUnderLoad starts a coordinator on the files of a killed one, and returns when it answers
+// a repeated submission. The submission goes through the coordinator's loop, and changes nothing.
+func resumeUnderLoad(ctx context.Context, o loadOptions, sweep sweeps.Submission) (*underLoad, error) {
+	c, err := startUnderLoad(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		_, err := c.Submit(ctx, sweep)
+		if err == nil {
+			return c, nil
+		}
+		if !errors.Is(err, sweeps.ErrUnavailable) || ctx.Err() != nil {
+			return nil, errors.Join(err, c.stop())
+		}
+	}
+}
+
+// refillTime is how long each trial takes when refills are measured, and refillRounds is how
+// many trials each slot runs.
+const (
+	refillTime   = 50 * time.Millisecond
+	refillRounds = 40
+)
+
+// refills measures how long slots are free.
+func (a *commands) refills(ctx context.Context, b dispatchBench, home string, r *dispatchResult) (err error) {
+	options := loadOptions{home: home, noSync: b.noSync, encrypted: b.encrypted}
+	b.identity = identityOf(options)
+	c, err := startUnderLoad(ctx, options)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.stop()) }()
+	var refills load.Refills
+	// As many slots as processors, so that the trials themselves wait for nothing, and one
+	// trial prefetched for each.
+	b.workers, b.slots = 1, processors()
+	b.prefetch = b.slots
+	b.simulate = b.noSpawn // an agent that starts no processes has no trials that take time
+	workers, err := a.benchWorkers(ctx, b, c.addr, filepath.Join(home, "workers"), refillTime, &refills)
+	if err != nil {
+		return err
+	}
+	n := refillRounds * b.slots
+	_, err = load.RunSweep(ctx, c, load.Sweep("refill", n, "sleep", fmt.Sprint(refillTime.Seconds())), n, nil)
+	if err = errors.Join(err, workers.stop()); err != nil {
+		return err
+	}
+	r.RefillP50, r.RefillP99 = milliseconds(refills.Quantile(0.5)), milliseconds(refills.Quantile(0.99))
+	r.Refills = refills.Count()
+	return nil
+}
+
+// benchWorkers are the workers of a benchmark.
+type benchWorkers interface {
+	usage() (usage, error) // of the process in which they are
+	stop() error
+}
+
+// ownWorkers are workers in this process.
+type ownWorkers struct{ end func() error }
+
+func (w ownWorkers) usage() (usage, error) { return processUsage() }
+func (w ownWorkers) stop() error           { return w.end() }
+
+// benchWorkers starts workers. They are simulated ones in this process, or agents as `swath worker`
+// runs them. Agents are in a process of their own, unless refills watches their sessions.
+func (a *commands) benchWorkers(ctx context.Context, b dispatchBench, addr, home string, run time.Duration, refills *load.Refills) (w benchWorkers, err error) {
+	var end func() error
+	switch {
+	case b.simulate:
+		owner, err := readIdentity(b.identity)
+		if err != nil {
+			return nil, err
+		}
+		end, err = load.Fleet{
+			Addr: addr, As: owner, Workers: b.workers, Connections: min(b.workers, 100), Slots: b.slots, Prefetch: b.prefetch, Run: run, Output: b.output, Refills: refills,
+		}.Start(ctx)
+		return ownWorkers{end}, err
+	case refills != nil:
+		end, err = a.benchAgents(ctx, b, addr, home, refills)
+	default:
+		return startAgents(b, addr, home)
+	}
+	return ownWorkers{end}, err
+}
+
+func (a *commands) printDispatch(r dispatchResult) {
+	how, what := "synced to disk", "processes"
+	if !r.Durable {
+		how = "not synced"
+	}
+	if !r.Spawn {
+		what = "not started"
+	}
+	fmt.Fprintf(a.Stdout, "%d trials (%s), %d workers of %d slots, every change %s\n", r.Trials, what, r.Workers, r.Slots, how)
+	fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials a second, submission %.1f ms\n", r.TrialsPerSecond, r.Submit)
+	if r.Spawn {
+		fmt.Fprintf(a.Stdout, "  bare loop    %.0f processes a second: dispatch reaches %.0f %% of it\n", r.BarePerSecond, 100*r.Ratio)
+		fmt.Fprintf(a.Stdout, "  with output  %.0f processes a second, in a loop that keeps it: %.0f %%\n", r.LoggedPerSecond, 100*r.LoggedRatio)
+		if r.ShellPerSecond > 0 {
+			fmt.Fprintf(a.Stdout, "  xargs -P     %.0f processes a second, their output thrown away: %.0f %%\n", r.ShellPerSecond, 100*r.ShellRatio)
+		}
+	}
+	fmt.Fprintf(a.Stdout, "  refill       %.1f ms at the median, %.1f ms at the 99th percentile of %d\n", r.RefillP50, r.RefillP99, r.Refills)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest (%.0f MB after half of the trials), %.0f ms of processor per 1000 trials, %.0f bytes a trial on disk\n", r.RSS, r.HalfRSS, r.CPUPer1000, r.BytesTrial)
+	if r.LogFiles > 0 {
+		fmt.Fprintf(a.Stdout, "  output       %d files and folders\n", r.LogFiles)
+	}
+	if r.Restart > 0 {
+		fmt.Fprintf(a.Stdout, "  restart      %.0f ms from killing the coordinator until it answered a submission\n", r.Restart)
+	}
+}

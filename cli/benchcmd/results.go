@@ -1,0 +1,263 @@
+package benchcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/bench/load"
+	"swath/sweeps"
+)
+
+// resultsBench has the flags of `swath bench results`.
+type resultsBench struct {
+	trials int
+	keep   string
+	brief  bool // measure only what the JSON has
+}
+
+// resultsResult is the result; --json prints its exported fields as one line.
+type resultsResult struct {
+	Trials int     `json:"trials"`
+	Top    float64 `json:"top_ms"`
+	Filter float64 `json:"filter_ms"`
+	Group  float64 `json:"group_ms"`
+	Cold   float64 `json:"cold_ms"`
+	RSS    float64 `json:"rss_mb"` // of coordinator and client, beyond what they take without a question, in 10⁶ bytes
+
+	top, filter, group, cold, csv, series queryTime
+	csvRSS                                float64
+	alone, questioned                     float64 // points recorded a second, without questions and with them
+}
+
+// queryTime is how long a question took.
+type queryTime struct {
+	wall float64 // ms, from the start of the command to its end
+	cpu  float64 // ms of processors, of command and coordinator together
+}
+
+func (a queryTime) String() string {
+	return fmt.Sprintf("%6.0f ms, %5.0f ms of processors", a.wall, a.cpu)
+}
+
+func (a *commands) resultsCommand() *cobra.Command {
+	var (
+		b        resultsBench
+		jsonForm bool
+	)
+	cmd := &cobra.Command{
+		Use:   "results",
+		Short: "Measure how fast questions about finished trials are answered",
+		Long: `Results makes a home with a sweep of finished trials, starts a coordinator on it, and asks what users
+ask, each with the command line in a process of its own: the best 10 trials, right after the start
+and again, a filter with two conditions, and groups by two parameters. A time runs from the start of
+the command to its end, and is the median of several runs. On a busy machine, compare processor
+times. Memory is the sum of the highest memory of coordinator and command, less the coordinator's
+memory before the first question.
+
+Without --json it also measures a csv file of all trials, the series of one trial, and how much
+slower a coordinator records metrics while it is asked questions every second.`,
+		Example: `  swath bench results --trials 100000
+  swath bench results --trials 1000000 --json`,
+		Args: takes("no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if b.trials < 1 {
+				return fmt.Errorf("--trials %d: want at least 1", b.trials)
+			}
+			b.brief = jsonForm
+			r, err := a.benchResults(cmd.Context(), b)
+			if err != nil && r.csv.wall == 0 { // otherwise only the last measurements are missing
+				return err
+			}
+			if jsonForm {
+				return json.NewEncoder(a.Stdout).Encode(r)
+			}
+			fmt.Fprintf(a.Stdout, "%d finished trials\n", r.Trials)
+			fmt.Fprintf(a.Stdout, "  first question       %s\n", r.cold)
+			fmt.Fprintf(a.Stdout, "  the best 10          %s\n", r.top)
+			fmt.Fprintf(a.Stdout, "  two conditions       %s\n", r.filter)
+			fmt.Fprintf(a.Stdout, "  groups by two        %s\n", r.group)
+			fmt.Fprintf(a.Stdout, "  series of a trial    %s\n", r.series)
+			fmt.Fprintf(a.Stdout, "  csv of all           %s\n", r.csv)
+			fmt.Fprintf(a.Stdout, "  memory               %6.0f MB, %.0f MB with the csv\n", r.RSS, r.csvRSS)
+			fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points a second, %.0f without questions\n", r.questioned, r.alone)
+			return err
+		},
+	}
+	f := cmd.Flags()
+	f.IntVar(&b.trials, "trials", 1_000_000, "finished trials that the questions are about")
+	f.StringVar(&b.keep, "keep", "", "create the home in this folder and keep it, to try questions or to measure again")
+	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	return cmd
+}
+
+func (a *commands) benchResults(ctx context.Context, b resultsBench) (r resultsResult, err error) {
+	home := b.keep
+	if home == "" {
+		dir, remove, err := a.benchHome()
+		if err != nil {
+			return r, err
+		}
+		defer func() { err = errors.Join(err, remove()) }()
+		home = filepath.Join(dir, "home")
+	}
+	made, err := startBench("the process that records finished trials", "finished", "--home", home, "--trials", fmt.Sprint(b.trials))
+	if err == nil {
+		err = made.stop()
+	}
+	if err != nil {
+		return r, err
+	}
+	c, err := startUnderLoad(ctx, loadOptions{home: home})
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, c.stop()) }()
+	idle, err := c.usage()
+	if err != nil {
+		return r, err
+	}
+	r.Trials = b.trials
+	q := querier{ctx: ctx, c: c, wait: time.Second / 2}
+	top := []string{"results", finishedSweep, "--limit", "10"}
+	filter := []string{"results", finishedSweep, "--where", "learning_rate < 0.001 && patch_size == 4", "--sort", "-test_accuracy", "--limit", "20"}
+	group := []string{"results", finishedSweep, "--group-by", "patch_size,depth", "--agg", "mean(test_accuracy), count()"}
+	r.cold = q.ask(1, top...)
+	r.top, r.filter, r.group = q.ask(9, top...), q.ask(9, filter...), q.ask(9, group...)
+	r.Cold, r.Top, r.Filter, r.Group = r.cold.wall, r.top.wall, r.filter.wall, r.group.wall
+	memory := func() (float64, error) {
+		used, err := c.usage()
+		return megabytes(used.PeakRSS - idle.RSS + q.memory), err
+	}
+	if r.RSS, err = memory(); err != nil || q.err != nil || b.brief {
+		return r, errors.Join(err, q.err)
+	}
+	r.series = q.ask(9, "series", finishedSweep, "--metric", "test_accuracy", "--trial", fmt.Sprint(min(b.trials, followedTrials)-1))
+	r.csv = q.ask(1, "results", finishedSweep, "--format", "csv")
+	if r.csvRSS, err = memory(); err != nil || q.err != nil {
+		return r, errors.Join(err, q.err)
+	}
+	// Alternate, so that other load on the machine slows both.
+	const turns = 5
+	var alone, questioned time.Duration
+	for i := range turns {
+		took, err := record(ctx, c, fmt.Sprint("alone-", i))
+		if err != nil {
+			return r, err
+		}
+		alone += took
+		stop := q.keepAsking(top, filter, group)
+		took, err = record(ctx, c, fmt.Sprint("questioned-", i))
+		if err = errors.Join(err, stop()); err != nil {
+			return r, err
+		}
+		questioned += took
+	}
+	r.alone, r.questioned = turns*recordedPoints/alone.Seconds(), turns*recordedPoints/questioned.Seconds()
+	return r, nil
+}
+
+// recordedPoints is how many points each measurement of recording sends.
+const recordedPoints = 1_000_000
+
+// record measures how long it takes to record points.
+func record(ctx context.Context, c *underLoad, name string) (time.Duration, error) {
+	const attempts = 10
+	name = fmt.Sprintf("%s-%d", name, os.Getpid()) // a kept home has the sweeps and the workers of earlier runs
+	if _, err := c.Submit(ctx, load.Sweep(name, attempts, "true")); err != nil {
+		return 0, err
+	}
+	s, err := c.Session(ctx)
+	if err != nil {
+		return 0, err
+	}
+	g := load.Ingest{Points: recordedPoints, Attempts: attempts}
+	return g.Send(ctx, s, sweeps.WorkerID("bench-"+name))
+}
+
+// querier asks with the command line, as users do.
+type querier struct {
+	ctx    context.Context
+	c      *underLoad
+	memory int64 // of the largest command so far, in bytes
+	err    error // the first error
+	// For keepAsking: how many questions were asked, and how long after it begins the next one is due.
+	turn int
+	wait time.Duration
+}
+
+// ask returns the median times of a command.
+func (q *querier) ask(times int, args ...string) queryTime {
+	var wall, cpu []float64
+	for range times {
+		before, err := q.c.usage()
+		var took time.Duration
+		var command *os.ProcessState
+		if err == nil {
+			took, command, err = q.run(q.ctx, args)
+		}
+		after, usageErr := q.c.usage()
+		if q.err = errors.Join(q.err, err, usageErr); q.err != nil {
+			return queryTime{}
+		}
+		wall = append(wall, milliseconds(took))
+		cpu = append(cpu, milliseconds(after.CPU-before.CPU+command.UserTime()+command.SystemTime()))
+		q.memory = max(q.memory, peakMemory(command))
+	}
+	slices.Sort(wall)
+	slices.Sort(cpu)
+	return queryTime{wall[len(wall)/2], cpu[len(cpu)/2]}
+}
+
+// run runs a command, and returns how long it took.
+func (q *querier) run(ctx context.Context, args []string) (time.Duration, *os.ProcessState, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return 0, nil, err
+	}
+	cmd := exec.CommandContext(ctx, self, append(slices.Clone(args), "--coordinator", q.c.addr)...)
+	cmd.Stdout, cmd.Stderr = io.Discard, os.Stderr
+	begin := time.Now()
+	if err := cmd.Run(); err != nil {
+		return 0, nil, fmt.Errorf("%v: %w", args, err)
+	}
+	return time.Since(begin), cmd.ProcessState, nil
+}
+
+// keepAsking asks one of the questions every second until stop is called. The next call continues the schedule of this one.
+// So there is a question for every second, however short the calls are.
+func (q *querier) keepAsking(questions ...[]string) (stop func() error) {
+	ctx, cancel := context.WithCancel(q.ctx)
+	ended := make(chan error)
+	go func() {
+		next := time.Now().Add(q.wait)
+		var err error
+		for err == nil && ctx.Err() == nil {
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Until(next)):
+				next = next.Add(time.Second)
+				_, _, err = q.run(ctx, questions[q.turn%len(questions)])
+				q.turn++
+			}
+		}
+		if ctx.Err() != nil { // it was stopped in the middle of a question
+			err = nil
+		}
+		q.wait = time.Until(next)
+		ended <- err
+	}()
+	return func() error {
+		cancel()
+		return <-ended
+	}
+}

@@ -1,0 +1,166 @@
+package benchcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/bench/load"
+)
+
+// scaleBench has the flags of `swath bench scale`.
+type scaleBench struct {
+	workers, connections int
+	length, trial        time.Duration
+	encrypted            bool
+	profile              string
+}
+
+// scaleResult is the result; --json prints it as one line.
+type scaleResult struct {
+	Workers     int     `json:"workers"`
+	Connections int     `json:"connections"` // the sessions of the workers share them
+	Seconds     float64 `json:"seconds"`
+	Connect     float64 `json:"connect_s"` // until all workers were accepted
+	Trials      float64 `json:"trials_per_second"`
+	Cores       float64 `json:"coordinator_cores"`
+	RSS         float64 `json:"rss_mb"` // of the coordinator at its highest, in 10⁶ bytes
+}
+
+func (a *commands) scaleCommand() *cobra.Command {
+	var (
+		b        scaleBench
+		jsonForm bool
+	)
+	cmd := &cobra.Command{
+		Use:   "scale",
+		Short: "Measure what many connected workers cost a coordinator",
+		Long: `Scale starts a coordinator in a process of its own and connects simulated workers to it, each
+with a session of its own and heartbeats as often as the coordinator wants them. The sessions
+share some TCP connections. Once the coordinator has accepted all workers, Scale measures for
+some seconds how many processor cores it uses, and how much memory. Workers are idle, unless
+--trial gives a length: then each worker runs trials of this length, one after the other.`,
+		Example: `  swath bench scale
+  swath bench scale --workers 10000 --trial 30s --seconds 30 --json`,
+		Args: takes("no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if b.workers < 1 || b.connections < 1 {
+				return fmt.Errorf("--workers %d, --connections %d: want at least 1", b.workers, b.connections)
+			}
+			if b.length < time.Second {
+				return fmt.Errorf("--seconds %s: want at least 1s", b.length)
+			}
+			r, err := a.benchScale(cmd.Context(), b)
+			if err != nil {
+				return err
+			}
+			if jsonForm {
+				return json.NewEncoder(a.Stdout).Encode(r)
+			}
+			fmt.Fprintf(a.Stdout, "%d workers on %d connections, for %.0f s\n", r.Workers, r.Connections, r.Seconds)
+			fmt.Fprintf(a.Stdout, "  coordinator  %.2f cores, %.0f MB at its highest\n", r.Cores, r.RSS)
+			fmt.Fprintf(a.Stdout, "  connecting   %.1f s until all were accepted\n", r.Connect)
+			fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials a second\n", r.Trials)
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.IntVar(&b.workers, "workers", 10_000, "number of workers")
+	f.IntVar(&b.connections, "connections", 100, "TCP connections that the workers' sessions share")
+	seconds := f.Int("seconds", 20, "seconds to measure")
+	f.DurationVar(&b.trial, "trial", 0, "length of each worker's trials (default: workers are idle)")
+	f.BoolVar(&b.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
+	f.StringVar(&b.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	cmd.PreRun = func(*cobra.Command, []string) { b.length = time.Duration(*seconds) * time.Second }
+	return cmd
+}
+
+func (a *commands) benchScale(ctx context.Context, b scaleBench) (r scaleResult, err error) {
+	dir, remove, err := a.benchHome()
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, remove()) }()
+	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), profile: b.profile, encrypted: b.encrypted})
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, c.stop()) }()
+	if b.trial > 0 {
+		n := int(float64(b.workers)*(b.length.Seconds()+60)/b.trial.Seconds()) + 2*b.workers
+		if _, err := c.Submit(ctx, load.Sweep("bench", n, "true")); err != nil {
+			return r, err
+		}
+	}
+	begun := time.Now()
+	stop, err := load.Fleet{
+		Addr: c.addr, As: c.owner, Workers: b.workers, Connections: b.connections, Slots: 1, Prefetch: 1, Run: b.trial, Heartbeat: true,
+	}.Start(ctx)
+	if err != nil {
+		return r, err
+	}
+	r = scaleResult{Workers: b.workers, Connections: min(b.connections, b.workers), Connect: round3(time.Since(begun).Seconds())}
+	err = a.watchScale(ctx, b, c, &r)
+	return r, errors.Join(err, stop())
+}
+
+// watchScale measures while the workers are connected.
+func (a *commands) watchScale(ctx context.Context, b scaleBench, c *underLoad, r *scaleResult) error {
+	ended := func() (int64, error) {
+		if b.trial == 0 {
+			return 0, nil
+		}
+		st, err := load.Status(ctx, c, "bench")
+		if err != nil {
+			return 0, err
+		}
+		return st.Counts.Ended(), nil
+	}
+	endedBefore, err := ended()
+	if err != nil {
+		return err
+	}
+	before, err := c.usage()
+	if err != nil {
+		return err
+	}
+	begun := time.Now()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(b.length):
+	}
+	after, err := c.usage()
+	if err != nil {
+		return err
+	}
+	elapsed := time.Since(begun).Seconds()
+	endedAfter, err := ended()
+	if err != nil {
+		return err
+	}
+	workers, err := c.Workers(ctx)
+	if err != nil {
+		return err
+	}
+	connected := 0
+	for _, w := range workers {
+		if w.Connected {
+			connected++
+		}
+	}
+	if connected != b.workers {
+		return fmt.Errorf("%d of %d workers are connected at the end: the coordinator lost the others", connected, b.workers)
+	}
+	r.Seconds = round3(elapsed)
+	r.Cores = round3((after.CPU - before.CPU).Seconds() / elapsed)
+	r.RSS = megabytes(after.PeakRSS)
+	r.Trials = round3(float64(endedAfter-endedBefore) / elapsed)
+	return nil
+}

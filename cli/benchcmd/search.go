@@ -1,0 +1,115 @@
+package benchcmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/bench/search"
+)
+
+func (a *commands) searchCommand() *cobra.Command {
+	var (
+		o              search.Options
+		methods, rival string
+		jsonForm       bool
+	)
+	cmd := &cobra.Command{
+		Use:   "search",
+		Short: "Measure how good the points are that the search methods find",
+		Long: `Search lets each search method tune problems that behave like trainings and take no time:
+learning rates that diverge, an optimizer that decides which other parameters there are,
+parameters that do not matter, plateaus, noise, and recorded trainings of a Vision Transformer.
+It prints the regret after a quarter, a half and all of the trials: the difference between the
+best trial and the best possible value, as the median over the seeds. The last lines are the
+geometric mean over all problems, and how swath's methods compare with the rival's.
+
+--models takes the problems from a folder of recorded models instead. bench/search/models has
+models of scikit-learn, LightGBM and XGBoost. Their regret is a share of the regret of a typical
+random trial: 0.1 is a tenth of it. The models in bench/search/models/curves have learning curves.
+There the methods asha and hyperband begin with short trainings, and a rival may stop trainings.
+--trials 20 then stands for the epochs of 20 full trainings.
+
+--rival names a program that runs another search library; bench/search/optuna_rival.py runs
+Optuna. In --methods, names that swath does not have are methods of the rival.`,
+		Example: `  swath bench search
+  swath bench search --parallel 1,8 --seeds 20 --rival 'python3 bench/search/optuna_rival.py' --record searches.jsonl
+  swath bench search --models bench/search/models --trials 50 --seeds 8
+  swath bench search --models bench/search/models/curves --trials 20 --methods random,bayes,asha,hyperband`,
+		Args: takes("no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if o.Trials < 4 || slices.Min(o.Parallel) < 1 || o.Seeds < 1 {
+				return fmt.Errorf("--trials %d, --parallel %d, --seeds %d: want at least 4, 1 and 1", o.Trials, o.Parallel, o.Seeds)
+			}
+			o.Rival = strings.Fields(rival)
+			if methods != "" {
+				if o.Methods, err = search.Entries(methods); err != nil {
+					return err
+				}
+			}
+			rows := []search.Row{}
+			if !jsonForm {
+				fmt.Fprintf(a.Stdout, "at once  problem          method            seeds  regret after %d, %d and %d trials\n", o.Trials/4, o.Trials/2, o.Trials)
+			}
+			err = search.Compare(cmd.Context(), o, func(r search.Row) {
+				if rows = append(rows, r); !jsonForm {
+					fmt.Fprintf(a.Stdout, "%7d  %-15s  %-16s  %5d  %.4f  %.4f  %.4f\n",
+						r.Parallel, r.Problem, r.Method, r.Seeds, r.Regret[0], r.Regret[1], r.Regret[2])
+				}
+			})
+			if err != nil {
+				return err
+			}
+			if jsonForm {
+				return json.NewEncoder(a.Stdout).Encode(rows)
+			}
+			for _, v := range search.Verdicts(rows) {
+				fmt.Fprintln(a.Stdout, v)
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.IntVar(&o.Trials, "trials", 100, "trials of each search")
+	o.Parallel = []int{1}
+	f.Var((*counts)(&o.Parallel), "parallel", "trials at a time; 1,8 compares twice")
+	f.IntVar(&o.Seeds, "seeds", 5, "searches of each method on each problem")
+	f.StringVar(&methods, "methods", "", "methods to compare; METHOD:2 takes two seeds (default random, tpe, bayes and the rival's)")
+	f.StringVar(&rival, "rival", "", "a `command` that runs another search library, to compare with")
+	f.StringVar(&o.Models, "models", "", "a `folder` of recorded models to search on")
+	f.StringVar(&o.Record, "record", "", "a `file` of finished searches, from which an interrupted comparison resumes")
+	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	return cmd
+}
+
+// counts is a flag with a whole number or, behind commas, several.
+type counts []int
+
+func (c *counts) String() string {
+	words := make([]string, len(*c))
+	for i, n := range *c {
+		words[i] = strconv.Itoa(n)
+	}
+	return strings.Join(words, ",")
+}
+
+// Set is part of pflag's interface.
+func (c *counts) Set(text string) error {
+	var list counts
+	for word := range strings.SplitSeq(text, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(word))
+		if err != nil {
+			return fmt.Errorf("%q is no whole number", word)
+		}
+		list = append(list, n)
+	}
+	*c = list
+	return nil
+}
+
+// Type is part of pflag's interface.
+func (c *counts) Type() string { return "int" }

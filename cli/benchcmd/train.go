@@ -1,0 +1,77 @@
+package benchcmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/trainer"
+	"swath/trainer/bench"
+	"swath/trainer/builtin"
+)
+
+func (a *commands) trainCommand() *cobra.Command {
+	var (
+		o        bench.Options
+		params   []string
+		jsonForm bool
+	)
+	cmd := &cobra.Command{
+		Use:   "train --model NAME",
+		Short: "Measure the training steps of a built-in trainer",
+		Long: `Train builds the model of a built-in trainer with the trainer's own code, and trains it on
+images of noise. It prints the median time of a step (forward, backward, update), the
+floating-point operations a second, their share of the peak of this machine's processors, and
+the highest memory of the process. No data set is needed.
+
+Measure on an idle machine. bench/torch has programs that do the same work with PyTorch.`,
+		Example: `  swath bench train --model vit --threads 2
+  swath bench train --model vit --threads 1 --param patch_size=8 --param heads=16 --json`,
+		Args: takes("no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			t, ok := builtin.Lookup(o.Model)
+			if !ok || !slices.Contains(bench.Models(), o.Model) {
+				return fmt.Errorf("--model %q has no benchmark; choose one of %s", o.Model, strings.Join(bench.Models(), ", "))
+			}
+			var err error
+			if o.Params, err = bench.Params(t.Params, params); err != nil {
+				return err
+			}
+			r, err := bench.Run(cmd.Context(), o)
+			if err != nil {
+				return err
+			}
+			if jsonForm {
+				return json.NewEncoder(a.Stdout).Encode(r)
+			}
+			a.printBench(r)
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.Model, "model", "", "model to train: "+strings.Join(bench.Models(), ", "))
+	f.IntVar(&o.Threads, "threads", 0, "threads to compute with (default all processors)")
+	f.StringVar(&o.Device, "device", "cpu", "device to compute on: "+strings.Join(trainer.Devices(), ", "))
+	f.IntVar(&o.Steps, "steps", 10, "steps to measure, after 2 to warm up")
+	f.BoolVar(&o.AllTokens, "all-tokens", false, "vit: compute the last encoder layer for every token; the trainer computes it only for the class token")
+	f.StringArrayVar(&params, "param", nil, "a parameter of the trainer, as `name=value`; may be repeated (swath trainer NAME lists them)")
+	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	return cmd
+}
+
+func (a *commands) printBench(r bench.Result) {
+	on := fmt.Sprintf("%d threads, %s kernels", r.Threads, r.Kernel)
+	if r.Device != "" {
+		on = r.Device
+	}
+	fmt.Fprintf(a.Stdout, "%s, %s, median of %d steps\n", r.Model, on, r.Steps)
+	fmt.Fprintf(a.Stdout, "  step    %.1f ms (%.1f GFLOP)\n", r.StepMS, r.StepGFLOP)
+	fmt.Fprintf(a.Stdout, "  speed   %.1f GFLOP/s", r.GFLOPS)
+	if r.PeakFraction > 0 {
+		fmt.Fprintf(a.Stdout, ", %.0f %% of this machine's peak", 100*r.PeakFraction)
+	}
+	fmt.Fprintf(a.Stdout, "\n  memory  %.0f MB at its highest\n", r.RSSMB)
+}

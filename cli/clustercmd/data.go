@@ -1,0 +1,125 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/internal/fileio"
+	"swath/trainer/data"
+	"swath/trainer/data/fetch"
+)
+
+func (a *commands) dataCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "data",
+		Short: "List data sets, and download them",
+		Example: `  swath data ls
+  swath data fetch cifar10`,
+		Args: app.ExactArgs(0, "a verb: ls or fetch"),
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(a.dataLsCommand(), a.dataFetchCommand())
+	return cmd
+}
+
+func (a *commands) dataLsCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "ls",
+		Short:   "List the data sets, and whether this machine has them",
+		Example: `  swath data ls --data ~/datasets`,
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE: func(*cobra.Command, []string) error {
+			list, err := data.List(a.Config.Data)
+			if err != nil {
+				return err
+			}
+			w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
+			fmt.Fprintln(w, "NAME\tPRESENT\tTRAIN\tTEST\tSIZE\tPATH\tDESCRIPTION")
+			for _, e := range list {
+				there := "no"
+				if e.Present {
+					there = "yes"
+				}
+				if e.Problem != "" {
+					there = "broken: " + e.Problem
+				}
+				fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", e.Name, there, orDash(e.Train), orDash(e.Test), console.ByteSize(e.Bytes), pathOf(e.Path), e.Description)
+			}
+			return w.Flush()
+		},
+	}
+}
+
+func orDash(n int) string {
+	if n == 0 {
+		return "-"
+	}
+	return console.Thousands(int64(n))
+}
+
+func pathOf(p string) string {
+	if p == "" {
+		return "-"
+	}
+	return p
+}
+
+func (a *commands) dataFetchCommand() *cobra.Command {
+	var url, sum string
+	cmd := &cobra.Command{
+		Use:   "fetch NAME",
+		Short: "Download a public data set into the data folder",
+		Long: `Fetch downloads a data set, verifies its checksum and unpacks it. An interrupted download continues
+where it stopped. A file that has the right checksum is not downloaded again.`,
+		Example: `  swath data fetch cifar10
+  swath data fetch cifar10 --url https://mirror.example/cifar-10-binary.tar.gz`,
+		Args: app.ExactArgs(1, "one data set"),
+		RunE: func(cmd *cobra.Command, args []string) error { return a.fetch(cmd.Context(), args[0], url, sum) },
+	}
+	cmd.Flags().StringVar(&url, "url", "", "download from this address instead of the published source")
+	cmd.Flags().StringVar(&sum, "sha256", "", "checksum that the file must have instead of the published one")
+	return cmd
+}
+
+func (a *commands) fetch(ctx context.Context, name, url, sum string) error {
+	p := console.NewDownload(a.Stderr, name)
+	o := fetch.Options{URL: url, SHA256: sum, Progress: p.Update, Space: fileio.Space}
+	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
+	for said := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; said = true {
+		if !said {
+			a.Note("another process is downloading %s: waiting for it", name)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+		r, err = fetch.Fetch(ctx, name, a.Config.Data, o)
+	}
+	p.End()
+	if err != nil {
+		if ctx.Err() != nil {
+			a.Note("interrupted: the same command goes on where it stopped")
+			return app.ErrInterrupted
+		}
+		return err
+	}
+	if r.Downloaded == 0 {
+		a.Note("%s is there already", name)
+	}
+	// Opening the set unpacks it, so that no trial has to.
+	if _, err := data.Open(ctx, name, a.Config.Data, data.Options{}); err != nil {
+		if ctx.Err() != nil {
+			return app.ErrInterrupted
+		}
+		a.Note("the files are there, but no trainer can read them: %v", err)
+	}
+	fmt.Fprintln(a.Stdout, r.Path)
+	return nil
+}

@@ -1,0 +1,206 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/fileio"
+	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/worker/gpu"
+)
+
+func (a *commands) doctorCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check this machine for problems, and say how to fix them",
+		Long: `Doctor checks what sweeps need from this machine: the home and its disk, cores and memory, GPUs,
+Python, limits, the clock, and the coordinator or a port for one. It changes nothing. The exit code
+is 1 if something is wrong.`,
+		Example: `  swath doctor
+  swath doctor --coordinator 127.0.0.1:7420`,
+		Args: app.ExactArgs(0, "no arguments"),
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), asJSON) },
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per check")
+	return cmd
+}
+
+// finding is the result of a check.
+type finding struct {
+	Check string `json:"check"`
+	OK    bool   `json:"ok"`
+	Says  string `json:"says"`
+	Mend  string `json:"mend,omitempty"` // how to mend it; also set for a problem that affects only some uses
+}
+
+func fine(format string, args ...any) finding {
+	return finding{OK: true, Says: fmt.Sprintf(format, args...)}
+}
+
+// unsure is for a problem that affects only some uses.
+func unsure(mend, format string, args ...any) finding {
+	return finding{OK: true, Says: fmt.Sprintf(format, args...), Mend: mend}
+}
+
+func wrong(mend, format string, args ...any) finding {
+	return finding{Says: fmt.Sprintf(format, args...), Mend: mend}
+}
+
+func (a *commands) doctor(ctx context.Context, asJSON bool) error {
+	bad := false
+	for _, c := range []struct {
+		name string
+		look func(context.Context) finding
+	}{
+		{"home", a.checkHome}, {"disk", a.checkDisk}, {"machine", a.checkMachine}, {"gpus", a.checkGPUs}, {"python", a.checkPython},
+		{"open files", checkOpenFiles}, {"clock", checkClock}, {"coordinator", a.checkCoordinator},
+	} {
+		f := c.look(ctx)
+		if f.Says == "" {
+			continue // this system does not support the check
+		}
+		f.Check = c.name
+		bad = bad || !f.OK
+		switch {
+		case asJSON:
+			if err := json.NewEncoder(a.Stdout).Encode(f); err != nil {
+				return err
+			}
+		case f.OK && f.Mend != "":
+			fmt.Fprintf(a.Stdout, "note   %-11s  %s: %s\n", f.Check, f.Says, f.Mend)
+		case f.OK:
+			fmt.Fprintf(a.Stdout, "ok     %-11s  %s\n", f.Check, f.Says)
+		default:
+			fmt.Fprintf(a.Stdout, "WRONG  %-11s  %s: %s\n", f.Check, f.Says, f.Mend)
+		}
+	}
+	if bad {
+		return app.ExitCode(app.ExitFailed)
+	}
+	return nil
+}
+
+// checkHome checks whether files can be written to the home, or where the home would be created.
+func (a *commands) checkHome(context.Context) finding {
+	dir := fileio.Existing(a.Config.Home)
+	f, err := os.CreateTemp(dir, ".swath-doctor-*")
+	if err != nil {
+		return wrong("choose another home with --home DIR", "%s cannot be written to: %v", dir, console.WithoutPath(err))
+	}
+	locks := fileio.TryLock(f)
+	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
+		return wrong("choose another home with --home DIR", "%s: %v", dir, err)
+	}
+	if locks != nil {
+		return wrong("mount it with locks, on Lustre with -o flock, or choose another home with --home DIR", "the file system of %s has no locks: %v", dir, locks)
+	}
+	if !home.Exists(a.Config.Home) {
+		return fine("%s can be written to, and has no sweeps yet", a.Config.Home)
+	}
+	return fine("%s can be written to, and has sweeps", a.Config.Home)
+}
+
+func (a *commands) checkDisk(context.Context) finding {
+	free, total, known := fileio.Space(fileio.Existing(a.Config.Home))
+	if !known {
+		return finding{}
+	}
+	if least := a.Config.DiskReserve.Of(total); free < least {
+		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s", bytesize.Format(free), bytesize.Format(least))
+	}
+	return fine("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
+}
+
+func (a *commands) checkMachine(context.Context) finding {
+	offer := a.Config.Resources()
+	if offer.Memory == 0 {
+		return fine("a worker here offers %.4g cores", offer.CPUs)
+	}
+	return fine("a worker here offers %.4g cores and %s of memory", offer.CPUs, bytesize.Format(offer.Memory))
+}
+
+// driverFiles maps a file of each GPU driver to the tool that lists its devices.
+var driverFiles = map[string]string{"/dev/nvidiactl": "nvidia-smi", "/dev/kfd": "amd-smi or rocm-smi"}
+
+func (a *commands) checkGPUs(ctx context.Context) finding {
+	set, err := gpu.Find(ctx, a.Config.GPUs, os.LookupEnv)
+	if err != nil {
+		return wrong("correct the setting gpus", "%s", console.OneLine(err))
+	}
+	var list []sweeps.GPU
+	for _, d := range set.Devices {
+		list = append(list, d.GPU)
+	}
+	switch {
+	case len(list) > 0 && set.Note != "":
+		return fine("%s; %s", gpuSummary(list), set.Note)
+	case len(list) > 0:
+		return fine("%s", gpuSummary(list))
+	case set.Note != "":
+		return wrong("see what nvidia-smi or amd-smi says", "%s", set.Note)
+	}
+	for file, tool := range driverFiles {
+		if _, err := os.Stat(file); err == nil && set.Vendor == "" {
+			return wrong("install "+tool+", or put it into PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
+		}
+	}
+	return fine("none")
+}
+
+func (a *commands) checkPython(context.Context) finding {
+	for _, name := range []string{"python", "python3"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return fine("%s", path)
+		}
+	}
+	return unsure("install Python, or activate an environment that has it, if your programs are in Python", "neither python nor python3 is in PATH")
+}
+
+// checkCoordinator checks the coordinator that the verbs would use. If there is none, it checks whether a coordinator
+// could listen.
+func (a *commands) checkCoordinator(ctx context.Context) finding {
+	addr := a.Config.Coordinator
+	if addr == "" && home.InUse(a.Config.Home) {
+		if addr = home.Address(a.Config.Home); addr == "" {
+			return wrong("try again, and look for its process", "another swath process uses the home %s, and its address is unknown", a.Config.Home)
+		}
+	}
+	if addr != "" {
+		cl, err := a.Config.Dial(addr)
+		if err != nil {
+			return wrong("give --coordinator HOST:PORT", "%s", console.OneLine(err))
+		}
+		defer cl.Close()
+		if answers, refusal := cl.Answers(ctx); !answers {
+			return wrong("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator answers at %s", addr)
+		} else if errors.Is(refusal, wire.ErrClock) {
+			return wrong("let both machines get their time from the network", "%s", console.OneLine(refusal))
+		}
+		if notes, _ := cl.Notes(ctx); len(notes) > 0 {
+			return wrong("mend that on its machine", "a coordinator answers at %s, but %s", addr, strings.Join(notes, "; "))
+		}
+		return fine("a coordinator answers at %s", addr)
+	}
+	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
+	l, err := net.Listen("tcp", listen)
+	if err != nil {
+		return wrong("choose another address with --listen HOST:PORT, or, if a coordinator listens there, name it with --coordinator", "a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))
+	}
+	_ = l.Close() // nobody was served
+	return fine("no coordinator runs on the home; a new one can listen on %s", listen)
+}

@@ -1,0 +1,36 @@
+package clustercmd
+
+import (
+	"context"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// leastFiles is how many open files a process should be allowed. A coordinator needs one for each worker and user, and
+// a worker needs several for each trial.
+const leastFiles = 4096
+
+func checkOpenFiles(context.Context) finding {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return finding{}
+	}
+	if limit.Max < leastFiles {
+		return unsure("raise it with `ulimit -Hn 65536` as root, or LimitNOFILE= of the service", "a process may open %d files, which is too few for many workers or trials", limit.Max)
+	}
+	return fine("a process may open %d files", limit.Max)
+}
+
+// checkClock asks the kernel whether the clock is synchronised. Times in results come from the machine that ran the
+// trial.
+func checkClock(context.Context) finding {
+	var t unix.Timex
+	if _, err := unix.Adjtimex(&t); err != nil {
+		return finding{} // some containers do not allow the call
+	}
+	if t.Status&unix.STA_UNSYNC != 0 {
+		return unsure("start a time service, as with `timedatectl set-ntp true`", "the clock is not synchronised, but the results have times from several machines")
+	}
+	return fine("the clock is synchronised")
+}

@@ -1,0 +1,112 @@
+package clustercmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/launch"
+	"swath/sweeps"
+)
+
+func (a *commands) downCommand() *cobra.Command {
+	var forget bool
+	cmd := &cobra.Command{
+		Use:   "down [HOST...]",
+		Short: "Stop the workers that swath up started",
+		Long: `Down stops the workers on the machines, or all workers that swath up started. Their trials return to
+the coordinator, and keep their retries. If swath up started the coordinator, it ends with the last
+worker; its sweeps go on with the next swath up.`,
+		Example: `  swath down
+  swath down gpu3`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.down(cmd.Context(), args, forget) },
+	}
+	cmd.Flags().BoolVar(&forget, "forget", false, "forget machines that ssh cannot reach any more")
+	return cmd
+}
+
+func (a *commands) down(ctx context.Context, names []string, forget bool) error {
+	list, err := a.hosts()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if !slices.ContainsFunc(list, func(h upHost) bool { return h.Host == name }) {
+			return fmt.Errorf("%w: no worker on %s was started from the home %s: `swath up --status` lists them", sweeps.ErrNotFound, name, a.Config.Home)
+		}
+	}
+	repaired, err := a.repairer().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
+	if err != nil {
+		return err
+	}
+	var wg sync.WaitGroup
+	var left sync.Map
+	for _, h := range list {
+		if len(names) > 0 && !slices.Contains(names, h.Host) {
+			left.Store(h.Host, true)
+			continue
+		}
+		wg.Go(func() {
+			if err := a.stopHost(ctx, h, forget); err != nil {
+				left.Store(h.Host, true)
+				a.Note("%s: %s", h.Host, console.OneLine(err))
+				return
+			}
+			fmt.Fprintf(a.Stdout, "%s: stopped\n", h.Host)
+		})
+	}
+	wg.Wait()
+	remain := 0
+	left.Range(func(_, _ any) bool { remain++; return true })
+	if program, err := os.Executable(); err == nil && repaired && remain > 0 {
+		if err := a.keepRepairing(ctx, program); err != nil {
+			return err
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return app.ErrInterrupted
+	case remain == 0:
+		stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
+		if stopped {
+			fmt.Fprintln(a.Stdout, "coordinator: stopped; its sweeps go on with the next swath up")
+		} else if len(list) == 0 && err == nil {
+			a.Note("nothing runs that swath up started")
+		}
+		return err
+	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := left.Load(n); return ok }):
+		return app.ExitCode(app.ExitFailed)
+	}
+	return nil
+}
+
+func (a *commands) stopHost(ctx context.Context, h upHost, forget bool) error {
+	name, err := nameOfHome(a.nameFile())
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(hereRequest{Name: name, Stop: true})
+	if err != nil {
+		return err
+	}
+	if _, err = (launch.SSH{}).Run(ctx, h.Host, h.Program, text, "launch", "here"); err != nil && (!forget || !errors.Is(err, launch.ErrUnreachable)) {
+		if errors.Is(err, launch.ErrUnreachable) {
+			return fmt.Errorf("%w: its worker may still run; --forget removes the machine from the list", err)
+		}
+		return err
+	}
+	if _, err := a.link(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
+		return err
+	}
+	return errors.Join(a.link(h.Host).Forget(), os.Remove(a.hostFile(h.Host)))
+}

@@ -1,0 +1,150 @@
+package clustercmd
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/internal/fileio"
+	"swath/launch"
+	"swath/results"
+	"swath/sweeps"
+)
+
+// upHost is the record of a machine whose worker was started by up.
+type upHost struct {
+	Host    string `json:"host"`
+	Worker  string `json:"worker"`  // its id
+	Through string `json:"through"` // the coordinator's address there, or "ssh"
+	Program string `json:"program"` // the file on that machine
+
+	Args   []string `json:"args,omitempty"`   // flags of the worker
+	Binary string   `json:"binary,omitempty"` // the file of the program for that machine, if it was named
+}
+
+const throughSSH = "ssh"
+
+func (a *commands) upDir() string { return filepath.Join(a.Config.Home, "up") }
+
+func (a *commands) hostFile(host string) string {
+	return filepath.Join(a.upDir(), fileio.Name(host)+".host")
+}
+
+func (a *commands) link(host string) launch.Background {
+	return launch.Background{Dir: a.upDir(), Name: fileio.Name(host) + ".link"}
+}
+
+func (a *commands) hosts() (list []upHost, err error) {
+	names, err := filepath.Glob(filepath.Join(a.upDir(), "*.host"))
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		var h upHost
+		text, err := os.ReadFile(name)
+		if err == nil {
+			err = json.Unmarshal(text, &h)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the list of machines with workers: %s: %w", name, console.WithoutPath(err))
+		}
+		list = append(list, h)
+	}
+	return list, nil
+}
+
+func (a *commands) keepHost(h upHost) error {
+	text, err := json.Marshal(h)
+	if err == nil {
+		err = fileio.Replace(a.hostFile(h.Host), append(text, '\n'))
+	}
+	return err
+}
+
+func (a *commands) nameFile() string { return filepath.Join(a.upDir(), "name") }
+
+// nameOfHome returns the name of this home on other machines. It keeps apart the workers that a user starts for several
+// homes.
+func nameOfHome(file string) (string, error) {
+	if text, err := os.ReadFile(file); err == nil {
+		return strings.TrimSpace(string(text)), nil
+	}
+	var b [5]byte
+	_, _ = rand.Read(b[:]) // it never fails
+	name := sweeps.Letters(b[:])
+	if err := fileio.Replace(file, []byte(name+"\n")); err != nil {
+		return "", fmt.Errorf("%w: save the name of this home: %w", sweeps.ErrStorage, err)
+	}
+	return name, nil
+}
+
+// hostStatus is the output of up --status about a machine.
+type hostStatus struct {
+	upHost
+	State   string `json:"state"`
+	Running int    `json:"running"`
+	Slots   int    `json:"slots"`
+	GPUs    string `json:"gpus,omitempty"`
+	Problem string `json:"problem,omitempty"`
+}
+
+func (a *commands) upStatus(ctx context.Context, names []string, asJSON bool) error {
+	list, err := a.hosts()
+	if err != nil {
+		return err
+	}
+	if len(names) > 0 {
+		list = slices.DeleteFunc(list, func(h upHost) bool { return !slices.Contains(names, h.Host) })
+	}
+	if len(list) == 0 {
+		a.Note("no machine has a worker from swath up: `swath up HOST...` starts workers")
+		return nil
+	}
+	var workers []sweeps.WorkerStatus
+	cl, unreached := a.Config.Connect(ctx, home.ToChange)
+	if unreached == nil {
+		defer cl.Close()
+		if workers, err = cl.Workers(ctx); err != nil {
+			return err
+		}
+	}
+	status := func(h upHost) hostStatus { return a.hostStatus(h, workers, unreached) }
+	if asJSON {
+		return app.PrintJSONLines(a.App, list, status)
+	}
+	var rows [][]string
+	for _, h := range list {
+		s := status(h)
+		rows = append(rows, app.Cells(s.Host, s.Worker, s.State, s.Running, s.Slots, s.GPUs, s.Through, s.Problem))
+	}
+	return a.PrintTable([]string{"HOST", "WORKER", "STATE", "RUNNING", "SLOTS", "GPUS", "THROUGH", "PROBLEM"}, rows)
+}
+
+func (a *commands) hostStatus(h upHost, workers []sweeps.WorkerStatus, unreached error) hostStatus {
+	s := hostStatus{upHost: h, State: "away"}
+	for _, w := range workers {
+		if string(w.ID) == h.Worker {
+			s.State, s.Running, s.Slots, s.GPUs = results.FromWorker(w).State, w.Running, w.Slots, gpuSummary(w.GPUs)
+		}
+	}
+	_, linked, notHere := a.link(h.Host).Running()
+	switch {
+	case unreached != nil:
+		s.Problem = "no coordinator runs: `swath up` starts it"
+	case notHere != nil:
+		s.Problem = "the ssh connection to the machine: " + notHere.Error()
+	case h.Through == throughSSH && !linked:
+		s.Problem = "the ssh connection is lost, as after a restart of this machine: `swath up " + h.Host + "` connects again"
+	case s.State == "away":
+		s.Problem = "the worker does not answer: `swath up " + h.Host + "` repairs it"
+	}
+	return s
+}

@@ -1,0 +1,99 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"reflect"
+	"slices"
+	"time"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/launch"
+	"swath/results"
+	"swath/sweeps"
+)
+
+// This file starts workers of swath up again whose machines were restarted.
+
+// repairLater is in the first line of the process that repairs workers.
+const repairLater = "repairing workers"
+
+// repairer is the process that starts workers again. It runs as long as a machine is on the list.
+func (a *commands) repairer() launch.Background {
+	return launch.Background{Dir: a.upDir(), Name: "repair"}
+}
+
+// keepRepairing starts the repairer, unless it runs.
+func (a *commands) keepRepairing(ctx context.Context, program string) error {
+	command := []string{program, "launch", "repair", "--home", a.Config.Home}
+	if a.Config.Coordinator != "" {
+		command = append(command, "--coordinator", a.Config.Coordinator)
+	}
+	return a.repairer().Keep(ctx, command, repairLater)
+}
+
+// repair looks every so often which workers are away, and starts them again. A worker may need a while to connect again
+// by itself, so it must be away twice in a row.
+func (a *commands) repair(ctx context.Context, every time.Duration) error {
+	log := a.Logger(a.Stderr, slog.LevelInfo)
+	fmt.Fprintf(a.Stdout, "%s every %s\n", repairLater, every)
+	program, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("find this program: %w", err)
+	}
+	name, err := nameOfHome(a.nameFile())
+	if err != nil {
+		return err
+	}
+	type patience struct{ looks, wait int } // how often the worker was away, and how often it must be
+	away := map[string]patience{}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(every):
+		}
+		list, err := a.hosts()
+		if err != nil || len(list) == 0 {
+			return err
+		}
+		cl, err := a.Config.Connect(ctx, home.ToChange)
+		if err != nil {
+			continue // a coordinator that is away misses no worker
+		}
+		for _, h := range list {
+			if !a.lost(ctx, cl, h) {
+				delete(away, h.Host)
+				continue
+			}
+			p := away[h.Host]
+			if p.looks++; p.looks > max(p.wait, 1) {
+				s, began := &upSession{a, launch.SSH{}, cl, name, program}, time.Now()
+				if said, err := s.start(ctx, h); err != nil {
+					p = patience{0, min(2*p.wait+1, 20)}
+					log.Warn("cannot start a lost worker again", "host", h.Host, "err", console.OneLine(err))
+				} else {
+					p = patience{}
+					log.Info("started a lost worker again", "host", h.Host, "worker", said, "took", time.Since(began).Round(time.Millisecond))
+				}
+			}
+			away[h.Host] = p
+		}
+		cl.Close()
+	}
+}
+
+// lost reports whether the worker of a machine is away. It asks again for each machine: while a worker was started on another one, the
+// user may have started this one with other settings.
+func (a *commands) lost(ctx context.Context, cl *home.Client, h upHost) bool {
+	list, err := a.hosts()
+	if err != nil || !slices.ContainsFunc(list, func(now upHost) bool { return reflect.DeepEqual(now, h) }) {
+		return false
+	}
+	workers, err := cl.Workers(ctx)
+	i := slices.IndexFunc(workers, func(w sweeps.WorkerStatus) bool { return string(w.ID) == h.Worker })
+	return err == nil && (i < 0 || results.FromWorker(workers[i]).State == "away")
+}

@@ -1,0 +1,153 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/results"
+	"swath/sweeps"
+)
+
+func (a *commands) workersCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:     "workers",
+		Short:   "List the workers that are connected or hold trials",
+		Example: `  swath workers`,
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context(), asJSON) },
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per worker")
+	return cmd
+}
+
+func (a *commands) workers(ctx context.Context, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToChange)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, err := cl.Workers(ctx)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return app.PrintJSONLines(a.App, list, results.FromWorker)
+	}
+	if len(list) == 0 {
+		a.Note("no workers: start one with `swath worker`")
+		return nil
+	}
+	var rows [][]string
+	versions := map[string]bool{}
+	for _, x := range list {
+		if x.Connected {
+			versions[x.Version] = true
+		}
+	}
+	for _, x := range list {
+		version := ""
+		if len(versions) > 1 { // otherwise it says nothing
+			version = x.Version
+		}
+		rows = append(rows, app.Cells(x.Name, x.ID, results.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, console.ByteSize(x.Total.Memory),
+			gpuSummary(x.GPUs), labelLine(x.Labels), version, x.NoTrials))
+	}
+	err = a.PrintTable([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
+	if err != nil {
+		return err
+	}
+	for _, x := range list {
+		if x.GPUNote != "" {
+			fmt.Fprintf(a.Stdout, "%s: %s\n", x.Name, x.GPUNote)
+		}
+		for _, g := range x.GPUs {
+			if g.Busy != "" {
+				fmt.Fprintf(a.Stdout, "%s: GPU %d is left alone: %s\n", x.Name, g.Index, g.Busy)
+			}
+		}
+	}
+	return nil
+}
+
+// gpuSummary describes a worker's devices briefly, as in "8 x NVIDIA H200 (139.8 GiB), 1 left alone".
+func gpuSummary(list []sweeps.GPU) string {
+	if len(list) == 0 {
+		return "-"
+	}
+	var kinds []string
+	count, busy := map[string]int{}, 0
+	for _, g := range list {
+		kind := g.Model
+		if kind == "" {
+			kind = "GPU"
+		}
+		if g.Memory > 0 {
+			kind += " (" + bytesize.Format(g.Memory) + ")"
+		}
+		if count[kind]++; count[kind] == 1 {
+			kinds = append(kinds, kind)
+		}
+		if g.Busy != "" {
+			busy++
+		}
+	}
+	var parts []string
+	for _, kind := range kinds {
+		parts = append(parts, fmt.Sprintf("%d x %s", count[kind], kind))
+	}
+	if busy > 0 {
+		parts = append(parts, fmt.Sprintf("%d left alone", busy))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// labelLine formats labels as name=value. Labels that every worker has, and that the table shows in other columns, are
+// left out.
+func labelLine(labels map[string]string) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		if name != "host" && name != "gpu" || name == "gpu" && !strings.Contains(labels[name], " ") {
+			parts = append(parts, name+"="+labels[name])
+		}
+	}
+	return strings.Join(parts, ",")
+}
+
+func (a *commands) drainCommand() *cobra.Command {
+	var undo bool
+	cmd := &cobra.Command{
+		Use:   "drain WORKER",
+		Short: "Give a worker no more trials; its running trials go on",
+		Long: `Drain gives a worker no more trials; its running trials go on. Use it before the machine is needed for
+something else. The coordinator drains a worker by itself if trial after trial fails on it while
+others finish elsewhere. --undo gives the worker trials again.`,
+		Example: `  swath drain gpu-box-3
+  swath drain gpu-box-3 --undo`,
+		Args: app.ExactArgs(1, "one worker, by name or id"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
+			if err != nil {
+				return err
+			}
+			defer cl.Close()
+			w, err := cl.Admit(cmd.Context(), args[0], undo)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(a.Stdout, "worker %s is %s: %s running\n", w.Name, results.FromWorker(w).State, console.TrialCount(int64(w.Running)))
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&undo, "undo", false, "give it trials again")
+	return cmd
+}

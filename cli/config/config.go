@@ -1,0 +1,472 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/pflag"
+	"github.com/spf13/viper"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/coordinator"
+	"swath/coordinator/notify"
+	"swath/internal/bytesize"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// Config is the configuration of a verb. Flags override the environment, the environment overrides the settings file,
+// and the file overrides the defaults.
+type Config struct {
+	home.Route // the home, and the coordinator that the user named
+
+	Data        string   // the folder of data sets; may be empty
+	Join        string   // HOST:PORT/TOKEN with which a worker joins
+	Listen      string   // HOST:PORT that the coordinator listens on
+	Slots       int      // of a worker
+	SlotsGiven  bool     // the number of slots was set, not guessed
+	CPUs        float64  // of a worker; 0 for what the machine has
+	Memory      int64    // of a worker, in bytes; 0 for what the machine has
+	GPUs        string   // of a worker: all, none, a number, or device=…
+	Labels      []string // of a worker, NAME=VALUE each
+	Name        string   // of a worker, or the new name of a sweep
+	WorkDir     string   // of a worker's trials, if the submitter's directory does not exist there
+	Lease       time.Duration
+	Grace       time.Duration
+	DiskReserve reserve       // of the home's disk
+	DiskWait    time.Duration // how long a run waits for room on a full disk
+	Verbose     bool
+
+	Channels map[string]notify.Channel // of a coordinator, for news of sweeps, by name
+
+	Quotas           map[string]sweeps.Quota // of a coordinator, for what people may use, by name
+	Doubts           []string                // about settings that are probably not meant as they are
+	SharedPriorities bool                    // of a coordinator: see dispatch.Config
+
+	HTTP string // HOST:PORT of the dashboard, or off; empty for the default
+
+	TimeLeft time.Duration // until a worker's machine is taken away; 0 if that is not known
+	Address  string        // by which other machines reach this worker's trials; empty to find it out
+	IdleExit time.Duration // how long a worker may have no trial before it exits; 0 for no limit
+
+	BackupTo    string        // folder for a coordinator's regular backups; empty for none
+	BackupEvery time.Duration // between two of them; 0 for the default
+
+	DataQuota       int64         // bytes of all copies of data on a worker's machine; 0 for the default
+	CheckpointEvery time.Duration // the least time between two uploads of a trial's checkpoint
+	CheckpointQuota int64         // bytes of all checkpoints of a coordinator; 0 for the default
+	LogQuota        int64         // bytes of the output of all trials of a coordinator; 0 for the default
+	ArtifactQuota   int64         // bytes of all artifacts of a coordinator; negative for the default
+}
+
+// Settings are the keys of the settings file, which are names of flags. The environment variable of a key is the key in
+// capitals after SWATH_.
+var Settings = []string{"home", "data", "coordinator", "proxy", "join", "listen", "slots", "cpus", "memory", "gpus", "label", "name", "address", "workdir", "lease", "grace", "verbose", "checkpoint-every", "checkpoint-quota", "artifact-quota", "log-quota", "data-quota", "disk-reserve", "disk-wait", "idle-exit", "time-left", "http", "channel", "quota", "shared-priorities", "backup-to", "backup-every"}
+
+// NotFromEnvironment are keys without an environment variable. Their variables would collide with those that trainers
+// get, or make no sense for a whole shell.
+var NotFromEnvironment = []string{"name", "cpus", "memory"}
+
+func AddGlobalFlags(f *pflag.FlagSet) {
+	f.String("home", "", "folder in which swath keeps sweeps, results and logs (SWATH_HOME; default ~/.swath)")
+	f.String("data", "", "folder of data sets (SWATH_DATA; default HOME/data)")
+	f.String("coordinator", "", "address HOST:PORT of the coordinator (SWATH_COORDINATOR; default the coordinator on this home, else that of the last swath login, else "+home.DefaultAddress+")")
+	f.Bool("proxy", false, "reach the coordinator through the proxy that HTTPS_PROXY names (SWATH_PROXY)")
+	f.String("config", "", "settings file (default swath.yaml in the working directory, if there is one)")
+	f.BoolP("verbose", "v", false, "print more log messages")
+}
+
+func AddServerFlags(f *pflag.FlagSet) {
+	f.Duration("lease", coordinator.DefaultDispatch().Lease, "how long a worker may be silent before its trials go to others")
+	AddChannelFlag(f)
+	f.StringArray("quota", nil, "what a person may use, as PERSON=slots=16,gpus=2,gpu-hours=500; the name everybody stands for each other person; may be repeated")
+	f.Bool("shared-priorities", false, "let the priorities of sweeps count among all people, not only among the sweeps of each person")
+	f.String("checkpoint-quota", "", "space for checkpoints, such as 20GiB (default a tenth of the disk, 50GiB at most)")
+	f.String("log-quota", "", "space for the output of trials, such as 20GiB; beyond it, long output of earlier trials that finished loses its middle (default a quarter of the disk)")
+	f.String("artifact-quota", "", "space for the trials' artifacts, such as 20GiB, or 0 to leave them on the workers (default a twentieth of the disk, 10GiB at most)")
+}
+
+func AddWorkerFlags(f *pflag.FlagSet) {
+	f.Int("slots", DefaultSlots(), "trials to run at a time; without this flag at least one for each GPU")
+	f.String("cpus", "", "cores to offer (default all that this process may use)")
+	f.String("memory", "", "memory to offer, such as 64GiB (default all that this process may use)")
+	f.String("gpus", "all", "GPUs to offer: all, none, a number of GPUs, or device=0,2 with indices or UUIDs")
+	f.StringArray("label", nil, "label NAME=VALUE that sweeps may ask for with requires; may be repeated")
+	f.Duration("grace", 10*time.Second, "time between SIGTERM and SIGKILL when a trial is stopped")
+	f.Duration("checkpoint-every", 10*time.Second, "least time between two uploads of a trial's checkpoint to the coordinator")
+	f.String("address", "", "host name or IP address by which other machines reach this one, for trials on several machines (default that of the connection to the coordinator)")
+	f.String("data-quota", "", "space for copies of sweeps' data, such as 200GiB; data that was not used for the longest time is removed first (default half of the disk)")
+	f.String("workdir", "", "working directory of trials whose submitter's directory is not on this machine (default the current one)")
+}
+
+func AddDiskFlags(f *pflag.FlagSet) {
+	f.String("disk-reserve", "", "start nothing new while the home's disk has less free space than this: 2GiB, 5%, or 0 (default 1% of the disk, 500MiB at most)")
+}
+
+// DefaultSlots is a guess for machines without a GPU: a few trials side by side, each with
+// its share of the cores.
+func DefaultSlots() int {
+	cpus, _ := machineCapacity()
+	return SlotsOf(cpus)
+}
+
+func SlotsOf(cpus float64) int { return max(1, min(4, int(cpus))) }
+
+// ReadConfig reads the configuration. It is the only use of viper.
+func ReadConfig(flags *pflag.FlagSet) (Config, error) {
+	v := viper.NewWithOptions(viper.WithDecoderRegistry(asWritten{}))
+	v.SetConfigType("yaml")
+	for _, key := range Settings {
+		if f := flags.Lookup(key); f != nil {
+			if err := v.BindPFlag(key, f); err != nil {
+				return Config{}, fmt.Errorf("read the flag --%s: %w", f.Name, err)
+			}
+		}
+		if !slices.Contains(NotFromEnvironment, key) {
+			if err := v.BindEnv(key, EnvName(key)); err != nil {
+				return Config{}, fmt.Errorf("read the environment: %w", err)
+			}
+		}
+	}
+	if err := readSettingsFile(v, flags); err != nil {
+		return Config{}, err
+	}
+	r := &settingsReader{v: v, flags: flags}
+	cfg := Config{
+		Route: home.Route{
+			Home: r.text("home"), Coordinator: r.text("coordinator"), Proxy: r.yes("proxy"),
+			HomeFirst: flags.Changed("home") && !flags.Changed("coordinator"),
+		},
+		Data: r.text("data"), Join: r.text("join"),
+		Listen: r.text("listen"), Slots: r.whole("slots"), CPUs: r.cores("cpus"), Memory: r.bytes("memory"), GPUs: r.text("gpus"), Labels: r.list("label"), Name: r.text("name"), WorkDir: r.text("workdir"),
+		Lease: r.duration("lease"), Grace: r.duration("grace"), Verbose: r.yes("verbose"),
+		CheckpointEvery: r.duration("checkpoint-every"), CheckpointQuota: r.bytes("checkpoint-quota"),
+		DataQuota: r.bytes("data-quota"),
+		BackupTo:  r.text("backup-to"), BackupEvery: r.duration("backup-every"),
+		ArtifactQuota: -1, LogQuota: r.bytes("log-quota"),
+		DiskReserve: defaultReserve, DiskWait: r.duration("disk-wait"), IdleExit: r.duration("idle-exit"), Address: r.text("address"), TimeLeft: r.duration("time-left"), HTTP: r.text("http"),
+		Channels: r.channels(), Quotas: r.quotas(), SharedPriorities: r.yes("shared-priorities"),
+	}
+	if r.text("artifact-quota") != "" {
+		cfg.ArtifactQuota = r.bytes("artifact-quota")
+	}
+	if r.text("disk-reserve") != "" {
+		cfg.DiskReserve = convert(r, "disk-reserve", "an amount such as 2GiB, a part of the disk such as 5%, or 0", parseReserve)
+	}
+	if r.err != nil {
+		return Config{}, r.err
+	}
+	cfg.Doubts = r.doubts
+	cfg.SlotsGiven = r.given("slots")
+	return cfg.complete(flags)
+}
+
+// settingsReader reads and checks values from any source. err is the first mistake.
+type settingsReader struct {
+	v     *viper.Viper
+	flags *pflag.FlagSet
+	err   error
+	// doubts are about settings that are probably not meant as they are.
+	doubts []string
+}
+
+// text returns the value of a key as it was written; empty if it is not set.
+func (r *settingsReader) text(key string) string {
+	switch x := r.v.Get(key).(type) {
+	case nil:
+		return ""
+	case map[string]any, []any:
+		r.bad(key, "a single value")
+		return ""
+	default:
+		return fmt.Sprint(x)
+	}
+}
+
+// given reports whether a flag, the environment or the settings file sets the key.
+func (r *settingsReader) given(key string) bool {
+	f := r.flags.Lookup(key)
+	return f != nil && f.Changed || os.Getenv(EnvName(key)) != "" || r.v.InConfig(key)
+}
+
+// list returns the values of a key. A flag may be repeated, a file has a list or a mapping, and the environment has
+// words.
+func (r *settingsReader) list(key string) (list []string) {
+	list = r.pairs(key)
+	for _, l := range list {
+		if name, _, ok := strings.Cut(l, "="); !ok || !isLabel(name) {
+			r.bad(key, "NAME=VALUE, with a name of letters, digits and underscores")
+			return nil
+		}
+	}
+	return list
+}
+
+// channels returns the channels for news, by name.
+func (r *settingsReader) channels() map[string]notify.Channel {
+	channels := map[string]notify.Channel{}
+	for _, l := range r.pairs("channel") {
+		name, target, ok := strings.Cut(l, "=")
+		if !ok || name == "" {
+			r.bad("channel", "NAME=TARGET, where the target is the URL of a web hook or a shell command")
+			return nil
+		}
+		c, err := notify.ParseChannel(target)
+		if err != nil && r.err == nil {
+			r.err = fmt.Errorf("channel %s: %w", name, err) // without the target, which may be a secret
+		}
+		channels[name] = c
+	}
+	return channels
+}
+
+// limits returns what people may use, by name.
+func (r *settingsReader) quotas() map[string]sweeps.Quota {
+	limits := map[string]sweeps.Quota{}
+	for _, l := range r.pairs("quota") {
+		name, text, _ := strings.Cut(l, "=")
+		q, err := sweeps.ParseQuota(text)
+		if name == "" || err != nil {
+			r.bad("quota", "PERSON=LIMITS, with limits such as slots=16,gpus=2,gpu-hours=500")
+			return nil
+		}
+		limits[name] = q
+	}
+	return limits
+}
+
+// pairs returns the values of a key that has several, as NAME=VALUE.
+func (r *settingsReader) pairs(key string) (list []string) {
+	switch x := r.v.Get(key).(type) {
+	case nil:
+	case []any:
+		for _, v := range x {
+			list = append(list, fmt.Sprint(v))
+		}
+	case []string:
+		list = x
+	case string:
+		list = strings.Fields(x)
+	default:
+		r.bad(key, "a list of NAME=VALUE")
+	}
+	return list
+}
+
+// isLabel reports whether a label's name works in expressions, as labels.NAME.
+func isLabel(name string) bool {
+	for i, c := range name {
+		if c != '_' && !unicode.IsLetter(c) && (i == 0 || !unicode.IsDigit(c)) {
+			return false
+		}
+	}
+	return name != ""
+}
+
+func (r *settingsReader) whole(key string) int {
+	return convert(r, key, "a whole number", strconv.Atoi)
+}
+
+func (r *settingsReader) duration(key string) time.Duration {
+	return convert(r, key, "a length of time such as 30s or 5m", time.ParseDuration)
+}
+
+func (r *settingsReader) bytes(key string) int64 {
+	n := convert(r, key, "an amount such as 20GiB or 500MB", bytesize.Parse)
+	if n > 0 && n < 1<<20 {
+		r.doubts = append(r.doubts, fmt.Sprintf("warning: %s: %s is less than 1MiB: write the unit, as in %[2]sGiB", key, r.text(key)))
+	}
+	return n
+}
+
+func (r *settingsReader) cores(key string) float64 {
+	const want = "a number of cores above 0, such as 16 or 2.5"
+	n := convert(r, key, want, func(text string) (float64, error) { return strconv.ParseFloat(text, 64) })
+	if r.text(key) != "" && !(n > 0 && n <= 1<<20) {
+		r.bad(key, want)
+	}
+	return n
+}
+
+func (r *settingsReader) yes(key string) bool {
+	return convert(r, key, "true or false", strconv.ParseBool)
+}
+
+func convert[T any](r *settingsReader, key, want string, parse func(string) (T, error)) T {
+	var none T
+	text := r.text(key)
+	if text == "" {
+		return none
+	}
+	x, err := parse(text)
+	if err != nil {
+		r.bad(key, want)
+		return none
+	}
+	return x
+}
+
+// bad records a mistake in a value, with the flag, variable or file that set it.
+func (r *settingsReader) bad(key, want string) {
+	if r.err != nil {
+		return
+	}
+	env := EnvName(key)
+	switch f := r.flags.Lookup(key); {
+	case f != nil && f.Changed:
+		r.err = fmt.Errorf("--%s %s: want %s", f.Name, f.Value, want)
+	case os.Getenv(env) != "" && !slices.Contains(NotFromEnvironment, key):
+		r.err = fmt.Errorf("environment variable %s=%s: want %s", env, os.Getenv(env), want)
+	default:
+		r.err = fmt.Errorf("settings file %s: %s: want %s, not %v", r.v.ConfigFileUsed(), key, want, r.v.Get(key))
+	}
+}
+
+// asWritten decodes a settings file for viper. It keeps each value as the text that the user wrote.
+type asWritten struct{}
+
+// Decoder returns the decoder of every format: there is one.
+func (asWritten) Decoder(string) (viper.Decoder, error) { return asWritten{}, nil }
+
+// Decode adds the file's settings to v. A mapping becomes a list of NAME=VALUE, for viper changes the case of keys.
+func (asWritten) Decode(source []byte, v map[string]any) error {
+	texts, err := spec.Texts(source)
+	for key, x := range texts {
+		if m, ok := x.(map[string]any); ok {
+			var list []any
+			for _, name := range slices.Sorted(maps.Keys(m)) {
+				list = append(list, fmt.Sprintf("%s=%v", name, m[name]))
+			}
+			x = list
+		}
+		v[key] = x
+	}
+	var at *spec.FileError
+	if errors.As(err, &at) {
+		return fmt.Errorf("line %d: %s", at.Line, at.Message)
+	}
+	return err
+}
+
+// IsSettings reports whether a file has settings and nothing else. A name alone does not count, because sweeps have a
+// name, too.
+func IsSettings(source []byte) bool {
+	texts, err := spec.Texts(source)
+	delete(texts, "name")
+	for key := range texts {
+		if !slices.Contains(Settings, key) {
+			return false
+		}
+	}
+	return err == nil && len(texts) > 0
+}
+
+func EnvName(key string) string { return "SWATH_" + strings.ToUpper(strings.ReplaceAll(key, "-", "_")) }
+
+func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
+	file, err := flags.GetString("config")
+	if err != nil {
+		return err
+	}
+	named := file != ""
+	if !named {
+		file = "swath.yaml"
+	}
+	v.SetConfigFile(file)
+	err = v.ReadInConfig()
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && !named:
+		return nil
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("settings file %s: no such file", file)
+	case err != nil:
+		var parse viper.ConfigParseError
+		if errors.As(err, &parse) {
+			err = parse.Unwrap()
+		}
+		return fmt.Errorf("settings file %s: want YAML with a line `key: value` for each setting: %s", file, strings.Join(strings.Fields(console.WithoutPath(err).Error()), " "))
+	}
+	if v.InConfig("method") || v.InConfig("parameters") {
+		if named {
+			return fmt.Errorf("settings file %s: it is a sweep file: run it with `swath run %s`, without --config", file, file)
+		}
+		return v.ReadConfig(strings.NewReader("")) // a sweep file may be named swath.yaml, too: it is no settings file
+	}
+	for _, key := range v.AllKeys() {
+		if v.InConfig(key) && !slices.Contains(Settings, key) {
+			return fmt.Errorf("settings file %s: unknown key %q: known are %s", file, key, strings.Join(Settings, ", "))
+		}
+	}
+	return nil
+}
+
+// complete sets the defaults that depend on the system or on other settings, and checks the values.
+func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
+	if c.Home == "" {
+		user, err := os.UserHomeDir()
+		if err != nil {
+			return c, fmt.Errorf("there is no home directory (%w): choose a folder for the files of swath with --home DIR", err)
+		}
+		c.Home = filepath.Join(user, ".swath")
+	}
+	var err error
+	if c.Home, err = absolute(c.Home); err != nil {
+		return c, fmt.Errorf("home %s: %w", c.Home, err)
+	}
+	if c.Data == "" {
+		c.Data = filepath.Join(c.Home, "data")
+	} else if c.Data, err = absolute(c.Data); err != nil {
+		return c, fmt.Errorf("data folder %s: %w", c.Data, err)
+	}
+	if flags.Lookup("slots") != nil && c.Slots < 1 {
+		return c, fmt.Errorf("--slots %d: a worker needs at least one slot", c.Slots)
+	}
+	if flags.Lookup("lease") != nil && c.Lease < time.Second {
+		return c, fmt.Errorf("--lease %s: want at least 1s", c.Lease)
+	}
+	if flags.Lookup("checkpoint-every") != nil && c.CheckpointEvery <= 0 {
+		return c, fmt.Errorf("--checkpoint-every %s: want more than 0", c.CheckpointEvery)
+	}
+	if c.IdleExit < 0 {
+		return c, fmt.Errorf("--idle-exit %s: want a time such as 10m, or 0 for never", c.IdleExit)
+	}
+	if c.Grace < 0 {
+		return c, fmt.Errorf("--grace %s: want 0 or more", c.Grace)
+	}
+	if c.WorkDir == "" {
+		c.WorkDir, err = os.Getwd()
+	} else {
+		c.WorkDir, err = absolute(c.WorkDir)
+	}
+	if err != nil {
+		return c, fmt.Errorf("working directory: %w", err)
+	}
+	return c, nil
+}
+
+// absolute makes a path absolute. It also expands ~, because no shell does that for settings files and environment
+// variables.
+func absolute(path string) (string, error) {
+	if rest, ok := strings.CutPrefix(path, "~/"); ok || path == "~" {
+		user, err := os.UserHomeDir()
+		if err != nil {
+			return path, err
+		}
+		path = filepath.Join(user, strings.TrimPrefix(rest, "~"))
+	}
+	return filepath.Abs(path)
+}
+
+func AddChannelFlag(f *pflag.FlagSet) {
+	f.StringArray("channel", nil, "channel NAME=TARGET for news of sweeps: the URL of a web hook, or a shell command; may be repeated")
+}

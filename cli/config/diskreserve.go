@@ -1,0 +1,45 @@
+package config
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"swath/internal/bytesize"
+)
+
+// reserve is how much of a disk stays free. Below the reserve nothing new begins, so that running trials have enough
+// space to end.
+type reserve struct {
+	bytes   int64
+	percent float64 // of the disk
+	least   bool    // the lesser of the two counts; otherwise their sum, of which one is 0
+}
+
+// defaultReserve is a small part of a small disk, and a fixed amount of a large one.
+var defaultReserve = reserve{bytes: 500 << 20, percent: 1, least: true}
+
+// parseReserve reads an amount (2GiB), a part of the disk (5%), or 0 for none.
+func parseReserve(text string) (reserve, error) {
+	if number, is := strings.CutSuffix(text, "%"); is {
+		p, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+		if err != nil || !(p >= 0 && p < 100) {
+			return reserve{}, fmt.Errorf("%q is no part of a disk", text)
+		}
+		return reserve{percent: p}, nil
+	}
+	n, err := bytesize.Parse(text)
+	if err != nil {
+		return reserve{}, err
+	}
+	return reserve{bytes: n}, nil
+}
+
+// Of is the reserve of a disk of that size, in bytes.
+func (r reserve) Of(total int64) int64 {
+	part := int64(r.percent / 100 * float64(total))
+	if r.least {
+		return min(r.bytes, part)
+	}
+	return r.bytes + part
+}

@@ -1,0 +1,67 @@
+package console
+
+import (
+	"fmt"
+	"io"
+	"time"
+)
+
+// download shows the progress of a download: a bar on a terminal, lines in a log.
+type download struct {
+	out     io.Writer
+	name    string
+	live    bool
+	began   time.Time
+	printed time.Time
+	Start   int64
+	drawn   bool
+}
+
+func NewDownload(out io.Writer, name string) *download {
+	_, live := TerminalWidth(out)
+	return &download{out: out, name: name, live: live, began: Now(), Start: -1}
+}
+
+func (d *download) Update(done, total int64) {
+	if d.Start < 0 {
+		d.Start = done
+	}
+	at := Now()
+	interval := LogInterval
+	if d.live {
+		interval = 100 * time.Millisecond
+	}
+	if at.Sub(d.printed) < interval && done != total {
+		return
+	}
+	d.printed = at
+	line := fmt.Sprintf("%s: %s", d.name, ByteSize(done))
+	if total > 0 {
+		line = fmt.Sprintf("%s: %3.0f%% of %s", d.name, 100*float64(done)/float64(total), ByteSize(total))
+	}
+	if s := at.Sub(d.began).Seconds(); s > 0 && done > d.Start {
+		speed := float64(done-d.Start) / s
+		line += fmt.Sprintf(", %s/s", ByteSize(int64(speed)))
+		if done < total {
+			line += fmt.Sprintf(", %s left", Duration(time.Duration(float64(total-done)/speed*float64(time.Second))))
+		}
+	}
+	if d.live {
+		fmt.Fprintf(d.out, "\r\x1b[K%s", line)
+		d.drawn = true
+		return
+	}
+	fmt.Fprintln(d.out, line)
+}
+
+func (d *download) End() {
+	if d.drawn {
+		fmt.Fprintln(d.out)
+	}
+}
+
+// Now is the clock of the command line.
+func Now() time.Time { return time.Now() }
+
+// LogInterval is the time between two lines of a log.
+const LogInterval = 10 * time.Second

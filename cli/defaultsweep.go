@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// readers are the verbs that only read a sweep.
+var readers = []string{"results", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
+
+// defaultSweepArg lets a verb that only reads a sweep do without its name: then it is the last sweep that was run in this folder.
+func (a *invocation) defaultSweepArg(verb *cobra.Command) {
+	if !slices.Contains(readers, verb.Name()) {
+		return
+	}
+	verb.Long = cmp.Or(verb.Long, verb.Short+".") + "\n\nWithout a name, it is the last sweep of this folder, here or at the coordinator of the last login."
+	check, run := verb.Args, verb.RunE
+	verb.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return nil
+		}
+		return check(cmd, args)
+	}
+	verb.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 && check(cmd, args) != nil { // else the verb has a flag that names sweeps
+			name, err := a.lastHere(cmd.Context())
+			if err != nil {
+				return err
+			}
+			args = []string{name}
+		}
+		return run(cmd, args)
+	}
+}
+
+// subjectIn returns the sweep or trial that a command line names first; empty if it names none.
+func subjectIn(cmd *cobra.Command, args []string) string {
+	_, usage, _ := strings.Cut(cmd.Use, " ")
+	if word := argumentWords.FindString(usage); len(args) > 0 && (word == "SWEEP" || word == "TRIAL") {
+		return args[0]
+	}
+	return ""
+}
+
+// lastHere returns the name of the last sweep that was run in this folder, and says so. After a login, the sweep may be at that
+// coordinator. From then on, the command asks only the place that has the sweep.
+func (a *invocation) lastHere(ctx context.Context) (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	cl, err := a.Config.Connect(ctx, home.ToReadHome)
+	if err != nil {
+		return "", err
+	}
+	defer cl.Close()
+	all, err := cl.Sweeps(ctx)
+	if err != nil {
+		return "", err
+	}
+	last, login, place := lastOf(all, dir, ""), a.Config.Login(), ""
+	atLogin := login != "" && cl.Addr == login
+	if !atLogin {
+		lab, err := a.Config.AtLogin(ctx, home.ShortWait)
+		if err != nil {
+			a.Note("%s", console.OneLine(err))
+		}
+		if lab != nil {
+			defer lab.Close()
+			there, err := lab.Sweeps(ctx)
+			if err != nil {
+				return "", err
+			}
+			place = ", in the home " + a.Config.Home
+			if sw := lastOf(there, dir, lab.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
+				last, atLogin, place = sw, true, ", at the coordinator "+login
+			}
+			all = append(all, there...)
+		}
+	}
+	if last != nil {
+		a.Config.Route = a.Config.Only(atLogin)
+		switch { // the other place may have a sweep of this name, too
+		case place != "" && atLogin:
+			a.ConnFlags = " --coordinator " + command.Quoted(login)
+		case place != "":
+			a.ConnFlags = " --home " + command.Quoted(a.Config.Home)
+		}
+		a.Note("%s, the last sweep of this folder%s:", last.Name, place)
+		return last.Name, nil
+	}
+	if len(all) == 0 {
+		return "", fmt.Errorf("%w: no sweep was run yet: `swath run FILE` runs one", sweeps.ErrNotFound)
+	}
+	return "", fmt.Errorf("%w: no sweep was run in %s. The last one is %s, of %s: `swath ls` lists all", sweeps.ErrNotFound, dir, all[0].Name, all[0].WorkDir)
+}
+
+// lastOf returns the last sweep of a folder; nil if there is none. If by is not empty, only that person's sweeps count: others may have a
+// folder of the same name on their machines.
+func lastOf(all []*sweeps.SweepStatus, dir, by string) *sweeps.SweepStatus {
+	for _, sw := range all { // the latest first
+		if (by == "" || sw.By == "" || sw.By == by) && sweepfile.SameDirectory(sw.WorkDir, dir) {
+			return sw
+		}
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package localrun
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// PrintEdit prints the changes of a file, in the format of diff, and their effects.
+func (a *Runner) PrintEdit(to io.Writer, differences []spec.Difference, effects []string) {
+	line := func(sign, key, value string) {
+		if value != "" {
+			fmt.Fprintln(to, tabular.Clean(sign+" "+key+": "+value))
+		}
+	}
+	for _, d := range differences {
+		line("-", d.Key, d.Before)
+		line("+", d.Key, d.After)
+	}
+	if len(effects) > 0 {
+		fmt.Fprintln(to, a.WithConnFlags(console.Sanitize(strings.Join(effects, "\n"))))
+	}
+}
+
+// renew gives a sweep that goes on the user's version of its file.
+func (a *Runner) renew(ctx context.Context, cl *home.Client, f *sweepfile.SweepFile, t RunTarget) error {
+	if len(t.change.Keys) == 0 {
+		return nil
+	}
+	_, effects, err := cl.Edit(ctx, string(t.Id), sweeps.Edit{Source: f.Source, File: f.Path, Of: t.version, Resumes: true})
+	if err != nil {
+		return err
+	}
+	a.Note("%s: the file's changes to %s apply from now on", t.Name, strings.Join(t.change.Keys, ", "))
+	a.PrintEdit(a.Stderr, spec.Differences(t.source, f.Source), effects)
+	return nil
+}

@@ -1,0 +1,78 @@
+package localrun
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/sweeps"
+	"swath/worker"
+)
+
+// ErrGaveUp says that a run ended before its sweep, because the disk is full, or the machine is taken away. The user has been told, so the
+// error is not printed.
+var ErrGaveUp = errors.New("the run cannot go on here")
+
+// watchMachine watches the disk during a run of a coordinator in this process. It tells the user when the disk stops the
+// run, and when there is space again. If nothing progresses for DiskWait, it cancels the context that it returned. It also does that if the
+// machine is taken away too soon for another trial. done ends the watch, and returns ErrGaveUp in these cases. The run also ends, with
+// another error, if another machine took the home.
+func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep RunTarget, agent *worker.Agent) (watched context.Context, done func() error) {
+	watched, cancel := context.WithCancelCause(ctx)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		tick := time.NewTicker(time.Second)
+		defer tick.Stop()
+		said := ""
+		var stuckSince time.Time
+		for {
+			select {
+			case <-watched.Done():
+				return
+			case <-s.Lost():
+				cancel(s.LostError())
+				return
+			case <-tick.C:
+			}
+			if why := agent.TooLate(); why != "" {
+				if sw, err := s.Coordinator.Record(sweep.Id); err == nil && sw.State == sweeps.SweepRunning {
+					a.Note("the run ends, because %s; the same command goes on with %s", why, sweep.Name)
+					cancel(ErrGaveUp)
+					return
+				}
+			}
+			what, stuck := s.Coordinator.HealthProblem()
+			switch {
+			case what != "" && said == "":
+				a.Note("waiting: %s (the sweep goes on when there is room)", console.OneLine(errors.New(what)))
+			case what == "" && said != "":
+				a.Note("there is room again: going on")
+			}
+			said = what
+			if !stuck {
+				stuckSince = time.Time{}
+				continue
+			}
+			if stuckSince.IsZero() {
+				stuckSince = time.Now()
+			}
+			if a.Config.DiskWait > 0 && time.Since(stuckSince) >= a.Config.DiskWait {
+				a.Note("swath: giving up after %s: %s; nothing that was recorded is lost: free some space, and the same command goes on with %s",
+					a.Config.DiskWait, console.OneLine(errors.New(what)), sweep.Name)
+				cancel(ErrGaveUp)
+				return
+			}
+		}
+	}()
+	return watched, func() error {
+		cancel(nil)
+		<-ended
+		if cause := context.Cause(watched); errors.Is(cause, ErrGaveUp) || errors.Is(cause, sweeps.ErrConflict) {
+			return cause
+		}
+		return nil
+	}
+}

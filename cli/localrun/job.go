@@ -1,0 +1,390 @@
+package localrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"swath/cli/app"
+	"swath/cli/config"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/progress"
+	"swath/cli/server"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+	"swath/worker"
+)
+
+// Job is a sweep of the home that is worked on to its end.
+type Job struct {
+	File *sweepfile.SweepFile
+	// Choose finds the sweep, or decides on a new one. There is no client if the home does not exist.
+	Choose func(context.Context, *home.Client) (RunTarget, error)
+	// Begin submits the sweep, or makes trials of it run again. gpus says which GPUs trials see if the sweep file does
+	// not. begin reports whether there are trials to wait for.
+	Begin  func(ctx context.Context, cl *home.Client, t RunTarget, gpus string) (bool, error)
+	AsJSON bool
+	target *RunTarget // set once the job has begun
+	page   string     // for programs, the address of the sweep's page
+}
+
+// AddFlags are the flags of verbs that may run trials on this machine.
+func (a *Runner) AddFlags(f *pflag.FlagSet) {
+	config.AddChannelFlag(f)
+	config.AddWorkerFlags(f)
+	config.AddDiskFlags(f)
+	server.AddDashboardFlag(f)
+	a.host.AddInsecureFlag(f)
+	f.Duration("disk-wait", 5*time.Minute, "how long to wait for free space when a full disk stops all trials")
+}
+
+// RunJob gives the job to the coordinator that runs on the home. If none runs, this process is the coordinator, with a
+// worker. If the other coordinator ends before the job, this process takes over.
+func (a *Runner) RunJob(ctx context.Context, j *Job) error {
+	defer console.SurviveBrokenPipe()()
+	for began := time.Now(); ; {
+		cl, err := a.running(ctx, j)
+		if err != nil {
+			return err
+		}
+		if cl == nil {
+			if err = a.serveJob(ctx, j); !errors.Is(err, errTaken) {
+				return err
+			}
+			continue
+		}
+		err = a.joinJob(ctx, cl, j)
+		cl.Close()
+		if ctx.Err() != nil || !errors.Is(err, sweeps.ErrUnavailable) && !errors.Is(err, progress.ErrStopped) {
+			return err
+		}
+		if j.target == nil { // the coordinator may be about to end, and has not got the job
+			if time.Since(began) > 5*time.Second {
+				return err
+			}
+			continue
+		}
+		a.Note("the swath process that worked on %s has ended: going on with it here", j.target.Name)
+	}
+}
+
+// errTaken says that another process locked the home first.
+var errTaken = errors.New("another swath process took the home")
+
+// running returns a client of the coordinator that runs on the home; nil if none runs. If the job has begun on a
+// coordinator that is ending, running waits until it has ended.
+func (a *Runner) running(ctx context.Context, j *Job) (*home.Client, error) {
+	for until := time.Now().Add(time.Minute); ; {
+		cl, err := a.Config.OnHome(ctx, home.ToChange)
+		if j.target == nil || !errors.Is(err, sweeps.ErrUnavailable) || time.Now().After(until) {
+			return cl, err
+		}
+	}
+}
+
+// joinJob gives the job to a coordinator that runs on the home already.
+func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
+	if err := a.hasWorker(ctx, cl); err != nil {
+		return err
+	}
+	if j.target == nil {
+		t, err := j.Choose(ctx, cl)
+		if err != nil {
+			return err
+		}
+		a.Note("another swath process works on this home: it runs %s, too, in its slots", t.Name)
+		if a.Config.GPUs != "" && a.Config.GPUs != "all" {
+			a.Note("warning: --gpus %s has no effect, because the other process decides which GPUs trials use\n"+
+				"hint: use a separate --home, or set resources: {gpus: 0} in the sweep file to use no GPU", a.Config.GPUs)
+		}
+		if err := a.renew(ctx, cl, j.File, t); err != nil {
+			return err
+		}
+		if err := worker.SaveEnviron(a.Config.Home, t.Id); err != nil {
+			return fmt.Errorf("note the environment of %s: %w", t.Name, err)
+		}
+		goesOn, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
+		j.target = &t
+		if err != nil || !goesOn {
+			return err
+		}
+	} else if _, err := cl.Resume(ctx, string(j.target.Id)); err != nil { // the other process left it alone so far
+		return err
+	}
+	if _, err := a.machineFor(ctx, j); err == nil { // else the other process has to stay
+		if f, err := worker.StandBy(a.Config.Home, j.target.Id); err == nil {
+			defer func() { _ = f.Close() }() // nothing was written
+		}
+	}
+	err := a.finish(ctx, cl, j)
+	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
+		worker.ForgetEnviron(a.Config.Home, j.target.Id)
+	}
+	return err
+}
+
+// hasWorker waits a few seconds until the coordinator has a worker: it may have just started. Without a worker the job
+// would never run.
+func (a *Runner) hasWorker(ctx context.Context, cl *home.Client) error {
+	for until := time.Now().Add(5 * time.Second); ; {
+		workers, err := cl.Workers(ctx)
+		if err != nil || slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return w.Connected }) {
+			return err
+		}
+		if time.Now().After(until) {
+			return home.InUseError(a.Config.Home)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// machineFor returns this machine, if it can run the job's trials.
+func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error) {
+	m, err := a.host.ThisMachine(ctx)
+	if err != nil {
+		return m, err
+	}
+	if !a.Config.SlotsGiven {
+		a.Config.Slots = max(a.Config.Slots, m.SlotsToFillGPUs(j.File.Spec.Resources))
+	}
+	return m, m.CheckFits(j.File, a.Config.Slots)
+}
+
+// serveJob works on the job with a coordinator and a worker in this process. It also waits for the other sweeps that
+// are submitted to this coordinator meanwhile. If only the sweep of another run is left, that run takes over.
+func (a *Runner) serveJob(ctx context.Context, j *Job) error {
+	m, err := a.machineFor(ctx, j)
+	if err != nil {
+		return err
+	}
+	target, begun := j.target, j.target != nil
+	if !begun {
+		t, err := a.chooseAlone(ctx, j)
+		if err != nil {
+			return err
+		}
+		target = &t
+	}
+	began := time.Now()
+	a.Config.Lease = server.DefaultLease
+	log := a.Logger(a.Stderr, slog.LevelWarn)
+	s, page, err := a.host.Serve("127.0.0.1:0", false, log, func(sw *sweeps.Sweep) bool { return sw.ID != target.Id && sw.Created.Before(began) })
+	if errors.Is(err, sweeps.ErrConflict) {
+		return errTaken
+	}
+	if err != nil {
+		return err
+	}
+	if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
+		j.page = page.Address(path)
+	} else {
+		page.PrintAddress(path)
+	}
+	cl, err := s.Client()
+	if err != nil {
+		return errors.Join(err, s.Stop())
+	}
+	defer cl.Close()
+	if !begun { // before the worker brings trials back, which would keep the resources from changing
+		err = a.renew(ctx, cl, j.File, *target)
+	}
+	if err != nil {
+		return errors.Join(err, s.Stop())
+	}
+	ready := make(chan struct{})
+	agent, stopWorker, err := a.host.StartWorker(ctx, s, m, log, func(sweeps.WorkerID) { close(ready) })
+	if err != nil {
+		return errors.Join(err, s.Stop())
+	}
+	end := func() error { return errors.Join(stopWorker(), s.Stop()) }
+	ctx, done := a.watchMachine(ctx, s, *target, agent)
+	err = a.noteOthers(ctx, cl, target.Id, ready)
+	goesOn := true
+	switch {
+	case err != nil:
+	case begun:
+		_, err = cl.Resume(ctx, string(target.Id))
+		if errors.Is(err, sweeps.ErrNotFound) { // the other process ended before it recorded the sweep
+			goesOn, err = j.Begin(ctx, cl, *target, m.GpuNote(j.File))
+		}
+	default:
+		goesOn, err = j.Begin(ctx, cl, *target, m.GpuNote(j.File))
+	}
+	if j.target = target; err == nil && goesOn {
+		err = a.finish(ctx, cl, j)
+	}
+	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
+		rest := a.waitForOthers(ctx, cl, s, target.Id, agent)
+		if errors.Is(rest, errHandedOver) {
+			s.Leave()
+			return err // the end of the process frees the home, and leaves the trials running
+		}
+		err = errors.Join(err, rest)
+	}
+	a.noteUnfinished(cl, s, target.Id)
+	if full := done(); full != nil {
+		err = full
+	}
+	return errors.Join(err, end())
+}
+
+// chooseAlone finds the job's sweep in the home's files.
+func (a *Runner) chooseAlone(ctx context.Context, j *Job) (RunTarget, error) {
+	if !home.Exists(a.Config.Home) {
+		return j.Choose(ctx, nil)
+	}
+	cl, err := home.Read(a.Config.Home)
+	if errors.Is(err, sweeps.ErrConflict) {
+		return RunTarget{}, errTaken
+	}
+	if err != nil {
+		return RunTarget{}, err
+	}
+	defer cl.Close()
+	return j.Choose(ctx, cl)
+}
+
+// finish follows the job's sweep to its end.
+func (a *Runner) finish(ctx context.Context, cl *home.Client, j *Job) error {
+	name := j.target.Name
+	err := a.progress.Follow(ctx, cl, string(j.target.Id), j.File, progress.FollowOptions{AsJSON: j.AsJSON, Page: j.page, LeavePaused: true})
+	switch {
+	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
+		return errors.Join(err, a.chooseReading(ctx, cl, j.target.Id, j.File))
+	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
+	case errors.Is(err, app.ErrInterrupted):
+		a.Note("\ninterrupted: what ran is recorded; the same command goes on with %s", name)
+	case console.IsBrokenPipe(err):
+		a.Note("nobody reads the output any more: stopping; the same command goes on with %s", name)
+	}
+	return err
+}
+
+// others returns the sweeps, besides the job's, that the coordinator in this process works on.
+func others(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID) (list []*sweeps.SweepStatus, err error) {
+	all, err := cl.Sweeps(ctx)
+	for _, sw := range all {
+		if sw.ID != id && !sw.State.Terminal() && !s.Coordinator.Dormant(sw.Sweep) {
+			list = append(list, sw)
+		}
+	}
+	return list, err
+}
+
+// errHandedOver says that another process goes on with the sweep that is left.
+var errHandedOver = errors.New("another swath process goes on")
+
+// waitForOthers waits until the sweeps that were submitted to this process are done, or paused.
+func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID, agent *worker.Agent) error {
+	said := map[sweeps.SweepID]bool{}
+	for {
+		list, err := others(ctx, cl, s, id)
+		if ctx.Err() != nil {
+			return app.ErrInterrupted
+		}
+		if len(list) == 1 && agent.HandsOver(list[0].ID) {
+			a.Note("%s goes on in the process that submitted it", list[0].Name)
+			return errHandedOver
+		}
+		list = slices.DeleteFunc(list, func(sw *sweeps.SweepStatus) bool {
+			return sw.State == sweeps.SweepPaused && sw.Counts.Running == 0
+		})
+		if err != nil || len(list) == 0 {
+			return err
+		}
+		for _, sw := range list {
+			if !said[sw.ID] {
+				said[sw.ID] = true
+				a.Note("waiting for %s, which was submitted to this process, too (%s trials ended):  swath status %s", sw.Name, console.EndedOfTotal(sw), sw.Name)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(300 * time.Millisecond):
+		}
+	}
+}
+
+// noteUnfinished lists the unfinished sweeps, besides the job's, that this process worked on.
+func (a *Runner) noteUnfinished(cl *home.Client, s *home.Server, id sweeps.SweepID) {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	list, err := others(ctx, cl, s, id)
+	if err != nil {
+		a.Note("cannot list the other sweeps of this process: %s: see `swath ls`", console.OneLine(err))
+	}
+	for _, sw := range list {
+		a.Note("%s has not ended (%s trials ended): `swath resume %s` goes on with it", sw.Name, console.EndedOfTotal(sw), sw.Name)
+	}
+}
+
+// OnSweep applies ask to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
+// and works on the sweep until it has ended.
+func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
+	cl, err := a.Config.Connect(ctx, home.ToWork, sweep)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	if !cl.Offline {
+		_, err := ask(ctx, cl)
+		return err
+	}
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return err
+	}
+	f, err := sweepfile.ParseRecorded(st)
+	if err != nil {
+		return err
+	}
+	cl.Close()
+	return a.RunJob(ctx, &Job{
+		File: f, AsJSON: asJSON,
+		Choose: func(context.Context, *home.Client) (RunTarget, error) {
+			return RunTarget{Id: st.ID, Name: st.Name, Resumed: true}, nil
+		},
+		Begin: func(ctx context.Context, cl *home.Client, _ RunTarget, _ string) (bool, error) {
+			st, err := ask(ctx, cl)
+			return err == nil && st.State != sweeps.SweepPaused && !st.State.Terminal(), err
+		},
+	})
+}
+
+// noteOthers lists the running trials of other sweeps, whose run was killed. The coordinator knows them once the worker
+// has connected.
+func (a *Runner) noteOthers(ctx context.Context, cl *home.Client, id sweeps.SweepID, ready <-chan struct{}) error {
+	running := func() (list []*sweeps.SweepStatus, err error) {
+		all, err := cl.Sweeps(ctx)
+		for _, sw := range all {
+			if sw.ID != id && sw.Counts.Running > 0 {
+				list = append(list, sw)
+			}
+		}
+		return list, err
+	}
+	list, err := running()
+	if len(list) == 0 {
+		return err
+	}
+	select {
+	case <-ready:
+	case <-ctx.Done():
+	case <-time.After(5 * time.Second): // a slow worker must not delay the run any longer
+	}
+	if list, err = running(); err != nil {
+		return err
+	}
+	for _, sw := range list {
+		a.Note("%s was interrupted, but some of its trials still run (%d), and use slots until they or this run end. To continue the sweep, repeat its command",
+			sw.Name, sw.Counts.Running)
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package localrun
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+
+	"golang.org/x/term"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/progress"
+	"swath/cli/sweepfile"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// chooseReading lets the user press the number of the reading that is the objective, if there is a terminal. The recorded output is then read
+// again, and the sweep file gets the entry.
+func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.SweepFile) error {
+	st, err := cl.Sweep(ctx, string(id))
+	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || !seen || !a.CanAsk() {
+		return err
+	}
+	a.Note("To choose now, press 1 to %d. Any other key leaves it open", len(st.MayBe))
+	in := int(a.Stdin.(*os.File).Fd())
+	before, err := term.MakeRaw(in)
+	if err != nil {
+		return fmt.Errorf("read a key: %w", err)
+	}
+	pressed := make(chan int, 1)
+	go func() {
+		key := []byte{0}
+		_, _ = a.Stdin.Read(key) // without a key, nothing is chosen
+		pressed <- int(key[0]) - '1'
+	}()
+	choice := -1
+	select {
+	case choice = <-pressed:
+	case <-ctx.Done(): // the process ends, and the read with it
+	}
+	_ = term.Restore(in, before) // nothing else can be done
+	if choice < 0 || choice >= len(st.MayBe) || st.MayBe[choice].Read == "" {
+		return nil
+	}
+	return a.record(ctx, cl, st, st.MayBe[choice], f)
+}
+
+// record makes a reading the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
+func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.Reading, f *sweepfile.SweepFile) error {
+	objective := f.Spec.Objective.Name
+	if _, err := cl.Reread(ctx, string(st.ID), []sweeps.MetricRule{choice.Rule(objective)}, true); err != nil {
+		return err
+	}
+	entry := choice.Entry(objective)
+	more := fmt.Appendf(bytes.TrimRight(bytes.Clone(f.Source), "\n"), "\n%s\n", entry)
+	var err error
+	if _, unread := spec.Parse(more, f.Path); unread == nil && len(f.Spec.Metrics) == 0 && f.IsUnchanged() {
+		err = fileio.Replace(f.Path, more)
+		a.Note("%s has the line: %s", f.Describe(), entry)
+	} else {
+		a.Note("add to the sweep file: %s", entry)
+	}
+	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
+	fmt.Fprintf(a.Stdout, "best trial: %s:%s\n", &best, best.Parameters())
+	return err
+}

@@ -1,0 +1,21 @@
+package localrun
+
+import (
+	"swath/cli/app"
+	"swath/cli/progress"
+	"swath/cli/server"
+	"swath/cli/sweepfile"
+)
+
+// Runner runs sweeps on this machine.
+type Runner struct {
+	*app.App
+	files    *sweepfile.Loader
+	host     *server.Host
+	progress *progress.Follower
+}
+
+// NewRunner returns the Runner of an invocation.
+func NewRunner(a *app.App) *Runner {
+	return &Runner{App: a, files: sweepfile.NewLoader(a), host: server.NewHost(a), progress: progress.NewFollower(a)}
+}

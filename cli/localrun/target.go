@@ -1,0 +1,168 @@
+package localrun
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+)
+
+// RunTarget is the sweep that a run works on.
+type RunTarget struct {
+	Id      sweeps.SweepID
+	Name    string
+	Resumed bool
+	ended   bool // it is resumed although it had ended
+	// Of a sweep that is there: its file, the number of the file's version, and what the user's file changes.
+	source  []byte
+	version int
+	change  spec.Change
+}
+
+// ResumeRun lets a sweep go on, and says what is left to do. The failed trials of a sweep that had ended run again, and also those of a
+// sweep that was paused because all its trials failed alike: the user has presumably mended the cause.
+func (a *Runner) ResumeRun(ctx context.Context, cl *home.Client, t RunTarget) error {
+	st, err := cl.Sweep(ctx, string(t.Id))
+	if err != nil {
+		return err
+	}
+	failed, more := st.Counts.Failed, st.Total-st.Counts.Ended()
+	left := "had not ended: going on with it"
+	if t.ended {
+		var parts []string
+		if failed > 0 {
+			parts = append(parts, strings.Replace(console.TrialCount(failed), " ", " failed ", 1))
+		}
+		if more > 0 && !st.State.Terminal() {
+			parts = append(parts, strings.Replace(console.TrialCount(more), " ", " further ", 1))
+		}
+		if left = "goes on: " + strings.Join(parts, ", "); parts == nil {
+			left = "has all trials of this file: none runs again"
+		}
+	}
+	a.Note("%s %s (to start a new sweep instead, choose another name with --name)", t.Name, left)
+	if err := a.files.RenewCode(ctx, cl, st); err != nil {
+		return err
+	}
+	if st.State == sweeps.SweepPaused || t.ended && failed > 0 {
+		if _, _, err := cl.Rerun(ctx, string(t.Id), sweeps.Rerun{Failed: true}); err != nil {
+			return err
+		}
+	} else if st.State.Terminal() {
+		return nil
+	}
+	_, err = cl.Resume(ctx, string(t.Id)) // this also wakes a sweep that the coordinator left alone
+	return err
+}
+
+// ChooseRun decides whether the run goes on with a sweep of this folder, or begins a new one under a free name. The client is nil if there are
+// no sweeps yet.
+func (a *Runner) ChooseRun(ctx context.Context, cl *home.Client, name string, opt RunOptions, f *sweepfile.SweepFile) (RunTarget, error) {
+	var all []*sweeps.SweepStatus
+	if cl != nil {
+		var err error
+		if all, err = cl.Sweeps(ctx); err != nil {
+			return RunTarget{}, err
+		}
+	}
+	var why reason
+	taken := map[string]bool{}
+	for _, sw := range all { // the latest first
+		taken[sw.Name] = true
+		if sw.Name != name && (opt.Named || !sweepfile.IsNumberedName(sw.Name, name) && !sweepfile.IsNumberedName(sw.Name, sweeps.ASCIIName(name))) || why.done {
+			continue
+		}
+		if !f.IsHere(sw.Sweep) {
+			if why.text == "" {
+				why.text = fmt.Sprintf("%s is a sweep of %s", sw.Name, sw.WorkDir)
+			}
+			continue
+		}
+		st, err := cl.Sweep(ctx, string(sw.ID)) // with its file
+		if err != nil {
+			return RunTarget{}, err
+		}
+		t, because, err := resumeTarget(f, st.Sweep, opt)
+		if err != nil || t.Resumed {
+			return t, err
+		}
+		if because.done || why.ways == "" {
+			why = because
+		}
+	}
+	if opt.Named && taken[name] {
+		return RunTarget{}, fmt.Errorf("%w: a sweep named %q is there already: choose another name with --name", sweeps.ErrExists, name)
+	}
+	t := RunTarget{Id: sweepfile.NewSweepID(), Name: name}
+	for n := 2; taken[t.Name]; n++ {
+		t.Name = fmt.Sprintf("%s-%d", name, n)
+	}
+	if why.text != "" {
+		a.Note("%s: starting a new sweep, %s%s", why.text, t.Name, why.ways)
+	}
+	return t, nil
+}
+
+// reason says why a run does not go on with a sweep, and the commands for the other ways. It is done if no earlier sweep can be a better reason.
+type reason struct {
+	text, ways string
+	done       bool
+}
+
+// resumeTarget decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
+func resumeTarget(f *sweepfile.SweepFile, sw *sweeps.Sweep, opt RunOptions) (t RunTarget, why reason, err error) {
+	ended := sw.State.Terminal()
+	before, err := spec.Parse(sw.Source, sw.File)
+	if err != nil && ended {
+		return t, why, nil
+	}
+	if err != nil {
+		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: choose another name with --name: %w", sw.Name, err)
+	}
+	now := f.WithGoalOf(before)
+	t = RunTarget{Id: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
+	state, ways := "has not ended", fmt.Sprintf(". `swath resume %s` resumes the earlier sweep", sw.Name)
+	if ended {
+		state, ways = "has ended", ""
+	}
+	if ended && sw.Counts.Failed > 0 {
+		ways = fmt.Sprintf(". `swath rerun %s --failed` runs only its %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
+	}
+	changed := f.ChangedSince(sw)
+	switch {
+	case t.change.Another != "":
+		if changed == "" && opt.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
+			ways = " (--reuse reuses the results of trials that both sweeps have)" + ways
+		}
+		if changed == "" && t.change.Impossible == nil && f.Path != "-" {
+			ways += fmt.Sprintf(". `swath edit %s %s` adds the new points to it", sw.Name, command.Quoted(f.Path))
+		}
+		why = reason{fmt.Sprintf("%s %s, but %s differs from its file in %s", sw.Name, state, f.Describe(), t.change.Another), ways, false}
+	case changed != "" && sw.Counts.Finished > 0:
+		why = reason{fmt.Sprintf("%s %s, but its %s %s", sw.Name, state, console.TrialCount(sw.Counts.Finished), changed), ways, false}
+	case sw.State == sweeps.SweepCancelled:
+		why = reason{sw.Name + " was cancelled", fmt.Sprintf(". `swath resume %s` goes on with it", sw.Name), true}
+	case ended && (sw.Counts.Failed == 0 || sw.Enough) && len(t.change.Keys) == 0:
+		draws := ""
+		if f.Spec.Method != spec.Grid { // random points are the same in every sweep of the file
+			draws = "; `run_cap` adds points, and `seed` draws others"
+		}
+		why = reason{fmt.Sprintf("%s has all trials of this file, by this program (`swath results %s`%s)", sw.Name, sw.Name, draws), "", true}
+	default:
+		t.Resumed = true
+		*f = *now
+	}
+	return t, why, nil
+}
+
+// RunOptions are the flags of run.
+type RunOptions struct {
+	Named, AsJSON, Check bool
+	Reuse                *bool // nil for the file's own setting
+}

@@ -1,0 +1,160 @@
+package progress
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/cli/console"
+	"swath/results"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// liveView shows a sweep in the last lines of the terminal, and redraws them: first the progress, then a line for each
+// running trial.
+type liveView struct {
+	reporter
+	out  *console.Output
+	told told
+}
+
+func (v *liveView) update(p *sweeps.Progress) error {
+	v.learn(p)
+	at := console.Now()
+	width, height, _ := console.TerminalSize(v.out)
+	lines := []string{bar(p, min(20, width/4)) + " " + v.headline(p, at)}
+	if p.State == sweeps.SweepPaused {
+		lines = append(lines, "  paused: "+p.Reason)
+	}
+	if best := v.best.String(); best != "" && len(p.MayBe) == 0 {
+		lines = append(lines, "  best so far: "+best+":"+v.best.Parameters())
+	}
+	var running []*sweeps.Trial
+	for _, t := range p.Running {
+		if !t.Started.IsZero() { // else it waits on its worker for a slot
+			running = append(running, t)
+		}
+	}
+	const most = 12
+	room := min(most, max(0, height-1-len(lines)))
+	if len(running) > room {
+		room = max(0, room-1) // for the line that counts the others
+	}
+	shown := running[:min(len(running), room)]
+	lines = append(lines, trialLines(shown, v.f.Spec, v.best.names, at, width-1)...)
+	if more := p.Begun - int64(len(shown)); more > 0 {
+		lines = append(lines, fmt.Sprintf("  … and %d more", more))
+	}
+	tell(v.out, p, v.f.Spec.Objective.Name, &v.told)
+	v.out.Draw(lines)
+	return nil
+}
+
+func (v *liveView) waits(p *sweeps.Progress, why []string) { tellWaits(v.a, v.out, p, why, &v.told) }
+
+// refresh updates the elapsed times.
+func (v *liveView) refresh(p *sweeps.Progress) error { return v.update(p) }
+
+func (v *liveView) close() { v.out.Draw(nil) }
+
+// trialLines formats running trials, one per line: varying parameters, metric, step, time and speed. Long parameters
+// are shortened first.
+func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.Time, width int) []string {
+	var rows [][]string
+	for _, t := range list {
+		row := []string{fmt.Sprintf("  #%d", t.Index)}
+		for i, n := range names {
+			v, _ := t.Params.Get(n)
+			cell := n + "=" + sweeps.FormatValue(v)
+			if i == 0 {
+				row[0] += " " + cell
+			} else {
+				row = append(row, cell)
+			}
+		}
+		if t.Attempts() > 1 {
+			row[0] += fmt.Sprintf(" (attempt %d)", t.Attempts())
+		}
+		step, metric, speed := "", "", ""
+		if len(t.Metrics) > 0 {
+			step, metric, speed = "step "+StepOf(t), shownMetric(t, file), speedOf(t, at)
+		}
+		rows = append(rows, append(row, metric, step, console.Duration(t.Duration(at)), speed))
+	}
+	params := max(1, len(names))
+	columns := tabular.Columns(make([]string, params+4), rows)
+	for i := params; i < len(columns); i++ {
+		columns[i].Whole, columns[i].Rank = true, i-params // the metric stays
+	}
+	lines, _ := tabular.Lines(columns, width)
+	return lines
+}
+
+// speedOf returns the speed of a trial's training, in images per second if the trial reports that, else in points per
+// second.
+func speedOf(t *sweeps.Trial, at time.Time) string {
+	if speed, ok := t.Metrics["images_per_second"]; ok {
+		return fmt.Sprintf("%.0f images/s", speed.Last)
+	}
+	if d := t.Duration(at).Seconds(); d > 0 {
+		return fmt.Sprintf("%.3g points/s", float64(pointsOf(t))/d)
+	}
+	return ""
+}
+
+func pointsOf(t *sweeps.Trial) int64 {
+	n := int64(0)
+	for _, s := range t.Metrics {
+		n = max(n, s.Count)
+	}
+	return n
+}
+
+// shownMetric returns the last value of the objective, or of each goal if there are several. Without an objective it is
+// the first metric.
+func shownMetric(t *sweeps.Trial, file *spec.Spec) string {
+	var goals []string
+	for _, goal := range file.Front() {
+		if s, ok := t.Metrics[goal.Name]; ok {
+			goals = append(goals, goal.Name+" "+results.Short(s.Last, 4))
+		}
+	}
+	if len(goals) > 0 {
+		return strings.Join(goals, ", ")
+	}
+	name := file.Objective.Name
+	s, ok := t.Metrics[name]
+	if !ok {
+		for _, n := range slices.Sorted(maps.Keys(t.Metrics)) {
+			name, s = n, t.Metrics[n]
+			break
+		}
+	}
+	return name + " " + results.Short(s.Last, 4)
+}
+
+// bar is a progress bar of n cells.
+func bar(p *sweeps.Progress, n int) string {
+	if p.Total <= 0 {
+		return "[" + strings.Repeat("·", n) + "]"
+	}
+	full := int(float64(n) * float64(p.Counts.Ended()) / float64(p.Total))
+	full = min(max(full, 0), n)
+	return "[" + strings.Repeat("█", full) + strings.Repeat("·", n-full) + "]"
+}
+
+// StepOf is the last step that the trial reported.
+func StepOf(t *sweeps.Trial) string {
+	if len(t.Metrics) == 0 {
+		return "-"
+	}
+	step := int64(0)
+	for _, s := range t.Metrics {
+		step = max(step, s.LastStep)
+	}
+	return fmt.Sprint(step)
+}

@@ -1,0 +1,48 @@
+package progress
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/sweeps"
+)
+
+// patience is how long a command that follows a sweep or a trial waits for a coordinator that has gone: long enough for
+// a machine to restart.
+const patience = 10 * time.Minute
+
+// Reconnect waits until a coordinator has the sweep again, or the home's files show that the sweep has ended. was is
+// the lost connection, and lost its error. A coordinator that refuses this person, perhaps since a moment ago, is not waited for.
+func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
+	gone, login := false, was.Addr != "" && was.Addr == a.Config.Login()
+	for end := console.Now().Add(patience); console.Now().Before(end); {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(time.Second):
+		}
+		cl, err := a.Config.Only(login).Connect(ctx, home.ToRead)
+		if err == nil {
+			var st *sweeps.SweepStatus
+			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {
+				if gone {
+					a.Note("going on")
+				}
+				return cl, nil
+			}
+			cl.Close()
+			if errors.Is(err, sweeps.ErrNotFound) || errors.Is(err, sweeps.ErrUnknown) || errors.Is(err, sweeps.ErrForbidden) {
+				return nil, err
+			}
+		}
+		if !gone {
+			a.Note("the coordinator is gone: waiting until it is back")
+			gone = true
+		}
+	}
+	return nil, fmt.Errorf("%w (waited for %s)", lost, console.Duration(patience))
+}

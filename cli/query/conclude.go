@@ -1,0 +1,40 @@
+package query
+
+import (
+	"context"
+
+	"swath/cli/home"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// mostConcluded is up to how many trials an answer is asked for. More trials take seconds.
+const mostConcluded = 20_000
+
+// Conclude answers the sweep from its trials so far, or from those for which an expression is true. It is nil if they cannot be read, because
+// all who ask have more to say.
+func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *results.Conclusion {
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil || st.Dispatched > mostConcluded || len(st.MayBe) > 0 {
+		return nil // another version wrote it, it is large, or its objective is in doubt
+	}
+	ask := func(metric string) []results.Row {
+		_, found, err := a.Ask(ctx, cl, string(st.ID), results.Question{Where: where}, "", metric)
+		if err != nil {
+			return nil
+		}
+		return found.Rows
+	}
+	answer := results.Conclude(file, ask(""))
+	if early := answer.Early(); early != "" {
+		rows, values := ask(early), map[int64]float64{}
+		for _, r := range rows {
+			if v, has := r.Metrics[early]; has {
+				values[r.Index] = v
+			}
+		}
+		answer.Compare(file, rows, values)
+	}
+	return answer
+}

@@ -1,0 +1,29 @@
+package query
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+)
+
+// NoteOtherDirectory says if a sweep that the user names is of another folder, and this folder has a sweep whose name differs only in its number.
+func (a *Runner) NoteOtherDirectory(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) {
+	dir, err := os.Getwd()
+	if err != nil || st.WorkDir == "" || sweepfile.SameDirectory(st.WorkDir, dir) {
+		return
+	}
+	all, err := cl.Sweeps(ctx)
+	if err != nil {
+		return // it is only a hint
+	}
+	for _, sw := range all {
+		if number, is := strings.CutPrefix(sw.Name, st.Name+"-"); is && strings.Trim(number, "0123456789") == "" && sweepfile.SameDirectory(sw.WorkDir, dir) {
+			a.Note("note: %s was run in %s. The last sweep of this folder is %s", st.Name, st.WorkDir, sw.Name)
+			return
+		}
+	}
+}

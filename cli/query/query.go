@@ -1,0 +1,224 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/spec"
+)
+
+// SweepSet are the sweeps that a question is about.
+type SweepSet struct {
+	Sweeps []*sweeps.SweepStatus
+	Files  []*spec.Spec
+}
+
+// FindSweeps finds sweeps by name or id, or by patterns of names.
+func (a *Runner) FindSweeps(ctx context.Context, cl *home.Client, names []string) (*SweepSet, error) {
+	list, err := SweepsNamed(ctx, cl, names)
+	if err != nil {
+		return nil, err
+	}
+	of := &SweepSet{Sweeps: list}
+	for _, st := range list {
+		file, err := spec.Parse(st.Source, st.File)
+		if err != nil {
+			return nil, err
+		}
+		of.Files = append(of.Files, file)
+	}
+	return of, nil
+}
+
+// SweepsNamed returns the sweeps with these names, ids or patterns of names, each once.
+func SweepsNamed(ctx context.Context, cl *home.Client, names []string) (list []*sweeps.SweepStatus, err error) {
+	known := map[sweeps.SweepID]bool{}
+	for _, name := range names {
+		ids := []string{name}
+		if isPattern(name) {
+			found, err := matching(ctx, cl, name)
+			if err != nil {
+				return nil, err
+			}
+			ids = nil
+			for _, st := range found {
+				ids = append(ids, string(st.ID))
+			}
+		}
+		for _, id := range ids {
+			st, err := cl.Sweep(ctx, id)
+			if err != nil {
+				return nil, err
+			}
+			if !known[st.ID] {
+				known[st.ID] = true
+				list = append(list, st)
+			}
+		}
+	}
+	return list, nil
+}
+
+// matching returns the sweeps whose names match a pattern, the oldest first. There is at least one.
+func matching(ctx context.Context, cl *home.Client, pattern string) (found []*sweeps.SweepStatus, err error) {
+	all, err := cl.Sweeps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range slices.Backward(all) {
+		match, err := path.Match(pattern, st.Name)
+		if err != nil {
+			return nil, fmt.Errorf("%q is not a valid pattern: %w", pattern, err)
+		}
+		if match {
+			found = append(found, st)
+		}
+	}
+	if found == nil {
+		return nil, fmt.Errorf("%w: no sweep matches %s: `swath ls` lists the sweeps", sweeps.ErrNotFound, pattern)
+	}
+	return found, nil
+}
+
+// ForEachSweep calls do for each sweep that is named. Of the sweeps that match a pattern, it leaves out those that do not concern the verb.
+func (a *Runner) ForEachSweep(ctx context.Context, names []string, concerns func(sweeps.SweepState) bool, do func(sweep string) error) error {
+	for _, name := range names {
+		if !isPattern(name) {
+			if err := do(name); err != nil {
+				return err
+			}
+			continue
+		}
+		cl, err := a.Config.Connect(ctx, home.ToRead)
+		if err != nil {
+			return err
+		}
+		found, err := matching(ctx, cl, name)
+		cl.Close()
+		if err != nil {
+			return err
+		}
+		n := len(found)
+		if found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !concerns(st.State) }); len(found) == 0 {
+			a.Note("none of the %d sweeps that match %s is left to %s", n, name, a.Command)
+		}
+		for _, st := range found {
+			if err := do(string(st.ID)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func isPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
+
+// String names the sweeps.
+func (s *SweepSet) String() string {
+	names := make([]string, len(s.Sweeps))
+	for i, st := range s.Sweeps {
+		names[i] = st.Name
+	}
+	return strings.Join(names, ", ")
+}
+
+// Objective is the name of the metric that the sweeps optimise; empty if they have several.
+func (s *SweepSet) Objective() string { return results.ObjectiveOf(s.Files...).Name }
+
+// Question converts q into the question that is sent to the coordinator.
+func (s *SweepSet) Question(q results.Question, show string) wire.Question {
+	out := wire.Question{Where: q.Where, Sort: q.Sort, Limit: q.Limit, Show: show, GroupBy: q.GroupBy, Agg: q.Agg, Pareto: q.Pareto}
+	for _, st := range s.Sweeps {
+		out.Sweeps = append(out.Sweeps, string(st.ID))
+	}
+	return out
+}
+
+// HasAtMost reports whether a question can find at most most trials; limit is 0 for all trials.
+func (s *SweepSet) HasAtMost(limit, most int) bool {
+	begun := int64(0)
+	for _, st := range s.Sweeps {
+		begun += st.Dispatched
+	}
+	return limit > 0 && limit <= most || begun <= int64(most)
+}
+
+// PrintRows prints the trials that a question finds.
+func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Question, w *RowWriter) error {
+	names, hints, err := cl.QueryColumns(ctx, w.Of.Question(q, w.show()), func(n sweeps.TrialNames, b *columns.Batch) error {
+		if err := w.begin(results.FieldsTold(n, results.AimsOf(w.Of.Files...))); err != nil {
+			return err
+		}
+		return w.batch(b, console.Now())
+	})
+	if errors.Is(err, sweeps.ErrInvalid) && w.Curve != "" { // no trial has the metric
+		w.Curve = ""
+		return a.PrintRows(ctx, cl, q, w)
+	}
+	if err == nil {
+		err = w.begin(results.FieldsTold(names, results.AimsOf(w.Of.Files...)))
+	}
+	if err != nil {
+		return err
+	}
+	return w.end(hints)
+}
+
+// TrialsOf visits the records of a sweep's trials.
+func TrialsOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) results.Trials {
+	return func(fn func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(id), fn) }
+}
+
+// Ask answers a question about the trials of a sweep, and returns the sweep's status, too. If x names a column, the trials
+// have its values among their parameters. If metric names a value of a metric, such as loss.at(best), the trials have it among their metrics.
+func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return nil, nil, err
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return nil, nil, err
+	}
+	found := &results.Answer{Objective: file.Objective}
+	aims, at := results.AimsOf(file), console.Now()
+	show := x
+	if metric != "" {
+		show += "," + results.ViewName(metric)
+	}
+	of := SweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}}
+	names, hints, err := cl.QueryColumns(ctx, of.Question(q, "*, code, "+show), func(n sweeps.TrialNames, b *columns.Batch) error {
+		list, err := results.ParseColumns("index, "+show, results.FieldsTold(n, aims))
+		if err != nil {
+			return err
+		}
+		return results.EachRow(aims, b, at, func(c results.Cursor) bool {
+			row := c.Row()
+			for i, column := range list[1:] {
+				switch v := column.Plain(c); {
+				case v == nil:
+				case metric != "" && i == len(list)-2:
+					row.Metrics = maps.Clone(row.Metrics)
+					row.Metrics[metric], _ = v.(float64)
+				default:
+					row.Params[x] = v
+				}
+			}
+			found.Rows = append(found.Rows, row)
+			return true
+		})
+	})
+	found.Fields, found.Hints = results.FieldsTold(names, aims), hints
+	return st, found, err
+}

@@ -1,0 +1,224 @@
+package resultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+func (a *commands) artifactsCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "artifacts SWEEP|TRIAL",
+		Short: "List the files that trials left, such as pictures, and fetch them",
+		Long: `Artifacts lists what trials put into the folder SWATH_ARTIFACT_DIR, while they run and afterwards.
+The coordinator gathers these files from all workers, up to its --artifact-quota. Larger files, and
+the oldest files beyond the quota, stay on the worker that the list names.`,
+		Example: `  swath artifacts quickstart
+  swath artifacts get quickstart/3 --out pictures
+  swath artifacts get quickstart 'samples-*.png' --out pictures`,
+		Args: app.ExactArgs(1, "one sweep or one trial"),
+		RunE: func(cmd *cobra.Command, args []string) error { return a.artifacts(cmd.Context(), args[0], asJSON) },
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per file")
+	cmd.AddCommand(a.artifactsGetCommand())
+	return cmd
+}
+
+// findArtifacts lists the artifacts of the sweep with this name, or else of the trial.
+func findArtifacts(ctx context.Context, cl *home.Client, name string) (list []wire.ListedArtifact, ofSweep bool, err error) {
+	list, err = cl.Artifacts(ctx, name, "")
+	if !errors.Is(err, sweeps.ErrNotFound) {
+		return list, true, err
+	}
+	ofTrial, trialErr := cl.Artifacts(ctx, "", name)
+	if errors.Is(trialErr, sweeps.ErrNotFound) && !strings.Contains(name, "/") {
+		return nil, false, err // the error suggests a sweep with a similar name
+	}
+	return ofTrial, false, trialErr
+}
+
+func (a *commands) artifacts(ctx context.Context, name string, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, _, err := findArtifacts(ctx, cl, name)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return app.PrintJSONLines(a.App, list, artifactJSON)
+	}
+	if len(list) == 0 {
+		a.Note("%s has no artifacts: a trainer puts them into the folder SWATH_ARTIFACT_DIR", name)
+		return nil
+	}
+	var rows [][]string
+	for _, x := range list {
+		step, at := "-", "coordinator"
+		if unit, n := x.Step(); unit != "" {
+			step = fmt.Sprintf("%s %d", unit, n)
+		}
+		if !x.Kept {
+			at = "worker " + x.Worker
+		}
+		rows = append(rows, app.Cells(x.Index, x.Name, step, console.ByteSize(x.Size), x.Saved.Local().Format(time.DateTime), at))
+	}
+	return a.PrintTable([]string{"INDEX", "NAME", "STEP", "SIZE", "SAVED", "KEPT BY"}, rows)
+}
+
+// jsonArtifact is an artifact for programs.
+type jsonArtifact struct {
+	Index  int64     `json:"index"`
+	Name   string    `json:"name"`
+	Epoch  *int64    `json:"epoch,omitempty"`
+	Step   *int64    `json:"step,omitempty"`
+	Bytes  int64     `json:"bytes"`
+	Saved  time.Time `json:"saved"`
+	Worker string    `json:"worker"`
+	Kept   bool      `json:"kept"`
+}
+
+func artifactJSON(x wire.ListedArtifact) jsonArtifact {
+	j := jsonArtifact{Index: x.Index, Name: x.Name, Bytes: x.Size, Saved: x.Saved.UTC(), Worker: x.Worker, Kept: x.Kept}
+	switch unit, n := x.Step(); unit {
+	case "epoch":
+		j.Epoch = &n
+	case "step":
+		j.Step = &n
+	}
+	return j
+}
+
+func (a *commands) artifactsGetCommand() *cobra.Command {
+	var out string
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "get TRIAL|SWEEP [NAME] --out DIR",
+		Short: "Fetch the artifacts of a trial, or of a whole sweep, into a folder",
+		Long: `Get fetches the artifacts of a trial, or of a whole sweep, into a folder. TRIAL is a trial's id, the
+beginning of the id, or SWEEP/INDEX. NAME is one file, or a pattern such as '*.png'. The artifacts of
+a sweep are put into one folder per trial, named by the trial's index. The same command later fetches
+only new files.`,
+		Example: `  swath artifacts get quickstart/3 --out pictures
+  swath artifacts get quickstart 'samples-epoch-*' --out pictures`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 && len(args) != 2 {
+				return errors.New("get: name a trial or a sweep, and perhaps one file or a pattern")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if out == "" {
+				return errors.New("name a folder for the artifacts with --out DIR")
+			}
+			return a.getArtifacts(cmd.Context(), args[0], append(args, "")[1], out, force)
+		},
+	}
+	cmd.Flags().StringVar(&out, "out", "", "folder for the files")
+	cmd.Flags().BoolVar(&force, "force", false, "replace existing files that differ")
+	return cmd
+}
+
+// named reports whether a name or a pattern matches an artifact. An empty pattern matches all.
+func named(artifact, pattern string) bool {
+	whole, _ := path.Match(pattern, artifact)
+	base, _ := path.Match(pattern, path.Base(artifact))
+	return pattern == "" || artifact == pattern || whole || base
+}
+
+func (a *commands) getArtifacts(ctx context.Context, name, pattern, out string, force bool) (err error) {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, ofSweep, err := findArtifacts(ctx, cl, name)
+	if err != nil {
+		return err
+	}
+	var wanted []wire.ListedArtifact
+	elsewhere := map[string]int{}
+	for _, x := range list {
+		switch {
+		case !named(x.Name, pattern):
+		case x.Kept:
+			wanted = append(wanted, x)
+		default:
+			elsewhere[x.Worker]++
+		}
+	}
+	for worker, n := range elsewhere {
+		a.Note("files that the coordinator does not keep: %d; they are on worker %s, in its home's folder artifacts", n, worker)
+	}
+	if len(wanted) == 0 {
+		return fmt.Errorf("%w: the coordinator has no such artifact of %s: `swath artifacts %s` lists them", sweeps.ErrNotFound, name, name)
+	}
+	if err := os.MkdirAll(out, 0o755); err != nil {
+		return fmt.Errorf("make the folder %s: %w", out, console.WithoutPath(err))
+	}
+	// Trainers choose the names, so the root keeps every file inside the folder.
+	root, err := os.OpenRoot(out)
+	if err != nil {
+		return fmt.Errorf("write to %s: %w", out, console.WithoutPath(err))
+	}
+	defer func() { err = errors.Join(err, root.Close()) }()
+	fetched := 0
+	for _, x := range wanted {
+		to := filepath.FromSlash(x.Name)
+		if ofSweep {
+			to = filepath.Join(fmt.Sprint(x.Index), to)
+		}
+		there, err := root.Stat(to)
+		switch {
+		case err == nil && there.Size() == x.Size && there.ModTime().Equal(x.Saved):
+			continue // an earlier command fetched it
+		case err == nil && !force:
+			return fmt.Errorf("%s exists already, with other contents: choose another folder with --out, or replace it with --force", filepath.Join(out, to))
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			return fmt.Errorf("write %s: %w", filepath.Join(out, to), console.WithoutPath(err))
+		}
+		if err := fetchArtifact(ctx, cl, x.Artifact, root, to); err != nil {
+			return fmt.Errorf("fetch %s: %w", x.Name, err)
+		}
+		fetched++
+	}
+	a.Note("%d files are in %s, of which %d are new", len(wanted), out, fetched)
+	return nil
+}
+
+// fetchArtifact first writes to a temporary file, so that a partial file never has the artifact's name.
+func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, root *os.Root, to string) error {
+	if err := root.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return console.WithoutPath(err)
+	}
+	part := to + ".part"
+	f, err := root.Create(part)
+	if err != nil {
+		return console.WithoutPath(err)
+	}
+	err = cl.ReadArtifact(ctx, x, f)
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = root.Rename(part, to)
+	}
+	if err != nil {
+		return errors.Join(err, root.Remove(part))
+	}
+	return root.Chtimes(to, x.Saved, x.Saved)
+}

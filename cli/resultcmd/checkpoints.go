@@ -1,0 +1,213 @@
+package resultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/worker/bundle"
+)
+
+func (a *commands) checkpointsCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "checkpoints SWEEP",
+		Short: "List the kept checkpoints of a sweep, and fetch one",
+		Long: `Checkpoints lists the checkpoints that the coordinator keeps. For every trial that has not finished,
+it keeps the last checkpoint, from which the next attempt resumes. The sweep file's key checkpoints
+can ask for more. Get fetches one checkpoint: the trained model, for instance.`,
+		Example: `  swath checkpoints quickstart
+  swath checkpoints get quickstart/3 --out model`,
+		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		RunE: func(cmd *cobra.Command, args []string) error { return a.checkpoints(cmd.Context(), args[0], asJSON) },
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per checkpoint")
+	cmd.AddCommand(a.checkpointsGetCommand())
+	return cmd
+}
+
+func (a *commands) checkpoints(ctx context.Context, sweep string, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, err := cl.Checkpoints(ctx, sweep, "")
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return app.PrintJSONLines(a.App, list, checkpointJSON)
+	}
+	if len(list) == 0 {
+		a.Note("no checkpoints of %s are kept: finished trials keep checkpoints only if the sweep file asks for it, as in `checkpoints: {keep_last: 1}`", sweep)
+		return nil
+	}
+	var rows [][]string
+	for _, k := range list {
+		value := "-"
+		if !math.IsNaN(k.Value) {
+			value = fmt.Sprintf("%.6g", k.Value)
+		}
+		rows = append(rows, app.Cells(k.Index, k.Trial, k.Attempt, k.Step, value, console.ByteSize(k.Size), k.Saved.Local().Format(time.DateTime), keptAs(k)))
+	}
+	return a.PrintTable([]string{"INDEX", "TRIAL", "ATTEMPT", "STEP", "OBJECTIVE", "SIZE", "SAVED", "KEPT AS"}, rows)
+}
+
+func keptAs(k wire.ListedCheckpoint) string {
+	switch {
+	case k.Last && k.Best:
+		return "last, best"
+	case k.Best:
+		return "best"
+	}
+	return "last"
+}
+
+// jsonCheckpoint is a checkpoint for programs.
+type jsonCheckpoint struct {
+	Index     int64     `json:"index"`
+	Trial     string    `json:"trial"`
+	Attempt   int       `json:"attempt"`
+	Step      int64     `json:"step"`
+	Objective *float64  `json:"objective,omitempty"`
+	Bytes     int64     `json:"bytes"`
+	SHA256    string    `json:"sha256"`
+	Saved     time.Time `json:"saved"`
+	Last      bool      `json:"last"`
+	Best      bool      `json:"best"`
+}
+
+func checkpointJSON(k wire.ListedCheckpoint) jsonCheckpoint {
+	j := jsonCheckpoint{
+		Index: k.Index, Trial: string(k.Trial), Attempt: k.Attempt, Step: k.Step, Bytes: k.Size, SHA256: k.Digest,
+		Saved: k.Saved.UTC(), Last: k.Last, Best: k.Best,
+	}
+	if v := k.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
+		j.Objective = &v
+	}
+	return j
+}
+
+func (a *commands) checkpointsGetCommand() *cobra.Command {
+	var out string
+	var best bool
+	cmd := &cobra.Command{
+		Use:   "get TRIAL --out DIR",
+		Short: "Fetch the last checkpoint of a trial into a new folder",
+		Long: `Get fetches the last checkpoint of a trial into a new folder, under the name that the trainer gave it.
+TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX.`,
+		Example: `  swath checkpoints get quickstart/3 --out model
+  swath checkpoints get 4f1c9b --best --out model`,
+		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if out == "" {
+				return errors.New("name a folder for the checkpoint with --out DIR")
+			}
+			return a.getCheckpoint(cmd.Context(), args[0], out, best)
+		},
+	}
+	cmd.Flags().StringVar(&out, "out", "", "folder for the checkpoint; it must be empty or not exist yet")
+	cmd.Flags().BoolVar(&best, "best", false, "fetch the checkpoint with the best objective instead of the last one, if the sweep keeps it")
+	return cmd
+}
+
+func (a *commands) getCheckpoint(ctx context.Context, trial, out string, best bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, err := cl.Checkpoints(ctx, "", trial)
+	if err != nil {
+		return err
+	}
+	var found *wire.ListedCheckpoint
+	for i, k := range list {
+		if found == nil && (best && k.Best || !best && k.Last) {
+			found = &list[i]
+		}
+	}
+	if found == nil && !best && len(list) > 0 { // the sweep keeps only the best ones
+		found = &list[0]
+	}
+	if found == nil {
+		return fmt.Errorf("%w: no such checkpoint of trial %s is kept: `swath checkpoints SWEEP` lists the kept checkpoints", sweeps.ErrNotFound, trial)
+	}
+	switch entries, err := os.ReadDir(out); {
+	case err == nil && len(entries) > 0:
+		return fmt.Errorf("the folder %s is not empty: choose another with --out", out)
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("read the folder %s: %w", out, console.WithoutPath(err))
+	}
+	if err := os.MkdirAll(out, 0o755); err != nil {
+		return fmt.Errorf("make the folder %s: %w", out, console.WithoutPath(err))
+	}
+	// The bundle is written beside the files that it will become, so that nothing of it is unpacked before it is
+	// verified.
+	file := filepath.Join(out, ".swath-checkpoint")
+	if err := fetchCheckpoint(ctx, cl, found, file); err != nil {
+		return errors.Join(err, os.Remove(file))
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	err = bundle.Unpack(f, out, "")
+	if err = errors.Join(err, f.Close(), os.Remove(file)); err != nil {
+		return err
+	}
+	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, out)
+	if best {
+		return a.noteBetter(ctx, cl, found)
+	}
+	return nil
+}
+
+// noteBetter says if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
+func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint) error {
+	found, err := cl.FindTrials(ctx, string(k.Trial))
+	if err != nil || len(found) != 1 {
+		return err
+	}
+	st, err := cl.Sweep(ctx, string(found[0].Sweep))
+	if err != nil {
+		return err
+	}
+	f, err := sweepfile.ParseRecorded(st)
+	if err != nil {
+		return err
+	}
+	o := f.Spec.Objective
+	if value, step := found[0].Metrics[o.Name].Best(o.Goal); found[0].Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
+		a.Note("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d. swath takes a checkpoint at most every %s: --checkpoint-every 1s of swath run and swath worker takes more",
+			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
+	}
+	return nil
+}
+
+// fetchCheckpoint reads a bundle and verifies it.
+func fetchCheckpoint(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint, file string) error {
+	f, err := os.Create(file)
+	if err != nil {
+		return fmt.Errorf("write %s: %w", file, console.WithoutPath(err))
+	}
+	err = cl.ReadCheckpoint(ctx, k.Digest, 0, f)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return bundle.Verify(file, k.Digest)
+}

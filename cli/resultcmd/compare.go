@@ -1,0 +1,209 @@
+package resultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/query"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/spec"
+)
+
+func (a *commands) compareCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "compare TRIAL... | SWEEP...",
+		Short: "Show how trials or sweeps differ",
+		Long: `Compare shows the parameters in which trials differ, what they ran (code, commit, command, host),
+how they ended, and their metrics. TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX.
+
+For sweeps it shows the values of the parameters, the versions of the program, and the metrics with
+a goal. For two sweeps it also compares the objective between trials with the same parameters. This
+shows what a change of the code does, without the influence of the parameters.`,
+		Example: `  swath compare quickstart/3 quickstart/7
+  swath compare vit-before vit-after`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) < 2 {
+				return fmt.Errorf("%s takes two trials or more, or two sweeps: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.compare(cmd.Context(), args, asJSON) },
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	return cmd
+}
+
+func (a *commands) compare(ctx context.Context, names []string, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	compare := a.compareTrials
+	if !strings.Contains(names[0], "/") {
+		if _, err := cl.Sweep(ctx, names[0]); err == nil {
+			compare = a.compareSweeps
+		}
+	}
+	c, err := compare(ctx, cl, names)
+	if err != nil {
+		return err
+	}
+	width, out := console.SanitizingWriter(a.Stdout)
+	empty := fmt.Sprintf("no difference: %d properties are the same", c.Same)
+	if err := results.WriteComparison(out, c, asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || asJSON {
+		return err
+	}
+	if c.Pairs != nil {
+		a.Note("%s", c.Pairs.Sentence(c.Names))
+	}
+	switch {
+	case len(c.Differences) == 0:
+	case c.Same == 1:
+		a.Note("one other property is the same")
+	case c.Same > 1:
+		a.Note("%d other properties are the same", c.Same)
+	}
+	return nil
+}
+
+func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []string) (c results.Comparison, err error) {
+	trials, err := cl.FindTrials(ctx, names...)
+	if err != nil {
+		return c, err
+	}
+	if len(trials) < len(names) {
+		return c, fmt.Errorf("%w: a trial was removed meanwhile", sweeps.ErrNotFound)
+	}
+	var files []*spec.Spec
+	var told []string // SWEEP/INDEX of each
+	of := map[sweeps.SweepID]*sweeps.SweepStatus{}
+	for _, t := range trials {
+		if of[t.Sweep] == nil {
+			st, err := cl.Sweep(ctx, string(t.Sweep))
+			if err != nil {
+				return c, err
+			}
+			file, err := spec.Parse(st.Source, st.File)
+			if err != nil {
+				return c, err
+			}
+			of[t.Sweep], files = st, append(files, file)
+		}
+		told = append(told, fmt.Sprintf("%s/%d", of[t.Sweep].Name, t.Index))
+	}
+	return results.CompareTrials(told, trials, results.GoalsOf(files...)), nil
+}
+
+func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []string) (c results.Comparison, err error) {
+	of, err := a.query.FindSweeps(ctx, cl, names)
+	if err != nil {
+		return c, err
+	}
+	if len(of.Sweeps) < 2 {
+		return c, fmt.Errorf("%s is compared with itself: name another sweep", of)
+	}
+	spreads := make([]map[string]*results.Spread, len(of.Sweeps))
+	params := map[string]bool{}
+	for i, st := range of.Sweeps {
+		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.Spread{}
+		one := &query.SweepSet{Sweeps: of.Sweeps[i : i+1], Files: of.Files[i : i+1]}
+		show := []string{"index"}
+		for _, p := range of.Files[i].Space.Parameters() {
+			show = append(show, "params["+strconv.Quote(p.Name)+"]")
+		}
+		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, strings.Join(show, ",")), func(_ sweeps.TrialNames, b *columns.Batch) error {
+			return results.AddSpreads(spreads[i], b)
+		})
+		if err != nil {
+			return c, err
+		}
+		for name := range spreads[i] {
+			params[name] = true
+		}
+	}
+	each := func(kind, name string, value func(i int) any) {
+		values := make([]any, len(of.Sweeps))
+		for i := range values {
+			values[i] = value(i)
+		}
+		c.Add(kind, name, values...)
+	}
+	var shared []string // parameters that vary in all of the sweeps
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		each("parameter", name, func(i int) any { return spreads[i][name].Value() })
+		if name != results.SeedParam && !slices.ContainsFunc(spreads, func(s map[string]*results.Spread) bool { return !s[name].Varies() }) {
+			shared = append(shared, name)
+		}
+	}
+	each("run", "method", func(i int) any { return string(of.Files[i].Method) })
+	each("run", "code", func(i int) any {
+		if codes := of.Sweeps[i].Codes; len(codes) > 0 {
+			return strings.Join(codes, ", ")
+		}
+		return nil
+	})
+	each("outcome", "finished", func(i int) any { return of.Sweeps[i].Counts.Finished })
+	each("outcome", "failed", func(i int) any { return of.Sweeps[i].Counts.Failed })
+	err = a.compareMetrics(ctx, cl, of, shared, &c)
+	return c, err
+}
+
+// compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
+func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *query.SweepSet, shared []string, c *results.Comparison) error {
+	goals := results.GoalsOf(of.Files...)
+	var agg []string
+	for _, name := range slices.Sorted(maps.Keys(goals)) {
+		best := "best[" + strconv.Quote(name) + "]"
+		agg = append(agg, map[sweeps.Goal]string{sweeps.Maximize: "max", sweeps.Minimize: "min"}[goals[name]]+"("+best+")", "mean("+best+")", "ci("+best+")")
+	}
+	if len(agg) == 0 {
+		return nil
+	}
+	a.query.PrintHints([]string{results.DifferentLimits(of.Files...)})
+	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
+	if len(results.AimsOf(of.Files...).Limits) > 0 { // only trials that keep them can be the best
+		q.Where = `breaks == ""`
+	}
+	groups, _, err := cl.QueryGroups(ctx, of.Question(q, ""))
+	if err != nil {
+		return err
+	}
+	for i, name := range groups.Aggregates {
+		values := make([]any, len(c.Names))
+		for _, g := range groups.Groups {
+			if at := slices.Index(c.Names, fmt.Sprint(g.By[groups.By[0]])); at >= 0 && g.Aggregates[i] == g.Aggregates[i] {
+				values[at] = g.Aggregates[i]
+			}
+		}
+		c.Add("metric", name, values...)
+	}
+	objective := of.Objective()
+	if objective == "" || len(shared) == 0 || len(c.Names) != 2 {
+		return nil
+	}
+	by := "sweep"
+	for _, name := range shared {
+		by += ",params[" + strconv.Quote(name) + "]"
+	}
+	groups, _, err = cl.QueryGroups(ctx, of.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
+	if errors.Is(err, sweeps.ErrInvalid) {
+		return nil // too many groups to pair them
+	}
+	if err == nil {
+		c.Pairs = results.PairsOf(objective, c.Names, shared, groups)
+	}
+	return err
+}

@@ -1,0 +1,248 @@
+package resultcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/results"
+	"swath/results/figures"
+	"swath/results/plot"
+	"swath/results/tabular"
+	"swath/sweeps"
+)
+
+// kinds are the kinds of figures, as plot takes them.
+var kinds = []string{"curves", "scatter", "settings", "front", "heatmap", "histogram", "parallel", "importance", "images"}
+
+// figureFlags are the flags of plot that are for figures of a named kind.
+type figureFlags struct {
+	kind, out, y, by, band string
+	width, images          string
+	title, xlabel, ylabel  string
+	font                   float64
+}
+
+// style is how a figure is drawn.
+type style struct {
+	page   plot.Page
+	format string // of the file
+	spread figures.Spread
+}
+
+// put draws a figure on the terminal, or into the file that the user named.
+func (a *commands) put(sweep string, f figures.Figure, d figures.Data, fl plotFlags, drawn style) error {
+	f, ok := f.Named(fl.xlabel, fl.ylabel)
+	if !ok {
+		return fmt.Errorf("the figure %s has no axes that --xlabel and --ylabel could name", fl.kind)
+	}
+	if fl.out == "" {
+		return a.show(sweep, f.Drawing, d.Metric, fl)
+	}
+	var b strings.Builder
+	some, err := plot.Write(&b, f, drawn.format, drawn.page)
+	switch {
+	case err != nil:
+		return err
+	case !some && fl.kind == "images":
+		return fmt.Errorf("%s was not written: the coordinator has no picture of these trials: `swath artifacts %s` lists what it has", fl.out, sweep)
+	case !some && fl.kind == "importance" && len(d.Varying()) == 0:
+		return errNothingVaries(sweep, "")
+	case !some && fl.kind == "importance":
+		return fmt.Errorf("%s was not written: too few trials of %s have a value of %s yet to be compared", fl.out, sweep, d.Metric)
+	case !some:
+		return fmt.Errorf("%s was not written: none of the chosen trials of %s has a value of %s yet", fl.out, sweep, d.Metric)
+	}
+	if err := os.WriteFile(fl.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
+		return fmt.Errorf("%s: cannot write the figure: %w", fl.out, console.WithoutPath(err))
+	}
+	a.Note("%s: %s", fl.out, f.Caption)
+	return nil
+}
+
+// choose makes the figure of the kind, with parameters that the user did not name chosen by their
+// importance.
+func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, fl plotFlags) (figures.Figure, error) {
+	by := app.SplitList(fl.by)
+	if err := d.Check(slices.DeleteFunc(append([]string{fl.x, fl.y}, by...), func(s string) bool { return s == "" })...); err != nil {
+		return figures.Figure{}, err
+	}
+	ranked := slices.DeleteFunc(d.Ranked(), func(name string) bool { return name == fl.x || name == fl.y })
+	next := func(chosen string) string {
+		if chosen == "" && len(ranked) > 0 {
+			chosen, ranked = ranked[0], ranked[1:]
+		}
+		return chosen
+	}
+	scatter := func() (figures.Figure, error) {
+		slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.Named(a), d.Named(b)) })
+		x := next(fl.x)
+		if x == "" {
+			return figures.Figure{}, errNothingVaries(st.Name, ": name one with --x")
+		}
+		if len(by) == 0 && len(ranked) == 1 {
+			by = ranked
+		}
+		return d.Scatter(x, strings.Join(by[:min(len(by), 1)], "")), nil
+	}
+	switch fl.kind {
+	case "scatter":
+		return scatter()
+	case "heatmap":
+		x := next(fl.x)
+		y := next(fl.y)
+		if y == "" {
+			return figures.Figure{}, fmt.Errorf("%w: a heat map needs two parameters that differ between the trials of sweep %q: name them with --x and --y", sweeps.ErrInvalid, st.Name)
+		}
+		return d.HeatMap(x, y), nil
+	case "settings":
+		if len(by) == 0 && len(d.Varying()) == 0 {
+			return figures.Figure{}, errNothingVaries(st.Name, "")
+		}
+		return d.Settings(by), nil
+	case "front":
+		return d.Front()
+	case "histogram":
+		return d.Histogram(), nil
+	case "parallel":
+		if len(d.Varying()) == 0 {
+			return figures.Figure{}, fmt.Errorf("%w: a parallel plot needs a parameter that differs between the trials of sweep %q", sweeps.ErrInvalid, st.Name)
+		}
+		return d.Parallel(), nil
+	case "importance":
+		return d.Importance(), nil
+	case "images":
+		return a.images(ctx, cl, st, d, fl)
+	default:
+		if fl.x != "" {
+			return scatter()
+		}
+		f, err := d.Curves(by, a.curvesOf(ctx, cl, st, d.Metric))
+		if fl.kind == "" && len(ranked) > 0 && reportOnce(f, d.Rows) {
+			return scatter()
+		}
+		return f, err
+	}
+}
+
+// images shows the pictures whose names match the user's patterns; by default the first series of pictures.
+func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, fl plotFlags) (figures.Figure, error) {
+	files, err := pictures(ctx, cl, st, d.Rows, app.SplitList(fl.images))
+	if err != nil {
+		return figures.Figure{}, err
+	}
+	albums := figures.Albums(files)
+	if len(albums) == 0 {
+		return figures.Figure{Drawing: plot.Images{}}, nil
+	}
+	var others []string
+	for _, other := range albums[1:] {
+		others = append(others, "--images '"+tabular.Clean(other.Name)+"'")
+	}
+	if len(others) > 0 {
+		a.Note("note: to draw other pictures, give %s", strings.Join(others, " or "))
+	}
+	return d.Images(albums[0], openArtifact(ctx, cl))
+}
+
+func errNothingVaries(sweep, remedy string) error {
+	return fmt.Errorf("%w: no parameter differs between the trials of sweep %q%s", sweeps.ErrInvalid, sweep, remedy)
+}
+
+// curvesOf reads the points of trials.
+func (a *commands) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
+	return func(trials []*results.Row) (map[int64][]plot.Point, error) {
+		points := make(map[int64][]plot.Point, len(trials))
+		add := func(piece wire.SeriesPiece) bool {
+			if list, wanted := points[piece.Index]; wanted {
+				for _, p := range piece.Points {
+					list = append(list, plot.Point{X: float64(p.Step), Y: p.Value})
+				}
+				points[piece.Index] = list
+			}
+			return true
+		}
+		indices := make([]int64, len(trials))
+		for i, r := range trials {
+			points[r.Index], indices[i] = nil, r.Index
+		}
+		// Reading in order of index is faster. A request stays below the size limit of a message, and it is no error if only some of the
+		// trials have the metric.
+		const mostPerRequest = 100_000
+		slices.Sort(indices)
+		var missing error
+		found := false
+		for some := range slices.Chunk(indices, mostPerRequest) {
+			switch err := cl.Curves(ctx, string(st.ID), metric, some, 0, add); {
+			case errors.Is(err, sweeps.ErrNotFound):
+				missing = err
+			case err != nil:
+				return nil, err
+			default:
+				found = true
+			}
+		}
+		if found {
+			return points, nil
+		}
+		return points, missing
+	}
+}
+
+// style reads how the figure is to be drawn.
+func (fl plotFlags) style() (style, error) {
+	s := style{page: plot.Column, format: strings.ToLower(strings.TrimPrefix(filepath.Ext(fl.out), "."))}
+	if fl.limit < 0 {
+		return s, fmt.Errorf("--limit %d: want 0 or more", fl.limit)
+	}
+	if fl.kind != "" && !slices.Contains(kinds, fl.kind) {
+		return s, fmt.Errorf("there is no figure %q: want %s", fl.kind, strings.Join(kinds, ", "))
+	}
+	s.page.Title = fl.title
+	var err error
+	if s.page.Width, err = length(fl.width); err != nil {
+		return s, fmt.Errorf("--width %s: %w", tabular.Clean(fl.width), err)
+	}
+	if s.page.Font = fl.font; !(fl.font >= 4 && fl.font <= 40) {
+		return s, fmt.Errorf("--font %v: want a font size in points, from 4 to 40", fl.font)
+	}
+	if fl.out != "" && !slices.Contains(plot.Formats(), s.format) {
+		return s, fmt.Errorf("-o %s: the end of the name chooses the format: want .%s", fl.out, strings.Join(plot.Formats(), ", ."))
+	}
+	if s.spread, err = figures.ParseSpread(fl.band); err != nil {
+		return s, fmt.Errorf("--band: %w", err)
+	}
+	return s, nil
+}
+
+// widths are the names of usual widths, in points.
+var widths = map[string]float64{"column": plot.Column.Width, "page": 6.9 * 72}
+
+// length reads a length with its unit, in points.
+func length(s string) (float64, error) {
+	if w, named := widths[s]; named {
+		return w, nil
+	}
+	wrong := fmt.Errorf("want column, page, or a length from 1in to 40in such as 8.5cm, 85mm, 3.3in or 240pt")
+	for unit, points := range map[string]float64{"cm": 72 / 2.54, "mm": 7.2 / 2.54, "in": 72, "pt": 1} {
+		if number, is := strings.CutSuffix(s, unit); is {
+			n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+			if n *= points; err != nil || math.IsNaN(n) || n < 72 || n > 40*72 {
+				return 0, wrong
+			}
+			return n, nil
+		}
+	}
+	return 0, wrong
+}

@@ -1,0 +1,125 @@
+package resultcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/results/importer"
+	"swath/sweeps"
+)
+
+func (a *commands) importCommand() *cobra.Command {
+	var opt importer.Options
+	var goal string
+	var dry bool
+	cmd := &cobra.Command{
+		Use:   "import FILE",
+		Short: "Record runs of W&B, MLflow or Optuna as a sweep",
+		Long: `Import records the runs in a csv or JSON file as a sweep. Results, figures and warm_start work with it
+as with any other sweep. FILE is one of these, or - for standard input:
+
+  W&B      the table of runs that its page downloads, or runs of wandb.Api()
+  MLflow   mlflow experiments csv -x ID, or mlflow.search_runs().to_csv(…)
+  Optuna   study.trials_dataframe().to_csv(…)
+  swath    what export and results write
+  others   a table with a run in each row
+
+Most files show by the names of their columns which are parameters and which are metrics. In other
+files, such as W&B's table of runs, name the metrics with --metric; the other columns are parameters.`,
+		Example: `  swath import study.csv --metric loss=value
+  swath import wandb.csv --metric val_acc,val_loss --goal maximize --name last-year`,
+		Args: app.ExactArgs(1, "one file"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("goal") {
+				g, err := sweeps.ParseGoal(goal)
+				if err != nil {
+					return fmt.Errorf("--goal: %w", err)
+				}
+				opt.Goal = g
+			}
+			if cmd.Flags().Changed("name") {
+				if err := sweeps.CheckName(opt.Name); err != nil {
+					return err
+				}
+			}
+			return a.importRuns(cmd.Context(), args[0], opt, dry)
+		},
+	}
+	cmd.Flags().StringVar(&opt.Name, "name", "", "name of the sweep (default the file's name)")
+	cmd.Flags().StringSliceVar(&opt.Metrics, "metric", nil, "`columns` that are metrics, the objective first; loss=value renames the column value to loss")
+	cmd.Flags().StringSliceVar(&opt.Params, "param", nil, "`columns` that are parameters; lr=x renames the column x to lr")
+	cmd.Flags().StringVar(&goal, "goal", "", "minimize or maximize the objective (default from the file, or from the name of the objective)")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "only show what would be recorded")
+	_ = cmd.RegisterFlagCompletionFunc("goal", app.CompleteWith([]string{string(sweeps.Minimize), string(sweeps.Maximize)})) // the flag is there
+	return cmd
+}
+
+func (a *commands) importRuns(ctx context.Context, path string, opt importer.Options, dry bool) error {
+	found, err := opt.Read(path, a.Stdin)
+	if err != nil {
+		return err
+	}
+	if dry {
+		a.Note("%s", recorded(found))
+		return nil
+	}
+	cl, err := a.Config.Connect(ctx, home.ToAdd)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	found.ID = sweepfile.NewSweepID()
+	st, err := cl.Import(ctx, found.Imported)
+	if err != nil {
+		return err
+	}
+	a.Note("%s\nsee the trials with `swath results %s`; warm_start: %s in a sweep file lets a search learn from them", recorded(found), st.Name, st.Name)
+	fmt.Fprintln(a.Stdout, st.Name)
+	return nil
+}
+
+// maxNamed bounds the columns that are named of each kind.
+const maxNamed = 12
+
+// recorded describes what was found in a file.
+func recorded(f *importer.Found) string {
+	counts := map[string]int{}
+	for _, t := range f.Trials {
+		state := string(t.State)
+		if t.Stopped {
+			state = "stopped early"
+		}
+		counts[state]++
+	}
+	var states []string
+	for _, state := range []string{"finished", "stopped early", "failed", "cancelled"} {
+		if n := counts[state]; n > 0 {
+			states = append(states, fmt.Sprintf("%s %s", console.Thousands(int64(n)), state))
+		}
+	}
+	lines := []string{fmt.Sprintf("%s: %s", f.Name, strings.Join(states, ", "))}
+	objective := "none"
+	if f.Objective.Name != "" {
+		objective = fmt.Sprintf("%s %s", f.Objective.Goal, f.Objective.Name)
+	}
+	for _, l := range []struct {
+		what  string
+		names []string
+	}{{"parameters", f.Params}, {"metrics", f.Metrics}, {"objective", []string{objective}}, {"left out", f.Left}, {"note", f.Notes}} {
+		if more := len(l.names) - maxNamed; more > 1 {
+			l.names = append(slices.Clone(l.names[:maxNamed]), fmt.Sprintf("and %d more", more))
+		}
+		if len(l.names) > 0 {
+			lines = append(lines, fmt.Sprintf("  %-11s %s", l.what, strings.Join(l.names, ", ")))
+		}
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,150 @@
+package resultcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/proto/wire"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+func (a *commands) replayCommand() *cobra.Command {
+	var rule string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "replay SWEEP --early-terminate RULE",
+		Short: "Show what another early-stopping rule would have done",
+		Long: `Replay applies an early-stopping rule to the values that the trials of a sweep reported, in their
+original order. It shows which trials the rule would have stopped, how much time that would have
+saved, and whether the best trial would have been stopped. Nothing runs, and nothing changes.
+
+RULE is written as early_terminate in a sweep file, or names a sweep file that has a rule. The default
+is the sweep's own rule. Replay cannot know which trials would have started in the saved time.`,
+		Example: `  swath replay vit-heads --early-terminate '{type: hyperband, min_iter: 3}'
+  swath replay vit-heads --early-terminate other.yaml --json`,
+		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return a.replay(cmd.Context(), args[0], rule, asJSON)
+		},
+	}
+	cmd.Flags().StringVar(&rule, "early-terminate", "", "the rule, as in a sweep file, or the name of a sweep file (default the sweep's own rule)")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	return cmd
+}
+
+func (a *commands) replay(ctx context.Context, sweep, text string, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return err
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return err
+	}
+	if file.Objective.Name == "" {
+		return fmt.Errorf("sweep %s has no objective to compare trials by: name one as metric in the sweep file", st.Name)
+	}
+	rule := file.EarlyStop
+	if text != "" {
+		if rule, err = a.earlyStop(text, file.Objective); err != nil {
+			return err
+		}
+	}
+	if rule == nil {
+		return fmt.Errorf("sweep %s has no early-stopping rule: give a rule to try, as in --early-terminate '{type: hyperband, min_iter: 3}'", st.Name)
+	}
+	trials, err := reported(ctx, cl, string(st.ID), file.Objective.Name)
+	if err != nil {
+		return err
+	}
+	r := results.ReplayStops(rule, file.Objective, file.Limits, trials)
+	if asJSON {
+		return json.NewEncoder(a.Stdout).Encode(r)
+	}
+	return a.printReplay(st.Name, file.Objective, r)
+}
+
+// earlyStop reads a rule from the flag's text, or from the sweep file that the flag names.
+func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, error) {
+	source, name := []byte(text), "--early-terminate"
+	if !strings.ContainsAny(text, "{:\n") || sweepfile.IsFile(text) {
+		var err error
+		if source, err = a.files.ReadSweep(text); err != nil {
+			return nil, err
+		}
+		name = text
+	}
+	a.LastFile.Lines = spec.Lines(source)
+	return spec.ParseEarlyStop(source, name, o)
+}
+
+// reported returns the trials that ran in a sweep, with their points of a metric.
+func reported(ctx context.Context, cl *home.Client, sweep, metric string) (list []results.Reported, err error) {
+	at := map[int64]int{}
+	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
+		if !t.Reused() {
+			at[t.Index], list = len(list), append(list, results.Reported{Trial: t})
+		}
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = cl.Series(ctx, sweep, metric, "", func(p wire.SeriesPiece) bool {
+		if i, known := at[p.Index]; known {
+			list[i].Points = append(list[i].Points, p.Points...)
+		}
+		return true
+	})
+	return slices.DeleteFunc(list, func(r results.Reported) bool { return len(r.Points) == 0 }), err
+}
+
+func (a *commands) printReplay(sweep string, o sweeps.Objective, r results.Replay) error {
+	if r.Trials == 0 {
+		fmt.Fprintf(a.Stdout, "no trial of %s has reported %s\n", sweep, o.Name)
+		return nil
+	}
+	width, out := console.SanitizingWriter(a.Stdout)
+	if len(r.Stopped) > 0 {
+		if err := results.WriteReplay(out, o.Name, r, results.Layout{MaxWidth: width}); err != nil {
+			return err
+		}
+		fmt.Fprintln(a.Stdout)
+	}
+	length := func(seconds float64) string { return console.Duration(time.Duration(seconds * float64(time.Second))) }
+	fmt.Fprintf(a.Stdout, "%d of %d trials would have been stopped: %s of %s saved\n", len(r.Stopped), r.Trials, length(r.Saved), length(r.Seconds))
+	if r.Best == nil {
+		fmt.Fprintln(a.Stdout, "no trial is the best: none keeps the limits on results")
+		return nil
+	}
+	best := fmt.Sprintf("the best trial, %d (%s %.6g)", r.Best.Index, o.Name, r.Best.Value)
+	switch {
+	case r.BestStopped && r.Left.Index == r.Best.Index:
+		fmt.Fprintf(a.Stdout, "%s, would have been stopped with %.6g, and would still be the best\n", best, r.Left.Value)
+	case r.BestStopped:
+		fmt.Fprintf(a.Stdout, "%s, would have been stopped: the best trial would be %d with %.6g\n", best, r.Left.Index, r.Left.Value)
+	default:
+		fmt.Fprintf(a.Stdout, "%s, would have run to its end\n", best)
+	}
+	if r.Cut > 0 {
+		a.Note("note: %d trials were stopped early when they ran: their final values are unknown", r.Cut)
+	}
+	return nil
+}

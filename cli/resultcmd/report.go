@@ -1,0 +1,241 @@
+package resultcmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/results"
+	"swath/results/figures"
+	"swath/results/plot"
+	"swath/results/report"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+func (a *commands) reportCommand() *cobra.Command {
+	var out, where, images, claims string
+	cmd := &cobra.Command{
+		Use:   "report SWEEP... -o FILE",
+		Short: "Write a report with figures, as one HTML page or as Markdown",
+		Long: `Report describes sweeps and their results: the question (the first line of the file's comment), the
+answer, a table, figures, pictures that trials left, what failed, and the method. A file that ends in
+.html is one page that needs no other files. A file that ends in .md has its figures in a folder
+beside it.
+
+The report compares each claim of the sweep file with the results: supported, not supported, or
+undecided.`,
+		Example: `  swath report vit-patch-size -o report.html
+  swath report vit-patch-size vit-heads -o report.md
+  swath report mine --claims @vit-patch-size -o report.html
+  swath report dcgan-baseline --images 'samples*' -o report.html`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return fmt.Errorf("report: name one sweep or more, by name or id")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return a.report(cmd.Context(), args, out, where, images, claims)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVarP(&out, "out", "o", "", "file to write; its name ends in .html or .md")
+	f.StringVar(&where, "where", "", "expression that a trial must satisfy")
+	f.StringVar(&images, "images", "*", "names or patterns of the pictures to show, separated by commas; none for no pictures")
+	f.StringVar(&claims, "claims", "", "sweep file, or @NAME of the library, whose claims are checked instead of the sweep's own")
+	return cmd
+}
+
+func (a *commands) report(ctx context.Context, names []string, out, where, images, claimsOf string) error {
+	ending := strings.ToLower(filepath.Ext(out))
+	if !slices.Contains([]string{".html", ".htm", ".md"}, ending) {
+		return fmt.Errorf("say where to write the report with -o FILE: a name that ends in .html or .md")
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	var list []report.Sweep
+	for _, name := range names {
+		s, err := a.reported(ctx, cl, name, where, app.SplitList(images))
+		if err != nil {
+			return err
+		}
+		if claimsOf != "" {
+			if s.Claims, err = a.claimsOf(claimsOf); err != nil {
+				return err
+			}
+		}
+		list = append(list, s)
+	}
+	d, err := report.New(list, console.Now())
+	if err != nil {
+		return err
+	}
+	if ending == ".md" {
+		return a.writeMarkdown(d, out)
+	}
+	var b bytes.Buffer
+	if err := d.HTML(&b); err != nil {
+		return err
+	}
+	if err := os.WriteFile(out, b.Bytes(), 0o644); err != nil { //nolint:gosec // a report is for others to read
+		return fmt.Errorf("%s: cannot write the report: %w", out, console.WithoutPath(err))
+	}
+	a.Note("%s: the report, %s", out, console.ByteSize(int64(b.Len())))
+	return nil
+}
+
+// reported collects the data of a sweep for a report.
+func (a *commands) reported(ctx context.Context, cl *home.Client, name, where string, images []string) (s report.Sweep, err error) {
+	st, found, err := a.query.Ask(ctx, cl, name, results.Question{Where: where, Sort: "index"}, "", "")
+	if err != nil {
+		return s, err
+	}
+	a.query.PrintHints(found.Hints)
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return s, err
+	}
+	if where != "" && len(found.Rows) == 0 {
+		return s, fmt.Errorf("%w: no trial of %s matches --where '%s'", sweeps.ErrNotFound, st.Name, tabular.Clean(where))
+	}
+	s = report.Sweep{SweepStatus: st, File: file, Claims: file.Claims, Rows: found.Rows, Where: where}
+	if s.Files, err = pictures(ctx, cl, st, found.Rows, images); err != nil {
+		return s, err
+	}
+	s.Records = recordsOf(ctx, cl, st)
+	s.Used = func(trials []int64) ([]sweeps.ResourceUsage, error) {
+		points := map[int64][]sweeps.Point{}
+		err := cl.Curves(ctx, string(st.ID), sweeps.UsagePrefix, trials, 0, func(p wire.SeriesPiece) bool {
+			points[p.Index] = append(points[p.Index], p.Points...)
+			return true
+		})
+		if errors.Is(err, sweeps.ErrNotFound) {
+			return nil, nil // nothing was measured
+		}
+		var used []sweeps.ResourceUsage
+		for _, list := range points {
+			used = append(used, sweeps.UsedBy(list))
+		}
+		return used, err
+	}
+	s.Points = func(metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
+		read := a.curvesOf(ctx, cl, st, metric)
+		return func(trials []*results.Row) (map[int64][]plot.Point, error) {
+			if !slices.ContainsFunc(trials, func(r *results.Row) bool { _, has := r.Metrics[metric]; return has }) {
+				return nil, nil // the report chose the metric, so this is no misspelled name
+			}
+			return read(trials)
+		}
+	}
+	s.Open = openArtifact(ctx, cl)
+	return s, nil
+}
+
+// recordsOf returns a function that asks for the whole records of trials.
+func recordsOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) func([]int64) ([]*sweeps.Trial, error) {
+	return func(indices []int64) ([]*sweeps.Trial, error) {
+		names := make([]string, len(indices))
+		for i, index := range indices {
+			names[i] = fmt.Sprintf("%s/%d", st.ID, index)
+		}
+		return cl.FindTrials(ctx, names...)
+	}
+}
+
+// pictures lists the artifacts of the trials whose names match one of the patterns.
+func pictures(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, rows []results.Row, patterns []string) (list []figures.File, err error) {
+	artifacts, err := cl.Artifacts(ctx, string(st.ID), "")
+	if err != nil {
+		return nil, err
+	}
+	wanted := map[int64]bool{}
+	for i := range rows {
+		wanted[rows[i].Index] = true
+	}
+	for _, x := range artifacts {
+		if wanted[x.Index] && slices.ContainsFunc(patterns, func(pattern string) bool { return named(x.Name, pattern) }) {
+			list = append(list, figures.File{Index: x.Index, Artifact: x.Artifact})
+		}
+	}
+	return list, nil
+}
+
+// openArtifact reads artifacts.
+func openArtifact(ctx context.Context, cl *home.Client) func(figures.File) ([]byte, error) {
+	return func(f figures.File) ([]byte, error) {
+		var b bytes.Buffer
+		if err := cl.ReadArtifact(ctx, f.Artifact, &b); err != nil {
+			return nil, fmt.Errorf("read %s of trial %d: %w", f.Name, f.Index, err)
+		}
+		return b.Bytes(), nil
+	}
+}
+
+// claimsOf reads the claims of another sweep file.
+func (a *commands) claimsOf(name string) ([]spec.Claim, error) {
+	source, err := a.files.ReadSweep(name)
+	if err != nil {
+		return nil, err
+	}
+	file, err := spec.Parse(source, name)
+	if err != nil {
+		return nil, err
+	}
+	if len(file.Refused) > 0 {
+		return nil, file.Refused
+	}
+	if len(file.Claims) == 0 {
+		return nil, fmt.Errorf("%w: --claims: %s has no claims", sweeps.ErrInvalid, tabular.Clean(name))
+	}
+	return file.Claims, nil
+}
+
+// writeMarkdown writes the pictures into a folder beside the report, then the report.
+func (a *commands) writeMarkdown(d report.Document, out string) error {
+	folder := strings.TrimSuffix(out, filepath.Ext(out)) + "-figures"
+	write := func(name string, content []byte) error {
+		if err := os.WriteFile(name, content, 0o644); err != nil { //nolint:gosec // a report is for others to read
+			return fmt.Errorf("%s: cannot write the report: %w", name, console.WithoutPath(err))
+		}
+		return nil
+	}
+	pictures := d.Pictures()
+	if len(pictures) > 0 {
+		if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // likewise
+			return fmt.Errorf("%s: cannot make the folder of the figures: %w", folder, console.WithoutPath(err))
+		}
+	}
+	for _, p := range pictures {
+		if err := write(filepath.Join(folder, p.File()), p.Data); err != nil {
+			return err
+		}
+	}
+	if err := write(out, d.Markdown(filepath.Base(folder))); err != nil {
+		return err
+	}
+	switch len(pictures) {
+	case 0:
+		a.Note("%s: the report", out)
+	case 1:
+		a.Note("%s: the report, with a figure in %s", out, folder)
+	default:
+		a.Note("%s: the report, with %d figures in %s", out, len(pictures), folder)
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package resultcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/results"
+	"swath/sweeps"
+)
+
+func (a *commands) seriesCommand() *cobra.Command {
+	var metric, trial, format string
+	var points int
+	cmd := &cobra.Command{
+		Use:   "series SWEEP[/INDEX] --metric NAME",
+		Short: "Print the recorded points of a metric",
+		Long: `Series prints the points of a metric, for every trial of a sweep or for one trial. Without --metric it
+prints the points of all metrics. --metric system prints what the trials used of their machines. If a trial had several attempts, it prints the latest.
+
+--points leaves out points that do not change how a figure of the curves looks. The least and greatest
+values stay.`,
+		Example: `  swath series quickstart --metric test_accuracy --format csv
+  swath series quickstart/3 --metric train_loss`,
+		Args: app.ExactArgs(1, "one sweep, by name or id, or one trial"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			sweep, index, one := strings.Cut(args[0], "/")
+			if one && trial != "" {
+				return fmt.Errorf("%s is a trial, and so is --trial %s: name one of them", args[0], trial)
+			}
+			return a.series(cmd.Context(), sweep, metric, cmp.Or(trial, index), points, format)
+		},
+	}
+	cmd.Flags().StringVar(&metric, "metric", "", "name of the metric (default all)")
+	cmd.Flags().StringVar(&trial, "trial", "", "one trial: its index, its id or the beginning of its id (default all)")
+	cmd.Flags().IntVar(&points, "points", 0, "maximum number of points per curve: leave out points that a figure would not show (default all)")
+	addFormat(cmd.Flags(), &format)
+	return cmd
+}
+
+func (a *commands) series(ctx context.Context, sweep, metric, trial string, points int, formatName string) error {
+	format, err := results.ParseFormat(formatName)
+	if err != nil {
+		return err
+	}
+	if points < 0 {
+		return fmt.Errorf("--points %d: want 0 or more", points)
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	width, out := console.SanitizingWriter(a.Stdout)
+	layout := results.Layout{MaxWidth: width}
+	var w *results.Writer[results.SeriesRow]
+	var writeErr error
+	err = cl.ThinSeries(ctx, sweep, metric, trial, points, func(piece wire.SeriesPiece) bool {
+		if w == nil {
+			w, writeErr = results.NewSeriesWriter(out, format, layout)
+		}
+		for _, row := range results.Series(piece.Trial, piece.Index, piece.Points) {
+			if writeErr == nil {
+				writeErr = w.Write(row)
+			}
+		}
+		return writeErr == nil
+	})
+	if err != nil {
+		return err
+	}
+	if writeErr != nil {
+		return writeErr
+	}
+	if w == nil {
+		if layout.Empty, err = whyNoPoints(ctx, cl, sweep, metric, trial); err != nil {
+			return err
+		}
+		if w, err = results.NewSeriesWriter(out, format, layout); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+// whyNoPoints returns the message for a series without points, which says whether points may still come.
+func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial string) (string, error) {
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return "", err
+	}
+	goesOn, last := !st.State.Terminal() && trial == "", int64(-1)
+	look := func(t *sweeps.Trial) bool {
+		if trial == "" || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
+			last = t.Index
+			goesOn = goesOn || !t.State.Terminal()
+		}
+		return last < 0
+	}
+	for _, name := range []string{string(st.ID) + "/" + trial, trial} { // a lookup by index or id avoids a scan of all records
+		if found, err := cl.FindTrials(ctx, name); err == nil && last < 0 && len(found) == 1 && found[0].Sweep == st.ID {
+			look(found[0])
+		}
+	}
+	if last < 0 {
+		err = cl.Trials(ctx, string(st.ID), look)
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case last < 0:
+		return "no trial was started yet", nil
+	case goesOn:
+		return "no points recorded yet", nil
+	case sweeps.IsUsage(metric):
+		return fmt.Sprintf("no %s was recorded: the trials were too short, the worker cannot measure it, or an earlier version of swath ran them", metric), nil
+	default:
+		return fmt.Sprintf("no points were recorded: `swath logs %s/%d` shows what a trial printed, and the key metrics of the sweep file says which metrics to read from it", st.Name, last), nil
+	}
+}

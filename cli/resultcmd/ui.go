@@ -1,0 +1,112 @@
+package resultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	osexec "os/exec"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/home"
+	"swath/cli/server"
+	"swath/coordinator/access"
+	"swath/sweeps"
+)
+
+func (a *commands) uiCommand() *cobra.Command {
+	var noBrowser bool
+	cmd := &cobra.Command{
+		Use:   "ui [SWEEP]",
+		Short: "Open the dashboard in a browser",
+		Long: `Ui opens the dashboard of the coordinator that runs on the home, and prints its address. If none runs,
+ui serves the dashboard itself, with the recorded sweeps, until it is stopped. When a coordinator
+starts on the home, the same page shows its sweeps.`,
+		Example: `  swath ui
+  swath ui quickstart
+  swath ui --home ~/old-experiments --http 127.0.0.1:8000`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return fmt.Errorf("swath ui takes one sweep at most, got %d arguments: see `swath ui --help`", len(args))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path := "/"
+			if len(args) == 1 {
+				path = "/sweep/" + url.PathEscape(args[0])
+			}
+			return a.ui(cmd.Context(), path, !noBrowser)
+		},
+	}
+	server.AddDashboardFlag(cmd.Flags())
+	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the address")
+	return cmd
+}
+
+func (a *commands) ui(ctx context.Context, path string, browse bool) error {
+	if a.Config.Coordinator != "" && !a.Config.HomeFirst {
+		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed: "+
+			"reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)
+	}
+	show := func(base, key string) {
+		fmt.Fprintln(a.Stdout, base+path+key)
+		if browse {
+			openBrowser(base + path + key)
+		}
+	}
+	if home.InUse(a.Config.Home) {
+		base := home.PageAddress(a.Config.Home)
+		if base == "" {
+			return fmt.Errorf("%w: the swath process that works on the home %s serves no dashboard: start it without --http off", sweeps.ErrUnavailable, a.Config.Home)
+		}
+		key, err := a.pageToken(ctx, base)
+		if err == nil {
+			show(base, key)
+		}
+		return err
+	}
+	if !home.Exists(a.Config.Home) {
+		return fmt.Errorf("%w: the home %s has no sweeps yet: run one with `swath run @quickstart`", sweeps.ErrNotFound, a.Config.Home)
+	}
+	if a.Config.HTTP == server.NoDashboard {
+		return errors.New("--http off: swath ui has to serve the dashboard: leave this setting out")
+	}
+	return a.host.ServeRecords(ctx, show)
+}
+
+// pageToken returns a token for the user's browser, unless the dashboard at the address knows the user by the account.
+func (a *commands) pageToken(ctx context.Context, base string) (string, error) {
+	if at, ok := strings.CutPrefix(base, "http://"); ok && access.Listening(at).Known {
+		return "", nil
+	}
+	cl, err := a.Config.Only(false).Connect(ctx, home.ToChange)
+	if err != nil {
+		return "", err
+	}
+	defer cl.Close()
+	_, secret, err := cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleAdmin, Name: home.UserName(), Uses: 1}, 10*time.Minute)
+	if err != nil {
+		return "", fmt.Errorf("create a token for the dashboard: %w", err)
+	}
+	return server.TokenFragment + secret, nil
+}
+
+// openBrowser asks the system to open an address. Errors are ignored, because the address was printed.
+func openBrowser(address string) {
+	name, args := "xdg-open", []string{address}
+	switch runtime.GOOS {
+	case "darwin":
+		name = "open"
+	case "windows":
+		name, args = "rundll32", []string{"url.dll,FileProtocolHandler", address}
+	}
+	cmd := osexec.Command(name, args...)
+	if cmd.Start() == nil {
+		go func() { _ = cmd.Wait() }()
+	}
+}

@@ -1,0 +1,72 @@
+package server
+
+import (
+	"fmt"
+	"net"
+	"os"
+)
+
+// IsExposed reports whether other machines can reach an address to listen on.
+func IsExposed(listen string) (bool, error) {
+	host, _, err := net.SplitHostPort(listen)
+	if err != nil {
+		return false, fmt.Errorf("--listen %s: want HOST:PORT", listen)
+	}
+	return !isLoopback(host), nil
+}
+
+// isLoopback reports whether only this machine reaches the host.
+func isLoopback(host string) bool {
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip != nil && ip.IsLoopback()
+}
+
+func IsLoopbackAddress(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	return err != nil || isLoopback(host)
+}
+
+// DialableAddress is an address at which this machine reaches a listener.
+func DialableAddress(listener string) string {
+	host, port, err := net.SplitHostPort(listener)
+	if ip := net.ParseIP(host); err == nil && ip != nil && ip.IsUnspecified() {
+		return net.JoinHostPort("localhost", port)
+	}
+	return listener
+}
+
+// TrialAddress is the address at which the trials of other machines most likely reach those of this one: the address from which
+// it speaks to the coordinator, unless that is on this machine.
+func TrialAddress(coordinator string) string {
+	if conn, err := net.Dial("udp", coordinator); err == nil { // it sends nothing
+		defer func() { _ = conn.Close() }()
+		if local, ok := conn.LocalAddr().(*net.UDPAddr); ok && !local.IP.IsLoopback() {
+			return local.IP.String()
+		}
+	}
+	host, _, _ := net.SplitHostPort(ReachableAddress("0.0.0.0:0"))
+	return host
+}
+
+// ReachableAddress is the address at which other machines most likely reach a listener.
+func ReachableAddress(listener string) string {
+	host, port, err := net.SplitHostPort(listener)
+	if err != nil {
+		return listener
+	}
+	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
+		return listener
+	}
+	addrs, _ := net.InterfaceAddrs() // without an address, the machine's name is used
+	for _, want4 := range []bool{true, false} {
+		for _, a := range addrs {
+			if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && (n.IP.To4() != nil) == want4 {
+				return net.JoinHostPort(n.IP.String(), port)
+			}
+		}
+	}
+	if name, err := os.Hostname(); err == nil {
+		return net.JoinHostPort(name, port)
+	}
+	return listener
+}

@@ -1,0 +1,199 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"swath/cli/sweepfile"
+	"swath/coordinator"
+	"swath/coordinator/access"
+	"swath/coordinator/web"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// DefaultDashboardAddress is the default address of the dashboard. If the port is taken, any free port is used.
+const DefaultDashboardAddress = "127.0.0.1:7421"
+
+// NoDashboard is the setting that serves no dashboard.
+const NoDashboard = "off"
+
+func AddDashboardFlag(f *pflag.FlagSet) {
+	f.String("http", "", "address HOST:PORT of the dashboard, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
+}
+
+func (a *Host) AddInsecureFlag(f *pflag.FlagSet) {
+	f.BoolVar(&a.Insecure, "insecure", false, "do not encrypt connections, and answer everybody who can reach the address, also other accounts of this machine")
+}
+
+// dashboard is a server of the dashboard.
+type dashboard struct {
+	*Host
+	log      *slog.Logger
+	listener net.Listener      // since Listen
+	url      string            // since build, like the fields below
+	members  *access.Authority // nil if there are none
+	server   *web.Server
+	http     *http.Server
+}
+
+func (a *Host) newDashboard(log *slog.Logger) *dashboard { return &dashboard{Host: a, log: log} }
+
+// Listen opens the port of the dashboard. If the port is taken, another one is used, and the user is told if the first
+// was set explicitly. Only a malformed address is an error.
+func (p *dashboard) Listen() error {
+	wanted := cmp.Or(p.Config.HTTP, DefaultDashboardAddress)
+	host, port, err := net.SplitHostPort(wanted)
+	if err != nil {
+		return fmt.Errorf("--http %s: want HOST:PORT, or off", wanted)
+	}
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return fmt.Errorf("--http %s: the port is a number up to 65535", wanted)
+	}
+	if p.listener, err = net.Listen("tcp", wanted); err == nil {
+		return nil
+	}
+	var op *net.OpError
+	if errors.As(err, &op) {
+		err = op.Err
+	}
+	var anyErr error
+	if p.listener, anyErr = net.Listen("tcp", net.JoinHostPort(host, "0")); anyErr != nil {
+		return fmt.Errorf("cannot serve the dashboard on %s: %w: choose another address with --http HOST:PORT, or turn the dashboard off with --http off", wanted, err)
+	}
+	if p.Config.HTTP != "" {
+		p.Note("cannot serve the dashboard on %s: %v: using another port instead", wanted, err)
+	}
+	return nil
+}
+
+// HasMembers reports whether other machines can reach the dashboard, so that it is encrypted and answers members only.
+func (p *dashboard) HasMembers() bool {
+	host, _, _ := net.SplitHostPort(cmp.Or(p.Config.HTTP, DefaultDashboardAddress)) // Listen reports a malformed address
+	return !isLoopback(host) && !p.Insecure
+}
+
+// Serve serves the dashboard of a coordinator in this process, and returns its address.
+func (p *dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
+	p.build(members, func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil })
+	p.start()
+	return p.url
+}
+
+// build makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
+func (p *dashboard) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
+	host, _, _ := net.SplitHostPort(p.Config.HTTP) // Listen has checked the address
+	at := p.listener.Addr().String()
+	hosts := append(web.Hostname(), strings.ToLower(host))
+	p.members, p.url = members, "http://"+at
+	p.server = web.New(web.Options{
+		Open: open, Prepare: prepare, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
+		OwnAccount: !p.HasMembers() && !p.Insecure,
+	})
+	p.http = p.server.HTTP()
+	if p.HasMembers() {
+		at = ReachableAddress(at)
+		p.url = "https://" + at
+		name, _, _ := net.SplitHostPort(at)
+		p.http.TLSConfig = members.PageTLS(append(hosts, name, "localhost", "127.0.0.1"))
+	}
+}
+
+// start answers requests, encrypted if other machines can send them.
+func (p *dashboard) start() {
+	serve := p.http.Serve
+	if p.HasMembers() {
+		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
+	}
+	go func() {
+		if err := serve(p.listener); !errors.Is(err, http.ErrServerClosed) {
+			p.log.Warn("the dashboard ended", "err", err)
+		}
+	}()
+}
+
+// PrintAddress prints the address of a page of the dashboard.
+func (p *dashboard) PrintAddress(path string) {
+	if address := p.Address(path); address != "" {
+		p.Note("dashboard: %s", address)
+	}
+}
+
+// Address returns the address of a page of the dashboard; empty if there is none.
+func (p *dashboard) Address(path string) string {
+	if p == nil {
+		return ""
+	}
+	key, err := p.key()
+	if err != nil {
+		p.Note("cannot create a token for the dashboard, so only browsers that joined before can open it: %v", err)
+		return ""
+	}
+	if strings.HasPrefix(key, TokenFragment) {
+		path = cmp.Or(path, "/")
+	}
+	return p.url + path + key
+}
+
+// key returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
+// the account.
+func (p *dashboard) key() (string, error) {
+	switch {
+	case p.members == nil || !p.HasMembers() && access.KnowsAccounts(p.listener):
+		return "", nil
+	case InJournal():
+		return " (`swath ui` prints the address with a key)", nil
+	}
+	_, secret, err := p.members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, TokenLifetime)
+	return TokenFragment + secret, err
+}
+
+// TokenFragment precedes a token in the address of the dashboard. Browsers do not send the part after #, so no server logs
+// the token.
+const TokenFragment = "#key="
+
+// Close ends the dashboard. Open pages retry, and find the next dashboard at the address.
+func (p *dashboard) Close() {
+	if p.http == nil {
+		_ = p.listener.Close() // nobody was served
+		return
+	}
+	p.server.Close()
+	_ = p.http.Close() // nothing is lost with an answer that was not read
+}
+
+// prepare checks a submission from the dashboard, as submit does. Unlike submit, the dashboard uploads no copy of the
+// program's folder, and its user is told so.
+func prepare(sub *sweeps.Submission) (notes []string, err error) {
+	s, plan, err := spec.Read(sub.Source, sub.File)
+	if err != nil {
+		return nil, err
+	}
+	if len(s.Refused) > 0 {
+		return nil, s.Refused
+	}
+	if s.Snapshot {
+		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the program's folder: submit the file with `swath submit`")
+	}
+	f := &sweepfile.SweepFile{Path: sub.File, Source: sub.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: sub.WorkDir}
+	if err := f.Check(); err != nil {
+		return nil, err
+	}
+	sub.Program = f.ProgramDigest()
+	if _, err := f.ScanData(); err != nil {
+		return nil, err
+	}
+	if s.Trainer == "" && f.Program().Local() || len(s.Data) > 0 {
+		notes = append(notes, fmt.Sprintf("Only machines that have the folder %s can run the sweep: the dashboard does not copy the folder. `swath submit` does.", sub.WorkDir))
+	}
+	return notes, nil
+}

@@ -1,0 +1,15 @@
+package server
+
+import "swath/cli/app"
+
+// Host starts servers in this process.
+type Host struct {
+	*app.App
+	Insecure bool   // serve without TLS and authentication
+	Restored string // the backup of --restore; empty for none
+}
+
+// NewHost returns the Host of an invocation.
+func NewHost(a *app.App) *Host {
+	return &Host{App: a}
+}

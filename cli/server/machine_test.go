@@ -1,0 +1,50 @@
+package server
+
+import (
+	"testing"
+
+	"swath/cli/app"
+	"swath/cli/config"
+	"swath/sweeps"
+	"swath/worker/gpu"
+)
+
+// TestSlotsThatFillTheGPUs: a run that may choose leaves no part of a GPU idle for want of a slot.
+func TestSlotsThatFillTheGPUs(t *testing.T) {
+	m := Machine{total: sweeps.Resources{CPUs: 32}}
+	for i := range 4 {
+		m.Gpus.Devices = append(m.Gpus.Devices, gpu.Device{GPU: sweeps.GPU{ID: string(rune('a' + i)), Index: i, Memory: 80 << 30}})
+	}
+	for _, c := range []struct {
+		needs sweeps.Resources
+		slots int
+	}{
+		{sweeps.Resources{}, 0},
+		{sweeps.Resources{GPUs: 1}, 4},
+		{sweeps.Resources{GPUs: 2}, 2},
+		{sweeps.Resources{GPUs: 0.5}, 8},
+		{sweeps.Resources{GPUMemory: 25 << 30}, 12},
+		{sweeps.Resources{GPUMemory: 100 << 30}, 0},
+		{sweeps.Resources{GPUs: 0.01}, 32}, // a core each
+	} {
+		if got := m.SlotsToFillGPUs(c.needs); got != c.slots {
+			t.Errorf("%v: %d slots, want %d", c.needs, got, c.slots)
+		}
+	}
+}
+
+// TestTheUserKnowsTheMachineBetter: what is offered is what was said, and the slots follow it.
+func TestTheUserKnowsTheMachineBetter(t *testing.T) {
+	t.Setenv("PATH", t.TempDir()) // no GPU
+	a := NewHost(&app.App{Config: config.Config{CPUs: 2.5, Memory: 3 << 30, Slots: 4}})
+	m, err := a.ThisMachine(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m.total.CPUs != 2.5 || m.total.Memory != 3<<30 || a.Config.Slots != 2 {
+		t.Errorf("%v with %d slots", m.total, a.Config.Slots)
+	}
+	if none := (config.Config{}).Resources(); none.CPUs <= 0 {
+		t.Errorf("without a word: %v", none)
+	}
+}

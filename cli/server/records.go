@@ -1,0 +1,83 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+
+	"swath/cli/home"
+	"swath/coordinator/access"
+	"swath/coordinator/web"
+)
+
+// ServeRecords serves the dashboard of a home without a coordinator, until ctx is done. show gets its address and its token.
+func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) error {
+	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
+	if p.HasMembers() {
+		return fmt.Errorf("--http %s: swath ui serves only this machine: for other machines, `swath coordinator --http %s` serves a dashboard that answers members", a.Config.HTTP, a.Config.HTTP)
+	}
+	records := home.NewRecords(a.Config.Home)
+	defer records.Close()
+	if err := p.Listen(); err != nil {
+		return err
+	}
+	defer p.Close()
+	var members *access.Authority
+	if !access.KnowsAccounts(p.listener) {
+		var err error
+		if members, err = home.Members(a.Config.Home); err != nil {
+			return err
+		}
+	}
+	p.build(members, records.Open)
+	key, err := p.key()
+	if err != nil {
+		return err
+	}
+	p.http.Handler = orRunning(a.Config.Home, p.server)
+	p.start()
+	a.Note("no coordinator runs on the home %s: the dashboard shows its records until you press Ctrl-C", a.Config.Home)
+	show(p.url, key)
+	<-ctx.Done()
+	return nil
+}
+
+// orRunning forwards requests to the dashboard of a coordinator that has started on the home meanwhile. The coordinator takes them for
+// this user's, so those of others are not forwarded.
+func orRunning(dir string, records *web.Server) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		base := home.PageAddress(dir)
+		if base == "" || !records.Admits(r) {
+			records.ServeHTTP(w, r)
+			return
+		}
+		if strings.HasPrefix(base, "https:") { // its dashboard has members, and this process cannot authenticate for them
+			http.Redirect(w, r, base+r.URL.RequestURI(), http.StatusTemporaryRedirect)
+			return
+		}
+		to, err := url.Parse(base)
+		if err != nil {
+			records.ServeHTTP(w, r)
+			return
+		}
+		proxy := httputil.ReverseProxy{
+			Rewrite:       func(p *httputil.ProxyRequest) { p.SetURL(to); p.Out.Host = p.In.Host },
+			FlushInterval: -1, // events are sent as they come
+			ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
+				var op *net.OpError
+				if errors.As(err, &op) && op.Op == "dial" { // the coordinator was killed, and left its address behind
+					records.ServeHTTP(w, r)
+					return
+				}
+				w.WriteHeader(http.StatusBadGateway)
+			},
+		}
+		proxy.ServeHTTP(w, r)
+	})
+}

@@ -1,0 +1,61 @@
+package server
+
+import (
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"swath/cli/app"
+	"swath/cli/home"
+	"swath/coordinator"
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+var DefaultLease = coordinator.DefaultDispatch().Lease
+
+// InJournal reports whether systemd keeps what this process prints. Many people may read that, so it has no tokens.
+func InJournal() bool {
+	_, inode, _ := strings.Cut(os.Getenv("JOURNAL_STREAM"), ":")
+	to, _ := os.Readlink("/proc/self/fd/2") // empty on other systems
+	return os.Getenv("NOTIFY_SOCKET") != "" || inode != "" && to == "socket:["+inode+"]"
+}
+
+// closeHome closes a home of an earlier version to other accounts, unless people work in the folder itself.
+func (a *Host) closeHome() {
+	if dir, _ := os.Getwd(); dir == a.Config.Home {
+		return
+	}
+	wasOpen, err := fileio.ClosePrivate(a.Config.Home)
+	switch {
+	case wasOpen && err == nil:
+		a.Note("other accounts of this machine could read the home %[1]s: it is closed to them, once (`chmod 755 %[1]s` opens it again)", a.Config.Home)
+	case wasOpen:
+		a.Note("other accounts of this machine can read the home %s, and it cannot be closed to them: %v", a.Config.Home, err)
+	}
+}
+
+// Serve starts a coordinator on the home, with a dashboard unless the user turned it off. With members it encrypts
+// connections, and answers only members. dormant selects the sweeps that it leaves alone; nil for none.
+func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *dashboard, error) {
+	app.GCBallast()
+	o := home.Options{
+		Listen: listen, Members: members, Everybody: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
+		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, Restored: a.Restored,
+		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota, ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota,
+	}
+	var p *dashboard
+	if a.Config.HTTP != NoDashboard {
+		p = a.newDashboard(log)
+		o.Dashboard = p
+	}
+	s, err := home.Serve(a.Config.Home, o)
+	if err == nil {
+		a.closeHome()
+	}
+	return s, p, err
+}
+
+// TokenLifetime is the default lifetime of a token. It is short, because machines usually join at once.
+const TokenLifetime = 24 * time.Hour

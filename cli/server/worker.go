@@ -1,0 +1,84 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"time"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/launch"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+	"swath/worker"
+	"swath/worker/capacity"
+)
+
+// StartWorker runs a worker in this process until the function that it returns is called.
+func (a *Host) StartWorker(ctx context.Context, s *home.Server, m Machine, log *slog.Logger, ready func(sweeps.WorkerID)) (agent *worker.Agent, stop func() error, err error) {
+	cl, err := s.Client()
+	if err != nil {
+		return nil, nil, err
+	}
+	agent, err = a.NewAgent(cl, m, log, a.Allocation(ctx), ready)
+	if err != nil {
+		cl.Close()
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	ended := make(chan error, 1)
+	go func() { ended <- agent.Run(ctx) }()
+	return agent, func() error {
+		cancel()
+		err := <-ended
+		cl.Close()
+		return err
+	}, nil
+}
+
+// workerLimits say when a worker exits by itself; 0 for never.
+type workerLimits struct {
+	Refused time.Duration // after being refused for so long, because another agent runs as this worker
+	Idle    time.Duration // after so long without a trial
+	until   time.Time     // when the machine is taken away: no trial begins that takes longer
+	lent    time.Duration // how long the machine is there in all
+}
+
+// NewAgent makes a worker that speaks to the coordinator through cl.
+func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends workerLimits, ready func(sweeps.WorkerID)) (*worker.Agent, error) {
+	binary, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find this program's file, to run built-in trainers with: %w", err)
+	}
+	defer a.closeHome()
+	return worker.New(worker.Config{
+		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, Processor: capacity.Processor(), GPUs: m.Gpus, Labels: m.labels, OwnGPU: m.ownGPU,
+		Address: m.Address, WorkDir: a.Config.WorkDir, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data), Binary: binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.DiskFull,
+		Dial:     func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },
+		Log:      log,
+		OnReady:  ready,
+		GiveUp:   ends.Refused,
+		IdleExit: ends.Idle,
+		Until:    ends.until,
+		Lent:     ends.lent,
+
+		Locator: cl, BetweenWorkers: cl.BetweenWorkers(),
+		Transfer: cl, CheckpointEvery: a.Config.CheckpointEvery, Gatherer: cl,
+		Version: a.Version, ReadTask: spec.ReadTask,
+	})
+}
+
+// Allocation returns when this machine is taken away, as the user or Slurm says.
+func (a *Host) Allocation(ctx context.Context) workerLimits {
+	if a.Config.TimeLeft > 0 {
+		return workerLimits{until: console.Now().Add(a.Config.TimeLeft)}
+	}
+	end := launch.AllocationEnd(ctx, console.Now())
+	if end.IsZero() {
+		return workerLimits{}
+	}
+	return workerLimits{until: end, lent: launch.AllocationLength(end, console.Now())}
+}

@@ -1,0 +1,113 @@
+package sweepcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+// logsOptions say which output of a trial is printed, and how.
+type logsOptions struct {
+	attempt     int
+	machine     int
+	follow, raw bool
+}
+
+func (a *commands) logsCommand() *cobra.Command {
+	var opt logsOptions
+	cmd := &cobra.Command{
+		Use:   "logs TRIAL",
+		Short: "Print the output of a trial",
+		Long: `Logs prints a trial's standard output to standard output, and its standard error to standard error.
+TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX. On a terminal, escape sequences such
+as colours are left out unless --raw is given; files and pipes get every byte.`,
+		Example: `  swath logs quickstart/3
+  swath logs 4f1c9b --follow`,
+		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
+		RunE: func(cmd *cobra.Command, args []string) error { return a.logs(cmd.Context(), args[0], opt) },
+	}
+	cmd.Flags().IntVar(&opt.attempt, "attempt", 0, "number of the attempt (default the latest)")
+	cmd.Flags().IntVar(&opt.machine, "machine", 0, "number of the machine, from 1, of a trial on several machines (default the first)")
+	cmd.Flags().BoolVarP(&opt.follow, "follow", "f", false, "keep printing until the trial has ended")
+	cmd.Flags().BoolVar(&opt.raw, "raw", false, "print escape sequences, such as colours, on a terminal, too")
+	return cmd
+}
+
+func (a *commands) logs(ctx context.Context, trial string, opt logsOptions) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer func() { cl.Close() }()
+	p := printer{to: map[string]io.Writer{wire.Stdout: a.Stdout, wire.Stderr: a.Stderr}, printed: map[string]int64{}}
+	if !opt.raw {
+		for stream, w := range p.to {
+			_, p.to[stream] = console.SanitizingWriter(w)
+		}
+	}
+	err = cl.Log(ctx, trial, opt.attempt, opt.machine, opt.follow, p.print)
+	for opt.follow && p.err == nil && errors.Is(err, sweeps.ErrUnavailable) && p.attempt > 0 {
+		sweep, _, named := strings.Cut(trial, "/")
+		if !named {
+			break // an id does not say for which sweep to wait
+		}
+		again, lost := a.progress.Reconnect(ctx, cl, sweep, err)
+		if lost != nil {
+			err = lost
+			break
+		}
+		cl.Close()
+		cl = again
+		err = cl.Log(ctx, trial, p.attempt, opt.machine, true, p.again())
+	}
+	switch {
+	case err != nil:
+		return err
+	case p.err != nil:
+		return fmt.Errorf("print the output: %w", p.err)
+	case len(p.printed) == 0:
+		a.Note("trial %s printed nothing", trial)
+	}
+	return nil
+}
+
+// printer prints a trial's output, each stream to its own writer.
+type printer struct {
+	to      map[string]io.Writer
+	printed map[string]int64 // bytes of each stream
+	attempt int              // whose output it is
+	err     error
+}
+
+func (p *printer) print(piece wire.LogPiece) bool {
+	p.attempt = piece.Attempt
+	p.printed[piece.Stream] += int64(len(piece.Data))
+	_, p.err = p.to[piece.Stream].Write(piece.Data)
+	return p.err == nil
+}
+
+// again prints output that is read from its beginning again, but skips the part that was already printed.
+func (p *printer) again() func(wire.LogPiece) bool {
+	skip := map[string]int64{}
+	for stream, n := range p.printed {
+		skip[stream] = n
+	}
+	return func(piece wire.LogPiece) bool {
+		n := min(skip[piece.Stream], int64(len(piece.Data)))
+		skip[piece.Stream] -= n
+		if piece.Data = piece.Data[n:]; len(piece.Data) == 0 {
+			return true
+		}
+		return p.print(piece)
+	}
+}

@@ -1,0 +1,159 @@
+package sweepcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/progress"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+func (a *commands) lsCommand() *cobra.Command {
+	var asJSON bool
+	var of sweepFilter
+	cmd := &cobra.Command{
+		Use:   "ls [SWEEP...]",
+		Short: "List the sweeps, the latest first",
+		Example: `  swath ls
+  swath ls 'vit-*' --state running`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			of.names = args
+			return a.ls(cmd.Context(), of, asJSON)
+		},
+	}
+	cmd.Flags().StringSliceVar(&of.states, "state", nil, "list only sweeps in these states, such as running,paused")
+	cmd.Flags().StringVar(&of.by, "by", "", "list only the sweeps of this person")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per sweep")
+	return cmd
+}
+
+// sweepFilter says which sweeps are listed. What is empty selects all.
+type sweepFilter struct {
+	names, states []string // the names may be patterns
+	by            string
+}
+
+func (f sweepFilter) selects(st *sweeps.SweepStatus) bool {
+	named := func(name string) bool {
+		match, _ := path.Match(name, st.Name) // a name that is no valid pattern may still be equal
+		return match || name == st.Name || name == string(st.ID)
+	}
+	return (len(f.names) == 0 || slices.ContainsFunc(f.names, named)) &&
+		(len(f.states) == 0 || slices.Contains(f.states, string(st.State))) && (f.by == "" || f.by == st.By)
+}
+
+func (a *commands) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
+	for _, state := range of.states {
+		if _, err := sweeps.ParseSweepState(state); err != nil {
+			return err
+		}
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" && a.Config.Login() == "" && !home.Exists(a.Config.Home) {
+		a.Note("no sweeps yet: run one with `swath run @quickstart`")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, err := cl.SweepsOnDisk(ctx)
+	if err != nil {
+		return err
+	}
+	all := len(list)
+	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !of.selects(st) })
+	if asJSON {
+		return app.PrintJSONLines(a.App, list, results.FromSweep)
+	}
+	if all > 0 && len(list) == 0 {
+		a.Note("none of the %d sweeps is like that", all)
+		return nil
+	}
+	if len(list) == 0 {
+		a.Note("no sweeps yet: run one with `swath run @quickstart`")
+		return nil
+	}
+	for _, st := range list {
+		tellInterrupted(cl, st)
+	}
+	heads, rows := sweepTable(list, cl.User())
+	if heads = slices.Insert(heads, bestColumn, "BEST"); len(list) > mostValued {
+		list = list[:mostValued]
+	}
+	for i := range rows {
+		rows[i] = slices.Insert(rows[i], bestColumn, "-")
+	}
+	var asked sync.WaitGroup
+	for i, st := range list {
+		asked.Go(func() { rows[i][bestColumn] = bestValue(ctx, cl, st) })
+	}
+	asked.Wait()
+	return a.PrintTable(heads, rows)
+}
+
+const (
+	bestColumn = 4
+	mostValued = 30 // sweeps have their best value in the list: each takes two requests
+)
+
+// bestValue is the best value of a sweep's objective with its name.
+func bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) string {
+	if st.Counts.Finished == 0 {
+		return "-"
+	}
+	st, err := cl.Sweep(ctx, string(st.ID)) // the list has no files
+	if err != nil || len(st.MayBe) > 0 {
+		return "-"
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil { // another version wrote it
+		return "-"
+	}
+	best := progress.NewBestTrial(file)
+	_, _, _ = cl.QueryTrials(ctx, string(st.ID), `state == "finished"`, "", 1, func(t *sweeps.Trial) bool {
+		best.Add(t)
+		return true
+	})
+	if best.Trial == nil {
+		return "-"
+	}
+	return best.Objective.Name + " " + results.Short(best.Value, 4)
+}
+
+// tellInterrupted changes the state of a sweep that nothing works on into a word for people.
+func tellInterrupted(cl *home.Client, st *sweeps.SweepStatus) {
+	if cl.Offline && st.State == sweeps.SweepRunning {
+		st.State = "interrupted"
+	}
+}
+
+// sweepTable returns the list of sweeps as a table. If somebody else than the user submitted one, the table says who
+// submitted each.
+func sweepTable(list []*sweeps.SweepStatus, user string) (heads []string, rows [][]string) {
+	heads = []string{"NAME", "ID", "STATE", "TRIALS", "RUNNING", "FAILED", "DISK", "CREATED"}
+	shared := slices.ContainsFunc(list, func(s *sweeps.SweepStatus) bool { return s.By != "" && s.By != user })
+	if shared {
+		heads = append(heads, "BY")
+	}
+	for _, s := range list {
+		row := app.Cells(s.Name, s.ID, s.State, console.EndedOfTotal(s), s.Begun, s.Counts.Failed, console.ByteSize(s.Disk), s.Created.Local().Format(time.DateTime))
+		if shared {
+			row = append(row, cmp.Or(s.By, "-"))
+		}
+		rows = append(rows, row)
+	}
+	return heads, rows
+}

@@ -1,0 +1,36 @@
+package sweepcmd
+
+import (
+	"context"
+	"errors"
+
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+)
+
+// planMachines says how many of the present workers could run a trial together.
+func (a *commands) planMachines(ctx context.Context, f *sweepfile.SweepFile) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if errors.Is(err, sweeps.ErrUnavailable) {
+		a.Note("%s", f.MultiNodeNote(nil))
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	return a.noteMachines(ctx, cl, f)
+}
+
+// noteMachines does the same for a coordinator. It says nothing of a sweep whose trials run on one machine.
+func (a *commands) noteMachines(ctx context.Context, cl *home.Client, f *sweepfile.SweepFile) error {
+	if f.Spec.Resources.Machines <= 1 {
+		return nil
+	}
+	list, err := cl.Workers(ctx)
+	if err == nil {
+		a.Note("%s", f.MultiNodeNote(list))
+	}
+	return err
+}

@@ -1,0 +1,160 @@
+package sweepcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+func (a *commands) rereadCommand() *cobra.Command {
+	var metrics []string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "reread SWEEP",
+		Short: "Read metrics again from the trials' output, without training again",
+		Long: `Reread looks for metrics in the recorded output of a sweep's trials, and updates the results, the best
+trial and the series. Trials that end later are read in the same way. --metrics says what to look for:
+
+  NAME='PATTERN'  a regular expression (RE2) whose first group is the number
+  NAME            a metric by its name, as programs print it
+  FILE            the metrics of this sweep file
+  all             every metric that the program prints with its name
+
+The default is the metrics of the sweep's own file. Values that a pattern or a name finds replace the
+recorded values. "all", and metrics of a file that have none of pattern, last and mean, only fill in missing
+values, unless the program printed the objective. Repeating the command changes nothing.`,
+		Example: `  swath reread my-sweep --metrics fid='FID is ([0-9.]+)'
+  swath reread my-sweep --metrics sweep.yaml`,
+		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return a.reread(cmd.Context(), args[0], metrics, asJSON)
+		},
+	}
+	cmd.Flags().StringArrayVar(&metrics, "metrics", nil, "what to look for: NAME='PATTERN', NAME, a sweep FILE or all; may be repeated")
+	a.AddYesFlag(cmd.Flags())
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	return cmd
+}
+
+func (a *commands) reread(ctx context.Context, sweep string, metrics []string, asJSON bool) error {
+	var rules []sweeps.MetricRule
+	replace := len(metrics) > 0
+	for _, m := range metrics {
+		if m == "all" {
+			rules, replace = append(rules, sweeps.MetricRule{Name: sweeps.EveryMetric}), false
+			continue
+		}
+		if isSweepFile(m) {
+			source, err := a.files.ReadFile(m)
+			if err != nil {
+				return err
+			}
+			file, err := spec.Parse(source, m)
+			if err != nil {
+				return err
+			}
+			rules, replace = append(rules, file.MetricRules()...), false
+			continue
+		}
+		words := []string{m}
+		if !strings.ContainsAny(m, "=()") {
+			words = strings.Split(m, ",") // names, as in --columns
+		}
+		for _, word := range words {
+			rule, err := metricRule(strings.TrimSpace(word))
+			if err != nil {
+				return err
+			}
+			rules = append(rules, rule)
+		}
+	}
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	done, err := cl.Reread(ctx, sweep, rules, replace)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return json.NewEncoder(a.Stdout).Encode(struct {
+			Sweep   string           `json:"sweep"`
+			Trials  int64            `json:"trials"`
+			Changed map[string]int64 `json:"changed"`
+			Without int64            `json:"without"`
+			Reused  int64            `json:"reused,omitempty"`
+		}{done.Sweep.Name, done.Trials, done.Changed, done.Without, done.Reused})
+	}
+	fmt.Fprintf(a.Stdout, "%s: read the output of %s again\n", done.Sweep.Name, console.TrialCount(done.Trials))
+	for _, name := range slices.Sorted(maps.Keys(done.Changed)) {
+		fmt.Fprintf(a.Stdout, "%s: the values changed in %s\n", name, console.TrialCount(done.Changed[name]))
+	}
+	if len(done.Changed) == 0 {
+		fmt.Fprintln(a.Stdout, "nothing changed")
+	}
+	if done.Without > 0 {
+		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective: `swath explain` says more about each\n", console.TrialCount(done.Without))
+	}
+	if done.Reused > 0 {
+		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep: use `swath reread` on that sweep\n", console.TrialCount(done.Reused))
+	}
+	return nil
+}
+
+// isSweepFile reports whether the word names a file rather than a metric.
+func isSweepFile(word string) bool {
+	switch strings.ToLower(filepath.Ext(word)) {
+	case ".yaml", ".yml":
+		return true
+	}
+	st, err := os.Stat(word)
+	return word == "-" || err == nil && st.Mode().IsRegular()
+}
+
+// ruleName matches the name before a pattern: the text before the first equals sign, unless that sign is part of the
+// pattern.
+var ruleName = regexp.MustCompile(`^([^=()\[\]\\]+)=(.*)$`)
+
+// metricRule reads NAME, or NAME=PATTERN.
+func metricRule(word string) (sweeps.MetricRule, error) {
+	rule := sweeps.MetricRule{Name: word}
+	if m := ruleName.FindStringSubmatch(word); m != nil {
+		rule = sweeps.MetricRule{Name: strings.TrimSpace(m[1]), Pattern: m[2]}
+	} else if strings.ContainsAny(word, "()") {
+		rule = sweeps.MetricRule{Pattern: word}
+	}
+	if n := len(rule.Pattern); n > 1 && (rule.Pattern[0] == '\'' || rule.Pattern[0] == '"') && rule.Pattern[n-1] == rule.Pattern[0] {
+		rule.Pattern = rule.Pattern[1 : n-1] // some shells leave the quotes
+	}
+	if rule.Pattern == "" && strings.Contains(word, "=") {
+		return rule, fmt.Errorf("--metrics %q has no pattern after the equals sign", word)
+	}
+	if rule.Pattern == "" {
+		return rule, nil
+	}
+	re, err := regexp.Compile(rule.Pattern)
+	switch {
+	case err != nil:
+		return rule, fmt.Errorf("--metrics %q: %w", word, err)
+	case re.NumSubexp() == 0:
+		return rule, fmt.Errorf("--metrics %q: the pattern has no group for the number: put it into parentheses, as in %s='%s is ([-+.0-9eE]+)'", word, rule.Name, rule.Name)
+	case re.FindString("7") == "7":
+		return rule, fmt.Errorf("--metrics %q: the pattern finds any number: write the words before it, too, as in %s='%s=([-+.0-9eE]+)'", word, rule.Name, rule.Name)
+	}
+	return rule, nil
+}

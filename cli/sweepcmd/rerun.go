@@ -1,0 +1,153 @@
+package sweepcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/results"
+	"swath/sweeps"
+)
+
+func (a *commands) rerunCommand() *cobra.Command {
+	var failed bool
+	var where string
+	cmd := &cobra.Command{
+		Use:         "rerun SWEEP (--failed | --where EXPR) | rerun SWEEP/INDEX...",
+		Short:       "Run trials of a sweep again",
+		Annotations: app.Serving,
+		Long: `Rerun runs trials again, with all their retries; the numbers of their attempts go on. --failed selects
+the trials that failed. --where selects the trials that match and that failed or were cancelled. In a
+cancelled sweep, trials that had not begun count as cancelled trials without metrics. A trial that is
+named as SWEEP/INDEX runs again even if it finished.
+
+If no coordinator runs on the home, this process works on the sweep to its end, as swath run does.
+The flags for slots, resources, disk and dashboard have an effect only then.`,
+		Example: `  swath rerun quickstart --failed
+  swath rerun quickstart --where 'class == "oom" and patch_size == 2'
+  swath rerun quickstart/3 quickstart/7`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			sweep, indices, err := namedTrials("rerun", args)
+			switch {
+			case err != nil:
+				return err
+			case len(indices) > 0 && (failed || where != ""), len(indices) == 0 && failed == (where != ""):
+				return errors.New("rerun: select trials with either --failed or --where EXPR, or name them as SWEEP/INDEX")
+			}
+			return a.local.OnSweep(cmd.Context(), sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+				return a.rerun(ctx, cl, sweep, where, sweeps.Rerun{Failed: failed, Indices: indices, Finished: len(indices) > 0})
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&failed, "failed", false, "run the failed trials again")
+	cmd.Flags().StringVar(&where, "where", "", "run the trials again that match this expression (as for swath results) and failed or were cancelled")
+	a.local.AddFlags(cmd.Flags())
+	a.AddYesFlag(cmd.Flags())
+	return cmd
+}
+
+// namedTrials parses the arguments of a verb: one sweep, or several trials of one sweep as SWEEP/INDEX.
+func namedTrials(verb string, args []string) (sweep string, indices []int64, err error) {
+	for i, arg := range args {
+		name, index, named := strings.Cut(arg, "/")
+		if !named && len(args) == 1 {
+			return arg, nil, nil
+		}
+		n, err := strconv.ParseInt(index, 10, 64)
+		if err != nil || n < 0 || i > 0 && name != sweep {
+			return "", nil, fmt.Errorf("%s %s: want one sweep, or trials of one sweep as SWEEP/INDEX", verb, strings.Join(args, " "))
+		}
+		sweep, indices = name, append(indices, n)
+	}
+	return sweep, indices, nil
+}
+
+func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where string, which sweeps.Rerun) (*sweeps.SweepStatus, error) {
+	before, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return nil, err
+	}
+	if where != "" {
+		if which.Indices, err = a.matching(ctx, cl, sweep, where, mayRerun); err != nil {
+			return nil, err
+		}
+		which.Unbegun = before.Closed && unbegunMatch(before, where)
+	}
+	if err := a.files.RenewCode(ctx, cl, before); err != nil {
+		return nil, err
+	}
+	st, n, err := cl.Rerun(ctx, sweep, which)
+	if err != nil {
+		return nil, err
+	}
+	rest := ""
+	if which.Unbegun {
+		rest = ", and the trials that had not begun when it was cancelled start, too"
+	}
+	fmt.Fprintf(a.Stdout, "%s of %s will run again%s\n", console.TrialCount(n), st.Name, rest)
+	if before.Closed && !which.Unbegun && len(unbegun(before, 1)) > 0 {
+		a.Note("trials of %s that had not begun when it was cancelled do not start: `swath resume %s` starts them, too", st.Name, st.Name)
+	}
+	return st, nil
+}
+
+// matching returns the indices of the trials that match an expression, and for which may is true.
+func (a *commands) matching(ctx context.Context, cl *home.Client, sweep, where string, may func(results.Row) bool) ([]int64, error) {
+	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
+	if err != nil {
+		return nil, err
+	}
+	a.query.PrintHints(found.Hints)
+	var indices []int64
+	for _, r := range found.Rows {
+		if may(r) {
+			indices = append(indices, r.Index)
+		}
+	}
+	return indices, nil
+}
+
+func mayRerun(r results.Row) bool {
+	return r.State == sweeps.TrialFailed || r.State == sweeps.TrialCancelled
+}
+
+// unbegun returns the first trials that had not begun when their sweep was cancelled, as cancelled trials.
+func unbegun(st *sweeps.SweepStatus, most int) (list []*sweeps.Trial) {
+	f, err := sweepfile.ParseRecorded(st)
+	if err != nil {
+		return nil
+	}
+	if limit := f.Plan.RunCap(); limit > 0 {
+		most = int(min(int64(most), limit-st.Dispatched))
+	}
+	for i, looked := f.Plan.Skip(st.Next), 0; i < f.Plan.Size() && len(list) < most && looked < 100*most; i, looked = f.Plan.Skip(i+1), looked+1 {
+		if p, err := f.Plan.At(i); err == nil {
+			list = append(list, &sweeps.Trial{
+				TrialKey: sweeps.TrialKey{Sweep: st.ID, Index: i}, ID: p.ID, Params: p.Params,
+				State: sweeps.TrialCancelled, Outcome: sweeps.Outcome{Class: sweeps.ClassCancelled},
+			})
+		}
+	}
+	return list
+}
+
+// unbegunMatch reports whether an expression matches the trials that had not begun when their sweep was cancelled. It
+// checks the first thousand.
+func unbegunMatch(st *sweeps.SweepStatus, where string) bool {
+	f, err := sweepfile.ParseRecorded(st)
+	if err != nil {
+		return false
+	}
+	list := unbegun(st, 1000)
+	found, err := results.Question{Where: where}.Ask(f.Spec, results.TrialsOf(list), console.Now())
+	return err == nil && len(list) > 0 && len(found.Rows) == len(list)
+}

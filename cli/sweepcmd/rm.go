@@ -1,0 +1,158 @@
+package sweepcmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/query"
+	"swath/results"
+	"swath/sweeps"
+	"swath/worker"
+)
+
+func (a *commands) rmCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:     "rm SWEEP...",
+		Aliases: []string{"remove"},
+		Short:   "Remove sweeps that have ended, with all that was recorded of them",
+		Long: `Rm removes sweeps with their trials, series, logs, checkpoints and artifacts, for good. It asks first,
+unless --yes is given. Only a backup can bring them back (swath restore --sweep). A sweep that has not
+ended cannot be removed: cancel it first. A sweep whose results other sweeps reused cannot be removed
+before them. Artifacts on workers of other homes stay.
+Swath uses the freed space again. To return all of it to the disk, use swath compact; a coordinator
+that starts on the home returns much of it.`,
+		Example: `  swath rm quickstart
+  swath rm first-try 'vit-*' --yes`,
+		Args: app.SomeSweeps,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.remove(cmd.Context(), args, asJSON) },
+	}
+	a.AddYesFlag(cmd.Flags())
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per removed sweep")
+	return cmd
+}
+
+func (a *commands) remove(ctx context.Context, names []string, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	// All are looked at before any is removed.
+	var ids []sweeps.SweepID
+	var what []string
+	list, err := query.SweepsNamed(ctx, cl, names)
+	if err != nil {
+		return err
+	}
+	for _, st := range list {
+		if !st.State.Terminal() {
+			return fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, st.Name, st.State)
+		}
+		ids = append(ids, st.ID)
+		what = append(what, fmt.Sprintf("%s%s (%s trials, of %s)", st.Name, app.OfAnother(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
+	}
+	if !a.Yes {
+		if err := a.Confirm("remove "+strings.Join(what, ", ")+" for good?", "nothing was removed"); err != nil {
+			return err
+		}
+	}
+	enc := json.NewEncoder(a.Stdout)
+	for _, id := range ids {
+		left, err := cl.Artifacts(ctx, string(id), "")
+		if err != nil {
+			return err
+		}
+		st, err := cl.Remove(ctx, string(id))
+		if err != nil {
+			return err
+		}
+		here, err := worker.RemoveArtifacts(a.Config.Home, id)
+		if err != nil {
+			return fmt.Errorf("%s is removed, but not the copies of its artifacts in %s: %w", st.Name, a.Config.Home, err)
+		}
+		if here == 0 && len(left) > 0 {
+			a.Note("copies of the artifacts of %s remain on the machines that ran it, in the folder artifacts of the workers' homes", st.Name)
+		}
+		if asJSON {
+			if err := enc.Encode(results.FromSweep(st)); err != nil {
+				return err
+			}
+			continue
+		}
+		fmt.Fprintf(a.Stdout, "%s is removed, with %s\n", st.Name, console.TrialCount(st.Dispatched))
+	}
+	if err := a.removeFunctions(ctx, cl, list); err != nil {
+		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)
+	}
+	return nil
+}
+
+// removeFunctions removes what the Python module saved in the home to call the functions of removed sweeps. A function stays while
+// another sweep calls it, and an array while another function has it.
+func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
+	all := filepath.Join(a.Config.Home, "functions")
+	folders, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
+	if err != nil || a.Config.Coordinator != "" { // whose sweeps are not all that use this home's functions
+		return err
+	}
+	unused := slices.DeleteFunc(folders, func(program string) bool {
+		return !slices.ContainsFunc(removed, func(st *sweeps.SweepStatus) bool { return calls(st, program) })
+	})
+	if len(unused) == 0 {
+		return nil
+	}
+	others, err := cl.Sweeps(ctx)
+	for _, st := range others {
+		if st, err = cl.Sweep(ctx, string(st.ID)); err != nil { // the list has no files
+			return err
+		}
+		unused = slices.DeleteFunc(unused, func(program string) bool { return calls(st, program) })
+	}
+	if err != nil {
+		return err
+	}
+	var arrays []os.FileInfo
+	for _, program := range unused {
+		arrays = append(arrays, infos(filepath.Join(filepath.Dir(program), "array-*"))...)
+		err = errors.Join(err, os.RemoveAll(filepath.Dir(program)))
+	}
+	shared := infos(filepath.Join(all, "*", "array-*"))
+	for _, kept := range infos(filepath.Join(all, "arrays", "*")) {
+		same := func(other os.FileInfo) bool { return os.SameFile(kept, other) }
+		if slices.ContainsFunc(arrays, same) && !slices.ContainsFunc(shared, same) {
+			err = errors.Join(err, os.Remove(filepath.Join(all, "arrays", kept.Name())))
+		}
+	}
+	return err
+}
+
+// calls reports whether a sweep, or an earlier version of it, calls a saved function, whose folder has a unique name.
+func calls(st *sweeps.SweepStatus, program string) bool {
+	name := filepath.Base(filepath.Dir(program))
+	return strings.Contains(st.WorkDir, name) || bytes.Contains(st.Source, []byte(name)) ||
+		slices.ContainsFunc(st.Versions, func(v sweeps.Version) bool { return bytes.Contains(v.Source, []byte(name)) })
+}
+
+// infos describes the files that match a pattern.
+func infos(pattern string) (list []os.FileInfo) {
+	paths, _ := filepath.Glob(pattern) // the pattern is valid
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil { // else it has gone meanwhile
+			list = append(list, info)
+		}
+	}
+	return list
+}

@@ -1,0 +1,283 @@
+package sweepcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/progress"
+	"swath/cli/query"
+	"swath/cli/sweepfile"
+	"swath/proto/wire"
+	"swath/results"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/spec"
+)
+
+func (a *commands) statusCommand() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:     "status SWEEP",
+		Short:   "Show the progress of a sweep, and its running trials",
+		Example: `  swath status quickstart`,
+		Args:    app.ExactArgs(1, "one sweep, by name or id"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.status(cmd.Context(), args[0], asJSON) },
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	return cmd
+}
+
+func (a *commands) status(ctx context.Context, sweep string, asJSON bool) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return err
+	}
+	answer := a.query.Conclude(ctx, cl, st, "")
+	if asJSON {
+		told := results.FromSweep(st)
+		told.Interrupted = cl.Offline && !st.State.Terminal()
+		if file, err := spec.Parse(st.Source, st.File); err == nil {
+			told.Objective = file.Objective.Name
+		}
+		if answer != nil {
+			told.Answer = answer.Listed()
+		}
+		return json.NewEncoder(a.Stdout).Encode(told)
+	}
+	workers, err := cl.Workers(ctx)
+	if err != nil {
+		return err
+	}
+	var why []string
+	switch {
+	case st.State.Terminal():
+	case cl.Offline:
+		why = []string{fmt.Sprintf("no coordinator runs on this home: continue the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`", st.Name)}
+	case st.Counts.Running == 0:
+		if why, err = cl.Explain(ctx, string(st.ID)+"/next"); err != nil {
+			return err
+		}
+	}
+	left, over, best := "", "", progress.BestTrial{}
+	if file, err := spec.Parse(st.Source, st.File); err == nil {
+		best, over = progress.BestTrialOf(ctx, cl, st.ID, file), overLimits(ctx, cl, st, file)
+	}
+	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
+		so := progress.TrialTimesOf(ctx, cl, st.ID)
+		if o, ok := so.Eta(st, f, console.Now()); ok {
+			left = o.String()
+		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {
+			left = fmt.Sprintf("no end without run_cap; a trial takes %s", console.ExactDuration(so.MeanTrial()))
+		}
+	}
+	if st.By == cl.User() {
+		st.By = "" // the user knows
+	}
+	tellInterrupted(cl, st)
+	a.printStatus(st, workers, left, &best, answer, over, lastAct(ctx, cl, st.ID), why)
+	return a.printRunning(st, a.sparks(ctx, cl, st))
+}
+
+// overLimits says how many trials break the limits on results.
+func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) string {
+	if len(file.Limits) == 0 {
+		return ""
+	}
+	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "finished" and breaks != ""`, GroupBy: "breaks", Agg: "count()"}
+	groups, _, err := cl.QueryGroups(ctx, q)
+	if err != nil {
+		return ""
+	}
+	d := results.Summary{Counts: st.Counts}
+	for _, g := range groups.Groups {
+		d.Over += int64(g.Aggregates[0])
+		d.Broken = append(d.Broken, results.Broken{Limit: sweeps.FormatValue(g.By["breaks"]), Trials: int64(g.Aggregates[0])})
+	}
+	return d.Limited()
+}
+
+// printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer what the trials say, and over how many
+// of them break a limit on results. act is the latest act of a person. why explains what the next trial waits for, if no trial runs.
+func (a *commands) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *results.Conclusion, over, act string, why []string) {
+	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
+	row := func(key, format string, args ...any) {
+		fmt.Fprintf(w, "%s\t%s\n", key, tabular.Clean(fmt.Sprintf(format, args...)))
+	}
+	row("sweep", "%s (%s)", st.Name, st.ID)
+	state := string(st.State)
+	if st.Reason != "" {
+		state += ": " + st.Reason
+	}
+	row("state", "%s", state)
+	stopped := ""
+	if answer != nil && answer.Stopped > 0 {
+		stopped = fmt.Sprintf(" (%d stopped early)", answer.Stopped)
+	}
+	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d waiting for another attempt",
+		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
+	if st.Reused > 0 {
+		row("reused", "%s reused the result of an equal trial of another sweep", console.TrialCount(st.Reused))
+	}
+	if st.Excluded > 0 {
+		by := "by constraints or when"
+		if len(st.Versions) > 0 {
+			by = "by constraints or when, or because they had begun before an edit"
+		}
+		row("excluded", "%d points, %s", st.Excluded, by)
+	}
+	row("created", "%s", st.Created.Local().Format(time.DateTime))
+	if st.By != "" {
+		row("submitted by", "%s", st.By)
+	}
+	if n := len(st.Versions); n > 0 {
+		row("edited", "%s: version %d of the file applies", st.Versions[n-1].Until.Local().Format(time.DateTime), n+1)
+	}
+	if !st.Ended.IsZero() {
+		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), console.Duration(st.Ended.Sub(st.Created)))
+	}
+	if act != "" {
+		row("last act", "%s", act)
+	}
+	if left != "" {
+		row("time", "%s", left)
+	}
+	if best.Trial != nil && len(st.MayBe) == 0 && (answer == nil || len(answer.Tradeoffs) == 0) {
+		row("best", "%s:%s", best, best.Parameters())
+	}
+	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {
+		row("answer", "%s", answer.Answer)
+		for _, effect := range answer.Told() {
+			row("", "%s", effect)
+		}
+	}
+	if over != "" {
+		row("limits", "%s", over)
+	}
+	if st.ReadFrom != nil {
+		row("metric", "%s", progress.ReadFrom(st.ReadFrom))
+		if others := progress.AlsoPrinted(st.Name, st.ReadFrom); others != "" {
+			row("others", "%s", others)
+		}
+	}
+	slots := 0
+	for _, x := range workers {
+		if x.Connected {
+			slots += x.Slots
+		}
+	}
+	row("workers", "%d, with %d slots", len(workers), slots)
+	for _, note := range st.Notes {
+		row("note", "%s", note)
+	}
+	for _, sentence := range why {
+		sentence = a.WithConnFlags(sentence)
+		if !slices.Contains(st.Notes, sentence) {
+			row("next trial", "%s", sentence)
+		}
+	}
+	_ = w.Flush() // errors are ignored, as for all prints to standard output
+}
+
+// printRunning prints a table of the running trials, with the objective and the parameters that vary. sparks has the
+// curves of some trials, by index.
+func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string) error {
+	metrics, names := []string{""}, []string(nil)
+	if file, err := spec.Parse(st.Source, st.File); err == nil { // else another version wrote it
+		metrics, names = []string{file.Objective.Name}, results.Varying(file)
+		for i, goal := range file.Front() {
+			metrics = append(metrics[:i], goal.Name)
+		}
+	}
+	heads := []string{"INDEX", "TRIAL", "ATTEMPT", "WORKER", "STEP"}
+	for _, metric := range metrics {
+		heads = append(heads, cmp.Or(metric, "METRIC"))
+	}
+	if len(sparks) > 0 {
+		heads = append(heads, "CURVE")
+	}
+	heads = append(heads, "FOR", "PARAMETERS")
+	heads = append(heads, make([]string, max(0, len(names)-1))...)
+	var rows [][]string
+	at := console.Now()
+	for _, t := range st.Running {
+		if t.Started.IsZero() {
+			continue // the trial waits on its worker for a slot
+		}
+		row := app.Cells(t.Index, t.ID, t.Attempt, t.WorkerName, progress.StepOf(t))
+		for _, metric := range metrics {
+			value := "-"
+			if s, ok := t.Metrics[metric]; ok {
+				value = results.Short(s.Last, 4)
+			}
+			row = append(row, value)
+		}
+		if len(sparks) > 0 {
+			row = append(row, cmp.Or(sparks[t.Index], "-"))
+		}
+		row = append(row, console.Duration(t.Duration(at)))
+		for _, name := range names {
+			v, _ := t.Params.Get(name)
+			row = append(row, name+"="+sweeps.FormatValue(v))
+		}
+		if len(names) == 0 {
+			row = append(row, paramsLine(t.Params))
+		}
+		rows = append(rows, row)
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	fmt.Fprintln(a.Stdout)
+	return a.PrintTable(heads, rows)
+}
+
+// sparks draws the objective of running trials for a terminal, one line each. Errors are ignored, because the curves
+// are optional.
+func (a *commands) sparks(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) map[int64]string {
+	file, err := spec.Parse(st.Source, st.File)
+	if _, is := console.TerminalWidth(a.Stdout); !is || err != nil || file.Objective.Name == "" || st.Begun == 0 {
+		return nil
+	}
+	curves := map[int64]string{}
+	name := results.CurveName(file.Objective.Name)
+	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "running"`, Sort: "index", Show: "index, " + name, Limit: query.MaxSparks}
+	_, _, _ = cl.QueryColumns(ctx, q, func(n sweeps.TrialNames, b *columns.Batch) error {
+		column, err := results.ParseColumns(name, results.FieldsTold(n, results.Objectives{}))
+		if err != nil {
+			return err
+		}
+		return results.EachRow(results.Objectives{}, b, console.Now(), func(c results.Cursor) bool {
+			if curve := column[0].Text(c); curve != "" {
+				curves[c.Index] = curve
+			}
+			return true
+		})
+	})
+	return curves
+}
+
+// paramsLine prints parameters as name=value.
+func paramsLine(p sweeps.Params) string {
+	var parts []string
+	for _, l := range p.Leaves() {
+		parts = append(parts, l.Path+"="+sweeps.FormatValue(l.Value))
+	}
+	return strings.Join(parts, " ")
+}

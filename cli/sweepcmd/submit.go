@@ -1,0 +1,108 @@
+package sweepcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+)
+
+func (a *commands) submitCommand() *cobra.Command {
+	var noCheck bool
+	var loading sweepfile.FileOptions
+	cmd := &cobra.Command{
+		Use:   "submit FILE",
+		Short: "Submit a sweep to a coordinator, and print its name",
+		Example: `  swath submit sweep.yaml --coordinator 127.0.0.1:7420
+  swath watch $(swath submit sweep.yaml --name second-try)`,
+		Args: sweepfile.OneFile,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			name := ""
+			if cmd.Flags().Changed("name") {
+				name = a.Config.Name
+				if err := sweeps.CheckName(name); err != nil {
+					return err
+				}
+			}
+			reuse, err := sweepfile.ReuseOf(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			return a.submit(cmd.Context(), args[0], name, reuse, loading, !noCheck)
+		},
+	}
+	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
+	sweepfile.AddReuseFlags(cmd.Flags())
+	loading.AddFlags(cmd.Flags())
+	cmd.Flags().BoolVar(&noCheck, "no-check", false, "do not look for the program on this machine")
+	return cmd
+}
+
+// checkChannels says if the coordinator lacks a channel that the sweep's news should go through.
+func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepfile.SweepFile, id sweeps.SweepID) {
+	if len(f.Spec.Notify) == 0 {
+		return
+	}
+	st, err := cl.Sweep(ctx, string(id))
+	if err != nil {
+		return // the sweep is accepted, and its status says the same
+	}
+	for _, note := range st.Notes {
+		a.Note("%s: %s", st.Name, note)
+	}
+}
+
+func (a *commands) submit(ctx context.Context, file, name string, reuse *bool, loading sweepfile.FileOptions, check bool) error {
+	f, err := a.files.Load(file, loading)
+	if err != nil {
+		return err
+	}
+	if err := f.CheckReuse(reuse); err != nil {
+		return err
+	}
+	if check {
+		if err := f.Check(); err != nil {
+			return err
+		}
+	}
+	cl, err := a.Config.Connect(ctx, home.ToChange)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	id := sweepfile.NewSweepID()
+	data, err := a.files.SendData(ctx, cl, id, f, true)
+	if err != nil {
+		return err
+	}
+	code, err := a.files.SendCode(ctx, cl, id, f, true)
+	if err != nil {
+		return err
+	}
+	st, err := cl.Submit(ctx, sweeps.Submission{ID: id, Source: f.Source, File: f.Path, Name: name, WorkDir: f.WorkDir, By: home.UserName(), Code: code, Data: data, Reuse: reuse, Program: f.ProgramDigest()})
+	if err != nil {
+		if errors.Is(err, sweeps.ErrExists) {
+			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.Describe(), console.OneLine(err))
+		}
+		return err
+	}
+	if name == "" && st.Name != f.Spec.Name {
+		a.Note("another person has a sweep named %s: this one is %s", f.Spec.Name, st.Name)
+	}
+	a.Note("%s", f.Summary(st.Name))
+	a.checkChannels(ctx, cl, f, st.ID)
+	if err := a.noteMachines(ctx, cl, f); err != nil {
+		return err
+	}
+	if idle := f.IdleClusterGPUsNote(ctx, cl); idle != "" {
+		a.Note("%s", idle)
+	}
+	fmt.Fprintln(a.Stdout, st.Name)
+	return nil
+}

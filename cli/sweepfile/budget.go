@@ -1,0 +1,106 @@
+package sweepfile
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"swath/cli/console"
+	"swath/sweeps"
+	"swath/trainer/builtin"
+	"swath/worker/code"
+)
+
+// DurationOf converts seconds to a duration, limited to the longest duration that there is.
+func DurationOf(s float64) time.Duration {
+	if s >= math.MaxInt64/float64(time.Second) {
+		return math.MaxInt64
+	}
+	return time.Duration(s * float64(time.Second))
+}
+
+// Budget describes the cost of the sweep, if a trial takes this long and the workers have so many slots.
+func (f *SweepFile) Budget(trial time.Duration, slots int) string {
+	if most := f.Spec.MaxConcurrent; most > 0 {
+		slots = min(slots, most)
+	}
+	each := trial.Seconds()
+	var b strings.Builder
+	fmt.Fprintf(&b, "trials of %s, %d at a time: ", console.ExactDuration(trial), slots)
+	if f.Count.Bounded && f.Count.Exact {
+		work := each * float64(f.Count.Trials)
+		rounds := math.Ceil(float64(f.Count.Trials) / float64(slots))
+		fmt.Fprintf(&b, "%s take %s", console.TrialCount(f.Count.Trials), console.Duration(DurationOf(rounds*each)))
+		if gpus := f.Spec.Resources.GPUs; work*gpus >= 180 {
+			fmt.Fprintf(&b, " and %.1f GPU hours", work*gpus/3600)
+		}
+	} else {
+		fmt.Fprintf(&b, "a day is enough for %s", console.TrialCount(f.within(24*time.Hour, trial, slots)))
+	}
+	if limit := f.Spec.TimeLimit; limit > 0 {
+		fmt.Fprintf(&b, "; the time limit of %s is enough for %s", console.Duration(limit), console.TrialCount(f.within(limit, trial, slots)))
+	}
+	return b.String()
+}
+
+// within is how many trials fit into a time.
+func (f *SweepFile) within(limit, trial time.Duration, slots int) int64 {
+	n := int64(limit/trial) * int64(slots)
+	if f.Count.Bounded {
+		n = min(n, f.Count.Trials)
+	}
+	return n
+}
+
+// lengths are the names of parameters that say for how many epochs a program trains.
+var lengths = []string{"epochs", "num_epochs", "n_epochs", "max_epochs", "num_train_epochs", "nepochs"}
+
+// epochs returns for how many epochs a trial trains; 0 if nothing tells.
+func (f *SweepFile) epochs(p sweeps.Params) float64 {
+	for _, name := range lengths {
+		v, has := p[name]
+		if !has {
+			v = f.usually(name)
+		}
+		switch n := v.(type) {
+		case int64:
+			return float64(n)
+		case float64:
+			return n
+		}
+	}
+	return 0
+}
+
+// usually returns the number that a parameter is unless it is given; nil if the trainer or the program has none.
+func (f *SweepFile) usually(name string) any {
+	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
+		for _, p := range t.Params {
+			if p.Name == name {
+				return sweeps.Whole(p.Default)
+			}
+		}
+		return nil
+	}
+	text, _ := code.Values(f.WorkDir, f.Spec.Task()).Program.Takes(name)
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return nil
+	}
+	return n
+}
+
+// ExpectedDuration estimates how long a running trial takes, from the file or from the epochs that it has reported; 0 if nothing tells.
+func (f *SweepFile) ExpectedDuration(t *sweeps.Trial, at time.Time) time.Duration {
+	if f.Spec.TrainTime > 0 {
+		return f.Spec.TrainTime
+	}
+	s, all := t.Metrics[f.Spec.Objective.Name], f.epochs(t.Params)
+	each := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
+	if s.Count == 0 || float64(s.Count) > all || f.Spec.Trainer == "" && !each || t.Attempts() > 1 {
+		return 0
+	}
+	return DurationOf(t.Duration(at).Seconds() * all / float64(s.Count))
+}

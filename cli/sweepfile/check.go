@@ -1,0 +1,273 @@
+package sweepfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"swath/cli/console"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+	"swath/trainer"
+	"swath/trainer/builtin"
+	"swath/trainer/data"
+)
+
+// maxChecked bounds the trials of a plan whose parameters are checked before the sweep is
+// taken.
+const maxChecked = 10_000
+
+// CheckTrainer checks whether the sweep's built-in trainer accepts the parameters of the trials, and whether a trial
+// reports the objective. The errors are those of the first refused trial, with their positions in the file.
+func (f *SweepFile) CheckTrainer() error {
+	t, ok := builtin.Lookup(f.Spec.Trainer)
+	if !ok {
+		return f.Spec.ErrorAt("trainer", "trainer %q does not exist: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
+	}
+	objective := metricCheck{trainer: t, name: f.Spec.Objective.Name, seen: map[string]bool{}}
+	var refused refusals
+	i := f.Plan.Skip(0)
+	for n := 0; i < f.Plan.Size() && n < maxChecked; i, n = f.Plan.Skip(i+1), n+1 {
+		p, err := f.Plan.At(i)
+		if errors.Is(err, sweeps.ErrExcluded) {
+			continue
+		}
+		if err == nil {
+			err = t.Validate(p.Params)
+		}
+		if err == nil {
+			err = trainer.CheckDevice(p.Params, f.Spec.GivesGPU())
+		}
+		if err == nil && f.Spec.Continue != "" {
+			if err := checkContinue(t, f.Spec.Continue, p.Params); err != nil {
+				return f.Spec.ErrorAt("continue", "continue: %s, or leave continue out (in trial %d)", console.OneLine(err), i)
+			}
+		}
+		if b := f.Spec.Budget; err == nil && b != nil && b.Resume {
+			if err := checkContinue(t, b.Parameter, p.Params); err != nil {
+				return f.Spec.ErrorAt("budget", "budget: %s, or start each training from scratch with budget: {parameter: %s, resume: false}", console.OneLine(err), b.Parameter)
+			}
+			if err := f.checkAdjusted(t); err != nil {
+				return err
+			}
+		}
+		if err == nil {
+			err = objective.add(p.Params)
+		}
+		refused.add(i, err)
+	}
+	var mistakes spec.FileErrors
+	if err := objective.check(i >= f.Plan.Size() && refused.bad == 0); err != nil {
+		mistakes = append(mistakes, f.Spec.ErrorAt("metric.name", "metric: %s", console.OneLine(err)))
+	}
+	return inFileOrder(append(mistakes, f.refused(refused)...))
+}
+
+// inFileOrder sorts mistakes by their position in the file; nil if there are none.
+func inFileOrder(mistakes spec.FileErrors) error {
+	if len(mistakes) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(mistakes, func(a, b *spec.FileError) int {
+		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
+	})
+	return mistakes
+}
+
+// refusals counts the trials that a trainer refuses, and keeps the error of the first.
+type refusals struct {
+	first    error
+	index    int64 // of the first refused trial
+	bad, all int64
+}
+
+func (r *refusals) add(index int64, err error) {
+	r.all++
+	if err == nil {
+		return
+	}
+	if r.bad++; r.bad == 1 {
+		r.first, r.index = err, index
+	}
+}
+
+// refused returns the mistakes of the first refused trial, and says how many trials are refused.
+func (f *SweepFile) refused(r refusals) spec.FileErrors {
+	if r.first == nil {
+		return nil
+	}
+	which := fmt.Sprintf("in trial %d", r.index)
+	switch {
+	case r.all == 1:
+		which = "in the sweep's only trial"
+	case r.bad == r.all:
+		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.beginning(), console.Thousands(r.all))
+	case r.bad > 1:
+		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.bad), f.beginning(), console.Thousands(r.all))
+	}
+	return f.atParameters(r.first, which)
+}
+
+// metricCheck looks for the objective among the metrics that trials report.
+type metricCheck struct {
+	trainer  trainer.Trainer
+	name     string // empty if the sweep has no objective
+	found    bool
+	reported []string
+	seen     map[string]bool
+}
+
+// add adds the metrics that a trial with these parameters reports.
+func (c *metricCheck) add(params map[string]any) error {
+	if c.name == "" || c.found {
+		return nil
+	}
+	names, err := c.trainer.Reports(params)
+	for _, n := range names {
+		if !c.seen[n] {
+			c.seen[n], c.reported = true, append(c.reported, n)
+		}
+	}
+	c.found = c.seen[c.name]
+	return err
+}
+
+// check returns an error if no trial reports the objective. all says whether every trial of the sweep was added.
+func (c *metricCheck) check(all bool) error {
+	if c.name == "" || c.found || len(c.reported) == 0 {
+		return nil
+	}
+	return c.trainer.CheckMetric(c.name, c.reported, all)
+}
+
+// checkContinue looks whether the trainer's trials may go on from each other.
+func checkContinue(t trainer.Trainer, param string, params map[string]any) error {
+	if t.Continues == nil {
+		return fmt.Errorf("trials of trainer %s cannot continue each other", t.Name)
+	}
+	return t.Continues(param, params)
+}
+
+// checkAdjusted returns an error if the sweep changes a parameter during a training that must stay fixed.
+func (f *SweepFile) checkAdjusted(t trainer.Trainer) error {
+	if !f.Spec.Adjusts() {
+		return nil
+	}
+	var can []string
+	for _, p := range t.Params {
+		if p.Adjustable {
+			can = append(can, p.Name)
+		}
+	}
+	for _, p := range f.Spec.Space.Parameters() {
+		if p.Size != 1 && p.Name != f.Spec.Budget.Parameter && p.Distribution != spec.Derived && !slices.Contains(can, p.Name) {
+			return f.Spec.ErrorAt("parameters", "parameters: method %s changes %s during a training, but trainer %s can change only %s: give this parameter one value",
+				f.Spec.Method, p.Name, t.Name, strings.Join(can, ", "))
+		}
+	}
+	return nil
+}
+
+// beginning is part of a message, and says that only the first trials were checked.
+func (f *SweepFile) beginning() string {
+	if f.Plan.Size() > maxChecked {
+		return "first "
+	}
+	return ""
+}
+
+// atParameters adds the position in the file to the errors of a trainer. Each error begins with the parameter's name
+// and a colon.
+func (f *SweepFile) atParameters(err error, which string) spec.FileErrors {
+	list := []error{err}
+	var several interface{ Unwrap() []error }
+	if errors.As(err, &several) {
+		list = several.Unwrap()
+	}
+	out := make(spec.FileErrors, len(list))
+	for i, e := range list {
+		text := console.OneLine(e)
+		name, _, _ := strings.Cut(text, ":")
+		out[i] = f.Spec.ErrorAt(name, "%s (%s)", text, which)
+	}
+	return out
+}
+
+// CheckData checks whether this machine has the data sets of a built-in trainer's trials, and whether the data sets
+// have what the trials need. note is called with the warnings about a data set.
+func (f *SweepFile) CheckData(ctx context.Context, dir string, note func(format string, args ...any)) error {
+	t, ok := builtin.Lookup(f.Spec.Trainer)
+	if !ok {
+		return nil
+	}
+	found := map[string]data.Set{}
+	var refused refusals
+	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxChecked; i, n = f.Plan.Skip(i+1), n+1 {
+		p, err := f.Plan.At(i)
+		if err != nil {
+			continue
+		}
+		name := dataSet(t, p.Params)
+		if name == "" {
+			continue
+		}
+		set, ok := found[name]
+		if !ok {
+			if set, err = data.Find(ctx, name, dir); err != nil {
+				return f.Spec.ErrorAt("dataset", "%s", console.OneLine(err))
+			}
+			for _, n := range set.Notes {
+				note("warning: dataset %s: %s", name, n)
+			}
+			found[name] = set
+		}
+		if t.CheckData != nil {
+			refused.add(i, t.CheckData(p.Params, set))
+		}
+	}
+	return inFileOrder(f.refused(refused))
+}
+
+// dataSet is the data set of a built-in trainer's trial; empty for none.
+func dataSet(t builtin.Trainer, p sweeps.Params) string {
+	if name, ok := p["dataset"].(string); ok {
+		return name
+	}
+	for _, p := range t.Params {
+		if p.Name == "dataset" {
+			name, _ := p.Default.(string)
+			return name
+		}
+	}
+	return ""
+}
+
+// MissingDataset returns the function that tells a worker which data set a trial lacks; see [worker.Config]. It remembers the
+// data sets that it found.
+func MissingDataset(dir string) func(trainer string, p sweeps.Params) (string, error) {
+	var found sync.Map
+	return func(trainer string, p sweeps.Params) (string, error) {
+		t, ok := builtin.Lookup(trainer)
+		if !ok {
+			return "", nil // the trainer reports the error
+		}
+		name := dataSet(t, p)
+		if _, there := found.Load(name); there || name == "" {
+			return "", nil
+		}
+		_, err := data.Find(context.Background(), name, dir)
+		var missing *data.MissingError
+		switch {
+		case !errors.As(err, &missing):
+			found.Store(name, true) // the trainer reports any other error of the data set
+			return "", nil
+		case missing.Fetchable:
+			return name, nil
+		}
+		return "", err
+	}
+}

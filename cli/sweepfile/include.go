@@ -1,0 +1,33 @@
+package sweepfile
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// includeResolver finds the files that a sweep file takes values from: in the current folder, or else beside the sweep file.
+type includeResolver string
+
+func (file includeResolver) list(pattern string) (names []string, err error) {
+	if names, err = filepath.Glob(pattern); err == nil && names == nil {
+		dir := filepath.Dir(string(file))
+		names, err = filepath.Glob(filepath.Join(dir, pattern))
+		for i, name := range names {
+			if names[i], err = filepath.Rel(dir, name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err == nil && names == nil {
+		err = fmt.Errorf("no file matches %s", pattern)
+	}
+	return names, err
+}
+
+func (file includeResolver) read(name string) ([]byte, error) {
+	if !filepath.IsAbs(name) && !exists(name) {
+		name = filepath.Join(filepath.Dir(string(file)), name)
+	}
+	return os.ReadFile(name)
+}

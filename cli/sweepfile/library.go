@@ -1,0 +1,45 @@
+package sweepfile
+
+import (
+	"fmt"
+	"strings"
+
+	"swath/internal/suggest"
+	"swath/sweeps"
+	"swath/sweeps/library"
+)
+
+// ReadSweep reads a sweep file, or the sweep of the library that @NAME means. If a file has that name, the file is
+// read.
+func (a *Loader) ReadSweep(file string) ([]byte, error) {
+	name, ok := strings.CutPrefix(file, "@")
+	if !ok || IsFile(file) {
+		source, err := a.ReadFile(file)
+		if _, known := library.Get(file); known && err != nil {
+			return nil, fmt.Errorf("%w: the sweep of the library is @%s", err, file)
+		}
+		return source, err
+	}
+	s, err := InLibrary(name)
+	return s.Source, err
+}
+
+// InLibrary returns a sweep of the library by its name.
+func InLibrary(name string) (library.Sweep, error) {
+	s, ok := library.Get(name)
+	if ok {
+		return s, nil
+	}
+	hint := ""
+	if near := suggest.Nearest(name, LibraryNames("")); near != "" {
+		hint = fmt.Sprintf(" (did you mean %s?)", near)
+	}
+	return s, fmt.Errorf("%w: the library has no sweep %q%s: `swath library` lists them", sweeps.ErrNotFound, name, hint)
+}
+
+func LibraryNames(before string) (names []string) {
+	for _, s := range library.All() {
+		names = append(names, before+s.Name)
+	}
+	return names
+}

@@ -1,0 +1,177 @@
+package sweepfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/cli/console"
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/trainer/builtin"
+	"swath/worker/code"
+)
+
+// This file finds mistakes that show only if the sweep file is compared with the program that it runs. They are warnings, because the source of a
+// program does not tell all.
+
+// mistake is a warning about a sweep file. It is grave if trials would fail, or be alike.
+type mistake struct {
+	*spec.FileError
+	grave bool
+}
+
+// maxCompared is how many trials are compared with the program's options.
+const maxCompared = 20
+
+// mistakes compares the parameters with what the program takes.
+func (f *SweepFile) mistakes() (all []mistake) {
+	task := f.Spec.Task()
+	if task.Trainer != "" {
+		return nil
+	}
+	values := map[string][]any{} // of the parameters in some trials
+	params := sweeps.Params{}    // of all of them, because some may lack one
+	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 {
+		if p, err := f.Plan.At(i); err == nil {
+			for name, v := range p.Params {
+				params[name], values[name] = v, append(values[name], v)
+			}
+		}
+	}
+	names := slices.Sorted(maps.Keys(values))
+	program := code.Values(f.WorkDir, task).Program
+	runs := cmp.Or(f.Spec.Program, "the program")
+	warn := func(grave bool, name, format string, args ...any) {
+		all = append(all, mistake{f.Spec.ErrorAt(name, format, args...), grave})
+	}
+	if unread, advice := program.Unread(names); unread != nil && command.Passes(task) {
+		warn(f.varies(unread), unread[0], "%s seems not to read %s: %s", runs, strings.Join(unread, ", "), advice)
+		return all
+	}
+	if unpassed, advice := f.unpassed(task, params); unpassed != nil {
+		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance: %s", strings.Join(unpassed, ", "), advice)
+		return all
+	}
+	if file := command.CopiedSettings(task.Command, params); file.Path != "" {
+		_, _, rest, err := code.SetIn(f.WorkDir, file, params)
+		if err != nil {
+			warn(errors.Is(err, sweeps.ErrInvalid), "command", "%s", console.OneLine(err))
+		}
+		for _, name := range slices.Sorted(maps.Keys(rest)) {
+			if !command.Mentions(task.Command, name) {
+				warn(true, name, "%s has no key %s", file.Path, name)
+			}
+		}
+		return all
+	}
+	lacking := f.lacking(program, task, params, names)
+	for _, name := range lacking {
+		warn(true, name, "%s has no option for %s: %s", runs, name, program.Instead(name))
+	}
+	if needed := program.Needs(task.Command, names); needed != nil && command.Passes(task) {
+		warn(true, "parameters", "%s does not run without %s: add it to the parameters", runs, strings.Join(needed, ", "))
+	}
+	for _, name := range names {
+		for _, v := range values[name] {
+			if takes := program.Refuses(name, v); takes != "" && !slices.Contains(lacking, name) {
+				how := ""
+				if _, drawn := v.(float64); drawn && takes == "whole numbers" {
+					how = ": write whole numbers, or a distribution that draws them, such as int_uniform or q_log_uniform_values"
+				}
+				warn(true, name, "%s of %s takes %s, not %s%s", name, runs, takes, sweeps.FormatValue(v), how)
+				break
+			}
+		}
+	}
+	return all
+}
+
+// varies reports whether the sweep varies one of the parameters.
+func (f *SweepFile) varies(names []string) bool {
+	varied := results.Varying(f.Spec)
+	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(varied, name) })
+}
+
+// lacking returns the parameters that are neither options of the program nor keys of a file of settings that it reads.
+func (f *SweepFile) lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
+	lacking := program.Lacks(names)
+	if !command.Passes(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
+		return nil
+	}
+	lacking = outsideFiles(program, f.WorkDir, params, lacking)
+	return slices.DeleteFunc(lacking, func(name string) bool { return !slices.Contains(command.Rest(task.Command, params), name) })
+}
+
+// outsideFiles returns the names of parameters that are no keys of a file of settings which the program reads.
+func outsideFiles(program *command.Program, dir string, params sweeps.Params, names []string) []string {
+	for _, file := range program.SettingsFiles(params) {
+		if _, _, rest, err := code.SetIn(dir, file, params); err == nil {
+			names = slices.DeleteFunc(names, func(name string) bool { _, left := rest[name]; return !left })
+		}
+	}
+	return names
+}
+
+// unpassed returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
+// what to do. Programs that ask swath or W&B for the parameters get them anyway.
+func (f *SweepFile) unpassed(task *sweeps.Task, params sweeps.Params) (names []string, advice string) {
+	if command.Passes(task) || command.CopiedSettings(task.Command, params).Path != "" {
+		return nil, ""
+	}
+	read := code.Values(f.WorkDir, task).Variables(task.Command, params)
+	for _, name := range results.Varying(f.Spec) {
+		group, _, _ := strings.Cut(name, ".")
+		isRead := func(v string) bool { return strings.HasPrefix(strings.ToLower(v), strings.ToLower(name)+"=") }
+		if name != sweeps.SeedParam && !command.Mentions(task.Command, name) && !command.Mentions(task.Command, group) && !slices.ContainsFunc(read, isRead) {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return nil, ""
+	}
+	advice = "add ${args} to it, or ${" + names[0] + "} where the value belongs"
+	text := f.Program().Text()
+	if command.Binary([]byte(text)) { // it may ask for them
+		return nil, ""
+	}
+	for i, item := range task.Command {
+		if !command.IsScript(task.Command, i) {
+			continue
+		}
+		advice = "write $" + names[0] + " in the script where the value belongs"
+		words := strings.Fields(item)
+		text += item + code.Open(f.WorkDir, words).Text()
+		for _, word := range words {
+			if filepath.Ext(word) != ".py" {
+				continue
+			}
+			if _, how := code.Values(f.WorkDir, &sweeps.Task{Program: word}).Program.Unread(names); how != "" {
+				advice = "in " + word + ", " + how
+				break
+			}
+		}
+	}
+	if text = strings.ToLower(text); text == "" || strings.Contains(text, "swath") || strings.Contains(text, "wandb") {
+		return nil, ""
+	}
+	return names, advice
+}
+
+// ParameterDefault returns the default value of a parameter, and whether the program takes it, whether or not the file has it.
+func (f *SweepFile) ParameterDefault(name string) (value string, has bool) {
+	if trainer, builtIn := builtin.Lookup(f.Spec.Trainer); builtIn {
+		i := slices.IndexFunc(trainer.Params, func(p builtin.Param) bool { return p.Name == name })
+		if i < 0 {
+			return "", false
+		}
+		return fmt.Sprint(trainer.Params[i].Default), true
+	}
+	return code.Values(f.WorkDir, f.Spec.Task()).Program.Takes(name)
+}

@@ -1,0 +1,390 @@
+package sweepfile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"swath/cli/app"
+	"swath/cli/config"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/worker/code"
+)
+
+// SweepFile is a sweep file that was read, and that can be run.
+type SweepFile struct {
+	Path    string
+	Call    string // what messages name in its place, if a program wrote the file; else empty
+	Source  []byte
+	Spec    *spec.Spec
+	Plan    *spec.Plan
+	Count   spec.Count
+	WorkDir string       // relative paths of the program begin here
+	data    []dataFolder // once it was listed
+	code    *code.Program
+	// withoutGoal is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
+	// tells.
+	withoutGoal []byte
+	// ObjectiveOpen says that the file leaves its metric open, as a proposed file does. Then the objective comes from what the first trial prints.
+	ObjectiveOpen bool
+}
+
+// FileOptions are the flags of the commands that read a sweep file.
+type FileOptions struct {
+	program string
+	runCap  uint64 // 0 keeps the file's run_cap
+	set     []string
+	strict  bool
+	call    string
+}
+
+// AddFlags adds the options to a command's flags.
+func (opt *FileOptions) AddFlags(f *pflag.FlagSet) {
+	f.StringVar(&opt.program, "program", "", "`file` to run, for a sweep file that names no program")
+	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials, instead of the sweep file's run_cap")
+	f.StringArrayVar(&opt.set, "set", nil, "`NAME=VALUE` gives a parameter one value, instead of the values in the file; repeat it for others")
+	f.BoolVar(&opt.strict, "strict", false, "treat warnings about the sweep file as errors")
+	f.StringVar(&opt.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
+	_ = f.MarkHidden("call") // it exists
+}
+
+// Load reads a sweep file that is to be run.
+func (a *Loader) Load(file string, opt FileOptions) (*SweepFile, error) {
+	f, err := a.Read(file, opt)
+	if err == nil && len(f.Spec.Refused) > 0 {
+		return nil, f.Spec.Refused
+	}
+	return f, err
+}
+
+// Read reads and parses a sweep file, and prints its warnings.
+func (a *Loader) Read(file string, opt FileOptions) (*SweepFile, error) {
+	source, err := a.ReadSweep(file)
+	if err != nil {
+		return nil, err
+	}
+	proposed := isProgram(file, source)
+	if proposed {
+		if file, source, err = a.propose(file, opt.set); err != nil {
+			return nil, err
+		}
+	}
+	a.LastFile = app.SweepSource{Lines: spec.Lines(source), Call: opt.call}
+	if source, err = spec.Expand(source, file, includeResolver(file).list, includeResolver(file).read); err != nil {
+		return nil, err
+	}
+	for _, change := range opt.set {
+		if proposed {
+			break // the file has it
+		}
+		if source, err = spec.WithValue(source, change); err != nil {
+			return nil, err
+		}
+	}
+	if opt.program != "" {
+		source = spec.WithProgram(source, opt.program)
+	}
+	if opt.runCap != 0 {
+		source = spec.WithRunCap(source, opt.runCap)
+	}
+	written := source
+	source = spec.WithUsualGoal(source)
+	s, plan, err := spec.Read(source, file)
+	if err == nil && len(s.Refused) > 0 {
+		if program := jobProgram(s.Job); program != "" {
+			a.Note("the job runs %s: to run another file, name it with --program", program)
+			source = spec.WithProgram(source, program)
+			said := s.Warnings // warnings about the file as the user wrote it, before the program was added
+			if s, plan, err = spec.Read(source, file); s != nil {
+				s.Warnings = said
+			}
+		}
+	}
+	var warnings spec.FileErrors
+	if s != nil {
+		for _, w := range s.Warnings {
+			if w.Line <= len(a.LastFile.Lines) { // lines beyond the file's own come from flags
+				warnings = append(warnings, &w)
+			}
+		}
+	}
+	if err == nil {
+		if w := plan.Repeats(); w != nil {
+			warnings = append(warnings, w)
+		}
+	}
+	if opt.strict && len(warnings) > 0 && (err == nil || s != nil) {
+		return nil, warnings
+	}
+	for _, w := range warnings {
+		a.Note("%s: warning: %s", a.ErrorPosition(w), w.Message)
+	}
+	if err != nil {
+		if config.IsSettings(source) {
+			return nil, fmt.Errorf("%w: %s is a settings file of swath, not a sweep: a sweep file has method and parameters; see `swath help run`", sweeps.ErrInvalid, file)
+		}
+		return nil, err
+	}
+	cwd, err := os.Getwd()
+	if err != nil {
+		return nil, fmt.Errorf("working directory: %w", err)
+	}
+	f := &SweepFile{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.LeavesObjective(source)}
+	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
+		f.withoutGoal = written
+	}
+	f.chooseWorkDir()
+	var grave spec.FileErrors
+	for _, m := range f.mistakes() {
+		if opt.strict && m.grave {
+			grave = append(grave, m.FileError)
+			continue
+		}
+		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
+	}
+	if grave != nil {
+		return nil, grave
+	}
+	return f, nil
+}
+
+// WithGoalOf returns the file for a sweep that has begun. If the file does not say the goal of its objective, the sweep keeps the one that it has.
+func (f *SweepFile) WithGoalOf(before *spec.Spec) *SweepFile {
+	if f.withoutGoal == nil || before.Objective.Name != f.Spec.Objective.Name || before.Objective.Goal == f.Spec.Objective.Goal {
+		return f
+	}
+	s, plan, err := spec.Read(f.withoutGoal, f.Path)
+	if err != nil {
+		return f
+	}
+	kept := *f
+	kept.Source, kept.Spec, kept.Plan, kept.withoutGoal = f.withoutGoal, s, plan, nil
+	return &kept
+}
+
+// chooseWorkDir chooses the current directory, as W&B's agent does. If the program, or the data of a command that names no
+// program, exists only beside the sweep file, it chooses that directory.
+func (f *SweepFile) chooseWorkDir() {
+	if f.Path == "-" {
+		return
+	}
+	dir, err := filepath.Abs(filepath.Dir(f.Path))
+	if err != nil {
+		return
+	}
+	for _, name := range append(f.modules(), f.programFiles()...) {
+		if IsFile(filepath.Join(f.WorkDir, name)) {
+			return
+		}
+		if IsFile(filepath.Join(dir, name)) {
+			f.WorkDir = dir
+			return
+		}
+	}
+	for _, name := range f.Spec.Data {
+		if !exists(filepath.Join(f.WorkDir, name)) && exists(filepath.Join(dir, name)) {
+			f.WorkDir = dir
+			return
+		}
+	}
+}
+
+// modules returns the files that a module of Python may be, if the command starts one.
+func (f *SweepFile) modules() []string {
+	i := slices.Index(f.Spec.Command, "-m") + 1
+	if i == 0 || i == len(f.Spec.Command) {
+		return nil
+	}
+	module := strings.ReplaceAll(f.Spec.Command[i], ".", "/")
+	return []string{module + ".py", module + "/__main__.py"}
+}
+
+// programFiles are the items of the command that may be files.
+func (f *SweepFile) programFiles() []string {
+	var names []string
+	if f.Spec.Program != "" {
+		names = append(names, f.Spec.Program)
+	}
+	for _, item := range command.Words(f.Spec.Command) {
+		if !strings.Contains(item, "${") && !strings.HasPrefix(item, "-") {
+			names = append(names, item)
+		}
+	}
+	return names
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func IsFile(path string) bool {
+	st, err := os.Stat(path)
+	return err == nil && st.Mode().IsRegular()
+}
+
+// Check looks for mistakes that would make every trial fail, before anything is recorded: a missing trainer or program,
+// or parameters that the trainer refuses.
+func (f *SweepFile) Check() error {
+	if f.Spec.Trainer == "" {
+		return f.checkProgram()
+	}
+	return f.CheckTrainer()
+}
+
+// checkProgram looks for the program on this machine.
+func (f *SweepFile) checkProgram() error {
+	if p := f.Spec.Program; p != "" && !IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && IsFile(p)) && !installed(p) {
+		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
+	}
+	planned, err := f.first()
+	if err != nil {
+		return err
+	}
+	argv, err := f.Argv(planned)
+	if err != nil {
+		return err
+	}
+	name := argv[0]
+	if strings.ContainsRune(name, filepath.Separator) {
+		path := name
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(f.WorkDir, path)
+		}
+		if !IsFile(path) {
+			return f.Spec.ErrorAt("command", "program %s: no such file: correct the command, or pass --no-check if only the workers have it", path)
+		}
+		return nil
+	}
+	if _, err := exec.LookPath(name); err != nil && name != "python" && !IsFile(filepath.Join(f.WorkDir, name)) {
+		return f.Spec.ErrorAt("command", "program %q is not on the PATH: install it or correct the command, or pass --no-check if only the workers have it", name)
+	}
+	return nil
+}
+
+// installed reports whether a program is on the PATH.
+func installed(name string) bool {
+	_, err := exec.LookPath(name)
+	return err == nil && filepath.Base(name) == name
+}
+
+// Argv is the command line of a trial, as it would be on this machine; none for a
+// built-in trainer.
+func (f *SweepFile) Argv(p sweeps.Planned) ([]string, error) {
+	values := code.Values(f.WorkDir, f.Spec.Task())
+	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
+	argv, err := command.Line(f.Spec.Task(), p.Params, values)
+	if err != nil {
+		return nil, f.Spec.ErrorAt("command", "%s, in trial %d", console.OneLine(err), p.Index)
+	}
+	return argv, nil
+}
+
+// first is the first trial that no constraint excludes.
+func (f *SweepFile) first() (sweeps.Planned, error) {
+	for i := f.Plan.Skip(0); i < f.Plan.Size(); i = f.Plan.Skip(i + 1) {
+		p, err := f.Plan.At(i)
+		if errors.Is(err, sweeps.ErrExcluded) {
+			continue
+		}
+		return p, err
+	}
+	return sweeps.Planned{}, f.Spec.ErrorAt("constraints", "the constraints exclude all trials: loosen them")
+}
+
+// maxFile bounds a sweep file, in bytes. The file is stored with the sweep's record, and sent with every trial.
+const maxFile = 4 << 20
+
+// ReadFile reads a sweep file; "-" is standard input.
+func (a *Loader) ReadFile(file string) ([]byte, error) {
+	in := a.Stdin
+	if file != "-" {
+		f, err := os.Open(file)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil, fmt.Errorf("%s: no such file", file)
+		case err != nil:
+			return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, console.WithoutPath(err))
+		}
+		defer func() { _ = f.Close() }() // opened for reading
+		in = f
+	}
+	b, err := io.ReadAll(io.LimitReader(in, maxFile+1))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, console.WithoutPath(err))
+	case len(b) > maxFile:
+		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file: is it the right file? Write a range of whole numbers with min and max, not as a list", file, maxFile>>20)
+	}
+	return b, nil
+}
+
+// OneFile returns an error unless there is one argument, as the verbs need that read a sweep file.
+func OneFile(cmd *cobra.Command, args []string) error {
+	for _, arg := range args {
+		if len(args) > 1 && command.Script(arg, nil) && IsFile(arg) { // as in python train.py
+			return fmt.Errorf("%s takes one file, and starts a program itself: write `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
+		}
+	}
+	return app.ExactArgs(1, "one sweep file")(cmd, args)
+}
+
+// NewSweepID returns a random id for a sweep.
+func NewSweepID() sweeps.SweepID {
+	var b [6]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return sweeps.SweepID("s" + hex.EncodeToString(b[:]))
+}
+
+// Describe is the file's name as messages show it.
+func (f *SweepFile) Describe() string {
+	if f.Path == "-" {
+		return cmp.Or(f.Call, "standard input")
+	}
+	return filepath.Base(f.Path)
+}
+
+// ParseRecorded is the file of a sweep that is recorded.
+func ParseRecorded(st *sweeps.SweepStatus) (*SweepFile, error) {
+	s, plan, err := spec.ReadSweep(st.Sweep)
+	if err != nil {
+		return nil, err
+	}
+	return &SweepFile{Path: st.File, Source: st.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: st.WorkDir}, nil
+}
+
+// Update replaces the file by the sweep's current version, and reports whether that is another one.
+func (f *SweepFile) Update(ctx context.Context, cl *home.Client, p *sweeps.Progress) bool {
+	if len(p.Source) == 0 || bytes.Equal(p.Source, f.Source) {
+		return false
+	}
+	st, err := cl.Sweep(ctx, string(p.ID)) // with all versions of the file
+	if err != nil {
+		return false // the next message tries again
+	}
+	current, err := ParseRecorded(st)
+	if err != nil { // a later version of swath wrote it: the results are shown by the file before
+		f.Source = p.Source
+		return false
+	}
+	*f = *current
+	return true
+}

@@ -1,0 +1,265 @@
+package sweepfile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/worker/code"
+	"swath/worker/gpu"
+)
+
+// This file makes a first sweep of a program that has no sweep file yet.
+
+// isProgram reports whether somebody named a program where a sweep file belongs.
+func isProgram(file string, text []byte) bool {
+	if command.Binary(text) || filepath.Ext(file) == ".py" {
+		return true
+	}
+	_, err := spec.Texts(text)
+	return err != nil && command.Script(file, text)
+}
+
+// propose prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
+// needs is asked first.
+func (a *Loader) propose(program string, set []string) (file string, source []byte, err error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", nil, fmt.Errorf("working directory: %w", err)
+	}
+	reads := code.Values(dir, &sweeps.Task{Program: program}).Program
+	draft := spec.Draft{Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: set, Result: reads.Nameless(), Trains: reads.Trains(), Modules: code.Elsewhere(dir, program)}
+	asks := a.Command == "run" && a.CanAsk()
+	if a.Command == "run" {
+		draft.Given = slices.Concat(a.withoutGPU(draft.Options), apart(draft.Options), begun(draft.Options), set)
+	}
+	source, missing := draft.Propose()
+	for asks && len(missing) > 0 && missing[0] != spec.Unvaried {
+		value, err := a.Prompt(fmt.Sprintf("%s needs a value for %s:", program, missing[0]))
+		if err != nil {
+			return "", nil, err
+		}
+		if value == "" {
+			break
+		}
+		draft.Given = append(draft.Given, missing[0]+"="+value)
+		source, missing = draft.Propose()
+	}
+	if unknown := reads.Imported(); len(unknown) > 0 && slices.Contains(missing, spec.Unvaried) {
+		a.Note("%s takes options from %s, which no package that is installed here defines: activate the program's environment, and repeat the command", program, strings.Join(unknown, ", "))
+	}
+	base := strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
+	file = unused(base, ".yaml")
+	if _, err := a.Stdout.Write(source); err != nil {
+		return "", nil, err
+	}
+	var change adaptation
+	if proposed, err := spec.Parse(source, file); err == nil && len(missing) == 0 {
+		change = adapt(program, reads, proposed.Space.Parameters())
+	}
+	if !asks || len(missing) > 0 || change.advice != "" && change.lines == nil {
+		fill := ""
+		if len(missing) > 0 {
+			fill = ", fill in " + strings.Join(missing, ", ")
+		}
+		if change.advice != "" {
+			fill = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
+		}
+		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file: save the lines above as %s%s, and start the sweep with `swath run %s`", sweeps.ErrInvalid, program, file, fill, command.Quoted(file))
+	}
+	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
+	if change.lines != nil {
+		a.Note("%s does not read %s yet. These lines would change. Without a sweep, the program would run as before. A copy of it would stay in %s:\n%s",
+			program, strings.Join(change.unread, ", "), change.kept, strings.Join(change.lines, "\n"))
+		question = fmt.Sprintf("change %s, write the sweep to %s, and start it?", program, file)
+	}
+	if err := a.Confirm(question, "nothing was written"); err != nil {
+		return "", nil, err
+	}
+	if err := change.apply(); err != nil {
+		return "", nil, err
+	}
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return "", nil, fmt.Errorf("write the sweep file: %w", err)
+	}
+	_, err = f.Write(source)
+	return file, source, errors.Join(err, f.Close())
+}
+
+// unused returns the name of a file that does not exist yet.
+func unused(name, ending string) string {
+	file := name + ending
+	for n := 2; exists(file); n++ {
+		file = fmt.Sprintf("%s-%d%s", name, n, ending)
+	}
+	return file
+}
+
+// withoutGPU returns the values with which a program trains on the processor, if it would use a GPU, and this machine has none.
+func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
+	for _, o := range options {
+		if value := o.OnProcessor(); value != "" {
+			given = append(given, o.Parameter+"="+value)
+		}
+	}
+	if given == nil {
+		return nil
+	}
+	if set, err := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv); err != nil || len(set.Devices) > 0 {
+		return nil
+	}
+	return given
+}
+
+// apart returns the values with which each trial writes into a folder of its own: trials that run at the same time would overwrite each other's
+// files.
+func apart(options []command.Declared) (given []string) {
+	for _, o := range options {
+		file := o.Output()
+		if st, err := os.Stat(file); file != "" && err == nil && st.IsDir() { // the program may not make it
+			given = append(given, o.Parameter+"=${artifacts}")
+		} else if file != "" {
+			given = append(given, o.Parameter+"=${artifacts}/"+filepath.Base(file))
+		}
+	}
+	return given
+}
+
+// begun returns the values with which a program does what a sweep is for, if it otherwise does nothing.
+func begun(options []command.Declared) (given []string) {
+	for _, o := range options {
+		if o.Begins() {
+			given = append(given, o.Parameter+"=true")
+		}
+	}
+	return given
+}
+
+// adaptation is a change of a program that does not read the parameters of a sweep. The zero value changes nothing.
+type adaptation struct {
+	program       string
+	kept          string // where the text from before the change stays
+	unread        []string
+	advice        string   // what people can do
+	lines         []string // what changes, as diff shows it; none if only people can make the change
+	before, after string
+}
+
+func adapt(program string, reads *command.Program, parameters []spec.ParameterInfo) adaptation {
+	var names []string
+	params := sweeps.Params{}
+	for _, p := range parameters {
+		names, params[p.Name] = append(names, p.Name), int64(1)
+	}
+	c := adaptation{program: program, kept: unused(program, ".orig")}
+	if c.unread, c.advice = reads.Unread(names); c.advice == "" {
+		if c.unread = outsideFiles(reads, ".", params, reads.Lacks(names)); len(c.unread) > 0 {
+			c.advice = reads.Add(c.unread)
+		}
+	}
+	if text, err := os.ReadFile(program); err == nil && c.advice != "" {
+		c.before = string(text)
+		c.after, c.lines = reads.Edit(c.before, c.unread)
+	}
+	return c
+}
+
+// apply changes the program, unless somebody else has changed it.
+func (c adaptation) apply() error {
+	if c.lines == nil {
+		return nil
+	}
+	path, err := filepath.EvalSymlinks(c.program)
+	if err != nil {
+		return fmt.Errorf("change the program: %w", err)
+	}
+	now, err := os.ReadFile(path)
+	if err == nil && string(now) != c.before {
+		return fmt.Errorf("%w: %s has changed meanwhile: repeat the command", sweeps.ErrConflict, c.program)
+	}
+	st, err := os.Stat(path)
+	if err == nil {
+		err = os.WriteFile(c.kept, now, st.Mode())
+	}
+	if err == nil {
+		err = fileio.Replace(path, []byte(c.after))
+	}
+	if err == nil {
+		err = os.Chmod(path, st.Mode())
+	}
+	if err != nil {
+		return fmt.Errorf("change the program: %w", err)
+	}
+	return nil
+}
+
+// IsUnchanged reports whether the sweep file still has the text that was read.
+func (f *SweepFile) IsUnchanged() bool {
+	now, err := os.ReadFile(f.Path)
+	return err == nil && bytes.Equal(now, f.Source)
+}
+
+// ChooseObjective gives a sweep that leaves its metric open its objective as soon as a trial has finished: the likeliest of the metrics that the program prints. It reports
+// whether the file has changed.
+func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *SweepFile, p *sweeps.Progress) bool {
+	var printed []string
+	finished := false
+	for _, t := range p.Ended {
+		if t.State == sweeps.TrialFinished {
+			finished, printed = true, slices.Sorted(maps.Keys(t.Metrics))
+		}
+	}
+	if !finished {
+		return false
+	}
+	f.ObjectiveOpen = false
+	program := cmp.Or(f.Spec.Program, "the program")
+	const nameless = "give the result a name, as in metric: {name: loss, goal: minimize}, in %s, and repeat the command: swath then looks for the number"
+	if len(printed) == 0 {
+		a.Note("swath finds no number with a name in what %s prints: "+nameless, program, f.Path)
+		return false
+	}
+	slices.SortStableFunc(printed, func(a, b string) int {
+		return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
+	}) // results first
+	o := sweeps.LikelyObjective(printed)
+	if o.Name == "" {
+		a.Note("%s prints %s: say which of them is the result, as in metric: {name: %s, goal: maximize}, in %s. If none of them is, "+nameless,
+			program, console.TruncateList(printed), printed[0], f.Path, f.Path)
+		return false
+	}
+	aimed := spec.WithObjective(f.Source, o)
+	if !f.IsUnchanged() {
+		a.Note("the result may be %s: if it is, write metric: {name: %[1]s, goal: %s} in %s, and repeat the command", o.Name, o.Goal, f.Path)
+		return false // the user has changed the file, or the command line does
+	}
+	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.Path, Resumes: true})
+	if err == nil {
+		err = fileio.Replace(f.Path, aimed)
+	}
+	if err != nil {
+		a.Note("cannot make %s the objective: %s", o.Name, console.OneLine(err))
+		return false
+	}
+	a.Note("the objective is to %s %s, because %s prints %s. For another one, change metric in %s, and repeat `swath run %s`", o.Goal, o.Name, program, console.TruncateList(printed), f.Path, command.Quoted(f.Path))
+	current, err := ParseRecorded(st)
+	if err != nil {
+		return false
+	}
+	*f = *current
+	return true
+}

@@ -1,0 +1,136 @@
+package sweepfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/internal/chunk"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/worker/bundle"
+	"swath/worker/code"
+)
+
+// maxCode is how large the copy of a program's folder may be.
+const maxCode = 256 << 20
+
+// SendCode uploads a copy of the program's folder to the coordinator, for workers that do not have the folder. It
+// returns what workers need to know about the code. If away is false, only this machine runs trials, and it needs a
+// copy only if the sweep file asks for a snapshot. Unless the file asks for one, a folder that cannot be copied is only
+// reported: the workers may have it.
+func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *SweepFile, away bool) (sweeps.Code, error) {
+	seed, _ := f.ParameterDefault(sweeps.SeedParam)
+	if f.Spec.Trainer != "" {
+		return sweeps.Code{Seed: seed}, nil
+	}
+	program := f.Program()
+	c := sweeps.Code{Env: environment(f.Spec), Version: f.codeVersion(), Seed: seed}
+	if c.EnvTime = code.EnvironTime(c.Env); c.Env != "" {
+		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
+	}
+	if !f.Spec.Snapshot && !(away && program.Local()) {
+		return c, nil
+	}
+	if word := program.Fixed(); f.Spec.Snapshot && word != "" {
+		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy: use a path relative to the folder in which you run swath", word)
+	}
+	err := a.copyFolder(ctx, cl, id, program, f.WorkDir, f.Spec.Data, &c)
+	switch {
+	case err == nil:
+		return c, nil
+	case ctx.Err() != nil, errors.Is(err, sweeps.ErrUnavailable):
+		return c, err
+	case f.Spec.Snapshot:
+		return c, f.Spec.ErrorAt("code", "code: snapshot: %s", console.OneLine(err))
+	}
+	c.Missing = console.OneLine(err)
+	a.Note("machines that do not have the folder %s cannot run the sweep, because the folder was not copied: %s", f.WorkDir, c.Missing)
+	return c, nil
+}
+
+// Program returns the program that the command runs, as far as its files are on this machine.
+func (f *SweepFile) Program() *code.Program {
+	if f.code == nil {
+		f.code = code.Open(f.WorkDir, command.Common(f.Spec.Task(), code.Values(f.WorkDir, f.Spec.Task())))
+	}
+	return f.code
+}
+
+// codeVersion returns the version of the program; empty for a built-in trainer, or if the command names no file.
+func (f *SweepFile) codeVersion() string {
+	if f.Spec.Trainer != "" {
+		return ""
+	}
+	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.Spec.Space.Inputs(), ""))
+}
+
+// RenewCode brings the coordinator a new copy of a sweep's program, if the program was changed since it was copied. Then the trials that begin from now on run
+// the new version. Workers without a copy run what is in the folder.
+func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
+	f, err := ParseRecorded(st)
+	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || !exists(f.WorkDir) {
+		return nil //nolint:nilerr // the coordinator says why it cannot read the file
+	}
+	if now := f.codeVersion(); now == "" || st.Code.Version != "" && sweeps.SameCode(now, st.Code.Version) {
+		return nil
+	}
+	code, err := a.SendCode(ctx, cl, st.ID, f, true)
+	if err != nil {
+		return err
+	}
+	_, _, err = cl.Edit(ctx, string(st.ID), sweeps.Edit{Source: st.Source, File: st.File, Resumes: true, Code: code})
+	if err == nil {
+		a.Note("%s: the program was changed, and trials run the new version from now on", st.Name)
+	}
+	return err
+}
+
+// environment returns the active virtual environment; empty for none. A worker that has it skips the sweep's setup
+// commands. Conda's base environment is active for everybody, so it does not count if there are setup commands.
+func environment(s *spec.Spec) string {
+	if os.Getenv("CONDA_DEFAULT_ENV") == "base" && len(s.Setup) > 0 {
+		return os.Getenv("VIRTUAL_ENV")
+	}
+	return cmp.Or(os.Getenv("VIRTUAL_ENV"), os.Getenv("CONDA_PREFIX"))
+}
+
+// copyFolder packs the folder dir of a program and uploads it, unless the coordinator has it. The data in the folder is left out.
+func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, program *code.Program, dir string, data []string, c *sweeps.Code) error {
+	tree, err := code.FindTree(dir, program.Files(), data, maxCode)
+	if err != nil {
+		return err
+	}
+	if len(tree.Left) > 0 {
+		a.Note("the copy of %s for other machines leaves out data and checkpoints: %s", tree.Root, code.Largest(tree.Left))
+	}
+	tmp, err := os.MkdirTemp("", "swath-code-")
+	if err != nil {
+		return fmt.Errorf("pack the program's folder: %w", err)
+	}
+	defer func() { _ = os.RemoveAll(tmp) }() // the system clears up there, too
+	file := filepath.Join(tmp, bundle.Archive)
+	info, parts, err := bundle.PackTree(file, tree.Root, tree.Files)
+	if err != nil {
+		return err
+	}
+	archive, err := chunk.Scan(file)
+	if err != nil {
+		return err
+	}
+	archive.Parts = parts
+	d := dataFolder{sweeps.Data{Path: tree.Root, Size: info.Size}, archive}
+	if err := a.sendFolder(ctx, cl, id, &d, "", func(string, ...any) {}); err != nil {
+		return err
+	}
+	now := program.Version()
+	c.Digest, c.Size, c.Pieces, c.Dir, c.Commit, c.Dirty = info.Digest, info.Size, d.Digest, tree.Dir, now.Commit, now.Dirty
+	return nil
+}

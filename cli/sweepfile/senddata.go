@@ -1,0 +1,232 @@
+package sweepfile
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/internal/bytesize"
+	"swath/internal/chunk"
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+// dataFolder is data of a sweep file that is on this machine.
+type dataFolder struct {
+	sweeps.Data
+	*chunk.Folder
+}
+
+// ScanData lists the data that the file names. Nothing of it is read.
+func (f *SweepFile) ScanData() (list []dataFolder, err error) {
+	if f.data != nil { // it may have millions of files
+		return f.data, nil
+	}
+	for _, name := range f.Spec.Data {
+		clean := path.Clean(filepath.ToSlash(name))
+		if filepath.IsAbs(name) || path.IsAbs(clean) || strings.HasPrefix(name, "~") {
+			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path: give the path from the program's folder, as in ./%s. A link in the folder will do: ln -s %s %s",
+				name, path.Base(clean), name, path.Base(clean))
+		}
+		if clean == "." || strings.HasPrefix(f.WorkDir+string(filepath.Separator), filepath.Join(f.WorkDir, clean)+string(filepath.Separator)) {
+			return nil, f.Spec.ErrorAt("data", "data %s: the program runs in this folder: keep the data in a folder of its own, and name that", name)
+		}
+		folder, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
+		if errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "the link") {
+			return nil, f.Spec.ErrorAt("data", "data %s: no such file or folder in %s", name, f.WorkDir)
+		}
+		if err != nil {
+			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
+		}
+		d := sweeps.Data{Path: clean, File: folder.File, Stamp: folder.Fingerprint(), Size: folder.Size(), Files: folder.Files()}
+		list = append(list, dataFolder{d, folder})
+	}
+	f.data = list
+	return list, nil
+}
+
+// Summary says how much data it is.
+func (d dataFolder) Summary() string {
+	files := "1 file"
+	if d.Data.Files != 1 {
+		files = console.Thousands(d.Data.Files) + " files"
+	}
+	return fmt.Sprintf("data %s: %s, %s", d.Path, files, bytesize.Format(d.Data.Size))
+}
+
+// SendData uploads the sweep's data to the coordinator, as far as the coordinator lacks it, and returns its description. If away
+// is false, only this machine runs trials, and finds the data where it is.
+func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *SweepFile, away bool) (list []sweeps.Data, err error) {
+	folders, err := f.ScanData()
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range folders {
+		if !away {
+			list = append(list, sweeps.Data{Path: d.Path, Stamp: d.Data.Stamp, Size: d.Data.Size, Files: d.Data.Files})
+			continue
+		}
+		source := d.Root
+		if f.Spec.Snapshot { // the data may change from now on
+			source = ""
+		}
+		err := a.sendFolder(ctx, cl, id, &d, source, a.Note)
+		switch {
+		case ctx.Err() != nil:
+			a.Note("interrupted: the same command goes on where it stopped")
+			return nil, app.ErrInterrupted
+		case err != nil:
+			return nil, fmt.Errorf("data %s: %w", d.Path, err)
+		}
+		list = append(list, d.Data)
+	}
+	return list, nil
+}
+
+// sendFolder describes a folder, and uploads what the coordinator lacks. The coordinator may read the folder at source itself, unless that is empty.
+func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *dataFolder, source string, note func(string, ...any)) error {
+	read := a.newMove("reading "+d.Path, d.Data.Size)
+	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
+	read.end()
+	if err != nil {
+		return err
+	}
+	text := m.Encode()
+	d.Digest = chunk.Digest(text)
+	send := func(digest string, data []byte, moved func(int64)) error {
+		return a.persist(ctx, func() error {
+			refused, err := cl.UploadData(ctx, id, digest, int64(len(data)), counted{bytes.NewReader(data), moved})
+			if refused != "" {
+				err = fmt.Errorf("%w: %s", sweeps.ErrStorage, refused)
+			}
+			return err
+		})
+	}
+	for told := false; ; {
+		var found wire.FoundData
+		d.Source = source
+		err := a.persist(ctx, func() (err error) {
+			found, err = cl.FindData(ctx, id, d.Data)
+			return err
+		})
+		if err == nil && d.Parts != nil && !found.Programs {
+			err = fmt.Errorf("%w: the coordinator is older than this swath: update the coordinator", errors.ErrUnsupported)
+		}
+		if err == nil && !found.Known {
+			if err = send(d.Digest, text, func(int64) {}); err == nil {
+				continue
+			}
+		}
+		if err != nil {
+			return err
+		}
+		if found.HasSource {
+			note("%s, which the coordinator reads where it is: do not change it while the sweep runs, or write code: snapshot into the file", d.Summary())
+			return nil
+		}
+		d.Source = ""
+		missing, size := found.Missing, int64(0)
+		for _, i := range missing {
+			size += m.Pieces[i].Size
+		}
+		switch {
+		case len(missing) == 0 && told:
+			return nil
+		case len(missing) == 0:
+			note("%s, all of it at the coordinator already", d.Summary())
+			return nil
+		default:
+			note("%s; copying %s to the coordinator", d.Summary(), bytesize.Format(size))
+			told = true
+		}
+		sent := a.newMove(d.Path, size)
+		err = chunk.Each(ctx, len(missing), func(i int, buf []byte) error {
+			n := int(missing[i])
+			data, err := m.Read(d.Root, n, buf)
+			if err != nil {
+				return err
+			}
+			return send(m.Pieces[n].Digest, data, sent.add)
+		})
+		sent.end()
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// patience is how long an upload waits for a coordinator that cannot be reached.
+const uploadPatience = time.Minute
+
+// persist repeats a call while the coordinator cannot be reached, for a while.
+func (a *Loader) persist(ctx context.Context, call func() error) error {
+	for end := time.Now().Add(uploadPatience); ; {
+		err := call()
+		if !errors.Is(err, sweeps.ErrUnavailable) || ctx.Err() != nil || time.Now().After(end) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// counted tells how much of it is read.
+type counted struct {
+	io.ReaderAt
+	moved func(bytes int64)
+}
+
+func (c counted) ReadAt(p []byte, off int64) (int, error) {
+	n, err := c.ReaderAt.ReadAt(p, off)
+	c.moved(int64(n))
+	return n, err
+}
+
+// move shows the progress of what takes longer than a moment.
+type move struct {
+	total int64
+	done  atomic.Int64
+	stop  chan struct{}
+	ended chan struct{}
+}
+
+func (a *Loader) newMove(name string, total int64) *move {
+	m := &move{total: total, stop: make(chan struct{}), ended: make(chan struct{})}
+	go func() {
+		defer close(m.ended)
+		shown := console.NewDownload(a.Stderr, name)
+		shown.Start = 0
+		defer shown.End()
+		tick := time.NewTicker(time.Second)
+		defer tick.Stop()
+		for {
+			select {
+			case <-m.stop:
+				return
+			case <-tick.C:
+				shown.Update(min(m.done.Load(), total), total)
+			}
+		}
+	}()
+	return m
+}
+
+func (m *move) add(bytes int64) { m.done.Add(bytes) }
+
+func (m *move) end() {
+	close(m.stop)
+	<-m.ended
+}

@@ -1,0 +1,189 @@
+package sweepfile
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// IdleGPUsNote says that a built-in trainer leaves GPUs idle, because the file does not request one. It is empty if the file decides.
+func (f *SweepFile) IdleGPUsNote(gpus int) string {
+	onCPU := func(p spec.ParameterInfo) bool { return p.Name == "device" && p.Text == "cpu" }
+	if gpus == 0 || f.Spec.Trainer == "" || f.Spec.GivesGPU() || f.Spec.Resources.NoGPU || slices.ContainsFunc(f.Spec.Space.Parameters(), onCPU) {
+		return ""
+	}
+	file := "the sweep file"
+	if name, is := strings.CutPrefix(f.Path, "@"); is {
+		file = fmt.Sprintf("a copy of the file (`swath library show %s > %[1]s.yaml`)", name)
+	}
+	return fmt.Sprintf("the trials train on the processor, and the GPUs stay idle (%d): to use them, add resources: {gpus: 1} to %s", gpus, file)
+}
+
+// IdleClusterGPUsNote is idles for the workers of a coordinator.
+func (f *SweepFile) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string {
+	workers, err := cl.Workers(ctx)
+	if err != nil {
+		return "" // it is only a hint
+	}
+	gpus := 0
+	for _, w := range workers {
+		if w.Connected {
+			gpus += len(w.GPUs)
+		}
+	}
+	return f.IdleGPUsNote(gpus)
+}
+
+// MultiNodeNote says whether workers could run a trial of the sweep, which runs on several machines at once.
+func (f *SweepFile) MultiNodeNote(workers []sweeps.WorkerStatus) string {
+	needs, could := f.Spec.Needs(), 0
+	for _, w := range workers {
+		lacks, _ := w.Lacks(needs)
+		meets := true
+		for _, r := range f.Spec.Requirements() {
+			meets = meets && r.Met(w.Worker)
+		}
+		if w.Connected && w.Address != "" && lacks == "" && meets {
+			could++
+		}
+	}
+	text := fmt.Sprintf("each trial runs on %d machines at once", needs.Machines)
+	if each := needs.One(); !each.IsZero() {
+		text += fmt.Sprintf(", with %s on each", each)
+	}
+	switch {
+	case could >= needs.Machines:
+		return text
+	case could == 0:
+		return text + ": no worker that is connected could take part, so the trials wait for workers"
+	default:
+		return text + fmt.Sprintf(": only %d of the connected workers could take part, so the trials wait for more", could)
+	}
+}
+
+// PlannedTrial is a line of `plan --json`.
+type PlannedTrial struct {
+	Index  int64           `json:"index"`
+	ID     sweeps.TrialID  `json:"id"`
+	Params json.RawMessage `json:"params"`
+	Argv   []string        `json:"argv,omitempty"`
+}
+
+// Trials yields the first trials of the plan, at most limit and at most its run cap. It stops when ctx is done, because
+// any number of excluded points may lie between two trials.
+func (f *SweepFile) Trials(ctx context.Context, limit int64) func(func(sweeps.Planned, error) bool) {
+	if c := f.Plan.RunCap(); c > 0 {
+		limit = min(limit, c)
+	}
+	return func(yield func(sweeps.Planned, error) bool) {
+		n := int64(0)
+		for i := f.Plan.Skip(0); i < f.Plan.Size() && n < limit; i = f.Plan.Skip(i + 1) {
+			p, err := f.Plan.At(i)
+			if ctx.Err() != nil {
+				err = ctx.Err()
+			}
+			if errors.Is(err, sweeps.ErrExcluded) {
+				continue
+			}
+			if err != nil && ctx.Err() == nil {
+				err = f.Spec.ErrorAt("parameters", "%s", console.OneLine(err))
+			}
+			n++
+			if !yield(p, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// Summary describes the sweep in one line.
+func (f *SweepFile) Summary(name string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: ", name)
+	about := ""
+	if !f.Count.Exact {
+		about = "about "
+	}
+	switch {
+	case !f.Count.Bounded:
+		b.WriteString("trials without end")
+	case f.Count.Trials == 1:
+		b.WriteString("1 trial")
+	case f.Count.Trials == 0 && !f.Count.Exact: // a sample of the points had no trial
+		b.WriteString("trials at fewer than 1 in 5,000 points")
+	default:
+		fmt.Fprintf(&b, "%s%s trials", about, console.Thousands(f.Count.Trials))
+	}
+	var over []string
+	for _, p := range f.Spec.Space.Parameters() {
+		if p.Distribution == spec.Constant || p.Size == 1 {
+			continue
+		}
+		over = append(over, fmt.Sprintf("%s (%s)", p.Name, brief(p.Text, p.Size)))
+	}
+	fmt.Fprintf(&b, ", %s", f.Spec.Method)
+	if len(over) > 0 {
+		fmt.Fprintf(&b, " over %s", strings.Join(over, ", "))
+	}
+	if f.Spec.Repeat > 1 {
+		fmt.Fprintf(&b, ", each with %d seeds", f.Spec.Repeat)
+	}
+	if by := f.excludedBy(); by != "" && f.Count.Excluded > 0 {
+		points := "points"
+		if f.Count.Excluded == 1 {
+			points = "point"
+		}
+		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.Excluded), points, by)
+	}
+	goals := f.Spec.Front()
+	if o := f.Spec.Objective; goals == nil && o.Name != "" {
+		goals = append(goals, o)
+	}
+	for i, o := range goals {
+		fmt.Fprintf(&b, "%s %s %s", []string{";", ","}[min(i, 1)], o.Goal, o.Name)
+		if f.withoutGoal != nil && i == 0 {
+			b.WriteString(", as its name says (for the contrary, write goal: minimize)")
+		}
+	}
+	if len(f.Spec.Limits) > 0 {
+		best := "the best trial keeps"
+		if len(goals) > 1 {
+			best = "the best trials keep"
+		}
+		fmt.Fprintf(&b, "; %s %s", best, f.Spec.Limits)
+	}
+	return b.String()
+}
+
+// excludedBy says what excludes points. It is empty if only a parameter's when does: such points differ only in
+// parameters that they do not have.
+func (f *SweepFile) excludedBy() string {
+	switch {
+	case len(f.Spec.Space.Constraints()) == 0:
+		return ""
+	case slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.When != "" }):
+		return "constraints and when"
+	}
+	return "constraints"
+}
+
+// brief shortens a long list of size values to the first ones.
+func brief(list string, size int64) string {
+	const enough = 80
+	if len(list) <= enough {
+		return list
+	}
+	end := strings.LastIndex(list[:enough], ", ")
+	if end < 0 {
+		return fmt.Sprintf("%s values", console.Thousands(size))
+	}
+	return fmt.Sprintf("%s, … of %s values", list[:end], console.Thousands(size))
+}

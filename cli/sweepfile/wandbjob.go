@@ -1,0 +1,44 @@
+package sweepfile
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// jobProgram finds the program of a job of W&B Launch; empty if it is not on this machine. A job is named after its
+// source and the program. Each / in their paths is replaced by _, as in
+// team/project/job-source-project-examples_train.py:v0.
+func jobProgram(job string) string {
+	name, _, _ := strings.Cut(job[strings.LastIndex(job, "/")+1:], ":")
+	for rest := name; rest != ""; {
+		if program := unslashed(".", rest); program != "" {
+			return program
+		}
+		next := strings.IndexAny(rest, "-_")
+		if next < 0 {
+			return ""
+		}
+		rest = rest[next+1:]
+	}
+	return ""
+}
+
+// unslashed finds the file whose path below a folder has _ for some of its slashes.
+func unslashed(dir, name string) string {
+	if path := filepath.Join(dir, name); name != "" && IsFile(path) {
+		return path
+	}
+	for i := range name {
+		if name[i] != '_' {
+			continue
+		}
+		sub := filepath.Join(dir, name[:i])
+		if st, err := os.Stat(sub); err == nil && st.IsDir() && i > 0 {
+			if path := unslashed(sub, name[i+1:]); path != "" {
+				return path
+			}
+		}
+	}
+	return ""
+}
