@@ -11,20 +11,20 @@ import (
 	"swath/sweeps/columns"
 )
 
-// objectiveAmbiguity is what the output of a sweep's first trials says about its objective.
+// objectiveAmbiguity caches which numbers in the output of a sweep's first trials could be its objective.
 type objectiveAmbiguity struct {
-	trials int64 // that had finished
-	mayBe  []sweeps.Reading
+	trials     int64 // the number of finished trials when the output was read
+	candidates []sweeps.Reading
 }
 
-// mayBe returns the numbers that may be the objective of a sweep, if the best trial depends on which of them it is. Nothing is in doubt if
-// the program reports the objective, or if a rule says where it is printed. While the sweep goes on, the output is read each time that
-// four times as many trials have finished.
-func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
+// objectiveCandidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
+// trial. The objective is not ambiguous if the program reports it or if a rule specifies where it is printed. While the sweep
+// runs, the output is read again whenever the number of finished trials has quadrupled.
+func (c *Coordinator) objectiveCandidates(sw *sweeps.Sweep) []sweeps.Reading {
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
 	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
-		return known.mayBe
+		return known.candidates
 	}
 	l, err := c.specs.get(sw)
 	if err != nil || l.spec.Trainer != "" || l.spec.Objective.Name == "" || l.spec.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
@@ -43,7 +43,7 @@ func (c *Coordinator) mayBe(sw *sweeps.Sweep) []sweeps.Reading {
 	}
 	known = objectiveAmbiguity{finished, objective.Candidates(metric.Name, metric.Goal, trials)}
 	c.ambiguities.Put(sw.ID, known)
-	return known.mayBe
+	return known.candidates
 }
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.

@@ -7,17 +7,17 @@ import (
 	"swath/sweeps"
 )
 
-// Annotate changes the tags and notes of trials that were started. m.Sweep may also be the sweep's name.
-func (c *Coordinator) Annotate(ctx context.Context, m sweeps.AnnotationChange) error {
-	if err := m.Check(); err != nil {
+// Annotate changes the tags and notes of trials that were started. change.Sweep may also be the sweep's name.
+func (c *Coordinator) Annotate(ctx context.Context, change sweeps.AnnotationChange) error {
+	if err := change.Check(); err != nil {
 		return err
 	}
-	sw, err := c.find(string(m.Sweep))
+	sw, err := c.find(string(change.Sweep))
 	if err != nil {
 		return err
 	}
-	m.Sweep = sw.ID
-	trials, err := c.store.Rows(sw.ID, m.Indices)
+	change.Sweep = sw.ID
+	trials, err := c.store.Rows(sw.ID, change.Indices)
 	if err != nil {
 		return fmt.Errorf("read the trials of sweep %q: %w", sw.Name, err)
 	}
@@ -25,19 +25,19 @@ func (c *Coordinator) Annotate(ctx context.Context, m sweeps.AnnotationChange) e
 		if t != nil {
 			continue
 		}
-		if _, err := c.FindTrial(fmt.Sprintf("%s/%d", sw.ID, m.Indices[i])); err != nil { // it says why there is no such trial
+		if _, err := c.FindTrial(fmt.Sprintf("%s/%d", sw.ID, change.Indices[i])); err != nil { // it says why there is no such trial
 			return err
 		}
 	}
-	act := &sweeps.AuditEntry{Verb: "tag", Sweep: sw.ID, Of: sw.Name, Detail: m.String()}
-	return c.request(ctx, request{act: act, mark: &m}.personal(ctx))
+	entry := &sweeps.AuditEntry{Verb: "tag", Sweep: sw.ID, Of: sw.Name, Detail: change.String()}
+	return c.request(ctx, request{audit: entry, annotation: &change}.personal(ctx))
 }
 
-// Annotations returns what people noted about the trials of a sweep, by index.
+// Annotations returns the tags and notes of a sweep's trials, by index.
 func (c *Coordinator) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error) {
-	marks, err := c.store.Annotations(id)
+	annotations, err := c.store.Annotations(id)
 	if err != nil {
 		return nil, fmt.Errorf("read the tags of sweep %s: %w", id, err)
 	}
-	return marks, nil
+	return annotations, nil
 }

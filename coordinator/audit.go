@@ -13,11 +13,11 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Every act of a person is recorded in the commit that carries it out.
+// A user's action and its audit log entry are written in the same commit.
 
 type personKey struct{}
 
-// As returns a context for calls of a person. The coordinator records their acts under this name.
+// As returns a context for calls by a user. The audit log records their actions under this name.
 func As(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, personKey{}, name)
 }
@@ -40,27 +40,27 @@ func (r request) personal(ctx context.Context) request {
 	return r
 }
 
-// checkOwner returns an error if the request may change only sweeps of its person, and acts on the sweep of another person.
-func (c *Coordinator) checkOwner(r request, act *sweeps.AuditEntry) error {
-	if !r.onlyOwn || act == nil {
+// checkOwner returns an error if the request is restricted to its user's sweeps and would change another user's sweep.
+func (c *Coordinator) checkOwner(r request, entry *sweeps.AuditEntry) error {
+	if !r.onlyOwn || entry == nil {
 		return nil
 	}
-	if sw := c.reuseKeys[act.Sweep]; sw.by != "" && sw.by != r.by {
+	if sw := c.reuseKeys[entry.Sweep]; sw.by != "" && sw.by != r.by {
 		return fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sw.name, sw.by)
 	}
 	return nil
 }
 
-// Note records an act that changes nothing in the dispatcher.
+// Note adds an audit log entry for an action that does not involve the dispatcher.
 func (c *Coordinator) Note(ctx context.Context, verb, of, detail string) error {
-	return c.request(ctx, request{act: &sweeps.AuditEntry{Verb: verb, Of: of, Detail: detail}}.personal(ctx))
+	return c.request(ctx, request{audit: &sweeps.AuditEntry{Verb: verb, Of: of, Detail: detail}}.personal(ctx))
 }
 
-// AuditLog returns the latest acts on a sweep, or all acts if the name is empty, the latest first, at most most of them; 0 for no
-// bound. A removed sweep is still found by its name.
-func (c *Coordinator) AuditLog(nameOrID string, most int) ([]sweeps.AuditEntry, error) {
+// AuditLog returns the audit log of a sweep, or the whole log if nameOrID is empty, newest first. It returns at most limit
+// entries; 0 means no limit. A removed sweep can still be found by its name.
+func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry, error) {
 	if nameOrID == "" {
-		return c.store.AuditLog(func(sweeps.AuditEntry) bool { return true }, most)
+		return c.store.AuditLog(func(sweeps.AuditEntry) bool { return true }, limit)
 	}
 	sw, err := c.find(nameOrID)
 	if err != nil && !isNotFound(err) {
@@ -71,24 +71,25 @@ func (c *Coordinator) AuditLog(nameOrID string, most int) ([]sweeps.AuditEntry, 
 			return a.Sweep == sw.ID
 		}
 		return a.Sweep != "" && (a.Of == nameOrID || string(a.Sweep) == nameOrID)
-	}, most)
+	}, limit)
 	if len(list) > 0 {
 		err = nil
 	}
 	return list, errors.Join(e, err)
 }
 
-// MaxActs is how many acts a store keeps, the latest ones.
-const MaxActs = 20_000
+// MaxAuditEntries is the number of audit log entries that a store keeps. Older entries are dropped.
+const MaxAuditEntries = 20_000
 
-// maxDetail bounds the details of an act, in bytes.
+// maxDetail is the maximum length of an audit log entry's detail, in bytes.
 const maxDetail = 300
 
-// act returns the act that a request carries out; nil if it is none. It is called before the event is applied.
-func (c *Coordinator) act(state *dispatch.State, r request) *sweeps.AuditEntry {
-	a := r.act
+// auditEntry returns the audit log entry for a request, or nil if the request needs none. It must be called before the event is
+// applied.
+func (c *Coordinator) auditEntry(state *dispatch.State, r request) *sweeps.AuditEntry {
+	a := r.audit
 	if a == nil {
-		a = c.actOf(state, r.event)
+		a = c.auditEntryOf(state, r.event)
 	}
 	if a == nil {
 		return nil
@@ -107,7 +108,7 @@ func (c *Coordinator) act(state *dispatch.State, r request) *sweeps.AuditEntry {
 	return a
 }
 
-func (c *Coordinator) actOf(state *dispatch.State, ev dispatch.Event) *sweeps.AuditEntry {
+func (c *Coordinator) auditEntryOf(state *dispatch.State, ev dispatch.Event) *sweeps.AuditEntry {
 	switch e := ev.(type) {
 	case dispatch.Submit:
 		if _, repeated := c.reuseKeys[e.Sweep.ID]; repeated {

@@ -449,7 +449,7 @@ func TestWatchTellsEveryEndOnce(t *testing.T) {
 				t.Fatalf("%d trials ended: %s", ended, w.trials("s"))
 			}
 			m := machines[turn%len(machines)]
-			m.Alive()
+			m.RenewLease()
 			list, err := m.receive()
 			if err != nil {
 				t.Fatal(err)

@@ -441,7 +441,7 @@ func TestRestart(t *testing.T) {
 				}
 			}
 			time.Sleep(lease / 4)
-			a.Alive()
+			a.RenewLease()
 		}
 		w.want("s", sweeps.SweepFinished, "0 finished 2, 1 finished 1 loss 0.5, 2 finished 1, 3 finished 2, 4 finished 1")
 		w.want("t", sweeps.SweepFinished, "0 finished 1")
@@ -558,7 +558,7 @@ func TestLease(t *testing.T) {
 		a.wantSaid("start s/0#1")
 		for range 40 {
 			time.Sleep(lease / 4)
-			a.Alive()
+			a.RenewLease()
 		}
 		a.wantSaid("")
 		w.want("s", sweeps.SweepRunning, "0 running 1 on a")
@@ -628,7 +628,7 @@ func TestLeaseOutlastsAStall(t *testing.T) {
 		}
 		go func() { _, _ = w.Pause(w.Context(), "s", false) }()
 		time.Sleep(3*lease + 100*time.Millisecond)
-		a.Alive() // what it said meanwhile is read only now
+		a.RenewLease() // what it said meanwhile is read only now
 		w.want("s", sweeps.SweepPaused, "0 running 1 on a")
 		a.wantSaid("")
 	})
@@ -661,7 +661,7 @@ func TestLeaseOutlastsAStuckPointOrLogStore(t *testing.T) {
 						if err != nil {
 							return
 						}
-						m.Alive()
+						m.RenewLease()
 					}
 				}()
 				if what == "the end" {
@@ -734,7 +734,7 @@ func TestASecondAgentOfAWorkerIsRefused(t *testing.T) {
 				t.Errorf("the second is answered %v", err)
 			}
 			time.Sleep(lease / 2)
-			first.Alive()
+			first.RenewLease()
 		}
 		first.wantSaid("")
 		heir, err := present("one", at("s", 0, 1))

@@ -8,15 +8,15 @@ import (
 	"swath/coordinator/dispatch"
 )
 
-// lookInterval is the shortest time between two looks at the disk.
-const lookInterval = time.Second
+// diskCheckInterval is the minimum time between two checks of the free disk space.
+const diskCheckInterval = time.Second
 
-// checkDisk tells the dispatcher when the disk has become full, or has room again.
+// checkDisk halts the dispatcher when free disk space falls below the reserve, and resumes it when space is available again.
 func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
 	if c.cfg.DiskFull == nil {
 		return
 	}
-	if now.Sub(c.diskChecked) >= lookInterval || now.Before(c.diskChecked) {
+	if now.Sub(c.diskChecked) >= diskCheckInterval || now.Before(c.diskChecked) {
 		c.diskChecked, c.full = now, c.cfg.DiskFull()
 	}
 	was := state.Halted()
@@ -32,7 +32,7 @@ func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
 	_ = state.Step(now, dispatch.Halt{Reason: c.full}) // no caller waits for an answer
 }
 
-// health records what keeps the coordinator from working.
+// health records the disk problems that keep the coordinator from working.
 type health struct {
 	mu     sync.Mutex
 	halted string    // why the dispatcher is halted; empty if it is not
@@ -46,18 +46,18 @@ type health struct {
 // this.
 const recent = 10 * time.Second
 
-// HealthProblem returns what keeps the coordinator from going on: a disk below its reserve, or a disk that cannot be
-// written. The text is empty if there is no obstacle. stuck says that running trials do not progress either: none runs,
-// or their reports cannot be recorded.
+// HealthProblem describes why the coordinator cannot make progress: its disk is below the reserve or cannot be written. It
+// returns an empty string if the coordinator is healthy. stuck means that running trials make no progress either, because there
+// are none or their reports cannot be recorded.
 func (c *Coordinator) HealthProblem() (what string, stuck bool) {
-	t := &c.health
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	h := &c.health
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	switch {
-	case t.failed != nil && c.cfg.Now().Sub(t.at) < recent:
-		return t.failed.Error(), true
-	case t.halted != "":
-		return t.halted, t.idle
+	case h.failed != nil && c.cfg.Now().Sub(h.at) < recent:
+		return h.failed.Error(), true
+	case h.halted != "":
+		return h.halted, h.idle
 	}
 	return "", false
 }
@@ -70,24 +70,24 @@ func (c *Coordinator) Disk() (free, total int64) {
 	return c.cfg.Blobs.Space()
 }
 
-func (t *health) note(halted string, idle bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.halted, t.idle = halted, idle
+func (h *health) update(halted string, idle bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.halted, h.idle = halted, idle
 }
 
 // cannotWrite records that a write failed, and logs it. The same error is logged at most once a minute, because failed
 // writes are retried every few seconds.
 func (c *Coordinator) cannotWrite(ctx context.Context, what string, err error) {
-	t := &c.health
+	h := &c.health
 	now := c.cfg.Now()
-	t.mu.Lock()
-	again := t.failed != nil && t.failed.Error() == err.Error() && now.Sub(t.logged) < time.Minute
-	t.failed, t.at = err, now
+	h.mu.Lock()
+	again := h.failed != nil && h.failed.Error() == err.Error() && now.Sub(h.logged) < time.Minute
+	h.failed, h.at = err, now
 	if !again {
-		t.logged = now
+		h.logged = now
 	}
-	t.mu.Unlock()
+	h.mu.Unlock()
 	if !again {
 		c.cfg.Log.ErrorContext(ctx, what, "err", err)
 	}

@@ -18,6 +18,6 @@
 //
 // Queries read the stores, never the loop's memory, so they show only what has been committed.
 //
-// Package coordinator knows neither gRPC nor bbolt. It defines the interfaces that it needs in ports.go;
+// Package coordinator knows neither gRPC nor bbolt. It defines the interfaces that it needs in stores.go;
 // coordinator/api and coordinator/boltstore connect it to them.
 package coordinator

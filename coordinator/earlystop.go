@@ -12,25 +12,26 @@ import (
 	"swath/sweeps/search"
 )
 
-// earlyStoppers decide on early stops while points are recorded. They belong to the ingest loop.
+// earlyStoppers holds the early-stopping state of each sweep. The entry is nil for a sweep without a pruner or a target. Only the
+// ingest loop uses it.
 type earlyStoppers map[sweeps.SweepID]*earlyStopper
 
-// earlyStopper is a sweep with a rule for early stopping or a target; nil for any other sweep.
+// earlyStopper applies a sweep's pruner and target to the points of its trials.
 type earlyStopper struct {
-	search.Pruner // nil where every trial may run to its end
+	search.Pruner // nil if the sweep only has a target
 	target        *float64
 	objective     sweeps.Objective
-	limits        sweeps.Limits          // that a trial must keep in order to reach the target
+	limits        sweeps.Limits          // the metric constraints that a trial must meet to reach the target
 	attempts      map[int64]seen         // by the index of the trial
-	reached       map[int64]string       // trials that reached the target, perhaps without keeping the limits
+	reached       map[int64]string       // trials that reached the target, even if they violate the constraints
 	last          map[lastKey]float64    // the last values of metrics with a limit
-	judged        map[int64]sweeps.Point // the last value of each trial that its Judge got
+	lastReported  map[int64]sweeps.Point // the last value of each trial that the pruner received
 	lengths       lengths
 }
 
 // lengths tracks how many values each trial has reported, in order to recognize the end of a training.
 type lengths struct {
-	of       map[int64]int          // the number of judged values, by trial
+	of       map[int64]int          // the number of values that the pruner received, by trial
 	result   map[int64]bool         // trials whose last value is their result
 	open     map[int]map[int64]bool // by number of values, the trials that are not yet known to have ended
 	complete map[int]bool           // numbers of values after which a trial ended by itself
@@ -57,14 +58,14 @@ type lastKey struct {
 	metric string
 }
 
-// seen is how much of a trial the judge has seen: the attempt, and how many of its points.
+// seen is how much of a trial an earlyStopper has processed: the attempt, and the number of its points.
 type seen struct {
 	attempt int
 	points  int64
 }
 
-// addJudges creates the missing judges of the batches' sweeps, before their points are recorded.
-func (c *Coordinator) addJudges(batches []Batch) {
+// addEarlyStoppers creates the missing earlyStoppers of the batches' sweeps. It must run before their points are recorded.
+func (c *Coordinator) addEarlyStoppers(batches []Batch) {
 	for _, b := range batches {
 		if _, edited := c.edited.LoadAndDelete(b.Ref.Sweep); edited {
 			delete(c.earlyStoppers, b.Ref.Sweep)
@@ -72,18 +73,18 @@ func (c *Coordinator) addJudges(batches []Batch) {
 		if _, known := c.earlyStoppers[b.Ref.Sweep]; known {
 			continue
 		}
-		j, err := c.newJudge(b.Ref.Sweep)
+		e, err := c.newEarlyStopper(b.Ref.Sweep)
 		if err != nil { // the next points try again
 			c.cfg.Log.Error("early stopping waits until the sweep can be read", "sweep", b.Ref.Sweep, "err", err)
 			continue
 		}
-		c.dropJudges()
-		c.earlyStoppers[b.Ref.Sweep] = j
+		c.dropEarlyStoppers()
+		c.earlyStoppers[b.Ref.Sweep] = e
 	}
 }
 
-// dropJudges forgets the judges of sweeps that have ended.
-func (c *Coordinator) dropJudges() {
+// dropEarlyStoppers removes the earlyStoppers of sweeps that have ended.
+func (c *Coordinator) dropEarlyStoppers() {
 	for id := range c.earlyStoppers {
 		if sw, err := c.store.Sweep(string(id)); isNotFound(err) || err == nil && sw.State.Terminal() {
 			delete(c.earlyStoppers, id)
@@ -91,9 +92,9 @@ func (c *Coordinator) dropJudges() {
 	}
 }
 
-// newJudge creates the judge of a sweep and feeds it the values that are already recorded. Errors are those of the
-// store.
-func (c *Coordinator) newJudge(id sweeps.SweepID) (*earlyStopper, error) {
+// newEarlyStopper creates the earlyStopper of a sweep and replays the points that are already recorded. It returns only errors of
+// the store.
+func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 	sw, err := c.store.Sweep(string(id))
 	if isNotFound(err) {
 		return nil, nil // it was removed
@@ -105,14 +106,14 @@ func (c *Coordinator) newJudge(id sweeps.SweepID) (*earlyStopper, error) {
 	if err != nil || l.spec.EarlyStop == nil && l.spec.Target == nil {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
-	j := &earlyStopper{target: l.spec.Target, objective: l.spec.Objective, attempts: map[int64]seen{}}
-	if j.target != nil {
-		j.limits, j.reached, j.last = l.spec.Limits, map[int64]string{}, map[lastKey]float64{}
+	e := &earlyStopper{target: l.spec.Target, objective: l.spec.Objective, attempts: map[int64]seen{}}
+	if e.target != nil {
+		e.limits, e.reached, e.last = l.spec.Limits, map[int64]string{}, map[lastKey]float64{}
 	}
 	if l.spec.EarlyStop == nil {
-		return j, nil
+		return e, nil
 	}
-	j.Pruner = l.spec.EarlyStop.NewPruner()
+	e.Pruner = l.spec.EarlyStop.NewPruner()
 	trials, err := c.rows(id)
 	if err != nil {
 		return nil, err
@@ -121,19 +122,19 @@ func (c *Coordinator) newJudge(id sweeps.SweepID) (*earlyStopper, error) {
 		if t.Discarded() {
 			continue
 		}
-		points, err := c.judgedPoints(j, t.Latest())
+		points, err := c.earlyStopPoints(e, t.Latest())
 		if err != nil {
 			return nil, err
 		}
-		j.take(t.Index, points)
+		e.observe(t.Index, points)
 	}
-	return j, nil
+	return e, nil
 }
 
-// judgedPoints reads the recorded points of the metrics that a judge takes.
-func (c *Coordinator) judgedPoints(j *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
-	metrics := []string{j.objective.Name}
-	for _, l := range j.limits {
+// earlyStopPoints reads an attempt's recorded points of the objective and of the constrained metrics.
+func (c *Coordinator) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
+	metrics := []string{e.objective.Name}
+	for _, l := range e.limits {
 		if !slices.Contains(metrics, l.Metric) {
 			metrics = append(metrics, l.Metric)
 		}
@@ -145,15 +146,15 @@ func (c *Coordinator) judgedPoints(j *earlyStopper, ref sweeps.AttemptRef) (poin
 	return points, err
 }
 
-// checkEarlyStopping passes the points that were just recorded to the judges of their sweeps. It ends sweeps that have found enough,
-// and returns the attempts to stop. next is how many points each attempt now has.
+// checkEarlyStopping passes newly recorded points to the earlyStoppers of their sweeps. It closes sweeps that have reached their
+// target, and returns the attempts to stop. next is the number of points that each attempt now has.
 func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops []dispatch.EndEarly) {
 	for i, b := range batches {
-		j := c.earlyStoppers[b.Ref.Sweep]
-		if j == nil || next[i] < b.First+int64(len(b.Points)) {
+		e := c.earlyStoppers[b.Ref.Sweep]
+		if e == nil || next[i] < b.First+int64(len(b.Points)) {
 			continue // a gap: nothing was recorded
 		}
-		known := j.attempts[b.Ref.Index]
+		known := e.attempts[b.Ref.Index]
 		if b.Ref.Attempt < known.attempt || b.Ref.Attempt == known.attempt && next[i] <= known.points {
 			continue
 		}
@@ -161,7 +162,7 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 		if b.Ref.Attempt == known.attempt {
 			points = points[max(known.points-b.First, 0):]
 		} else { // its series may begin with points of the attempt before
-			recorded, err := c.judgedPoints(j, b.Ref)
+			recorded, err := c.earlyStopPoints(e, b.Ref)
 			if err != nil { // the next points try again
 				c.cfg.Log.Error("early stopping waits until the points can be read", "attempt", b.Ref, "err", err)
 				continue
@@ -172,14 +173,14 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 				}
 			}
 			points = recorded
-			j.restart(b.Ref.Index)
-			for _, l := range j.limits {
-				delete(j.last, lastKey{b.Ref.Index, l.Metric})
+			e.restart(b.Ref.Index)
+			for _, l := range e.limits {
+				delete(e.last, lastKey{b.Ref.Index, l.Metric})
 			}
 		}
-		j.attempts[b.Ref.Index] = seen{b.Ref.Attempt, have}
-		stop, enough := j.take(b.Ref.Index, points)
-		if stop != "" && !c.atEnd(j, b.Ref.TrialKey) {
+		e.attempts[b.Ref.Index] = seen{b.Ref.Attempt, have}
+		stop, enough := e.observe(b.Ref.Index, points)
+		if stop != "" && !c.atEnd(e, b.Ref.TrialKey) {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
 		if enough != "" {
@@ -191,8 +192,8 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 
 // atEnd reports whether a trial that a rule wants to stop has finished its training anyway. The ingest loop is not told when trials
 // end, so atEnd reads the records of the trials of the same length. If that fails, the trial keeps running until its next value.
-func (c *Coordinator) atEnd(j *earlyStopper, trial sweeps.TrialKey) bool {
-	l := &j.lengths
+func (c *Coordinator) atEnd(e *earlyStopper, trial sweeps.TrialKey) bool {
+	l := &e.lengths
 	if l.result[trial.Index] {
 		return true
 	}
@@ -211,7 +212,7 @@ func (c *Coordinator) atEnd(j *earlyStopper, trial sweeps.TrialKey) bool {
 		}
 		return l.complete[n]
 	}
-	atEnd := err == nil && own[0] != nil && search.AtEnd(own[0].Params, l.of[trial.Index], j.judged[trial.Index].Step, completed)
+	atEnd := err == nil && own[0] != nil && search.AtEnd(own[0].Params, l.of[trial.Index], e.lastReported[trial.Index].Step, completed)
 	if err != nil {
 		c.cfg.Log.Error("early stopping waits until the trials can be read", "sweep", trial.Sweep, "err", err)
 	}
@@ -219,73 +220,72 @@ func (c *Coordinator) atEnd(j *earlyStopper, trial sweeps.TrialKey) bool {
 }
 
 // restart forgets the values of a trial.
-func (j *earlyStopper) restart(trial int64) {
-	j.lengths.set(trial, 0)
-	delete(j.lengths.result, trial)
-	delete(j.reached, trial)
-	delete(j.judged, trial)
-	if j.Pruner != nil {
-		j.Restart(trial)
+func (e *earlyStopper) restart(trial int64) {
+	e.lengths.set(trial, 0)
+	delete(e.lengths.result, trial)
+	delete(e.reached, trial)
+	delete(e.lastReported, trial)
+	if e.Pruner != nil {
+		e.Restart(trial)
 	}
 }
 
-// take feeds the judge further points of a trial. It returns why the trial should be stopped, and why the sweep needs
-// no more trials; both are empty to go on. The first value that meets a rule decides, however many points come
-// together.
-func (j *earlyStopper) take(trial int64, points []sweeps.Point) (stop, enough string) {
-	if j.judged == nil {
-		j.judged = map[int64]sweeps.Point{}
+// observe processes new points of a trial. It returns the reason to stop the trial and the reason why the sweep needs no more
+// trials; either may be empty. The first value that meets a rule decides, regardless of how the points were batched.
+func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (stop, enough string) {
+	if e.lastReported == nil {
+		e.lastReported = map[int64]sweeps.Point{}
 	}
-	count, hasResult := j.lengths.of[trial], j.lengths.result[trial]
+	count, hasResult := e.lengths.of[trial], e.lengths.result[trial]
 	for _, p := range points {
 		if p.Partial {
 			continue
 		}
-		if slices.ContainsFunc(j.limits, func(l sweeps.Limit) bool { return l.Metric == p.Metric }) {
-			j.last[lastKey{trial, p.Metric}] = p.Value
+		if slices.ContainsFunc(e.limits, func(l sweeps.Limit) bool { return l.Metric == p.Metric }) {
+			e.last[lastKey{trial, p.Metric}] = p.Value
 			if enough == "" {
-				enough = j.keeping(trial)
+				enough = e.keeping(trial)
 			}
 		}
-		if p.Metric != j.objective.Name {
+		if p.Metric != e.objective.Name {
 			continue
 		}
 		if p.Anew { // a better source of the metric was found: values read before do not count
-			j.restart(trial)
+			e.restart(trial)
 			stop, enough, count = "", "", 0
 		}
-		if why := reaches(trial, j.objective, p.Value, j.target); why != "" && enough == "" {
-			j.reached[trial] = why
-			enough = j.keeping(trial)
+		if why := reaches(trial, e.objective, p.Value, e.target); why != "" && enough == "" {
+			e.reached[trial] = why
+			enough = e.keeping(trial)
 		}
-		last, has := j.judged[trial]
+		last, has := e.lastReported[trial]
 		isRepeated := has && search.Repeats(p, last)
 		hasResult = p.Result // with its result the trial ends by itself
-		if j.Pruner != nil && !isRepeated && !p.Result {
-			j.judged[trial] = p
+		if e.Pruner != nil && !isRepeated && !p.Result {
+			e.lastReported[trial] = p
 			count++
-			if v := j.Report(trial, j.objective.Goal.Cost(p.Value)); stop == "" {
-				stop = v.Why(j.objective.Goal)
+			if v := e.Report(trial, e.objective.Goal.Cost(p.Value)); stop == "" {
+				stop = v.Why(e.objective.Goal)
 			}
 		}
 	}
-	j.lengths.set(trial, count)
-	j.lengths.result[trial] = hasResult
+	e.lengths.set(trial, count)
+	e.lengths.result[trial] = hasResult
 	return stop, enough
 }
 
 // keeping says that a trial reached the target, if it keeps the limits on results.
-func (j *earlyStopper) keeping(trial int64) string {
+func (e *earlyStopper) keeping(trial int64) string {
 	value := func(metric string) float64 {
-		if v, has := j.last[lastKey{trial, metric}]; has {
+		if v, has := e.last[lastKey{trial, metric}]; has {
 			return v
 		}
 		return math.NaN()
 	}
-	if j.limits.Violation(value) > 0 {
+	if e.limits.Violation(value) > 0 {
 		return ""
 	}
-	return j.reached[trial]
+	return e.reached[trial]
 }
 
 // reaches says that a value of a trial reached the sweep's target; it is empty if the value did not.

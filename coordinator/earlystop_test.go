@@ -21,7 +21,7 @@ func (r *remembers) Report(_ int64, value float64) search.Verdict {
 func TestJudgeWaitsForAFullBar(t *testing.T) {
 	judge, target := &remembers{}, 0.2
 	j := &earlyStopper{Pruner: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
-	if _, enough := j.take(0, []sweeps.Point{{Metric: "loss", Value: 0.1, Partial: true}, {Metric: "loss", Value: 0.3}}); enough != "" || !slices.Equal(judge.values, []float64{0.3}) {
+	if _, enough := j.observe(0, []sweeps.Point{{Metric: "loss", Value: 0.1, Partial: true}, {Metric: "loss", Value: 0.3}}); enough != "" || !slices.Equal(judge.values, []float64{0.3}) {
 		t.Errorf("the judge knows %v, and says %q", judge.values, enough)
 	}
 }
@@ -31,11 +31,11 @@ func TestJudgeWaitsForAFullBar(t *testing.T) {
 func TestJudgeForgetsWhatDoesNotCount(t *testing.T) {
 	judge := &remembers{}
 	j := &earlyStopper{Pruner: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
-	j.take(0, []sweeps.Point{{Metric: "loss", Value: 0.1}, {Metric: "acc", Value: 7, Anew: true}, {Metric: "loss", Value: 0.2}})
+	j.observe(0, []sweeps.Point{{Metric: "loss", Value: 0.1}, {Metric: "acc", Value: 7, Anew: true}, {Metric: "loss", Value: 0.2}})
 	if !slices.Equal(judge.values, []float64{0.1, 0.2}) {
 		t.Errorf("the judge knows %v, want 0.1 and 0.2", judge.values)
 	}
-	j.take(0, []sweeps.Point{{Metric: "loss", Value: 0.5, Anew: true}, {Metric: "loss", Value: 0.4}})
+	j.observe(0, []sweeps.Point{{Metric: "loss", Value: 0.5, Anew: true}, {Metric: "loss", Value: 0.4}})
 	if !slices.Equal(judge.values, []float64{0.5, 0.4}) {
 		t.Errorf("the judge knows %v, want 0.5 and 0.4", judge.values)
 	}
@@ -47,7 +47,7 @@ func TestJudgeCountsAStepOnce(t *testing.T) {
 	j := &earlyStopper{Pruner: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
 	for step := range int64(3) {
 		for range 4 {
-			j.take(0, []sweeps.Point{{Metric: "loss", Step: step, Value: float64(9 - step)}})
+			j.observe(0, []sweeps.Point{{Metric: "loss", Step: step, Value: float64(9 - step)}})
 		}
 	}
 	if !slices.Equal(judge.values, []float64{9, 8, 7}) {
@@ -59,7 +59,7 @@ func TestJudgeCountsAStepOnce(t *testing.T) {
 func TestJudgeLeavesAResultAlone(t *testing.T) {
 	judge, target := &remembers{}, 0.2
 	j := &earlyStopper{Pruner: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}, reached: map[int64]string{}}
-	_, enough := j.take(0, []sweeps.Point{{Metric: "loss", Step: 1, Value: 0.5}, {Metric: "loss", Step: 2, Value: 0.1, Result: true}})
+	_, enough := j.observe(0, []sweeps.Point{{Metric: "loss", Step: 1, Value: 0.5}, {Metric: "loss", Step: 2, Value: 0.1, Result: true}})
 	if !slices.Equal(judge.values, []float64{0.5}) || enough == "" {
 		t.Errorf("the judge knows %v, and says %q", judge.values, enough)
 	}
@@ -81,7 +81,7 @@ func TestJudgeTargetWithLimits(t *testing.T) {
 		{0, "loss", 0.1, false}, {0, "ms", 12, false}, {1, "ms", 9, false}, {0, "loss", 0.05, false}, {1, "loss", 0.3, false},
 		{2, "loss", 0.1, false}, {2, "ms", 10, true}, {1, "loss", 0.2, true}, {0, "ms", 3, true},
 	} {
-		if _, enough := j.take(c.trial, []sweeps.Point{{Metric: c.metric, Value: c.value}}); (enough != "") != c.enough {
+		if _, enough := j.observe(c.trial, []sweeps.Point{{Metric: c.metric, Value: c.value}}); (enough != "") != c.enough {
 			t.Errorf("point %d, %+v: the judge says %q", i, c, enough)
 		}
 	}

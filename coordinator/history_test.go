@@ -27,9 +27,9 @@ func TestExplainTellsOfAllAttempts(t *testing.T) {
 			ref := at("s", 0, i+1)
 			a.Started(ref, 0, run)
 			synctest.Wait()
-			a.Alive()
+			a.RenewLease()
 			time.Sleep(5 * time.Second)
-			a.Alive()
+			a.RenewLease()
 			out := sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 3, Message: "exit code 3"}
 			if i == 2 {
 				out = sweeps.Outcome{Class: sweeps.ClassOK}

@@ -19,8 +19,8 @@ func TestPanicInAQueryOfTheLoopFailsOnlyThatQuery(t *testing.T) {
 	var workers []sweeps.WorkerStatus
 	answered := false
 	batch := []request{
-		{ask: func(*dispatch.State) { _ = workers[0] }, reply: make(chan error, 1)},
-		{ask: func(*dispatch.State) { answered = true }, reply: make(chan error, 1)},
+		{read: func(*dispatch.State) { _ = workers[0] }, reply: make(chan error, 1)},
+		{read: func(*dispatch.State) { answered = true }, reply: make(chan error, 1)},
 	}
 	if _, err := c.processBatch(context.Background(), dispatch.New(c.cfg.Dispatch), batch); err != nil {
 		t.Fatal(err)

@@ -61,7 +61,7 @@ func (c *Coordinator) Restore(ctx context.Context, backup, nameOrID, name string
 	}
 	detail := "from the backup of " + asOf.Local().Format(time.DateTime)
 	if err = c.restoreSweep(saved); err == nil {
-		err = c.request(ctx, request{event: dispatch.Import{Sweep: sw, Returns: true}, act: &sweeps.AuditEntry{Verb: "restore", Sweep: sw.ID, Of: sw.Name, Detail: detail}}.personal(ctx))
+		err = c.request(ctx, request{event: dispatch.Import{Sweep: sw, Returns: true}, audit: &sweeps.AuditEntry{Verb: "restore", Sweep: sw.ID, Of: sw.Name, Detail: detail}}.personal(ctx))
 	}
 	if err != nil {
 		if _, found := c.store.Sweep(string(sw.ID)); isNotFound(found) && ctx.Err() == nil {
@@ -75,7 +75,8 @@ func (c *Coordinator) Restore(ctx context.Context, backup, nameOrID, name string
 	return st, asOf, err
 }
 
-// restoreSweep copies what a sweep has besides its record, and the files that it names. Its record is changed to that of a sweep that has ended.
+// restoreSweep copies everything of a saved sweep except its record, including the files that it refers to. It changes the saved
+// record to that of an ended sweep.
 func (c *Coordinator) restoreSweep(saved Saved) error {
 	sw := saved.Sweep()
 	ended := sw.State.Terminal()

@@ -26,7 +26,7 @@ func TestSilentTrials(t *testing.T) {
 		}
 		pass := func(d time.Duration) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
-				a.Alive()
+				a.RenewLease()
 			}
 			synctest.Wait()
 		}

@@ -12,7 +12,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// parsedSpec is a sweep's file, parsed.
+// parsedSpec is a parsed sweep file and its plan.
 type parsedSpec struct {
 	spec  *spec.Spec
 	plan  *spec.Plan
@@ -44,11 +44,11 @@ func load(sw *sweeps.Sweep) (*parsedSpec, error) {
 	return l, nil
 }
 
-func (l *parsedSpec) policy() dispatch.Policy {
+func (ps *parsedSpec) policy() dispatch.Policy {
 	return dispatch.Policy{
-		RunCap: l.plan.RunCap(), MaxConcurrent: l.spec.MaxConcurrent, MaxFailures: l.spec.MaxFailures, Retries: l.spec.Retries, RetryOn: l.spec.RetryOn, Needs: l.spec.Needs(), Requires: l.spec.Requirements(),
-		Priority: l.spec.Priority, After: l.spec.After, TimeLimit: l.spec.TimeLimit, Timeouts: l.spec.Timeouts, TrainTime: l.spec.TrainTime, Unqueued: l.spec.Target != nil,
-		Chained: l.spec.Continue != "", Searches: l.spec.Method.Searches(), Promotes: l.spec.Method.Promotes(), Retention: l.spec.Retention, Goal: l.spec.Objective.Goal, Measured: l.measured,
+		RunCap: ps.plan.RunCap(), MaxConcurrent: ps.spec.MaxConcurrent, MaxFailures: ps.spec.MaxFailures, Retries: ps.spec.Retries, RetryOn: ps.spec.RetryOn, Needs: ps.spec.Needs(), Requires: ps.spec.Requirements(),
+		Priority: ps.spec.Priority, After: ps.spec.After, TimeLimit: ps.spec.TimeLimit, Timeouts: ps.spec.Timeouts, TrainTime: ps.spec.TrainTime, Unqueued: ps.spec.Target != nil,
+		Chained: ps.spec.Continue != "", Searches: ps.spec.Method.Searches(), Promotes: ps.spec.Method.Promotes(), Retention: ps.spec.Retention, Goal: ps.spec.Objective.Goal, Measured: ps.measured,
 	}
 }
 

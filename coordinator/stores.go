@@ -27,9 +27,9 @@ type Store interface {
 	Cordoned() ([]dispatch.Cordoned, error)
 	// People returns what people used from a day on, by day, then person.
 	People(from string) ([]sweeps.PersonDay, error)
-	// AuditLog returns the acts for which which is true, the latest first, at most most of them; 0 for no bound. The store keeps
-	// the latest MaxActs. which must not call the store.
-	AuditLog(which func(sweeps.AuditEntry) bool, most int) ([]sweeps.AuditEntry, error)
+	// AuditLog returns the entries that match, newest first. It returns at most limit entries; 0 means no limit. The store keeps
+	// the latest MaxAuditEntries. match must not call the store.
+	AuditLog(match func(sweeps.AuditEntry) bool, limit int) ([]sweeps.AuditEntry, error)
 	// Annotations returns the tags and notes of the sweep's trials, by index; none for a sweep that does not exist.
 	Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error)
 	// Trials calls fn for the sweep's rows in order of index, from the index `from`

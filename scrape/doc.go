@@ -1,31 +1,29 @@
-// Package scrape finds metrics in what a program puts out without knowing swath: above all in the
-// lines that it prints. What a program reports on purpose is the matter of package protocol.
+// Package scrape finds metrics in the output of programs that were not written for swath, mainly in the lines that they print.
+// Package protocol handles the metrics that a program reports explicitly.
 //
 // # Vocabulary
 //
-//   - A [Rule] names a metric, and may say by a pattern where it stands.
-//   - A [Value] is a number that was found for a metric. It has its step, the line that it was read
-//     from, of what it is the value ([Kind]), and how it is printed ([Form]).
-//   - A point is a value that counts: it is recorded in the metric's series. [Choice] decides which
-//     of the values are points.
+//   - A [Rule] names a metric, and may have a pattern that locates it.
+//   - A [Value] is a number that was found for a metric. It has a step, the line that it came from, what it measures ([Kind]),
+//     and how it is printed ([Form]).
+//   - A point is a value that is recorded in the metric's series. [Choice] decides which values become points.
 //
 // # How output is read
 //
-// A [Reader] follows a file line by line. Its [Scanner] finds the values on each line, one file of
-// this package for each kind of place: table.go, text.go (behind a metric's name), lists.go (several
-// numbers for a name), bar.go, title.go, pattern.go. Three files say of what a number is: phase.go of which data, subject.go of which of
-// several things, unit.go in which unit. The scanner remembers what later lines depend on, such as the
-// last epoch and a table's headings, in the reader's [Position]. So a reader that continues from a saved
-// position finds the same values.
+// A [Reader] follows a file line by line, and its [Scanner] finds the values on each line. Each layout has its own source file:
+// table.go, text.go (a number after the metric's name), lists.go (several numbers for one name), bar.go, title.go and pattern.go.
+// Three files classify a number: phase.go by data split, subject.go by what it describes, and unit.go by unit. The scanner keeps
+// the context that later lines depend on, such as the last epoch and a table's headings, in the reader's [Position]. A reader
+// that resumes from a saved position therefore finds the same values.
 //
-// A program may print one name for several kinds of values: for each batch and each epoch, for the
-// training and the validation, for each class and all. One [Choice] sees the values of all readers of
-// an attempt, and keeps those of the best [Kind]. Where two are equally good, it keeps the first. Which number
-// is meant is weighed again when several trials have ended, from all that they printed: see package objective.
+// A program may print several kinds of values under one name: per batch and per epoch, for training and validation, per class and
+// overall. One [Choice] sees the values of all readers of an attempt, and keeps those of the best [Kind]. In a tie, it keeps the
+// first. Package objective reconsiders the choice once several trials have ended, using all of their output.
 //
-// A further kind of output needs two things: code that makes a Value of each number, and a Kind that
-// says how much these values are worth beside others. The choice does the rest.
+// # Supporting more output
 //
-// One more program is an example in the tests, and perhaps a word in a list. An expression needs three examples. Otherwise each program
-// adds a rule, and nobody can say any more what a rule changes. People choose the line for any other program.
+// A new kind of output needs code that turns each number into a Value, and a Kind that ranks these values against others.
+//
+// A new program needs an example in the tests, and perhaps a word in a list. Add a regular expression only if three programs need
+// it: with one rule per program, the effect of a change becomes unpredictable. For any other program, the user selects the line.
 package scrape

@@ -94,7 +94,7 @@ func (r *Reader) Finish() {
 	r.final = true
 }
 
-// Until treats an offset as the end of the file, as [report.Lines.Until] does.
+// Until treats an offset as the end of the file, as [protocol.Lines.Until] does.
 func (r *Reader) Until(offset int64) {
 	r.lines.Until(offset)
 	r.final = true

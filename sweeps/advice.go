@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// ResourceUsage is what a trial used of its machine, on average over its time.
+// ResourceUsage is a trial's use of its machine, averaged over its run time.
 type ResourceUsage struct {
-	Cores     float64 // that were busy
-	GPUs      float64 // that it was given; 0 if it had none
-	GPU       float64 // percentage of the time in which its GPUs computed; NaN if it is not known
-	GPUMemory float64 // GiB of a GPU, at most; NaN if it is not known
-	GPUSize   float64 // GiB that a GPU has; NaN if it is not known
-	Power     float64 // watts that its GPUs drew, and its share of a GPU that it did not have to itself; NaN if it is not known
-	Points    int     // how often its GPUs were measured
+	Cores     float64 // busy CPU cores
+	GPUs      float64 // assigned GPUs; 0 if none
+	GPU       float64 // GPU utilization in percent; NaN if unknown
+	GPUMemory float64 // peak memory use on one GPU, in GiB; NaN if unknown
+	GPUSize   float64 // memory of one GPU, in GiB; NaN if unknown
+	Power     float64 // power draw of its GPUs in watts, prorated for a shared GPU; NaN if unknown
+	Points    int     // the number of GPU samples
 }
 
 // UsedBy sums up the points of the series in Usage.

@@ -8,7 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// Annotation is what people noted about a trial. It is no part of the trial's record, and results do not depend on it.
+// Annotation is the tags and the note that users attached to a trial. It is not part of the trial's record, and does not affect
+// results.
 type Annotation struct {
 	Tags []string `json:"tags,omitempty"` // in alphabetical order
 	Note string   `json:"note,omitempty"`
@@ -17,10 +18,10 @@ type Annotation struct {
 // Star is the tag that the dashboard shows as a star.
 const Star = "star"
 
-// Empty reports whether nothing is noted.
-func (m Annotation) Empty() bool { return len(m.Tags) == 0 && m.Note == "" }
+// Empty reports whether there are no tags and no note.
+func (a Annotation) Empty() bool { return len(a.Tags) == 0 && a.Note == "" }
 
-// AnnotationChange changes the marks of trials.
+// AnnotationChange changes the annotations of trials.
 type AnnotationChange struct {
 	Sweep       SweepID
 	Indices     []int64
@@ -35,8 +36,8 @@ const (
 
 // Check returns an error if a tag or the note cannot be recorded. Tags are words, so that a list of tags can be written with spaces
 // between them. They have no slash, so that they differ from the names of trials.
-func (m AnnotationChange) Check() error {
-	for _, tag := range append(slices.Clone(m.Add), m.Remove...) {
+func (c AnnotationChange) Check() error {
+	for _, tag := range append(slices.Clone(c.Add), c.Remove...) {
 		odd := func(r rune) bool {
 			return r == utf8.RuneError || !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("-_.:", r)
 		}
@@ -44,42 +45,42 @@ func (m AnnotationChange) Check() error {
 			return fmt.Errorf("%w: tag %q: want a word of at most %d letters, digits and -_.:", ErrInvalid, tag, mostTag)
 		}
 	}
-	if m.Note != nil && (len(*m.Note) > mostNote || !utf8.ValidString(*m.Note)) {
-		return fmt.Errorf("%w: the note has %d bytes: want a text in UTF-8 of at most %d bytes", ErrInvalid, len(*m.Note), mostNote)
+	if c.Note != nil && (len(*c.Note) > mostNote || !utf8.ValidString(*c.Note)) {
+		return fmt.Errorf("%w: the note has %d bytes: want a text in UTF-8 of at most %d bytes", ErrInvalid, len(*c.Note), mostNote)
 	}
-	if len(m.Indices) == 0 || len(m.Add)+len(m.Remove) == 0 && m.Note == nil {
+	if len(c.Indices) == 0 || len(c.Add)+len(c.Remove) == 0 && c.Note == nil {
 		return fmt.Errorf("%w: name trials, and tags or a note for them", ErrInvalid)
 	}
 	return nil
 }
 
-// Apply returns a trial's mark after the change.
-func (m AnnotationChange) Apply(to Annotation) Annotation {
-	tags := slices.Concat(to.Tags, m.Add)
-	tags = slices.DeleteFunc(tags, func(tag string) bool { return slices.Contains(m.Remove, tag) })
+// Apply returns a trial's annotation after the change.
+func (c AnnotationChange) Apply(to Annotation) Annotation {
+	tags := slices.Concat(to.Tags, c.Add)
+	tags = slices.DeleteFunc(tags, func(tag string) bool { return slices.Contains(c.Remove, tag) })
 	slices.Sort(tags)
 	to.Tags = slices.Compact(tags)
-	if m.Note != nil {
-		to.Note = *m.Note
+	if c.Note != nil {
+		to.Note = *c.Note
 	}
 	return to
 }
 
-// String describes the change for people.
-func (m AnnotationChange) String() string {
+// String describes the change for the audit log.
+func (c AnnotationChange) String() string {
 	var parts []string
-	for _, tag := range m.Add {
+	for _, tag := range c.Add {
 		parts = append(parts, "+"+tag)
 	}
-	for _, tag := range m.Remove {
+	for _, tag := range c.Remove {
 		parts = append(parts, "-"+tag)
 	}
-	if m.Note != nil {
-		parts = append(parts, fmt.Sprintf("note %q", *m.Note))
+	if c.Note != nil {
+		parts = append(parts, fmt.Sprintf("note %q", *c.Note))
 	}
-	trials := "trials " + strings.Trim(fmt.Sprint(m.Indices), "[]")
-	if len(m.Indices) > 20 {
-		trials = fmt.Sprintf("%d trials", len(m.Indices))
+	trials := "trials " + strings.Trim(fmt.Sprint(c.Indices), "[]")
+	if len(c.Indices) > 20 {
+		trials = fmt.Sprintf("%d trials", len(c.Indices))
 	}
 	return trials + ": " + strings.Join(parts, " ")
 }

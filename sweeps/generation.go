@@ -5,17 +5,17 @@ import (
 	"fmt"
 )
 
-// Generation is the time of one coordinator over its records. A restore on another machine begins another one. Of two coordinators with the same
-// records, the one with the lower term was replaced.
+// Generation identifies the coordinator that owns a set of records. Restoring the records from a backup starts a new generation.
+// Of two coordinators with the same records, the one with the lower term has been replaced.
 type Generation struct {
 	Term  int64  `json:"term"`  // when the records were last restored from a backup, in ms since 1970; 0 if never
 	Where string `json:"where"` // the coordinator's address
 }
 
-// Check returns an error if a later coordinator is known.
-func (r Generation) Check(known Generation) error {
-	if known.Term <= r.Term {
+// Check returns an error if the known generation has replaced g.
+func (g Generation) Check(known Generation) error {
+	if known.Term <= g.Term {
 		return nil
 	}
-	return fmt.Errorf("%w: the coordinator at %s was replaced by the one at %s, which goes on with its sweeps from a backup: stop the first one, and use the second one", ErrConflict, cmp.Or(r.Where, "this address"), known.Where)
+	return fmt.Errorf("%w: the coordinator at %s was replaced by the one at %s, which goes on with its sweeps from a backup: stop the first one, and use the second one", ErrConflict, cmp.Or(g.Where, "this address"), known.Where)
 }

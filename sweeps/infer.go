@@ -26,8 +26,8 @@ func wordsOf(metric string) []string {
 	return wordless().Split(strings.ToLower(camel().ReplaceAllString(metric, "${1}_$2")), -1)
 }
 
-// InferGoal returns the goal that a metric has by its name; empty if the name does not tell. The last word that tells counts: the
-// accuracy_loss is a loss.
+// InferGoal infers the goal from a metric's name, or returns an empty goal. The last recognized word decides, so accuracy_loss is
+// a loss.
 func InferGoal(metric string) (goal Goal) {
 	for _, word := range wordsOf(metric) {
 		for _, word := range []string{strings.TrimRight(word, "0123456789"), word} { // acc1, but also f1

@@ -18,11 +18,11 @@ type Machine struct {
 	Outcome Outcome
 }
 
-// Rendezvous is the place of a machine among those that run an attempt together.
+// Rendezvous tells one machine of a multi-node attempt its rank, and where the attempt's processes connect to each other.
 type Rendezvous struct {
 	Rank     int `json:"rank"`     // of this machine, from 0
-	Machines int `json:"machines"` // how many there are
-	// Address and Port are where the programs of the attempt meet, on the first machine.
+	Machines int `json:"machines"` // the number of machines
+	// Address and Port are the rendezvous endpoint, which is on the machine of rank 0.
 	Address string `json:"address"`
 	Port    int    `json:"port"`
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // Provenance describes what an attempt ran, and where. It is immutable after Identify, because most attempts of a sweep on a
-// worker share one Run.
+// worker share one Provenance.
 type Provenance struct {
 	ID string `json:"id,omitempty"` // a digest of the other fields; see Identify
 	// Command is the command line. The parts that differ between trials are written as macros of the sweep file.
@@ -33,11 +33,11 @@ type Provenance struct {
 }
 
 // Identify sets the ID.
-func (r *Provenance) Identify() {
+func (p *Provenance) Identify() {
 	text := fmt.Appendf(nil, "%q %q %q %q %q %t %q %q %g %q",
-		r.Command, r.Program, r.Dir, r.Code, r.Commit, r.Dirty, r.Host, r.Processor, r.Cores, r.GPUs)
-	sum := sha256.Sum256(append(text, r.Warm...))
-	r.ID = base64.RawURLEncoding.EncodeToString(sum[:6]) // short, because every trial's record has one
+		p.Command, p.Program, p.Dir, p.Code, p.Commit, p.Dirty, p.Host, p.Processor, p.Cores, p.GPUs)
+	sum := sha256.Sum256(append(text, p.Warm...))
+	p.ID = base64.RawURLEncoding.EncodeToString(sum[:6]) // short, because every trial's record has one
 }
 
 // PastAttempt is an attempt of a trial that was followed by another attempt.
@@ -52,8 +52,8 @@ type PastAttempt struct {
 // maxPast bounds the past attempts in a trial's record: a trial that is preempted again and again has many.
 const maxPast = 50
 
-// BeginAttempt prepares the record for the next attempt: the latest attempt, if it has ended, moves to Past. An attempt
-// that was given back before it started is left out.
+// BeginAttempt prepares the record for the next attempt. If the latest attempt has ended, it moves to Past. An attempt that was
+// returned before it started is not kept.
 func (t *Trial) BeginAttempt() {
 	if t.Attempt > 0 && !t.Ended.IsZero() && !(t.Started.IsZero() && t.Outcome.Class == ClassPreempted) {
 		past := t.Past[max(0, len(t.Past)+1-maxPast):]
@@ -89,13 +89,13 @@ const editedMark = " edited"
 // CodeEdited reports whether a version is that of an attempt during which the program was edited.
 func CodeEdited(code string) bool { return strings.HasSuffix(code, editedMark) }
 
-// Edited returns a copy of the run which records that the program was edited while the attempt ran. Programs load modules and
+// Edited returns a copy that records that the program was edited while the attempt ran. Programs load modules and
 // start scripts at any time, so such an attempt may have run a mixture of versions.
-func (r *Provenance) Edited() *Provenance {
-	if CodeEdited(r.Code) {
-		return r
+func (p *Provenance) Edited() *Provenance {
+	if CodeEdited(p.Code) {
+		return p
 	}
-	edited := *r
+	edited := *p
 	edited.Code += editedMark
 	edited.Identify()
 	return &edited

@@ -33,7 +33,7 @@ func CheckBatch(batch, images int) error {
 	return fmt.Errorf("batch_size: %d is more than the %d training images (use at most %d)", batch, images, images)
 }
 
-// OpenData opens a data set below the folder dir. The error wraps report.ErrSpec if the data set lacks something that
+// OpenData opens a data set below the folder dir. The error wraps protocol.ErrSpec if the data set lacks something that
 // o asks for.
 func OpenData(ctx context.Context, dataset, dir string, o data.Options) (*data.Dataset, error) {
 	d, err := data.Open(ctx, dataset, dir, o)

@@ -13,7 +13,7 @@ import (
 // checkpoint must begin with the earlier reports. If the worker has not copied them into
 // the report file, History reports them again.
 type History struct {
-	// To records the metrics, as report.Session's Report does.
+	// To records the metrics, as protocol.Session's Report does.
 	To func(step int64, metrics map[string]float64) error
 	// Told says that the report file already has the reports that the checkpoint
 	// remembers.

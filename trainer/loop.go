@@ -62,7 +62,7 @@ func (p Position) Steps(perEpoch int) int64 {
 // progressInterval is the minimum time between two reports of progress within an epoch.
 const progressInterval = time.Second
 
-// Run runs the loop to its end. If a loss is NaN or infinite, the error wraps report.ErrDiverged. If the context is done, Run
+// Run runs the loop to its end. If a loss is NaN or infinite, the error wraps protocol.ErrDiverged. If the context is done, Run
 // returns the context's error before the next step. Every error of a step or a hook names the step and the epoch.
 func (l *Loop) Run(ctx context.Context) error {
 	at := l.From
@@ -185,7 +185,7 @@ func (l *Loop) progress(at Position) error {
 }
 
 // Threads returns how many threads a trial may compute with: the number that its parameter asks for, else its share of the
-// machine (report.Session's CPUs), else all processors. 0 means that a number is not given.
+// machine (protocol.Session's CPUs), else all processors. 0 means that a number is not given.
 func Threads(asked, share int) int {
 	switch {
 	case asked > 0:

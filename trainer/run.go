@@ -12,7 +12,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// Recorder receives what a training measures. A report.Session is a Recorder.
+// Recorder receives what a training measures. A protocol.Session is a Recorder.
 type Recorder interface {
 	// Report records metrics at a step.
 	Report(step int64, metrics map[string]float64) error

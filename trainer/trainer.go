@@ -17,7 +17,7 @@
 //     sweep's trials before it submits the sweep; of a large sweep only the first 10,000.
 //   - A trainer checks its parameters again when it runs. Wrong ones that nobody checked
 //     before end the trial there, as a failure that no retry would mend.
-//   - A trainer takes all it needs from its arguments, reports through a report.Session, and
+//   - A trainer takes all it needs from its arguments, reports through a protocol.Session, and
 //     keeps nothing at package level. It returns promptly with the context's error once the
 //     context is done.
 package trainer
@@ -49,7 +49,7 @@ type Trainer struct {
 	// may.
 	Continues func(param string, params map[string]any) error
 
-	// Run trains the session's trial. The error wraps report.ErrDiverged if the loss became NaN or infinite, and report.ErrSpec
+	// Run trains the session's trial. The error wraps protocol.ErrDiverged if the loss became NaN or infinite, and protocol.ErrSpec
 	// if the parameters cannot work. If the context ended the run, it is the context's error.
 	Run func(ctx context.Context, session *protocol.Session) error
 }

@@ -13,8 +13,8 @@ func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 	if why := l.tooLate(now, in(time.Minute), 0); why != "" {
 		t.Errorf("nothing is known of trials, and %s", why)
 	}
-	l.note("a", 40*time.Minute)
-	l.note("a", 20*time.Minute)
+	l.record("a", 40*time.Minute)
+	l.record("a", 20*time.Minute)
 	const want = "its allocation ends at 12:30 UTC, too soon for another trial (they take up to 40m0s)"
 	if why := l.tooLate(now, in(30*time.Minute), 0); why != want {
 		t.Errorf("half an hour is left, and %q, want %q", why, want)
@@ -25,7 +25,7 @@ func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 	if why := l.tooLate(now, in(30*time.Minute), 42*time.Minute); why != "" {
 		t.Errorf("no machine would be there for longer, and %s", why)
 	}
-	l.note("b", time.Minute)
+	l.record("b", time.Minute)
 	if why := l.tooLate(now, in(30*time.Minute), 0); why != "" {
 		t.Errorf("the trials of another sweep are short, and %s", why)
 	}

@@ -22,8 +22,8 @@ import (
 	"swath/worker/upload"
 )
 
-// folders has the copies of programs' folders that were fetched, and the environments that were set up
-// for programs. The agents of a home share them:
+// dirCache holds the fetched copies of program directories and data, and the environments that were set up
+// for programs. The agents of a home share the cache:
 //
 //	<home>/code/<digest>/tree     a copy, in which all trials of its sweeps run
 //	<home>/code/setup-<key>/venv  the environment that a setup made
@@ -32,18 +32,17 @@ import (
 //	<home>/code/program-<digest>   the archive that a copy is made of
 //	<home>/code/folder-<digest>    a copy of data; see data.go
 //
-// Each folder is made once, no matter how many attempts need it, and is removed when nobody has used it for two
-// weeks.
-type folders struct {
+// Each directory is created once, however many attempts need it, and is removed after two weeks without use.
+type dirCache struct {
 	dir string
 
 	mu     sync.Mutex
 	making map[string]*making // by folder
 
-	stampMu  sync.Mutex // guards what follows
-	stamps   memo.Cache[string, stamped]
-	advances map[string]*copyProgress
-	told     map[string]bool // the copies of which the coordinator has heard
+	stateMu      sync.Mutex // guards what follows
+	fingerprints memo.Cache[string, cachedFingerprint]
+	progress     map[string]*copyProgress
+	announced    map[string]bool // the copies that were reported to the coordinator
 }
 
 // making is a folder that is made ready once.
@@ -63,22 +62,22 @@ const (
 )
 
 // contains reports whether a directory is in one of the folders.
-func (f *folders) contains(dir string) bool {
-	return strings.HasPrefix(dir, f.dir+string(os.PathSeparator))
+func (dc *dirCache) contains(dir string) bool {
+	return strings.HasPrefix(dir, dc.dir+string(os.PathSeparator))
 }
 
 // ensure makes the folder name ready, unless it is ready already. While the attempt waits, follow is called
 // regularly, and waited is set. If the attempt is stopped, it does not wait any longer, but the work goes on for
 // other attempts.
-func (f *folders) ensure(at *attempt, name string, ready func(dir string) bool, follow func(), do func(ctx context.Context, dir string) error) (dir string, waited bool, err error) {
-	dir = filepath.Join(f.dir, name)
-	m := f.find(at.agent, dir, ready, do)
+func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool, follow func(), do func(ctx context.Context, dir string) error) (dir string, waited bool, err error) {
+	dir = filepath.Join(dc.dir, name)
+	m := dc.find(at.agent, dir, ready, do)
 	tick := time.NewTicker(at.agent.timeouts.poll)
 	defer tick.Stop()
 	for {
 		select {
 		case <-m.done:
-			f.markUsed(dir, m)
+			dc.markUsed(dir, m)
 			return dir, waited, m.err
 		default:
 		}
@@ -97,10 +96,10 @@ func (f *folders) ensure(at *attempt, name string, ready func(dir string) bool, 
 }
 
 // find returns the state of a folder, and begins to make the folder ready if necessary.
-func (f *folders) find(a *Agent, dir string, ready func(dir string) bool, do func(ctx context.Context, dir string) error) *making {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if m := f.making[dir]; m != nil {
+func (dc *dirCache) find(a *Agent, dir string, ready func(dir string) bool, do func(ctx context.Context, dir string) error) *making {
+	dc.mu.Lock()
+	defer dc.mu.Unlock()
+	if m := dc.making[dir]; m != nil {
 		select {
 		case <-m.done:
 			if m.err == nil && ready(dir) || m.err != nil && !errors.Is(m.err, errUnwanted) && time.Since(m.ended) < retryAfter {
@@ -111,12 +110,12 @@ func (f *folders) find(a *Agent, dir string, ready func(dir string) bool, do fun
 		}
 	}
 	m := &making{done: make(chan struct{})}
-	if f.making == nil {
-		f.making = map[string]*making{}
+	if dc.making == nil {
+		dc.making = map[string]*making{}
 	}
-	f.making[dir] = m
+	dc.making[dir] = m
 	a.pool.Go(func() {
-		m.err = f.lockAndMake(a, dir, m, ready, do)
+		m.err = dc.lockAndMake(a, dir, m, ready, do)
 		m.ended = time.Now()
 		close(m.done)
 	})
@@ -124,8 +123,8 @@ func (f *folders) find(a *Agent, dir string, ready func(dir string) bool, do fun
 }
 
 // lockAndMake makes a folder ready, unless it is ready already. A lock keeps out the other agents of the home.
-func (f *folders) lockAndMake(a *Agent, dir string, m *making, ready func(string) bool, do func(context.Context, string) error) error {
-	if err := os.MkdirAll(f.dir, 0o755); err != nil {
+func (dc *dirCache) lockAndMake(a *Agent, dir string, m *making, ready func(string) bool, do func(context.Context, string) error) error {
+	if err := os.MkdirAll(dc.dir, 0o755); err != nil {
 		return err
 	}
 	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o644)
@@ -139,7 +138,7 @@ func (f *folders) lockAndMake(a *Agent, dir string, m *making, ready func(string
 	if ready(dir) {
 		return nil
 	}
-	f.removeUnused()
+	dc.removeUnused()
 	m.begun.Store(true)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -157,9 +156,9 @@ func (f *folders) lockAndMake(a *Agent, dir string, m *making, ready func(string
 func renew(dir string) error { return errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)) }
 
 // markUsed notes now and then that a folder is in use.
-func (f *folders) markUsed(dir string, m *making) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+func (dc *dirCache) markUsed(dir string, m *making) {
+	dc.mu.Lock()
+	defer dc.mu.Unlock()
 	if now := time.Now(); m.err == nil && now.Sub(m.used) > time.Minute {
 		m.used = now
 		_ = os.Chtimes(dir+".lock", now, now) // on an error the folder may be removed too early, and made again
@@ -167,17 +166,17 @@ func (f *folders) markUsed(dir string, m *making) {
 }
 
 // removeUnused removes folders that nobody has used for long.
-func (f *folders) removeUnused() {
-	locks, _ := filepath.Glob(filepath.Join(f.dir, "*.lock")) // the only error is a malformed pattern
+func (dc *dirCache) removeUnused() {
+	locks, _ := filepath.Glob(filepath.Join(dc.dir, "*.lock")) // the only error is a malformed pattern
 	for _, lock := range locks {
 		dir := strings.TrimSuffix(lock, ".lock")
-		if st, err := os.Stat(lock); err == nil && time.Since(st.ModTime()) > folderExpiry && !f.used()[filepath.Base(dir)] {
+		if st, err := os.Stat(lock); err == nil && time.Since(st.ModTime()) > folderExpiry && !dc.used()[filepath.Base(dir)] {
 			_ = chunk.Remove(dir) // the next time tries again
 			_ = os.Remove(lock)
 		}
 	}
 	for pattern, expiry := range map[string]time.Duration{gonePrefix + "*": time.Hour, chunk.KnownFiles: folderExpiry, environPrefix + "*": folderExpiry} {
-		left, _ := filepath.Glob(filepath.Join(f.dir, pattern)) // likewise
+		left, _ := filepath.Glob(filepath.Join(dc.dir, pattern)) // likewise
 		for _, path := range left {
 			if st, err := os.Stat(path); err == nil && time.Since(st.ModTime()) > expiry {
 				_ = chunk.Remove(path)
@@ -188,7 +187,7 @@ func (f *folders) removeUnused() {
 
 // fetch returns a folder in which the program of an attempt can run: a copy of the program's folder, with links to the data at
 // the places. The copy is fetched if necessary. Without a copy the folder has the links only.
-func (f *folders) fetch(at *attempt, c sweeps.Code, places []place) (dir string, err error) {
+func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir string, err error) {
 	if c.Digest != "" && !bundle.IsDigest(c.Digest) || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
 		return "", fmt.Errorf("%w: the copy of the program's folder has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
 	}
@@ -201,13 +200,13 @@ func (f *folders) fetch(at *attempt, c sweeps.Code, places []place) (dir string,
 	in := filepath.FromSlash(path.Join(above(c.Dir, places), c.Dir)) // the working directory in the tree
 	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) }
 	archive := ""
-	if c.Pieces != "" && !there(filepath.Join(f.dir, name)) {
-		archive, err = f.bringData(at, sweeps.Data{Path: "of the program's folder", File: bundle.Archive, Digest: c.Pieces}, "")
+	if c.Pieces != "" && !there(filepath.Join(dc.dir, name)) {
+		archive, err = dc.bringData(at, sweeps.Data{Path: "of the program's folder", File: bundle.Archive, Digest: c.Pieces}, "")
 		if at.prepares(""); err != nil {
 			return "", fmt.Errorf("worker %s cannot get a copy of the folder %s: %w", a.cfg.Name, at.task.WorkDir, err)
 		}
 	}
-	dir, _, err = f.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
+	dir, _, err = dc.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
 		part, fresh := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
 		if err := errors.Join(renew(dir), os.MkdirAll(filepath.Join(fresh, in), 0o755)); err != nil {
 			return err

@@ -15,26 +15,23 @@ import (
 	"swath/worker/exec"
 )
 
-// dirPool are directories of ended attempts that other attempts can reuse. They are as they
-// were before their attempts began: empty folders, empty files for the output, parameters
-// that will be overwritten. Making and removing all these costs more than the rest of a
-// short attempt, and on some file systems more than its process. A spare is renamed
-// instead.
+// dirPool keeps the directories of ended attempts for reuse. A pooled directory is in its initial state: empty subdirectories,
+// empty output files, and a parameter file that will be overwritten. Creating and removing these files costs more than the rest
+// of a short attempt, and on some file systems more than its process. Reusing them takes one rename.
 //
-// Only attempts that ended within a moment and printed nothing leave a spare. No process
-// may still write to it. It is not enough that the attempt's group is gone, as processes
-// can leave their group. So the system is asked who has the files open. Where it does not
-// tell, the files are made anew.
+// Only attempts that ended quickly and printed nothing add their directory to the pool. No process may still be writing to it.
+// The end of the attempt's process group does not prove that, because processes can leave their group, so the worker asks the
+// operating system whether the files are open. If the system cannot tell, the files are created again.
 type dirPool struct {
 	mu    sync.Mutex
 	free  []*pooledDir
-	made  int         // how many there ever were
-	named int         // how many were renamed by park
+	made  int         // the number of directories ever added
+	named int         // the number of directories renamed by park
 	mode  os.FileMode // of directories as they are made here
 	due   *time.Timer // calls park; nil if all have names of their own
 }
 
-// pooledDir is a directory that can be reused.
+// pooledDir is an attempt's directory that can be reused.
 type pooledDir struct {
 	dir   string
 	freed time.Time // when it became free; zero once it has a name of its own
@@ -46,110 +43,107 @@ type pooledDir struct {
 }
 
 const (
-	sparePrefix = ".spare-" // no attempt's directory begins like this
-	maxSpares   = maxBurst  // as many as short trials wait at a time
+	pooledPrefix  = ".spare-" // no attempt's directory begins like this
+	maxPooledDirs = maxBurst  // as many as short trials wait at a time
 	// clockTick is longer than the resolution of file times. Changes that are further apart have
 	// different times.
 	clockTick = 50 * time.Millisecond
-	// parkAfter is how long a spare keeps the name of the attempt that left it. If short trials
-	// follow each other, the spare is taken before that, and is renamed once instead of twice.
+	// parkAfter is how long a pooled directory keeps the name of its last attempt. If short trials
+	// follow each other, it is taken before that, and is renamed once instead of twice.
 	parkAfter = 200 * time.Millisecond
 )
 
-// take gives an attempt a spare for its directory; nil if there is none.
-func (s *dirPool) take(dir string) *pooledDir {
-	s.mu.Lock()
-	n := len(s.free)
+// take renames a pooled directory to dir and returns it. It returns nil if none is available.
+func (p *dirPool) take(dir string) *pooledDir {
+	p.mu.Lock()
+	n := len(p.free)
 	if n == 0 {
-		s.mu.Unlock()
+		p.mu.Unlock()
 		return nil
 	}
 	// If an attempt comes again, it has to get its own directory.
-	i := slices.IndexFunc(s.free, func(p *pooledDir) bool { return p.dir == dir })
+	i := slices.IndexFunc(p.free, func(d *pooledDir) bool { return d.dir == dir })
 	if i < 0 {
 		i = n - 1
 	}
-	spare := s.free[i]
-	s.free = slices.Delete(s.free, i, i+1)
-	s.mu.Unlock()
-	if spare.dir != dir && syscall.Rename(spare.dir, dir) != nil { // fails if dir has files already
-		_ = os.RemoveAll(spare.dir) // the next agent removes what is left
+	pooled := p.free[i]
+	p.free = slices.Delete(p.free, i, i+1)
+	p.mu.Unlock()
+	if pooled.dir != dir && syscall.Rename(pooled.dir, dir) != nil { // fails if dir has files already
+		_ = os.RemoveAll(pooled.dir) // the next agent removes what is left
 		return nil
 	}
-	spare.dir = dir
-	return spare
+	pooled.dir = dir
+	return pooled
 }
 
-// give makes a spare of the directory of an ended attempt, and reports whether that was
-// possible.
-func (s *dirPool) give(at *attempt) bool {
-	spare := at.spare
-	if spare == nil || !at.silent() {
-		if spare = s.inspect(at.dir); spare == nil {
+// give adds the directory of an ended attempt to the pool, and reports whether it could.
+func (p *dirPool) give(at *attempt) bool {
+	pooled := at.pooled
+	if pooled == nil || !at.silent() {
+		if pooled = p.inspect(at.dir); pooled == nil {
 			return false
 		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.free) >= maxSpares {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.free) >= maxPooledDirs {
 		return false
 	}
-	s.made++
-	spare.freed = time.Now()
-	s.free = append(s.free, spare)
-	if s.due == nil {
-		s.due = time.AfterFunc(parkAfter, s.park)
+	p.made++
+	pooled.freed = time.Now()
+	p.free = append(p.free, pooled)
+	if p.due == nil {
+		p.due = time.AfterFunc(parkAfter, p.park)
 	}
 	return true
 }
 
-// park renames spares that were not taken at once, so that nobody finds them under the names of
-// their attempts.
-func (s *dirPool) park() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.due = nil
-	s.free = slices.DeleteFunc(s.free, func(p *pooledDir) bool {
-		if p.freed.IsZero() || time.Since(p.freed) < parkAfter {
+// park renames the directories that were not reused immediately, so that they no longer appear under the names of their attempts.
+func (p *dirPool) park() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.due = nil
+	p.free = slices.DeleteFunc(p.free, func(d *pooledDir) bool {
+		if d.freed.IsZero() || time.Since(d.freed) < parkAfter {
 			return false
 		}
-		s.named++
-		dir := filepath.Join(filepath.Dir(p.dir), sparePrefix+strconv.Itoa(s.named))
-		if syscall.Rename(p.dir, dir) != nil { // os.Rename would first check whether dir exists
-			_ = os.RemoveAll(p.dir) // the next agent removes what is left
+		p.named++
+		dir := filepath.Join(filepath.Dir(d.dir), pooledPrefix+strconv.Itoa(p.named))
+		if syscall.Rename(d.dir, dir) != nil { // os.Rename would first check whether dir exists
+			_ = os.RemoveAll(d.dir) // the next agent removes what is left
 			return true
 		}
-		p.dir, p.freed = dir, time.Time{}
+		d.dir, d.freed = dir, time.Time{}
 		return false
 	})
-	if n := len(s.free); n > 0 && !s.free[n-1].freed.IsZero() {
-		s.due = time.AfterFunc(parkAfter, s.park)
+	if n := len(p.free); n > 0 && !p.free[n-1].freed.IsZero() {
+		p.due = time.AfterFunc(parkAfter, p.park)
 	}
 }
 
-// unchanged reports whether nothing was made, removed or renamed in the spare since
-// inspect, and its permissions have not changed.
-func (p *pooledDir) unchanged() bool {
-	if !p.sure {
+// unchanged reports whether the directory has the same entries and permissions as when inspect saw it.
+func (d *pooledDir) unchanged() bool {
+	if !d.sure {
 		return false
 	}
-	for i, dir := range p.folders() {
+	for i, dir := range d.dirs() {
 		st, err := os.Lstat(dir)
-		if err != nil || st.Mode() != p.was[i].Mode() || !st.ModTime().Equal(p.was[i].ModTime()) {
+		if err != nil || st.Mode() != d.was[i].Mode() || !st.ModTime().Equal(d.was[i].ModTime()) {
 			return false
 		}
 	}
 	return true
 }
 
-func (p *pooledDir) folders() [3]string {
+func (d *pooledDir) dirs() [3]string {
 	const sep = string(os.PathSeparator)
-	return [3]string{p.dir, p.dir + sep + "checkpoint", p.dir + sep + "artifacts"}
+	return [3]string{d.dir, d.dir + sep + "checkpoint", d.dir + sep + "artifacts"}
 }
 
-// inspect makes a spare of a directory; nil if the directory cannot be reused.
-func (s *dirPool) inspect(dir string) *pooledDir {
-	p := &pooledDir{dir: dir}
+// inspect prepares a directory for reuse. It returns nil if the directory cannot be reused.
+func (p *dirPool) inspect(dir string) *pooledDir {
+	d := &pooledDir{dir: dir}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil
@@ -165,26 +159,26 @@ func (s *dirPool) inspect(dir string) *pooledDir {
 			return nil
 		}
 	}
-	p.sure = true
-	for i, path := range p.folders() {
+	d.sure = true
+	for i, path := range d.dirs() {
 		st, err := os.Lstat(path)
-		if err != nil || st.Mode() != s.mode {
+		if err != nil || st.Mode() != p.mode {
 			return nil
 		}
-		p.was[i] = st
-		p.sure = p.sure && time.Since(st.ModTime()) > clockTick
+		d.was[i] = st
+		d.sure = d.sure && time.Since(st.ModTime()) > clockTick
 	}
-	return p
+	return d
 }
 
-// close removes the spares.
-func (s *dirPool) close() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, spare := range s.free {
-		_ = os.RemoveAll(spare.dir) // the next agent removes what is left
+// close removes the pooled directories.
+func (p *dirPool) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, pooled := range p.free {
+		_ = os.RemoveAll(pooled.dir) // the next agent removes what is left
 	}
-	s.free = nil
+	p.free = nil
 }
 
 func empty(dir string) bool {

@@ -28,14 +28,14 @@
 //	                  attempts/<sweep>-<index>-<attempt>/
 //	                      attempt.json         the attempt and its task; written if the attempt lasts
 //	                      ended.json           how it ended; written if the coordinator is away
-//	                      batches.jsonl        in which order points were read; see source.go
+//	                      batches.jsonl        in which order points were read; see pointreader.go
 //	                      checkpoint.json      the checkpoint announced last; see package upload
 //	                      loggers.json         how far the files of loggers were read; see package loggers
 //	                      data                 which copies of data it uses; see data.go
 //	                      place.json           from where on points can be read; see logs.go
 //	                      …                    what package exec keeps: report, output, process
 //	                  checkpoints/<digest>.<sweep>-<index>  uploaded or fetched lately; see package upload
-//	<home>/code/                               copies of programs' folders and of data; see folders.go and data.go
+//	<home>/code/                               copies of programs' folders and of data; see cache.go and data.go
 //	<home>/artifacts/<sweep name>/<index>/     what trials left in their artifact directory
 //
 // A copy of a home does not work as a second worker with the same identity. Agents report the

@@ -43,7 +43,7 @@ const (
 	idFile          = "id"
 	machineFile     = "machine"     // the name of the machine whose agents use the directory
 	coordinatorFile = "coordinator" // keeps home.coordinator
-	reignFile       = "reign"       // keeps home.known
+	generationFile  = "reign"       // keeps home.known
 )
 
 // claimHome takes the first directory under root that no other agent holds, and no other machine has used. Machines may
@@ -85,7 +85,7 @@ func claimHome(root string) (*home, error) {
 		h.place = exec.Place(f.Name())
 		if b, err := os.ReadFile(filepath.Join(h.dir, coordinatorFile)); err == nil {
 			h.coordinator = string(b)
-			_ = fileio.ReadJSON(filepath.Join(h.dir, reignFile), &h.known) // most coordinators were never replaced
+			_ = fileio.ReadJSON(filepath.Join(h.dir, generationFile), &h.known) // most coordinators were never replaced
 		}
 		return h, nil
 	}
@@ -114,12 +114,12 @@ func homeError(root string, err error) error {
 }
 
 // setCoordinator saves which coordinator the attempts in this home belong to from now on.
-func (h *home) setCoordinator(coordinator string, reign sweeps.Generation) error {
-	if coordinator != "" && reign.Term != h.known.Term {
-		if err := fileio.ReplaceJSON(filepath.Join(h.dir, reignFile), reign); err != nil {
+func (h *home) setCoordinator(coordinator string, generation sweeps.Generation) error {
+	if coordinator != "" && generation.Term != h.known.Term {
+		if err := fileio.ReplaceJSON(filepath.Join(h.dir, generationFile), generation); err != nil {
 			return err
 		}
-		h.known = reign
+		h.known = generation
 	}
 	if coordinator == "" || coordinator == h.coordinator {
 		return nil
@@ -149,7 +149,7 @@ func (h *home) release() {
 func LeftBehind(root string) int {
 	dirs, _ := filepath.Glob(filepath.Join(root, "worker", "*", "attempts", "*")) // the only error is a malformed pattern
 	return len(slices.DeleteFunc(dirs, func(dir string) bool {
-		return strings.HasPrefix(filepath.Base(dir), sparePrefix)
+		return strings.HasPrefix(filepath.Base(dir), pooledPrefix)
 	}))
 }
 

@@ -9,9 +9,8 @@ import (
 	"swath/sweeps"
 )
 
-// legacyTasks makes tasks from what earlier versions of swath sent and wrote: their coordinators send
-// the sweep file with each Start, and their agents kept the file in the records of attempts. The
-// worker does not know the sweep language: read does.
+// legacyTasks builds tasks from the formats of earlier releases, whose coordinators send the sweep file with each Start, and
+// whose agents stored the file in their attempt records. The worker cannot parse sweep files itself, so it calls read.
 type legacyTasks struct {
 	read func(*sweeps.Sweep) (*sweeps.Task, error) // Config.ReadTask
 
@@ -26,24 +25,24 @@ type readTask struct {
 }
 
 // task returns the task of a sweep. The trials of a sweep share a file, until it is edited.
-func (r *legacyTasks) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
-	if t, is := r.tasks.Get(sw.ID); is && bytes.Equal(t.source, sw.Source) {
+func (l *legacyTasks) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
+	if t, is := l.tasks.Get(sw.ID); is && bytes.Equal(t.source, sw.Source) {
 		return t.task, t.err
 	}
 	t := readTask{source: sw.Source, task: &sweeps.Task{Sweep: sw.Name, WorkDir: sw.WorkDir, Code: sw.Code}}
-	if r.read == nil {
+	if l.read == nil {
 		t.err = errors.New("it came without a task")
-	} else if task, err := r.read(sw); err != nil {
+	} else if task, err := l.read(sw); err != nil {
 		t.err = err
 	} else {
 		t.task = task
 	}
-	r.tasks.Put(sw.ID, t)
+	l.tasks.Put(sw.ID, t)
 	return t.task, t.err
 }
 
 // recordedTask returns the task of an attempt's record that has the sweep file instead.
-func (r *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Task, error) {
+func (l *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Task, error) {
 	var was struct {
 		SweepName string              `json:"sweep_name"`
 		File      string              `json:"file"`
@@ -55,7 +54,7 @@ func (r *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Ta
 	if err := json.Unmarshal(record, &was); err != nil {
 		return nil, err
 	}
-	task, unread := r.task(&sweeps.Sweep{ID: id, Name: was.SweepName, Source: []byte(was.Source), File: was.File, WorkDir: was.WorkDir})
+	task, unread := l.task(&sweeps.Sweep{ID: id, Name: was.SweepName, Source: []byte(was.Source), File: was.File, WorkDir: was.WorkDir})
 	if was.Rules == nil && unread == nil {
 		return task, nil
 	}

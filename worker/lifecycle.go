@@ -10,20 +10,20 @@ import (
 	"swath/worker/exec"
 )
 
-// lifecycle is the state of an attempt, from Start to Forget, and what others wait for:
+// lifecycle is the state of an attempt, from Start to Forget, with channels for the goroutines that wait for its changes:
 //
 //	Start ──► waiting ──a slot falls free──► running ──process ends──► ended ──Forget──► forgotten
 //	             ├──Stop, shutdown: ended without ever running───────────▲                  ▲
 //	             ├──Recall: returned      └──────────────Forget: killed─────────────────────┤
 //	             └──Forget──────────────────────────────────────────────────────────────────┘
 type lifecycle struct {
-	halted    context.Context // done when the attempt must not begin any more: after the first stop, forget or recall
-	halt      func()          // ends halted
-	news      chan struct{}   // closed when there is something to report before the end: the output of a setup, or the start
-	done      chan struct{}   // closed when end is set
-	forgotten chan struct{}   // closed by forget
-	returned  chan struct{}   // closed when the attempt was given back and its files are gone
-	changed   chan struct{}   // nudged when there may be something new to report
+	halted      context.Context // done when the attempt must not begin any more: after the first stop, forget or recall
+	halt        func()          // ends halted
+	firstReport chan struct{}   // closed when there is something to report before the end: the output of a setup, or the start
+	done        chan struct{}   // closed when end is set
+	forgotten   chan struct{}   // closed by forget
+	returned    chan struct{}   // closed when the attempt was given back and its files are gone
+	changed     chan struct{}   // nudged when there may be something new to report
 
 	mu        sync.Mutex
 	phase     phase
@@ -79,11 +79,11 @@ func newLife() lifecycle {
 	halted, halt := context.WithCancel(context.Background())
 	return lifecycle{
 		halted: halted, halt: halt,
-		news:      make(chan struct{}),
-		done:      make(chan struct{}),
-		forgotten: make(chan struct{}),
-		returned:  make(chan struct{}),
-		changed:   make(chan struct{}, 1),
+		firstReport: make(chan struct{}),
+		done:        make(chan struct{}),
+		forgotten:   make(chan struct{}),
+		returned:    make(chan struct{}),
+		changed:     make(chan struct{}, 1),
 	}
 }
 
@@ -137,9 +137,9 @@ func (l *lifecycle) runInfo() *sweeps.Provenance {
 // announce says that there is something to report. Only the attempt's own goroutine calls it.
 func (l *lifecycle) announce() {
 	select {
-	case <-l.news:
+	case <-l.firstReport:
 	default:
-		close(l.news)
+		close(l.firstReport)
 	}
 }
 

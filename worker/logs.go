@@ -138,7 +138,7 @@ func (o *output) trim(stream string) {
 	}
 	to := size - limit.tail()
 	if len(o.rules) > 0 {
-		to = min(to, o.saveMark(stream, t.end, to, limit))
+		to = min(to, o.saveCursor(stream, t.end, to, limit))
 	}
 	from := max(t.end, limit.head())
 	if to-from < limit.step() {
@@ -161,9 +161,9 @@ func (o *output) trim(stream string) {
 // step is how much is freed at a time, at least.
 func (l logLimit) step() int64 { return max(4096, l.tail()/8) }
 
-// saveMark returns how far a stream may be freed. It saves this position first, so that no
+// saveCursor returns how far a stream may be freed. It saves this position first, so that no
 // agent ever reads points from before it.
-func (o *output) saveMark(stream string, from, to int64, limit logLimit) int64 {
+func (o *output) saveCursor(stream string, from, to int64, limit logLimit) int64 {
 	o.mu.Lock()
 	safe := o.safe
 	o.mu.Unlock()
@@ -174,7 +174,7 @@ func (o *output) saveMark(stream string, from, to int64, limit logLimit) int64 {
 	if min(offset, to)-max(from, limit.head()) < limit.step() {
 		return 0
 	}
-	if err := fileio.ReplaceJSON(filepath.Join(o.dir, markFile), savedMark{safe.next, safe.at}); err != nil {
+	if err := fileio.ReplaceJSON(filepath.Join(o.dir, cursorFile), savedCursor{safe.next, safe.at}); err != nil {
 		o.log.Warn("cannot save the read position: the part of the output that is left out keeps its disk space", "err", err)
 		return 0
 	}

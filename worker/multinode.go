@@ -12,7 +12,7 @@ import (
 // An attempt may run on several machines at once, each with a worker. The first machine's attempt is reported like any other.
 // Of the others only the output and the end are reported: their metrics, checkpoints and artifacts stay here.
 
-// isSecondary reports whether the attempt runs on another machine than the first of several.
+// isSecondary reports whether this worker runs a multi-node attempt with a rank above 0.
 func (at *attempt) isSecondary() bool { return at.start.Group != nil && at.start.Group.Rank > 0 }
 
 // portTaken reports whether another program uses the port where the processes of an attempt are to meet on this machine.

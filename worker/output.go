@@ -15,7 +15,7 @@ import (
 )
 
 // output is what an attempt's process has written, and what of it the coordinator has: points
-// (source.go) and text (logs.go).
+// (pointreader.go) and text (logs.go).
 type output struct {
 	dir   string // the attempt's; empty if it never has one
 	rules []sweeps.MetricRule
@@ -38,8 +38,8 @@ type output struct {
 	safe readCursor // how far points need not be read again: the furthest acked.points; guarded by mu
 }
 
-// readCursor is a position between two points: the number of the next point, from 0, and where in
-// the files to read on.
+// readCursor is a position between two points: the number of the next point, counted from 0, and the file position at which to
+// continue reading.
 type readCursor struct {
 	next int64
 	at   exec.Position
@@ -87,19 +87,19 @@ func (o *output) warn(texts []string) {
 	}
 }
 
-// markFile holds the position from which on an attempt's points can be read. It is missing
+// cursorFile holds the position from which on an attempt's points can be read. It is missing
 // as long as all points can be read.
-const markFile = "place.json"
+const cursorFile = "place.json"
 
-type savedMark struct {
+type savedCursor struct {
 	Next int64         `json:"next"`
 	At   exec.Position `json:"at"`
 }
 
-// restoreMark makes the first reporter begin at the position in markFile.
-func (o *output) restoreMark() {
-	var p savedMark
-	switch err := fileio.ReadJSON(filepath.Join(o.dir, markFile), &p); {
+// restoreCursor makes the first reporter begin at the position in cursorFile.
+func (o *output) restoreCursor() {
+	var p savedCursor
+	switch err := fileio.ReadJSON(filepath.Join(o.dir, cursorFile), &p); {
 	case err == nil:
 		o.setAcked(readCursor{p.Next, p.At})
 	case !errors.Is(err, fs.ErrNotExist):

@@ -36,13 +36,13 @@ type peers struct {
 
 	client http.Client
 
-	mu      sync.Mutex
-	address string      // where this worker serves; empty before the first piece, and if it cannot
-	server  http.Server // runs if there is an address
-	tried   bool        // whether to serve
-	mine    map[string]neighbour
-	news    []string       // pieces that the coordinator does not know of
-	failed  map[string]int // how often a worker in a row did not give a piece, by address
+	mu         sync.Mutex
+	address    string      // where this worker serves; empty before the first piece, and if it cannot
+	server     http.Server // runs if there is an address
+	tried      bool        // whether to serve
+	mine       map[string]neighbour
+	unreported []string       // pieces that the coordinator does not know of
+	failed     map[string]int // how often a worker in a row did not give a piece, by address
 }
 
 const (
@@ -86,7 +86,7 @@ func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWork
 			break
 		}
 		data, err = p.fetch(ctx, from, piece)
-		p.judge(from, err)
+		p.recordResult(from, err)
 		if err == nil {
 			return data, true, nil
 		}
@@ -102,13 +102,13 @@ func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWork
 // ask asks the coordinator where a piece is, and reports the new pieces.
 func (p *peers) ask(ctx context.Context, digest string) (from string, later bool, err error) {
 	p.mu.Lock()
-	address, news := p.address, p.news
-	p.news = nil
+	address, unreported := p.address, p.unreported
+	p.unreported = nil
 	p.mu.Unlock()
-	from, later, err = p.locator.LocateData(ctx, p.worker, digest, address, news)
+	from, later, err = p.locator.LocateData(ctx, p.worker, digest, address, unreported)
 	if err != nil {
 		p.mu.Lock()
-		p.news = append(p.news, news...)
+		p.unreported = append(p.unreported, unreported...)
 		p.mu.Unlock()
 	}
 	return from, later, err
@@ -120,7 +120,7 @@ func (p *peers) reachable(address string) bool {
 	return p.failed[address] < 2
 }
 
-func (p *peers) judge(address string, err error) {
+func (p *peers) recordResult(address string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.failed[address]++; err == nil {
@@ -177,7 +177,7 @@ func (p *peers) has(m *chunk.Manifest, tree string, numbers ...int) {
 	for _, i := range numbers {
 		digest := m.Pieces[i].Digest
 		if _, known := p.mine[digest]; !known {
-			p.news = append(p.news, digest)
+			p.unreported = append(p.unreported, digest)
 		}
 		p.mine[digest] = neighbour{m, tree, i}
 	}

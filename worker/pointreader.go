@@ -25,7 +25,7 @@ import (
 // survive the agent, but not the machine, whose crash also ends the trainer.
 const batchesFile = "batches.jsonl"
 
-// pointReader yields an attempt's points, in the same order whenever it is read.
+// pointReader reads an attempt's points. Every read of the same attempt yields them in the same order.
 type pointReader struct {
 	of        *output
 	pos       exec.Position
@@ -36,55 +36,55 @@ type pointReader struct {
 	tail      *exec.Tail    // reads the points after the journal; nil while replay lasts
 }
 
-// openSource opens the points from a position on.
-func (o *output) openSource(from exec.Position) (*pointReader, error) {
-	s := &pointReader{of: o, pos: from}
+// openPoints returns a reader of the points that follow a position.
+func (o *output) openPoints(from exec.Position) (*pointReader, error) {
+	r := &pointReader{of: o, pos: from}
 	if o.dir == "" {
-		return s, nil // it never came to run
+		return r, nil // it never came to run
 	}
-	f, err := os.OpenFile(s.journalPath(), os.O_RDWR, 0)
+	f, err := os.OpenFile(r.journalPath(), os.O_RDWR, 0)
 	switch {
 	case err == nil:
-		s.journal, s.replay = f, bufio.NewReader(f)
+		r.journal, r.replay = f, bufio.NewReader(f)
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("read the order of the points: %w", err)
 	}
-	return s, nil
+	return r, nil
 }
 
-func (s *pointReader) journalPath() string { return filepath.Join(s.of.dir, batchesFile) }
+func (r *pointReader) journalPath() string { return filepath.Join(r.of.dir, batchesFile) }
 
 // read returns further points, about limit at most; none if nothing is new. ended says that
 // the attempt has ended, so that a last line without a newline counts.
-func (s *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
-	if s.of.dir == "" {
+func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
+	if r.of.dir == "" {
 		return nil, nil
 	}
-	for s.replay != nil {
-		points, err := s.readAgain()
+	for r.replay != nil {
+		points, err := r.readAgain()
 		if err != nil || len(points) > 0 {
 			return points, err
 		}
 	}
-	if s.tail == nil {
+	if r.tail == nil {
 		var err error
-		if s.tail, err = exec.OpenTail(s.of.dir, s.of.rules, s.pos); err != nil {
+		if r.tail, err = exec.OpenTail(r.of.dir, r.of.rules, r.pos); err != nil {
 			return nil, err
 		}
 	}
 	if ended {
-		s.tail.Finish()
+		r.tail.Finish()
 	}
 	for {
-		b, err := s.tail.Read(limit)
+		b, err := r.tail.Read(limit)
 		if err != nil {
 			return nil, err
 		}
-		before := s.pos
-		s.pos = b.Next
-		s.of.warn(b.Warnings)
+		before := r.pos
+		r.pos = b.Next
+		r.of.warn(b.Warnings)
 		if len(b.Points) > 0 {
-			s.writeJournal(before)
+			r.writeJournal(before)
 			return b.Points, nil
 		}
 		if _, any := b.Next.Moved(before); !any {
@@ -95,67 +95,67 @@ func (s *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 
 // readAgain returns the points up to the next position in the journal, if they were not
 // read yet.
-func (s *pointReader) readAgain() ([]sweeps.Point, error) {
-	line, err := s.replay.ReadBytes('\n')
+func (r *pointReader) readAgain() ([]sweeps.Point, error) {
+	line, err := r.replay.ReadBytes('\n')
 	if errors.Is(err, io.EOF) {
 		// A last line that a crash cut off is removed, so that new lines can follow.
-		s.replay = nil
-		if err := s.journal.Truncate(s.whole); err != nil {
+		r.replay = nil
+		if err := r.journal.Truncate(r.whole); err != nil {
 			return nil, fmt.Errorf("remove the last, incomplete position from the order of the points: %w", err)
 		}
-		_, err := s.journal.Seek(s.whole, io.SeekStart)
+		_, err := r.journal.Seek(r.whole, io.SeekStart)
 		return nil, err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the order of the points: %w", err)
 	}
-	s.whole += int64(len(line))
+	r.whole += int64(len(line))
 	var to exec.Position
 	if err := json.Unmarshal(line, &to); err != nil {
-		return nil, fmt.Errorf("the order of the points in %s is damaged: %w", s.journal.Name(), err)
+		return nil, fmt.Errorf("the order of the points in %s is damaged: %w", r.journal.Name(), err)
 	}
-	s.journaled = to.Seq
-	if to.Seq <= s.pos.Seq {
+	r.journaled = to.Seq
+	if to.Seq <= r.pos.Seq {
 		return nil, nil
 	}
-	b, err := exec.Reread(s.of.dir, s.of.rules, s.pos, to)
+	b, err := exec.Reread(r.of.dir, r.of.rules, r.pos, to)
 	if err != nil {
 		return nil, err
 	}
-	s.pos = to
+	r.pos = to
 	return b.Points, nil
 }
 
 // writeJournal writes the end of the batch to the journal if the order of the points could not be
 // reproduced otherwise. It also does so after every pointsBatch points, to bound how much
 // readAgain reads at once.
-func (s *pointReader) writeJournal(before exec.Position) {
-	if printed, _ := s.pos.Moved(before); !printed && s.pos.Seq-s.journaled < pointsBatch {
+func (r *pointReader) writeJournal(before exec.Position) {
+	if printed, _ := r.pos.Moved(before); !printed && r.pos.Seq-r.journaled < pointsBatch {
 		return
 	}
-	line, err := json.Marshal(s.pos)
-	if err == nil && s.journal == nil {
-		s.journal, err = os.OpenFile(s.journalPath(), os.O_CREATE|os.O_RDWR, 0o644)
+	line, err := json.Marshal(r.pos)
+	if err == nil && r.journal == nil {
+		r.journal, err = os.OpenFile(r.journalPath(), os.O_CREATE|os.O_RDWR, 0o644)
 	}
 	if err == nil {
-		_, err = s.journal.Write(append(line, '\n'))
+		_, err = r.journal.Write(append(line, '\n'))
 	}
 	if err != nil {
 		// Most likely the disk is full. It is more important that the points arrive.
-		s.of.warn([]string{fmt.Sprintf("write the order of the points: %v", err)})
+		r.of.warn([]string{fmt.Sprintf("write the order of the points: %v", err)})
 		return
 	}
-	s.journaled = s.pos.Seq
+	r.journaled = r.pos.Seq
 }
 
 // position returns how far the points have been read.
-func (s *pointReader) position() exec.Position { return s.pos }
+func (r *pointReader) position() exec.Position { return r.pos }
 
-func (s *pointReader) close() {
-	if s.tail != nil {
-		_ = s.tail.Close() // opened for reading
+func (r *pointReader) close() {
+	if r.tail != nil {
+		_ = r.tail.Close() // opened for reading
 	}
-	if s.journal != nil {
-		_ = s.journal.Close() // see batchesFile for what it has to survive
+	if r.journal != nil {
+		_ = r.journal.Close() // see batchesFile for what it has to survive
 	}
 }

@@ -23,7 +23,7 @@ func TestPointsKeepTheirNumbers(t *testing.T) {
 		out := newOutput(t.TempDir(), []sweeps.MetricRule{{Name: "loss"}, {Name: "acc"}}, 0, slog.New(slog.DiscardHandler))
 		var seen []sweeps.Point // by number, as first read
 		marks := []readCursor{{}}
-		s, err := out.openSource(exec.Position{})
+		s, err := out.openPoints(exec.Position{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +67,7 @@ func TestPointsKeepTheirNumbers(t *testing.T) {
 			case 4: // another session, or another agent
 				s.close()
 				from := marks[random.IntN(len(marks))]
-				if s, err = out.openSource(from.at); err != nil {
+				if s, err = out.openPoints(from.at); err != nil {
 					t.Fatal(err)
 				}
 				next = from.next
@@ -76,7 +76,7 @@ func TestPointsKeepTheirNumbers(t *testing.T) {
 				if random.IntN(4) == 0 {
 					appendText(t, filepath.Join(out.dir, batchesFile), `{"seq":`)
 				}
-				if s, err = out.openSource(exec.Position{}); err != nil {
+				if s, err = out.openPoints(exec.Position{}); err != nil {
 					t.Fatal(err)
 				}
 				next = 0

@@ -107,7 +107,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 	if p.program != nil {
 		named = at.named(cmd.Dir)
 		now = p.program.Version()
-		if at.agent.folders.contains(cmd.Dir) {
+		if at.agent.cache.contains(cmd.Dir) {
 			now.Commit, now.Dirty = task.Code.Commit, task.Code.Dirty // the copy is no repository
 		}
 	}

@@ -26,11 +26,11 @@ func (a *Agent) recover() error {
 		return a.errPlace(err)
 	}
 	if st, err := os.Lstat(a.home.attempts()); err == nil {
-		a.dirPool.mode = st.Mode() // an agent made this directory, with the same mode as a spare
+		a.dirPool.mode = st.Mode() // an agent made this directory, with the same mode as a pooled directory
 	}
 	kept := a.launcher.find()
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), sparePrefix) {
+		if strings.HasPrefix(e.Name(), pooledPrefix) {
 			_ = os.RemoveAll(filepath.Join(a.home.attempts(), e.Name())) // a leftover does no harm
 			continue
 		}
@@ -76,7 +76,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	if recorded {
 		at.saved.Do(func() {}) // it is written
 	}
-	at.output.restoreMark()
+	at.output.restoreCursor()
 	at.announce()
 	a.attempts[start.Ref] = at
 	end, unknown := exec.LoadEnd(dir)

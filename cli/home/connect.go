@@ -134,12 +134,12 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 			return nil, err
 		}
 		patience, held := 3*time.Second, (*fileio.HeldError)(nil)
-		if errors.As(err, &held) && held.Doubtful {
-			patience += fileio.Doubt()
+		if errors.As(err, &held) && held.MaybeDead {
+			patience += fileio.StaleAfter()
 		}
 		over := time.Since(began) > patience
 		addr, err := Reach(r.Home)
-		if err != nil && (over || held == nil || !held.Doubtful) {
+		if err != nil && (over || held == nil || !held.MaybeDead) {
 			return nil, err
 		}
 		if addr != "" {

@@ -157,7 +157,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		return nil, errors.Join(err, stores.Close())
 	}
 	if len(o.Channels) > 0 {
-		s.news = notify.NewTeller(o.Channels, o.Log)
+		s.news = notify.New(o.Channels, o.Log)
 		s.news.Follow(s.Coordinator)
 	}
 	var backing context.Context

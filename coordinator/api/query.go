@@ -67,13 +67,13 @@ func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source,
 		if err != nil {
 			return nil, nil, err
 		}
-		marks, err := s.c.Annotations(sw.ID)
+		annotations, err := s.c.Annotations(sw.ID)
 		if err != nil {
 			return nil, nil, err
 		}
 		ids = append(ids, sw.ID)
 		list = append(list, results.Source{
-			Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: marks,
+			Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations,
 			Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 				return s.c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 			},

@@ -10,31 +10,31 @@ import (
 	"swath/sweeps"
 )
 
-// putMarks changes what people noted about trials. The sweep may have been removed meanwhile: then there is nothing to note.
-func putMarks(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
+// putAnnotations applies changes to the tags and notes of trials. It skips sweeps that have been removed meanwhile.
+func putAnnotations(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 	if len(list) == 0 {
 		return nil
 	}
-	bucket, err := tx.CreateBucketIfNotExists(marksBucket)
+	bucket, err := tx.CreateBucketIfNotExists(annotationsBucket)
 	if err != nil {
 		return err
 	}
-	for _, m := range list {
-		number := numberOf(tx.Bucket(sweepIDsBucket), m.Sweep)
+	for _, change := range list {
+		number := numberOf(tx.Bucket(sweepIDsBucket), change.Sweep)
 		if number == 0 {
 			continue
 		}
-		for _, i := range m.Indices {
+		for _, i := range change.Indices {
 			key := rowKey(number, i)
-			var mark sweeps.Annotation
+			var annotation sweeps.Annotation
 			if old := bucket.Get(key); old != nil {
-				if err := json.Unmarshal(old, &mark); err != nil {
-					return fmt.Errorf("the tags of trial %s/%d: %w", m.Sweep, i, err)
+				if err := json.Unmarshal(old, &annotation); err != nil {
+					return fmt.Errorf("the tags of trial %s/%d: %w", change.Sweep, i, err)
 				}
 			}
-			if mark = m.Apply(mark); mark.Empty() {
+			if annotation = change.Apply(annotation); annotation.Empty() {
 				err = bucket.Delete(key)
-			} else if record, e := json.Marshal(mark); e == nil {
+			} else if record, e := json.Marshal(annotation); e == nil {
 				err = bucket.Put(key, record)
 			} else {
 				err = e
@@ -48,22 +48,22 @@ func putMarks(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 }
 
 // Annotations implements coordinator.Store.
-func (s *stateStore) Annotations(id sweeps.SweepID) (marks map[int64]sweeps.Annotation, err error) {
+func (s *stateStore) Annotations(id sweeps.SweepID) (annotations map[int64]sweeps.Annotation, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
-		marks = map[int64]sweeps.Annotation{}
-		bucket, number := tx.Bucket(marksBucket), numberOf(tx.Bucket(sweepIDsBucket), id)
+		annotations = map[int64]sweeps.Annotation{}
+		bucket, number := tx.Bucket(annotationsBucket), numberOf(tx.Bucket(sweepIDsBucket), id)
 		if bucket == nil || number == 0 {
 			return nil
 		}
 		c := bucket.Cursor()
 		for k, v := c.Seek(rowKey(number, 0)); k != nil && binary.BigEndian.Uint32(k) == number; k, v = c.Next() {
-			var mark sweeps.Annotation
-			if err := json.Unmarshal(v, &mark); err != nil {
+			var annotation sweeps.Annotation
+			if err := json.Unmarshal(v, &annotation); err != nil {
 				return damaged(s.f.path, fmt.Sprintf("the tags of trial %s/%d: %v", id, rowIndex(k), err))
 			}
-			marks[rowIndex(k)] = mark
+			annotations[rowIndex(k)] = annotation
 		}
 		return nil
 	})
-	return marks, err
+	return annotations, err
 }

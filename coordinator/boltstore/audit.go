@@ -11,12 +11,12 @@ import (
 	"swath/sweeps"
 )
 
-// putActs appends acts, and drops the oldest ones beyond coordinator.MaxActs.
-func putActs(tx *bbolt.Tx, list []sweeps.AuditEntry) error {
+// putAuditEntries appends entries to the audit log, and drops the oldest ones beyond coordinator.MaxAuditEntries.
+func putAuditEntries(tx *bbolt.Tx, list []sweeps.AuditEntry) error {
 	if len(list) == 0 {
 		return nil
 	}
-	bucket, err := tx.CreateBucketIfNotExists(actsBucket)
+	bucket, err := tx.CreateBucketIfNotExists(auditBucket)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func putActs(tx *bbolt.Tx, list []sweeps.AuditEntry) error {
 		}
 	}
 	c := bucket.Cursor()
-	for k, _ := c.First(); k != nil && binary.BigEndian.Uint64(k)+coordinator.MaxActs <= number; k, _ = c.First() {
+	for k, _ := c.First(); k != nil && binary.BigEndian.Uint64(k)+coordinator.MaxAuditEntries <= number; k, _ = c.First() {
 		if err := c.Delete(); err != nil {
 			return err
 		}
@@ -43,20 +43,20 @@ func putActs(tx *bbolt.Tx, list []sweeps.AuditEntry) error {
 }
 
 // AuditLog implements coordinator.Store.
-func (s *stateStore) AuditLog(which func(sweeps.AuditEntry) bool, most int) (list []sweeps.AuditEntry, err error) {
+func (s *stateStore) AuditLog(match func(sweeps.AuditEntry) bool, limit int) (list []sweeps.AuditEntry, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
 		list = nil
-		bucket := tx.Bucket(actsBucket)
+		bucket := tx.Bucket(auditBucket)
 		if bucket == nil {
 			return nil
 		}
 		c := bucket.Cursor()
-		for k, v := c.Last(); k != nil && (most <= 0 || len(list) < most); k, v = c.Prev() {
+		for k, v := c.Last(); k != nil && (limit <= 0 || len(list) < limit); k, v = c.Prev() {
 			var a sweeps.AuditEntry
 			if err := json.Unmarshal(v, &a); err != nil {
 				return damaged(s.f.path, fmt.Sprintf("the record of an act: %v", err))
 			}
-			if which(a) {
+			if match(a) {
 				list = append(list, a)
 			}
 		}

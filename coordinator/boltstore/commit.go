@@ -53,10 +53,10 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 		if err := addPeople(tx, c.Used); err != nil {
 			return err
 		}
-		if err := putActs(tx, c.Audit); err != nil {
+		if err := putAuditEntries(tx, c.Audit); err != nil {
 			return fmt.Errorf("record what people did: %w", err)
 		}
-		if err := putMarks(tx, c.Annotations); err != nil {
+		if err := putAnnotations(tx, c.Annotations); err != nil {
 			return fmt.Errorf("record tags: %w", err)
 		}
 		for _, id := range c.Removed {

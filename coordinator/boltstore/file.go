@@ -21,7 +21,7 @@ type file struct {
 	db       *bbolt.DB
 	path     string
 	resident *residency       // nil while the file is being opened
-	claim    *fileio.DirLease // likewise
+	lease    *fileio.DirLease // likewise
 }
 
 // openFile opens the file of a layout and upgrades its schema. A missing file is
@@ -184,7 +184,7 @@ func (f *file) view(fn func(*bbolt.Tx) error) (err error) {
 func (f *file) update(fn func(*bbolt.Tx) error) (err error) {
 	defer f.resident.after()
 	defer f.rescue("write", &err)
-	if err := f.claim.Check(); err != nil {
+	if err := f.lease.Check(); err != nil {
 		return err
 	}
 	return f.db.Update(fn)

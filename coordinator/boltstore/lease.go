@@ -13,14 +13,15 @@ import (
 	"swath/sweeps"
 )
 
-// claimHome takes the home for this process, unless it only reads. The locks of bbolt do not reach other machines on every file system.
-func claimHome(dir string, opts Options) (c *fileio.DirLease, err error) {
+// acquireLease takes the home's lease, unless the home is opened read-only. bbolt's locks are not enough, because some file
+// systems do not share locks between machines.
+func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) {
 	if opts.ReadOnly || opts.LockTimeout < defaultLockTimeout {
 		err = fileio.Held(dir)
 	}
 	held := (*fileio.HeldError)(nil)
-	for began := time.Now(); err == nil && c == nil && !opts.ReadOnly; {
-		c, err = fileio.Take(dir, opts.Waits)
+	for began := time.Now(); err == nil && lease == nil && !opts.ReadOnly; {
+		lease, err = fileio.Take(dir, opts.Waits)
 		if errors.As(err, &held) && time.Since(began) < opts.LockTimeout { // a command may change the home for a moment
 			time.Sleep(10 * time.Millisecond)
 			err = nil
@@ -32,27 +33,27 @@ func claimHome(dir string, opts Options) (c *fileio.DirLease, err error) {
 	if err != nil {
 		return nil, storageError("take", dir, err)
 	}
-	if c == nil || !c.Forced {
-		return c, nil
+	if lease == nil || !lease.Forced {
+		return lease, nil
 	}
 	for _, name := range []string{stateLayout.name, metricsLayout.name} {
 		if err := detach(filepath.Join(dir, name)); err != nil {
-			c.Release()
+			lease.Release()
 			return nil, err
 		}
 	}
 	_ = os.Remove(filepath.Join(dir, columnsName)) // it is made again
-	return c, nil
+	return lease, nil
 }
 
-// inUse says that another process works on the home.
+// inUse returns the error for a home that another process holds.
 func inUse(dir string, who error) error {
 	return fmt.Errorf("%w: the home %s is in use (%w): stop that process, connect to it with --coordinator HOST:PORT, or choose another home with --home. If its machine is off, try again after %s",
 		sweeps.ErrConflict, dir, who, fileio.LeaseTimeout())
 }
 
-// detach replaces a file by a copy. A process that fell silent in the middle of a commit may finish it later: it then writes into a
-// file without a name. The copy begins with the pages that say which other pages count, so it has the commit either whole or not.
+// detach replaces a file with a copy. A process whose lease expired in the middle of a commit may still finish the commit, and
+// then writes to the unlinked file. The meta pages are copied first, so the copy contains either the whole commit or none of it.
 func detach(path string) error {
 	from, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -23,7 +23,7 @@ import (
 type logStore struct {
 	root     string
 	readOnly bool
-	claim    *fileio.DirLease
+	lease    *fileio.DirLease
 	seed     maphash.Seed
 	// locks make it atomic to read the length of a file and to append to it. Each lock
 	// is for a stripe of the files.
@@ -31,8 +31,8 @@ type logStore struct {
 	groups groups
 }
 
-func newLogStore(root string, readOnly bool, claim *fileio.DirLease) *logStore {
-	return &logStore{root: root, readOnly: readOnly, claim: claim, seed: maphash.MakeSeed()}
+func newLogStore(root string, readOnly bool, lease *fileio.DirLease) *logStore {
+	return &logStore{root: root, readOnly: readOnly, lease: lease, seed: maphash.MakeSeed()}
 }
 
 // checkName refuses what cannot name a file.
@@ -71,7 +71,7 @@ func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, da
 	if l.readOnly {
 		return 0, storageError("write", path, syscall.EROFS)
 	}
-	if err := l.claim.Check(); err != nil {
+	if err := l.lease.Check(); err != nil {
 		return 0, storageError("write", path, err)
 	}
 	defer l.lock(path)()

@@ -51,7 +51,7 @@ type Stores struct {
 	// Restored is when the home was last restored from a backup, in ms since 1970; 0 if never.
 	Restored int64
 
-	claim    *fileio.DirLease // nil if the home is opened read-only
+	lease    *fileio.DirLease // nil if the home is opened read-only
 	files    []*file
 	columns  *columnCache
 	preparer *preparer
@@ -67,11 +67,11 @@ func Open(dir string, opts Options) (*Stores, error) {
 	if err := prepareHome(dir, opts.ReadOnly); err != nil {
 		return nil, err
 	}
-	claim, err := claimHome(dir, opts)
+	lease, err := acquireLease(dir, opts)
 	if err != nil {
 		return nil, err
 	}
-	s := &Stores{claim: claim}
+	s := &Stores{lease: lease}
 	for _, l := range []layout{stateLayout, metricsLayout} {
 		f, err := openFile(dir, l, opts)
 		if err != nil {
@@ -82,7 +82,7 @@ func Open(dir string, opts Options) (*Stores, error) {
 				return nil, errors.Join(err, s.Close())
 			}
 		}
-		f.claim = claim
+		f.lease = lease
 		s.files = append(s.files, f)
 	}
 	id, err := s.files[0].identity(opts.ReadOnly)
@@ -104,7 +104,7 @@ func Open(dir string, opts Options) (*Stores, error) {
 	s.preparer = newPreparer(state, s.Metrics.Summaries)
 	state.preparer = s.preparer
 	s.State = state
-	s.Logs = newLogStore(filepath.Join(dir, "logs"), opts.ReadOnly, claim)
+	s.Logs = newLogStore(filepath.Join(dir, "logs"), opts.ReadOnly, lease)
 	s.Blobs = &blobStore{root: filepath.Join(dir, "checkpoints"), readOnly: opts.ReadOnly}
 	s.Artifacts = &artifactStore{root: filepath.Join(dir, artifactFolder), readOnly: opts.ReadOnly}
 	if !opts.ReadOnly {
@@ -125,14 +125,14 @@ func (s *Stores) Close() error {
 		errs = append(errs, f.close())
 	}
 	if len(s.files) == 0 {
-		s.claim.Withdraw()
+		s.lease.Withdraw()
 	}
-	s.claim.Release()
+	s.lease.Release()
 	return errors.Join(errs...)
 }
 
 // Lost is closed when another process has taken the home from this one, which was silent for too long. Nothing can be written then.
-func (s *Stores) Lost() <-chan struct{} { return s.claim.Lost() }
+func (s *Stores) Lost() <-chan struct{} { return s.lease.Lost() }
 
 // Check verifies the structure of both files, as `bbolt check` does, and reports what
 // is wrong. It reads everything, and nothing may be written meanwhile.

@@ -104,7 +104,7 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 			trials := tx.Bucket(trialsBucket)
 			keys := keysOf(trials, number, purgeBatch)
 			if len(keys) == 0 {
-				for _, name := range [][]byte{runsBucket, marksBucket} {
+				for _, name := range [][]byte{runsBucket, annotationsBucket} {
 					rest := tx.Bucket(name)
 					if rest == nil { // nobody has marked a trial
 						continue

@@ -41,7 +41,7 @@ func markRestored(path, by string, backup time.Time) error {
 			if err := tx.Bucket(metaBucket).Put(restoredKey, binary.BigEndian.AppendUint64(nil, uint64(at))); err != nil {
 				return err
 			}
-			return putActs(tx, []sweeps.AuditEntry{{At: now, By: by, Verb: "restore", Detail: fmt.Sprintf(
+			return putAuditEntries(tx, []sweeps.AuditEntry{{At: now, By: by, Verb: "restore", Detail: fmt.Sprintf(
 				"from the backup of %s: what was submitted or changed in the %s since then is missing", backup.Local().Format(time.DateTime), gap)}})
 		})
 	}

@@ -160,7 +160,7 @@ func (v *saved) Copy(change func(*sweeps.Trial)) (err error) {
 	}
 	if err == nil {
 		old := binary.BigEndian.AppendUint32(nil, v.number())
-		err = copyRows(v.state, state.update, marksBucket, old, number, func([]byte) error { return nil })
+		err = copyRows(v.state, state.update, annotationsBucket, old, number, func([]byte) error { return nil })
 	}
 	if err == nil {
 		err = v.copyTrials(state, number, change)

@@ -72,7 +72,7 @@ func (s *State) Check() error {
 
 // checkIndex compares the index of the workers with what it should be, computed from scratch.
 func (s *State) checkIndex(bad func(string, ...any)) {
-	account := func(what string, in *set, holds func(*worker) bool, burden func(*worker) int) {
+	account := func(what string, in *set, holds func(*worker) bool, load func(*worker) int) {
 		n := 0
 		for id, w := range s.workers {
 			i, listed := in.at[w]
@@ -83,7 +83,7 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 				continue
 			}
 			n++
-			if m := in.list[i]; m.w != w || m.load != burden(w) || i > 0 && in.Less(i, (i-1)/2) {
+			if m := in.list[i]; m.w != w || m.load != load(w) || i > 0 && in.Less(i, (i-1)/2) {
 				bad("I10: worker %s is out of order among those that %s", id, what)
 			}
 		}

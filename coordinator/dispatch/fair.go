@@ -107,49 +107,49 @@ func (s *State) shares() bool { return s.rivals && !s.cfg.SharedPriorities }
 // hasMore reports whether the sweep has trials that are on no worker yet.
 func (sw *sweep) hasMore() bool { return sw.head != nil || sw.waiting.len() > 0 || sw.unseen() }
 
-// priorityGroup is the sweeps that priorities order among each other: those of one person, or those of all.
+// priorityGroup is a set of sweeps whose priorities are compared with each other: the sweeps of one user under fair-share
+// scheduling, and otherwise all sweeps.
 type priorityGroup struct {
 	by     string
-	slots  int      // that the person has; see least
-	served uint64   // as in State.turns
-	levels []level  // that are still to be served, the highest priority first
-	open   []*sweep // of the first level, the sweeps that may have a place; nil before its turn
+	slots  int      // occupied by the user; see least
+	served uint64   // as in State.lastServed
+	levels []level  // not served yet, highest priority first
+	open   []*sweep // the sweeps of the first level that may still fit on a worker; nil until the level is served
 }
 
-// lines returns the lines that have ready or queued trials.
-func (s *State) lines(now time.Time) []*priorityGroup {
+// priorityGroups returns the groups of sweeps, each with the levels that have ready or queued trials.
+func (s *State) priorityGroups(now time.Time) []*priorityGroup {
 	if !s.shares() {
 		return []*priorityGroup{{levels: s.levels(now, s.order)}}
 	}
-	var lines []*priorityGroup
+	var groups []*priorityGroup
 	of := map[string][]*sweep{}
 	for _, sw := range s.order {
 		if of[sw.By] == nil {
-			lines = append(lines, &priorityGroup{by: sw.By})
+			groups = append(groups, &priorityGroup{by: sw.By})
 		}
 		of[sw.By] = append(of[sw.By], sw)
 	}
-	for _, l := range lines {
-		l.levels = s.levels(now, of[l.by])
-		for i := range l.levels {
-			l.levels[i].lowest = false // others may come after it
+	for _, g := range groups {
+		g.levels = s.levels(now, of[g.by])
+		for i := range g.levels {
+			g.levels[i].lowest = false // others may come after it
 		}
-		l.served = s.turns[l.by]
+		g.served = s.lastServed[g.by]
 	}
-	return lines
+	return groups
 }
 
-// serveInTurn fills the free slots. It serves the person with the fewest slots, and of that person's sweeps those of
-// the highest priority.
-func (s *State) serveInTurn(now time.Time, lines []*priorityGroup) {
-	for _, l := range lines {
-		l.slots = s.least(l)
+// serveGroups fills the free slots. It serves the user with the fewest slots first, and that user's sweeps in order of priority.
+func (s *State) serveGroups(now time.Time, groups []*priorityGroup) {
+	for _, g := range groups {
+		g.slots = s.least(g)
 	}
-	slices.SortStableFunc(lines, compareLines)
-	for len(lines) > 0 && !s.enough() {
-		next := lines[0]
+	slices.SortStableFunc(groups, compareGroups)
+	for len(groups) > 0 && !s.enough() {
+		next := groups[0]
 		if len(next.levels) == 0 {
-			lines = lines[1:]
+			groups = groups[1:]
 			continue
 		}
 		top := next.levels[0]
@@ -159,10 +159,10 @@ func (s *State) serveInTurn(now time.Time, lines []*priorityGroup) {
 			s.reserveRoom(now, top, false)
 		}
 		if sw, w := s.choose(now, &next.open, s.slotFor); sw != nil {
-			if next.slots = s.has(sw); !stepBack(lines) {
+			if next.slots = s.has(sw); !stepBack(groups) {
 				s.serve(now, sw, w)
 				next.slots, next.served = s.least(next), s.begun
-				stepBack(lines)
+				stepBack(groups)
 			}
 			continue
 		}
@@ -172,18 +172,18 @@ func (s *State) serveInTurn(now time.Time, lines []*priorityGroup) {
 		}
 		next.levels, next.open = next.levels[1:], nil
 		next.slots = s.least(next)
-		stepBack(lines)
+		stepBack(groups)
 	}
 }
 
-// least returns how much a person has at least of what the next trial in the line takes. Which trial is next shows when places are
-// looked for.
-func (s *State) least(l *priorityGroup) int {
+// least returns a lower bound of the user's share of what the group's next trial needs (see has). The next trial is not known
+// until it is placed.
+func (s *State) least(g *priorityGroup) int {
 	least := math.MaxInt
-	for i, level := range l.levels {
+	for i, level := range g.levels {
 		ready := level.ready
-		if i == 0 && l.open != nil {
-			ready = l.open
+		if i == 0 && g.open != nil {
+			ready = g.open
 		}
 		for _, sw := range ready {
 			least = min(least, s.has(sw))
@@ -192,17 +192,17 @@ func (s *State) least(l *priorityGroup) int {
 	return least
 }
 
-// stepBack puts the first line behind those who have less, and reports whether there are any.
-func stepBack(lines []*priorityGroup) (moved bool) {
-	first := lines[0]
-	for i := 1; i < len(lines) && compareLines(lines[i], first) < 0; i++ {
-		lines[i-1], lines[i], moved = lines[i], first, true
+// stepBack moves the first group behind the groups with a smaller share, and reports whether it moved.
+func stepBack(groups []*priorityGroup) (moved bool) {
+	first := groups[0]
+	for i := 1; i < len(groups) && compareGroups(groups[i], first) < 0; i++ {
+		groups[i-1], groups[i], moved = groups[i], first, true
 	}
 	return moved
 }
 
-// compareLines orders people by their slots, and people with as many by who was served longest ago.
-func compareLines(a, b *priorityGroup) int {
+// compareGroups orders groups by occupied slots, then by which was served least recently.
+func compareGroups(a, b *priorityGroup) int {
 	return cmp.Or(cmp.Compare(a.slots, b.slots), cmp.Compare(a.served, b.served))
 }
 
@@ -223,7 +223,9 @@ func (s *State) outranks(a, b *sweep) bool {
 	return s.has(a)+a.places() <= s.has(b) || s.personOverdue(a)
 }
 
-func (s *State) personOverdue(sw *sweep) bool { return s.overdue(sw, s.turns[sw.By], len(s.people)) }
+func (s *State) personOverdue(sw *sweep) bool {
+	return s.overdue(sw, s.lastServed[sw.By], len(s.people))
+}
 
 // overdue reports whether a trial of the sweep comes before all that have few slots each: so many others, who have each begun as many
 // trials on average as it takes slots.

@@ -59,7 +59,7 @@ func (x *index) release(r *request) {
 	}
 }
 
-// update updates the index after a change of the worker.
+// update refreshes the index after the worker has changed.
 func (x *index) update(w *worker) {
 	for _, r := range x.requests {
 		r.update(w)
@@ -104,7 +104,7 @@ func (x *index) drop(w *worker) {
 	x.queues.put(w, false, 0)
 }
 
-// set is a set of workers as a heap: the least burden first, then by id. The zero value is empty.
+// set is a set of workers as a heap: the lowest load first, then by id. The zero value is empty.
 type set struct {
 	list []member
 	at   map[*worker]int
@@ -115,16 +115,16 @@ type member struct {
 	load int
 }
 
-// put adds the worker, updates its burden, or removes it if in is false.
-func (s *set) put(w *worker, in bool, burden int) {
+// put adds the worker, updates its load, or removes it if in is false.
+func (s *set) put(w *worker, in bool, load int) {
 	i, is := s.at[w]
 	switch {
 	case !in && is:
 		heap.Remove(s, i)
 	case in && !is:
-		heap.Push(s, member{w, burden})
-	case in && s.list[i].load != burden:
-		s.list[i].load = burden
+		heap.Push(s, member{w, load})
+	case in && s.list[i].load != load:
+		s.list[i].load = load
 		heap.Fix(s, i)
 	}
 }

@@ -67,7 +67,7 @@ func (s *State) underused(priority int) (workers []*worker, fits map[*sweep]bool
 			continue
 		}
 		for _, m := range sw.request.free.list {
-			if s.reserved.room[m.w] != nil || s.reserved.whole[m.w] || s.spares(sw, m.w) {
+			if s.reserved.room[m.w] != nil || s.reserved.whole[m.w] || s.avoids(sw, m.w) {
 				continue
 			}
 			if seen == nil {

@@ -43,7 +43,7 @@ func (s *State) reserveWhole(now time.Time, l level) {
 			continue
 		}
 		w := sw.request.suited.first(func(w *worker) bool {
-			return w.alone == nil && !s.reserved.whole[w] && !s.roomReserved(w, sw) && !s.spares(sw, w) && s.offers(now, sw, sw.waiting.alone, w)
+			return w.alone == nil && !s.reserved.whole[w] && !s.roomReserved(w, sw) && !s.avoids(sw, w) && s.offers(now, sw, sw.waiting.alone, w)
 		})
 		if w != nil && len(w.running) > 0 {
 			s.reserved.whole[w] = true
@@ -70,7 +70,7 @@ func (s *State) reserveRoom(now time.Time, l level, all bool) {
 			continue
 		}
 		may := func(w *worker) bool {
-			return s.reserved.room[w] == nil && !s.spares(sw, w) && (s.offersBeside(now, sw, w) || s.mayReturn(now, sw) && !w.fitsAfterEnd(r))
+			return s.reserved.room[w] == nil && !s.avoids(sw, w) && (s.offersBeside(now, sw, w) || s.mayReturn(now, sw) && !w.fitsAfterEnd(r))
 		}
 		var chosen []*worker
 		if all && among == &r.split {
@@ -115,7 +115,7 @@ func (s *State) reserveEnds(now time.Time, l level) {
 			continue
 		}
 		for _, m := range short[:min(sw.maxStarts(now), len(short))] {
-			if s.spares(sw, m.w) {
+			if s.avoids(sw, m.w) {
 				continue
 			}
 			if _, is := s.reserved.ends[m.w]; !is { // otherwise it is reserved for a higher priority

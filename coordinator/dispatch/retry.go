@@ -13,7 +13,7 @@ import (
 type waiting struct {
 	shared, alone retryQueue
 	by            map[int64]*waiter     // trials of both queues, by index
-	larger        map[int64]memoryFloor // the needs of trials that ran out of memory, by index
+	memoryFloors  map[int64]memoryFloor // the needs of trials that ran out of memory, by index
 }
 
 // waiter is a trial's place in its queue.
@@ -35,8 +35,8 @@ func (w *waiting) push(t *sweeps.Trial) {
 	if w.by == nil {
 		w.by = map[int64]*waiter{}
 	}
-	_, larger := w.larger[t.Index]
-	p := &waiter{Trial: t, picky: larger || lostBeforeStart(t) || t.Silent}
+	_, hasFloor := w.memoryFloors[t.Index]
+	p := &waiter{Trial: t, picky: hasFloor || lostBeforeStart(t) || t.Silent}
 	w.by[t.Index] = p
 	heap.Push(w.of(t), p)
 }

@@ -11,13 +11,13 @@ func (s *State) onTargetReached(now time.Time, e TargetReached) {
 	if sw == nil || sw.Closed {
 		return
 	}
-	s.suffice(now, sw, e.Why)
+	s.closeSweep(now, sw, e.Why)
 	s.endIfDone(now, sw)
 }
 
-// suffice starts no more trials of the sweep, because it has found enough. What waits is cancelled. What was handed out
-// and has not started is recalled, and then cancelled, too.
-func (s *State) suffice(now time.Time, sw *sweep, why string) {
+// closeSweep stops starting trials because the sweep needs no more. Pending trials are cancelled. Trials that were assigned but
+// have not started are recalled and then cancelled.
+func (s *State) closeSweep(now time.Time, sw *sweep, why string) {
 	sw.close()
 	sw.Enough, sw.Reason = true, why
 	s.markDirty(sw)
@@ -40,6 +40,6 @@ func (s *State) reopen(now time.Time, sw *sweep, enough string) {
 		sw.Reason = "" // the reason was that it had found enough
 	}
 	if sw.Closed, sw.Enough = false, false; enough != "" {
-		s.suffice(now, sw, enough)
+		s.closeSweep(now, sw, enough)
 	}
 }

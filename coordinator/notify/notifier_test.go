@@ -36,7 +36,7 @@ func TestABetterTrialIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	news := NewTeller(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
+	news := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
 	news.Follow(c)
 
 	source := "method: grid\nmetric: {name: loss}\nnotify: mail\nparameters: {x: {values: [1, 2, 3, 4]}}\ncommand: [train]\n"

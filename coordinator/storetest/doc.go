@@ -1,7 +1,7 @@
 // Package storetest has test suites for the stores of a coordinator. It also has stores in memory, for tests and
 // simulations, and wrappers that make a store fail.
 //
-// The suites [TestStore], [TestMetricStore] and [TestLogStore] verify only the contracts in coordinator/ports.go, so
+// The suites [TestStore], [TestMetricStore] and [TestLogStore] verify only the contracts in coordinator/stores.go, so
 // that a new store is accepted if it passes them. What a contract leaves open, the suites leave open, too: for example,
 // the time of a point is kept only to the millisecond.
 //

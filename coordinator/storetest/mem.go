@@ -23,18 +23,18 @@ type Mem struct {
 	removed  map[sweeps.SweepID]bool
 	cordoned map[sweeps.WorkerID]dispatch.Cordoned
 	people   []sweeps.PersonDay
-	acts     []sweeps.AuditEntry
+	audit    []sweeps.AuditEntry
 }
 
 var _ coordinator.Store = (*Mem)(nil)
 
 // memSweep is a sweep with its rows.
 type memSweep struct {
-	record *sweeps.Sweep
-	rows   map[int64]*sweeps.Trial
-	order  []int64            // the indices of rows, ascending
-	live   map[int64]struct{} // the indices of the pending and running trials
-	marks  map[int64]sweeps.Annotation
+	record      *sweeps.Sweep
+	rows        map[int64]*sweeps.Trial
+	order       []int64            // the indices of rows, ascending
+	live        map[int64]struct{} // the indices of the pending and running trials
+	annotations map[int64]sweeps.Annotation
 }
 
 // NewMem returns an empty store.
@@ -74,8 +74,8 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 			delete(m.cordoned, a.Worker)
 		}
 	}
-	m.acts = append(m.acts, c.Audit...)
-	m.acts = m.acts[max(0, len(m.acts)-coordinator.MaxActs):]
+	m.audit = append(m.audit, c.Audit...)
+	m.audit = m.audit[max(0, len(m.audit)-coordinator.MaxAuditEntries):]
 	for _, u := range c.Used {
 		i, is := slices.BinarySearchFunc(m.people, u, compareDays)
 		if !is {
@@ -89,11 +89,11 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 			if s == nil {
 				break
 			}
-			if s.marks == nil {
-				s.marks = map[int64]sweeps.Annotation{}
+			if s.annotations == nil {
+				s.annotations = map[int64]sweeps.Annotation{}
 			}
-			if s.marks[i] = change.Apply(s.marks[i]); s.marks[i].Empty() {
-				delete(s.marks, i)
+			if s.annotations[i] = change.Apply(s.annotations[i]); s.annotations[i].Empty() {
+				delete(s.annotations, i)
 			}
 		}
 	}
@@ -144,11 +144,11 @@ func compareDays(a, b sweeps.PersonDay) int {
 }
 
 // AuditLog implements coordinator.Store.
-func (m *Mem) AuditLog(which func(sweeps.AuditEntry) bool, most int) (list []sweeps.AuditEntry, err error) {
+func (m *Mem) AuditLog(match func(sweeps.AuditEntry) bool, limit int) (list []sweeps.AuditEntry, err error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	for _, a := range slices.Backward(m.acts) {
-		if which(a) && (most <= 0 || len(list) < most) {
+	for _, a := range slices.Backward(m.audit) {
+		if match(a) && (limit <= 0 || len(list) < limit) {
 			list = append(list, a)
 		}
 	}
@@ -160,7 +160,7 @@ func (m *Mem) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if s := m.sweeps[id]; s != nil {
-		return maps.Clone(s.marks), nil
+		return maps.Clone(s.annotations), nil
 	}
 	return nil, nil
 }

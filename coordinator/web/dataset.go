@@ -17,13 +17,13 @@ import (
 // dataset is a recent copy of a sweep's trials, which answers the questions of open pages.
 type dataset struct {
 	*results.Dataset
-	source results.Source
-	from   *coordinator.Coordinator // the coordinator that was read; another coordinator needs a new dataset, as the old one's files may be closed
-	sweep  *sweeps.Sweep
-	file   *spec.Spec
-	marks  map[int64]sweeps.Annotation
-	parts  []*dataset // of a joint dataset: one for each of its sweeps
-	read   time.Time
+	source      results.Source
+	from        *coordinator.Coordinator // the coordinator that was read; another coordinator needs a new dataset, as the old one's files may be closed
+	sweep       *sweeps.Sweep
+	file        *spec.Spec
+	annotations map[int64]sweeps.Annotation
+	parts       []*dataset // of a joint dataset: one for each of its sweeps
+	read        time.Time
 
 	rest budget // while it lasts, the trials of a running sweep are not read again
 
@@ -104,14 +104,14 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 	if err != nil {
 		return nil, err
 	}
-	marks, err := c.Annotations(sw.ID)
+	annotations, err := c.Annotations(sw.ID)
 	if err != nil {
 		return nil, err
 	}
 	p := d.slot(sw.ID)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if old := p.data; old != nil && old.from == c && reflect.DeepEqual(old.marks, marks) && (old.same(sw) || !sw.State.Terminal() && (time.Since(old.read) < freshFor || old.rest.left() > 0)) {
+	if old := p.data; old != nil && old.from == c && reflect.DeepEqual(old.annotations, annotations) && (old.same(sw) || !sw.State.Terminal() && (time.Since(old.read) < freshFor || old.rest.left() > 0)) {
 		return old, nil
 	}
 	file, err := spec.Parse(sw.Source, sw.File)
@@ -124,12 +124,12 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 		return nil, err
 	}
 	source := results.Source{
-		Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: marks,
+		Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations,
 		Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},
 	}
-	next := &dataset{Dataset: results.NewDataset(source, w.begun), source: source, from: c, sweep: sw, file: file, marks: marks, read: time.Now()}
+	next := &dataset{Dataset: results.NewDataset(source, w.begun), source: source, from: c, sweep: sw, file: file, annotations: annotations, read: time.Now()}
 	next.rest.spend(w.took())
 	p.data = next
 	return next, nil

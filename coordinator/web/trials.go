@@ -297,7 +297,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		return err
 	}
 	row := results.FromTrial(t, results.AimsOf(d.file), time.Now())
-	row.Tags, row.Note = d.marks[t.Index].Tags, d.marks[t.Index].Note
+	row.Tags, row.Note = d.annotations[t.Index].Tags, d.annotations[t.Index].Note
 	out.Trial, out.Class, out.Error, out.Labels = &row, row.Class, row.Error, labelsOf(d.file)
 	if out.Command, err = c.Command(t); err != nil {
 		return err

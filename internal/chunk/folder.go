@@ -35,8 +35,8 @@ type Folder struct {
 // ErrChanged says that somebody wrote to the folder while it was read.
 var ErrChanged = errors.New("it changed while it was read")
 
-// Scan lists a folder, or a single file. Nothing is read but names, sizes and times. A link that leads out of the folder
-// counts as what it leads to, because no other machine has that.
+// Scan lists a directory or a single file. It reads only names, sizes and modification times. A symbolic link that points outside
+// the directory is followed, because other machines do not have its target.
 func Scan(name string) (*Folder, error) {
 	root, err := filepath.EvalSymlinks(name)
 	if err != nil {
@@ -160,8 +160,8 @@ func (f *Folder) Size() int64 { return (&Manifest{Entries: f.Entries}).Size() }
 // Files is how many files there are.
 func (f *Folder) Files() int64 { return (&Manifest{Entries: f.Entries}).Files() }
 
-// Fingerprint is a digest of names, sizes and times. Another folder with the same stamp is the same folder, as on a file system that
-// machines share, or a copy that kept the times.
+// Fingerprint is a digest of names, sizes and modification times. A directory with the same fingerprint is either the same
+// directory, as on a shared file system, or a copy that preserved the times.
 func (f *Folder) Fingerprint() string {
 	h := sha256.New()
 	for i, e := range f.Entries {

@@ -16,60 +16,62 @@ import (
 	"time"
 )
 
-// A DirLease says which process works in a folder that machines may share. It also holds where the locks of a file system count
-// on one machine only, or where there are none.
+// DirLease gives one process the exclusive use of a directory that several machines may share. It works even if the file system's
+// locks are local to one machine, or are not supported.
 //
-// The folder has one file, claim-N. Whoever takes the folder creates claim-N+1, which only one process can, and removes claim-N.
-// The holder renews the time of its file as a sign of life. It has lost the folder when its file is gone.
+// The directory contains one lease file, claim-N. A process takes the lease by creating claim-N+1, which only one process can do,
+// and then removes claim-N. The holder updates its file's modification time as a heartbeat. It has lost the lease when its file
+// is gone.
 type DirLease struct {
 	path string
-	file *os.File      // locked, which shows others at once that this process lives, if locks reach them
+	file *os.File      // locked, so that processes which share locks see immediately that the holder is alive
 	lost chan struct{} // closed when the loss was noticed
 	once sync.Once
 	stop chan struct{}
 	done sync.WaitGroup
-	// Forced says that the last holder fell silent, and may go on when its machine wakes up.
+	// Forced means that the previous holder's lease expired. That process may continue if its machine wakes up.
 	Forced bool
 }
 
-// Holder is the process that has a claim.
+// Holder identifies the process that holds a lease.
 type Holder struct {
 	Machine string `json:"machine"`
 	Place   string `json:"place"` // the boot of the machine, and the container
 	PID     int    `json:"pid"`
 	Process string `json:"process"` // the start of the process
-	// Device and Node are the file of the claim. A copied folder has another file, which nobody renews.
+	// Device and Node identify the lease file. A copy of the directory has a different file, which is never renewed.
 	Device uint64 `json:"device"`
 	Node   uint64 `json:"node"`
 	copied bool
 }
 
-// HeldError says that another process works in the folder.
+// HeldError reports that another process holds the lease.
 type HeldError struct {
 	Holder
-	// Doubtful says that the process gave a sign of life a moment ago, and may have died since.
-	Doubtful bool
+	// MaybeDead means that the process renewed the lease recently, but may have died since.
+	MaybeDead bool
 }
 
-// Doubt returns how long a HeldError may be doubtful after the process has died.
-func Doubt() time.Duration { return doubt * beat }
+// StaleAfter returns how long Held may still report a holder that has died.
+func StaleAfter() time.Duration { return staleBeats * heartbeat }
 
 func (e *HeldError) Error() string {
 	return fmt.Sprintf("the process %d on the machine %s works in the folder", e.PID, cmp.Or(e.Machine, "(unknown)"))
 }
 
-// ErrLost says that another process has taken the folder since.
+// ErrLost reports that another process has taken over the lease.
 var ErrLost = errors.New("another process has taken the folder")
 
-const claimPrefix = "claim-"
+const leasePrefix = "claim-" // released versions use this file name
 
-// beat is how often a holder shows a sign of life. It is a variable for tests.
-var beat = 2 * time.Second
+// heartbeat is the interval at which a holder renews its lease. Tests change it.
+var heartbeat = 2 * time.Second
 
-// silence is how many beats must be missing before another process takes the folder, and doubt before it reads the folder.
-const silence, doubt = 10, 3
+// timeoutBeats is the number of missed heartbeats after which another process may take the lease. After staleBeats, it may read
+// the directory.
+const timeoutBeats, staleBeats = 10, 3
 
-// released is the time of the file of a holder that ended in order.
+// released is the modification time that marks a lease file as released.
 var released = time.Unix(0, 0)
 
 var me = sync.OnceValue(func() Holder {
@@ -94,11 +96,11 @@ func (h Holder) gone() bool {
 	return err == nil && len(command) == 0 // it has ended, and nobody has asked how
 }
 
-// claims returns the numbers of the claims in a folder, the latest last.
-func claims(dir string) (list []int) {
-	found, _ := filepath.Glob(filepath.Join(dir, claimPrefix+"*")) // the pattern has no mistake
+// leaseNumbers returns the numbers of the lease files in a directory, in ascending order.
+func leaseNumbers(dir string) (list []int) {
+	found, _ := filepath.Glob(filepath.Join(dir, leasePrefix+"*")) // the pattern has no mistake
 	for _, path := range found {
-		if n, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(path), claimPrefix)); err == nil {
+		if n, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(path), leasePrefix)); err == nil {
 			list = append(list, n)
 		}
 	}
@@ -106,114 +108,114 @@ func claims(dir string) (list []int) {
 	return list
 }
 
-func claimFile(dir string, n int) string { return filepath.Join(dir, claimPrefix+strconv.Itoa(n)) }
+func leaseFile(dir string, n int) string { return filepath.Join(dir, leasePrefix+strconv.Itoa(n)) }
 
-// look returns the holder of a claim, and its last sign of life: the zero time if it has ended.
-// The file is opened, because network file systems answer other questions from memory.
-func look(path string) (h Holder, sign time.Time, err error) {
+// readLease returns the holder of a lease file and its last heartbeat, which is zero if the holder has ended. It opens the file,
+// because network file systems answer a plain stat from their cache.
+func readLease(path string) (h Holder, renewed time.Time, err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return h, sign, nil
+		return h, renewed, nil
 	}
 	if err != nil {
-		return h, sign, err
+		return h, renewed, err
 	}
 	defer func() { _ = f.Close() }() // it was read
 	info, err := f.Stat()
 	if err != nil || info.ModTime().Equal(released) {
-		return h, sign, err
+		return h, renewed, err
 	}
 	_ = json.NewDecoder(f).Decode(&h) // an unknown holder counts, too: the disk may have been full
 	device, node := inode(info)
 	h.copied = h.Node != 0 && h.Node != node
 	if h.gone() || h.copied && h.Place == me().Place && h.Device == device {
-		return h, sign, nil
+		return h, renewed, nil
 	}
 	return h, info.ModTime(), nil
 }
 
-// LeaseTimeout returns how long Take watches a holder that gives no sign of life.
-func LeaseTimeout() time.Duration { return silence * beat }
+// LeaseTimeout returns how long Take waits for a heartbeat before it takes over a lease.
+func LeaseTimeout() time.Duration { return timeoutBeats * heartbeat }
 
-// Held returns a HeldError if another process seems to work in the folder. It compares clocks, which may differ between
-// machines. So the answer is good enough for readers only.
+// Held returns a HeldError if another process appears to hold the lease. It compares the clocks of different machines, so only
+// readers may rely on the answer.
 func Held(dir string) error {
-	list := claims(dir)
+	list := leaseNumbers(dir)
 	if len(list) == 0 {
 		return nil
 	}
-	path := claimFile(dir, list[len(list)-1])
-	h, sign, err := look(path)
-	if err != nil || sign.IsZero() || h.copied || time.Since(sign).Abs() > doubt*beat {
+	path := leaseFile(dir, list[len(list)-1])
+	h, renewed, err := readLease(path)
+	if err != nil || renewed.IsZero() || h.copied || time.Since(renewed).Abs() > staleBeats*heartbeat {
 		return err
 	}
 	return &HeldError{h, !Locked(path)}
 }
 
-// Take takes a folder for this process until Release. If the last holder has not certainly ended, Take first watches for a sign
-// of life. It calls waits before that, unless waits is nil.
-func Take(dir string, waits func(Holder)) (*DirLease, error) {
+// Take acquires the lease of a directory until Release. If the previous holder may still be alive, Take calls onWait, unless it
+// is nil, and then waits up to LeaseTimeout for a heartbeat.
+func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	last := 0
-	if list := claims(dir); len(list) > 0 {
+	if list := leaseNumbers(dir); len(list) > 0 {
 		last = list[len(list)-1]
 	}
-	c := &DirLease{path: claimFile(dir, last+1), lost: make(chan struct{}), stop: make(chan struct{})}
-	h, sign, err := look(claimFile(dir, last))
+	l := &DirLease{path: leaseFile(dir, last+1), lost: make(chan struct{}), stop: make(chan struct{})}
+	h, renewed, err := readLease(leaseFile(dir, last))
 	if err != nil {
 		return nil, err
 	}
-	if !sign.IsZero() {
-		if Locked(claimFile(dir, last)) {
+	if !renewed.IsZero() {
+		if Locked(leaseFile(dir, last)) {
 			return nil, &HeldError{Holder: h}
 		}
-		if waits != nil {
-			waits(h)
+		if onWait != nil {
+			onWait(h)
 		}
-		const looks = 4 // in each beat
-		for range silence * looks {
-			time.Sleep(beat / looks)
-			now, next, err := look(claimFile(dir, last))
+		const polls = 4 // per heartbeat
+		for range timeoutBeats * polls {
+			time.Sleep(heartbeat / polls)
+			now, next, err := readLease(leaseFile(dir, last))
 			if err != nil {
 				return nil, err
 			}
 			if next.IsZero() {
 				return Take(dir, nil) // it has ended, or another process was faster
 			}
-			if !next.Equal(sign) {
+			if !next.Equal(renewed) {
 				return nil, &HeldError{Holder: now}
 			}
 		}
-		// A machine of the same name that has booted since cannot go on.
-		c.Forced = h.Machine != Machine() || h.Place == me().Place
+		// A machine of the same name that has rebooted since cannot continue.
+		l.Forced = h.Machine != Machine() || h.Place == me().Place
 	}
-	f, err := os.OpenFile(c.path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	f, err := os.OpenFile(l.path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		h, _, _ := look(c.path)
+		h, _, _ := readLease(l.path)
 		return nil, &HeldError{Holder: h}
 	}
 	if err != nil {
 		return nil, err
 	}
-	c.file = f
+	l.file = f
 	mine := me()
 	if info, err := f.Stat(); err == nil {
 		mine.Device, mine.Node = inode(info)
 	}
-	_ = TryLock(f)                      // the claim counts without a lock,
-	_ = json.NewEncoder(f).Encode(mine) // and without its text
-	for _, n := range claims(dir) {
-		if n > last+1 { // others took the folder and left it meanwhile
-			h, _, _ := look(claimFile(dir, n))
-			return nil, errors.Join(&HeldError{Holder: h}, f.Close(), os.Remove(c.path))
+	_ = TryLock(f)                      // the lease is valid without the lock,
+	_ = json.NewEncoder(f).Encode(mine) // and without its content
+	for _, n := range leaseNumbers(dir) {
+		if n > last+1 { // other processes took and released the lease meanwhile
+			h, _, _ := readLease(leaseFile(dir, n))
+			return nil, errors.Join(&HeldError{Holder: h}, f.Close(), os.Remove(l.path))
 		}
 		if n <= last {
-			if err := os.Remove(claimFile(dir, n)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return nil, errors.Join(err, f.Close(), os.Remove(c.path))
+			if err := os.Remove(leaseFile(dir, n)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return nil, errors.Join(err, f.Close(), os.Remove(l.path))
 			}
 		}
 	}
-	c.done.Go(c.renew)
-	return c, nil
+	l.done.Go(l.renew)
+	return l, nil
 }
 
 // Locked reports whether a process holds the lock of a file. Network file systems only lock a file that is open for writing.
@@ -226,65 +228,65 @@ func Locked(path string) bool {
 	return errors.Is(TryLock(f), ErrLocked)
 }
 
-func (c *DirLease) renew() {
+func (l *DirLease) renew() {
 	for {
 		select {
-		case <-c.stop:
+		case <-l.stop:
 			return
-		case <-c.lost:
+		case <-l.lost:
 			return
-		case <-time.After(beat):
+		case <-time.After(heartbeat):
 		}
 		now := time.Now()
-		_ = c.note(os.Chtimes(c.path, now, now)) // Lost says if the folder is lost; otherwise the next beat may arrive
+		_ = l.checkLost(os.Chtimes(l.path, now, now)) // Lost reports a lost lease; after other errors the next heartbeat may succeed
 	}
 }
 
-// note returns ErrLost if err says that the file of the claim is gone.
-func (c *DirLease) note(err error) error {
+// checkLost returns ErrLost if err means that the lease file is gone, and otherwise err.
+func (l *DirLease) checkLost(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) {
-		c.once.Do(func() { close(c.lost) })
+		l.once.Do(func() { close(l.lost) })
 		return ErrLost
 	}
 	return err
 }
 
-// Check returns ErrLost if another process has taken the folder. Call it before each change: this process may have slept.
-// Without a claim, nothing can be lost.
-func (c *DirLease) Check() error {
-	if c == nil {
+// Check returns ErrLost if another process has taken over the lease. Call it before each write, because this process may have
+// been suspended. A nil lease is never lost.
+func (l *DirLease) Check() error {
+	if l == nil {
 		return nil
 	}
-	f, err := os.Open(c.path)
+	f, err := os.Open(l.path)
 	if err != nil {
-		return c.note(err)
+		return l.checkLost(err)
 	}
 	return f.Close()
 }
 
-// Lost is closed when this process has noticed that it lost the folder.
-func (c *DirLease) Lost() <-chan struct{} { return c.lost }
+// Lost is closed when this process notices that it has lost the lease.
+func (l *DirLease) Lost() <-chan struct{} { return l.lost }
 
-// Release gives the folder back. It may be called again.
-func (c *DirLease) Release() {
-	if c == nil {
+// Release gives up the lease. It may be called more than once.
+func (l *DirLease) Release() {
+	if l == nil {
 		return
 	}
 	select {
-	case <-c.stop:
+	case <-l.stop:
 		return
 	default:
-		close(c.stop)
+		close(l.stop)
 	}
-	c.done.Wait()
-	_ = os.Chtimes(c.path, released, released) // if that fails, the next process waits for a sign of life
-	_ = c.file.Close()                         // everything was written
+	l.done.Wait()
+	_ = os.Chtimes(l.path, released, released) // if that fails, the next process waits for the lease to expire
+	_ = l.file.Close()                         // everything was written
 }
 
-// Withdraw is Release of a folder in which nothing was stored: no file is left.
-func (c *DirLease) Withdraw() {
-	if c != nil {
-		c.Release()
-		_ = os.Remove(c.path) // an old claim does no harm
+// Withdraw releases the lease and removes its file. Use it for a directory in which nothing was stored.
+func (l *DirLease) Withdraw() {
+	if l != nil {
+		l.Release()
+		_ = os.Remove(l.path) // an old lease file does no harm
 	}
 }

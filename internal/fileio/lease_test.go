@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func init() { beat = 200 * time.Millisecond }
+func init() { heartbeat = 200 * time.Millisecond }
 
 // elsewhere makes the last claim of a folder that of a process on another machine, whose locks do not reach this one.
 func elsewhere(t *testing.T, dir string, sign time.Time) {
@@ -20,8 +20,8 @@ func elsewhere(t *testing.T, dir string, sign time.Time) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := claims(dir)
-	path := claimFile(dir, append([]int{1}, list...)[len(list)])
+	list := leaseNumbers(dir)
+	path := leaseFile(dir, append([]int{1}, list...)[len(list)])
 	if err := errors.Join(Replace(path, text), os.Chtimes(path, sign, sign)); err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestClaimOfADeadProcess(t *testing.T) {
 	if h.Place == "" {
 		t.Skip("this system does not tell")
 	}
-	if err := ReplaceJSON(claimFile(dir, 7), h); err != nil {
+	if err := ReplaceJSON(leaseFile(dir, 7), h); err != nil {
 		t.Fatal(err)
 	}
 	if err := Held(dir); err != nil {
@@ -100,9 +100,9 @@ func TestClaimOfAnotherMachine(t *testing.T) {
 	go func() {
 		defer close(alive)
 		for i := range 8 {
-			time.Sleep(beat / 2)
+			time.Sleep(heartbeat / 2)
 			sign := hour.Add(time.Duration(i+1) * time.Second)
-			_ = os.Chtimes(claimFile(dir, 1), sign, sign)
+			_ = os.Chtimes(leaseFile(dir, 1), sign, sign)
 		}
 	}()
 	_, err := Take(dir, nil)
@@ -115,11 +115,11 @@ func TestClaimOfAnotherMachine(t *testing.T) {
 		t.Fatalf("the folder of a silent machine: %v, waited %t", err, waited)
 	}
 	defer c.Release()
-	other, err := os.Stat(claimFile(dir, 1))
+	other, err := os.Stat(leaseFile(dir, 1))
 	if err == nil {
 		t.Errorf("the silent machine still has %s", other.Name())
 	}
-	if err := os.Rename(c.path, claimFile(dir, 3)); err != nil { // as if a third one had taken it
+	if err := os.Rename(c.path, leaseFile(dir, 3)); err != nil { // as if a third one had taken it
 		t.Fatal(err)
 	}
 	if err := c.Check(); !errors.Is(err, ErrLost) {

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-// AuditEntryToProto converts an act.
+// AuditEntryToProto converts an audit log entry.
 func AuditEntryToProto(a sweeps.AuditEntry) *pb.Act {
 	return &pb.Act{At: timestamppb.New(a.At), By: a.By, Verb: a.Verb, Sweep: string(a.Sweep), Of: a.Of, Detail: a.Detail}
 }
@@ -21,7 +21,7 @@ func AuditEntryFromProto(p *pb.Act) sweeps.AuditEntry {
 	return sweeps.AuditEntry{At: p.GetAt().AsTime(), By: p.GetBy(), Verb: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Of: p.GetOf(), Detail: p.GetDetail()}
 }
 
-// AuditLog returns what people did to a sweep, or to anything if the name is empty, the latest act first.
+// AuditLog returns the audit log of a sweep, or the whole log if the name is empty, newest first.
 func (c *Client) AuditLog(ctx context.Context, nameOrID string, most int) ([]sweeps.AuditEntry, error) {
 	r, err := c.sweeps.ListActs(ctx, &pb.ListActsRequest{Sweep: nameOrID, Most: int32(most)})
 	if err != nil {

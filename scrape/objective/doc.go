@@ -1,20 +1,23 @@
-// Package objective weighs which number in the output of a sweep's trials is the asked metric. It decides late, from all trials.
+// Package objective decides which printed number is a sweep's objective. It compares the output of several trials after they have
+// ended, so it has more evidence than package scrape has while one trial runs.
 //
 // # Vocabulary
 //
-//   - A reading is one of the numbers that are printed with the metric's name, wherever they stand: the second number behind the name on
-//     lines about the validation, or a column below it.
-//   - A sign is a fact about a reading that makes it more or less likely, such as that the number belongs to another name.
-//   - An outcome is a best trial, with the readings that name it.
+//   - A reading is a position at which a number is printed with the metric's name, such as the second number after the name on
+//     validation lines, or a column below the name.
+//   - A sign is a feature that makes a reading more or less likely, for example that the number belongs to another name.
+//   - An outcome is a best trial, together with the readings that select it.
 //
 // # Rules
 //
-//   - Every number that may belong to the name is a reading. What is equal in all trials tells nothing and is dropped, unless it is recorded.
-//   - If the name is not printed, a part of it is looked for. If nothing is printed with that, the numbers on lines without words are the
-//     readings.
-//   - The chances of readings that name the same trial add up. [Candidates] is silent if the likeliest trial is also the best one by the recorded
-//     values. Otherwise people choose.
-//   - People see a reading as a part of its line: see [sweeps.LinePattern]. It is shown only if that part finds the same best trial.
-//   - There is one table of signs with fitted weights, and no rule for a single program. Another program is another output in testdata. A
-//     further sign needs five programs whose readings it mends.
+//   - Every number that could belong to the name is a reading. A reading that is equal in all trials is dropped, unless it is the
+//     recorded one.
+//   - If the name is not printed, a part of the name is searched for. If that fails as well, the readings are the numbers on
+//     lines without words.
+//   - The probabilities of readings that select the same trial are added. [Candidates] returns nothing if the most likely trial
+//     is also the best one by the recorded values. Otherwise the user chooses.
+//   - Users see a reading as a fragment of its line; see [sweeps.LinePattern]. A reading is shown only if that fragment selects
+//     the same best trial.
+//   - There is one table of signs with fitted weights, and no rule for a single program. A new program adds its output to
+//     testdata. A new sign must correct the readings of five programs.
 package objective

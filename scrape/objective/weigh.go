@@ -224,8 +224,8 @@ type Trial struct {
 	Text     string  // what the trial printed
 }
 
-// Candidates returns the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is. It returns
-// nothing if the likeliest reading and the recorded values name the same trial.
+// Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
+// best trial. It returns nil if the most likely reading and the recorded values agree on the best trial.
 func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.Reading) {
 	const most = 3
 	if len(trials) == 0 {

@@ -21,7 +21,7 @@ func Lengths(params sweeps.Params) map[string]int64 {
 
 // AtEnd reports whether a trial that has reported count values, the last one at step, has probably finished its training. No rule should
 // stop such a trial: that saves nothing, and loses what follows the last epoch, such as the test evaluation. A wrong guess is cheap, because
-// the trial is judged again by its next value.
+// the trial is checked again at its next value.
 //
 // completed reports whether another trial ended by itself after exactly n values.
 func AtEnd(params sweeps.Params, count int, step int64, completed func(n int) bool) bool {

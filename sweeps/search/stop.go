@@ -12,13 +12,14 @@ import (
 // Pruner decides which trials to stop early. It sees every value of the objective, in the order in which a trial
 // reports them. Values of stopped and ended trials still count.
 type Pruner interface {
-	// Report takes a trial's next value, smaller is better, and judges the trial. It ignores NaN and the infinities.
+	// Report records a trial's next value (smaller is better) and decides whether to stop the trial.
+	// It ignores NaN and infinite values.
 	Report(trial int64, value float64) Verdict
 	// Restart removes the values of a trial that starts from scratch.
 	Restart(trial int64)
 }
 
-// Repeats reports whether p only repeats the value before it, and so must not be judged. Several processes of a trial may print each step.
+// Repeats reports whether p only repeats the value before it, and so must not reach the pruner. Several processes of a trial may print each step.
 func Repeats(p, before sweeps.Point) bool {
 	return p.Step == before.Step && (p.Step > 0 || p.Value == before.Value)
 }
@@ -49,7 +50,7 @@ func (v Verdict) Why(goal sweeps.Goal) string {
 	return fmt.Sprintf(v.format, args...)
 }
 
-// curve is what a judge remembers of a trial.
+// curve is a pruner's state for one trial.
 type curve struct {
 	count int       // how many values so far
 	best  float64   // the best of these values
@@ -131,7 +132,7 @@ func (h Hyperband) Bands() []int {
 	return slices.Compact(bands)
 }
 
-// NewPruner makes a judge with this rule.
+// NewPruner returns a pruner that applies this rule.
 func (h Hyperband) NewPruner() Pruner { return &hyperband{newRungs(h.Bands()), h} }
 
 type hyperband struct {
@@ -141,13 +142,13 @@ type hyperband struct {
 
 func (h *hyperband) Report(trial int64, value float64) Verdict {
 	if c := h.add(trial, value); c != nil {
-		return h.judge(c)
+		return h.verdict(c)
 	}
 	return Verdict{}
 }
 
-// judge compares a trial at the last band that it has reached.
-func (h *hyperband) judge(c *curve) Verdict {
+// verdict compares a trial at the last band that it has reached.
+func (h *hyperband) verdict(c *curve) Verdict {
 	if len(c.at) == 0 {
 		return Verdict{}
 	}
@@ -172,7 +173,7 @@ type Median struct {
 	MinTrials int // how many other trials must have reported as many values
 }
 
-// NewPruner makes a judge with this rule.
+// NewPruner returns a pruner that applies this rule.
 func (m Median) NewPruner() Pruner {
 	// Every count up to 20, then steps of 5 %, so that the records of long trainings stay small.
 	var counts []int
@@ -212,7 +213,7 @@ type Threshold struct {
 	MinIter int // values before a trial may be stopped
 }
 
-// NewPruner makes a judge with this rule.
+// NewPruner returns a pruner that applies this rule.
 func (t Threshold) NewPruner() Pruner { return &threshold{newRungs(nil), t} }
 
 type threshold struct {
@@ -234,7 +235,7 @@ type Plateau struct {
 	MinDelta float64 // a smaller improvement is none
 }
 
-// NewPruner makes a judge with this rule.
+// NewPruner returns a pruner that applies this rule.
 func (p Plateau) NewPruner() Pruner { return &plateau{map[int64]*stall{}, p} }
 
 // stall counts the values since a trial last improved.

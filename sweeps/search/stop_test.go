@@ -149,7 +149,7 @@ func TestHyperbandAsWandB(t *testing.T) {
 			}
 			var got []string
 			for i, run := range answer.Runs {
-				if c := j.trials[int64(i)]; c != nil && run.State == "running" && j.judge(c).Stop {
+				if c := j.trials[int64(i)]; c != nil && run.State == "running" && j.verdict(c).Stop {
 					got = append(got, run.Name)
 				}
 			}

@@ -180,7 +180,7 @@ func (m *Model) Map(dst, z []float32) ([]float32, error) {
 
 // Synthesise makes an image from each row of w, and appends the images to dst: NHWC, in
 // [-1, 1]. Batch norms use their running statistics, and noise is fixed. So an image
-// depends only on its own w. If images are not finite, the error wraps report.ErrDiverged.
+// depends only on its own w. If images are not finite, the error wraps protocol.ErrDiverged.
 func (m *Model) Synthesise(dst, w []float32) ([]float32, error) {
 	return m.synthesis.each(dst, w, m.WidthW(), m.Config.ImageSize*m.Config.ImageSize*channels)
 }

@@ -24,7 +24,7 @@ func (m *Model) Real() []float32 { return m.discriminator.input() }
 
 // Step trains one step on the batch in [Model.Real]. It is algorithm 1 of Goodfellow et al. 2014 with
 // k = 1, and with the non-saturating loss for the generator. If a loss or a gradient is not finite,
-// the weights of that network are not updated. The error then wraps report.ErrDiverged and names the
+// the weights of that network are not updated. The error then wraps protocol.ErrDiverged and names the
 // first tensor that was not finite.
 func (m *Model) Step() (Result, error) {
 	m.clock.Step++

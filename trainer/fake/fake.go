@@ -76,7 +76,7 @@ func (k *knobs) fields() map[string]any {
 func Curves() []string { return []string{"bowl", "flat", "noisy"} }
 
 // Validate reports whether the trainer can work with the parameters. Its errors wrap
-// [report.ErrSpec] and name the parameter.
+// [protocol.ErrSpec] and name the parameter.
 func Validate(params map[string]any) error {
 	_, err := read(params)
 	return err
@@ -160,11 +160,11 @@ type exitError int
 
 func (e exitError) Error() string { return fmt.Sprintf("exit_code is %d", int(e)) }
 
-// ExitCode returns the exit code; [report.Session.Finish] calls it.
+// ExitCode returns the exit code; [protocol.Session.Finish] calls it.
 func (e exitError) ExitCode() int { return int(e) }
 
 // Run runs the trainer with the session's parameters. It returns early when ctx ends,
-// unless ignore_term is set. Pass its error to [report.Session.Finish].
+// unless ignore_term is set. Pass its error to [protocol.Session.Finish].
 func Run(ctx context.Context, s *protocol.Session) error {
 	var params map[string]any
 	if err := json.Unmarshal(s.Params, &params); err != nil {

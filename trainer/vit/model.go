@@ -164,7 +164,7 @@ type Result struct {
 
 // Step trains one step on the training batch: forward, backward, update. The result belongs to the weights
 // before the update, with dropout. If the loss or a gradient is not finite, the weights are not updated. The
-// error then wraps report.ErrDiverged and names the first tensor that was not finite.
+// error then wraps protocol.ErrDiverged and names the first tensor that was not finite.
 func (m *Model) Step() (Result, error) {
 	m.clock.Step++
 	finite, err := m.train.program.Train(m.train.loss, m.learner.Weights, m.learner.Optimizer)
@@ -179,7 +179,7 @@ func (m *Model) Step() (Result, error) {
 }
 
 // Evaluate computes the loss of the evaluation batch, without dropout. If the loss is not finite, the error
-// wraps report.ErrDiverged.
+// wraps protocol.ErrDiverged.
 func (m *Model) Evaluate() (Result, error) {
 	r, err := m.eval.run()
 	if err == nil && !r.finite() {

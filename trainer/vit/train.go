@@ -9,7 +9,7 @@ import (
 	"swath/trainer/data"
 )
 
-// Recorder receives what a training measures. A report.Session is a Recorder.
+// Recorder receives what a training measures. A protocol.Session is a Recorder.
 type Recorder = trainer.Recorder
 
 // Options are the surroundings of a training. All of them are optional.

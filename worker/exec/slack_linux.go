@@ -21,11 +21,9 @@ const (
 	defaultSlack = 50_000    // the kernel's
 )
 
-// SetTimerSlack lets the timers of this process fire up to 2 ms late. To reach all threads it
-// executes the program again, in the same process and from its beginning. So it must be
-// called before anything else. It returns at once in three cases: in the second run, if the
-// slack cannot be set, and if somebody has set another slack than the system's default.
-// Trainers have the default.
+// SetTimerSlack lets the timers of this process fire up to 2 ms late. To apply the slack to all threads, it re-executes the
+// program in the same process, so it must be called before anything else. It returns immediately after the re-execution, if the
+// slack cannot be set, or if the slack already differs from the system's default. Trainers keep the default.
 func SetTimerSlack() {
 	path, err := os.Executable()
 	if err != nil {
@@ -42,8 +40,8 @@ func SetTimerSlack() {
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, defaultSlack, 0, 0, 0) // then the program goes on with the default
 }
 
-// relaxed reports whether Relax has set the slack.
-var relaxed = sync.OnceValue(func() bool {
+// timerSlackSet reports whether SetTimerSlack has changed the slack.
+var timerSlackSet = sync.OnceValue(func() bool {
 	now, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0)
 	return err == nil && now == slack
 })
@@ -51,7 +49,7 @@ var relaxed = sync.OnceValue(func() bool {
 // withDefaultSlack runs a function that starts a process, so that the process has the system's
 // default slack.
 func withDefaultSlack(start func()) {
-	if relaxed() {
+	if timerSlackSet() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		// This thread may keep the default.

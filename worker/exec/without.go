@@ -40,7 +40,7 @@ func Reusable(string, string) bool { return false }
 
 func unused(*os.File) bool { return false }
 
-// SetTimerSlack does nothing: only Linux has a slack of timers for each thread.
+// SetTimerSlack does nothing, because only Linux has a per-thread timer slack.
 func SetTimerSlack() {}
 
 func withDefaultSlack(start func()) { start() }

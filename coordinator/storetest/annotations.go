@@ -10,8 +10,8 @@ import (
 	"swath/sweeps"
 )
 
-// testMarks verifies that tags and notes add up, and go with their sweep.
-func testMarks(t *testing.T, s coordinator.Store) {
+// testAnnotations verifies that tags and notes add up, and go with their sweep.
+func testAnnotations(t *testing.T, s coordinator.Store) {
 	commit := func(c dispatch.Changes) {
 		t.Helper()
 		if err := s.Commit(c); err != nil {
@@ -23,19 +23,19 @@ func testMarks(t *testing.T, s coordinator.Store) {
 		got, err := s.Annotations(id)
 		same := func(a, b sweeps.Annotation) bool { return a.Note == b.Note && slices.Equal(a.Tags, b.Tags) }
 		if err != nil || !maps.EqualFunc(got, want, same) {
-			t.Errorf("the marks of %s are %v, %v, want %v", id, got, err, want)
+			t.Errorf("the annotations of %s are %v, %v, want %v", id, got, err, want)
 		}
 	}
-	mark := func(m ...sweeps.AnnotationChange) { t.Helper(); commit(dispatch.Changes{Annotations: m}) }
+	annotate := func(m ...sweeps.AnnotationChange) { t.Helper(); commit(dispatch.Changes{Annotations: m}) }
 	commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "a", Name: "a", Created: epoch}, {ID: "b", Name: "b", Created: epoch}}})
 	are("a", nil)
 	text, none := "the best", ""
-	mark(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"paper", "keep"}}, sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3}, Note: &text})
-	mark(sweeps.AnnotationChange{Sweep: "b", Indices: []int64{0}, Add: []string{"keep"}}, sweeps.AnnotationChange{Sweep: "gone", Indices: []int64{0}, Add: []string{"keep"}})
+	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"paper", "keep"}}, sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3}, Note: &text})
+	annotate(sweeps.AnnotationChange{Sweep: "b", Indices: []int64{0}, Add: []string{"keep"}}, sweeps.AnnotationChange{Sweep: "gone", Indices: []int64{0}, Add: []string{"keep"}})
 	are("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep", "paper"}, Note: text}, 300: {Tags: []string{"keep", "paper"}}})
-	mark(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"keep"}, Remove: []string{"paper"}})
+	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Add: []string{"keep"}, Remove: []string{"paper"}})
 	are("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep"}, Note: text}, 300: {Tags: []string{"keep"}}})
-	mark(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Remove: []string{"keep"}, Note: &none})
+	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Remove: []string{"keep"}, Note: &none})
 	are("a", nil)
 	commit(dispatch.Changes{Removed: []sweeps.SweepID{"b"}})
 	are("b", nil)

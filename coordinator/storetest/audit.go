@@ -9,8 +9,8 @@ import (
 	"swath/sweeps"
 )
 
-// testActs verifies that the latest acts are kept, in order.
-func testActs(t *testing.T, s coordinator.Store) {
+// testAuditLog verifies that the latest audit log entries are kept, in order.
+func testAuditLog(t *testing.T, s coordinator.Store) {
 	all := func(sweeps.AuditEntry) bool { return true }
 	if list, err := s.AuditLog(all, 0); err != nil || len(list) > 0 {
 		t.Fatalf("at first: %v, %v", list, err)
@@ -26,14 +26,14 @@ func testActs(t *testing.T, s coordinator.Store) {
 	if list, err := s.AuditLog(all, 0); err != nil || len(list) != 1 || !list[0].At.Equal(epoch) || list[0].By+list[0].Verb+string(list[0].Sweep)+list[0].Of+list[0].Detail != "annapauses1lrd" {
 		t.Errorf("recorded is %+v, %v", list, err)
 	}
-	many := make([]sweeps.AuditEntry, coordinator.MaxActs)
+	many := make([]sweeps.AuditEntry, coordinator.MaxAuditEntries)
 	for i := range many {
 		many[i] = sweeps.AuditEntry{At: epoch, Verb: "cancel", Sweep: sweeps.SweepID(fmt.Sprint("s", i%2)), Detail: fmt.Sprint(i)}
 	}
 	commit(many...)
 	list, err := s.AuditLog(all, 0)
-	if err != nil || len(list) != coordinator.MaxActs || list[0].Detail != fmt.Sprint(len(many)-1) || list[len(list)-1].Detail != "0" {
-		t.Errorf("%d acts are kept, from %+v on, %v", len(list), list[0], err)
+	if err != nil || len(list) != coordinator.MaxAuditEntries || list[0].Detail != fmt.Sprint(len(many)-1) || list[len(list)-1].Detail != "0" {
+		t.Errorf("%d entries are kept, from %+v on, %v", len(list), list[0], err)
 	}
 	if list, err := s.AuditLog(func(a sweeps.AuditEntry) bool { return a.Sweep == "s0" }, 2); err != nil || len(list) != 2 || list[1].Detail != fmt.Sprint(len(many)-4) {
 		t.Errorf("the last two of a sweep are %+v, %v", list, err)
