@@ -1,23 +1,52 @@
-// Package coordinator owns the state of the system: which sweeps exist, which trial runs where, and what the results
-// are.
+// Package coordinator owns the state of the system: which sweeps exist, which trial runs where, and what the results are.
 //
-// Its core is a loop of one goroutine. The loop takes the waiting events and passes them to the pure state machine of
-// package dispatch. Then, in this order, it
+// # The event loop
 //
-//  1. commits all records that changed, in one transaction (one fsync for the batch),
-//  2. updates the fence, which refuses reports of superseded attempts,
-//  3. sends the effects to the workers and the answers to the callers,
+// The loop is a single goroutine. It passes a batch of waiting events to the pure state machine of package dispatch. Then, in
+// this order, it
+//
+//  1. commits all changed records in one transaction, with one fsync for the batch,
+//  2. updates the fence, which rejects reports from superseded attempts,
+//  3. sends the effects to the workers and the replies to the callers,
 //  4. wakes the watchers.
 //
-// Persist, then speak: everything that was acknowledged survives a crash. A crash may lose events that were not
-// acknowledged; workers and clients repeat them. When a commit fails, the state in memory is discarded and loaded
-// again. Every worker is disconnected, so that it reports its whole state again.
+// Everything that was acknowledged therefore survives a crash. A crash may lose unacknowledged events, which workers and clients
+// send again. If a commit fails, the state in memory is discarded and reloaded, and every worker is disconnected so that it
+// reports its whole state again.
 //
-// Metric points and output do not pass through the loop. They are checked against the fence, written to their stores in
-// group commits of their own, and acknowledged once durable.
+// Metric points and output bypass the loop. They are checked against the fence, written to their stores in separate group
+// commits, and acknowledged once they are durable.
 //
-// Queries read the stores, never the loop's memory, so they show only what has been committed.
+// Free disk space is checked before a batch, at most once a second. Below the reserve, the loop sends [dispatch.Halt], and no
+// trials start. A worker whose own disk is below the reserve reports itself as unschedulable.
 //
-// Package coordinator knows neither gRPC nor bbolt. It defines the interfaces that it needs in stores.go;
-// coordinator/api and coordinator/boltstore connect it to them.
+// # Queries
+//
+// Queries read the stores, never the loop's memory, so they show only committed state. They read columns rather than records:
+// [Coordinator.Columns] returns a sweep's trials by column, and package results computes the answers. A trial's resource usage is
+// stored as the series of a separate sweep, so that queries about metrics never see it (telemetry.go).
+//
+// # Reusing results
+//
+// The dispatcher cannot read the store. It computes the trials ahead of a sweep's cursor, and asks for identical trials with the
+// effect [dispatch.Lookup]. The loop searches the store's index of trial IDs, 1,000 at a time, and answers with the event
+// [dispatch.Found]. A reused trial is recorded as finished in the same commit as the cursor, so it is recorded exactly once. Its
+// series and logs stay with the original trial; see [sweeps.Trial.Latest].
+//
+// # Changing another user's sweep
+//
+// A client that wants to ask for confirmation first marks its calls with [OnlyOwn]. The loop then rejects any change to another
+// user's sweep, so the check covers every command (audit.go, and confirm.go in package wire).
+//
+// # Distributing code and data
+//
+// Datasets are split into chunks of a few MB (package chunk), and a program's directory is sent as an archive in smaller chunks.
+// The coordinator stores the chunks with the checkpoints. It tells each worker where to get its next chunk: from another worker
+// that has it, or from the coordinator (chunklocator.go). The receiver verifies each chunk's SHA-256, so the sender does not
+// matter. Workers of earlier releases download the archive as a whole.
+//
+// # Interfaces
+//
+// This package depends on neither gRPC nor bbolt. stores.go defines the interfaces that it needs. Package boltstore implements
+// them, and package api serves the coordinator over gRPC.
 package coordinator

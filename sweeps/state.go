@@ -83,7 +83,7 @@ const (
 	// SweepRunning hands out trials, or waits for the last ones to end.
 	SweepRunning SweepState = "running"
 	// SweepPaused hands out no more trials until a user resumes it; its running trials go on. A user paused it, or
-	// the dispatcher did, because every trial failed alike.
+	// the dispatcher did, after repeated identical failures or at max_failures.
 	SweepPaused SweepState = "paused"
 	// SweepCancelling hands out no more trials; its running trials are being stopped. When the last of them has
 	// ended, the sweep is cancelled.

@@ -9,4 +9,8 @@
 //
 // Where a chunk ends depends on the bytes before it only. So the chunks behind a change are the same as before. A large file has
 // chunks of its own: if neither its size nor its time has changed, the file is not read again.
+//
+// A restored home replaces the original. Both have the same identity, but the restored home has a later term, which is the time
+// of the restore (see sweeps.Generation). A backup directory rejects a writer with a lower term than the one that it has recorded
+// (writer.go), and workers reject such a coordinator in the same way.
 package backup

@@ -4,8 +4,7 @@
 //
 // It does no I/O, starts no goroutine and reads no clock; time arrives as an
 // argument and randomness not at all. The coordinator feeds it events one at a time,
-// persists the changes of a batch in one transaction, and only then lets the effects
-// out: persist, then speak.
+// persists the changes of a batch in one transaction, and only then sends the effects.
 //
 // # Events, changes, effects
 //
@@ -21,6 +20,29 @@
 // Memory holds the sweeps that have not ended, their running trials, and their
 // pending trials that have a record. Ended trials are only in the store. Trials that
 // never started are computed from (spec, index) when their turn comes.
+//
+// # Scheduling
+//
+// Workers are never scanned one by one, because there may be thousands. Most sweeps share one request (resources and requires).
+// For each request, an index holds the set of workers that can satisfy it, so handling the end of a trial takes microseconds
+// (index.go).
+//
+// Priorities apply in three places. The dispatcher serves the highest priority first. A worker starts its queued trial with the
+// highest priority first. And the dispatcher reserves workers for trials that cannot be queued, because they need a GPU or more
+// CPUs than the end of a running trial frees (reserve.go).
+//
+// Fair-share scheduling gives each free slot to the user who occupies the fewest (fair.go). A worker starts queued trials without
+// asking, so while users compete, workers queue no trials unless all trials are very short. A trial that waits for its data lends
+// its slot to other trials (yield.go).
+//
+// GPUs are assigned here, device by device, and [Start] lists them. A trial that needs a GPU is therefore not prefetched, and a
+// fractional share never spans devices. Assignments are kept only in memory: a worker reports them when it connects. It also
+// reports which devices other users have left free ([Offer]), and returns a trial whose device was taken after the assignment.
+//
+// A multi-node trial has one attempt, which is assigned to all of its workers in one commit (machines.go). Start gives each
+// worker its rank and the rendezvous address. The worker of rank 0 reports the trial; the others report only their output and
+// their end. The end on each machine is recorded. If it is the end of rank 0 or a failure, the other machines are told to stop.
+// The attempt has ended when it has ended on all machines, and only then can the trial be retried.
 //
 // # Invariants
 //

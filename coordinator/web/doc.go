@@ -7,4 +7,12 @@
 // Anybody who can reach the port may submit programs. So a request must name this machine as its host, and must not
 // come from the page of another site, on loopback, too. Otherwise any web page that a user opens could submit programs.
 // On an address that other machines can reach, only members of the coordinator are answered.
+//
+// # Data in the browser
+//
+// The dashboard keeps the trials of an open sweep as numeric columns and filters them in the browser, so brushing needs no
+// request. The browser evaluates most filter expressions itself. The coordinator, which supports the whole language, also
+// evaluates them, and its answer is final. Tabs that show the same sweep share one watch. A tab detects a missed update from the
+// trial counts, and reloads the sweep. Plots with thousands of lines are drawn by counting the lines that cross each pixel, so no
+// trial is left out.
 package web

@@ -16,5 +16,10 @@
 //     error that says what to write.
 //   - No file may take swath down: not by its size, its aliases, or a panic of a library.
 //
-// Only this package reads YAML. The records that it computes are those of package sweeps.
+// Only this package reads sweep files. The records that it computes are those of package sweeps.
+//
+// # Edited sweeps
+//
+// An edited sweep keeps all versions of its file. Each version owns a range of indices (see [Plan.Follow]), so a trial of an
+// earlier version is still computed from that version. A new version skips the configurations that the sweep already has.
 package spec
