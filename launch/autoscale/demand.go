@@ -1,0 +1,120 @@
+package autoscale
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"swath/internal/bytesize"
+	"swath/launch"
+	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+	"swath/worker/exec"
+)
+
+// Demands returns the workers that waiting trials need, the highest priority first. It also says which sweeps no job can serve.
+func Demands(
+	ctx context.Context, cl *wire.Client, queue launch.Queue, slots int, labels map[string]string, ranOut []string,
+) (list []launch.Demand, unmet []string, err error) {
+	all, err := cl.Sweeps(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, sw := range all {
+		if sw.State != sweeps.SweepRunning {
+			continue
+		}
+		full, err := cl.Sweep(ctx, string(sw.ID)) // with its file
+		if err != nil {
+			return nil, nil, err
+		}
+		s, _, err := spec.Read(full.Source, full.File)
+		if err != nil {
+			continue // no trial of the sweep starts, and status says why
+		}
+		if slices.ContainsFunc(all, func(other *sweeps.SweepStatus) bool {
+			return !other.State.Terminal() && (slices.Contains(s.After, other.Name) || slices.Contains(s.After, string(other.ID)))
+		}) {
+			continue
+		}
+		left := full.Total - full.Counts.Ended() - full.Begun
+		if full.Total < 0 {
+			left = math.MaxInt32
+		}
+		if most := int64(s.MaxConcurrent); most > 0 {
+			left = min(left, most-full.Begun)
+		}
+		if machines := int64(s.Resources.Machines); machines > 1 && left > 0 {
+			left = machines * max(left, int64(slots)) // a worker takes part in a trial once
+		}
+		if left <= 0 {
+			continue
+		}
+		if never := s.NeverMet(labels); never != "" {
+			unmet = append(unmet, fmt.Sprintf("%s gets no jobs, because it requires %s: give the workers of jobs a label with --label NAME=VALUE", full.Name, never))
+			continue
+		}
+		d := launch.Demand{Need: needOf(s, slots), Waiting: left, Sweep: full.Name}
+		if full.Counts.Retrying > 0 {
+			larger, err := outgrown(ctx, cl, queue, d, ranOut)
+			if err != nil {
+				return nil, nil, err
+			}
+			for _, l := range larger {
+				d.Waiting -= l.Waiting
+			}
+			list = append(list, larger...)
+		}
+		if d.Waiting > 0 {
+			list = append(list, d)
+		}
+	}
+	return list, unmet, nil
+}
+
+// outgrown returns the part of a sweep's demand that needs more memory: its trials that wait for another attempt since they ran out of it.
+// ranOut are jobs that the cluster ended for lack of memory, with the worker. Their trials count as lost.
+func outgrown(ctx context.Context, cl *wire.Client, queue launch.Queue, all launch.Demand, ranOut []string) (list []launch.Demand, err error) {
+	largest := sync.OnceValue(func() int64 { return queue.Largest(ctx) })
+	left := all.Waiting
+	_, _, err = cl.QueryTrials(ctx, all.Sweep, `state == "pending" && class in ["oom", "lost"]`, "", 0, func(t *sweeps.Trial) bool {
+		inJob := func(id string) bool { return strings.HasSuffix(t.WorkerName, "-"+id) }
+		if exec.OfGPU(t.Outcome.Message) || t.Outcome.Class == sweeps.ClassLost && !slices.ContainsFunc(ranOut, inJob) {
+			return true
+		}
+		need := all.Outgrown(t.WorkerName, largest())
+		i := slices.IndexFunc(list, func(d launch.Demand) bool { return d.Need == need })
+		if i < 0 {
+			note := "its job asks for " + bytesize.Format(need.Memory)
+			switch {
+			case need.Memory == 0:
+				note = "say in the sweep file how much it needs, as in resources: {memory: 16GiB}"
+			case !need.More:
+				note = "no machine has more"
+			}
+			note = "a trial ran out of memory: " + note
+			i, list = len(list), append(list, launch.Demand{Need: need, Sweep: all.Sweep, Note: note})
+		}
+		list[i].Waiting++
+		left--
+		return left > 0
+	})
+	return list, err
+}
+
+// needOf returns the resources of a job whose worker runs slots trials at a time. The job's time limit is enough for
+// three trials in a row that use up their time.
+func needOf(s *spec.Spec, slots int) launch.Need {
+	r, least, n := s.Needs(), s.Least(), float64(slots)
+	// In whole MiB and minutes, as clusters count.
+	return launch.Need{
+		CPUs: int(math.Ceil(max(r.CPUs*n, least.CPUs))), Memory: max((r.Memory*int64(slots)+1<<20-1)>>20<<20, least.Memory), GPUs: int(math.Ceil(r.GPUs * n)),
+		Time: (3*cmp.Or(s.TrainTime, s.Timeout()) + time.Minute - 1).Truncate(time.Minute),
+	}
+}
