@@ -7,46 +7,45 @@ import (
 	"slices"
 )
 
-// accumulator has what the aggregates need to know about the numbers of a group. Its size does not grow with the
-// group, unless the median or a quartile is needed.
+// accumulator keeps running statistics of the numbers in a group. It uses constant memory unless a median or quartile is needed.
 type accumulator struct {
 	count        int
-	trials       int // of which the numbers are means; 0 if each number is a trial's
+	trials       int // the number of trials behind the numbers if they are means; 0 if each number is one trial
 	first        float64
-	sum, squares float64 // of the differences from the first, so that equal numbers have no deviation
+	sum, squares float64 // of the differences from first, so that equal numbers have a deviation of exactly 0
 	low, high    float64
-	all          []float64 // for the median and the quartiles
+	all          []float64 // kept only for the median and the quartiles
 }
 
-// add adds a finite number. keep says that the median or a quartile is needed.
-func (t *accumulator) add(v float64, keep bool) {
-	if t.count == 0 {
-		t.first, t.low, t.high = v, v, v
+// add adds a finite number. If keep is set, the number is stored for the median and the quartiles.
+func (a *accumulator) add(v float64, keep bool) {
+	if a.count == 0 {
+		a.first, a.low, a.high = v, v, v
 	}
-	t.count++
-	if v < t.low { // min and max are slower, because they handle NaN
-		t.low = v
+	a.count++
+	if v < a.low { // min and max are slower, because they handle NaN
+		a.low = v
 	}
-	if v > t.high {
-		t.high = v
+	if v > a.high {
+		a.high = v
 	}
-	d := v - t.first
-	t.sum += d
-	t.squares += d * d
+	d := v - a.first
+	a.sum += d
+	a.squares += d * d
 	if keep {
-		t.all = append(t.all, v)
+		a.all = append(a.all, v)
 	}
 }
 
-func (t *accumulator) mean() float64 { return t.first + t.sum/float64(t.count) }
+func (a *accumulator) mean() float64 { return a.first + a.sum/float64(a.count) }
 
 // sd returns the sample standard deviation.
-func (t *accumulator) sd() float64 {
-	if t.count < 2 {
+func (a *accumulator) sd() float64 {
+	if a.count < 2 {
 		return math.NaN()
 	}
-	n := float64(t.count)
-	return math.Sqrt(max(0, t.squares-t.sum/n*t.sum) / (n - 1))
+	n := float64(a.count)
+	return math.Sqrt(max(0, a.squares-a.sum/n*a.sum) / (n - 1))
 }
 
 // ofAll are the aggregates that need all numbers of a group.
@@ -55,15 +54,15 @@ var ofAll = map[string]float64{"q1": 0.25, "median": 0.5, "q3": 0.75}
 // aggregates compute a number from the numbers of a group, which has at least one. The result is NaN if there
 // are too few numbers.
 var aggregates = map[string]func(*accumulator) float64{
-	"count":  func(t *accumulator) float64 { return float64(cmp.Or(t.trials, t.count)) },
+	"count":  func(a *accumulator) float64 { return float64(cmp.Or(a.trials, a.count)) },
 	"mean":   (*accumulator).mean,
 	"sd":     (*accumulator).sd,
-	"ci":     func(t *accumulator) float64 { return halfOf(t.sd(), t.count) },
-	"min":    func(t *accumulator) float64 { return t.low },
-	"max":    func(t *accumulator) float64 { return t.high },
-	"q1":     func(t *accumulator) float64 { return Quantile(t.all, ofAll["q1"]) },
-	"median": func(t *accumulator) float64 { return Quantile(t.all, ofAll["median"]) },
-	"q3":     func(t *accumulator) float64 { return Quantile(t.all, ofAll["q3"]) },
+	"ci":     func(a *accumulator) float64 { return halfOf(a.sd(), a.count) },
+	"min":    func(a *accumulator) float64 { return a.low },
+	"max":    func(a *accumulator) float64 { return a.high },
+	"q1":     func(a *accumulator) float64 { return Quantile(a.all, ofAll["q1"]) },
+	"median": func(a *accumulator) float64 { return Quantile(a.all, ofAll["median"]) },
+	"q3":     func(a *accumulator) float64 { return Quantile(a.all, ofAll["q3"]) },
 }
 
 // Aggregates lists the functions of --agg.

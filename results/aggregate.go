@@ -10,15 +10,15 @@ import (
 	"swath/sweeps/columns"
 )
 
-// groupState is a group while its trials are read.
+// groupState holds the running totals of one group during a scan.
 type groupState struct {
 	by      []value
 	trials  int
 	numbers []accumulator // for each field in grouping.of: the finite numbers of finished trials
-	cells   []value       // of all columns, once all trials are read
+	cells   []value       // the output row, filled in after the scan
 }
 
-// aggregator has the groups that were found so far.
+// aggregator assigns trials to groups during a scan, and holds the groups found so far.
 type aggregator struct {
 	*grouping
 	all   []*groupState
@@ -26,7 +26,7 @@ type aggregator struct {
 	key   []byte
 	state field
 	class field
-	short bool // trials that were stopped early count as others do
+	short bool // include trials that were stopped early
 	batch codedBatch
 }
 
@@ -54,28 +54,28 @@ func (g *grouping) run(q query, s *Selection) error {
 
 // gather groups the trials. whole is false if it left out all trials that finished, because they were stopped early.
 func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err error) {
-	found := aggregator{grouping: g, byKey: map[string]*groupState{}, short: short}
-	found.state, _ = fixedField(columns.State)
-	found.class, _ = fixedField(columns.Class)
+	agg := aggregator{grouping: g, byKey: map[string]*groupState{}, short: short}
+	agg.state, _ = fixedField(columns.State)
+	agg.class, _ = fixedField(columns.Class)
 	trials, unfinished, over, stopped, lacking := 0, 0, 0, 0, make([]int, len(g.of))
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
-		if c.turn != found.batch.turn {
-			found.open(c.cells)
+		if c.turn != agg.batch.turn {
+			agg.open(c.cells)
 		}
 		var group *groupState
-		if group, err = found.group(c); err != nil {
+		if group, err = agg.group(c); err != nil {
 			return false
 		}
 		trials++
 		group.trials++
-		if found.batch.finished == 0 || found.batch.states[c.place] != found.batch.finished {
+		if agg.batch.finished == 0 || agg.batch.states[c.place] != agg.batch.finished {
 			unfinished++
 			return true
 		}
-		if len(c.aims.Limits) > 0 && c.aims.Limits.Violation(c.last) > 0 {
+		if len(c.objectives.Limits) > 0 && c.objectives.Limits.Violation(c.last) > 0 {
 			over++
 		}
-		early := found.early(c)
+		early := agg.early(c)
 		if early {
 			stopped++
 		}
@@ -83,7 +83,7 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 			if early && g.of[i].trained() {
 				continue
 			}
-			if v := found.number(i, c); math.IsNaN(v) || math.IsInf(v, 0) {
+			if v := agg.number(i, c); math.IsNaN(v) || math.IsInf(v, 0) {
 				lacking[i]++
 			} else {
 				group.numbers[i].add(v, g.medians[i])
@@ -101,19 +101,19 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 		s.Hints = append(s.Hints, intValue(int64(stopped)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials were stopped early, and count only in count(): a value at a step that all reached, such as loss.at(3), compares all")
 	}
 	s.Hints = append(s.Hints, g.leftOut(trials, unfinished, lacking)...)
-	if err := g.even(q, s, &found); err != nil {
+	if err := g.even(q, s, &agg); err != nil {
 		return false, err
 	}
 	if over > 0 {
 		s.Hints = append(s.Hints, intValue(int64(over)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials break a limit on results, and count here: --where '"+breaks+` == ""' leaves them out`)
 	}
-	s.Groups = g.table(found.all, q.limit)
+	s.Groups = g.table(agg.all, q.limit)
 	return true, nil
 }
 
 // early reports whether a finished trial was stopped early, and so does not count.
-func (g *aggregator) early(c Cursor) bool {
-	return !g.short && g.batch.stopped != 0 && g.batch.classes[c.place] == g.batch.stopped
+func (a *aggregator) early(c Cursor) bool {
+	return !a.short && a.batch.stopped != 0 && a.batch.classes[c.place] == a.batch.stopped
 }
 
 // trained reports whether the value depends on how long the trial trained. A metric at a given step does not.
@@ -124,7 +124,7 @@ func (f *field) trained() bool {
 
 // even lets each setting of a group count once, if some of its settings have more seeds than others: then the group has the means of its
 // settings as numbers.
-func (g *grouping) even(q query, s *Selection, found *aggregator) error {
+func (g *grouping) even(q query, s *Selection, agg *aggregator) error {
 	settings := &grouping{by: slices.Clone(g.by), of: g.of, medians: g.medians}
 	for _, name := range s.Fields.Varying() {
 		f, err := s.Fields.lookup(spell(nsParams, name))
@@ -138,7 +138,7 @@ func (g *grouping) even(q query, s *Selection, found *aggregator) error {
 	if len(g.by) == 0 || len(g.of) == 0 || len(settings.by) == len(g.by) || !slices.Contains(s.Fields.Varying(), SeedParam) {
 		return nil // all trials are one group, each group is a setting, or nothing was repeated
 	}
-	parts := aggregator{grouping: settings, byKey: map[string]*groupState{}, state: found.state, class: found.class, short: found.short}
+	parts := aggregator{grouping: settings, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, short: agg.short}
 	var err error
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
 		if c.turn != parts.batch.turn {
@@ -167,7 +167,7 @@ func (g *grouping) even(q query, s *Selection, found *aggregator) error {
 		for _, v := range part.by[:len(g.by)] {
 			key = append(sweeps.AppendPoint(key, plainOf(v)), ',')
 		}
-		group := found.byKey[string(key)]
+		group := agg.byKey[string(key)]
 		of[group] = append(of[group], part)
 	}
 	uneven := false
@@ -194,14 +194,14 @@ func (g *grouping) even(q query, s *Selection, found *aggregator) error {
 }
 
 // open prepares codedBatch for the rows of a batch.
-func (g *aggregator) open(c *cells) {
+func (a *aggregator) open(c *cells) {
 	const mostCodes = 1 << 16
-	b := &g.batch
+	b := &a.batch
 	b.turn, b.of = c.turn, b.of[:0]
 	b.codes = slices.Grow(b.codes[:0], c.batch.Rows())[:c.batch.Rows()]
 	clear(b.codes)
 	groups := 1
-	for _, f := range g.by {
+	for _, f := range a.by {
 		o := c.find(f.key)
 		if f.key.Name == "" || o.column != nil && !o.column.Coded() || groups*(len(o.dict)+1) > mostCodes {
 			b.codes, groups = b.codes[:0], 0
@@ -219,16 +219,16 @@ func (g *aggregator) open(c *cells) {
 	clear(b.groups)
 
 	b.finished = 0
-	if state := c.find(g.state.key); state.column != nil {
+	if state := c.find(a.state.key); state.column != nil {
 		b.states = state.codes()
 		b.finished = 1 + uint32(slices.IndexFunc(state.dict, func(v value) bool { return v.str == string(sweeps.TrialFinished) }))
 	}
 	b.stopped = 0
-	if class := c.find(g.class.key); class.column != nil && class.column.Coded() {
+	if class := c.find(a.class.key); class.column != nil && class.column.Coded() {
 		b.classes = class.codes()
 		b.stopped = 1 + uint32(slices.IndexFunc(class.dict, func(v value) bool { return v.str == string(sweeps.ClassStopped) }))
 	}
-	for _, f := range g.of {
+	for _, f := range a.of {
 		var numbers []float64
 		if f.key.Name != "" {
 			if o := c.find(f.key); o.measured() {
@@ -248,41 +248,41 @@ func (g *aggregator) open(c *cells) {
 }
 
 // number returns the trial's value of field i in grouping.of; NaN if it is not a number.
-func (g *aggregator) number(i int, c Cursor) float64 {
-	if numbers := g.batch.of[i]; numbers != nil {
+func (a *aggregator) number(i int, c Cursor) float64 {
+	if numbers := a.batch.of[i]; numbers != nil {
 		return numbers[c.place]
 	}
-	return g.of[i].get(c).floatOrNaN()
+	return a.of[i].get(c).floatOrNaN()
 }
 
 // group returns the group of a trial.
-func (g *aggregator) group(c Cursor) (*groupState, error) {
+func (a *aggregator) group(c Cursor) (*groupState, error) {
 	code := uint32(0)
-	coded := len(g.batch.codes) > 0
+	coded := len(a.batch.codes) > 0
 	if coded {
-		code = g.batch.codes[c.place]
-		if group := g.batch.groups[code]; group != nil {
+		code = a.batch.codes[c.place]
+		if group := a.batch.groups[code]; group != nil {
 			return group, nil
 		}
 	}
-	g.key = g.key[:0]
-	for _, f := range g.by {
-		g.key = append(sweeps.AppendPoint(g.key, plainOf(f.get(c))), ',')
+	a.key = a.key[:0]
+	for _, f := range a.by {
+		a.key = append(sweeps.AppendPoint(a.key, plainOf(f.get(c))), ',')
 	}
-	group := g.byKey[string(g.key)]
+	group := a.byKey[string(a.key)]
 	if group == nil {
-		if len(g.all) == maxGroups {
-			return nil, invalidf("--group-by %s makes more than %d groups: name columns with fewer values, or select fewer trials with --where", strings.Join(g.names()[:len(g.by)], ","), maxGroups)
+		if len(a.all) == maxGroups {
+			return nil, invalidf("--group-by %s makes more than %d groups: name columns with fewer values, or select fewer trials with --where", strings.Join(a.names()[:len(a.by)], ","), maxGroups)
 		}
-		group = &groupState{numbers: make([]accumulator, len(g.of))}
-		for _, f := range g.by {
+		group = &groupState{numbers: make([]accumulator, len(a.of))}
+		for _, f := range a.by {
 			group.by = append(group.by, f.get(c))
 		}
-		g.byKey[string(g.key)] = group
-		g.all = append(g.all, group)
+		a.byKey[string(a.key)] = group
+		a.all = append(a.all, group)
 	}
 	if coded {
-		g.batch.groups[code] = group
+		a.batch.groups[code] = group
 	}
 	return group, nil
 }

@@ -72,14 +72,14 @@ func BenchmarkQuestions(b *testing.B) {
 // BenchmarkLines prints trials as a coordinator sends them.
 func BenchmarkLines(b *testing.B) {
 	batches := benchBatches(b)
-	aims := Objectives{Goals: map[string]sweeps.Goal{"test_accuracy": sweeps.Maximize}}
+	objectives := Objectives{Goals: map[string]sweeps.Goal{"test_accuracy": sweeps.Maximize}}
 	var fields Fields
-	fields.Observe(batches[0], aims)
+	fields.Observe(batches[0], objectives)
 	for format, list := range map[Format][]Column{CSV: AllColumns(fields), JSONL: nil} {
 		b.Run(string(format), func(b *testing.B) {
 			for b.Loop() {
 				for i, batch := range batches {
-					if _, err := Lines(format, Layout{Columns: list}, aims, batch, time.Time{}, i == 0); err != nil {
+					if _, err := Lines(format, Layout{Columns: list}, objectives, batch, time.Time{}, i == 0); err != nil {
 						b.Fatal(err)
 					}
 				}

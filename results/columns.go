@@ -1,7 +1,6 @@
 package results
 
 import (
-	"cmp"
 	"slices"
 
 	"swath/results/tabular"
@@ -29,6 +28,14 @@ const (
 
 // Name is the column's heading.
 func (c Column) Name() string { return c.field.name }
+
+// Param returns the name of the parameter that the column shows. ok is false for any other column.
+func (c Column) Param() (name string, ok bool) {
+	if c.field.key.Space != packed.Param {
+		return "", false
+	}
+	return c.field.key.Name, true
+}
 
 // Text returns the trial's value in the column, as csv prints it.
 func (c Column) Text(at Cursor) string { return c.field.get(at).plain() }
@@ -102,25 +109,6 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 		columns = append(columns, Column{field: version})
 	}
 	return append(columns, fields.markColumns()...)
-}
-
-// Arrange puts the columns of parameters into the order of their effects, the largest first. A table that is too wide loses the last ones.
-func (c *Conclusion) Arrange(columns []Column) {
-	place := map[string]int{}
-	for i, e := range c.Effects {
-		place[e.Parameter] = i - len(c.Effects)
-	}
-	var at []int
-	var params []Column
-	for i, column := range columns {
-		if column.field.key.Space == packed.Param {
-			at, params = append(at, i), append(params, column)
-		}
-	}
-	slices.SortStableFunc(params, func(a, b Column) int { return cmp.Compare(place[a.field.key.Name], place[b.field.key.Name]) })
-	for i, column := range params {
-		columns[at[i]] = column
-	}
 }
 
 // PlanColumns returns the columns of trials that have not run: the parameters that differ, by the sweep's file

@@ -19,16 +19,16 @@ type Cursor struct {
 // cells reads the values of a batch of trials. A column is read when the first trial needs it, so a question
 // costs only the columns that it names.
 type cells struct {
-	batch  *columns.Batch // nil if no trial has values; open then shows which columns were asked for
-	source *Source        // the source of the batch; nil for a gathered batch
-	first  int64          // index of the batch's first trial
-	dense  bool           // the indices have no gaps
-	turn   int            // number of the batch, counted by move
-	aims   Objectives
-	now    time.Time
-	open   []openColumn
-	next   int // index in open of the column that is probably read next: all rows are read in the same order of columns
-	err    error
+	batch      *columns.Batch // nil if no trial has values; open then shows which columns were asked for
+	source     *Source        // the source of the batch; nil for a gathered batch
+	first      int64          // index of the batch's first trial
+	dense      bool           // the indices have no gaps
+	turn       int            // number of the batch, counted by move
+	objectives Objectives
+	now        time.Time
+	open       []openColumn
+	next       int // index in open of the column that is probably read next: all rows are read in the same order of columns
+	err        error
 }
 
 // openColumn is a column that was read.
@@ -142,7 +142,7 @@ func (c *cells) real(k columns.Key) columns.Key {
 // spaceOf returns the space of a metric's best values, or of their steps. Without a goal for the metric, it is
 // a space without columns.
 func (c *cells) spaceOf(metric string, step bool) columns.Space {
-	goal, ok := c.aims.Goals[metric]
+	goal, ok := c.objectives.Goals[metric]
 	space := columns.Min
 	switch {
 	case !ok:
@@ -215,22 +215,22 @@ func (c Cursor) duration() time.Duration {
 
 // stopped reports whether the trial was stopped early, and the last step at which it reported a metric with a goal.
 func (c Cursor) stopped() (step int64, is bool) {
-	for name := range c.aims.Goals {
+	for name := range c.objectives.Goals {
 		step = max(step, c.value(columns.Key{Space: columns.LastStep, Name: name}).bits)
 	}
 	state, class := c.value(columns.Key{Name: columns.State}), c.value(columns.Key{Name: columns.Class})
 	return step, state.str == string(sweeps.TrialFinished) && class.str == string(sweeps.ClassStopped)
 }
 
-// EachRow calls fn with the trials of a batch, in their order, until fn returns false. aims are those of the
+// EachRow calls fn with the trials of a batch, in their order, until fn returns false. objectives are those of the
 // sweep's file, and now is as in Ask.
-func EachRow(aims Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
-	return EachRowOf(nil, aims, b, now, fn)
+func EachRow(objectives Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
+	return EachRowOf(nil, objectives, b, now, fn)
 }
 
 // EachRowOf is EachRow for a batch of a sweep's records. The marks of the trials come from the sweep.
-func EachRowOf(sweep *Source, aims Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
-	c := &cells{aims: aims, now: now}
+func EachRowOf(sweep *Source, objectives Objectives, b *columns.Batch, now time.Time, fn func(Cursor) bool) error {
+	c := &cells{objectives: objectives, now: now}
 	c.move(sweep, b)
 	for place := range b.Rows() {
 		if !fn(c.at(place)) {

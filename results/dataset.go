@@ -2,6 +2,7 @@ package results
 
 import (
 	"fmt"
+	"io"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -9,7 +10,6 @@ import (
 
 	"swath/sweeps"
 	"swath/sweeps/columns"
-	"swath/sweeps/spec"
 )
 
 // Data is a column of the trials of a sweep as numbers, for programs that draw it.
@@ -58,6 +58,12 @@ func JointDataset(list []Source, now time.Time) *Dataset {
 	return &Dataset{selectionOf(list, now), list[0]}
 }
 
+// Source returns the dataset's sweep, or the first sweep of a joint dataset.
+func (d *Dataset) Source() Source { return d.sweep }
+
+// HasCurves reports whether the dataset is a single sweep whose metric values can be read at any step.
+func (d *Dataset) HasCurves() bool { return d.sweep.Points != nil && !d.Fields.sweeps }
+
 // Data returns the columns in which trials may differ: parameters that vary, metrics, their best values, and
 // the columns that every trial has.
 func (d *Dataset) Data() ([]Data, error) {
@@ -83,7 +89,7 @@ func (d *Dataset) Data() ([]Data, error) {
 	}
 	for _, name := range d.Fields.best.list {
 		add(OfBest, name, Column{field: bestField(name)})
-		out[len(out)-1].Goal = d.aims.Goals[name]
+		out[len(out)-1].Goal = d.objectives.Goals[name]
 	}
 	if metrics, objective := d.Fields.metrics.list, d.Objective.Name; d.sweep.Points != nil && d.Fields.peaked[objective] && d.Trials()*(len(metrics)-1) <= mostAtBest {
 		for _, name := range metrics {
@@ -142,7 +148,7 @@ func (d *Dataset) read(to *Data, f field) error {
 
 // readNumbers reads a column as it was recorded. It reports false if some trials have a value that is not a number.
 func (d *Dataset) readNumbers(to *Data, key columns.Key) (bool, error) {
-	c := &cells{aims: d.aims, now: d.now}
+	c := &cells{objectives: d.objectives, now: d.now}
 	for i, b := range d.batches {
 		c.move(d.sources[i], b)
 		o := c.find(key)
@@ -234,8 +240,8 @@ func (v value) floatOrNaN() float64 {
 	return math.NaN()
 }
 
-// matching selects the trials for which an expression is true, in order of index; all trials for an empty expression.
-func (d *Dataset) matching(where string) (*Selection, error) {
+// Where selects the trials that match a filter expression, in index order. An empty expression selects all trials.
+func (d *Dataset) Where(where string) (*Selection, error) {
 	s := d.Selection
 	query, _, err := Question{Where: where}.compile(&s.Answer)
 	if err != nil {
@@ -250,7 +256,7 @@ func (d *Dataset) Select(q Question) (*Selection, error) { return d.answer(q) }
 
 // Rows returns all trials in order of index.
 func (d *Dataset) Rows() ([]Row, error) {
-	s, err := d.matching("")
+	s, err := d.Where("")
 	if err != nil {
 		return nil, err
 	}
@@ -261,14 +267,14 @@ func (d *Dataset) Rows() ([]Row, error) {
 func (d *Dataset) observed(params ...string) (f Fields) {
 	f.AddParam(params...)
 	for _, b := range d.batches {
-		f.Observe(b, d.aims)
+		f.Observe(b, d.objectives)
 	}
 	return f
 }
 
 // Matching returns the trials for which an expression is true: the index of each, and the name of its sweep.
 func (d *Dataset) Matching(where string) (indices []int64, sweeps []string, err error) {
-	s, err := d.matching(where)
+	s, err := d.Where(where)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -277,25 +283,10 @@ func (d *Dataset) Matching(where string) (indices []int64, sweeps []string, err 
 	return indices, sweeps, err
 }
 
-// Importances ranks the parameters by their importance, over the trials for which an expression is true. It compares
-// at most `most` trials. Of a larger number it chooses at random, and of is that number. Otherwise of is how many trials
-// were compared.
-func (d *Dataset) Importances(file *spec.Spec, where string, most int) (found Importances, of int, err error) {
-	rows, all, err := d.Sample(where, most)
-	if err != nil {
-		return found, 0, err
-	}
-	found = ImportancesOf(file, rows)
-	if all <= most {
-		all = found.Trials
-	}
-	return found, all, nil
-}
-
 // Sample returns the trials for which an expression is true, and their number. Of more than most it chooses at random, the same ones each time: the
 // trials of a grid at even distances may all have the same value of a parameter.
 func (d *Dataset) Sample(where string, most int) (rows []Row, of int, err error) {
-	s, err := d.matching(where)
+	s, err := d.Where(where)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -311,27 +302,44 @@ func (d *Dataset) Sample(where string, most int) (rows []Row, of int, err error)
 	return rows, of, err
 }
 
-// Conclude answers the sweep from the trials for which an expression is true.
-func (d *Dataset) Conclude(where string) (*Conclusion, error) {
-	s, err := d.matching(where)
-	if err != nil {
-		return nil, err
+// fieldsOfFile returns the fields of the trials, with all parameters in the order of the sweep's file.
+func (d *Dataset) fieldsOfFile() Fields {
+	var params []string
+	for _, p := range d.sweep.File.Space.Parameters() {
+		params = append(params, p.Name)
 	}
-	rows, err := s.Read()
-	if err != nil {
-		return nil, err
+	f := d.observed(params...)
+	for _, m := range d.sweep.File.MetricRules() {
+		f.worth.add(m.Name)
 	}
-	c := Conclude(d.sweep.File, rows)
-	early := c.Early()
-	if early == "" || d.sweep.Points == nil || d.Fields.sweeps {
-		return c, nil
+	return f
+}
+
+// Params returns the names of the parameters: those of the sweep file in its order, then any others that the trials have.
+func (d *Dataset) Params() []string { return d.fieldsOfFile().params.list }
+
+// WriteLeaderboard prints a table of the trials, best first. For a multi-objective sweep, it prints only the Pareto front.
+// limit bounds the rows and maxWidth the width; 0 means no limit. total includes the trials that limit omits.
+func (d *Dataset) WriteLeaderboard(w io.Writer, limit, maxWidth int) (total int, err error) {
+	fields := d.fieldsOfFile()
+	q := query{order: d.bestFirst()}
+	if goals := d.sweep.File.Front(); len(goals) > 0 {
+		if q.where, err = Compile(`state != "failed"`, fields); err != nil {
+			return 0, err
+		}
+		q.front = frontOf(goals)
 	}
-	f, err := d.Fields.lookup(ViewName(early))
-	if err != nil {
-		return nil, err
+	s := d.Selection
+	if err := s.run(q); err != nil {
+		return 0, err
 	}
-	values := map[int64]float64{}
-	err = s.each(func(_ int, at Cursor) { values[at.Index] = f.get(at).floatOrNaN() })
-	c.Compare(d.sweep.File, rows, values)
-	return c, err
+	total = s.Count()
+	if limit > 0 {
+		s.picks = s.picks[:min(total, limit)]
+	}
+	err = s.Write(w, Table, Layout{Columns: DefaultColumns(fields, d.Objective), MaxWidth: maxWidth, Empty: "no trial was started"})
+	if omitted := total - s.Count(); omitted > 0 && err == nil {
+		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
+	}
+	return total, err
 }

@@ -41,7 +41,7 @@ func TestDataIsOfTheRecords(t *testing.T) {
 		}
 		for _, c := range data {
 			for i, trial := range trials {
-				row := FromTrial(trial, AimsOf(file), now)
+				row := FromTrial(trial, ObjectivesOf(file), now)
 				var want value
 				switch c.Of {
 				case OfParam:

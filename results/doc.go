@@ -13,10 +13,10 @@
 //     A [Dataset] answers repeated questions.
 //   - A [Row] is one trial with all its values; a [SeriesRow] is one recorded point.
 //   - A [Writer] prints trials in a [Format].
-//   - A [Setting] has the trials that differ in nothing but the seed. A [Conclusion] is the answer to a sweep: it compares the settings, and
-//     says what each parameter does. All views show it.
-//   - A [Summary] counts the trials of a sweep, and finds the best one; [Dataset.Report] prints all this.
-//   - A [Sweep], a [Worker] and an [Event] are objects that programs read with --json.
+//   - A [Summary] counts the trials of a sweep, and finds the best single trial.
+//
+// Statistical inference is in package analysis, which builds on this package. Only the descriptive statistics that --agg
+// needs are here: [Interval], [CriticalT] and [Quantile].
 //
 // # Names
 //

@@ -124,11 +124,11 @@ func (f *Fields) AddObjective(o sweeps.Objective) {
 	}
 }
 
-// Observe adds the names that the trials of a batch have, and remembers which parameters vary. aims are those of the
+// Observe adds the names that the trials of a batch have, and remembers which parameters vary. objectives are those of the
 // sweep's file.
-func (f *Fields) Observe(b *columns.Batch, aims Objectives) {
+func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 	f.rows += b.Rows()
-	f.limited = f.limited || len(aims.Limits) > 0
+	f.limited = f.limited || len(objectives.Limits) > 0
 	for _, h := range b.Heads() {
 		switch {
 		case h.Key == columns.Key{Name: columns.ReusedFrom}:
@@ -139,7 +139,7 @@ func (f *Fields) Observe(b *columns.Batch, aims Objectives) {
 			f.observeParam(h)
 		case h.Space == columns.Last:
 			f.observeMetric(h)
-			goal, ok := aims.Goals[h.Name]
+			goal, ok := objectives.Goals[h.Name]
 			if !ok {
 				break
 			}
@@ -240,9 +240,9 @@ func (f *Fields) Tell() sweeps.TrialNames {
 
 // FieldsTold restores Fields from the names that Tell returned. They know what a column is and which columns to
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
-// aims are those of the sweeps' files.
-func FieldsTold(n sweeps.TrialNames, aims Objectives) Fields {
-	f := Fields{rows: 2, reused: n.Reused, codes: n.Versions, sweeps: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, peaked: map[string]bool{}, values: map[string]oneValue{}, limited: len(aims.Limits) > 0, marked: n.Marked}
+// objectives are those of the sweeps' files.
+func FieldsTold(n sweeps.TrialNames, objectives Objectives) Fields {
+	f := Fields{rows: 2, reused: n.Reused, codes: n.Versions, sweeps: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, peaked: map[string]bool{}, values: map[string]oneValue{}, limited: len(objectives.Limits) > 0, marked: n.Marked}
 	for _, name := range n.Params {
 		f.params.add(name)
 		f.stats[name] = &paramStat{seen: f.rows, varies: slices.Contains(n.Varying, name), kind: unknown}

@@ -130,10 +130,10 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 	return newWriter(w, format, s, layout)
 }
 
-// WriteBatch prints the trials of a batch. aims are those of the sweep's file, and now is as in Ask.
-func WriteBatch(w *Writer[Cursor], aims Objectives, b *columns.Batch, now time.Time) error {
+// WriteBatch prints the trials of a batch. objectives are those of the sweep's file, and now is as in Ask.
+func WriteBatch(w *Writer[Cursor], objectives Objectives, b *columns.Batch, now time.Time) error {
 	var err error
-	readErr := EachRow(aims, b, now, func(c Cursor) bool {
+	readErr := EachRow(objectives, b, now, func(c Cursor) bool {
 		err = w.Write(c)
 		return err == nil
 	})
@@ -142,12 +142,12 @@ func WriteBatch(w *Writer[Cursor], aims Objectives, b *columns.Batch, now time.T
 
 // Lines returns what WriteBatch prints for a batch in csv or jsonl. The lines of several batches can be joined:
 // only the first batch begins with csv's header.
-func Lines(format Format, layout Layout, aims Objectives, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
+func Lines(format Format, layout Layout, objectives Objectives, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
 	layout.headless = !first
 	var text bytes.Buffer
 	w, err := NewWriter(&text, format, layout)
 	if err == nil {
-		err = errors.Join(WriteBatch(w, aims, b, now), w.Close())
+		err = errors.Join(WriteBatch(w, objectives, b, now), w.Close())
 	}
 	return text.Bytes(), err
 }
@@ -165,7 +165,7 @@ func (s *Selection) Write(w io.Writer, format Format, layout Layout) error {
 	err = s.gather(list, func(encoded []byte) error {
 		b, err := columns.OpenBytes(encoded)
 		if err == nil {
-			err = WriteBatch(out, s.aims, b, s.now)
+			err = WriteBatch(out, s.objectives, b, s.now)
 		}
 		return err
 	})

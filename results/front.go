@@ -21,7 +21,7 @@ func newFront(names string, a *Answer) (*front, error) {
 	if strings.TrimSpace(names) == Goals {
 		var goals []sweeps.Objective
 		for _, name := range a.Fields.best.list {
-			goals = append(goals, sweeps.Objective{Name: name, Goal: a.aims.Goals[name]})
+			goals = append(goals, sweeps.Objective{Name: name, Goal: a.objectives.Goals[name]})
 		}
 		if len(goals) < 2 {
 			return nil, invalidf("--pareto: fewer than two metrics have a goal in the sweep's file: name the numbers to compare, as in --pareto=loss,duration_s")
@@ -37,7 +37,7 @@ func newFront(names string, a *Answer) (*front, error) {
 		if !k.field.kind.comparable(float) {
 			return nil, invalidf("--pareto: %s is %s, not a number%s", k.field.name, k.field.kind, k.field.note)
 		}
-		k.descending = k.descending || a.aims.Goals[k.field.metric()] == sweeps.Maximize
+		k.descending = k.descending || a.objectives.Goals[k.field.metric()] == sweeps.Maximize
 		f.keys = append(f.keys, k)
 	}
 	if len(f.keys) < 2 {
@@ -58,7 +58,7 @@ func frontOf(goals []sweeps.Objective) *front {
 
 // add adds a trial that has all numbers and keeps the limits. Other trials cannot be on the front, and add reports false.
 func (f *front) add(c Cursor) bool {
-	if c.aims.Limits.Violation(c.last) > 0 {
+	if c.objectives.Limits.Violation(c.last) > 0 {
 		f.over++
 		return false
 	}

@@ -162,7 +162,7 @@ func find(rows []Row, q query) ([]Row, error) {
 func (f *Filter) Match(r Row) (bool, error) {
 	c := &cells{}
 	d := datasetOf([]Row{r})
-	c.aims, c.now = d.aims, d.now
+	c.objectives, c.now = d.objectives, d.now
 	c.move(&d.sweep, d.batches[0])
 	return f.match(c.at(0))
 }

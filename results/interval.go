@@ -11,26 +11,25 @@ import (
 // Interval returns the mean of the numbers, the sample standard deviation, and half the width of the 95 %
 // confidence interval of the mean by Student's t. A result is NaN if there are too few numbers for it.
 func Interval(numbers []float64) (mean, sd, half float64) {
-	var t accumulator
+	var a accumulator
 	for _, v := range numbers {
-		t.add(v, false)
+		a.add(v, false)
 	}
-	return t.mean(), t.sd(), halfOf(t.sd(), t.count)
+	return a.mean(), a.sd(), halfOf(a.sd(), a.count)
 }
 
-// CriticalT returns how many standard errors a 95 % confidence interval extends to each side, by Student's t with
-// the given degrees of freedom; NaN if there are none. Several intervals become wider, so that all of them hold
-// together in 95 % of cases (Bonferroni).
+// CriticalT returns the two-sided 95% critical value of Student's t distribution, or NaN without degrees of freedom.
+// If intervals is greater than 1, it applies the Bonferroni correction for that many simultaneous confidence intervals.
 func CriticalT(freedom float64, intervals int) float64 {
 	if !(freedom > 0) {
 		return math.NaN()
 	}
 	key := [2]float64{freedom, float64(max(intervals, 1))}
-	return reaches.Of(key, func() float64 { return distuv.StudentsT{Sigma: 1, Nu: freedom}.Quantile(1 - 0.025/key[1]) })
+	return criticalValues.Of(key, func() float64 { return distuv.StudentsT{Sigma: 1, Nu: freedom}.Quantile(1 - 0.025/key[1]) })
 }
 
-// reaches caches Reach: the quantile is found by iteration, and every configuration of a sweep needs the same few.
-var reaches memo.Cache[[2]float64, float64]
+// criticalValues caches CriticalT: the quantile is found by iteration, and every configuration of a sweep needs the same few.
+var criticalValues memo.Cache[[2]float64, float64]
 
 // Decimals returns how many decimals show two digits of an uncertainty, such as half of an interval. The
 // uncertain number needs no more decimals. ok is false if the uncertainty is 0 or unknown.

@@ -25,7 +25,7 @@ func (r *Row) AppendJSON(b []byte) []byte {
 	b = append(b, `,"state":`...)
 	b = sweeps.AppendText(b, string(r.State))
 	b = append(b, `,"params":`...)
-	b = appendJSON(b, r.Params)
+	b = AppendJSON(b, r.Params)
 	b = append(b, `,"metrics":`...)
 	b = sweeps.AppendMap(b, r.Metrics, appendFloat)
 	b = append(b, `,"best":`...)
@@ -51,8 +51,8 @@ func (r *Row) AppendJSON(b []byte) []byte {
 // MarshalJSON returns the row in its jsonl form.
 func (r Row) MarshalJSON() ([]byte, error) { return r.AppendJSON(nil), nil }
 
-// appendJSON appends any value that a parameter can have.
-func appendJSON(b []byte, v any) []byte { return sweeps.AppendValue(b, v, appendFloat) }
+// AppendJSON appends a parameter or metric value as JSON. NaN and infinities become strings, as in [Row.AppendJSON].
+func AppendJSON(b []byte, v any) []byte { return sweeps.AppendValue(b, v, appendFloat) }
 
 // Number is a number in JSON that may be NaN or infinite.
 type Number float64

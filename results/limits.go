@@ -10,15 +10,15 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Objectives are what the files of sweeps want of results. A row is read with them, because they say which trials can be the
-// best.
+// Objectives are the metric goals and metric constraints of one or more sweep files. Reading a row requires them,
+// because they determine its best values and whether the trial can be the best.
 type Objectives struct {
 	Goals  map[string]sweeps.Goal // as GoalsOf returns them
 	Limits sweeps.Limits          // of all files; none if the files differ in them
 }
 
-// AimsOf returns the aims of the files of sweeps.
-func AimsOf(files ...*spec.Spec) Objectives {
+// ObjectivesOf returns the goals and constraints of the sweep files.
+func ObjectivesOf(files ...*spec.Spec) Objectives {
 	a := Objectives{Goals: GoalsOf(files...)}
 	if len(files) > 0 && DifferentLimits(files...) == "" {
 		a.Limits = files[0].Limits
@@ -41,7 +41,7 @@ const breaks = "breaks"
 // breaksField is the column. A finished trial that has not reported a metric breaks its limit.
 var breaksField = yielding(field{name: breaks, kind: text, get: func(c Cursor) value {
 	ended := c.value(columns.Key{Name: columns.State}).str == string(sweeps.TrialFinished)
-	return textValue(strings.Join(c.aims.Limits.Broken(c.last, ended), ", "))
+	return textValue(strings.Join(c.objectives.Limits.Broken(c.last, ended), ", "))
 }})
 
 // last returns the last value of a metric; NaN if the trial has none.
@@ -51,7 +51,7 @@ func (c Cursor) last(metric string) float64 {
 
 // byViolation sorts trials that keep the limits before the others, and the others by how far they break them.
 var byViolation = sortKey{field: field{name: breaks, kind: float, get: func(c Cursor) value {
-	return floatValue(c.aims.Limits.Violation(c.last))
+	return floatValue(c.objectives.Limits.Violation(c.last))
 }}}
 
 // byLimits reports whether the order begins with the trials that keep the limits.
@@ -61,7 +61,7 @@ func (o Order) byLimits() bool {
 
 // narrowToLimits leaves out trials that break a limit, as far as whole columns show it.
 func narrowToLimits(c *cells, places []uint32) []uint32 {
-	for _, l := range c.aims.Limits {
+	for _, l := range c.objectives.Limits {
 		o := c.find(columns.Key{Space: columns.Last, Name: l.Metric})
 		if o.column == nil {
 			return places[:0]
@@ -80,7 +80,7 @@ func narrowToLimits(c *cells, places []uint32) []uint32 {
 // bestFirst is the order of trials from the best to the worst.
 func (a *Answer) bestFirst() Order {
 	o := ObjectiveOrder(a.Objective)
-	if len(o.keys) > 0 && len(a.aims.Limits) > 0 {
+	if len(o.keys) > 0 && len(a.objectives.Limits) > 0 {
 		o.keys = slices.Insert(o.keys, 0, byViolation)
 	}
 	return o

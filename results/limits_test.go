@@ -1,7 +1,6 @@
 package results
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"slices"
@@ -72,39 +71,6 @@ func TestLimitedOrder(t *testing.T) {
 	}
 }
 
-func TestLimitedReport(t *testing.T) {
-	report := func(source Source) string {
-		d := NewDataset(source, start0)
-		rows, err := d.Rows()
-		if err != nil {
-			t.Fatal(err)
-		}
-		var out bytes.Buffer
-		if err := d.Report(&out, rows, ReportOptions{}); err != nil {
-			t.Fatal(err)
-		}
-		return out.String()
-	}
-	for _, c := range []struct {
-		source Source
-		want   []string
-	}{
-		{limitedSweep(t, underTen, 3, 12, math.NaN(), 30), []string{
-			"3 of 4 finished trials break a limit: latency <= 10 (2), latency is missing (1)\n", "\nbest trial: 0 (", "12  latency <= 10",
-		}},
-		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial keeps the limits. The nearest: 1 (", "acc 0.1 at step 0, limits broken: latency <= 10\n"}},
-		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials breaks a limit: latency is missing (1)\n", "\nno trial is the best: none keeps the limits\n"}},
-		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"over a limit", "best over seeds: acc 0.05"}},
-	} {
-		got := report(c.source)
-		for _, want := range c.want {
-			if !strings.Contains(got, want) {
-				t.Errorf("no %q in\n%s", want, got)
-			}
-		}
-	}
-}
-
 // A trial reads the same from its record and from columns.
 func TestLimitedRows(t *testing.T) {
 	source := limitedSweep(t, underTen, 3, 12)
@@ -118,7 +84,7 @@ func TestLimitedRows(t *testing.T) {
 		}
 	}
 	x := &sweeps.Trial{State: sweeps.TrialRunning, Metrics: map[string]sweeps.Summary{"acc": sweeps.Summary{}.Add(sweeps.Point{Value: 1})}}
-	if r := FromTrial(x, AimsOf(source.File), start0); len(r.Breaks) > 0 || !math.IsInf(r.Violation, 1) {
+	if r := FromTrial(x, ObjectivesOf(source.File), start0); len(r.Breaks) > 0 || !math.IsInf(r.Violation, 1) {
 		t.Errorf("a running trial without a latency: %+v", r)
 	}
 }

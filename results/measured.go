@@ -8,85 +8,11 @@ import (
 	"strings"
 
 	"swath/results/tabular"
-	"swath/sweeps"
 )
 
-// Intervals returns groups with the intervals of the answer, in place of those that each group would have on its own.
-func (c *Conclusion) Intervals(t sweeps.TrialGroups) sweeps.TrialGroups {
-	at := slices.Index(t.Aggregates, "ci("+spell(nsBest, c.Metric)+")")
-	groups := c.By(t.By)
-	if at < 0 || groups == nil || c.Goal == "" {
-		return t
-	}
-	place := groups.place()
-	t.Groups = slices.Clone(t.Groups)
-	for i, g := range t.Groups {
-		if s := place[g.By.Setting()]; s != nil {
-			t.Groups[i].Aggregates = slices.Clone(g.Aggregates)
-			t.Groups[i].Aggregates[at] = float64(s.CI)
-		}
-	}
-	return t
-}
-
-// place returns the settings by their parameters.
-func (c *Conclusion) place() map[string]*Setting {
-	place := map[string]*Setting{}
-	for _, s := range c.Settings {
-		place[s.Params.Setting()] = s
-	}
-	return place
-}
-
-// Complete gives a table of groups the intervals of the answer, and marks the groups that may be the best. chosen says that the user chose the
-// columns: then they stay, and only the marks are added. Without intervals in the answer, the table stays as it is.
-func (c *Conclusion) Complete(t sweeps.TrialGroups, chosen bool) sweeps.TrialGroups {
-	groups := c.By(t.By)
-	if groups == nil || !slices.ContainsFunc(groups.Settings, func(s *Setting) bool { return s.CI > 0 }) {
-		return t
-	}
-	place := groups.place()
-	out := sweeps.TrialGroups{By: t.By, Groups: make([]sweeps.TrialGroup, len(t.Groups))}
-	add := func(name string, of func(g sweeps.TrialGroup, s *Setting) float64) {
-		out.Aggregates = append(out.Aggregates, name)
-		for i, g := range t.Groups {
-			v := math.NaN()
-			if s := place[g.By.Setting()]; s != nil {
-				v = of(g, s)
-			}
-			out.Groups[i] = sweeps.TrialGroup{By: g.By, Aggregates: append(out.Groups[i].Aggregates, v)}
-		}
-	}
-	count := -1
-	for at, name := range t.Aggregates {
-		function, of, _ := strings.Cut(name, "(")
-		recorded := func(g sweeps.TrialGroup, _ *Setting) float64 { return g.Aggregates[at] }
-		if function == "mean" && slices.Contains([]string{c.Metric, spell(nsMetrics, c.Metric), spell(nsBest, c.Metric)}, strings.TrimSuffix(of, ")")) {
-			add(leading+of, func(_ sweeps.TrialGroup, s *Setting) float64 {
-				if s == groups.Settings[0] || s.Rival {
-					return 1
-				}
-				return 0
-			})
-		}
-		if chosen || function == "mean" {
-			add(name, recorded)
-		}
-		if !chosen && function == "mean" {
-			add("ci("+of, func(_ sweeps.TrialGroup, s *Setting) float64 { return float64(s.CI) })
-		}
-		if function == "count" {
-			count = at
-		}
-	}
-	if !chosen && count >= 0 {
-		add("trials", func(g sweeps.TrialGroup, _ *Setting) float64 { return g.Aggregates[count] })
-	}
-	return out
-}
-
-// leading begins the name of the column that marks the groups of which the mean behind it may be the best.
-const leading = "leading("
+// LeadingPrefix begins the name of an aggregate that is 1 for the groups that may be the best, as in leading(best.acc).
+// Tables do not print this column, but highlight the means in the next one.
+const LeadingPrefix = "leading("
 
 // markup is how a format writes measurements.
 type markup struct {
@@ -125,7 +51,7 @@ func (g *grid) measured(m markup) (out []tabular.Column) {
 			return strings.Cut(g.headings[at].name, function)
 		}
 		mark, mean := -1, i
-		if _, _, is := named(i, leading); is {
+		if _, _, is := named(i, LeadingPrefix); is {
 			mark, mean = i, i+1
 		}
 		pivot, of, is := named(mean, "mean(")
@@ -170,6 +96,18 @@ func (g *grid) numbers(at int) []float64 {
 		}
 	}
 	return numbers
+}
+
+// FormatMeans formats a column of means with the same number of decimals, each with its uncertainty: 0.941 ± 0.002.
+// An uncertainty that is 0 or NaN is omitted.
+func FormatMeans(means, uncertainties []float64) []string {
+	texts, halves := uncertain(means, uncertainties)
+	for i, half := range halves {
+		if half != "" {
+			texts[i] += " ± " + half
+		}
+	}
+	return texts
 }
 
 // uncertain formats the means of a column alike, and the uncertainty of each; empty if it is 0 or unknown. Different means look different, unless the

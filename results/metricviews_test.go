@@ -53,7 +53,7 @@ func (q Question) print(t *testing.T, show string, sources ...Source) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	fields := FieldsTold(s.Fields.Tell(), s.aims)
+	fields := FieldsTold(s.Fields.Tell(), s.objectives)
 	list, err := ColumnsFor(CSV, show, fields, s.Objective)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func (q Question) print(t *testing.T, show string, sources ...Source) []string {
 		if err != nil {
 			return err
 		}
-		return EachRow(AimsOf(filesOf(sources)...), b, start0, func(at Cursor) bool {
+		return EachRow(ObjectivesOf(filesOf(sources)...), b, start0, func(at Cursor) bool {
 			line := ""
 			for _, c := range list {
 				line += c.Text(at) + " "

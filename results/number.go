@@ -26,8 +26,11 @@ func perfect(f float64, text string) bool {
 	return err == nil && (rounded == 1 || rounded == 100) && f < rounded
 }
 
-// shortFloat rounds to five significant digits, as Short does. Numbers that people read without an exponent have none.
-func shortFloat(f float64) string {
+// FormatDigits is like [Short], but does not pad the exponent: 1e-5 instead of 1e-05.
+func FormatDigits(f float64, digits int) string { return tidyExponent(Short(f, digits)) }
+
+// FormatNumber formats a number for display with five significant digits. Large numbers below 1e15 are printed in full, without an exponent.
+func FormatNumber(f float64) string {
 	abs := math.Abs(f)
 	switch {
 	case math.IsNaN(f) || math.IsInf(f, 0):
@@ -35,7 +38,7 @@ func shortFloat(f float64) string {
 	case abs >= 99999.5 && abs < 1e15:
 		return strconv.FormatFloat(f, 'f', 0, 64)
 	default:
-		return tidyExponent(Short(f, 5))
+		return FormatDigits(f, 5)
 	}
 }
 
@@ -103,7 +106,7 @@ func distinct(column []value, places int) bool {
 
 func fixedFloat(f float64, decimals int) string {
 	if decimals < 0 || math.IsNaN(f) || math.IsInf(f, 0) {
-		return shortFloat(f)
+		return FormatNumber(f)
 	}
 	return strconv.FormatFloat(f, 'f', decimals, 64)
 }

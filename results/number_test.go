@@ -15,11 +15,11 @@ func TestShortFloat(t *testing.T) {
 		0.0001: "0.0001", 0.00001: "1e-5", 1.23456789e-7: "1.2346e-7", -0.25: "-0.25", 1e-300: "1e-300",
 		math.Inf(1): "Infinity", math.Inf(-1): "-Infinity",
 	} {
-		if got := shortFloat(f); got != want {
-			t.Errorf("shortFloat(%v) = %s, want %s", f, got, want)
+		if got := FormatNumber(f); got != want {
+			t.Errorf("FormatNumber(%v) = %s, want %s", f, got, want)
 		}
 	}
-	if got := shortFloat(math.NaN()); got != "NaN" {
+	if got := FormatNumber(math.NaN()); got != "NaN" {
 		t.Errorf("NaN prints as %s", got)
 	}
 }

@@ -41,7 +41,7 @@ type Answer struct {
 	Groups    sweeps.TrialGroups // or the groups
 	Hints     []string           // about names in the question that may have another meaning
 
-	aims Objectives
+	objectives Objectives
 }
 
 // Ask answers a question about the trials of a sweep. now bounds the duration of trials that still run.
@@ -85,13 +85,13 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 
 // fieldsOf returns the names in the files of sweeps.
 func fieldsOf(files ...*spec.Spec) Fields {
-	aims := AimsOf(files...)
-	f := Fields{sweeps: len(files) > 1, limited: len(aims.Limits) > 0}
+	objectives := ObjectivesOf(files...)
+	f := Fields{sweeps: len(files) > 1, limited: len(objectives.Limits) > 0}
 	for _, file := range files {
 		for _, p := range file.Space.Parameters() {
 			f.AddParam(p.Name)
 		}
-		if aims.Goals[file.Objective.Name] != "" {
+		if objectives.Goals[file.Objective.Name] != "" {
 			f.AddObjective(file.Objective)
 		}
 		for _, m := range file.MetricRules() {

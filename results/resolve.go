@@ -358,3 +358,6 @@ func spell(ns, name string) string {
 	}
 	return ns + "[" + strconv.Quote(name) + "]"
 }
+
+// MetricName returns the qualified column name of a metric's last value, such as metrics.loss.
+func MetricName(metric string) string { return spell(nsMetrics, metric) }

@@ -47,10 +47,10 @@ type Row struct {
 	Sweep string
 }
 
-// FromTrial returns the row of a trial. aims are those of the sweep's file. now
+// FromTrial returns the row of a trial. objectives are those of the sweep's file. now
 // bounds the duration of a trial that still runs. The row shares the trial's parameters. Messages about single trials are
 // made in this way, because a batch of one trial takes 170 times as long.
-func FromTrial(t *sweeps.Trial, aims Objectives, now time.Time) Row {
+func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 	r := Row{
 		Trial:    t.ID,
 		Index:    t.Index,
@@ -80,7 +80,7 @@ func FromTrial(t *sweeps.Trial, aims Objectives, now time.Time) Row {
 			continue
 		}
 		r.Metrics[name] = s.Last
-		goal, ok := aims.Goals[name]
+		goal, ok := objectives.Goals[name]
 		if !ok {
 			continue
 		}
@@ -90,7 +90,7 @@ func FromTrial(t *sweeps.Trial, aims Objectives, now time.Time) Row {
 		r.Best[name], r.BestStep[name] = s.Best(goal)
 		r.Reached = max(r.Reached, s.LastStep)
 	}
-	r.limit(aims.Limits)
+	r.limit(objectives.Limits)
 	return r
 }
 
@@ -114,7 +114,7 @@ func (c Cursor) Row() Row {
 				r.Metrics = map[string]float64{}
 			}
 			r.Metrics[h.Name], _ = o.column.Float(c.place)
-			if _, has := c.aims.Goals[h.Name]; !has {
+			if _, has := c.objectives.Goals[h.Name]; !has {
 				break
 			}
 			if r.Best == nil {
@@ -125,7 +125,7 @@ func (c Cursor) Row() Row {
 		}
 	}
 	r.Reached, _ = c.stopped()
-	r.limit(c.aims.Limits)
+	r.limit(c.objectives.Limits)
 	r.mark(c)
 	return r
 }
@@ -158,9 +158,14 @@ func put(params map[string]any, h columns.Head, v any) {
 
 // ParamsOf returns the names of the rows' parameters, in the order in which the rows have them.
 func ParamsOf(rows []Row) []string {
+	return ParamNames(len(rows), func(i int) sweeps.Params { return rows[i].Params })
+}
+
+// ParamNames returns the names in n sets of parameters, in order of first appearance. A nested parameter is named group.name.
+func ParamNames(n int, params func(i int) sweeps.Params) []string {
 	var all names
-	for i := range rows {
-		all.addLeaves(rows[i].Params)
+	for i := range n {
+		all.addLeaves(params(i))
 	}
 	return all.list
 }

@@ -14,7 +14,7 @@ import (
 //
 // Most trials are filtered by column, not one by one: see Filter.narrow and topK.narrow.
 func (s *Selection) scan(where *Filter, top *topK, fn func(c Cursor, p columns.Place) bool) error {
-	c := &cells{aims: s.aims, now: s.now}
+	c := &cells{objectives: s.objectives, now: s.now}
 	var places []uint32
 	for i, b := range s.batches {
 		c.move(s.sources[i], b)

@@ -44,7 +44,7 @@ func (s Selection) answer(q Question) (*Selection, error) {
 // selectionOf returns a selection from all trials of the sweeps, with none chosen yet.
 func selectionOf(sources []Source, now time.Time) Selection {
 	files := filesOf(sources)
-	s := Selection{now: now, Answer: Answer{Objective: ObjectiveOf(files...), Fields: fieldsOf(files...), aims: AimsOf(files...)}}
+	s := Selection{now: now, Answer: Answer{Objective: ObjectiveOf(files...), Fields: fieldsOf(files...), objectives: ObjectivesOf(files...)}}
 	if len(sources) == 1 {
 		s.Fields.edits = sources[0].Edits
 	}
@@ -55,7 +55,7 @@ func selectionOf(sources []Source, now time.Time) Selection {
 		s.Fields.marked = s.Fields.marked || len(sources[i].Marks) > 0
 		for _, b := range sources[i].Batches {
 			s.batches, s.sources = append(s.batches, b), append(s.sources, &sources[i])
-			s.Fields.Observe(b, s.aims)
+			s.Fields.Observe(b, s.objectives)
 		}
 	}
 	return s
@@ -98,7 +98,7 @@ func (s *Selection) run(q query) error {
 		if q.order.byLimits() { // usually enough trials keep the limits, and are found by column
 			top := &topK{order: Order{keys[1:]}, k: q.limit, keeping: true}
 			err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
-				if c.aims.Limits.Violation(c.last) == 0 {
+				if c.objectives.Limits.Violation(c.last) == 0 {
 					top.offer(c, p)
 				}
 				return true
@@ -238,6 +238,17 @@ func (s *Selection) Indices() ([]int64, error) {
 	return out, err
 }
 
+// NumbersByIndex returns the values of a column by trial index. A value is NaN if it is missing or not a number.
+func (s *Selection) NumbersByIndex(column string) (map[int64]float64, error) {
+	f, err := s.Fields.lookup(column)
+	if err != nil {
+		return nil, err
+	}
+	numbers := make(map[int64]float64, len(s.picks))
+	err = s.each(func(_ int, c Cursor) { numbers[c.Index] = f.get(c).floatOrNaN() })
+	return numbers, err
+}
+
 // Read returns the trials as rows with all fields, but without a Record.
 func (s *Selection) Read() ([]Row, error) {
 	rows := make([]Row, len(s.picks))
@@ -275,7 +286,7 @@ func (s *Selection) Gather(show string, fn func(batch []byte) error) error {
 
 func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	// A column reads the same fields of every trial, so a trial without values shows which fields are needed.
-	probe := Cursor{cells: &cells{aims: s.aims}}
+	probe := Cursor{cells: &cells{objectives: s.objectives}}
 	for _, c := range list {
 		c.field.get(probe)
 	}
@@ -375,7 +386,7 @@ func (s *Selection) eachOf(picks []columns.Place, fn func(at int, c Cursor)) err
 	slices.SortFunc(order, func(a, b uint32) int {
 		return cmp.Or(cmp.Compare(picks[a].Batch, picks[b].Batch), cmp.Compare(picks[a].Row, picks[b].Row))
 	})
-	c := &cells{aims: s.aims, now: s.now}
+	c := &cells{objectives: s.objectives, now: s.now}
 	for i, at := range order {
 		p := picks[at]
 		if i == 0 || p.Batch != picks[order[i-1]].Batch {

@@ -48,7 +48,7 @@ func (q Question) alone(file *spec.Spec, trials []*sweeps.Trial, now time.Time) 
 	}
 	s.Hints = append(s.Hints, found.front.hints()...)
 	for _, p := range s.picks {
-		s.Rows = append(s.Rows, FromTrial(trials[p.Batch], s.aims, now))
+		s.Rows = append(s.Rows, FromTrial(trials[p.Batch], s.objectives, now))
 	}
 	return &s.Answer, nil
 }

@@ -13,7 +13,7 @@ import (
 // SeedParam is the parameter in which the repeats of a trial differ.
 const SeedParam = sweeps.SeedParam
 
-// Summary summarises a sweep.
+// Summary counts the trials of a sweep by state and identifies the best single trial.
 type Summary struct {
 	Total   int
 	Counts  sweeps.Counts
@@ -52,66 +52,66 @@ type Broken struct {
 	Trials int64
 }
 
-// Summarise returns the digest of a sweep's rows.
+// Summarise returns the [Summary] of a sweep's rows.
 func Summarise(rows []Row, objective sweeps.Objective) Summary {
-	d := Summary{Total: len(rows)}
+	s := Summary{Total: len(rows)}
 	for i := range rows {
 		r := &rows[i]
-		d.Counts.Add(r.State, r.Attempts, 1)
+		s.Counts.Add(r.State, r.Attempts, 1)
 		if r.State == sweeps.TrialWaiting {
-			d.Waiting++
+			s.Waiting++
 		}
 		if r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped {
-			d.Stopped++
+			s.Stopped++
 		}
 		if r.State == sweeps.TrialFinished && len(r.Breaks) > 0 {
-			d.Over++
-			d.count(r.Breaks)
+			s.Over++
+			s.count(r.Breaks)
 		}
 		if r.Diverged(objective.Name) {
-			d.Diverged++
-			if v, ok := r.Best[objective.Name]; ok && finite(v) && (d.Lost == nil || objective.Goal.Better(v, d.Lost.Best[objective.Name])) {
-				d.Lost = r
+			s.Diverged++
+			if v, ok := r.Best[objective.Name]; ok && finite(v) && (s.Lost == nil || objective.Goal.Better(v, s.Lost.Best[objective.Name])) {
+				s.Lost = r
 			}
 			continue
 		}
 		if v, ok := r.Best[objective.Name]; ok && finite(v) {
 			if r.Violation > 0 {
-				if !math.IsInf(r.Violation, 1) && (d.Nearest == nil || Better(objective, r, d.Nearest)) {
-					d.Nearest = r
+				if !math.IsInf(r.Violation, 1) && (s.Nearest == nil || Better(objective, r, s.Nearest)) {
+					s.Nearest = r
 				}
 				continue
 			}
-			if d.Best == nil || Better(objective, r, d.Best) {
-				d.Best = r
+			if s.Best == nil || Better(objective, r, s.Best) {
+				s.Best = r
 			}
 		}
 	}
-	if d.Best != nil {
-		d.Nearest = nil
-		if d.Lost != nil && !objective.Goal.Better(d.Lost.Best[objective.Name], d.Best.Best[objective.Name]) {
-			d.Lost = nil
+	if s.Best != nil {
+		s.Nearest = nil
+		if s.Lost != nil && !objective.Goal.Better(s.Lost.Best[objective.Name], s.Best.Best[objective.Name]) {
+			s.Lost = nil
 		}
 	}
-	slices.SortStableFunc(d.Broken, func(a, b Broken) int { return cmp.Or(cmp.Compare(b.Trials, a.Trials), cmp.Compare(a.Limit, b.Limit)) })
+	slices.SortStableFunc(s.Broken, func(a, b Broken) int { return cmp.Or(cmp.Compare(b.Trials, a.Trials), cmp.Compare(a.Limit, b.Limit)) })
 	for i := range rows {
-		r, leader, name := &rows[i], d.Best, objective.Name
-		if d.Tied != nil {
-			leader = d.Tied
+		r, leader, name := &rows[i], s.Best, objective.Name
+		if s.Tied != nil {
+			leader = s.Tied
 		}
 		if leader == nil {
 			break
 		}
 		if v, ok := r.Contends(name); ok && v == leader.Best[name] && objective.Goal.Better(r.Metrics[name], leader.Metrics[name]) {
-			d.Tied = r
+			s.Tied = r
 		}
 	}
-	if d.Tied == nil && d.Best != nil {
-		d.Ahead = ahead(rows, d.Best, objective)
+	if s.Tied == nil && s.Best != nil {
+		s.Ahead = ahead(rows, s.Best, objective)
 	}
-	d.Alike = d.Best != nil && alike(rows, objective)
-	d.Worsened = d.Best != nil && worsened(rows, objective)
-	return d
+	s.Alike = s.Best != nil && alike(rows, objective)
+	s.Worsened = s.Best != nil && worsened(rows, objective)
+	return s
 }
 
 // ahead returns the trial for [Summary.Ahead].
@@ -149,32 +149,32 @@ func worsened(rows []Row, objective sweeps.Objective) bool {
 }
 
 // count counts a trial that breaks limits.
-func (d *Summary) count(breaks []string) {
+func (s *Summary) count(breaks []string) {
 	for _, name := range breaks {
-		at := slices.IndexFunc(d.Broken, func(b Broken) bool { return b.Limit == name })
+		at := slices.IndexFunc(s.Broken, func(b Broken) bool { return b.Limit == name })
 		if at < 0 {
-			at = len(d.Broken)
-			d.Broken = append(d.Broken, Broken{Limit: name})
+			at = len(s.Broken)
+			s.Broken = append(s.Broken, Broken{Limit: name})
 		}
-		d.Broken[at].Trials++
+		s.Broken[at].Trials++
 	}
 }
 
 // Limited says how many finished trials break which limits: "5 of 12 finished trials break a limit: latency_ms <= 10 (4),
 // latency_ms is missing (1)". It is empty if all keep the limits.
-func (d Summary) Limited() string {
-	if d.Over == 0 {
+func (s Summary) Limited() string {
+	if s.Over == 0 {
 		return ""
 	}
 	var each []string
-	for _, b := range d.Broken {
+	for _, b := range s.Broken {
 		each = append(each, fmt.Sprintf("%s (%s)", b.Limit, intValue(b.Trials).plain()))
 	}
 	verb := "break"
-	if d.Over == 1 {
+	if s.Over == 1 {
 		verb = "breaks"
 	}
-	return fmt.Sprintf("%s of %s finished trials %s a limit: %s", intValue(d.Over).plain(), intValue(d.Counts.Finished).plain(), verb, strings.Join(each, ", "))
+	return fmt.Sprintf("%s of %s finished trials %s a limit: %s", intValue(s.Over).plain(), intValue(s.Counts.Finished).plain(), verb, strings.Join(each, ", "))
 }
 
 // alike reports whether there are several finished trials, of several settings, that all reported the same. The program
@@ -242,35 +242,35 @@ func Better(o sweeps.Objective, a, b *Row) bool {
 }
 
 // Sentence counts the trials in each state: "6 trials: 5 finished (2 stopped early), 1 failed".
-func (d Summary) Sentence() string {
+func (s Summary) Sentence() string {
 	noun := " trials"
-	if d.Total == 1 {
+	if s.Total == 1 {
 		noun = " trial"
 	}
 	finished := "finished"
-	if d.Stopped > 0 {
-		finished += " (" + intValue(d.Stopped).plain() + " stopped early)"
+	if s.Stopped > 0 {
+		finished += " (" + intValue(s.Stopped).plain() + " stopped early)"
 	}
 	var parts []string
 	for _, c := range []struct {
 		n    int64
 		name string
 	}{
-		{d.Counts.Finished, finished},
-		{d.Counts.Failed, "failed"},
-		{d.Counts.Cancelled, "cancelled"},
-		{d.Counts.Running, "running"},
-		{d.Waiting, "waiting on a worker"},
-		{d.Counts.Retrying, "waiting for another attempt"},
-		{d.Counts.Unstarted, "not started yet"},
+		{s.Counts.Finished, finished},
+		{s.Counts.Failed, "failed"},
+		{s.Counts.Cancelled, "cancelled"},
+		{s.Counts.Running, "running"},
+		{s.Waiting, "waiting on a worker"},
+		{s.Counts.Retrying, "waiting for another attempt"},
+		{s.Counts.Unstarted, "not started yet"},
 	} {
 		if c.n > 0 {
 			parts = append(parts, intValue(c.n).plain()+" "+c.name)
 		}
 	}
-	s := intValue(int64(d.Total)).plain() + noun
+	text := intValue(int64(s.Total)).plain() + noun
 	if len(parts) > 0 {
-		s += ": " + strings.Join(parts, ", ")
+		text += ": " + strings.Join(parts, ", ")
 	}
-	return s
+	return text
 }

@@ -2,6 +2,7 @@ package results
 
 import (
 	"bufio"
+	"io"
 	"slices"
 	"strings"
 
@@ -14,6 +15,42 @@ const nothing = "-"
 
 // mostText limits the width of texts in a column, unless the user named the column.
 const mostText = 40
+
+// Heading describes a column for [WriteTable].
+type Heading struct {
+	Name string
+	// Rank decides which columns a table drops if it is too wide: the highest rank first, and never rank 0.
+	Rank int
+	// Metric gives all numbers of the column the same number of decimals.
+	Metric bool
+	// Verbatim strings are never truncated, and Long strings only if the table is too wide. Other strings have a maximum width.
+	Verbatim, Long bool
+}
+
+// WriteTable prints rows that are not trials. Each row has one value for each heading, of a type that a parameter can have; nil is a missing value.
+func WriteTable(w io.Writer, format Format, headings []Heading, rows [][]any, layout Layout) error {
+	s := shape[[]any]{cells: func(row *[]any, cells []value) []value {
+		for _, v := range *row {
+			cells = append(cells, valueOf(v))
+		}
+		return cells
+	}}
+	for _, h := range headings {
+		column := heading{name: h.Name, rank: h.Rank, whole: h.Long}
+		switch {
+		case h.Metric:
+			column.style = styleMetric
+		case h.Verbatim:
+			column.style = styleID
+		}
+		s.headings = append(s.headings, column)
+	}
+	out, err := newWriter(w, format, s, layout)
+	if err != nil {
+		return err
+	}
+	return out.all(rows)
+}
 
 // grid collects the cells of a table, to align them when all are known.
 type grid struct {
@@ -30,7 +67,7 @@ func (g *grid) label() {
 		name := strings.TrimSuffix(h.name[from:], ")")
 		text, factor := g.labels.Of(name)
 		h.name = h.name[:from] + text + h.name[from+len(name):]
-		if factor == 1 || strings.HasSuffix(h.name[:from], "count(") || strings.HasSuffix(h.name[:from], leading) {
+		if factor == 1 || strings.HasSuffix(h.name[:from], "count(") || strings.HasSuffix(h.name[:from], LeadingPrefix) {
 			continue
 		}
 		for _, row := range g.rows {
@@ -109,7 +146,7 @@ func (g *grid) table(w *bufio.Writer, limit int, empty string) error {
 		return w.Flush()
 	}
 	columns := g.columns()
-	if slices.ContainsFunc(g.headings, func(h heading) bool { return strings.Contains(h.name, leading) }) { // else the user chose the columns
+	if slices.ContainsFunc(g.headings, func(h heading) bool { return strings.Contains(h.name, LeadingPrefix) }) { // else the user chose the columns
 		columns = g.measured(markup{text: tabular.Clean, number: "%s", around: " ± ", bold: "%s", units: units})
 	}
 	if err := tabular.Write(w, columns, limit); err != nil {

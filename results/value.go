@@ -109,7 +109,7 @@ func valueOf(v any) value {
 		return textValue(v.String())
 	case map[string]any:
 		// The filter language cannot name a whole group, so this group is inside a list.
-		return textValue(string(appendJSON(nil, v)))
+		return textValue(string(AppendJSON(nil, v)))
 	}
 	return textValue(fmt.Sprint(v))
 }
@@ -224,7 +224,7 @@ func (v value) plain() string {
 	case text:
 		return v.str
 	case list:
-		return string(appendJSON(nil, v.ref))
+		return string(AppendJSON(nil, v.ref))
 	default:
 		return ""
 	}
@@ -240,8 +240,17 @@ func (v value) appendJSON(b []byte) []byte {
 	case text:
 		return sweeps.AppendText(b, v.str)
 	case list:
-		return appendJSON(b, v.ref)
+		return AppendJSON(b, v.ref)
 	default:
 		return append(b, "null"...)
 	}
 }
+
+// AsNumber returns a parameter value as a float. ok is false if the value is not a number.
+func AsNumber(v any) (f float64, ok bool) {
+	x := valueOf(v)
+	return x.floatOrNaN(), x.kind.number()
+}
+
+// PlainText formats a parameter value as CSV prints it: with full precision and without quotes. Null is the empty string.
+func PlainText(v any) string { return valueOf(v).plain() }

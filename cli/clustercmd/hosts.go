@@ -15,7 +15,7 @@ import (
 	"swath/cli/home"
 	"swath/internal/fileio"
 	"swath/launch"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -132,7 +132,7 @@ func (a *commands) hostStatus(h upHost, workers []sweeps.WorkerStatus, unreached
 	s := hostStatus{upHost: h, State: "away"}
 	for _, w := range workers {
 		if string(w.ID) == h.Worker {
-			s.State, s.Running, s.Slots, s.GPUs = results.FromWorker(w).State, w.Running, w.Slots, gpuSummary(w.GPUs)
+			s.State, s.Running, s.Slots, s.GPUs = apijson.FromWorker(w).State, w.Running, w.Slots, gpuSummary(w.GPUs)
 		}
 	}
 	_, linked, notHere := a.link(h.Host).Running()

@@ -12,7 +12,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/launch"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -95,5 +95,5 @@ func (a *commands) lost(ctx context.Context, cl *home.Client, h upHost) bool {
 	}
 	workers, err := cl.Workers(ctx)
 	i := slices.IndexFunc(workers, func(w sweeps.WorkerStatus) bool { return string(w.ID) == h.Worker })
-	return err == nil && (i < 0 || results.FromWorker(workers[i]).State == "away")
+	return err == nil && (i < 0 || apijson.FromWorker(workers[i]).State == "away")
 }

@@ -9,7 +9,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
-	"swath/results"
+	"swath/results/apijson"
 )
 
 func (a *commands) usageCommand() *cobra.Command {
@@ -44,7 +44,7 @@ func (a *commands) usage(ctx context.Context, span string, asJSON bool) error {
 		return err
 	}
 	if asJSON {
-		return app.PrintJSONLines(a.App, people, results.FromPerson)
+		return app.PrintJSONLines(a.App, people, apijson.FromPerson)
 	}
 	if len(people) == 0 {
 		a.Note("nobody used a worker in this time")

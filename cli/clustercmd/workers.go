@@ -13,7 +13,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/bytesize"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -41,7 +41,7 @@ func (a *commands) workers(ctx context.Context, asJSON bool) error {
 		return err
 	}
 	if asJSON {
-		return app.PrintJSONLines(a.App, list, results.FromWorker)
+		return app.PrintJSONLines(a.App, list, apijson.FromWorker)
 	}
 	if len(list) == 0 {
 		a.Note("no workers: start one with `swath worker`")
@@ -59,7 +59,7 @@ func (a *commands) workers(ctx context.Context, asJSON bool) error {
 		if len(versions) > 1 { // otherwise it says nothing
 			version = x.Version
 		}
-		rows = append(rows, app.Cells(x.Name, x.ID, results.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, console.ByteSize(x.Total.Memory),
+		rows = append(rows, app.Cells(x.Name, x.ID, apijson.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, console.ByteSize(x.Total.Memory),
 			gpuSummary(x.GPUs), labelLine(x.Labels), version, x.NoTrials))
 	}
 	err = a.PrintTable([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
@@ -144,7 +144,7 @@ others finish elsewhere. --undo gives the worker trials again.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.Stdout, "worker %s is %s: %s running\n", w.Name, results.FromWorker(w).State, console.TrialCount(int64(w.Running)))
+			fmt.Fprintf(a.Stdout, "worker %s is %s: %s running\n", w.Name, apijson.FromWorker(w).State, console.TrialCount(int64(w.Running)))
 			return nil
 		},
 	}

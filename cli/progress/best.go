@@ -24,7 +24,7 @@ type BestTrial struct {
 }
 
 func NewBestTrial(file *spec.Spec) BestTrial {
-	l := BestTrial{names: results.Varying(file), aims: results.AimsOf(file)}
+	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file)}
 	if file.Front() == nil {
 		l.Objective = file.Objective
 	}

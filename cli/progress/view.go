@@ -13,6 +13,8 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/results"
+	"swath/results/analysis"
+	"swath/results/apijson"
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -33,7 +35,7 @@ type view interface {
 	catchUp(ctx context.Context, cl *home.Client, id sweeps.SweepID) error
 	close() // no more updates
 	// report prints the results at the end. answer is nil if there are too many trials to ask for it.
-	report(last *sweeps.Progress, d *results.Dataset, answer *results.Conclusion) error
+	report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error
 }
 
 func (a *Follower) newView(f *sweepfile.SweepFile, opt FollowOptions, so trialTimes) view {
@@ -61,13 +63,13 @@ func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them
 
-func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *results.Conclusion) error {
+func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error {
 	rows, err := d.Rows()
 	if err != nil {
 		return err
 	}
 	width, _ := console.TerminalWidth(r.a.Stdout)
-	if err := d.Report(r.a.Stdout, rows, results.ReportOptions{Limit: 20, MaxWidth: width, Answer: answer, MayBe: last.MayBe}); err != nil {
+	if err := analysis.Report(r.a.Stdout, d, rows, analysis.ReportOptions{Limit: 20, MaxWidth: width, Answer: answer, MayBe: last.MayBe}); err != nil {
 		return err
 	}
 	name := last.Name
@@ -276,7 +278,7 @@ type jsonView struct {
 	err     error
 }
 
-func (v *jsonView) emit(e results.Event) {
+func (v *jsonView) emit(e apijson.Event) {
 	if err := v.out.Encode(e); err != nil && v.err == nil {
 		v.err = err
 	}
@@ -285,10 +287,10 @@ func (v *jsonView) emit(e results.Event) {
 func (v *jsonView) update(p *sweeps.Progress) error {
 	if !v.begun {
 		v.begun = true
-		v.emit(results.Event{Event: "sweep", Sweep: results.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots, Page: v.page})
+		v.emit(apijson.Event{Event: "sweep", Sweep: apijson.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots, Page: v.page})
 	}
 	for _, t := range p.Ended {
-		v.ended(results.FromSweep(&p.SweepStatus), t)
+		v.ended(apijson.FromSweep(&p.SweepStatus), t)
 	}
 	v.learn(p)
 	return v.progress(p, time.Second)
@@ -301,7 +303,7 @@ func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
 		return v.err
 	}
 	v.printed = at
-	e := results.Event{Event: "progress", Sweep: results.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots}
+	e := apijson.Event{Event: "progress", Sweep: apijson.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots}
 	if v.best.Trial != nil && len(v.best.row.Breaks) == 0 {
 		e.Best = &v.best.row
 	}
@@ -313,13 +315,13 @@ func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
 }
 
 // ended prints the end of a trial, once per attempt.
-func (v *jsonView) ended(sweep results.Sweep, t *sweeps.Trial) {
+func (v *jsonView) ended(sweep apijson.Sweep, t *sweeps.Trial) {
 	if last, told := v.told[t.Index]; told && last == t.Attempt {
 		return
 	}
 	v.told[t.Index] = t.Attempt
-	row := results.FromTrial(t, results.AimsOf(v.f.Spec), console.Now())
-	v.emit(results.Event{Event: "trial", Sweep: sweep, Trial: &row, Class: row.Class, Error: row.Error})
+	row := results.FromTrial(t, results.ObjectivesOf(v.f.Spec), console.Now())
+	v.emit(apijson.Event{Event: "trial", Sweep: sweep, Trial: &row, Class: row.Class, Error: row.Error})
 }
 
 // catchUp prints the trials that ended since the command began, and before the sweep was watched: at first, and while the
@@ -331,7 +333,7 @@ func (v *jsonView) catchUp(ctx context.Context, cl *home.Client, id sweeps.Sweep
 	}
 	return cl.Trials(ctx, string(id), func(t *sweeps.Trial) bool {
 		if t.State.Terminal() && t.Ended.After(v.since) {
-			v.ended(results.FromSweep(st), t)
+			v.ended(apijson.FromSweep(st), t)
 		}
 		return v.err == nil
 	})
@@ -344,16 +346,16 @@ func (v *jsonView) waits(*sweeps.Progress, []string) {} // `swath explain` answe
 
 func (v *jsonView) close() {}
 
-func (v *jsonView) report(last *sweeps.Progress, d *results.Dataset, answer *results.Conclusion) error {
+func (v *jsonView) report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error {
 	rows, err := d.Rows()
 	if err != nil {
 		return err
 	}
-	digest := results.Summarise(rows, v.f.Spec.Objective)
-	sweep := results.FromSweep(&last.SweepStatus)
+	summary := results.Summarise(rows, v.f.Spec.Objective)
+	sweep := apijson.FromSweep(&last.SweepStatus)
 	if answer != nil {
 		sweep.Answer = answer.Listed()
 	}
-	v.emit(results.Event{Event: "end", Sweep: sweep, Best: digest.Best, Nearest: digest.Nearest})
+	v.emit(apijson.Event{Event: "end", Sweep: sweep, Best: summary.Best, Nearest: summary.Nearest})
 	return v.err
 }

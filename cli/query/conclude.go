@@ -5,6 +5,7 @@ import (
 
 	"swath/cli/home"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -14,7 +15,7 @@ const mostConcluded = 20_000
 
 // Conclude answers the sweep from its trials so far, or from those for which an expression is true. It is nil if they cannot be read, because
 // all who ask have more to say.
-func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *results.Conclusion {
+func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil || st.Dispatched > mostConcluded || len(st.MayBe) > 0 {
 		return nil // another version wrote it, it is large, or its objective is in doubt
@@ -26,7 +27,7 @@ func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		}
 		return found.Rows
 	}
-	answer := results.Conclude(file, ask(""))
+	answer := analysis.Conclude(file, ask(""))
 	if early := answer.Early(); early != "" {
 		rows, values := ask(early), map[int64]float64{}
 		for _, r := range rows {

@@ -157,7 +157,7 @@ func (s *SweepSet) HasAtMost(limit, most int) bool {
 // PrintRows prints the trials that a question finds.
 func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Question, w *RowWriter) error {
 	names, hints, err := cl.QueryColumns(ctx, w.Of.Question(q, w.show()), func(n sweeps.TrialNames, b *columns.Batch) error {
-		if err := w.begin(results.FieldsTold(n, results.AimsOf(w.Of.Files...))); err != nil {
+		if err := w.begin(results.FieldsTold(n, results.ObjectivesOf(w.Of.Files...))); err != nil {
 			return err
 		}
 		return w.batch(b, console.Now())
@@ -167,7 +167,7 @@ func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Quest
 		return a.PrintRows(ctx, cl, q, w)
 	}
 	if err == nil {
-		err = w.begin(results.FieldsTold(names, results.AimsOf(w.Of.Files...)))
+		err = w.begin(results.FieldsTold(names, results.ObjectivesOf(w.Of.Files...)))
 	}
 	if err != nil {
 		return err
@@ -192,7 +192,7 @@ func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q resul
 		return nil, nil, err
 	}
 	found := &results.Answer{Objective: file.Objective}
-	aims, at := results.AimsOf(file), console.Now()
+	aims, at := results.ObjectivesOf(file), console.Now()
 	show := x
 	if metric != "" {
 		show += "," + results.ViewName(metric)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"swath/results"
+	"swath/results/analysis"
 )
 
 // MaxSparks is how many trials have their curves drawn beside them in a terminal: each has to be read.
@@ -18,8 +19,8 @@ type RowWriter struct {
 	Out     io.Writer
 	Format  results.Format
 	Columns string
-	Answer  *results.Conclusion // which orders the columns; nil for none
-	Curve   string              // the metric whose curve is drawn beside its value; empty for none
+	Answer  *analysis.Conclusion // which orders the columns; nil for none
+	Curve   string               // the metric whose curve is drawn beside its value; empty for none
 	Of      *SweepSet
 	Layout  results.Layout
 	hints   []string
@@ -43,7 +44,7 @@ func (w *RowWriter) begin(fields results.Fields) (err error) {
 	for _, c := range w.Layout.Columns {
 		w.hints = append(w.hints, c.Hint())
 	}
-	w.batchWriter, err = newBatchWriter(w.Out, w.Format, w.Layout, results.AimsOf(w.Of.Files...))
+	w.batchWriter, err = newBatchWriter(w.Out, w.Format, w.Layout, results.ObjectivesOf(w.Of.Files...))
 	return err
 }
 

@@ -15,6 +15,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/query"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/columns"
 	"swath/sweeps/spec"
@@ -63,7 +64,7 @@ func (a *commands) compare(ctx context.Context, names []string, asJSON bool) err
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	empty := fmt.Sprintf("no difference: %d properties are the same", c.Same)
-	if err := results.WriteComparison(out, c, asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || asJSON {
+	if err := analysis.WriteComparison(out, c, asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || asJSON {
 		return err
 	}
 	if c.Pairs != nil {
@@ -79,7 +80,7 @@ func (a *commands) compare(ctx context.Context, names []string, asJSON bool) err
 	return nil
 }
 
-func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []string) (c results.Comparison, err error) {
+func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []string) (c analysis.Comparison, err error) {
 	trials, err := cl.FindTrials(ctx, names...)
 	if err != nil {
 		return c, err
@@ -104,10 +105,10 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 		}
 		told = append(told, fmt.Sprintf("%s/%d", of[t.Sweep].Name, t.Index))
 	}
-	return results.CompareTrials(told, trials, results.GoalsOf(files...)), nil
+	return analysis.CompareTrials(told, trials, results.GoalsOf(files...)), nil
 }
 
-func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []string) (c results.Comparison, err error) {
+func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []string) (c analysis.Comparison, err error) {
 	of, err := a.query.FindSweeps(ctx, cl, names)
 	if err != nil {
 		return c, err
@@ -162,7 +163,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 }
 
 // compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
-func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *query.SweepSet, shared []string, c *results.Comparison) error {
+func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *query.SweepSet, shared []string, c *analysis.Comparison) error {
 	goals := results.GoalsOf(of.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
@@ -174,7 +175,7 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 	}
 	a.query.PrintHints([]string{results.DifferentLimits(of.Files...)})
 	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
-	if len(results.AimsOf(of.Files...).Limits) > 0 { // only trials that keep them can be the best
+	if len(results.ObjectivesOf(of.Files...).Limits) > 0 { // only trials that keep them can be the best
 		q.Where = `breaks == ""`
 	}
 	groups, _, err := cl.QueryGroups(ctx, of.Question(q, ""))
@@ -203,7 +204,7 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 		return nil // too many groups to pair them
 	}
 	if err == nil {
-		c.Pairs = results.PairsOf(objective, c.Names, shared, groups)
+		c.Pairs = analysis.PairsOf(objective, c.Names, shared, groups)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/tabular"
 	"swath/sweeps/spec"
 )
@@ -64,23 +65,23 @@ func (a *commands) importance(ctx context.Context, sweep, where string, pairs bo
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
 	if pairs {
-		list := results.InteractionsOf(file, found.Rows)
+		list := analysis.InteractionsOf(file, found.Rows)
 		empty := fmt.Sprintf("the parameters explain nothing of %s, as far as %d %ss can tell", file.Objective.Name, list.Trials, list.Unit)
-		if list.Trials < results.FewestInteractions {
+		if list.Trials < analysis.FewestInteractions {
 			empty = tooFew(st.Name, file.Objective.Name, list.Trials, list.Unit)
 		}
-		if err := results.WriteImportances(out, format, results.Importances{Parameters: list.Parts}, results.Layout{MaxWidth: width, Empty: empty}); err != nil || len(list.Parts) == 0 {
+		if err := analysis.WriteImportances(out, format, analysis.Importances{Parameters: list.Parts}, results.Layout{MaxWidth: width, Empty: empty}); err != nil || len(list.Parts) == 0 {
 			return err
 		}
 		a.Note("share of the variance of %s over %d %[3]ss; %.0[4]f %% is not explained by the parameters, as far as so many %[3]ss can tell", file.Objective.Name, list.Trials, list.Unit, 100*(1-list.Explained))
 		return nil
 	}
-	list := results.ImportancesOf(file, found.Rows)
+	list := analysis.ImportancesOf(file, found.Rows)
 	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, list.Unit, st.Name, file.Objective.Name)
 	if list.Best == 0 {
 		empty = tooFew(st.Name, file.Objective.Name, list.Trials, list.Unit)
 	}
-	if err := results.WriteImportances(out, format, list, results.Layout{MaxWidth: width, Empty: empty}); err != nil {
+	if err := analysis.WriteImportances(out, format, list, results.Layout{MaxWidth: width, Empty: empty}); err != nil {
 		return err
 	}
 	if len(list.Parameters) > 0 {

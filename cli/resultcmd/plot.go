@@ -14,6 +14,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/figures"
 	"swath/results/plot"
 	"swath/results/tabular"
@@ -155,7 +156,7 @@ func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, 
 	if err != nil {
 		return st, d, err
 	}
-	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(fl.metric, results.Metric(found.Objective, found.Rows)), results.Conclude(d.File, found.Rows)
+	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(fl.metric, results.Metric(found.Objective, found.Rows)), analysis.Conclude(d.File, found.Rows)
 	return st, d.Cached(), nil
 }
 

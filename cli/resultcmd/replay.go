@@ -16,6 +16,7 @@ import (
 	"swath/cli/sweepfile"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -74,7 +75,7 @@ func (a *commands) replay(ctx context.Context, sweep, text string, asJSON bool) 
 	if err != nil {
 		return err
 	}
-	r := results.ReplayStops(rule, file.Objective, file.Limits, trials)
+	r := analysis.ReplayStops(rule, file.Objective, file.Limits, trials)
 	if asJSON {
 		return json.NewEncoder(a.Stdout).Encode(r)
 	}
@@ -96,11 +97,11 @@ func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, e
 }
 
 // reported returns the trials that ran in a sweep, with their points of a metric.
-func reported(ctx context.Context, cl *home.Client, sweep, metric string) (list []results.Reported, err error) {
+func reported(ctx context.Context, cl *home.Client, sweep, metric string) (list []analysis.Reported, err error) {
 	at := map[int64]int{}
 	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 		if !t.Reused() {
-			at[t.Index], list = len(list), append(list, results.Reported{Trial: t})
+			at[t.Index], list = len(list), append(list, analysis.Reported{Trial: t})
 		}
 		return true
 	})
@@ -113,17 +114,17 @@ func reported(ctx context.Context, cl *home.Client, sweep, metric string) (list 
 		}
 		return true
 	})
-	return slices.DeleteFunc(list, func(r results.Reported) bool { return len(r.Points) == 0 }), err
+	return slices.DeleteFunc(list, func(r analysis.Reported) bool { return len(r.Points) == 0 }), err
 }
 
-func (a *commands) printReplay(sweep string, o sweeps.Objective, r results.Replay) error {
+func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Replay) error {
 	if r.Trials == 0 {
 		fmt.Fprintf(a.Stdout, "no trial of %s has reported %s\n", sweep, o.Name)
 		return nil
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	if len(r.Stopped) > 0 {
-		if err := results.WriteReplay(out, o.Name, r, results.Layout{MaxWidth: width}); err != nil {
+		if err := analysis.WriteReplay(out, o.Name, r, results.Layout{MaxWidth: width}); err != nil {
 			return err
 		}
 		fmt.Fprintln(a.Stdout)

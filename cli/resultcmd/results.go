@@ -14,6 +14,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/query"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/tabular"
 )
 
@@ -133,7 +134,7 @@ func (a *commands) results(ctx context.Context, names []string, fl resultsFlags)
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	if st := of.Sweeps[0]; len(of.Sweeps) == 1 && len(st.MayBe) > 0 {
-		a.Note("%s", results.InDoubt(st.Name, of.Objective(), st.MayBe))
+		a.Note("%s", analysis.InDoubt(st.Name, of.Objective(), st.MayBe))
 	}
 	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s was started yet", of)}
 	if len(of.Files) == 1 {

@@ -11,7 +11,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -54,7 +54,7 @@ func (a *commands) log(ctx context.Context, sweep string, most int, asJSON bool)
 		return err
 	}
 	if asJSON {
-		return app.PrintJSONLines(a.App, acts, results.FromAuditEntry)
+		return app.PrintJSONLines(a.App, acts, apijson.FromAuditEntry)
 	}
 	if len(acts) == 0 {
 		a.Note("no acts are recorded")

@@ -16,6 +16,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/progress"
 	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -76,7 +77,7 @@ func (a *commands) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
 	all := len(list)
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !of.selects(st) })
 	if asJSON {
-		return app.PrintJSONLines(a.App, list, results.FromSweep)
+		return app.PrintJSONLines(a.App, list, apijson.FromSweep)
 	}
 	if all > 0 && len(list) == 0 {
 		a.Note("none of the %d sweeps is like that", all)

@@ -17,7 +17,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/query"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/worker"
 )
@@ -87,7 +87,7 @@ func (a *commands) remove(ctx context.Context, names []string, asJSON bool) erro
 			a.Note("copies of the artifacts of %s remain on the machines that ran it, in the folder artifacts of the workers' homes", st.Name)
 		}
 		if asJSON {
-			if err := enc.Encode(results.FromSweep(st)); err != nil {
+			if err := enc.Encode(apijson.FromSweep(st)); err != nil {
 				return err
 			}
 			continue

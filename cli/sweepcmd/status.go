@@ -20,6 +20,8 @@ import (
 	"swath/cli/sweepfile"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/analysis"
+	"swath/results/apijson"
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/columns"
@@ -51,7 +53,7 @@ func (a *commands) status(ctx context.Context, sweep string, asJSON bool) error 
 	}
 	answer := a.query.Conclude(ctx, cl, st, "")
 	if asJSON {
-		told := results.FromSweep(st)
+		told := apijson.FromSweep(st)
 		told.Interrupted = cl.Offline && !st.State.Terminal()
 		if file, err := spec.Parse(st.Source, st.File); err == nil {
 			told.Objective = file.Objective.Name
@@ -115,7 +117,7 @@ func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fi
 
 // printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer what the trials say, and over how many
 // of them break a limit on results. act is the latest act of a person. why explains what the next trial waits for, if no trial runs.
-func (a *commands) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *results.Conclusion, over, act string, why []string) {
+func (a *commands) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string, why []string) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	row := func(key, format string, args ...any) {
 		fmt.Fprintf(w, "%s\t%s\n", key, tabular.Clean(fmt.Sprintf(format, args...)))

@@ -12,6 +12,7 @@ import (
 
 	"swath/coordinator"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -157,7 +158,7 @@ func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *leader) {
 		best.trial = now.Index
 		n.notify(file.Notify, Message{
 			Event: "better", Sweep: sw.Name, State: string(sw.State), By: sw.By,
-			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, data.Brief(rows)),
+			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.Brief(data, rows)),
 		})
 	}
 }
@@ -197,7 +198,7 @@ func (n *Notifier) endMessage(sw *sweeps.Sweep, file *spec.Spec) string {
 	if err != nil {
 		return text + fmt.Sprintf("\nits results cannot be read: %v", err)
 	}
-	return text + "\n" + data.Brief(rows)
+	return text + "\n" + analysis.Brief(data, rows)
 }
 
 // Announce sends a message about the coordinator itself to all channels.

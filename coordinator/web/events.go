@@ -260,7 +260,7 @@ func (s *Server) follow(ctx context.Context, c *coordinator.Coordinator, sw *swe
 	var aims results.Objectives
 	objective := ""
 	if file, err := spec.Parse(sw.Source, sw.File); err == nil {
-		aims, objective = results.AimsOf(file), file.Objective.Name
+		aims, objective = results.ObjectivesOf(file), file.Objective.Name
 	}
 	missed := false // trials may have ended that no message contained
 	for {

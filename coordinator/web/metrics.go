@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"swath/coordinator"
-	"swath/results"
+	"swath/results/apijson"
 )
 
 // metrics answers Prometheus, in its text format.
@@ -35,7 +35,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request, c *coordinator.
 		}
 	}
 	e.family("swath_workers", "Workers by state.")
-	count(h.Workers, func(w results.Worker) string { return w.State }, func(state string, n int) { e.value("swath_workers", float64(n), "state", state) })
+	count(h.Workers, func(w apijson.Worker) string { return w.State }, func(state string, n int) { e.value("swath_workers", float64(n), "state", state) })
 	slots, busy, gpus := 0, 0, 0
 	for _, w := range h.Workers {
 		if w.State != "away" {

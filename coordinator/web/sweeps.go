@@ -6,6 +6,7 @@ import (
 
 	"swath/coordinator"
 	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -17,12 +18,12 @@ type home struct {
 	WorkDir string           `json:"work_dir"`
 	Running bool             `json:"running"` // whether a coordinator runs: without one, the records are read-only
 	Sweeps  []summary        `json:"sweeps"`
-	Workers []results.Worker `json:"workers"`
+	Workers []apijson.Worker `json:"workers"`
 }
 
 // summary is a sweep in a list.
 type summary struct {
-	results.Sweep
+	apijson.Sweep
 	Waiting int64  `json:"waiting"`       // trials that wait for another attempt
 	Why     string `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
 	Metric  string `json:"metric,omitempty"`
@@ -48,7 +49,7 @@ func labelsOf(file *spec.Spec) labels {
 }
 
 func summaryOf(st *sweeps.SweepStatus) summary {
-	s := summary{Sweep: results.FromSweep(st), Waiting: st.Counts.Pending()}
+	s := summary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending()}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric, s.Goal, s.Labels = file.Objective.Name, string(file.Objective.Goal), labelsOf(file)
 	}
@@ -74,11 +75,11 @@ func (s *Server) homeOf(ctx context.Context, c *coordinator.Coordinator) (*home,
 	return h, err
 }
 
-func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]results.Worker, error) {
+func workersOf(ctx context.Context, c *coordinator.Coordinator) ([]apijson.Worker, error) {
 	workers, err := c.Workers(ctx)
-	out := make([]results.Worker, 0, len(workers))
+	out := make([]apijson.Worker, 0, len(workers))
 	for _, w := range workers {
-		out = append(out, results.FromWorker(w))
+		out = append(out, apijson.FromWorker(w))
 	}
 	return out, err
 }

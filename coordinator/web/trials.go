@@ -10,6 +10,7 @@ import (
 
 	"swath/coordinator"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
@@ -140,11 +141,11 @@ type groups struct {
 }
 
 type group struct {
-	Values sweeps.Params     `json:"values"`
-	Trials int               `json:"trials"`
-	Mean   results.NullFloat `json:"mean"` // of the best values of the objective
-	CI     results.NullFloat `json:"ci"`   // half the width of the 95 % confidence interval of the mean
-	Over   int               `json:"over"` // trials that break a limit on results
+	Values sweeps.Params      `json:"values"`
+	Trials int                `json:"trials"`
+	Mean   analysis.NullFloat `json:"mean"` // of the best values of the objective
+	CI     analysis.NullFloat `json:"ci"`   // half the width of the 95 % confidence interval of the mean
+	Over   int                `json:"over"` // trials that break a limit on results
 }
 
 // groups answers as `swath results --group-by` does with all parameters that vary but the seed.
@@ -154,7 +155,7 @@ func (s *Server) groups(w http.ResponseWriter, r *http.Request, c *coordinator.C
 		return err
 	}
 	out := groups{Groups: []group{}}
-	if !slices.ContainsFunc(found.Settings, func(s *results.Setting) bool { return s.Count > 1 }) {
+	if !slices.ContainsFunc(found.Settings, func(s *analysis.Setting) bool { return s.Count > 1 }) {
 		return answer(w, out)
 	}
 	for _, s := range found.Settings[:min(len(found.Settings), maxGroups)] {
@@ -168,14 +169,14 @@ func (s *Server) groups(w http.ResponseWriter, r *http.Request, c *coordinator.C
 }
 
 // conclude answers the sweep of a request from the trials that it selects.
-func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*results.Conclusion, error) {
+func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysis.Conclusion, error) {
 	d, err := s.data.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return nil, err
 	}
 	where, labelled := r.FormValue("where"), r.FormValue("labelled") == "true"
-	return memoize(d, fmt.Sprint("answer ", labelled, where), func() (*results.Conclusion, error) {
-		found, err := d.Conclude(where)
+	return memoize(d, fmt.Sprint("answer ", labelled, where), func() (*analysis.Conclusion, error) {
+		found, err := analysis.ConcludeDataset(d.Dataset, where)
 		if err != nil {
 			return nil, err
 		}
@@ -222,7 +223,7 @@ func (s *Server) importance(w http.ResponseWriter, r *http.Request, c *coordinat
 	}
 	where := r.FormValue("where")
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
-		found, of, err := d.Importances(d.file, where, maxCompared)
+		found, of, err := analysis.SampledImportances(d.Dataset, d.file, where, maxCompared)
 		out := importances{Trials: found.Trials, Unit: found.Unit, Of: of, Best: found.Best, Parameters: []importance{}}
 		for _, p := range found.Parameters {
 			out.Parameters = append(out.Parameters, importance{p.Parameter, p.Share})
@@ -296,7 +297,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	if err != nil {
 		return err
 	}
-	row := results.FromTrial(t, results.AimsOf(d.file), time.Now())
+	row := results.FromTrial(t, results.ObjectivesOf(d.file), time.Now())
 	row.Tags, row.Note = d.annotations[t.Index].Tags, d.annotations[t.Index].Note
 	out.Trial, out.Class, out.Error, out.Labels = &row, row.Class, row.Error, labelsOf(d.file)
 	if out.Command, err = c.Command(t); err != nil {

@@ -34,7 +34,7 @@ func judged(t *testing.T, file string, measure func(sweeps.Params) map[string]fl
 		for name, v := range measure(at.Params) {
 			trial.Metrics[name] = sweeps.Summary{}.Add(sweeps.Point{Step: 1, Value: v})
 		}
-		rows = append(rows, results.FromTrial(trial, results.AimsOf(s), time.Time{}))
+		rows = append(rows, results.FromTrial(trial, results.ObjectivesOf(s), time.Time{}))
 	}
 	return claims.Judge(s, s.Claims, rows)
 }
@@ -297,7 +297,7 @@ func TestValuesThatAlwaysFailAreNamed(t *testing.T) {
 		if i == 1 {
 			trial.State, trial.Metrics = sweeps.TrialFailed, nil
 		}
-		rows = append(rows, results.FromTrial(trial, results.AimsOf(s), time.Time{}))
+		rows = append(rows, results.FromTrial(trial, results.ObjectivesOf(s), time.Time{}))
 	}
 	if said := strings.Join(claims.Judge(s, s.Claims, rows)[0].Measured, " "); !strings.Contains(said, "No trial with heads 5 finished.") {
 		t.Errorf("%q does not name the value whose trial failed", said)

@@ -27,7 +27,7 @@ type Source struct {
 // rows visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.
 func (s *Source) rows(fn func(t *sweeps.Trial, at results.Cursor) error) error {
 	return s.Trials.Batches(func(b *columns.Batch, records []*sweeps.Trial) (err error) {
-		readErr := results.EachRowOf(&results.Source{Name: s.Name, Marks: s.Marks}, results.AimsOf(s.Spec), b, s.Now, func(at results.Cursor) bool {
+		readErr := results.EachRowOf(&results.Source{Name: s.Name, Marks: s.Marks}, results.ObjectivesOf(s.Spec), b, s.Now, func(at results.Cursor) bool {
 			err = fn(records[0], at)
 			records = records[1:]
 			return err == nil
@@ -47,7 +47,7 @@ func (s *Source) fields() (results.Fields, error) {
 		fields.AddMarks()
 	}
 	return fields, s.Trials.Batches(func(b *columns.Batch, _ []*sweeps.Trial) error {
-		fields.Observe(b, results.AimsOf(s.Spec))
+		fields.Observe(b, results.ObjectivesOf(s.Spec))
 		return nil
 	})
 }

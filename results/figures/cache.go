@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
@@ -11,7 +12,7 @@ import (
 type cache struct {
 	rows        []results.Row // from which the results were computed
 	goals       map[string]sweeps.Goal
-	importances map[string]results.Importances
+	importances map[string]analysis.Importances
 	distinct    map[string][]any
 	settings    map[string][]setting
 	bestFirst   map[string][]setting
@@ -21,7 +22,7 @@ type cache struct {
 // and the content of Rows must not change afterwards. It is not safe for concurrent use.
 func (d Data) Cached() Data {
 	d.cache = &cache{
-		rows: d.Rows, goals: results.GoalsOf(d.File), importances: map[string]results.Importances{}, distinct: map[string][]any{},
+		rows: d.Rows, goals: results.GoalsOf(d.File), importances: map[string]analysis.Importances{}, distinct: map[string][]any{},
 		settings: map[string][]setting{}, bestFirst: map[string][]setting{},
 	}
 	return d
@@ -56,6 +57,6 @@ func (d Data) goal() sweeps.Goal {
 }
 
 // Importances returns the importance of each parameter for the objective.
-func (d Data) Importances() results.Importances {
-	return remember(d.cached().importances, nil, func() results.Importances { return results.ImportancesOf(d.File, d.Rows) })
+func (d Data) Importances() analysis.Importances {
+	return remember(d.cached().importances, nil, func() analysis.Importances { return analysis.ImportancesOf(d.File, d.Rows) })
 }

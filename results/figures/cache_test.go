@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/figures"
 	"swath/results/plot"
 	"swath/sweeps"
@@ -35,7 +36,7 @@ func TestFiguresAreIndependent(t *testing.T) {
 			}
 			return loss
 		})
-		d.Answer = results.Conclude(d.File, d.Rows)
+		d.Answer = analysis.Conclude(d.File, d.Rows)
 		return d
 	}
 	curves := func(d figures.Data) figures.Figure {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/plot"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -20,10 +21,10 @@ type Data struct {
 	File   *spec.Spec
 	Rows   []results.Row
 	Metric string
-	Spread Spread              // how the variation between seeds is shown
-	Page   plot.Page           // the page for the figures; by default a column of a paper
-	Parts  int                 // of how many parts the figure will be one; then it has fewer curves
-	Answer *results.Conclusion // of all rows; computed where it is needed if it is nil
+	Spread Spread               // how the variation between seeds is shown
+	Page   plot.Page            // the page for the figures; by default a column of a paper
+	Parts  int                  // of how many parts the figure will be one; then it has fewer curves
+	Answer *analysis.Conclusion // of all rows; computed where it is needed if it is nil
 	// MostPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
 	MostPerCurve int
 
@@ -95,7 +96,7 @@ func (s Spread) around(numbers []float64) (mean, low, high float64, ok bool) {
 }
 
 // of returns the mean of a group of settings, and the span around it; ok is false if it has only one value.
-func (s Spread) of(group *results.Setting) (mean, low, high float64, ok bool) {
+func (s Spread) of(group *analysis.Setting) (mean, low, high float64, ok bool) {
 	if half := float64(group.CI); s == Confidence && half > 0 {
 		return float64(group.Mean), float64(group.Mean) - half, float64(group.Mean) + half, true
 	}
@@ -171,18 +172,18 @@ func (d Data) Apart() []string {
 }
 
 // answer is what the sweep says about its objective.
-func (d Data) answer() *results.Conclusion {
+func (d Data) answer() *analysis.Conclusion {
 	if d.Answer != nil {
 		return d.Answer
 	}
-	return results.Conclude(d.File, d.Rows)
+	return analysis.Conclude(d.File, d.Rows)
 }
 
 // means returns the groups of settings that share the values of parameters, with their means of the metric.
-func (d Data) means(by ...string) []*results.Setting {
+func (d Data) means(by ...string) []*analysis.Setting {
 	answer := d.answer()
 	if d.Metric != answer.Metric {
-		answer = results.ConcludeFor(d.Metric, d.File, d.Rows)
+		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
 	}
 	if answer = answer.By(by); answer == nil { // no trial has the parameter
 		return nil

@@ -36,7 +36,7 @@ func data(t *testing.T, file string, of func(p sweeps.Params) float64) figures.D
 		trial := &sweeps.Trial{ID: planned.ID, Params: planned.Params, State: sweeps.TrialFinished, Attempt: 1}
 		trial.Index = i
 		trial.Metrics = map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Value: of(planned.Params)})}
-		d.Rows = append(d.Rows, results.FromTrial(trial, results.AimsOf(s), time.Time{}))
+		d.Rows = append(d.Rows, results.FromTrial(trial, results.ObjectivesOf(s), time.Time{}))
 	}
 	return d
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/plot"
 )
 
@@ -24,7 +25,7 @@ func (d Data) Scatter(x, by string) Figure {
 	}
 	discrete := len(axis.Names) > 0 || len(axis.Marks) > 0
 	repeated := false
-	var joined []*results.Setting // whose means a line joins
+	var joined []*analysis.Setting // whose means a line joins
 	if discrete {
 		joined = d.means(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
 	}

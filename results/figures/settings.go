@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/plot"
 	"swath/sweeps"
 )
@@ -19,7 +20,7 @@ func (d Data) Settings(by []string) Figure {
 	if len(by) == 0 {
 		by = d.Varying()
 	}
-	list := slices.DeleteFunc(d.means(by...), func(s *results.Setting) bool { return s.Count == 0 })
+	list := slices.DeleteFunc(d.means(by...), func(s *analysis.Setting) bool { return s.Count == 0 })
 	all := len(list)
 	list = list[:min(all, mostCompared)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
@@ -72,7 +73,7 @@ func (d Data) Front() (Figure, error) {
 	}
 	y, x := answer.Goals[0], answer.Goals[1]
 	f := plot.Figure{X: plot.Axis{Label: x.Name}, Y: plot.Axis{Label: y.Name}}
-	point := func(s *results.Setting) plot.Point {
+	point := func(s *analysis.Setting) plot.Point {
 		return plot.Point{X: float64(s.Goals[x.Name]), Y: float64(s.Goals[y.Name])}
 	}
 	dots, front, steps := plot.Series{Label: "other settings", Hue: 2, Style: 1}, plot.Series{Hue: 1}, plot.Series{Label: "best trade-offs", Hue: 1, Line: true}

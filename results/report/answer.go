@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
@@ -49,7 +50,7 @@ func (s *Sweep) best() string {
 
 // conclude finds the answer, and reads the curves that decide it.
 func (s *Sweep) conclude() error {
-	s.found = results.Conclude(s.File, s.Rows)
+	s.found = analysis.Conclude(s.File, s.Rows)
 	deciding := map[int64]bool{}
 	for _, setting := range s.found.Deciding() {
 		for _, index := range setting.Trials {

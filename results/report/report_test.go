@@ -50,7 +50,7 @@ func sweep(t *testing.T, file string, trials int64, end func(*sweeps.Trial)) rep
 		end(trial)
 		records[i] = trial
 		st.Counts.Add(trial.State, 1, 1)
-		r.Rows = append(r.Rows, results.FromTrial(trial, results.AimsOf(s), begun))
+		r.Rows = append(r.Rows, results.FromTrial(trial, results.ObjectivesOf(s), begun))
 	}
 	if st.Counts.Ended() == st.Total {
 		st.State = sweeps.SweepFinished

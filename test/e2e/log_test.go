@@ -9,7 +9,7 @@ import (
 
 	"swath/cli/home"
 	"swath/internal/testutil"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/test/harness"
 )
 
@@ -42,7 +42,7 @@ func TestLog(t *testing.T) {
 		t.Helper()
 		var list []string
 		for line := range strings.Lines(harness.Swath(t, append([]string{"log", "--json", "--home", dir}, args...)...).Want(t, 0).Out) {
-			var a results.AuditEntry
+			var a apijson.AuditEntry
 			if err := json.Unmarshal([]byte(line), &a); err != nil {
 				t.Fatal(err)
 			}

@@ -11,7 +11,7 @@ import (
 
 	"swath/cli/home"
 	"swath/internal/testutil"
-	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/test/harness"
 )
@@ -36,7 +36,7 @@ func TestUsageAndLimits(t *testing.T) {
 	const limit = "anna has 1 slots, a trial of the sweep needs 1, and the limit is 1"
 	testutil.Until(t, "the limit in status", func() bool { return strings.Contains(do("status", "a").Out, limit) })
 	do("explain", "a/2").Want(t, 0).Says(t, limit)
-	usage := func(args ...string) (u results.Person) {
+	usage := func(args ...string) (u apijson.Person) {
 		t.Helper()
 		if err := json.Unmarshal([]byte(harness.Swath(t, append([]string{"usage", "--json"}, args...)...).Want(t, 0).Out), &u); err != nil {
 			t.Fatal(err)

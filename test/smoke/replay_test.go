@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"swath/results"
+	"swath/results/analysis"
 	"swath/test/harness"
 )
 
@@ -16,7 +16,7 @@ func TestReplay(t *testing.T) {
 	replay := func(args ...string) harness.Outcome {
 		return harness.Swath(t, append([]string{"replay", "curves", "--home", home}, args...)...)
 	}
-	var r results.Replay
+	var r analysis.Replay
 	o := replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}", "--json").Want(t, 0)
 	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stopped) < 4 || r.Best == nil || r.Stopped[0].Values != 4 {
 		t.Errorf("%v, %s", err, o.Out)

@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"maps"
@@ -6,12 +6,13 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
 // surface is n trials at random points, whose loss f computes.
-func surface(t *testing.T, n int, f func(p sweeps.Params) float64) (*spec.Spec, []Row) {
+func surface(t *testing.T, n int, f func(p sweeps.Params) float64) (*spec.Spec, []results.Row) {
 	t.Helper()
 	file, err := spec.Parse([]byte(`
 method: random
@@ -24,11 +25,11 @@ parameters: {x: {min: 0.0, max: 1.0}, y: {min: 0.0, max: 1.0}, five: {values: [0
 		t.Fatal(err)
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	rows := make([]Row, n)
+	rows := make([]results.Row, n)
 	for i := range rows {
 		x := random.Float64()
 		p := sweeps.Params{"x": x, "y": random.Float64(), "five": int64(i % 5), "two": []string{"a", "b"}[i/5%2], "twice": 2 * x}
-		rows[i] = Row{Index: int64(i), State: sweeps.TrialFinished, Params: p, Best: map[string]float64{"loss": f(p)}}
+		rows[i] = results.Row{Index: int64(i), State: sweeps.TrialFinished, Params: p, Best: map[string]float64{"loss": f(p)}}
 	}
 	return file, rows
 }
@@ -157,7 +158,7 @@ func TestSeedsAreNoWitnesses(t *testing.T) {
 			} else {
 				rows[i].Params = maps.Clone(rows[i-1].Params)
 			}
-			rows[i].Params[SeedParam] = int64(i % 5)
+			rows[i].Params[results.SeedParam] = int64(i % 5)
 			rows[i].Best = map[string]float64{"loss": rows[i].Params["x"].(float64) + 0.1*random.Float64()}
 		}
 		list := ImportancesOf(file, rows)

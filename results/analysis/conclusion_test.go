@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"fmt"
@@ -9,13 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
 // tried returns a finished trial. params are names and values.
-func tried(acc float64, params ...any) Row {
-	r := Row{State: sweeps.TrialFinished, Class: sweeps.ClassOK, Params: sweeps.Params{}, Metrics: map[string]float64{"acc": acc}, Best: map[string]float64{"acc": acc}}
+func tried(acc float64, params ...any) results.Row {
+	r := results.Row{State: sweeps.TrialFinished, Class: sweeps.ClassOK, Params: sweeps.Params{}, Metrics: map[string]float64{"acc": acc}, Best: map[string]float64{"acc": acc}}
 	for i := 0; i < len(params); i += 2 {
 		r.Params[params[i].(string)] = params[i+1]
 	}
@@ -23,7 +24,7 @@ func tried(acc float64, params ...any) Row {
 }
 
 // concluded answers a sweep for the accuracy. more are lines of its file.
-func concluded(t *testing.T, more string, rows []Row) *Conclusion {
+func concluded(t *testing.T, more string, rows []results.Row) *Conclusion {
 	t.Helper()
 	file, err := spec.Parse([]byte("program: x\nmetric: {name: acc, goal: maximize}\nparameters: {x: {values: [1, 2]}}\n"+more), "s.yaml")
 	if err != nil {
@@ -43,7 +44,7 @@ func expect(t *testing.T, what string, got NullFloat, want float64) {
 }
 
 // gridRows are 4 learning rates, 4 augmentations and 3 seeds. SciPy computed what the tests expect of them.
-func gridRows() (rows []Row) {
+func gridRows() (rows []results.Row) {
 	for i, acc := range []float64{
 		0.81935, 0.80735, 0.81158, 0.83059, 0.83334, 0.82439, 0.83034, 0.82899, 0.8277, 0.83262, 0.83395, 0.83485,
 		0.84637, 0.85169, 0.84781, 0.85721, 0.87476, 0.86843, 0.86903, 0.87307, 0.87292, 0.87621, 0.87258, 0.87677,
@@ -79,7 +80,7 @@ func TestConclusionOfAGrid(t *testing.T) {
 
 // Where settings clearly differ in their deviation, each has its own. The numbers are SciPy's.
 func TestSettingsWithTheirOwnDeviation(t *testing.T) {
-	var rows []Row
+	var rows []results.Row
 	for i, list := range [][]float64{{3.0, 3.002, 2.999, 3.001, 2.997}, {2.0, 2.5, 1.4, 2.9, 1.1}, {1.00, 1.001, 0.999, 1.002, 0.998}} {
 		for seed, acc := range list {
 			rows = append(rows, tried(acc, "x", int64(i), "seed", int64(seed)))
@@ -95,7 +96,7 @@ func TestSettingsWithTheirOwnDeviation(t *testing.T) {
 
 // More seeds for the best setting move no mean of a parameter.
 func TestExtraSeedsMoveNoMean(t *testing.T) {
-	rows := []Row{tried(40, "lr", 0.1, "width", int64(8)), tried(80, "lr", 0.1, "width", int64(64)), tried(40, "lr", 0.2, "width", int64(8))}
+	rows := []results.Row{tried(40, "lr", 0.1, "width", int64(8)), tried(80, "lr", 0.1, "width", int64(64)), tried(40, "lr", 0.2, "width", int64(8))}
 	for seed := range int64(5) {
 		rows = append(rows, tried(80, "lr", 0.2, "width", int64(64), "seed", seed))
 	}
@@ -111,13 +112,13 @@ func TestExtraSeedsMoveNoMean(t *testing.T) {
 
 // Numbers with one decimal are often equal by chance. That two pairs have the same difference does not make it certain.
 func TestRoundedNumbersAreNotCertain(t *testing.T) {
-	c := concluded(t, "method: grid\n", []Row{
+	c := concluded(t, "method: grid\n", []results.Row{
 		tried(0.7, "a", int64(1), "b", int64(1)), tried(0.8, "a", int64(2), "b", int64(1)), tried(0.7, "a", int64(1), "b", int64(2)), tried(0.8, "a", int64(2), "b", int64(2)),
 	})
 	if got := c.Told(); !slices.Equal(got, []string{"b: all values gave the same acc", "too few trials to tell: a"}) {
 		t.Errorf("the effects are %q", got)
 	}
-	c = concluded(t, "method: grid\n", []Row{tried(0.8, "a", int64(1), "seed", int64(1)), tried(0.8, "a", int64(1), "seed", int64(2)), tried(0.7, "a", int64(2))})
+	c = concluded(t, "method: grid\n", []results.Row{tried(0.8, "a", int64(1), "seed", int64(1)), tried(0.8, "a", int64(1), "seed", int64(2)), tried(0.7, "a", int64(2))})
 	if !c.Settings[1].Rival {
 		t.Errorf("two equal seeds decide: %s", c.Answer)
 	}
@@ -126,7 +127,7 @@ func TestRoundedNumbersAreNotCertain(t *testing.T) {
 // A search may leave a parameter out, and imported runs have names of their own.
 func TestEffectsOfMixedValues(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
-	var rows []Row
+	var rows []results.Row
 	for i := range 60 {
 		r := tried(0.8+0.01*random.NormFloat64(), "name", fmt.Sprint("run ", i), "momentum", random.Float64())
 		if i%3 == 0 {
@@ -142,7 +143,7 @@ func TestEffectsOfMixedValues(t *testing.T) {
 
 // One more seed for the best setting takes nothing from what the pairs of settings show.
 func TestOneMoreSeedKeepsTheEffects(t *testing.T) {
-	var rows []Row
+	var rows []results.Row
 	for i, r := range gridRows() {
 		if i%3 == 0 {
 			rows = append(rows, r)
@@ -160,19 +161,19 @@ func TestAnswers(t *testing.T) {
 	stopped, diverged, other := tried(0.95, "x", int64(3)), tried(0.9, "x", int64(1), "seed", int64(2)), tried(0.4, "x", int64(2), "seed", int64(2))
 	stopped.Class = sweeps.ClassStopped
 	diverged.Metrics = map[string]float64{"acc": math.NaN()}
-	seeds := []Row{tried(0.8, "x", int64(1), "seed", int64(0)), tried(0.82, "x", int64(1), "seed", int64(1)), tried(0.5, "x", int64(2), "seed", int64(0)), tried(0.52, "x", int64(2), "seed", int64(1))}
+	seeds := []results.Row{tried(0.8, "x", int64(1), "seed", int64(0)), tried(0.82, "x", int64(1), "seed", int64(1)), tried(0.5, "x", int64(2), "seed", int64(0)), tried(0.52, "x", int64(2), "seed", int64(1))}
 	for name, c := range map[string]struct {
-		rows []Row
+		rows []results.Row
 		says string
 	}{
 		"nothing yet":            {nil, ""},
-		"one trial each":         {[]Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "Best is x 1, with the highest acc 0.5 (one trial). One trial of each setting cannot show whether the differences are chance."},
+		"one trial each":         {[]results.Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "Best is x 1, with the highest acc 0.5 (one trial). One trial of each setting cannot show whether the differences are chance."},
 		"clearly worse":          {seeds, "Best is x 1, with the highest acc 0.810 ± 0.043 (mean of 2 trials and its 95 % confidence interval). All other settings are worse by more than chance explains."},
 		"one more, tried once":   {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "Best is x 1, with the highest acc 0.810 ± 0.043 (mean of 2 trials and its 95 % confidence interval). The difference from x 3 may be chance."},
 		"a seed of it diverged":  {append(slices.Clone(seeds), diverged, other), "(mean of 2 of 3 trials and its 95 % confidence interval; 1 diverged). The best setting of which no trial diverged or failed is x 2. All other settings are worse by more than chance explains."},
 		"stopped while it led":   {append(slices.Clone(seeds), stopped), "All other settings with a result are worse by more than chance explains. 1 of 5 trials was stopped early, and does not count."},
-		"all were stopped early": {[]Row{stopped}, "The trials reach acc 0.95 (one trial; 1 stopped early). All trials were stopped early: their values are from shorter trainings."},
-		"all alike":              {[]Row{tried(0.5, "x", int64(1)), tried(0.5, "x", int64(2))}, "No setting is the best: all 2 have the same acc, 0.5."},
+		"all were stopped early": {[]results.Row{stopped}, "The trials reach acc 0.95 (one trial; 1 stopped early). All trials were stopped early: their values are from shorter trainings."},
+		"all alike":              {[]results.Row{tried(0.5, "x", int64(1)), tried(0.5, "x", int64(2))}, "No setting is the best: all 2 have the same acc, 0.5."},
 	} {
 		if got := concluded(t, "method: grid\n", c.rows).Answer; !strings.HasSuffix(got, c.says) || c.says == "" && got != "" {
 			t.Errorf("%s: the answer is %q", name, got)
@@ -195,7 +196,7 @@ func TestStanding(t *testing.T) {
 }
 
 func TestTradeoffs(t *testing.T) {
-	var rows []Row
+	var rows []results.Row
 	for i, values := range [][2]float64{{0.5, 4}, {0.6, 9}, {0.55, 10}, {0.7, 20}} {
 		r := tried(values[0], "x", int64(i))
 		r.Best["latency"], r.Metrics["latency"] = values[1], values[1]
@@ -212,7 +213,7 @@ func TestEqualSettingsAreSeldomCalledWorse(t *testing.T) {
 	random, wrong := rand.New(rand.NewPCG(1, 2)), 0
 	const sweepsTried = 200
 	for range sweepsTried {
-		var rows []Row
+		var rows []results.Row
 		for x := range int64(8) {
 			for seed := range int64(5) {
 				rows = append(rows, tried(random.NormFloat64(), "x", x, "seed", seed))
@@ -230,7 +231,7 @@ func TestEqualSettingsAreSeldomCalledWorse(t *testing.T) {
 // A search that settles on a good value early still shows what the value does.
 func TestEffectBeforeASearchSettled(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
-	var rows []Row
+	var rows []results.Row
 	for i := range 200 {
 		optimizer, gain := "sgd", 0.08
 		if i < 50 && i%2 == 0 || i%40 == 7 {
@@ -247,8 +248,8 @@ func TestEffectBeforeASearchSettled(t *testing.T) {
 			sgd = append(sgd, r.Best["acc"])
 		}
 	}
-	a, _, _ := Interval(adam)
-	b, _, _ := Interval(sgd)
+	a, _, _ := results.Interval(adam)
+	b, _, _ := results.Interval(sgd)
 	expect(t, "the effect", c.Effects[0].Difference, b-a)
 	want := []string{fmt.Sprintf("optimizer: sgd, settled after 49 trials; until then %s better than adam", PlusMinus(b-a, float64(c.Effects[0].CI))), "too few trials to tell: dropout"}
 	if got := c.Told(); !slices.Equal(got, want) {
@@ -259,7 +260,7 @@ func TestEffectBeforeASearchSettled(t *testing.T) {
 // A search that stops what it does not like still says what that was: from the step that all trials reached.
 func TestEffectsOfStoppedTrials(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
-	var rows []Row
+	var rows []results.Row
 	values := map[int64]float64{}
 	for i := range int64(20) {
 		r := tried(0.9+0.002*random.NormFloat64(), "optimizer", "sgd", "lr", random.Float64())

@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"swath/results"
 	"swath/sweeps/spec"
 )
 
@@ -39,7 +40,7 @@ const (
 //
 // Outliers are moved to a limit near the middle half of the values. Otherwise one diverged trial would have all
 // of the variance.
-func InteractionsOf(file *spec.Spec, rows []Row) Interactions {
+func InteractionsOf(file *spec.Spec, rows []results.Row) Interactions {
 	trials, names, unit := contenders(file, rows)
 	out := Interactions{Trials: len(trials), Unit: unit}
 	random := rand.New(rand.NewPCG(1, uint64(len(trials))))
@@ -103,7 +104,7 @@ func clampOutliers(numbers []float64) {
 		if len(sorted) == 0 {
 			return
 		}
-		high = Quantile(sorted, 0.5)
+		high = results.Quantile(sorted, 0.5)
 	}
 	const far = 3
 	for i, v := range numbers {
@@ -113,12 +114,12 @@ func clampOutliers(numbers []float64) {
 
 // levelsOf returns the level of each value, and in mass the share of the trials at each level. Levels of
 // numbers are in ascending order. Other levels are in the order of their mean cost.
-func levelsOf(values []value, costs []float64) (levels []uint8, mass []float64) {
+func levelsOf(values []paramValue, costs []float64) (levels []uint8, mass []float64) {
 	type level struct {
 		cell, count int
 		key         float64
 	}
-	ordered := !slices.ContainsFunc(values, func(v value) bool { return !v.kind.number() })
+	ordered := !slices.ContainsFunc(values, func(v paramValue) bool { return !v.isNumber })
 	cells := cellsOf(values, levelsOfNumber)
 	byCell := map[int]*level{}
 	for i, cell := range cells {
@@ -129,7 +130,7 @@ func levelsOf(values []value, costs []float64) (levels []uint8, mass []float64) 
 		}
 		l.count++
 		if ordered {
-			l.key += values[i].float()
+			l.key += values[i].number
 		} else {
 			l.key += costs[i]
 		}
@@ -245,7 +246,7 @@ func (b *branch) predict(level func(param int) uint8) float64 {
 
 // explained returns the share of the variance that the trees predict for trials that they have not seen.
 func (f *forest) explained() float64 {
-	mean, _, _ := Interval(f.costs)
+	mean, _, _ := results.Interval(f.costs)
 	var missed, all float64
 	for i, cost := range f.costs {
 		if f.by[i] > 0 {

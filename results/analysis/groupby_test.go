@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"swath/results"
 	"swath/sweeps"
 )
 
@@ -16,11 +17,11 @@ func TestGroupsForPapers(t *testing.T) {
 		t.State = sweeps.TrialFinished
 		t.Metrics["acc"] = sweeps.Summary{}.Add(sweeps.Point{Value: []float64{10, 11, 12, 20, 21, 22, 21, 22, 23}[i]})
 	}
-	var rows []Row
+	var rows []results.Row
 	for _, t := range trials {
-		rows = append(rows, FromTrial(t, AimsOf(file), start0))
+		rows = append(rows, results.FromTrial(t, results.ObjectivesOf(file), start0))
 	}
-	a, err := Question{GroupBy: "opt,width"}.Ask(file, TrialsOf(trials), start0)
+	a, err := results.Question{GroupBy: "opt,width"}.Ask(file, results.TrialsOf(trials), start0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,13 +44,13 @@ func TestGroupsForPapers(t *testing.T) {
 	if got := exact.Groups[0].Aggregates[at]; math.Abs(got-half) > 1e-6 || a.Groups.Groups[0].Aggregates[at] == got {
 		t.Errorf("the interval for programs is ± %v, want ± %v, and the groups that were given stay", got, half)
 	}
-	pivot, err := Pivot(answer.Complete(a.Groups, false), "opt")
+	pivot, err := results.Pivot(answer.Complete(a.Groups, false), "opt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for format, want := range map[Format]string{
-		Table: "width    opt=adam  opt=adam trials\n   16  22.0 ± 1.4                3\n    8  21.0 ± 1.4                3\n    4  11.0 ± 1.4                3\n   32           -                0\n",
-		LaTeX: `\begin{tabular}{rrr}
+	for format, want := range map[results.Format]string{
+		results.Table: "width    opt=adam  opt=adam trials\n   16  22.0 ± 1.4                3\n    8  21.0 ± 1.4                3\n    4  11.0 ± 1.4                3\n   32           -                0\n",
+		results.LaTeX: `\begin{tabular}{rrr}
 \toprule
 width & opt=adam & opt=adam trials \\
 \midrule
@@ -62,7 +63,7 @@ width & opt=adam & opt=adam trials \\
 `,
 	} {
 		var b bytes.Buffer
-		if err := WriteGroups(&b, format, pivot, Layout{}); err != nil || b.String() != want {
+		if err := results.WriteGroups(&b, format, pivot, results.Layout{}); err != nil || b.String() != want {
 			t.Errorf("%v\n%s\nwant\n%s", err, &b, want)
 		}
 	}
@@ -71,16 +72,19 @@ width & opt=adam & opt=adam trials \\
 // Two seeds for each setting cannot show that settings differ in their deviation, so all have the same interval.
 func TestTwoSeedsShareTheirNoise(t *testing.T) {
 	file, _ := repeated(t)
-	var rows []Row
+	var rows []results.Row
 	for i, v := range []float64{0.8239, 0.8115, 0.7997, 0.7889, 0.7603, 0.7609} {
-		rows = append(rows, Row{Index: int64(i), State: sweeps.TrialFinished, Params: sweeps.Params{"width": int64(i / 2), "seed": int64(i % 2)},
+		rows = append(rows, results.Row{Index: int64(i), State: sweeps.TrialFinished, Params: sweeps.Params{"width": int64(i / 2), "seed": int64(i % 2)},
 			Metrics: map[string]float64{"acc": v}, Best: map[string]float64{"acc": v}})
 	}
 	found := Conclude(file, rows)
 	if a, b := found.Settings[0].CI, found.Settings[2].CI; a != b || !(a > 0) {
 		t.Errorf("the intervals are ± %v and ± %v", a, b)
 	}
-	columns := []Column{{field: (&Fields{}).paramField("seed")}, {field: metricField("acc")}, {field: (&Fields{}).paramField("width")}}
+	columns, err := results.ParseColumns("seed,acc,width", datasetFor(file, rows).Fields)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if found.Arrange(columns); columns[0].Name() != "width" || columns[1].Name() != "acc" || columns[2].Name() != "seed" {
 		t.Errorf("the parameter with an effect comes first, and metrics stay: %s, %s, %s", columns[0].Name(), columns[1].Name(), columns[2].Name())
 	}

@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -51,14 +52,39 @@ type Conclusion struct {
 }
 
 // Conclude answers a sweep from its trials.
-func Conclude(file *spec.Spec, rows []Row) *Conclusion {
-	return ConcludeFor(Metric(file.Objective, rows), file, rows)
+func Conclude(file *spec.Spec, rows []results.Row) *Conclusion {
+	return ConcludeFor(results.Metric(file.Objective, rows), file, rows)
+}
+
+// ConcludeDataset is like [Conclude] for the trials of a dataset that match a filter expression. If some trials were stopped early,
+// it reads their curves and computes the effects at the last step that all trials reached.
+func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
+	s, err := d.Where(where)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := s.Read()
+	if err != nil {
+		return nil, err
+	}
+	file := d.Source().File
+	c := Conclude(file, rows)
+	early := c.Early()
+	if early == "" || !d.HasCurves() {
+		return c, nil
+	}
+	values, err := s.NumbersByIndex(results.ViewName(early))
+	if err != nil {
+		return nil, err
+	}
+	c.Compare(file, rows, values)
+	return c, nil
 }
 
 // ConcludeFor answers a sweep as if the metric were the objective. Without a goal for the metric there are only means.
-func ConcludeFor(metric string, file *spec.Spec, rows []Row) *Conclusion {
+func ConcludeFor(metric string, file *spec.Spec, rows []results.Row) *Conclusion {
 	c := &Conclusion{Settings: []*Setting{}, Names: []string{}, Metric: metric, Trials: len(rows), limits: file.Limits.String(), grid: file.Method == spec.Grid, Effects: []Effect{}}
-	c.Goal = GoalsOf(file)[c.Metric]
+	c.Goal = results.GoalsOf(file)[c.Metric]
 	if goals := file.Objectives(); len(goals) > 1 {
 		c.Goals = goals
 	}
@@ -98,7 +124,7 @@ func ConcludeFor(metric string, file *spec.Spec, rows []Row) *Conclusion {
 func (c *Conclusion) say() {
 	said := c.sentences()
 	c.lead, c.remarks = said[0], said[1:]
-	c.Moving = c.unended()
+	c.Moving = c.convergenceWarning()
 	c.Answer = strings.TrimSpace(strings.Join(said, " ") + " " + c.Moving)
 }
 
@@ -120,8 +146,8 @@ func (c *Conclusion) Standing(index int64) string {
 		return said + ", the best of all settings"
 	case s.Over > 0:
 		return said + ", and breaks a limit on results"
-	case !finite(float64(s.BehindCI)):
-		return said + fmt.Sprintf(", %s behind %s; one trial of each setting cannot show whether that is chance", shortFloat(float64(s.Behind)), best.Name)
+	case !isFinite(float64(s.BehindCI)):
+		return said + fmt.Sprintf(", %s behind %s; one trial of each setting cannot show whether that is chance", results.FormatNumber(float64(s.Behind)), best.Name)
 	case s.Rival:
 		return said + fmt.Sprintf(", and may be as good as the best setting, %s", best.Name)
 	default:
@@ -132,10 +158,13 @@ func (c *Conclusion) Standing(index int64) string {
 // mostListed is how many settings a program gets.
 const mostListed = 100
 
+// maxCurves limits the number of curves that are read to compare trials at a common step.
+const maxCurves = 4000
+
 // Early returns the value of the objective with which all trials can be compared, if some were stopped early: acc.at(3), at the last step that all
 // reached. It is empty if there is none, or if so many curves would take long to read.
 func (c *Conclusion) Early() string {
-	if c.common == 0 || c.Goal == "" || c.Trials > mostAtBest {
+	if c.common == 0 || c.Goal == "" || c.Trials > maxCurves {
 		return ""
 	}
 	return fmt.Sprintf("%s.at(%d)", c.Metric, c.common)
@@ -146,7 +175,7 @@ func (c *Conclusion) Common() int64 { return c.common }
 
 // Compare computes the effects anew, from the values of [Conclusion.Early] by trial. Otherwise only the trials that a search liked would say
 // what it did not like.
-func (c *Conclusion) Compare(file *spec.Spec, rows []Row, values map[int64]float64) {
+func (c *Conclusion) Compare(file *spec.Spec, rows []results.Row, values map[int64]float64) {
 	early := &Conclusion{Metric: c.Metric, Goal: c.Goal, Names: c.Names, Short: true, at: values}
 	valued := withResult(early.settings(rows))
 	if len(valued) == 0 {
@@ -172,17 +201,17 @@ func (c *Conclusion) Listed() *Conclusion {
 }
 
 // value returns the trial's result: the best value of a metric with a goal, the last value of another one.
-func (c *Conclusion) value(r *Row) (float64, bool) {
+func (c *Conclusion) value(r *results.Row) (float64, bool) {
 	if c.at != nil {
 		_, ok := r.Result(c.Metric)
 		v, has := c.at[r.Index]
-		return v, ok && has && finite(v)
+		return v, ok && has && isFinite(v)
 	}
 	if c.Goal != "" {
 		return r.Result(c.Metric)
 	}
 	v, has := r.Metrics[c.Metric]
-	return v, has && finite(v) && r.State == sweeps.TrialFinished
+	return v, has && isFinite(v) && r.State == sweeps.TrialFinished
 }
 
 // varying returns the parameters in which settings differ, in the order of the file, without derived ones.
@@ -193,15 +222,12 @@ func varying(file *spec.Spec, list []*Setting) []string {
 			order[p.Name] = -1
 		}
 	}
-	var all names
-	for _, s := range list {
-		all.addLeaves(s.Params)
-	}
-	found := slices.DeleteFunc(all.list, func(name string) bool {
+	all := results.ParamNames(len(list), func(i int) sweeps.Params { return list[i].Params })
+	found := slices.DeleteFunc(all, func(name string) bool {
 		first, _ := list[0].Params.Get(name)
 		return order[name] < 0 || !slices.ContainsFunc(list, func(s *Setting) bool {
 			v, _ := s.Params.Get(name)
-			return CompareValues(v, first) != 0
+			return results.CompareValues(v, first) != 0
 		})
 	})
 	slices.SortStableFunc(found, func(a, b string) int { return cmp.Compare(order[a], order[b]) })
@@ -263,7 +289,7 @@ func (c *Conclusion) sentences() (said []string) {
 	case len(c.Tradeoffs) > 0:
 		say("%s", c.traded())
 	case len(c.compared) > 1 && c.compared[0].Mean == c.compared[len(c.compared)-1].Mean:
-		say("No setting is the best: all %d have the same %s, %s.", len(c.compared), metric, shortFloat(float64(best.Mean)))
+		say("No setting is the best: all %d have the same %s, %s.", len(c.compared), metric, results.FormatNumber(float64(best.Mean)))
 	case c.limits != "":
 		say("Best is %s, with the %s %s among the settings that keep the limits on results: %s.", best.Name, extreme, reached, c.limits)
 		said = append(said, c.rivals()...)
@@ -318,7 +344,7 @@ func (s *Setting) reached() string {
 	if s.CI > 0 {
 		return Means([]*Setting{s})[0]
 	}
-	return shortFloat(float64(s.Mean))
+	return results.FormatNumber(float64(s.Mean))
 }
 
 // counted says which trials the mean of a setting has.
@@ -327,7 +353,7 @@ func (s *Setting) counted() string {
 	if len(s.Trials) == 1 {
 		said = "one trial"
 	}
-	if finite(float64(s.CI)) && s.CI > 0 {
+	if isFinite(float64(s.CI)) && s.CI > 0 {
 		said += " and its 95 % confidence interval"
 	}
 	if lost := s.Lost(); lost != "" {
@@ -372,7 +398,7 @@ func (c *Conclusion) traded() string {
 		s := c.Tradeoffs[i*(len(c.Tradeoffs)-1)/max(n-1, 1)]
 		var values []string
 		for j, goal := range c.Goals {
-			values = append(values, goals[j]+" "+shortFloat(float64(s.Goals[goal.Name])))
+			values = append(values, goals[j]+" "+results.FormatNumber(float64(s.Goals[goal.Name])))
 		}
 		if lost := s.Lost(); lost != "" {
 			values = append(values, lost)
@@ -392,8 +418,8 @@ func (c *Conclusion) traded() string {
 // PlusMinus formats a difference with half of its interval for a sentence: 0.065 ± 0.003. The interval has one digit, or two if the first is 1.
 // It is left out if it is unknown, or 0 but for rounding errors.
 func PlusMinus(v, half float64) string {
-	if !(half > 1e-9*math.Abs(v)) || !finite(half) {
-		return shortFloat(v)
+	if !(half > 1e-9*math.Abs(v)) || !isFinite(half) {
+		return results.FormatNumber(v)
 	}
 	places := -int(math.Floor(math.Log10(half)))
 	if half*math.Pow10(places) < 1.95 {
@@ -409,11 +435,5 @@ func Means(list []*Setting) []string {
 	for i, s := range list {
 		means[i], around[i] = float64(s.Mean), float64(s.CI)
 	}
-	texts, halves := uncertain(means, around)
-	for i, half := range halves {
-		if half != "" {
-			texts[i] += " ± " + half
-		}
-	}
-	return texts
+	return results.FormatMeans(means, around)
 }

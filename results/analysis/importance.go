@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -46,7 +47,7 @@ const chance = 0.01
 //
 // It compares trials that finished with a value of the objective, and trials that diverged. Trials that diverged or break a
 // limit on results are never among the best.
-func ImportancesOf(file *spec.Spec, rows []Row) Importances {
+func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
 	trials, names, unit := contenders(file, rows)
 	n := len(trials)
 	out := Importances{Trials: n, Best: max(n/10, min(n/3, 10)), Unit: unit}
@@ -83,7 +84,7 @@ func ImportancesOf(file *spec.Spec, rows []Row) Importances {
 	}
 
 	total := 0.0
-	values := make([]value, n)
+	values := make([]paramValue, n)
 	for _, name := range names {
 		for i, v := range valuesOf(unsorted, name) { // reading rows in the order of their memory is several times as fast
 			values[unsorted[i].at] = v
@@ -101,9 +102,23 @@ func ImportancesOf(file *spec.Spec, rows []Row) Importances {
 	return out
 }
 
+// SampledImportances is like [ImportancesOf] for the trials of a dataset that match a filter expression. If more than limit trials match,
+// it compares a random sample of that size, and total is the number of matches. Otherwise total is the number of trials that were compared.
+func SampledImportances(d *results.Dataset, file *spec.Spec, where string, limit int) (found Importances, total int, err error) {
+	rows, total, err := d.Sample(where, limit)
+	if err != nil {
+		return found, 0, err
+	}
+	found = ImportancesOf(file, rows)
+	if total <= limit {
+		total = found.Trials
+	}
+	return found, total, nil
+}
+
 // costly is a trial with its cost.
 type costly struct {
-	row  *Row
+	row  *results.Row
 	cost float64 // its best value of the objective: the smaller, the better
 	at   int     // its position in another order of the trials
 }
@@ -115,7 +130,7 @@ type costly struct {
 // Outside of grids, trials that differ only in their seed count as one, with their mean. Otherwise the five seeds of one good
 // point would count as five independent trials for each of its values. In a grid each value is combined with the same
 // others, so its trials count separately.
-func contenders(file *spec.Spec, rows []Row) (trials []costly, names []string, unit string) {
+func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []string, unit string) {
 	for i := range rows {
 		r := &rows[i]
 		value, contends := r.Contends(file.Objective.Name)
@@ -132,7 +147,7 @@ func contenders(file *spec.Spec, rows []Row) (trials []costly, names []string, u
 	for _, p := range file.Space.Parameters() {
 		derived[p.Name] = p.Distribution == spec.Derived
 	}
-	names = slices.DeleteFunc(ParamsOf(rows), func(name string) bool {
+	names = slices.DeleteFunc(results.ParamsOf(rows), func(name string) bool {
 		if derived[name] || len(trials) == 0 {
 			return true
 		}
@@ -142,10 +157,10 @@ func contenders(file *spec.Spec, rows []Row) (trials []costly, names []string, u
 			return also != has || !reflect.DeepEqual(v, first)
 		})
 	})
-	if file.Method == spec.Grid || !slices.Contains(names, SeedParam) {
+	if file.Method == spec.Grid || !slices.Contains(names, results.SeedParam) {
 		return trials, names, "trial"
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return name == SeedParam })
+	names = slices.DeleteFunc(names, func(name string) bool { return name == results.SeedParam })
 	settings := OverSeeds(trials, func(t costly) string {
 		values := make([]any, len(names))
 		for i, name := range names {
@@ -181,12 +196,20 @@ func OverSeeds[T any](trials []T, setting func(T) string, value func(*T) *float6
 	return settings
 }
 
+// paramValue is the value of a parameter in a trial. The number is converted once, because it is read many times.
+type paramValue struct {
+	raw      any
+	number   float64
+	isNumber bool
+}
+
 // valuesOf returns the trials' values of a parameter.
-func valuesOf(trials []costly, name string) []value {
-	values := make([]value, len(trials))
+func valuesOf(trials []costly, name string) []paramValue {
+	values := make([]paramValue, len(trials))
 	for i, t := range trials {
 		v, _ := t.row.Params.Get(name)
-		values[i] = valueOf(v)
+		number, isNumber := results.AsNumber(v)
+		values[i] = paramValue{v, number, isNumber}
 	}
 	return values
 }
@@ -197,13 +220,13 @@ const few = 8
 
 // cellsOf puts values into cells. Each distinct value has a cell of its own. But if there are more distinct numbers
 // than `most` and than few, the numbers share `most` cells, with about as many values in each.
-func cellsOf(values []value, most int) []int {
+func cellsOf(values []paramValue, most int) []int {
 	var numbers []float64
 	distinct, limit := map[float64]bool{}, max(most, few)
 	for _, v := range values {
-		if v.kind.number() {
-			if numbers = append(numbers, v.float()); len(distinct) <= limit {
-				distinct[v.float()] = true
+		if v.isNumber {
+			if numbers = append(numbers, v.number); len(distinct) <= limit {
+				distinct[v.number] = true
 			}
 		}
 	}
@@ -211,10 +234,10 @@ func cellsOf(values []value, most int) []int {
 	cells, byKey := make([]int, len(values)), map[string]int{}
 	var key []byte
 	for i, v := range values {
-		if shared && v.kind.number() {
+		if shared && v.isNumber {
 			continue
 		}
-		key = sweeps.AppendPoint(key[:0], plainOf(v))
+		key = sweeps.AppendPoint(key[:0], v.raw)
 		cell, known := byKey[string(key)]
 		if !known {
 			cell = len(byKey)
@@ -227,8 +250,8 @@ func cellsOf(values []value, most int) []int {
 	}
 	slices.Sort(numbers)
 	for i, v := range values {
-		if v.kind.number() {
-			first, _ := slices.BinarySearch(numbers, v.float())
+		if v.isNumber {
+			first, _ := slices.BinarySearch(numbers, v.number)
 			cells[i] = len(byKey) + first*most/len(numbers)
 		}
 	}
@@ -299,29 +322,23 @@ func rare(weights []float64, pearson func([]float64) float64, found float64) boo
 }
 
 // WriteImportances prints the importances; a table shows them as bars, too.
-func WriteImportances(w io.Writer, format Format, list Importances, layout Layout) error {
+func WriteImportances(w io.Writer, format results.Format, list Importances, layout results.Layout) error {
 	const widest = 30
-	s := shape[Importance]{
-		headings: []heading{{name: "parameter"}, {name: "importance", style: styleMetric}},
-		cells: func(p *Importance, cells []value) []value {
-			share := floatValue(p.Share)
-			if p.Share == 0 && !format.Exact() {
-				share = value{} // too little is known, which a 0 would hide
-			}
-			cells = append(cells, textValue(p.Parameter), share)
-			if format == Table {
-				cells = append(cells, textValue(strings.Repeat("█", int(math.Ceil(p.Share*widest)))))
-			}
-			return cells
-		},
-		empty: "no parameter varies",
+	headings := []results.Heading{{Name: "parameter"}, {Name: "importance", Metric: true}}
+	if format == results.Table {
+		headings = append(headings, results.Heading{Verbatim: true, Rank: 1})
 	}
-	if format == Table {
-		s.headings = append(s.headings, heading{style: styleID, rank: rankParam})
+	rows := make([][]any, len(list.Parameters))
+	for i, p := range list.Parameters {
+		var share any = p.Share
+		if p.Share == 0 && !format.Exact() {
+			share = nil // too little is known, which a 0 would hide
+		}
+		rows[i] = []any{p.Parameter, share}
+		if format == results.Table {
+			rows[i] = append(rows[i], strings.Repeat("█", int(math.Ceil(p.Share*widest))))
+		}
 	}
-	out, err := newWriter(w, format, s, layout)
-	if err != nil {
-		return err
-	}
-	return out.all(list.Parameters)
+	layout.Empty = cmp.Or(layout.Empty, "no parameter varies")
+	return results.WriteTable(w, format, headings, rows, layout)
 }

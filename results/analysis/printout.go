@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
@@ -19,31 +20,29 @@ type ReportOptions struct {
 	MaxWidth int
 	// MayBe are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
 	MayBe []sweeps.Reading
-	// Answer is what the trials say. Without it, the dataset concludes it.
+	// Answer is what the trials say. If it is nil, Report computes it.
 	Answer *Conclusion
 }
 
-// Report prints the end of a sweep for people: the table with the best value of the objective first, the
-// failures, the means over the seeds if the sweep has repeats, and the parameters of the best trial. The best
-// trial comes last, because people look there first.
+// Report prints the final summary of a sweep: the leaderboard, the failures, the means over seeds if the sweep has repeats,
+// and the parameters of the best trial. The best trial comes last, because users look there first.
 //
-// For a sweep with several goals, the table has the trials on their Pareto front, and the report names no best trial.
-// rows are the trials, as Rows returns them.
-func (d *Dataset) Report(w io.Writer, rows []Row, opt ReportOptions) error {
-	source := d.sweep
+// For a multi-objective sweep, the leaderboard has the Pareto front, and the report names no best trial.
+// rows are the dataset's trials, as [results.Dataset.Rows] returns them.
+func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
+	source := d.Source()
 	name, goals := source.Name, source.File.Front()
-	digest := Summarise(rows, d.Objective)
+	summary := results.Summarise(rows, d.Objective)
 	found := opt.Answer
 	if found == nil {
 		var err error
-		if found, err = d.Conclude(""); err != nil {
+		if found, err = ConcludeDataset(d, ""); err != nil {
 			return err
 		}
 	}
-	fields := d.fieldsOfFile()
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s: %s\n\n", tabular.Clean(name), digest.Sentence())
-	shown, err := d.reportTable(&b, fields, goals, opt)
+	fmt.Fprintf(&b, "%s: %s\n\n", tabular.Clean(name), summary.Sentence())
+	shown, err := d.WriteLeaderboard(&b, opt.Limit, opt.MaxWidth)
 	if err != nil {
 		return err
 	}
@@ -51,14 +50,14 @@ func (d *Dataset) Report(w io.Writer, rows []Row, opt ReportOptions) error {
 	if err := found.reportRepeats(&b, opt.MaxWidth); err != nil {
 		return err
 	}
-	if over := digest.Limited(); over != "" {
+	if over := summary.Limited(); over != "" {
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
 	if len(goals) > 0 {
-		reportFront(&b, digest, goals, shown)
+		reportFront(&b, summary, goals, shown)
 	} else {
-		if len(opt.MayBe) == 0 || digest.Alike {
-			reportBest(&b, fields, d.Objective, digest, found)
+		if len(opt.MayBe) == 0 || summary.Alike {
+			reportBest(&b, d.Params(), d.Objective, summary, found)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
 	}
@@ -73,45 +72,8 @@ func (d *Dataset) Report(w io.Writer, rows []Row, opt ReportOptions) error {
 	return nil
 }
 
-// fieldsOfFile returns the fields of the trials, with all parameters in the order of the sweep's file.
-func (d *Dataset) fieldsOfFile() Fields {
-	var params []string
-	for _, p := range d.sweep.File.Space.Parameters() {
-		params = append(params, p.Name)
-	}
-	f := d.observed(params...)
-	for _, m := range d.sweep.File.MetricRules() {
-		f.worth.add(m.Name)
-	}
-	return f
-}
-
-// reportTable prints the trials, or those on the Pareto front of the goals, and returns how many there are.
-func (d *Dataset) reportTable(b *bytes.Buffer, fields Fields, goals []sweeps.Objective, opt ReportOptions) (shown int, err error) {
-	q := query{order: d.bestFirst()}
-	if len(goals) > 0 {
-		if q.where, err = Compile(`state != "failed"`, fields); err != nil {
-			return 0, err
-		}
-		q.front = frontOf(goals)
-	}
-	s := d.Selection
-	if err := s.run(q); err != nil {
-		return 0, err
-	}
-	shown = s.Count()
-	if opt.Limit > 0 {
-		s.picks = s.picks[:min(shown, opt.Limit)]
-	}
-	err = s.Write(b, Table, Layout{Columns: DefaultColumns(fields, d.Objective), MaxWidth: opt.MaxWidth, Empty: "no trial was started"})
-	if left := shown - s.Count(); left > 0 {
-		fmt.Fprintf(b, "... and %d more\n", left)
-	}
-	return shown, err
-}
-
 // reportFailures prints the errors of the first failed trials.
-func reportFailures(b *bytes.Buffer, rows []Row) {
+func reportFailures(b *bytes.Buffer, rows []results.Row) {
 	const most = 5
 	n := 0
 	for i := range rows {
@@ -142,49 +104,41 @@ func (c *Conclusion) reportRepeats(b *bytes.Buffer, maxWidth int) error {
 		return nil
 	}
 	fmt.Fprintf(b, "\nbest %s over seeds (mean ± 95 %% confidence interval):\n", tabular.Clean(c.Metric))
-	var columns []heading
+	var headings []results.Heading
 	for _, name := range c.Names {
-		columns = append(columns, heading{name: name, rank: rankParam})
+		headings = append(headings, results.Heading{Name: name, Rank: 1})
 	}
-	columns = append(columns, heading{name: "seeds", rank: rankState}, heading{name: "mean ± 95 %", style: styleID})
+	headings = append(headings, results.Heading{Name: "seeds", Rank: 2}, results.Heading{Name: "mean ± 95 %", Verbatim: true})
 	if c.limits != "" {
-		columns = append(columns, heading{name: "over a limit", rank: rankState})
+		headings = append(headings, results.Heading{Name: "over a limit", Rank: 2})
 	}
 	list := c.Settings[:min(len(c.Settings), mostListed)]
-	means, row := Means(list), 0
-	out, err := newWriter(b, Table, shape[*Setting]{
-		headings: columns,
-		cells: func(at **Setting, cells []value) []value {
-			s := *at
-			for _, name := range c.Names {
-				v, _ := s.Params.Get(name)
-				cells = append(cells, valueOf(v))
-			}
-			cells = append(cells, textValue(s.Of()), textValue(means[row]))
-			row++
-			if c.limits != "" {
-				cells = append(cells, intValue(int64(s.Over)))
-			}
-			return cells
-		},
-	}, Layout{MaxWidth: maxWidth})
-	if err != nil {
-		return err
+	means, rows := Means(list), make([][]any, len(list))
+	for i, s := range list {
+		for _, name := range c.Names {
+			v, _ := s.Params.Get(name)
+			rows[i] = append(rows[i], v)
+		}
+		rows[i] = append(rows[i], s.Of(), means[i])
+		if c.limits != "" {
+			rows[i] = append(rows[i], s.Over)
+		}
 	}
-	if err = out.all(list); c.noise.freedom > 0 && c.noise.deviation == 0 {
+	err := results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth})
+	if c.noise.freedom > 0 && c.noise.deviation == 0 {
 		fmt.Fprintf(b, "all seeds of a setting have the same %s to the last digit: the program seems not to use the seed\n", tabular.Clean(c.Metric))
 	}
 	return err
 }
 
 // reportFront explains the table of a sweep with several goals.
-func reportFront(b *bytes.Buffer, d Summary, goals []sweeps.Objective, trials int) {
+func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective, trials int) {
 	var names []string
 	for _, goal := range goals {
 		names = append(names, tabular.Clean(goal.Name))
 	}
 	all := strings.Join(names, ", ")
-	if trials == 0 && d.Over > 0 {
+	if trials == 0 && summary.Over > 0 {
 		fmt.Fprintf(b, "\nno trial reported all of %s and keeps the limits\n", all)
 		return
 	}
@@ -197,27 +151,27 @@ func reportFront(b *bytes.Buffer, d Summary, goals []sweeps.Objective, trials in
 
 // reportBest prints the best trial and its parameters. If points ran with several seeds, the best trial may have had the
 // luckiest seed, so the setting with the best mean follows. If several metrics have a goal, the best trade-offs take the place of all this.
-func reportBest(b *bytes.Buffer, fields Fields, objective sweeps.Objective, d Summary, found *Conclusion) {
+func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, summary results.Summary, found *Conclusion) {
 	switch {
-	case d.Total == 0 || objective.Name == "":
+	case summary.Total == 0 || objective.Name == "":
 		return
-	case d.Best == nil && d.Over > 0 && d.Nearest == nil:
+	case summary.Best == nil && summary.Over > 0 && summary.Nearest == nil:
 		fmt.Fprint(b, "\nno trial is the best: none keeps the limits\n")
 		return
-	case d.Best == nil && d.Nearest == nil && d.Diverged > 0:
+	case summary.Best == nil && summary.Nearest == nil && summary.Diverged > 0:
 		fmt.Fprintf(b, "\nno trial is the best: all that reported %s have diverged\n", tabular.Clean(objective.Name))
 		return
-	case d.Best == nil && d.Nearest == nil:
+	case summary.Best == nil && summary.Nearest == nil:
 		fmt.Fprintf(b, "\nno trial reported %s\n", tabular.Clean(objective.Name))
 		return
 	}
-	r, called := d.Best, "best trial"
+	r, called := summary.Best, "best trial"
 	if r == nil {
-		r, called = d.Nearest, "no trial keeps the limits. The nearest"
+		r, called = summary.Nearest, "no trial keeps the limits. The nearest"
 	}
-	if d.Alike {
+	if summary.Alike {
 		fmt.Fprintf(b, "\nno trial is the best: all %d have the same %s to the last digit, %s at step %d.\nEither this is the limit of the metric, or the parameters had no effect. Check that the program reads them.\n",
-			d.Counts.Finished, tabular.Clean(objective.Name), shortFloat(r.Best[objective.Name]), r.BestStep[objective.Name])
+			summary.Counts.Finished, tabular.Clean(objective.Name), results.FormatNumber(r.Best[objective.Name]), r.BestStep[objective.Name])
 		return
 	}
 	if len(found.Tradeoffs) > 0 {
@@ -228,7 +182,7 @@ func reportBest(b *bytes.Buffer, fields Fields, objective sweeps.Objective, d Su
 		called = "no trial has finished. The best so far"
 	}
 	fmt.Fprintf(b, "\n%s: %d (%s), %s %s at step %d", called, r.Index, r.Trial,
-		tabular.Clean(objective.Name), shortFloat(r.Best[objective.Name]), r.BestStep[objective.Name])
+		tabular.Clean(objective.Name), results.FormatNumber(r.Best[objective.Name]), r.BestStep[objective.Name])
 	switch {
 	case r.State != sweeps.TrialFinished:
 		fmt.Fprintf(b, ", %s", r.State)
@@ -238,32 +192,31 @@ func reportBest(b *bytes.Buffer, fields Fields, objective sweeps.Objective, d Su
 	if len(r.Breaks) > 0 {
 		fmt.Fprintf(b, ", %s", tabular.Clean(r.Broken()))
 	}
-	if lost := d.Lost; lost != nil {
-		fmt.Fprintf(b, ". Trial %d reached %s, but diverged later", lost.Index, shortFloat(lost.Best[objective.Name]))
+	if lost := summary.Lost; lost != nil {
+		fmt.Fprintf(b, ". Trial %d reached %s, but diverged later", lost.Index, results.FormatNumber(lost.Best[objective.Name]))
 	}
-	if tied := d.Tied; tied != nil {
+	if tied := summary.Tied; tied != nil {
 		fmt.Fprintf(b, ". Trial %d has the same best value, and a better last value: %s, not %s",
-			tied.Index, shortFloat(tied.Metrics[objective.Name]), shortFloat(r.Metrics[objective.Name]))
+			tied.Index, results.FormatNumber(tied.Metrics[objective.Name]), results.FormatNumber(r.Metrics[objective.Name]))
 	}
 	params := r.Params
-	if d.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 {
+	if summary.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 {
 		best := found.compared[0]
 		seed := "the program's own seed"
-		if v, has := params[SeedParam]; has {
+		if v, has := params[results.SeedParam]; has {
 			seed = "seed " + sweeps.FormatValue(v)
 		}
 		fmt.Fprintf(b, ", with %s\nbest over seeds: %s %s (%s)", seed, tabular.Clean(objective.Name), best.reached(), best.counted())
 		params = best.Params
 	}
 	b.WriteString("\n")
-	for _, name := range fields.params.list {
+	for _, name := range names {
 		param, has := params.Get(name)
 		if !has {
 			continue
 		}
-		v := valueOf(param)
-		said := v.plain()
-		if v.kind == missing {
+		said := results.PlainText(param)
+		if param == nil {
 			said = "null"
 		}
 		fmt.Fprintf(b, "  %s = %s\n", tabular.Clean(name), tabular.Clean(strings.TrimSpace(said)))
@@ -271,16 +224,16 @@ func reportBest(b *bytes.Buffer, fields Fields, objective sweeps.Objective, d Su
 	if len(found.remarks) > 0 {
 		fmt.Fprintln(b, tabular.Clean(strings.Join(found.remarks, " ")))
 	}
-	if next := d.Ahead; next != nil && !d.Worsened {
+	if next := summary.Ahead; next != nil && !summary.Worsened {
 		by := tabular.Clean(objective.Name)
 		if objective.Goal == sweeps.Maximize {
 			by = "-" + by
 		}
 		fmt.Fprintf(b, "Trial %d ends better: %s, not %s. `--sort %s` orders the trials by their last values. If only these are results,\n"+
 			"and the program prints them, add to the sweep file: metrics: [{name: %s, last: true}], and run `swath reread SWEEP --metrics FILE`\n",
-			next.Index, shortFloat(next.Metrics[objective.Name]), shortFloat(r.Metrics[objective.Name]), by, sweeps.Quoted(objective.Name))
+			next.Index, results.FormatNumber(next.Metrics[objective.Name]), results.FormatNumber(r.Metrics[objective.Name]), by, sweeps.Quoted(objective.Name))
 	}
-	if d.Worsened {
+	if summary.Worsened {
 		fmt.Fprintf(b, "All trials had their best %s at step 0. If that was before they began, let only the last value count.\n"+
 			"To do so, add to the sweep file: metrics: [{name: %s, last: true}], and run `swath reread SWEEP --metrics FILE`\n", tabular.Clean(objective.Name), sweeps.Quoted(objective.Name))
 	}

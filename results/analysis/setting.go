@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"swath/results"
 	"swath/sweeps"
 )
 
@@ -45,19 +46,21 @@ type Setting struct {
 // Values are the numbers whose mean counts: of the trials, or of the settings in a group.
 func (s *Setting) Values() []float64 { return s.values }
 
-// NullFloat is a number in JSON; null if it is not known.
+// NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
 type NullFloat float64
 
 // MarshalJSON returns the number, or null for NaN and infinities.
-func (k NullFloat) MarshalJSON() ([]byte, error) {
-	if !finite(float64(k)) {
+func (f NullFloat) MarshalJSON() ([]byte, error) {
+	if !isFinite(float64(f)) {
 		return []byte("null"), nil
 	}
-	return sweeps.AppendFloat(nil, float64(k)), nil
+	return sweeps.AppendFloat(nil, float64(f)), nil
 }
 
+func isFinite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
+
 // settings groups the trials by their setting, the best first.
-func (c *Conclusion) settings(rows []Row) (list []*Setting) {
+func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 	place := make(map[string]*Setting, len(rows))
 	for i := range rows {
 		r := &rows[i]
@@ -92,7 +95,7 @@ func (c *Conclusion) settings(rows []Row) (list []*Setting) {
 		}
 		s.Time += r.Duration
 		for _, goal := range c.Goals {
-			if v, has := r.Best[goal.Name]; has && finite(v) {
+			if v, has := r.Best[goal.Name]; has && isFinite(v) {
 				s.goals[goal.Name] = append(s.goals[goal.Name], v)
 			}
 		}
@@ -107,14 +110,14 @@ func (c *Conclusion) settings(rows []Row) (list []*Setting) {
 // finish computes the means, once all trials are known.
 func (s *Setting) finish() {
 	slices.Sort(s.Trials) // rows may be in any order
-	mean, _, _ := Interval(s.values)
+	mean, _, _ := results.Interval(s.values)
 	s.Mean, s.CI, s.Behind, s.BehindCI = NullFloat(mean), NullFloat(math.NaN()), NullFloat(math.NaN()), NullFloat(math.NaN())
 	s.Time /= time.Duration(max(s.Count, 1))
 	for name, values := range s.goals {
 		if s.Goals == nil {
 			s.Goals = map[string]NullFloat{}
 		}
-		mean, _, _ := Interval(values)
+		mean, _, _ := results.Interval(values)
 		s.Goals[name] = NullFloat(mean)
 	}
 }
@@ -155,7 +158,7 @@ func noiseOf(list []*Setting) (n noise) {
 	squares := 0.0
 	for _, s := range list {
 		if more := float64(len(s.values) - 1); more > 0 {
-			_, sd, _ := Interval(s.values)
+			_, sd, _ := results.Interval(s.values)
 			squares += sd * sd * more
 			n.freedom += more
 		}
@@ -187,16 +190,16 @@ func levene(list []*Setting) float64 {
 			continue
 		}
 		var distances []float64
-		median := Quantile(s.values, 0.5)
+		median := results.Quantile(s.values, 0.5)
 		for _, v := range s.values {
 			distances = append(distances, math.Abs(v-median))
 		}
-		mean, sd, _ := Interval(distances)
+		mean, sd, _ := results.Interval(distances)
 		within += sd * sd * float64(len(distances)-1)
 		all, groups = append(all, distances...), append(groups, mean)
 		between += mean * mean * float64(len(distances))
 	}
-	mean, _, _ := Interval(all)
+	mean, _, _ := results.Interval(all)
 	between -= mean * mean * float64(len(all))
 	k, n := float64(len(groups)), float64(len(all))
 	if k < 2 || !(within > 0) {
@@ -212,7 +215,7 @@ type weighed struct {
 }
 
 // half returns half the width of the 95 % confidence interval of a sum of means; NaN if no setting has several seeds. Several intervals
-// hold together, as those of [CriticalT].
+// hold together, as those of [results.CriticalT].
 func (n noise) half(intervals int, sum ...weighed) float64 {
 	var errs, freedoms []float64
 	for i := 0; i < len(sum); i++ {
@@ -225,7 +228,7 @@ func (n noise) half(intervals int, sum ...weighed) float64 {
 		}
 		deviation, freedom := n.deviation, n.freedom
 		if n.own {
-			_, deviation, _ = Interval(s.values)
+			_, deviation, _ = results.Interval(s.values)
 			freedom = float64(len(s.values) - 1)
 		}
 		if deviation < n.least {
@@ -240,7 +243,7 @@ func (n noise) half(intervals int, sum ...weighed) float64 {
 	for _, v := range errs {
 		all += v
 	}
-	return CriticalT(n.freedom, intervals) * math.Sqrt(all)
+	return results.CriticalT(n.freedom, intervals) * math.Sqrt(all)
 }
 
 // welch returns half the width of the confidence interval of a sum, whose parts have these squared standard errors and degrees of freedom.
@@ -255,7 +258,7 @@ func welch(intervals int, errs, freedoms []float64) float64 {
 	if all == 0 && rest == 0 {
 		return 0
 	}
-	return CriticalT(all*all/rest, intervals) * math.Sqrt(all)
+	return results.CriticalT(all*all/rest, intervals) * math.Sqrt(all)
 }
 
 // compare compares the settings with the best one. Intervals are as wide as makes all comparisons hold together. So the setting that is

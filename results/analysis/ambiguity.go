@@ -1,9 +1,10 @@
-package results
+package analysis
 
 import (
 	"fmt"
 	"strings"
 
+	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
@@ -36,7 +37,7 @@ func InDoubt(sweep, objective string, mayBe []sweeps.Reading) string {
 		if mayBe[choice].Recorded || mayBe[choice].Read == "" {
 			choice = i
 		}
-		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, shortFloat(r.Value), tabular.Clean(read))
+		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
 	}
 	fmt.Fprintf(&b, "To choose number %d, add to the sweep file: %s\n", choice+1, tabular.Clean(mayBe[choice].Entry(objective)))
 	fmt.Fprintf(&b, "Then read the recorded output again with:  swath reread %s --metrics FILE\n", sweep)

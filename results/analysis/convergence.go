@@ -1,23 +1,26 @@
-package results
+package analysis
 
 import (
 	"fmt"
 	"math"
+	"slices"
+
+	"swath/results"
 )
 
-// mostUnended is how many settings have their curves examined.
-const mostUnended = 20
+// maxConvergenceChecks limits the number of settings whose curves are examined.
+const maxConvergenceChecks = 20
 
 // Deciding returns the settings whose curves decide which one is the best.
 func (c *Conclusion) Deciding() []*Setting {
 	if c.Goal == "" || len(c.Tradeoffs) > 0 {
 		return nil
 	}
-	return c.compared[:min(len(c.compared), mostUnended)]
+	return c.compared[:min(len(c.compared), maxConvergenceChecks)]
 }
 
-// CheckConvergence adds to the answer that the order may change, if a setting would overtake the best one in as many steps again. curves has the values
-// of the objective in each trial.
+// CheckConvergence adds a warning to the conclusion if a setting would overtake the best one after training for twice as long.
+// curves has the objective's values by trial index, for the settings of [Conclusion.Deciding].
 func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	list := c.Deciding()
 	if len(list) < 2 {
@@ -34,7 +37,7 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 				each = append(each, further(costs))
 			}
 		}
-		mean, _, _ := Interval(each)
+		mean, _, _ := results.Interval(each)
 		return mean
 	}
 	best := left(list[0])
@@ -46,8 +49,8 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	c.say()
 }
 
-// unended says that the order may change; empty if no setting may overtake the best one.
-func (c *Conclusion) unended() string {
+// convergenceWarning says that the ranking may change. It is empty if no setting may overtake the best one.
+func (c *Conclusion) convergenceWarning() string {
 	if len(c.moving) == 0 {
 		return ""
 	}
@@ -66,25 +69,26 @@ func further(costs []float64) float64 {
 	if n < parts {
 		return 0
 	}
-	var part [3]accumulator
-	var all accumulator
+	var tail [3][]float64 // the last three fifths
 	for i, v := range costs {
-		if !finite(v) {
+		if !isFinite(v) {
 			return 0
 		}
-		all.add(v, false)
-		if at := i*parts/n - (parts - len(part)); at >= 0 {
-			part[at].add(v, false)
+		if at := i*parts/n - (parts - len(tail)); at >= 0 {
+			tail[at] = append(tail[at], v)
 		}
 	}
-	before, last := part[0].mean()-part[1].mean(), part[1].mean()-part[2].mean()
+	var means [len(tail)]float64
 	noise := 0.0
-	for _, p := range part[1:] {
-		if p.count > 1 {
-			noise += p.sd() * p.sd() / float64(p.count)
+	for i, part := range tail {
+		mean, sd, _ := results.Interval(part)
+		means[i] = mean
+		if i > 0 && len(part) > 1 {
+			noise += sd * sd / float64(len(part))
 		}
 	}
-	if last <= 2*math.Sqrt(noise) || last < 0.05*(all.high-all.low) {
+	before, last := means[0]-means[1], means[1]-means[2]
+	if last <= 2*math.Sqrt(noise) || last < 0.05*(slices.Max(costs)-slices.Min(costs)) {
 		return 0
 	}
 	factor, sum, step := 1.0, 0.0, last

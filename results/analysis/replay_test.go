@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"encoding/json"

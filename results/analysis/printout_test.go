@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"bytes"
@@ -10,16 +10,17 @@ import (
 	"testing"
 	"time"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
 // repeatRows are two points of two parameters with three seeds each; a seed of the
 // second failed.
-func repeatRows() []Row {
-	var rows []Row
+func repeatRows() []results.Row {
+	var rows []results.Row
 	for i, acc := range []float64{0.5, 0.6, 0.7, 0.8, 0.9, math.NaN()} {
-		r := Row{
+		r := results.Row{
 			Trial: sweeps.TrialID("00000000000000b" + string(rune('0'+i))), Index: int64(i), State: sweeps.TrialFinished,
 			Params:   sweeps.Params{"heads": int64(2 + 2*(i/3)), "width": int64(64), "seed": int64(i % 3)},
 			Metrics:  map[string]float64{"test_accuracy": acc - 0.01},
@@ -34,7 +35,7 @@ func repeatRows() []Row {
 }
 
 // alikeRows are trials of different widths with the same result.
-func alikeRows() []Row {
+func alikeRows() []results.Row {
 	rows := repeatRows()[:3]
 	for i := range rows {
 		rows[i].Params = sweeps.Params{"width": int64(i)}
@@ -44,7 +45,7 @@ func alikeRows() []Row {
 }
 
 // frontRows have two goals. Trial 1 is worse than trial 0 in both, trial 4 failed, and trial 5 lacks a value.
-func frontRows() []Row {
+func frontRows() []results.Row {
 	rows := repeatRows()
 	for i, size := range []float64{10, 20, 15, 30, 5, 1} {
 		rows[i].Best["size"], rows[i].Metrics["size"] = size, size
@@ -55,14 +56,12 @@ func frontRows() []Row {
 }
 
 // reportOf prints the report of a sweep with the objective and these rows.
-func reportOf(w io.Writer, file *spec.Spec, rows []Row, opt ReportOptions) error {
-	d := datasetOf(rows)
-	d.sweep.Name, d.sweep.File = "quickstart", file
-	return NewDataset(d.sweep, d.now).Report(w, rows, opt)
+func reportOf(w io.Writer, file *spec.Spec, rows []results.Row, opt ReportOptions) error {
+	return Report(w, datasetFor(file, rows), rows, opt)
 }
 
 // worsenedRows are trials whose best value is that of step 0.
-func worsenedRows() []Row {
+func worsenedRows() []results.Row {
 	rows := repeatRows()[:3]
 	for i := range rows {
 		rows[i].BestStep = map[string]int64{"test_accuracy": 0}
@@ -79,7 +78,7 @@ func TestReport(t *testing.T) {
 	front := file(accuracy)
 	front.Method, front.Metrics = spec.NSGA2, []sweeps.MetricRule{{Name: "size", Goal: sweeps.Minimize}}
 	for name, c := range map[string]struct {
-		rows []Row
+		rows []results.Row
 		file *spec.Spec
 		opt  ReportOptions
 	}{
@@ -124,12 +123,15 @@ func TestDivergedTrialsDoNotLead(t *testing.T) {
 	if _, last, _ := strings.Cut(b.String(), "best trial: "); !strings.HasPrefix(last, "1 (00000000000000a1), test_accuracy 0.61 at step 5. Trial 0 reached 0.999, but diverged later\n") {
 		t.Errorf("the report is\n%s", &b)
 	}
-	if leader, err := find(rows, query{order: ObjectiveOrder(accuracy), limit: 1}); err != nil || leader[0].Index != 1 {
-		t.Errorf("trial %d leads, %v", leader[0].Index, err)
+	d := datasetFor(&spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows)
+	top, err := d.Select(results.Question{Limit: 1})
+	if err != nil {
+		t.Fatal(err)
 	}
-	source := datasetOf(rows).sweep
-	source.File = &spec.Spec{Space: &spec.Space{}, Objective: accuracy}
-	found, err := Question{GroupBy: "epochs"}.SelectFrom([]Source{source}, start0)
+	if leader, err := top.Indices(); err != nil || !slices.Equal(leader, []int64{1}) {
+		t.Errorf("trials %v lead, %v", leader, err)
+	}
+	found, err := d.Select(results.Question{GroupBy: "epochs"})
 	if err != nil || found.Groups.Groups[0].Aggregates[1] != 0.61 || !strings.Contains(strings.Join(found.Hints, "\n"), "1 of 2 finished trials have no finite value of best.test_accuracy or diverged later") {
 		t.Errorf("the mean includes a diverged trial: %+v, %v, %v", found.Groups, found.Hints, err)
 	}
@@ -180,10 +182,8 @@ func TestReportOfSeedsWithoutEffect(t *testing.T) {
 }
 
 func TestMeansOverSeeds(t *testing.T) {
-	settings := func(rows []Row) []*Setting {
-		d := datasetOf(rows)
-		d.sweep.File = &spec.Spec{Space: &spec.Space{}, Objective: accuracy}
-		found, err := NewDataset(d.sweep, d.now).Conclude("")
+	settings := func(rows []results.Row) []*Setting {
+		found, err := ConcludeDataset(datasetFor(&spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows), "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,60 +205,42 @@ func TestMeansOverSeeds(t *testing.T) {
 		expect(t, "its interval", s.CI, want.ci)
 	}
 	// Seeds that are another dimension of a grid, with every point once, are no repeats.
-	for _, rows := range [][]Row{repeatRows()[:1], sampleRows()} {
+	for _, rows := range [][]results.Row{repeatRows()[:1], sampleRows()} {
 		if slices.ContainsFunc(settings(rows), func(s *Setting) bool { return len(s.Trials) > 1 }) {
 			t.Errorf("%d trials have repeats", len(rows))
 		}
 	}
 }
 
-// A trial whose best value is a lucky one, and another that ends better.
-func TestTheLastValueMayBeTheResult(t *testing.T) {
-	row := func(i int64, best, last float64) Row {
-		return Row{Index: i, State: sweeps.TrialFinished, Best: map[string]float64{"test_accuracy": best}, Metrics: map[string]float64{"test_accuracy": last}}
+func TestLimitedReport(t *testing.T) {
+	report := func(source results.Source) string {
+		d := results.NewDataset(source, start0)
+		rows, err := d.Rows()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out bytes.Buffer
+		if err := Report(&out, d, rows, ReportOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		return out.String()
 	}
 	for _, c := range []struct {
-		name  string
-		rows  []Row
-		ahead int64
+		source results.Source
+		want   []string
 	}{
-		{"a lead of less than the ups and downs", []Row{row(0, 0.9, 0.3), row(1, 0.85, 0.5), row(2, 0.8, 0.6)}, 2},
-		{"a clear lead", []Row{row(0, 0.9, 0.85), row(1, 0.5, 0.86)}, -1},
-		{"the best one ends best", []Row{row(0, 0.9, 0.7), row(1, 0.85, 0.6)}, -1},
+		{limitedSweep(t, underTen, 3, 12, math.NaN(), 30), []string{
+			"3 of 4 finished trials break a limit: latency <= 10 (2), latency is missing (1)\n", "\nbest trial: 0 (", "12  latency <= 10",
+		}},
+		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial keeps the limits. The nearest: 1 (", "acc 0.1 at step 0, limits broken: latency <= 10\n"}},
+		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials breaks a limit: latency is missing (1)\n", "\nno trial is the best: none keeps the limits\n"}},
+		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"over a limit", "best over seeds: acc 0.05"}},
 	} {
-		ahead := int64(-1)
-		if d := Summarise(c.rows, accuracy); d.Ahead != nil {
-			ahead = d.Ahead.Index
+		got := report(c.source)
+		for _, want := range c.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("no %q in\n%s", want, got)
+			}
 		}
-		if ahead != c.ahead {
-			t.Errorf("%s: trial %d ends better, want %d", c.name, ahead, c.ahead)
-		}
-	}
-}
-
-func TestSummarise(t *testing.T) {
-	d := Summarise(sampleRows(), accuracy)
-	if want := (sweeps.Counts{Running: 1, Finished: 2, Failed: 2}); d.Counts != want || d.Total != 5 {
-		t.Errorf("counts %+v of %d, want %+v", d.Counts, d.Total, want)
-	}
-	if d.Best == nil || d.Best.Index != 1 {
-		t.Errorf("best is %+v, want trial 1", d.Best)
-	}
-
-	ties := repeatRows()[:3]
-	for i := range ties {
-		ties[i].Best = map[string]float64{"test_accuracy": 1}
-	}
-	ties[0], ties[2] = ties[2], ties[0]
-	if d = Summarise(ties, accuracy); d.Best.Index != 0 {
-		t.Errorf("of equal trials the best is %d, want the lowest index", d.Best.Index)
-	}
-	d = Summarise([]Row{{State: sweeps.TrialPending}, {State: sweeps.TrialPending, Attempts: 1}, {State: sweeps.TrialRunning, Attempts: 1}, {State: sweeps.TrialWaiting, Attempts: 1}}, accuracy)
-	if want := "4 trials: 1 running, 1 waiting on a worker, 1 waiting for another attempt, 1 not started yet"; d.Sentence() != want {
-		t.Errorf("%q, want %q", d.Sentence(), want)
-	}
-	d = Summarise([]Row{{State: sweeps.TrialFinished}, {State: sweeps.TrialFinished, Class: sweeps.ClassStopped}}, accuracy)
-	if want := "2 trials: 2 finished (1 stopped early)"; d.Sentence() != want {
-		t.Errorf("%q, want %q", d.Sentence(), want)
 	}
 }

@@ -1,13 +1,15 @@
-package results
+package analysis
 
 import (
-	"bufio"
 	"io"
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
+	"swath/results"
 	"swath/sweeps"
 )
 
@@ -33,7 +35,7 @@ func (c *Comparison) Add(kind, name string, values ...any) {
 	texts := map[string]bool{}
 	there := false
 	for _, v := range values {
-		texts[string(valueOf(v).appendJSON(nil))] = true
+		texts[string(results.AppendJSON(nil, v))] = true
 		there = there || v != nil
 	}
 	switch {
@@ -79,14 +81,16 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 			return textOrNil(r.of(t.Run))
 		})
 	}
-	each("run", "worker", func(t *sweeps.Trial) any { return textOrNil(FromTrial(t, Objectives{}, t.Ended).Worker) })
+	each("run", "worker", func(t *sweeps.Trial) any {
+		return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Worker)
+	})
 	each("outcome", "state", func(t *sweeps.Trial) any { return string(t.State.Shown(t.Started)) })
-	each("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(FromTrial(t, Objectives{}, t.Ended).Error) })
+	each("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Error) })
 	each("outcome", "duration_s", func(t *sweeps.Trial) any {
 		if t.Ended.IsZero() {
 			return nil
 		}
-		return seconds(t.Duration(t.Ended))
+		return float64(t.Duration(t.Ended).Round(time.Millisecond).Milliseconds()) / 1000
 	})
 	for _, name := range slices.Sorted(maps.Keys(metrics)) {
 		number := func(of func(s sweeps.Summary) float64) func(t *sweeps.Trial) any {
@@ -98,7 +102,7 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 			}
 		}
 		if goal := goals[name]; goal != "" {
-			each("metric", spell(nsBest, name), number(func(s sweeps.Summary) float64 { v, _ := s.Best(goal); return v }))
+			each("metric", results.BestName(name), number(func(s sweeps.Summary) float64 { v, _ := s.Best(goal); return v }))
 		}
 		each("metric", name, number(func(s sweeps.Summary) float64 { return s.Last }))
 	}
@@ -149,7 +153,7 @@ type Pairs struct {
 func PairsOf(metric string, names, shared []string, t sweeps.TrialGroups) *Pairs {
 	values := [2]map[string]float64{{}, {}}
 	for _, g := range t.Groups {
-		side := slices.Index(names, valueOf(g.By[t.By[0]]).plain())
+		side := slices.Index(names, results.PlainText(g.By[t.By[0]]))
 		if side < 0 || side > 1 || math.IsNaN(g.Aggregates[0]) {
 			continue
 		}
@@ -166,7 +170,7 @@ func PairsOf(metric string, names, shared []string, t sweeps.TrialGroups) *Pairs
 	if len(differences) == 0 {
 		return nil
 	}
-	mean, _, half := Interval(differences)
+	mean, _, half := results.Interval(differences)
 	return &Pairs{Metric: metric, Shared: shared, Count: len(differences), Difference: mean, CI: half}
 }
 
@@ -176,49 +180,50 @@ func (p *Pairs) Sentence(names []string) string {
 	if p.Difference < 0 {
 		more = "lower"
 	}
-	by := shortFloat(math.Abs(p.Difference))
+	by := results.FormatNumber(math.Abs(p.Difference))
 	same := strings.Join(p.Shared, ", ")
-	trials := intValue(int64(p.Count)).plain() + " pairs of trials with the same " + same
+	trials := strconv.Itoa(p.Count) + " pairs of trials with the same " + same
 	switch {
 	case p.Difference == 0 && p.CI == 0:
 		return p.Metric + " is the same in all " + trials
 	case p.Count == 1:
 		return p.Metric + " of " + names[1] + " is " + by + " " + more + " than that of " + names[0] + " in one pair of trials with the same " + same
 	case math.Abs(p.Difference) <= p.CI:
-		return p.Metric + " does not differ by more than chance explains: " + shortFloat(p.Difference) + " ± " + shortFloat(p.CI) + " over " + trials
+		return p.Metric + " does not differ by more than chance explains: " +
+			results.FormatNumber(p.Difference) + " ± " + results.FormatNumber(p.CI) + " over " + trials
 	default:
-		return p.Metric + " of " + names[1] + " is " + by + " ± " + shortFloat(p.CI) + " " + more + " than that of " + names[0] + ", over " + trials
+		return p.Metric + " of " + names[1] + " is " + by + " ± " + results.FormatNumber(p.CI) + " " + more + " than that of " + names[0] + ", over " + trials
 	}
 }
 
 // WriteComparison prints a table with a column for each name, or one JSON object.
-func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout Layout) error {
+func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layout) error {
 	if asJSON {
 		_, err := w.Write(append(c.AppendJSON(nil), '\n'))
 		return err
 	}
-	g := grid{headings: []heading{{name: "", style: styleID}}}
+	headings := []results.Heading{{Verbatim: true}}
 	for _, name := range c.Names {
-		g.headings = append(g.headings, heading{name: name, rank: rankParam})
+		headings = append(headings, results.Heading{Name: name, Rank: 1})
 	}
-	for _, d := range c.Differences {
-		row := []value{textValue(d.Name)}
-		for _, v := range d.Values {
-			row = append(row, value{})
+	rows := make([][]any, len(c.Differences))
+	for i, d := range c.Differences {
+		rows[i] = make([]any, 1+len(d.Values))
+		rows[i][0] = d.Name
+		for j, v := range d.Values {
 			if v != nil {
-				row[len(row)-1] = textValue(brief(v))
+				rows[i][1+j] = brief(v)
 			}
 		}
-		g.add(row)
 	}
-	return g.table(bufio.NewWriter(w), layout.MaxWidth, layout.Empty)
+	return results.WriteTable(w, results.Table, headings, rows, layout)
 }
 
 // brief formats a value for people.
 func brief(v any) string {
 	switch v := v.(type) {
 	case float64:
-		return shortFloat(v)
+		return results.FormatNumber(v)
 	case []any:
 		texts := make([]string, len(v))
 		for i, item := range v {
@@ -230,13 +235,13 @@ func brief(v any) string {
 			return brief(low) + " to " + brief(v["max"])
 		}
 	}
-	return valueOf(v).plain()
+	return results.PlainText(v)
 }
 
 // AppendJSON appends the comparison as one JSON object, whose keys are a contract.
 func (c *Comparison) AppendJSON(b []byte) []byte {
 	b = append(b, `{"compared":`...)
-	b = appendJSON(b, anyOf(c.Names))
+	b = results.AppendJSON(b, anyOf(c.Names))
 	b = append(b, `,"differences":[`...)
 	for i, d := range c.Differences {
 		if i > 0 {
@@ -244,14 +249,14 @@ func (c *Comparison) AppendJSON(b []byte) []byte {
 		}
 		b = sweeps.AppendText(append(b, `{"kind":`...), d.Kind)
 		b = sweeps.AppendText(append(b, `,"name":`...), d.Name)
-		b = append(appendJSON(append(b, `,"values":`...), d.Values), '}')
+		b = append(results.AppendJSON(append(b, `,"values":`...), d.Values), '}')
 	}
 	b = append(b, `],"same":`...)
-	b = appendJSON(b, c.Same)
+	b = results.AppendJSON(b, c.Same)
 	if p := c.Pairs; p != nil {
 		b = sweeps.AppendMap(append(b, `,"pairs":`...), map[string]any{
 			"metric": p.Metric, "shared": anyOf(p.Shared), "count": p.Count, "difference": p.Difference, "ci": p.CI,
-		}, appendJSON)
+		}, results.AppendJSON)
 	}
 	return append(b, '}')
 }

@@ -1,8 +1,8 @@
-package results
+package apijson
 
 import "swath/sweeps"
 
-// Person is what a person uses of the workers, for programs.
+// Person is a user's resource usage and quota.
 type Person struct {
 	Name      string  `json:"name"`
 	Slots     int     `json:"slots"` // of running trials
@@ -14,14 +14,14 @@ type Person struct {
 	Limits    Quota   `json:"limits"`
 }
 
-// Quota bounds what one person may use, for programs. A limit that is missing does not exist.
+// Quota limits the resources of one user. An omitted field means no limit.
 type Quota struct {
 	Slots    int     `json:"slots,omitempty"`
 	GPUs     float64 `json:"gpus,omitempty"`
 	GPUHours float64 `json:"gpu_hours,omitempty"` // in a month
 }
 
-// FromPerson returns what a person uses for programs.
+// FromPerson converts a user's usage to its JSON form.
 func FromPerson(u sweeps.PersonUsage) Person {
 	return Person{
 		Name: u.By, Slots: u.SlotsNow, GPUs: u.GPUsNow, FirstDay: u.Day, Trials: u.Trials, SlotHours: u.Slots.Hours(), GPUHours: u.PersonDay.GPUs.Hours(),

@@ -1,10 +1,11 @@
-package results
+package analysis
 
 import (
 	"bytes"
 	"math"
 	"testing"
 
+	"swath/results"
 	"swath/sweeps"
 )
 
@@ -25,10 +26,10 @@ func TestCompareTrials(t *testing.T) {
 		trial(sweeps.Params{"weight decay": 0.2, "größe": 1.0, "extra": "x"}, 0.5, &sweeps.Provenance{Commit: "aaa"}),
 	}, map[string]sweeps.Goal{"val/loss": sweeps.Minimize})
 	var out bytes.Buffer
-	if err := WriteComparison(&out, c, false, Layout{}); err != nil {
+	if err := WriteComparison(&out, c, false, results.Layout{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := WriteComparison(&out, c, true, Layout{}); err != nil {
+	if err := WriteComparison(&out, c, true, results.Layout{}); err != nil {
 		t.Fatal(err)
 	}
 	golden(t, "compare.txt", out.Bytes())

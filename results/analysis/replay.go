@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/search"
 	"swath/sweeps/spec"
@@ -172,20 +173,15 @@ func savedTime(seconds float64) string {
 }
 
 // WriteReplay prints the trials that would have been stopped.
-func WriteReplay(w io.Writer, objective string, r Replay, layout Layout) error {
-	out, err := newWriter(w, Table, shape[ReplayedStop]{
-		headings: []heading{
-			{name: "index"}, {name: "trial", style: styleID}, {name: "values"}, {name: "step"}, {name: "best." + objective, style: styleMetric},
-			{name: "saved"}, {name: "why", whole: true},
-		},
-		cells: func(s *ReplayedStop, cells []value) []value {
-			return append(cells, intValue(s.Index), textValue(string(s.Trial)), intValue(int64(s.Values)), intValue(s.Step), floatValue(s.Value),
-				textValue(savedTime(s.Saved)), textValue(s.Why))
-		},
-		empty: "the rule would have stopped no trial",
-	}, layout)
-	if err != nil {
-		return err
+func WriteReplay(w io.Writer, objective string, r Replay, layout results.Layout) error {
+	headings := []results.Heading{
+		{Name: "index"}, {Name: "trial", Verbatim: true}, {Name: "values"}, {Name: "step"}, {Name: "best." + objective, Metric: true},
+		{Name: "saved"}, {Name: "why", Long: true},
 	}
-	return out.all(r.Stopped)
+	rows := make([][]any, len(r.Stopped))
+	for i, s := range r.Stopped {
+		rows[i] = []any{s.Index, string(s.Trial), s.Values, s.Step, s.Value, savedTime(s.Saved), s.Why}
+	}
+	layout.Empty = cmp.Or(layout.Empty, "the rule would have stopped no trial")
+	return results.WriteTable(w, results.Table, headings, rows, layout)
 }

@@ -1,14 +1,14 @@
-package results
+package apijson
 
 import (
 	"time"
 
+	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
-// The types in this file are JSON objects that programs read with --json. Their keys are a contract.
-
-// Sweep is a sweep for programs.
+// Sweep is the status of a sweep.
 type Sweep struct {
 	Name      string            `json:"name"`
 	ID        sweeps.SweepID    `json:"id"`
@@ -32,7 +32,7 @@ type Sweep struct {
 	// ReadFrom is where the objective is read in the output of the trials.
 	ReadFrom *ReadFrom `json:"read_from,omitempty"`
 	// Answer is what the trials say: for `status`, and at the end of a run.
-	Answer *Conclusion `json:"answer,omitempty"`
+	Answer *analysis.Conclusion `json:"answer,omitempty"`
 	// InDoubt says that the best trial depends on which printed number the objective is, and MayBe has these numbers, the likeliest first.
 	InDoubt bool      `json:"in_doubt,omitempty"`
 	MayBe   []Reading `json:"may_be,omitempty"`
@@ -40,13 +40,13 @@ type Sweep struct {
 
 // Reading is a printed number that may be the objective.
 type Reading struct {
-	Trial    *int64 `json:"trial"` // the best one, if this is the objective; null if all have the same value
-	Value    Number `json:"value"`
-	Read     string `json:"read,omitempty"` // the line, as the sweep file has it
-	Last     bool   `json:"last,omitempty"` // the last value counts, not the best one
-	Mean     bool   `json:"mean,omitempty"` // the mean of the values counts
-	Chance   Number `json:"chance"`
-	Recorded bool   `json:"recorded,omitempty"`
+	Trial    *int64         `json:"trial"` // the best one, if this is the objective; null if all have the same value
+	Value    results.Number `json:"value"`
+	Read     string         `json:"read,omitempty"` // the line, as the sweep file has it
+	Last     bool           `json:"last,omitempty"` // the last value counts, not the best one
+	Mean     bool           `json:"mean,omitempty"` // the mean of the values counts
+	Chance   results.Number `json:"chance"`
+	Recorded bool           `json:"recorded,omitempty"`
 }
 
 // ReadFrom is the place in a trial's output from which a metric is read.
@@ -60,7 +60,7 @@ type ReadFrom struct {
 	Logger string   `json:"logger,omitempty"` // what brought the values if the line is empty, such as TensorBoard
 }
 
-// FromSweep returns a sweep's status for programs.
+// FromSweep converts a sweep's status to its JSON form.
 func FromSweep(s *sweeps.SweepStatus) Sweep {
 	j := Sweep{
 		Name: s.Name, ID: s.ID, State: s.State, Total: s.Total,
@@ -75,7 +75,7 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	}
 	j.InDoubt = len(s.MayBe) > 0
 	for _, r := range s.MayBe {
-		one := Reading{Value: Number(r.Value), Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: Number(r.Chance), Recorded: r.Recorded}
+		one := Reading{Value: results.Number(r.Value), Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded}
 		if r.Trial >= 0 {
 			one.Trial = &r.Trial
 		}
@@ -84,22 +84,22 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	return j
 }
 
-// Event is a change of a sweep, for programs that follow it.
+// Event is an entry in the stream of changes of a running sweep.
 type Event struct {
 	Event string `json:"event"` // sweep, progress, trial, end
 	Sweep
 	Workers int          `json:"workers,omitempty"`
 	Slots   int          `json:"slots,omitempty"`
-	Trial   *Row         `json:"trial,omitempty"`
+	Trial   *results.Row `json:"trial,omitempty"`
 	Class   sweeps.Class `json:"class,omitempty"` // of a trial: how it ended
 	Error   string       `json:"error,omitempty"`
-	Best    *Row         `json:"best,omitempty"`
-	Nearest *Row         `json:"nearest,omitempty"` // the trial that breaks the limits on results by the least, if none keeps them
+	Best    *results.Row `json:"best,omitempty"`
+	Nearest *results.Row `json:"nearest,omitempty"` // the trial that breaks the limits on results by the least, if none keeps them
 	Left    float64      `json:"left_s,omitempty"`  // about how many seconds the sweep still takes, if that can be told
 	Page    string       `json:"page,omitempty"`    // the address of the sweep's page, in the first event
 }
 
-// Worker is a worker for programs.
+// Worker is the status of a worker.
 type Worker struct {
 	Name    string            `json:"name"`
 	ID      string            `json:"id"`
@@ -115,7 +115,7 @@ type Worker struct {
 	Version string            `json:"version,omitempty"` // of its program
 }
 
-// GPU is a device for programs.
+// GPU is a GPU of a worker.
 type GPU struct {
 	Index  int    `json:"index"`
 	ID     string `json:"id"`
@@ -124,7 +124,7 @@ type GPU struct {
 	Busy   string `json:"busy,omitempty"`
 }
 
-// FromWorker returns a worker's status for programs.
+// FromWorker converts a worker's status to its JSON form.
 func FromWorker(w sweeps.WorkerStatus) Worker {
 	j := Worker{
 		Name: w.Name, ID: string(w.ID), State: workerState(w), Slots: w.Slots, Running: w.Running,

@@ -1,4 +1,4 @@
-package results
+package analysis
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -62,6 +63,9 @@ type factor struct {
 // comparisons is the number of pairs of levels.
 func (f *factor) comparisons() int { return len(f.labels) * (len(f.labels) - 1) / 2 }
 
+// maxPairedLevels is the maximum number of distinct values of a parameter for which settings are compared in pairs.
+const maxPairedLevels = 64
+
 // factors returns those of the named parameters that vary among settings, by name.
 func factors(names []string, list []*Setting) (found []*factor) {
 	all, distincts := map[string][]any{}, map[string][]any{}
@@ -72,8 +76,8 @@ func factors(names []string, list []*Setting) (found []*factor) {
 			values[i], _ = s.Params.Get(name)
 		}
 		distinct := slices.Clone(values)
-		slices.SortFunc(distinct, CompareValues)
-		distinct = slices.CompactFunc(distinct, func(a, b any) bool { return CompareValues(a, b) == 0 })
+		slices.SortFunc(distinct, results.CompareValues)
+		distinct = slices.CompactFunc(distinct, func(a, b any) bool { return results.CompareValues(a, b) == 0 })
 		if all[name], distincts[name] = values, distinct; len(distinct) == len(list) {
 			unique = append(unique, name)
 		}
@@ -85,14 +89,14 @@ func factors(names []string, list []*Setting) (found []*factor) {
 			continue
 		}
 		for i, v := range values {
-			f.level[i], _ = slices.BinarySearchFunc(distinct, v, CompareValues)
+			f.level[i], _ = slices.BinarySearchFunc(distinct, v, results.CompareValues)
 		}
 		// There are no pairs if values hardly repeat, or if all settings differ in another parameter.
-		if len(distinct) <= max(few, min(mostDistinct, len(list)/2)) && !slices.ContainsFunc(unique, func(other string) bool { return other != name }) {
+		if len(distinct) <= max(few, min(maxPairedLevels, len(list)/2)) && !slices.ContainsFunc(unique, func(other string) bool { return other != name }) {
 			f.pair(list, names, len(distinct))
 		}
 		if f.blocks == nil && len(distinct) > few {
-			isNumber := func(v any) bool { return valueOf(v).kind.number() }
+			isNumber := func(v any) bool { _, ok := results.AsNumber(v); return ok }
 			numbers := count(distinct, isNumber)
 			if !isNumber(distinct[0]) || len(distinct)-numbers > few {
 				continue // names have no order that could join them
@@ -160,12 +164,12 @@ func labelOf(v any) string {
 // are numbers; each of the others keeps a level of its own.
 func (f *factor) join(sorted, distinct []any, numbers int) {
 	const parts = 3
-	slices.SortFunc(sorted, CompareValues)
+	slices.SortFunc(sorted, results.CompareValues)
 	border := func(part int) int { // among the distinct values
 		if part == parts {
 			return numbers
 		}
-		at, _ := slices.BinarySearchFunc(distinct, sorted[part*len(sorted)/parts], CompareValues)
+		at, _ := slices.BinarySearchFunc(distinct, sorted[part*len(sorted)/parts], results.CompareValues)
 		return at
 	}
 	joined := make([]int, len(distinct))
@@ -179,7 +183,7 @@ func (f *factor) join(sorted, distinct []any, numbers int) {
 		}
 		label := brief(distinct[from])
 		if to-from > 1 { // the borders are chance, so three digits are enough
-			short := func(v any) string { return tidyExponent(Short(valueOf(v).floatOrNaN(), 3)) }
+			short := func(v any) string { x, _ := results.AsNumber(v); return results.FormatDigits(x, 3) }
 			label = short(distinct[from]) + " to " + short(distinct[to-1])
 		}
 		f.labels = append(f.labels, label)
@@ -222,7 +226,7 @@ func (c *Conclusion) effects(file *spec.Spec, list []*Setting) {
 			means[f.level[i]] = append(means[f.level[i]], float64(s.Mean))
 		}
 		for i, label := range f.labels {
-			mean, _, _ := Interval(means[i])
+			mean, _, _ := results.Interval(means[i])
 			e.Levels = append(e.Levels, Level{label, NullFloat(mean), len(means[i])})
 		}
 		for a := range f.labels {
@@ -266,8 +270,8 @@ func (c *Conclusion) effects(file *spec.Spec, list []*Setting) {
 // holds together with those of all comparisons.
 func (c *Conclusion) difference(f *factor, means [][]float64, a, b, comparisons int) (difference, ci, surer float64, pairs int) {
 	if f.blocks == nil {
-		x, sx, _ := Interval(means[a])
-		y, sy, _ := Interval(means[b])
+		x, sx, _ := results.Interval(means[a])
+		y, sy, _ := results.Interval(means[b])
 		if sx < c.noise.least {
 			sx = c.noise.least
 		}
@@ -287,12 +291,12 @@ func (c *Conclusion) difference(f *factor, means [][]float64, a, b, comparisons 
 			sum = append(sum, weighed{x, 1}, weighed{y, 1})
 		}
 	}
-	difference, sd, _ := Interval(each)
+	difference, sd, _ := results.Interval(each)
 	if sd < math.Sqrt2*c.noise.least {
 		sd = math.Sqrt2 * c.noise.least
 	}
 	sd /= math.Sqrt(float64(len(each)))
-	ci, surer = CriticalT(float64(len(each)-1), 1)*sd, CriticalT(float64(len(each)-1), comparisons)*sd
+	ci, surer = results.CriticalT(float64(len(each)-1), 1)*sd, results.CriticalT(float64(len(each)-1), comparisons)*sd
 	// If the seeds tell more than the pairs, the settings are as they are, and only their seeds are chance. Otherwise the pairs differ by chance.
 	if c.noise.freedom >= float64(len(each)-1) {
 		for i := range sum {
@@ -314,16 +318,17 @@ func alikeIn(blocks [][][]*Setting) bool {
 // matters reports whether the settings of the blocks differ by more than their seeds do, whichever of them is better.
 func (n noise) matters(blocks [][][]*Setting) bool {
 	squares, freedom := 0.0, 0.0
+	var means []float64 // of a block: one for each trial
 	for _, block := range blocks {
-		var t accumulator
+		means = means[:0]
 		trials := 0.0
 		for _, s := range slices.Concat(block...) {
 			for range s.Count {
-				t.add(float64(s.Mean), false)
+				means = append(means, float64(s.Mean))
 			}
 			trials, freedom = trials+float64(s.Count), freedom+1
 		}
-		if sd := t.sd(); trials > 1 {
+		if _, sd, _ := results.Interval(means); trials > 1 {
 			squares += sd * sd * (trials - 1)
 		}
 		freedom--
@@ -405,4 +410,27 @@ func (c *Conclusion) Told() (sentences []string) {
 		sentences = append(sentences, "too few trials to tell: "+c.labels.Each(strings.Join(c.Unclear, ", ")))
 	}
 	return sentences
+}
+
+// Arrange puts the columns of parameters into the order of their effects, the largest first. A table that is too wide loses the last ones.
+func (c *Conclusion) Arrange(columns []results.Column) {
+	place := map[string]int{}
+	for i, e := range c.Effects {
+		place[e.Parameter] = i - len(c.Effects)
+	}
+	var at []int
+	var params []results.Column
+	for i, column := range columns {
+		if _, ok := column.Param(); ok {
+			at, params = append(at, i), append(params, column)
+		}
+	}
+	slices.SortStableFunc(params, func(a, b results.Column) int {
+		x, _ := a.Param()
+		y, _ := b.Param()
+		return cmp.Compare(place[x], place[y])
+	})
+	for i, column := range params {
+		columns[at[i]] = column
+	}
 }
