@@ -331,14 +331,14 @@ func TestBrokenPipe(t *testing.T) {
 // stopped, while there is no other, has its trials again when it goes on.
 func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 	t.Parallel()
-	const lease = 2 * time.Second
+	const lease = time.Second // the shortest that is allowed
 	g := harness.NewGated(t, "stopped", 2, "")
 	c, addr := harness.Coordinator(t, t.TempDir(), "--lease", lease.String())
 	w := harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.Await(2)
 	c.Signal(syscall.SIGSTOP)
-	time.Sleep(2 * lease)
+	time.Sleep(lease * 5 / 4) // a stopped process shows nothing to wait for
 	c.Signal(syscall.SIGCONT)
 	w.Signal(syscall.SIGSTOP)
 	testutil.Until(t, "the trials to be lost", func() bool {

@@ -15,11 +15,11 @@ func TestTimeLimitCountsWhileTrialsRun(t *testing.T) {
 	t.Parallel()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
-	do("submit", harness.Write(t, "brief.yaml", "method: grid\ncommand: [sleep, '600']\nparameters: {x: {min: 1, max: 9}}\ntime_limit: 1s\n")).Want(t, 0)
-	time.Sleep(1200 * time.Millisecond)
+	do("submit", harness.Write(t, "brief.yaml", "method: grid\ncommand: [sleep, '600']\nparameters: {x: {min: 1, max: 9}}\ntime_limit: 300ms\n")).Want(t, 0)
+	time.Sleep(400 * time.Millisecond) // longer than the limit
 	do("status", "brief").Want(t, 0).Says(t, "running")
 	harness.Worker(t, addr, "--slots", "1")
-	const why = "it reached its time limit of 1s"
+	const why = "it reached its time limit of 300ms"
 	do("watch", "brief").Want(t, 0).Says(t, "cancelled: "+why)
 	do("status", "brief").Want(t, 0).Says(t, "cancelled: "+why)
 	do("explain", "brief/0").Want(t, 0).Says(t, "the sweep ended, because "+why)

@@ -415,7 +415,12 @@ func TestDamagedDataIsRepaired(t *testing.T) {
 	if err := errors.Join(os.Chmod(victim, 0o644), os.WriteFile(victim, []byte("damaged"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(1500 * time.Millisecond) // the worker looks at most once a second
+	testutil.Until(t, "a trial to find the damage", func() bool { // the worker checks a copy at most once a second
+		harness.Swath(t, "rerun", "first/0", "--coordinator", addr).Want(t, 0)
+		harness.Swath(t, "watch", "first", "--coordinator", addr).Want(t, 0)
+		content, err := os.ReadFile(victim)
+		return err == nil && string(content) != "damaged"
+	})
 	harness.Swath(t, "resume", "second", "--coordinator", addr).Want(t, 0)
 	harness.AllHave(t, addr, "second", loss)
 }

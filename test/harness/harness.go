@@ -27,8 +27,8 @@ const AsProgram = "TEST_SWATH_PROGRAM"
 // that processes can be started and killed; and the fake trainer, if a worker started it as a trial's command.
 //
 // address replaces swath's default address, where the user's own coordinator may listen. Packages are tested concurrently, so each
-// needs its own.
-func Main(m *testing.M, address string) {
+// needs its own. env has NAME=VALUE settings for all of its tests.
+func Main(m *testing.M, address string, env ...string) {
 	home.DefaultAddress = address
 	switch {
 	case protocol.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
@@ -49,8 +49,10 @@ func Main(m *testing.M, address string) {
 			}
 		}
 	}
-	for _, name := range []string{"SWATH_HOME", "SWATH_DATA"} {
-		if err := os.Setenv(name, filepath.Join(os.TempDir(), "swath-test-nobody-uses-this")); err != nil {
+	unused := filepath.Join(os.TempDir(), "swath-test-nobody-uses-this")
+	for _, setting := range append([]string{"SWATH_HOME=" + unused, "SWATH_DATA=" + unused}, env...) {
+		name, value, _ := strings.Cut(setting, "=")
+		if err := os.Setenv(name, value); err != nil {
 			panic(err)
 		}
 	}

@@ -9,4 +9,5 @@ import (
 
 const defaultAddress = "127.0.0.1:27420"
 
-func TestMain(m *testing.M) { harness.Main(m, defaultAddress) }
+// Dashboards get a free port, so that they do not take the default one from the user.
+func TestMain(m *testing.M) { harness.Main(m, defaultAddress, "SWATH_HTTP=127.0.0.1:0") }

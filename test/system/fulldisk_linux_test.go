@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"swath/internal/testutil"
 	"swath/test/harness"
@@ -59,7 +58,8 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 			testutil.Until(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "going on with it") })
 			empty = fill(t, disk)
 			testutil.Until(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting: ") })
-			time.Sleep(1500 * time.Millisecond) // a disk that is full for less than a second may go unseen
+			// Until the worker has seen the full disk, it blames a failure on the trial.
+			testutil.Until(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
 			empty()
 			again.Wait().Want(t, 0).Says(t, "60 trials: 60 finished")
 		})

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"swath/internal/testutil"
 	"swath/test/harness"
@@ -121,7 +120,16 @@ kill $coordinator; wait; exit $code`
 		if err := os.WriteFile(free, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(3 * time.Second)
+		testutil.Until(t, "both machines to end their trials and report the full disk", func() bool {
+			full := 0
+			for line := range strings.Lines(as("dan", "workers").Out) {
+				if !strings.HasPrefix(line, "laptop") && strings.Contains(line, "busy") {
+					return false
+				}
+				full += strings.Count(line, "less than the reserve")
+			}
+			return full >= 2
+		})
 	})
 
 	as("eve's own", "watch", "own").Want(t, 0).Says(t, "4 trials: 4 finished")
