@@ -18,8 +18,8 @@ test: ## run the fast tests
 e2e: ## run all tests that need no privileges
 	go test -tags e2e -timeout 30m ./...
 
-system: ## run the tests that need root, sshd or Slurm
-	go test -tags system -timeout 30m ./test/system
+system: ## run the fast tests, and those that need root, sshd or Slurm
+	go test -tags system -timeout 30m ./...
 
 SEEDS ?= 20000
 sim: ## simulate SEEDS clusters with failures (default 20000)

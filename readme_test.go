@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"swath/cli"
+	"swath/internal/testutil"
 )
 
 // These tests check the manual, which is README.md and the pages under docs/. Its commands must
@@ -107,9 +108,7 @@ func TestMain(m *testing.M) {
 // swathBinary links or copies the test binary to a temporary folder under the name swath.
 func swathBinary(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs the program: not with -short")
-	}
+	testutil.E2E(t)
 	this, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -151,9 +150,8 @@ func TestManual(t *testing.T) {
 	}
 	text := all.String()
 	t.Run("links", func(t *testing.T) { testManualLinks(t, pages) })
-	binary := swathBinary(t)
-	t.Run("commands", func(t *testing.T) { testManualCommands(t, binary, blocks) })
-	t.Run("python", func(t *testing.T) { testManualPython(t, binary, blocks) })
+	t.Run("commands", func(t *testing.T) { testManualCommands(t, swathBinary(t), blocks) })
+	t.Run("python", func(t *testing.T) { testManualPython(t, swathBinary(t), blocks) })
 	t.Run("flags", func(t *testing.T) { testManualFlags(t, blocks) })
 	t.Run("verbs", func(t *testing.T) { testManualVerbs(t) })
 	t.Run("sweep files", func(t *testing.T) { testManualSweepFiles(t, text, blocks) })

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"swath/internal/testutil"
 )
 
 // apiServer stands in for the server of Kubernetes: it keeps jobs and secrets, and refuses what the real types do not have.
@@ -165,6 +167,7 @@ func part(v any, path ...string) any {
 }
 
 func TestKubernetes(t *testing.T) {
+	testutil.E2E(t)
 	t.Parallel()
 	if _, err := exec.LookPath("kubectl"); err != nil {
 		t.Skip("no kubectl here")

@@ -111,6 +111,7 @@ func needProc(t *testing.T) {
 }
 
 func TestTrainersOutliveTheirAgent(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	home := t.TempDir()
 	first := startFar(t, home, c.listen())
@@ -179,6 +180,7 @@ func leftBehind(t *testing.T) (c *coordinator, home string, o outlived, pid int)
 // An agent that was told to forget an attempt, and died before it had, must not have ended the
 // trial: whoever told it so may not be who the next agent reports to.
 func TestForgottenAttemptDoesNotEndItsTrial(t *testing.T) {
+	t.Parallel()
 	c, home, o, pid := leftBehind(t)
 	testutil.Until(t, "another agent of the keeper", func() bool {
 		client, kept, err := keeper.Connect(filepath.Join(home, "worker", "0"))
@@ -200,6 +202,7 @@ func TestForgottenAttemptDoesNotEndItsTrial(t *testing.T) {
 // The records of released agents have the sweep file. If this version does not understand the file, it
 // goes on reading what the trainer prints as the earlier agent did.
 func TestTrainersOfAReleasedAgentAreAdopted(t *testing.T) {
+	t.Parallel()
 	for _, source := range []string{"method: grid\nprogram: train.py\nmetric: {name: loss}\nparameters: {lr: {value: 0.1}}\n", "a: b"} {
 		t.Run(source[:4], func(t *testing.T) { testReleasedRecord(t, source) })
 	}
@@ -228,6 +231,7 @@ func testReleasedRecord(t *testing.T, source string) {
 }
 
 func TestAdoptedTrainersAreStopped(t *testing.T) {
+	t.Parallel()
 	c, home, o, pid := leftBehind(t)
 	run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Slots = 1; cfg.Binary = self(t) }))
 	next := shell(1, fmt.Sprintf("! kill -0 %d", pid))
@@ -245,6 +249,7 @@ func TestAdoptedTrainersAreStopped(t *testing.T) {
 }
 
 func TestTheTimeLimitHoldsWithoutAnAgent(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	home := t.TempDir()
 	first := startFar(t, home, c.listen())
@@ -293,6 +298,7 @@ func TestTheEndIsKnownWhenTheKeeperHasEnded(t *testing.T) {
 }
 
 func TestAgentAndKeeperKilled(t *testing.T) {
+	t.Parallel()
 	needProc(t)
 	c := newCoordinator(t)
 	home := t.TempDir()
@@ -338,6 +344,7 @@ func TestAgentAndKeeperKilled(t *testing.T) {
 }
 
 func TestKeeperKilledAlone(t *testing.T) {
+	t.Parallel()
 	needProc(t)
 	c := newCoordinator(t)
 	home := t.TempDir()
@@ -363,6 +370,7 @@ func TestKeeperKilledAlone(t *testing.T) {
 // Trials that waited for a slot are not started by an agent that does not know whether
 // they are still wanted; the coordinator sends them again.
 func TestWaitingTrialsOfAKilledAgentAreSentAgain(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	home := t.TempDir()
 	first := startFar(t, home, c.listen())
@@ -398,6 +406,7 @@ func TestWaitingTrialsOfAKilledAgentAreSentAgain(t *testing.T) {
 
 // One failure to start a keeper, as on a machine that was paused, is not for ever.
 func TestAnotherKeeperIsTriedLater(t *testing.T) {
+	t.Parallel()
 	l := launcher{place: t.TempDir(), binary: filepath.Join(t.TempDir(), "missing"), log: slog.New(slog.DiscardHandler)}
 	if l.keeper() != nil {
 		t.Fatal("a program that is missing is a keeper")

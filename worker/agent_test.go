@@ -23,6 +23,7 @@ import (
 )
 
 func TestTrialRunsAndIsReported(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	var ready sweeps.WorkerID
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) {
@@ -71,6 +72,7 @@ exit 0`)
 }
 
 func TestStartIsAnsweredOnce(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	count := filepath.Join(t.TempDir(), "runs")
@@ -97,6 +99,7 @@ func TestStartIsAnsweredOnce(t *testing.T) {
 // The trainer reports one metric to the file and prints another, while the connection
 // breaks again and again, before messages arrive and before their answers do.
 func TestBrokenConnectionsLoseAndRepeatNoPoint(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	n := 0
 	c.breakOn = func(m wire.WorkerMessage) int {
@@ -147,6 +150,7 @@ true`, points))
 }
 
 func TestTrainersGoOnWithoutCoordinator(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	dir := t.TempDir()
@@ -175,6 +179,7 @@ func TestTrainersGoOnWithoutCoordinator(t *testing.T) {
 // A coordinator whose store was put back to an older state has less than it once acknowledged. It is told again, also if the trial has
 // nothing more to say.
 func TestCoordinatorThatForgotIsToldAgain(t *testing.T) {
+	t.Parallel()
 	for _, total := range []int{2501, 2500} {
 		c := newCoordinator(t)
 		run(t, newAgent(t, c, t.TempDir(), nil))
@@ -204,6 +209,7 @@ func TestCoordinatorThatForgotIsToldAgain(t *testing.T) {
 }
 
 func TestSilentCoordinatorIsGreetedAgain(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	muted := 0
 	c.breakOn = func(m wire.WorkerMessage) int {
@@ -229,6 +235,7 @@ func TestSilentCoordinatorIsGreetedAgain(t *testing.T) {
 }
 
 func TestHeartbeats(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	c.heartbeat = 20 * time.Millisecond
 	run(t, newAgent(t, c, t.TempDir(), nil))
@@ -237,6 +244,7 @@ func TestHeartbeats(t *testing.T) {
 }
 
 func TestForgetKills(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	pidFile := filepath.Join(t.TempDir(), "pid")
@@ -259,6 +267,7 @@ func TestForgetKills(t *testing.T) {
 }
 
 func TestStopEscalates(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Grace = time.Second })) // enough for a shell on a busy machine
 	mark := filepath.Join(t.TempDir(), "mark")
@@ -277,6 +286,7 @@ func TestStopEscalates(t *testing.T) {
 }
 
 func TestStopSaysWhy(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), nil))
 	mark := filepath.Join(t.TempDir(), "mark")
@@ -291,6 +301,7 @@ func TestStopSaysWhy(t *testing.T) {
 }
 
 func TestShutdownGivesTrialsBack(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	dir := t.TempDir()
@@ -313,6 +324,7 @@ func TestShutdownGivesTrialsBack(t *testing.T) {
 }
 
 func TestWhatCannotStartIsReported(t *testing.T) {
+	t.Parallel()
 	missing := shell(0, "true")
 	missing.Sweep.Source = []byte(strings.Replace(string(missing.Sweep.Source), "/bin/sh", "./no-such-program", 1))
 	missing.Sweep.WorkDir = "/no/such/directory"
@@ -368,6 +380,7 @@ func TestBuiltInTrainerIsTheBinary(t *testing.T) {
 }
 
 func TestEndSurvivesTheAgent(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	c.keepEnds = true
 	home := t.TempDir()
@@ -402,6 +415,7 @@ func TestEndSurvivesTheAgent(t *testing.T) {
 
 // An agent that was killed leaves its trainer running; here the test has started it.
 func TestTrainerOfAKilledAgentIsLost(t *testing.T) {
+	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("without /proc nothing proves whose process it is")
 	}
@@ -436,6 +450,7 @@ func TestTrainerOfAKilledAgentIsLost(t *testing.T) {
 }
 
 func TestAgentsShareAHome(t *testing.T) {
+	t.Parallel()
 	c, home := newCoordinator(t), t.TempDir()
 	first := newAgent(t, c, home, nil)
 	second := newAgent(t, c, home, nil)
@@ -471,6 +486,7 @@ func TestAgentsShareAHome(t *testing.T) {
 
 // TestASecondAgentGivesUp has a coordinator refuse an agent because another one is its worker.
 func TestASecondAgentGivesUp(t *testing.T) {
+	t.Parallel()
 	refused := fmt.Errorf("%w: another one is this worker", sweeps.ErrConflict)
 	c := newCoordinator(t)
 	c.refuse = refused
@@ -494,6 +510,7 @@ func TestASecondAgentGivesUp(t *testing.T) {
 }
 
 func TestConfigIsChecked(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
@@ -518,6 +535,7 @@ func TestConfigIsChecked(t *testing.T) {
 
 // A worker that is to end when it is idle stays as long as it holds a trial.
 func TestIdleWorkerEnds(t *testing.T) {
+	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
 	const idle = time.Second
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.IdleExit = idle })

@@ -7,6 +7,7 @@ import (
 
 // TestNoTrialBeginsThatCannotEnd: only trials of the sweep that runs count.
 func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	in := now.Add
 	var l trialDurations

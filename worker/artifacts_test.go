@@ -66,6 +66,7 @@ func artifactsOf(id sweeps.SweepID, attempt int) sweeps.AttemptRef {
 }
 
 func TestArtifactsOfAllAttemptsAreKept(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	keeps(t, root, leave(t, "epoch-1", "a", "model", "a", "maps/1", "a", "maps/deep/1", "a", "x", "a", "y/z", "a"), artifactsOf("one", 1))
 	keeps(t, root, leave(t, "epoch-2", "b", "model", "b", "maps/2", "b", "maps/deep/1", "b", "x/z", "b", "y", "b"), artifactsOf("one", 3))
@@ -86,6 +87,7 @@ func TestArtifactsOfAllAttemptsAreKept(t *testing.T) {
 }
 
 func TestArtifactsDoNotLeadOut(t *testing.T) {
+	t.Parallel()
 	root, elsewhere := t.TempDir(), leave(t, "own", "mine")
 	from := t.TempDir()
 	if err := os.Symlink(elsewhere, filepath.Join(from, "maps")); err != nil {
@@ -101,6 +103,7 @@ func TestArtifactsDoNotLeadOut(t *testing.T) {
 
 // TestArtifactsAfterACrash kills the mover after every rename, which is what a directory half moved stands for, and lets it begin anew.
 func TestArtifactsAfterACrash(t *testing.T) {
+	t.Parallel()
 	left := []string{"!", "b", "a", "b", "maps/1", "b", "maps/2", "b", "z", "b"}
 	want := map[string]string{"!": "b", "a": "b", "maps/0": "a", "maps/1": "b", "maps/2": "b", "z": "b"}
 	names := []string{"!", ownerFile, "a", "maps/1", "maps/2", "z"}
@@ -123,6 +126,7 @@ func TestArtifactsAfterACrash(t *testing.T) {
 
 // TestArtifactsOfAttemptsThatEndTogether moves those of many attempts at once.
 func TestArtifactsOfAttemptsThatEndTogether(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	const attempts = 20
 	var all sync.WaitGroup
@@ -141,6 +145,7 @@ func TestArtifactsOfAttemptsThatEndTogether(t *testing.T) {
 
 // TestAgentKeepsArtifactsOfEarlierAttempts runs two attempts of a trial on one agent.
 func TestAgentKeepsArtifactsOfEarlierAttempts(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(*Config) {}))
 	root := filepath.Join(r.home.root, "artifacts", "tests", "7")

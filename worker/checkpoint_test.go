@@ -99,6 +99,7 @@ step() { n=$((n + 1)); say "{\"loss\": $n, \"step\": $n}"; }
 // A trial fails after its checkpoint; its next attempt goes on from there, on this worker
 // from what it has, on another from what it fetches.
 func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
+	t.Parallel()
 	d := &depot{down: 3}
 	c, r := d.setup(t, t.TempDir())
 	first := shell(0, saves+"step; say '{\"checkpoint\": \"x1\"}'; step; cp /dev/null $dir/x; echo 2 > $dir/2.new; mv $dir/2.new $dir/x2; say '{\"checkpoint\": \"x2\", \"step\": 2}'; step; exit 3")
@@ -143,6 +144,7 @@ func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
 
 // A program that knows nothing of swath resumes from what it finds in its folder. It announces nothing, and may write several files for a checkpoint.
 func TestAProgramThatResumesFromItsFolder(t *testing.T) {
+	t.Parallel()
 	const resumes = `dir=$SWATH_CHECKPOINT_DIR
 n=0
 for f in "$dir"/checkpoint-*/weights; do if [ -e "$f" ]; then n=$(cat "$f"); fi; done
@@ -177,6 +179,7 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 
 // Names that differ in a number need not be versions of one file: the next attempt needs every fold, shard or rank.
 func TestAProgramFindsItsWholeFolder(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
 	first := shell(0, "for i in 1 2 3; do echo $i > $SWATH_CHECKPOINT_DIR/fold-$i; sleep 0.2; echo loss=$i; sleep 0.1; done; exit 3")
@@ -196,6 +199,7 @@ func TestAProgramFindsItsWholeFolder(t *testing.T) {
 
 // A program may save so often that its folder never rests.
 func TestAProgramThatSavesAllTheTime(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
 	m := shell(0, "for i in $(seq 30); do echo $i > $SWATH_CHECKPOINT_DIR/last; sleep 0.01; echo loss=$i; sleep 0.01; done; exit 3")
@@ -209,6 +213,7 @@ func TestAProgramThatSavesAllTheTime(t *testing.T) {
 // What was printed is carried on like what was reported, each step once: however far the trainer
 // had come when its checkpoint was found, and also where it counts its steps by itself.
 func TestWhatWasPrintedBelongsToTheCheckpoint(t *testing.T) {
+	t.Parallel()
 	const prints = saves + `metrics() { n=$((n + 1)); echo "step=$n loss=$n"; echo "acc=$n"; say "{\"both\": $n, \"step\": $n}"; echo "step=$n both=0"; }
 `
 	d := &depot{}
@@ -248,6 +253,7 @@ func TestWhatWasPrintedBelongsToTheCheckpoint(t *testing.T) {
 }
 
 func TestCheckpointThatIsGone(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
 	m := shell(0, saves+"step")
@@ -260,6 +266,7 @@ func TestCheckpointThatIsGone(t *testing.T) {
 
 // What is refused keeps nobody waiting, and what nobody wants is not uploaded.
 func TestCheckpointsThatAreNotBrought(t *testing.T) {
+	t.Parallel()
 	d := &depot{refuses: "the disk is full"}
 	c, r := d.setup(t, t.TempDir())
 	failing := shell(0, saves+"step; save; exit 1")
@@ -291,6 +298,7 @@ func TestCheckpointsThatAreNotBrought(t *testing.T) {
 
 // What a user stopped may be run again, from where it was.
 func TestLastCheckpointOfACancelledTrialIsBrought(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
 	m := shell(0, saves+"trap 'step; save; exit 1' TERM; echo ready; while :; do sleep 0.01; done")
@@ -304,6 +312,7 @@ func TestLastCheckpointOfACancelledTrialIsBrought(t *testing.T) {
 
 // What is asked for is uploaded although the trial ended well.
 func TestFinalCheckpointIsBroughtIfItIsKept(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
 	m := shell(0, saves+"step; save; step; save")
@@ -333,6 +342,7 @@ func cached(t *testing.T, a *Agent) string {
 
 // The cache has one bundle of a trial, and none of a trial that has come to its end.
 func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c, r := d.setup(t, t.TempDir())
 	const waits = "step; save; step; save; while [ ! -e $dir/../end ]; do sleep 0.01; done; "
@@ -369,6 +379,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 
 // What is kept for convenience goes before no more trials are taken.
 func TestCacheGivesWay(t *testing.T) {
+	t.Parallel()
 	d := &depot{}
 	c := newCoordinator(t)
 	t.Cleanup(c.check)

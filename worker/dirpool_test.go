@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 )
 
@@ -18,6 +19,8 @@ func tour(index int64) wire.Start {
 }
 
 func TestEveryAttemptFindsAnUntouchedDirectory(t *testing.T) {
+	testutil.E2E(t)
+	t.Parallel()
 	var want string
 	for i, before := range []string{
 		"true", // leaves a spare
@@ -52,6 +55,7 @@ func TestEveryAttemptFindsAnUntouchedDirectory(t *testing.T) {
 }
 
 func TestSparesAreUsed(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	for i := range int64(5) {
@@ -71,6 +75,7 @@ func TestSparesAreUsed(t *testing.T) {
 
 // A process that left its attempt's group goes on, and must not write to another's files.
 func TestSparesAreNobodyElses(t *testing.T) {
+	t.Parallel()
 	if _, err := osexec.LookPath("setsid"); err != nil {
 		t.Skip("there is no setsid to leave a group with")
 	}

@@ -17,6 +17,7 @@ import (
 // A trial that fails is not to blame if the disk was full while it ran, also where there is
 // room again by the time that it ends.
 func TestFailureWhileTheDiskWasFull(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	var full atomic.Bool
 	seen := make(chan struct{}, 1)
@@ -56,6 +57,7 @@ func TestFailureWhileTheDiskWasFull(t *testing.T) {
 // A trial that failed on a full disk is the last one that begins there, however long ago the agent looked at the disk. So is a trial
 // that could not even start. Otherwise one trial after the other would fail, and the worker would seem to be broken.
 func TestNothingBeginsOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	for _, starts := range []bool{true, false} {
 		c := newCoordinator(t)
 		var full atomic.Bool

@@ -75,6 +75,7 @@ func (g *gallery) setup(t *testing.T) (*coordinator, *running) {
 // What is finished of a running trial's pictures arrives before the trial ends, and all before its
 // end is reported, though nobody takes them at first.
 func TestArtifactsAreGathered(t *testing.T) {
+	t.Parallel()
 	g := &gallery{fails: []error{sweeps.ErrUnavailable, errors.New("it failed")}}
 	c, r := g.setup(t)
 	go_ := filepath.Join(t.TempDir(), "go")
@@ -98,6 +99,8 @@ until [ -e `+go_+` ]; do sleep 0.01; done; echo whole > log; echo 2 > maps/epoch
 
 // Of too many artifacts the first arrive, and also their later changes.
 func TestTooManyArtifacts(t *testing.T) {
+	testutil.E2E(t)
+	t.Parallel()
 	g := &gallery{}
 	c, _ := g.setup(t)
 	next := filepath.Join(t.TempDir(), "next")
@@ -117,6 +120,7 @@ until [ -e %s ]; do sleep 0.01; done; echo changed > 00001; echo new > 00000`, u
 
 // A coordinator that cannot take artifacts does not keep an attempt from ending.
 func TestArtifactsThatNobodyTakes(t *testing.T) {
+	t.Parallel()
 	for what, fails := range map[string][]error{
 		"too old": {errors.ErrUnsupported},
 		"broken":  slices.Repeat([]error{errors.New("it is broken")}, upload.MaxTries),

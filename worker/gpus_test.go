@@ -63,6 +63,7 @@ func TestAttemptsSeeTheGPUsTheyWereGiven(t *testing.T) {
 
 // TestGPUsAreVacatedFirst: an attempt whose devices an older one still has waits for it.
 func TestGPUsAreVacatedFirst(t *testing.T) {
+	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs, cfg.Slots = twoGPUs(""), 4 }))
 	one := given(g.trial(0), sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU})

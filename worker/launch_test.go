@@ -7,6 +7,7 @@ import (
 
 // A program that goes on without a parameter ends well. The outcome says how to pass the parameter.
 func TestIgnoredParameterIsReported(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), nil))
 	m := shell(0, "echo No match for -lr; echo loss=1")

@@ -12,6 +12,7 @@ import (
 
 // A released coordinator sends the sweep file with each Start, and no task.
 func TestReleasedCoordinatorSendsFiles(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	c.released = true
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.ReadTask = spec.ReadTask }))

@@ -13,11 +13,13 @@ import (
 	"syscall"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 )
 
 // A program that only writes for TensorBoard has metrics. What it prints counts more.
 func TestEventFilesAreRecorded(t *testing.T) {
+	t.Parallel()
 	events, err := filepath.Abs(filepath.Join("loggers", "testdata", "pytorch", "events.out.tfevents.1.host.2.0"))
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +65,7 @@ func TestEventFilesAreRecorded(t *testing.T) {
 // Two trials write event files to one folder at the same time, and the files do not tell whose they are. That is said though the
 // objective has a value.
 func TestEventFilesOfNobodyAreNamed(t *testing.T) {
+	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.WorkDir, cfg.Slots = t.TempDir(), 2 }))
 	var trials []wire.Start
@@ -95,6 +98,7 @@ assert mlflow.get_run(run.info.run_id).data.metrics["loss"] == 1 / 3
 // MLflow's own client logs to the trial's folder, on a machine without a network. SWATH_MLFLOW is a Python that has it;
 // .ci/run makes one.
 func TestMLflowScriptRunsWithoutNetwork(t *testing.T) {
+	testutil.System(t)
 	python := os.Getenv("SWATH_MLFLOW")
 	if python == "" {
 		t.Skip("no Python with MLflow: set SWATH_MLFLOW to one")
@@ -130,6 +134,7 @@ func TestMLflowScriptRunsWithoutNetwork(t *testing.T) {
 // What a program logs is recorded once, although its agent is killed in between, and also if the program ends without an
 // agent.
 func TestLoggedMetricsOutliveTheAgent(t *testing.T) {
+	t.Parallel()
 	if uri, set := os.LookupEnv("MLFLOW_TRACKING_URI"); set {
 		t.Skipf("programs report to %s", uri)
 	}

@@ -89,6 +89,8 @@ func awaitTrim(t *testing.T, dir string) {
 }
 
 func TestChattyTrialsDoNotFillTheDisk(t *testing.T) {
+	testutil.E2E(t)
+	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.LogLimit = chattyLimit }))
 	m := chatty(g, 0)
@@ -102,6 +104,7 @@ func TestChattyTrialsDoNotFillTheDisk(t *testing.T) {
 }
 
 func TestPointsOfFreedOutputAreNotNumberedAnew(t *testing.T) {
+	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
 	home := t.TempDir()
 	first := startFar(t, home, c.listen())
@@ -122,12 +125,14 @@ func TestPointsOfFreedOutputAreNotNumberedAnew(t *testing.T) {
 
 // An agent of an earlier version may have sent the note of a trial that still runs.
 func TestNoteKeepsItsLength(t *testing.T) {
+	t.Parallel()
 	if note := logLimit(defaultLogLimit).note(); len(note) != 130 {
 		t.Errorf("the note has %d bytes, want the 130 of earlier versions: %s", len(note), note)
 	}
 }
 
 func TestOutputAtTheLimitIsWhole(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.LogLimit = 1000 }))
 	for i, n := range []int{499, 500, 501, 999, 1000} {

@@ -32,6 +32,7 @@ func TestGroupEnv(t *testing.T) {
 
 // A port that another program uses is not one where processes can meet. Only the first machine needs it.
 func TestPortTaken(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", ":0")
 	if err != nil {
 		t.Fatal(err)

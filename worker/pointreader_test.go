@@ -18,6 +18,7 @@ import (
 // Whatever the trainer writes where and when, and whoever reads how far and begins again
 // from where: a sequence number always stands for the same point.
 func TestPointsKeepTheirNumbers(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		out := newOutput(t.TempDir(), []sweeps.MetricRule{{Name: "loss"}, {Name: "acc"}}, 0, slog.New(slog.DiscardHandler))

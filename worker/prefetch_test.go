@@ -56,6 +56,7 @@ func oneSlot(t *testing.T, binary string, waiting ...wire.Start) (*coordinator, 
 }
 
 func TestPrefetchedTrialsWaitForASlotInOrder(t *testing.T) {
+	t.Parallel()
 	everywhere(t, testPrefetchedTrialsWaitForASlotInOrder)
 }
 
@@ -84,6 +85,7 @@ func testPrefetchedTrialsWaitForASlotInOrder(t *testing.T, binary string) {
 }
 
 func TestPrefetchedTrialsTakeTurnsByPriority(t *testing.T) {
+	t.Parallel()
 	everywhere(t, testPrefetchedTrialsTakeTurnsByPriority)
 }
 
@@ -113,6 +115,7 @@ func testPrefetchedTrialsTakeTurnsByPriority(t *testing.T, binary string) {
 
 // The next trial starts when the process has ended, whatever the coordinator says to that.
 func TestASlotFallsFreeWithTheProcess(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	c.keepEnds = true
 	g := newGate(t)
@@ -164,6 +167,7 @@ func testWaitingTrialsAreRecalled(t *testing.T, binary string) {
 }
 
 func TestWaitingTrialsAreListedAndForgotten(t *testing.T) {
+	t.Parallel()
 	everywhere(t, testWaitingTrialsAreListedAndForgotten)
 }
 
@@ -204,6 +208,7 @@ func testWaitingTrialsAreStopped(t *testing.T, binary string) {
 }
 
 func TestShutdownGivesWaitingTrialsBack(t *testing.T) {
+	t.Parallel()
 	everywhere(t, testShutdownGivesWaitingTrialsBack)
 }
 
@@ -221,6 +226,7 @@ func testShutdownGivesWaitingTrialsBack(t *testing.T, binary string) {
 }
 
 func TestWaitingTrialsNeedTheirResources(t *testing.T) {
+	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots, cfg.Resources.CPUs = 3, 1 }))
 	large := func(m wire.Start, cpus string) wire.Start {
@@ -246,6 +252,7 @@ func TestWaitingTrialsNeedTheirResources(t *testing.T) {
 }
 
 func TestNoSpawn(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.NoSpawn, cfg.Slots = true, 2 }))
 	for i := range int64(20) {

@@ -61,6 +61,7 @@ func TestWhatRanIsReported(t *testing.T) {
 
 // An agent that adopts a trainer still knows what it runs.
 func TestWhatRunsIsAdopted(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	home := t.TempDir()
 	first := startFar(t, home, c.listen())
@@ -83,6 +84,7 @@ func TestWhatRunsIsAdopted(t *testing.T) {
 
 // The trials edit the files themselves, so that the edit certainly happens while they run.
 func TestEditsDuringATrialAreRecorded(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
 	for i, x := range []struct {

@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 )
 
@@ -40,6 +41,7 @@ func TestMain(m *testing.M) {
 	}
 	text := os.Getenv(asAgent)
 	if text == "" {
+		testutil.Parallel(6)
 		code := m.Run()
 		if left := leaked(); code == 0 && left != "" {
 			fmt.Fprintln(os.Stderr, "goroutines that outlived their test:\n"+left)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -61,6 +62,7 @@ func TestMissingDataIsFetched(t *testing.T) {
 
 // Where a folder is missing that nobody can download, the worker says which, and the trial is not charged.
 func TestMissingFolderIsNamed(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) {
 		cfg.Binary, cfg.Name = "/bin/false", "bare"
@@ -76,6 +78,7 @@ func TestMissingFolderIsNamed(t *testing.T) {
 
 // A setup that cannot even start is the worker's fault, not the trial's.
 func TestSetupThatCannotStart(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.WorkDir = filepath.Join(t.TempDir(), "gone") }))
 	m := shell(0, "true")
@@ -89,6 +92,8 @@ func TestSetupThatCannotStart(t *testing.T) {
 
 // Whatever a setup runs installs into the environment that its trials use: a command, a script, or what a script calls.
 func TestSetupInstallsIntoTheTrialsEnvironment(t *testing.T) {
+	testutil.E2E(t)
+	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("no python3")
 	}
@@ -125,6 +130,7 @@ func TestSetupInstallsIntoTheTrialsEnvironment(t *testing.T) {
 
 // A trial that is stopped while it waits for its setup ends as it was stopped, and not as lost.
 func TestStopDuringSetup(t *testing.T) {
+	t.Parallel()
 	c := newCoordinator(t)
 	dir := t.TempDir()
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.WorkDir = dir }))

@@ -11,6 +11,7 @@ import (
 
 // A model that another trial has written at the same time is named.
 func TestTrialsThatWriteTheSameModel(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	began := time.Now().Add(-time.Minute)
 	write := func(name string) {
@@ -55,6 +56,7 @@ func TestTrialsThatWriteTheSameModel(t *testing.T) {
 
 // A library chooses the names of the files that it writes into a folder.
 func TestTrialsWithTheSameFolderOfResults(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "runs", "a"), 0o755); err != nil {
 		t.Fatal(err)
@@ -82,6 +84,7 @@ func TestTrialsWithTheSameFolderOfResults(t *testing.T) {
 
 // A program may be a binary of many megabytes, and its folder may have thousands of files.
 func TestAProgramIsReadOnlyIfTrialsHaveWrittenFiles(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "model.pt")
 	if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
@@ -106,6 +109,7 @@ func TestAProgramIsReadOnlyIfTrialsHaveWrittenFiles(t *testing.T) {
 
 // Files in a swath home inside the project are neither shared by trials nor a trial's result.
 func TestFilesInAHomeAreIgnored(t *testing.T) {
+	t.Parallel()
 	for _, home := range []string{"runs", "."} {
 		dir := t.TempDir()
 		for _, name := range []string{"worker/0/attempts/spare/checkpoint/model.pt", "artifacts/model.pt"} {

@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/worker/gpu"
 )
 
 // TestUsageOfTrials follows what two trials use of the machine, to the coordinator: one has half of a GPU, the other has none.
 func TestUsageOfTrials(t *testing.T) {
+	testutil.E2E(t)
 	dir := t.TempDir()
 	script := `#!/bin/sh
 case "$1" in

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -68,6 +69,7 @@ with tempfile.TemporaryDirectory() as folder:
 // W&B's own client reports to the worker, where Python has it, on a machine without a network.
 // SWATH_WANDB is a Python that does; .ci/run makes one.
 func TestWandbScriptRunsWithoutNetwork(t *testing.T) {
+	testutil.System(t)
 	python := os.Getenv("SWATH_WANDB")
 	if python == "" {
 		python = "python3"
@@ -164,6 +166,7 @@ func TestWandbScriptRunsWithoutNetwork(t *testing.T) {
 // A script that prints nothing, and whose client writes a file and calls no server, has its metrics only in that
 // file.
 func TestQuietOfflineRunIsRecorded(t *testing.T) {
+	t.Parallel()
 	const lossOfHalf = ":W&B\xe1\xbe\x00\x85q\x8d\xe4\x1f\x00\x01\b\a\x12\x1b\n\v\x12\x05_step\x82\x01\x010\n\f\x12\x04loss\x82\x01\x030.5"
 	file := filepath.Join(t.TempDir(), "run-a.wandb")
 	if err := os.WriteFile(file, []byte(lossOfHalf), 0o644); err != nil {

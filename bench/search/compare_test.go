@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"swath/internal/testutil"
 )
 
 // An interrupted comparison takes the searches that it had from its record.
 func TestRecord(t *testing.T) {
+	testutil.E2E(t)
 	t.Setenv("SWATH_TEST_RIVAL", "1")
 	path := filepath.Join(t.TempDir(), "searches.jsonl")
 	o := Options{Trials: 8, Parallel: []int{1, 2}, Seeds: 2, Rival: []string{os.Args[0]}, Record: path}

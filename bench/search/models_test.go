@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps/search"
 )
 
@@ -111,6 +112,7 @@ func valley() *Problem {
 
 // A method that begins with short trainings has the epochs of the full trainings, and finds the lowest losses.
 func TestShortFirst(t *testing.T) {
+	testutil.E2E(t)
 	for method := range shortFirst {
 		regret, err := runShort(valley(), method, 40, 1)
 		if err != nil || len(regret) != 40 {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps/search"
 )
 
@@ -102,6 +103,7 @@ func TestRecorded(t *testing.T) {
 
 // No trial may be better than the best value of its problem, else regret means nothing.
 func TestBestValues(t *testing.T) {
+	testutil.E2E(t)
 	for _, p := range Problems() {
 		for seed := range uint64(3) {
 			regret := Run(p, search.TPE, 60, 4, seed)

@@ -10,12 +10,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
 // as makes sockets as another user: a socket belongs to the user of the thread that makes it.
 func as(t *testing.T, id int, make func()) {
 	t.Helper()
+	testutil.System(t)
 	if os.Getuid() != 0 {
 		t.Skip("only root can make a socket as another user")
 	}

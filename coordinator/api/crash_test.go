@@ -27,7 +27,7 @@ import (
 )
 
 var (
-	crashRounds = flag.Int("crash.rounds", 5, "crash test: how many times to kill the coordinator")
+	crashRounds = flag.Int("crash.rounds", testutil.Rounds(1, 5), "crash test: how many times to kill the coordinator")
 	crashSeed   = flag.Uint64("crash.seed", 0, "crash test: seed of the instants and the load; 0 draws one")
 )
 

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"swath/internal/testutil"
 )
 
 // home is a folder with files, in the order of their names.
@@ -71,6 +73,7 @@ func (h home) same(archive string) {
 
 // TestOnlyChangesTravel: after a change, a backup writes little, and all backups that are kept can be read.
 func TestOnlyChangesTravel(t *testing.T) {
+	testutil.E2E(t)
 	h, dir := home{t, t.TempDir()}, filepath.Join(t.TempDir(), "backups")
 	random := rand.NewChaCha8([32]byte{1})
 	content := func(n int) []byte {

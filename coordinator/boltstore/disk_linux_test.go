@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -15,6 +16,7 @@ import (
 // allowed.
 func smallDisk(t *testing.T, size int) string {
 	t.Helper()
+	testutil.System(t)
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d", size)); err != nil {
 		t.Skipf("no small disk can be mounted here: %v", err)

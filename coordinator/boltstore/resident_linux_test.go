@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"swath/coordinator/dispatch"
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -39,6 +40,7 @@ func residentOf(t *testing.T, path string) (kib int) {
 // However much was written and read, little of the files is resident, and all of it can
 // still be read.
 func TestResidentMemoryIsBounded(t *testing.T) {
+	testutil.E2E(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

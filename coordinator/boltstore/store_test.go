@@ -7,6 +7,7 @@ import (
 
 	"swath/coordinator"
 	"swath/coordinator/storetest"
+	"swath/internal/testutil"
 )
 
 // openHome opens the stores in dir and, when the test ends, checks the files and
@@ -69,6 +70,7 @@ func TestLogs(t *testing.T) {
 }
 
 func TestFaultyState(t *testing.T) {
+	testutil.E2E(t)
 	storetest.TestStore(t, func(t *testing.T, dir string) coordinator.Store {
 		s := openHome(t, dir, Options{NoSync: true})
 		return &storetest.Fault{Store: homeState{s.State, s}}

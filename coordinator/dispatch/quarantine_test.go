@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -209,6 +210,7 @@ func TestGoodWorkersAreNotSetAside(t *testing.T) {
 // Where three of ten trials fail by chance, hardly ever enough of them fail in a row on one
 // worker for it to be cordoned; one where all do is found among them nevertheless.
 func TestChanceSetsNoWorkerAside(t *testing.T) {
+	testutil.E2E(t)
 	const runs = 40
 	blamed := map[sweeps.WorkerID]int{}
 	for seed := range uint64(runs) {

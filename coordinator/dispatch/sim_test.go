@@ -15,11 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
 var (
-	simSeeds = flag.Uint64("sim.seeds", 200, "simulation: how many seeds to run")
+	simSeeds = flag.Uint64("sim.seeds", testutil.Rounds[uint64](20, 200), "simulation: how many seeds to run")
 	simFirst = flag.Uint64("sim.first", 1, "simulation: the first of them")
 	simSeed  = flag.Uint64("sim.seed", 0, "simulation: run this seed only, and print every step")
 )
@@ -73,7 +74,7 @@ func TestSimulationRepeats(t *testing.T) {
 		}
 		return digest.Sum64()
 	}
-	for seed := uint64(1); seed <= 20; seed++ {
+	for seed := uint64(1); seed <= testutil.Rounds[uint64](3, 20); seed++ {
 		if a, b := run(seed), run(seed); a != b {
 			t.Errorf("seed %d runs in two ways", seed)
 		}

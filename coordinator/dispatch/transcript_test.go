@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -14,10 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
-
-var update = flag.Bool("update", false, "rewrite the transcripts in testdata")
 
 // TestTranscripts plays the stories in testdata/*.txt and compares what the dispatcher says
 // to each event with what stands there; -update writes it down. A story is a series of
@@ -64,28 +62,9 @@ func TestTranscripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := newStory(t).play(string(b))
-			if *update {
-				if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
-				return
-			}
-			if got != string(b) {
-				t.Errorf("%s differs; run go test -update and look at the change\n%s", file, firstDifference(string(b), got))
-			}
+			testutil.Golden(t, file, newStory(t).play(string(b)))
 		})
 	}
-}
-
-func firstDifference(want, got string) string {
-	w, g := strings.Split(want, "\n"), strings.Split(got, "\n")
-	for i := range min(len(w), len(g)) {
-		if w[i] != g[i] {
-			return fmt.Sprintf("line %d is\n%s, want\n%s", i+1, g[i], w[i])
-		}
-	}
-	return "one is longer"
 }
 
 // story is a dispatcher with a clock and a disk.

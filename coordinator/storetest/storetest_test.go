@@ -7,6 +7,7 @@ import (
 	"swath/coordinator"
 	"swath/coordinator/dispatch"
 	"swath/coordinator/storetest"
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -36,10 +37,12 @@ func TestMemLogs(t *testing.T) {
 }
 
 func TestFaultThatPassesIsAStore(t *testing.T) {
+	testutil.E2E(t)
 	storetest.TestStore(t, byHome(func() coordinator.Store { return &storetest.Fault{Store: storetest.NewMem()} }))
 }
 
 func TestFaultsThatPassAreStores(t *testing.T) {
+	testutil.E2E(t)
 	storetest.TestMetricStore(t, byHome(func() coordinator.MetricStore {
 		return &storetest.FaultMetrics{MetricStore: &storetest.MemMetrics{}}
 	}))

@@ -5,6 +5,8 @@ package testutil
 import (
 	"flag"
 	"os"
+	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -49,5 +51,18 @@ func Golden(t testing.TB, path, got string) {
 		}
 		line := 1 + strings.Count(got[:same], "\n")
 		t.Errorf("%s differs from line %d on: run the test with -update and review the change\n--- got\n%s--- want\n%s", path, line, got, want)
+	}
+}
+
+// Parallel lets at least n tests run concurrently, unless -parallel is given. It is for the TestMain of packages whose tests spend more
+// time waiting for processes than computing.
+func Parallel(n int) {
+	flag.Parse()
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
+	if n > runtime.GOMAXPROCS(0) && !given {
+		if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
+			panic(err)
+		}
 	}
 }

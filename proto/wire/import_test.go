@@ -6,11 +6,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
 // Trials with long texts are divided into messages that gRPC takes, and none is lost.
 func TestImportOfLongTexts(t *testing.T) {
+	testutil.E2E(t)
 	in := sweeps.Imported{Trials: make([]sweeps.ImportedTrial, 40)}
 	for i := range in.Trials {
 		in.Trials[i].State = sweeps.TrialFinished

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -36,6 +37,7 @@ func python(t *testing.T, variable string, into any, script string, args ...stri
 
 func toolOf(t *testing.T, variable string) string {
 	t.Helper()
+	testutil.E2E(t)
 	path := os.Getenv(variable)
 	if path == "" {
 		t.Skipf("no Python with the tool: set %s to one", variable)

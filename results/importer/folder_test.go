@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	parquet "github.com/parquet-go/parquet-go"
+
+	"swath/internal/testutil"
 )
 
 // folder writes files, and returns the folder.
@@ -30,6 +32,7 @@ func folder(t *testing.T, files map[string]string) string {
 
 // Tools write their folders here. Each needs a Python that has the tool, which the variable names; .ci/run makes them.
 func TestFoldersOfTools(t *testing.T) {
+	testutil.E2E(t)
 	t.Parallel()
 	for tool, variable := range map[string]string{"mlflow": "SWATH_MLFLOW", "wandb": "SWATH_WANDB"} {
 		t.Run(tool, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -27,6 +28,7 @@ with initialize_config_dir(d, version_base=None):
 // Hydra reads the parameters that swath writes: the real one, where Python has it. SWATH_HYDRA is a Python that
 // does; .ci/run makes one.
 func TestHydraReadsTheParameters(t *testing.T) {
+	testutil.E2E(t)
 	python := os.Getenv("SWATH_HYDRA")
 	if python == "" {
 		python = "python3"

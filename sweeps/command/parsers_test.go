@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -144,6 +145,7 @@ app.run(lambda _: print(F.lr, F.dims, F.words, F.amp, F.many))`, sweeps.Params{"
 			if got := strings.Join(line[1:], "|"); err != nil || got != c.want {
 				t.Errorf("%s, %v; want %s", got, err, c.want)
 			}
+			testutil.E2E(t) // the rest needs the real parser
 			file := filepath.Join(t.TempDir(), "t.py")
 			if err := os.WriteFile(file, []byte(c.source), 0o600); err != nil {
 				t.Fatal(err)

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"testing"
+
+	"swath/internal/testutil"
 )
 
 // limitedProblem is a function to minimise where another one is at most 0.
@@ -63,6 +65,7 @@ func (q limitedProblem) mean(method func(Space, History, uint64) Proposal, searc
 
 // The searches find better results within a limit than random search.
 func TestLimitsAreLearned(t *testing.T) {
+	testutil.E2E(t)
 	for _, q := range limitedProblems() {
 		chance := q.mean(Random, 30)
 		if found := q.mean(TPE, 30); found >= chance {

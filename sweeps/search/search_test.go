@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"swath/internal/testutil"
 )
 
 // mixed has a dimension of every kind: two exist only for some optimizers.
@@ -235,6 +237,7 @@ func TestExcludedPointsAreNotProposed(t *testing.T) {
 
 // With more results than a model sees, it still knows where the best ones are.
 func TestManyResults(t *testing.T) {
+	testutil.E2E(t)
 	var h History
 	r := rand.New(rand.NewPCG(3, 1))
 	for range 2 * modelled {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -102,6 +103,7 @@ func TestRestart(t *testing.T) {
 // W&B's engine answered for real sweep files which of some given runs it would stop. The files
 // are not part of the project.
 func TestHyperbandAsWandB(t *testing.T) {
+	testutil.E2E(t)
 	files, _ := filepath.Glob(filepath.Join(cmp.Or(os.Getenv("SWATH_CORPUS"), "../../../shared/corpus"), "expected_hyperband", "*.json"))
 	if len(files) == 0 {
 		t.Skip("the corpus of W&B's answers is not here")

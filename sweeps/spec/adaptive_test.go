@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/sweeps/search"
 )
@@ -108,6 +109,7 @@ func proposers() (names []string) {
 
 // Rounded values, and corners of the space that differ in the last digit only, are no new points.
 func TestNoPointIsTriedTwice(t *testing.T) {
+	testutil.E2E(t)
 	for _, method := range proposers() {
 		rows := propose(t, mustRead(t, `
 program: train.py

@@ -12,16 +12,18 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/search"
 )
 
+const ours = "testdata/corpus"
+
 // corpora are folders with sweep files in wandb/, and with what W&B's own engine and client make of them in the others. One
 // is ours. The other has 120 published files: it is the environment's SWATH_CORPUS, or shared/corpus beside one of the
 // directories above.
 func corpora() []string {
-	const ours = "testdata/corpus"
 	if dir := os.Getenv("SWATH_CORPUS"); dir != "" {
 		return []string{ours, dir}
 	}
@@ -48,7 +50,7 @@ func TestCorpus(t *testing.T) {
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("no sweep files in %s: %v", corpus, err)
 		}
-		agree, compared := 0, map[string]int{}
+		agree, compared, skipped := 0, map[string]int{}, false
 		for _, path := range paths {
 			source, err := os.ReadFile(path)
 			if err != nil {
@@ -56,6 +58,10 @@ func TestCorpus(t *testing.T) {
 			}
 			f := asked{corpus, strings.TrimSuffix(filepath.Base(path), ".yaml"), source}
 			if t.Run(f.name, func(t *testing.T) {
+				if corpus != ours { // the default tier depends on no file outside of the repository
+					defer func() { skipped = t.Skipped() }()
+					testutil.E2E(t)
+				}
 				f.verdict(t)
 				compared["points of grids"] += f.grid(t)
 				compared["bands"] += f.bands(t)
@@ -64,6 +70,9 @@ func TestCorpus(t *testing.T) {
 			}) {
 				agree++
 			}
+		}
+		if skipped {
+			continue
 		}
 		t.Logf("%s: %d of %d files agree; compared were %v", corpus, agree, len(paths), compared)
 		if compared["points of grids"] == 0 || compared["command lines"] == 0 || compared["quantiles"] == 0 {

@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
 // Whatever a file is changed to, and whenever, no trial changes its place, none runs twice, and in the end
 // each point of the last version has run.
 func TestEditedGrids(t *testing.T) {
+	testutil.E2E(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	file := func() string {
 		values := func() string {

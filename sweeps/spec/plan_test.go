@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
@@ -200,6 +201,7 @@ func TestHugeGrid(t *testing.T) {
 }
 
 func TestCountEstimates(t *testing.T) {
+	testutil.E2E(t)
 	_, p := mustPlan(t, hugeGrid(`p00 + p01 + p02 + p03 + p04 + p05 + p06 >= 0, (p00 + p06) % 2 == 0`))
 	c := p.Count()
 	if c.Exact || !c.Bounded {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -157,6 +158,7 @@ include: [{a: 100}, {b: 0}, {a: 9, b: 0}, {a: 50, b: 5}]
 
 // A file may have thousands of points that were copied from elsewhere, some of them twice. Each runs once.
 func TestThousandsOfPoints(t *testing.T) {
+	testutil.E2E(t)
 	const points = 4000
 	var file strings.Builder
 	file.WriteString("program: a\nmethod: grid\nparameters:\n  a: {values: [1, 2]}\n  b: {values: [x, y], when: a > 1}\ninclude:\n")

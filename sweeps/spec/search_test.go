@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -63,6 +64,7 @@ constraints:
 // Whatever the constraints are, walking a grid by Skip finds the trials that looking at every index finds, and
 // blocks are counted as points are.
 func TestSkipFindsWhatLookingFinds(t *testing.T) {
+	testutil.E2E(t)
 	tried, skipped := 0, 0
 	for seed := range uint64(600) {
 		source := randomGrid(rand.New(rand.NewPCG(seed, 0)))

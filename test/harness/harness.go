@@ -4,17 +4,15 @@ package harness
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
 	"testing"
 
 	"swath/cli"
 	"swath/cli/home"
+	"swath/internal/testutil"
 	"swath/trainer/fake"
 	"swath/trainer/protocol"
 )
@@ -56,21 +54,8 @@ func Main(m *testing.M, address string, env ...string) {
 			panic(err)
 		}
 	}
-	atOnce(6)
+	testutil.Parallel(6)
 	os.Exit(m.Run())
-}
-
-// atOnce lets so many tests run at the same time, unless the command line says how many: they wait for processes more than
-// they compute.
-func atOnce(n int) {
-	flag.Parse()
-	said := false
-	flag.Visit(func(f *flag.Flag) { said = said || f.Name == "test.parallel" })
-	if n > runtime.GOMAXPROCS(0) && !said {
-		if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
-			panic(err)
-		}
-	}
 }
 
 func runFake() int {

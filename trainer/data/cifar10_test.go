@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/internal/testutil"
 )
 
 const fewRecords = 20 // records in each of the generated files
@@ -333,6 +335,7 @@ func TestCIFAR10Real(t *testing.T) {
 // realData returns the folder that holds a real set: SWATH_DATA, or shared/data beside one of the folders above.
 func realData(t *testing.T, set string) string {
 	t.Helper()
+	testutil.E2E(t)
 	var tried []string
 	if dir := os.Getenv("SWATH_DATA"); dir != "" {
 		tried = append(tried, dir)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/internal/testutil"
 )
 
 func openShapesFor(t *testing.T, opts Options) *Dataset {
@@ -98,6 +100,7 @@ func TestFiguresHaveEqualAreas(t *testing.T) {
 
 // Nothing but geometry tells the classes apart: a classifier that sees only colour statistics stays near chance.
 func TestShapesColoursTellNothing(t *testing.T) {
+	testutil.E2E(t)
 	for _, size := range []int{32, 16} {
 		d := openShapesFor(t, Options{Train: 3000, Test: 2000, Size: size, Seed: 3})
 		for name, feature := range map[string]func(plane []uint8) []float64{

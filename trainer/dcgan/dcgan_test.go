@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/trainer/checkpoint"
 	"swath/trainer/data"
 	"swath/trainer/datatest"
@@ -72,6 +73,7 @@ func TestDefaultsAreTheReports(t *testing.T) {
 // TestLayersAreThePapers pins the shapes of figure 1 of the DCGAN paper, and of the
 // discriminator that mirrors it.
 func TestLayersAreThePapers(t *testing.T) {
+	testutil.E2E(t)
 	m, err := NewModel(config(t, map[string]any{"batch_size": 2, "image_size": 64}))
 	if err != nil {
 		t.Fatal(err)
@@ -264,6 +266,7 @@ func compareSlopes(t *testing.T, weights []*nn.Trainable, loss func() float64) {
 // TestStepLearns checks what a step is for: on one batch, the discriminator comes to tell
 // real from generated, and the losses are those of its verdicts.
 func TestStepLearns(t *testing.T) {
+	testutil.E2E(t)
 	m := model(t, map[string]any{"learning_rate": 2e-3, "discriminator_features": 16})
 	first, err := m.Step()
 	if err != nil {
@@ -344,6 +347,7 @@ func train(ctx context.Context, t *testing.T, c Config, rec *recorder, o Options
 
 // TestWeightsDoNotDependOnThreads also holds artifacts and metrics against what they should be.
 func TestWeightsDoNotDependOnThreads(t *testing.T) {
+	testutil.E2E(t)
 	before := kernel.Threads()
 	defer kernel.SetThreads(before)
 	for generator, strips := range map[string][]string{
@@ -412,6 +416,7 @@ func checkPictures(t *testing.T, dir string, want []string) {
 // TestResumedEqualsUninterrupted interrupts a training after every report, and expects
 // the same weights and the same reports as without.
 func TestResumedEqualsUninterrupted(t *testing.T) {
+	testutil.E2E(t)
 	for _, generator := range []string{plainGenerator, styleGenerator} {
 		c := config(t, small(map[string]any{"generator": generator, "epochs": 3, "report_every": 5}))
 		whole := &recorder{}
@@ -458,6 +463,7 @@ func TestResumedEqualsUninterrupted(t *testing.T) {
 // TestArtifactsOfAttempts kills a training after each of its checkpoints. Together the attempts leave what an
 // uninterrupted training leaves; the last one, which finds all epochs done, all that is drawn at the end.
 func TestArtifactsOfAttempts(t *testing.T) {
+	testutil.E2E(t)
 	c := config(t, small(map[string]any{"epochs": 4, "sample_every": 2}))
 	whole, checkpoints, last := t.TempDir(), t.TempDir(), ""
 	if _, err := train(t.Context(), t, c, &recorder{}, Options{ArtifactDir: whole}); err != nil {

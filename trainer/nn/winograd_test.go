@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/trainer/nn/kernel"
 	"swath/trainer/nn/winograd"
 )
@@ -82,6 +83,7 @@ var productNames = [3]string{"down", "up", "wgrad"}
 // TestMinimal compares the products with those by columns, with every kernel set. The
 // bound allows for sums in different orders, and is far below the size of a single term.
 func TestMinimal(t *testing.T) {
+	testutil.E2E(t)
 	before := kernel.Kernel()
 	t.Cleanup(func() {
 		if err := kernel.Select(before); err != nil {
@@ -194,6 +196,7 @@ func (w *window) definition(fine, coarse, weights []float32) [3]map[int]float64 
 
 // TestMinimalThreads: the products do not depend on the number of threads, bit for bit.
 func TestMinimalThreads(t *testing.T) {
+	testutil.E2E(t)
 	t.Cleanup(func() { kernel.SetThreads(0) })
 	for _, w := range minimalWindows(t)[:5] {
 		fine, coarse, weights := w.operands()

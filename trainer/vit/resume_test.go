@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/trainer/checkpoint"
 	"swath/trainer/nn"
 	"swath/trainer/nn/kernel"
@@ -63,6 +64,7 @@ func elaborate(t *testing.T, more map[string]any) Config {
 }
 
 func TestResumedEqualsUninterrupted(t *testing.T) {
+	testutil.E2E(t)
 	before := kernel.Threads()
 	defer kernel.SetThreads(before)
 	for name, params := range map[string]map[string]any{

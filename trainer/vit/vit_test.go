@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/trainer/checkpoint"
 	"swath/trainer/data"
 	"swath/trainer/datatest"
@@ -399,6 +400,7 @@ func TestEvaluationSeesTheTrainedWeights(t *testing.T) {
 }
 
 func TestOptimizersLearnOneBatch(t *testing.T) {
+	testutil.E2E(t)
 	for name, params := range map[string]map[string]any{
 		"adam":  {"optimizer": "adam", "learning_rate": 1e-2},
 		"adamw": {"optimizer": "adamw", "learning_rate": 1e-2, "weight_decay": 0.01},
@@ -426,6 +428,7 @@ func TestOptimizersLearnOneBatch(t *testing.T) {
 }
 
 func TestLearnsShapes(t *testing.T) {
+	testutil.E2E(t)
 	c := tiny(t, map[string]any{"train_images": 500, "test_images": 200, "patch_size": 4, "embed_dim": 32, "heads": 4, "mlp_dim": 64, "batch_size": 25,
 		"epochs": 6, "learning_rate": 2e-3, "dropout": 0})
 	rec := &recorder{}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -36,6 +37,7 @@ func follow(t *testing.T, spec exec.Spec) (sweeps.Outcome, map[string][]sweeps.P
 // TestExamplesLearn runs the first and the last trial of each sweep file in the folder
 // examples, as a worker would.
 func TestExamplesLearn(t *testing.T) {
+	testutil.E2E(t)
 	for _, tc := range []struct {
 		name, needs string
 		metrics     []string

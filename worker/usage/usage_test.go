@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/testutil"
 	"swath/sweeps"
 )
 
@@ -73,6 +74,7 @@ func TestProcessesOfATrial(t *testing.T) {
 
 // TestMemoryOfAForkCountsOnce: what a program has read before it forks is there once.
 func TestMemoryOfAForkCountsOnce(t *testing.T) {
+	testutil.E2E(t)
 	const data = `x=$(head -c 30000000 /dev/zero | tr '\0' x); `
 	whole := memoryOf([]int{program(t, data+"echo; read y")})
 	var m Meter

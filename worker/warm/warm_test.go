@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"swath/internal/testutil"
 )
 
 // python returns an interpreter for the tests: $SWATH_TEST_PYTHON, or python3.
@@ -418,6 +420,7 @@ print(cross_val_score(RandomForestClassifier(10, random_state=0, n_jobs=2), x, y
 print(LogisticRegression(max_iter=50).fit(x, y).coef_.sum())`,
 	} {
 		t.Run(name, func(t *testing.T) {
+			testutil.E2E(t)
 			if exec.Command(python(t), "-c", "import "+name).Run() != nil {
 				t.Skipf("needs the Python package %s", name)
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/trainer/nn"
 	"swath/trainer/nn/kernel"
 )
@@ -92,6 +93,7 @@ func TestIdenticalSetsHaveDistanceZero(t *testing.T) {
 }
 
 func TestDistanceGrowsWithNoiseAndBlur(t *testing.T) {
+	testutil.E2E(t)
 	s := pictures(60, 1)
 	// Other pictures of the same kind are the floor that a perfect generator would reach.
 	previous := Mean(distance(t, s, pictures(60, 2)))

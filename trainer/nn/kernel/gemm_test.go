@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"swath/internal/testutil"
 )
 
 // eachSet runs f as a subtest with every kernel set that this CPU has.
@@ -239,6 +241,7 @@ func TestGemmPropagatesNaN(t *testing.T) {
 }
 
 func TestGemmDoesNotDependOnThreads(t *testing.T) {
+	testutil.E2E(t)
 	t.Cleanup(func() { SetThreads(0) })
 	cases := []gemmCase{
 		{m: 700, n: 130, k: 60, alpha: 1},

@@ -1,0 +1,5 @@
+//go:build system
+
+package testutil
+
+const system = true

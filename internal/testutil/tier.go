@@ -1,0 +1,28 @@
+package testutil
+
+import "testing"
+
+// E2E skips a test that is too slow for the default tier, unless the tests were built with the tag e2e.
+func E2E(t testing.TB) {
+	t.Helper()
+	if !e2e {
+		t.Skip("slow: run with -tags e2e")
+	}
+}
+
+// System skips a test that mounts file systems, makes namespaces or acts as another user, unless the tests were built with the tag
+// system. So `go test ./...` does none of this, even as root.
+func System(t testing.TB) {
+	t.Helper()
+	if !system {
+		t.Skip("uses privileges: run with -tags system")
+	}
+}
+
+// Rounds returns how often a randomized test repeats: few times in the default tier, and many times with the tag e2e.
+func Rounds[N int | int64 | uint64](few, many N) N {
+	if e2e {
+		return many
+	}
+	return few
+}
