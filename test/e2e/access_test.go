@@ -21,13 +21,14 @@ func TestJoin(t *testing.T) {
 	file := harness.FakeSweep(t, "joined", "method: grid\nparameters: {x: {values: [1, 2]}}")
 
 	// Who never joined learns how.
-	harness.Swath(t, "ls", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Says(t, "not encrypted", "swath token create")
-	harness.Swath(t, "worker", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Says(t, "swath token create")
+	harness.Swath(t, "ls", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "not encrypted", "swath token create")
+	harness.Swath(t, "worker", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "swath token create")
 	bad := "x" + secret
-	harness.Swath(t, "worker", "--join", addr+"/"+bad, "--home", t.TempDir()).Want(t, 2).Says(t, "no such token")
-	harness.Swath(t, "worker", "--join", addr, "--home", t.TempDir()).Want(t, 2).Says(t, "HOST:PORT/TOKEN")
+	harness.Swath(t, "worker", "--join", addr+"/"+bad, "--home", t.TempDir()).Want(t, 2).Stderr(t, "no such token")
+	harness.Swath(t, "worker", "--join", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "HOST:PORT/TOKEN")
 	other := secret[:len(secret)-1] + map[bool]string{true: "b", false: "a"}[strings.HasSuffix(secret, "a")]
-	harness.Swath(t, "worker", "--join", addr+"/"+other, "--home", t.TempDir()).Want(t, 3).Says(t, "the coordinator at this address is not the one that created the token")
+	harness.Swath(t, "worker", "--join", addr+"/"+other, "--home", t.TempDir()).Want(t, 3).
+		Stderr(t, "the coordinator at this address is not the one that created the token")
 
 	worker := func() *harness.Process {
 		w := harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", box, "--name", "box", "--slots", "1")
@@ -39,18 +40,18 @@ func TestJoin(t *testing.T) {
 		return w
 	}
 	w := worker()
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", "anna"), "--home", person).Want(t, 0).Says(t, "anna is a user")
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Says(t, "is a viewer")
-	harness.Swath(t, "submit", file, "--home", guest).Want(t, 2).Says(t, "joined as viewer")
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", "anna"), "--home", person).Want(t, 0).Stdout(t, "anna is a user")
+	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Stdout(t, "is a viewer")
+	harness.Swath(t, "submit", file, "--home", guest).Want(t, 2).Stderr(t, "joined as viewer")
 	harness.Swath(t, "submit", file, "--home", person).Want(t, 0)
-	harness.Swath(t, "watch", "joined", "--home", guest).Want(t, 0).Says(t, "2 trials: 2 finished")
-	harness.Swath(t, "status", "joined", "--home", home).Want(t, 0).Says(t, "anna")
-	harness.Swath(t, "token", "ls", "--home", person).Want(t, 2).Says(t, "joined as user")
+	harness.Swath(t, "watch", "joined", "--home", guest).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.Swath(t, "status", "joined", "--home", home).Want(t, 0).Stdout(t, "anna")
+	harness.Swath(t, "token", "ls", "--home", person).Want(t, 2).Stderr(t, "joined as user")
 
 	harness.Swath(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
-	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Says(t, "worker spare", tokenID(t, home)+" still lets machines join")
+	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Stdout(t, "worker spare").Stderr(t, tokenID(t, home)+" still lets machines join")
 
-	harness.Swath(t, "worker", "--home", home, "--idle-exit", "1ms").Want(t, 0).Says(t, "can become admin")
+	harness.Swath(t, "worker", "--home", home, "--idle-exit", "1ms").Want(t, 0).Stderr(t, "can become admin")
 
 	// Whoever is revoked while she watches is told so.
 	slow := harness.FakeSweep(t, "slow", "method: grid\nparameters: {x: {values: [1]}}\nresources: {gpus: 99}")
@@ -59,7 +60,7 @@ func TestJoin(t *testing.T) {
 	watching := harness.Start(t, "watch", "slow", "--home", guest)
 	testutil.Until(t, "the watch to begin", func() bool { return strings.Contains(watching.Stdout()+watching.Stderr(), "slow") })
 	harness.Swath(t, "token", "revoke", "carl", "--home", home).Want(t, 0)
-	watching.Wait().Want(t, 2).Says(t, "the access of carl was revoked")
+	watching.Wait().Want(t, 2).Stderr(t, "the access of carl was revoked")
 	harness.Swath(t, "cancel", "slow", "--home", home, "--yes").Want(t, 0)
 
 	// All go on with a coordinator that was killed, at the same address and without another token.
@@ -73,7 +74,7 @@ func TestJoin(t *testing.T) {
 	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
 	w = worker()
 
-	harness.Swath(t, "token", "revoke", "box", "--home", home).Want(t, 0).Says(t, "worker box")
+	harness.Swath(t, "token", "revoke", "box", "--home", home).Want(t, 0).Stdout(t, "worker box")
 	testutil.Until(t, "the revoked worker to be told", func() bool { return strings.Contains(w.Stderr(), "revoked") })
 	harness.Swath(t, "workers", "--home", person).Want(t, 0)
 	w.Stop()
@@ -110,9 +111,9 @@ func TestRestoredMembers(t *testing.T) {
 	c, addr, _ := harness.Encrypted(t, home)
 	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "admin"), "--home", person).Want(t, 0)
 	harness.Swath(t, "backup", file, "--home", person).Want(t, 0)
-	harness.Swath(t, "log", "--home", home).Want(t, 0).Says(t, "backup")
+	harness.Swath(t, "log", "--home", home).Want(t, 0).Stdout(t, "backup")
 	c.Stop().Want(t, 0)
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Says(t, "who was revoked after 20", "swath token ls")
+	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Stderr(t, "who was revoked after 20", "swath token ls")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).Printed("coordinator ready")
-	harness.Swath(t, "ls", "--home", person).Want(t, 0).Says(t, "no sweeps")
+	harness.Swath(t, "ls", "--home", person).Want(t, 0).Stderr(t, "no sweeps")
 }

@@ -19,13 +19,13 @@ func TestAfter(t *testing.T) {
 	const text = "method: grid\ncommand: [sleep, '${s}']\nparameters: {s: {value: '%'}}\n"
 	first := harness.Write(t, "first.yaml", strings.Replace(text, "%", "600", 1))
 	second := harness.Write(t, "second.yaml", strings.Replace(text, "%", "0", 1)+"after: first\n")
-	do("submit", second).Want(t, 2).Says(t, "after: ", "first")
+	do("submit", second).Want(t, 2).Stderr(t, "after: ", "first")
 	do("submit", first).Want(t, 0)
 	do("submit", second).Want(t, 0)
 	testutil.Until(t, "the first sweep to run", func() bool { return strings.Contains(do("status", "first").Out, "1 running") })
-	do("explain", "second/0").Want(t, 0).Says(t, "the sweep begins when sweep first has ended")
+	do("explain", "second/0").Want(t, 0).Stdout(t, "the sweep begins when sweep first has ended")
 	circle := harness.Write(t, "first.yaml", strings.Replace(text, "%", "600", 1)+"after: second\n")
-	do("edit", "first", circle, "--yes").Want(t, 2).Says(t, "would wait for itself")
+	do("edit", "first", circle, "--yes").Want(t, 2).Stderr(t, "would wait for itself")
 	do("cancel", "first").Want(t, 0)
-	do("watch", "second").Want(t, 0).Says(t, "1 finished")
+	do("watch", "second").Want(t, 0).Stdout(t, "1 finished")
 }

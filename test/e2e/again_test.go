@@ -95,9 +95,9 @@ func TestAgain(t *testing.T) {
 				if strings.Contains(o.Err, "starting a new sweep, s-2") {
 					got = "new: " + got
 					if slices.Contains([]string{"parameters", "constraints", "exclude", "include"}, row.change) {
-						o.Says(t, "--reuse", "`swath edit s")
+						o.Stderr(t, "--reuse", "`swath edit s")
 					}
-					o.Says(t, row.says, map[string]string{"interrupted": "`swath resume s", "failed": "`swath rerun s"}[state])
+					o.Stderr(t, row.says, map[string]string{"interrupted": "`swath resume s", "failed": "`swath rerun s"}[state])
 				}
 				if got != want {
 					t.Errorf("the second command ran %q, want %q. It said\n%s", got, want, o.Err)
@@ -120,7 +120,7 @@ func TestAgainInAnotherFolder(t *testing.T) {
 		if err := os.WriteFile(file, []byte("program: t.sh\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {value: 1}}\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, says...)
+		harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, says...)
 	}
 	cats, dogs := t.TempDir(), t.TempDir()
 	run(cats)
@@ -141,7 +141,8 @@ func TestRerunOfAMendedProgram(t *testing.T) {
 	harness.Swath(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
 	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 1)
 	p.Write("exp/trial.sh", "echo loss=2")
-	harness.Swath(t, "rerun", "travels", "--failed", "--coordinator", addr).Want(t, 0).Says(t, "the program was changed", "3 trials of travels will run again")
+	harness.Swath(t, "rerun", "travels", "--failed", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials of travels will run again").
+		Stderr(t, "the program was changed")
 	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0)
 	o := harness.Swath(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "loss", "--sort", "index").Want(t, 0)
 	if want := "loss\n1\n2\n2\n2\n"; o.Out != want {

@@ -34,7 +34,7 @@ command:
 	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	harness.Swath(t, "watch", "pics", "--coordinator", addr).Want(t, 0)
 	list := harness.Swath(t, "artifacts", "pics", "--coordinator", addr).Want(t, 0)
-	list.Says(t, "epoch 9 ", "epoch 10 ", "worker one", "worker two")
+	list.Stdout(t, "epoch 9 ", "epoch 10 ", "worker one", "worker two")
 	if strings.Index(list.Out, "epoch-9") > strings.Index(list.Out, "epoch-10") {
 		t.Error("epoch 10 stands before epoch 9")
 	}
@@ -42,9 +42,9 @@ command:
 		t.Errorf("the coordinator has %d files, want 8:\n%s", n, list.Out)
 	}
 	harness.Swath(t, "artifacts", "pics/2", "--json", "--coordinator", addr).Want(t, 0).
-		Says(t, `{"index":2,"name":"samples/epoch-9.png","epoch":9,"bytes":2,`, `"kept":false`)
+		Stdout(t, `{"index":2,"name":"samples/epoch-9.png","epoch":9,"bytes":2,`, `"kept":false`)
 
-	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Says(t, "8 files")
+	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "8 files")
 	for i := range 4 {
 		for epoch, want := range map[int]string{9: fmt.Sprintln(i), 10: fmt.Sprintf("%d%[1]d\n", i)} {
 			b, err := os.ReadFile(filepath.Join(out, fmt.Sprint(i), "samples", fmt.Sprintf("epoch-%d.png", epoch)))
@@ -53,19 +53,19 @@ command:
 			}
 		}
 	}
-	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Says(t, "0 are new")
+	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "0 are new")
 	// Files of the user's own are left alone.
 	mine := filepath.Join(out, "0", "samples", "epoch-9.png")
 	if err := os.WriteFile(mine, []byte("mine"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--coordinator", addr).Want(t, 2).Says(t, "--force")
+	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--coordinator", addr).Want(t, 2).Stderr(t, "--force")
 	if b, err := os.ReadFile(mine); string(b) != "mine" || err != nil {
 		t.Errorf("the user's file is %q, %v", b, err)
 	}
-	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--force", "--coordinator", addr).Want(t, 0).Says(t, "1 are new")
-	harness.Swath(t, "artifacts", "get", "pics/1", "model", "--out", out, "--coordinator", addr).Want(t, 2).Says(t, "on worker")
-	harness.Swath(t, "artifacts", "nope", "--coordinator", addr).Want(t, 2).Says(t, `no sweep "nope"`)
+	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--force", "--coordinator", addr).Want(t, 0).Stderr(t, "1 are new")
+	harness.Swath(t, "artifacts", "get", "pics/1", "model", "--out", out, "--coordinator", addr).Want(t, 2).Stderr(t, "on worker")
+	harness.Swath(t, "artifacts", "nope", "--coordinator", addr).Want(t, 2).Stderr(t, `no sweep "nope"`)
 	harness.Swath(t, "rm", "pics", "--yes", "--coordinator", addr).Want(t, 0)
 	if left, err := os.ReadDir(filepath.Join(home, "gathered")); err != nil || len(left) != 0 {
 		t.Errorf("left of the removed sweep: %v, %v", left, err)
@@ -77,7 +77,7 @@ func TestFoldersInACommand(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "made.yaml", "name: made\nmethod: grid\ncommand: [mkdir, \"${artifacts}/model-${index}\", \"${envvar:SWATH_CHECKPOINT_DIR}/a\"]\nparameters: {x: {values: [1, 2]}}\n")
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, "2 finished")
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "2 finished")
 	for _, name := range []string{"0/model-0", "1/model-1"} {
 		if st, err := os.Stat(filepath.Join(home, "artifacts", "made", name)); err != nil || !st.IsDir() {
 			t.Errorf("the folder %s: %v", name, err)

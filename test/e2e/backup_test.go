@@ -24,13 +24,13 @@ func TestBackup(t *testing.T) {
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.Await(1)
-	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Says(t, "saved.tar has ")
-	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Says(t, "is there already")
+	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Stderr(t, "saved.tar has ")
+	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Stderr(t, "is there already")
 	first.Kill()
 
 	restored := filepath.Join(t.TempDir(), "restored")
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 2).Says(t, "is a home already")
+	harness.Swath(t, "restore", file, "--home", restored).Want(t, 2).Stderr(t, "is a home already")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", addr).Printed(`coordinator ready at (\S+)`)
 	g.Open()
 	harness.Swath(t, "watch", "saved", "--coordinator", addr).Want(t, 0)
@@ -68,7 +68,7 @@ func TestStandby(t *testing.T) {
 	}
 	second.Kill()
 	harness.Start(t, takeOver...).Printed(`coordinator ready at (\S+)`)
-	harness.Swath(t, "status", "moved", "--coordinator", addr).Want(t, 0).Says(t, "2/2 ended: 2 finished")
+	harness.Swath(t, "status", "moved", "--coordinator", addr).Want(t, 0).Stdout(t, "2/2 ended: 2 finished")
 }
 
 // A home of a release is the same after it went through a backup, and a backup that was cut
@@ -90,7 +90,7 @@ func TestBackupIsWhole(t *testing.T) {
 		}
 		for _, size := range []int{0, 512, len(b) / 2, len(b) - 64<<10} {
 			cut, none := harness.Write(t, "cut.tar", string(b[:size])), filepath.Join(t.TempDir(), "none")
-			harness.Swath(t, "restore", cut, "--home", none).Want(t, 2).Says(t, "cut short")
+			harness.Swath(t, "restore", cut, "--home", none).Want(t, 2).Stderr(t, "cut short")
 			if _, err := os.Stat(filepath.Join(none, "state.db")); err == nil {
 				t.Errorf("%d bytes of %d make a home", size, len(b))
 			}
@@ -116,9 +116,9 @@ func TestFailingBackupsAreSeen(t *testing.T) {
 		})
 	}
 	says("cannot write its backups")
-	harness.Swath(t, "status", "s", "--coordinator", addr).Want(t, 0).Says(t, "has written no backup since", "not a directory")
-	harness.Swath(t, "doctor", "--coordinator", addr, "--home", home).Want(t, 1).Says(t, "has written no backup since")
-	harness.Swath(t, "log", "--coordinator", addr).Want(t, 0).Says(t, "fails: back up into")
+	harness.Swath(t, "status", "s", "--coordinator", addr).Want(t, 0).Stdout(t, "has written no backup since", "not a directory")
+	harness.Swath(t, "doctor", "--coordinator", addr, "--home", home).Want(t, 1).Stdout(t, "has written no backup since")
+	harness.Swath(t, "log", "--coordinator", addr).Want(t, 0).Stdout(t, "fails: back up into")
 
 	if err := os.Remove(nas); err != nil {
 		t.Fatal(err)
@@ -127,7 +127,7 @@ func TestFailingBackupsAreSeen(t *testing.T) {
 	if o := harness.Swath(t, "status", "s", "--coordinator", addr).Want(t, 0); strings.Contains(o.Out+o.Err, "no backup") {
 		t.Errorf("the backups work, and status says\n%s", o.Out)
 	}
-	harness.Swath(t, "log", "--coordinator", addr).Want(t, 0).Says(t, "works again")
+	harness.Swath(t, "log", "--coordinator", addr).Want(t, 0).Stdout(t, "works again")
 }
 
 // A sweep that was removed comes back whole, from a file or from the coordinator's regular backups.
@@ -177,7 +177,7 @@ command:
 	}
 	before := answers("whole")
 	do("backup", file).Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 2).Says(t, "was not removed")
+	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "was not removed")
 
 	same := func(sweep string) {
 		t.Helper()
@@ -188,9 +188,9 @@ command:
 		}
 	}
 	do("rm", "whole", "--yes").Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 0).Says(t, "whole is back from the backup of 20", "finished, 3/3")
+	do("restore", file, "--sweep", "whole").Want(t, 0).Stdout(t, "whole is back from the backup of 20", "finished, 3/3")
 	same("whole")
-	do("log", "whole").Want(t, 0).Says(t, "restore", "from the backup of 20")
+	do("log", "whole").Want(t, 0).Stdout(t, "restore", "from the backup of 20")
 
 	// The name is taken, and the latest regular backup no longer has the sweep.
 	first.Kill()
@@ -198,12 +198,12 @@ command:
 	do("rm", "whole", "--yes").Want(t, 0)
 	do("submit", harness.FakeSweep(t, "whole", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
 	do("watch", "whole").Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 2).Says(t, "a sweep named \"whole\" is there already", "--name")
+	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "a sweep named \"whole\" is there already", "--name")
 	second.Kill()
 	serve(addr)
-	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).Says(t, "whole-old is back")
+	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).Stdout(t, "whole-old is back")
 	same("whole-old")
-	do("restore", "--sweep", "other").Want(t, 2).Says(t, `has no sweep "other"`)
+	do("restore", "--sweep", "other").Want(t, 2).Stderr(t, `has no sweep "other"`)
 }
 
 // People bring their own sweeps back, from the coordinator's own backups: another file could have anything in it.
@@ -228,11 +228,11 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 		return len(written) > 0 && filepath.Base(written[len(written)-1]) > ended
 	})
 	as("anna", "rm", "hers", "--yes").Want(t, 0)
-	as("anna", "restore", backups, "--sweep", "hers").Want(t, 2).Says(t, "only admins say which backup")
+	as("anna", "restore", backups, "--sweep", "hers").Want(t, 2).Stderr(t, "only admins say which backup")
 	if o := as("ben", "restore", "--sweep", "hers"); o.Code == 0 || !strings.Contains(o.Err, "belongs to anna") {
 		t.Errorf("ben restores the sweep of anna with code %d: %s", o.Code, o.Err)
 	}
-	as("anna", "restore", "--sweep", "hers").Want(t, 0).Says(t, "hers is back from the backup of 20")
+	as("anna", "restore", "--sweep", "hers").Want(t, 0).Stdout(t, "hers is back from the backup of 20")
 }
 
 // A sweep that ran when the backup was made comes back cancelled, and its trials run after resume.
@@ -247,10 +247,10 @@ func TestSweepThatRanComesBack(t *testing.T) {
 	do("backup", file).Want(t, 0)
 	do("cancel", "half").Want(t, 0)
 	testutil.Until(t, "the sweep to end", func() bool { return do("rm", "half", "--yes").Code == 0 })
-	do("restore", file, "--sweep", "half").Want(t, 0).Says(t, "cancelled", "it was running when the backup was made")
+	do("restore", file, "--sweep", "half").Want(t, 0).Stdout(t, "cancelled").Stderr(t, "it was running when the backup was made")
 	g.Open()
 	do("resume", "half").Want(t, 0)
-	do("watch", "half").Want(t, 0).Says(t, "2 trials: 2 finished")
+	do("watch", "half").Want(t, 0).Stdout(t, "2 trials: 2 finished")
 }
 
 // Sweeps come back from backups of released versions. One that had not ended starts nothing.
@@ -272,8 +272,9 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 		do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
 		do("cancel", "interrupted", "--yes").Want(t, 0)
 		do("rm", "reused", "finished", "failed", "interrupted", "--yes").Want(t, 0)
-		do("restore", file, "--sweep", "reused").Want(t, 2).Says(t, "which was removed, too: restore that one first")
-		do("restore", file, "--sweep", "interrupted").Want(t, 0).Says(t, "cancelled, 4/4", "it was running when the backup was made", "`swath resume interrupted")
+		do("restore", file, "--sweep", "reused").Want(t, 2).Stderr(t, "which was removed, too: restore that one first")
+		do("restore", file, "--sweep", "interrupted").Want(t, 0).Stdout(t, "cancelled, 4/4").
+			Stderr(t, "it was running when the backup was made", "`swath resume interrupted")
 		for _, sweep := range []string{"finished", "reused", "failed"} {
 			do("restore", file, "--sweep", sweep).Want(t, 0)
 		}
@@ -289,14 +290,14 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, size := range []int{0, 512, len(b) / 2} {
-			do("restore", harness.Write(t, "cut.tar", string(b[:size])), "--sweep", "reused").Want(t, 2).Says(t, "cut short")
+			do("restore", harness.Write(t, "cut.tar", string(b[:size])), "--sweep", "reused").Want(t, 2).Stderr(t, "cut short")
 		}
 		for i := range b {
 			if i%4096 > 64 {
 				b[i] ^= 0x55
 			}
 		}
-		do("restore", harness.Write(t, "bad.tar", string(b)), "--sweep", "reused").Want(t, 2).Says(t, "damaged")
+		do("restore", harness.Write(t, "bad.tar", string(b)), "--sweep", "reused").Want(t, 2).Stderr(t, "damaged")
 		do("ls").Want(t, 0)
 		if left, _ := filepath.Glob(filepath.Join(home, "restoring")); len(left) > 0 {
 			t.Errorf("%v is left", left)

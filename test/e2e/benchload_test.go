@@ -87,6 +87,6 @@ func TestBenchSaysWhatIsWrong(t *testing.T) {
 		{[]string{"scale", "--workers", "0"}, "want at least 1"},
 		{[]string{"scale", "--seconds", "0"}, "want at least 1s"},
 	} {
-		harness.Swath(t, append([]string{"bench", "--home", t.TempDir()}, c.args...)...).Want(t, 2).Says(t, c.says)
+		harness.Swath(t, append([]string{"bench", "--home", t.TempDir()}, c.args...)...).Want(t, 2).Stderr(t, c.says)
 	}
 }

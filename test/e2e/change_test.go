@@ -59,10 +59,10 @@ func TestChangedFile(t *testing.T) {
 				case "edit":
 					edit := harness.Swath(t, "edit", "changed", g.File, "--home", home, "--yes", "--no-check")
 					if c.refused != "" {
-						edit.Want(t, 2).Says(t, c.refused, "run the file as another sweep")
+						edit.Want(t, 2).Stderr(t, c.refused, "run the file as another sweep")
 						return
 					}
-					edit.Want(t, 0).Says(t, c.said...)
+					edit.Want(t, 0).Stdout(t, c.said...)
 					harness.Swath(t, again...).Want(t, 0)
 				case "beside":
 					other := harness.NewGated(t, "other", 1, "")
@@ -71,18 +71,18 @@ func TestChangedFile(t *testing.T) {
 					defer func() { other.Open(); first.Wait().Want(t, 0) }()
 					fallthrough
 				default:
-					o := harness.Swath(t, again...).Want(t, 0).Says(t, c.said...)
+					o := harness.Swath(t, again...).Want(t, 0).Stderr(t, c.said...)
 					if c.other != "" {
 						name = "changed-2"
-						o.Says(t, c.other+name)
+						o.Stderr(t, c.other+name)
 					}
 				}
 				best := "best trial: 0 "
 				if strings.Contains(c.new, "maximize") {
 					best = "best trial: 2 "
 				}
-				harness.Swath(t, "watch", name, "--home", home).Want(t, 0).Says(t, best)
-				harness.Swath(t, "status", name, "--home", home).Want(t, 0).Says(t, "3/3 ended")
+				harness.Swath(t, "watch", name, "--home", home).Want(t, 0).Stdout(t, best)
+				harness.Swath(t, "status", name, "--home", home).Want(t, 0).Stdout(t, "3/3 ended")
 			})
 		}
 	}
@@ -102,7 +102,7 @@ func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
 	g.Rewrite("{name: loss}", "{name: loss, goal: maximize}")
 	harness.Swath(t, "edit", "turned", g.File, "--home", home, "--yes").Want(t, 0)
 	g.Open()
-	run.Wait().Want(t, 0).Says(t, "best trial: 1 ")
+	run.Wait().Want(t, 0).Stdout(t, "best trial: 1 ")
 }
 
 // A broken setup is mended while the run waits for it.
@@ -117,8 +117,8 @@ func TestBrokenSetupIsMended(t *testing.T) {
 		return strings.Contains(o.Out, "cannot be set up")
 	})
 	g.Rewrite("echo no such package >&2; false", "true")
-	harness.Swath(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).Says(t, "the new setup applies")
-	run.Wait().Want(t, 0).Says(t, "2 trials: 2 finished")
+	harness.Swath(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).Stdout(t, "the new setup applies")
+	run.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished")
 }
 
 // After a kill, the trials of a run may still be there. The next run changes what further trials ask for all the same.
@@ -136,9 +136,9 @@ func TestResourcesChangeAfterAKill(t *testing.T) {
 		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slots")
 	})
 	harness.Swath(t, "edit", "killed", harness.Write(t, "more.yaml", "name: killed\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nresources: {cpus: 0.3}\n"), "--home", home, "--yes", "--no-check").
-		Want(t, 2).Says(t, "resources cannot change while trials of the sweep are on workers")
+		Want(t, 2).Stderr(t, "resources cannot change while trials of the sweep are on workers")
 	g.Open()
-	run.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	run.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	if got := g.Times(); got[0] != 1 {
 		t.Errorf("the trials began %v times", got)
 	}

@@ -45,7 +45,7 @@ func TestImageFolderIsLookedInto(t *testing.T) {
 	} {
 		file := harness.Write(t, "sweep.yaml", "trainer: dcgan\nmethod: grid\nmetric: {name: swd, goal: minimize}\nparameters: "+c.parameters+"\n")
 		home := filepath.Join(t.TempDir(), "home")
-		harness.Swath(t, "run", file, "--data", data, "--home", home).Want(t, 2).Says(t, c.want)
+		harness.Swath(t, "run", file, "--data", data, "--home", home).Want(t, 2).Stderr(t, c.want)
 		if _, err := os.Stat(home); err == nil {
 			t.Errorf("%s: a sweep that cannot run made a home", c.parameters)
 		}

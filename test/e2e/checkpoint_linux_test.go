@@ -144,15 +144,15 @@ done
 	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").Printed("ready")
 	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	testutil.Until(t, "the checkpoint of step 10", func() bool { return slices.Equal(keptSteps(t, "lost", addr), []int64{10}) })
-	harness.Swath(t, "explain", "lost/0", "--coordinator", addr).Want(t, 0).Says(t, "its last checkpoint is the checkpoint of step 10 of attempt 1")
+	harness.Swath(t, "explain", "lost/0", "--coordinator", addr).Want(t, 0).Stdout(t, "its last checkpoint is the checkpoint of step 10 of attempt 1")
 	out := filepath.Join(t.TempDir(), "model")
-	harness.Swath(t, "checkpoints", "get", "lost/0", "--out", out, "--coordinator", addr).Want(t, 0).Says(t, "checkpoint of step 10")
+	harness.Swath(t, "checkpoints", "get", "lost/0", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "checkpoint of step 10")
 	if b, err := os.ReadFile(filepath.Join(out, "state", "n")); err != nil || string(b) != "10\n" {
 		t.Errorf("the checkpoint that was fetched holds %q, %v", b, err)
 	}
 	killMachine(t, home)
 	harness.Worker(t, addr)
-	harness.Swath(t, "watch", "lost", "--coordinator", addr).Want(t, 0).Says(t, "1 trial: 1 finished")
+	harness.Swath(t, "watch", "lost", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 
 	if b, err := os.ReadFile(filepath.Join(dir, "began")); err != nil || string(b) != "1 0\n2 10\n" {
 		t.Errorf("attempts began at %q (%v), want the second where the first had its checkpoint", b, err)
@@ -166,7 +166,7 @@ done
 	}
 	// Nobody asked to keep that of a trial that has finished.
 	testutil.Until(t, "the checkpoint to be dropped", func() bool { return len(keptSteps(t, "lost", addr)) == 0 })
-	harness.Swath(t, "checkpoints", "lost", "--coordinator", addr).Want(t, 0).Says(t, "no checkpoints of lost are kept", "keep_last")
+	harness.Swath(t, "checkpoints", "lost", "--coordinator", addr).Want(t, 0).Stderr(t, "no checkpoints of lost are kept", "keep_last")
 }
 
 const tinyEpochs = 50 // 750 steps: the first checkpoint is seen long before the last
@@ -209,12 +209,12 @@ func TestLostMachineLeavesNoTraceInTheResults(t *testing.T) {
 	})
 	killMachine(t, home)
 	harness.Worker(t, addr)
-	harness.Swath(t, "watch", "interrupted", "--coordinator", addr).Want(t, 0).Says(t, "1 trial: 1 finished")
+	harness.Swath(t, "watch", "interrupted", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	if len(rows) != 1 || rows[0].Attempts != 2 {
 		t.Fatalf("results %+v, want two attempts: was the machine killed too late?", rows)
 	}
-	harness.Swath(t, "logs", "interrupted/0", "--coordinator", addr).Want(t, 0).Says(t, "resuming from a checkpoint")
+	harness.Swath(t, "logs", "interrupted/0", "--coordinator", addr).Want(t, 0).Stderr(t, "resuming from a checkpoint")
 	if got := keptSteps(t, "interrupted", addr); !slices.Contains(got, tinyEpochs*15) {
 		t.Errorf("kept are the checkpoints of steps %v, want the last", got)
 	}
@@ -252,7 +252,8 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	for name, more := range map[string]string{"chain": "continue: epochs", "apart": ""} {
-		harness.Swath(t, "run", harness.Write(t, "sweep.yaml", fmt.Sprintf(tinyDCGAN, name, more)), "--home", home, "--slots", "2").Want(t, 0).Says(t, name+": 6 trials: 6 finished")
+		harness.Swath(t, "run", harness.Write(t, "sweep.yaml", fmt.Sprintf(tinyDCGAN, name, more)), "--home", home, "--slots", "2").Want(t, 0).
+			Stdout(t, name+": 6 trials: 6 finished")
 	}
 	chain, apart := points(t, "chain", "--home", home), points(t, "apart", "--home", home)
 	if len(apart) < 6*5*2 || !slices.Equal(chain, apart) {
@@ -265,7 +266,7 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 			t.Errorf("trial %d, want it to go on from step %d:\n%s%s", index, step, o.Out, o.Err)
 		}
 	}
-	harness.Swath(t, "checkpoints", "chain", "--home", home).Want(t, 0).Says(t, "no checkpoints")
+	harness.Swath(t, "checkpoints", "chain", "--home", home).Want(t, 0).Stderr(t, "no checkpoints")
 }
 
 // A program that knows nothing of swath leaves its model in the checkpoint folder. The model of the best trial can be fetched.

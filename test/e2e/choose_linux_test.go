@@ -16,14 +16,15 @@ import (
 func TestAKeyChoosesTheObjective(t *testing.T) {
 	text := "name: speed\nmethod: grid\nmetric: {name: read, goal: maximize}\ncommand: [sh, -c, 'echo \"read : $((100 / x)).5 us/op $((x * 100)) ops/sec\"']\nparameters: {x: {values: [1, 4]}}\n"
 	file, home := harness.Write(t, "speed.yaml", text), t.TempDir()
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0).Says(t, "best trial: in doubt", `1  best trial 0   100.5       "read : {}", recorded`, "2  best trial 1   400", "To choose number 2, add to the sweep file: metrics: [")
-	harness.Swath(t, "status", "speed", "--home", home, "--json").Want(t, 0).Says(t, `"in_doubt":true,"may_be":[{"trial":0,"value":100.5,"read":"read : {}"`)
+	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0).
+		Stdout(t, "best trial: in doubt", `1  best trial 0   100.5       "read : {}", recorded`, "2  best trial 1   400", "To choose number 2, add to the sweep file: metrics: [")
+	harness.Swath(t, "status", "speed", "--home", home, "--json").Want(t, 0).Stdout(t, `"in_doubt":true,"may_be":[{"trial":0,"value":100.5,"read":"read : {}"`)
 
 	terminal, out := answering(t, "2"), bytes.Buffer{}
 	if code := cli.Run(t.Context(), []string{"run", file, "--name", "again", "--home", home, "--http", "off"}, terminal, &out, terminal); code != 0 || !strings.Contains(out.String(), "best trial: read 400, trial 1: x=4") {
 		t.Errorf("exit code %d, %s", code, &out)
 	}
-	harness.Swath(t, "results", "again", "--home", home, "--columns", "x,read", "--format", "csv").Want(t, 0).Says(t, "x,read\n4,400\n1,100\n")
+	harness.Swath(t, "results", "again", "--home", home, "--columns", "x,read", "--format", "csv").Want(t, 0).Stdout(t, "x,read\n4,400\n1,100\n")
 	if now, err := os.ReadFile(file); err != nil || string(now) != text+"metrics: [{name: read, read: 'read : # us/op {}'}]\n" {
 		t.Errorf("the file is\n%s%v", now, err)
 	}

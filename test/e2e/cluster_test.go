@@ -32,7 +32,7 @@ func TestTwoWorkersShareAPythonSweep(t *testing.T) {
 		t.Errorf("submit printed %q, want the name alone", o.Out)
 	}
 	harness.Worker(t, addr, "--name", "second", "--slots", "1")
-	harness.Swath(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).Says(t, "12 trials: 12 finished", "best trial:", "learning_rate = ")
+	harness.Swath(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).Stdout(t, "12 trials: 12 finished", "best trial:", "learning_rate = ")
 
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "python-logistic", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	by := map[string]int{}
@@ -77,7 +77,7 @@ func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 	if runtime.GOOS == "linux" {
 		idFile := filepath.Join(copied, "worker", "0", "id")
 		begin(copied, "--config", harness.Write(t, "swath.yaml", "lease: 100ms\n")).Wait().Want(t, 2).
-			Says(t, fmt.Sprintf("process %d on host", first.Cmd.Process.Pid), "remove "+idFile)
+			Stderr(t, fmt.Sprintf("process %d on host", first.Cmd.Process.Pid), "remove "+idFile)
 		if err := os.Remove(idFile); err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 		t.Errorf("the worker was %s and is %s", id, again)
 	}
 	g.Open()
-	harness.Swath(t, "watch", "copied-home", "--coordinator", addr).Want(t, 0).Says(t, "1 trial: 1 finished")
+	harness.Swath(t, "watch", "copied-home", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 	if got := g.Times(); !slices.Equal(got, []int{1}) {
 		t.Errorf("the trial began %v times", got)
 	}
@@ -117,7 +117,7 @@ func TestAnotherCoordinatorEndsNoTrainers(t *testing.T) {
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 	c.Printed("coordinator ready")
 	g.Open()
-	harness.Swath(t, "watch", "someone-elses", "--home", home).Want(t, 0).Says(t, "2 trials: 2 finished")
+	harness.Swath(t, "watch", "someone-elses", "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
@@ -136,11 +136,11 @@ func TestKilledCoordinatorLosesNothingAndRunsNothingTwice(t *testing.T) {
 	g.Open()
 	g.Gone()
 	// The address of the dead coordinator is still in the home; the files answer.
-	harness.Swath(t, "status", "killed-coordinator", "--home", home).Want(t, 0).Says(t, "0/6 ended", "no coordinator runs")
+	harness.Swath(t, "status", "killed-coordinator", "--home", home).Want(t, 0).Stdout(t, "0/6 ended", "no coordinator runs")
 
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 	c.Printed("coordinator ready")
-	harness.Swath(t, "watch", "killed-coordinator", "--home", home).Want(t, 0).Says(t, "6 trials: 6 finished")
+	harness.Swath(t, "watch", "killed-coordinator", "--home", home).Want(t, 0).Stdout(t, "6 trials: 6 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-coordinator", "--home", home, "--format", "jsonl").Want(t, 0))
 	if got := harness.Attempts(t, rows); !slices.Equal(got, []int{1, 1, 1, 1, 1, 1}) {
 		t.Errorf("attempts %v", got)
@@ -185,11 +185,11 @@ func TestCancelStopsTheTrials(t *testing.T) {
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.Await(2)
 	watcher := harness.Start(t, "watch", "cancelled", "--coordinator", addr)
-	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Says(t, "cancelled is cancelling")
-	watcher.Wait().Want(t, 0).Says(t, " cancelled")
+	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled is cancelling")
+	watcher.Wait().Want(t, 0).Stdout(t, " cancelled")
 	g.Gone()
-	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Says(t, "cancelled is cancelled")
-	harness.Swath(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).Says(t, "cancelled", "0 running")
+	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled is cancelled")
+	harness.Swath(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled", "0 running")
 	if n := len(g.Began()); n != 2 {
 		t.Errorf("%d attempts began, want 2", n)
 	}
@@ -204,19 +204,19 @@ func TestInterruptedRunGoesOn(t *testing.T) {
 	// Told twice at once, as timeout(1) and other wrappers do: the end is in order.
 	run.Signal(os.Interrupt)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).Says(t, "interrupted", "the same command goes on")
+	run.Wait().Want(t, 130).Stderr(t, "interrupted", "the same command goes on")
 	g.Gone()
-	harness.Swath(t, "status", "interrupted", "--home", home).Want(t, 0).Says(t, "0/4 ended", "0 running", "no coordinator runs")
-	harness.Swath(t, "watch", "interrupted", "--home", home).Want(t, 3).Says(t, "has not ended")
+	harness.Swath(t, "status", "interrupted", "--home", home).Want(t, 0).Stdout(t, "0/4 ended", "0 running", "no coordinator runs")
+	harness.Swath(t, "watch", "interrupted", "--home", home).Want(t, 3).Stderr(t, "has not ended")
 	g.Open()
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "going on with it", "4 trials: 4 finished")
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "4 trials: 4 finished").Stderr(t, "going on with it")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--home", home, "--format", "jsonl").Want(t, 0))
 	harness.Attempts(t, rows)
 	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 	// A sweep that has ended begins anew, under the next name.
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "4").Want(t, 0).Says(t, "interrupted-2: 4 trials: 4 finished")
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "4").Want(t, 0).Stdout(t, "interrupted-2: 4 trials: 4 finished")
 }
 
 // While a run runs, another terminal sees its points, and cannot take its home.
@@ -230,20 +230,21 @@ func TestSecondTerminal(t *testing.T) {
 		o := harness.Swath(t, "series", "live", "--metric", "loss", "--home", home, "--format", "csv")
 		return o.Code == 0 && strings.Count(o.Out, ",loss,1,0.1,") == 2
 	})
-	harness.Swath(t, "status", "live", "--home", home).Want(t, 0).Says(t, "0/3", " running", "1, with 2 slots", "x=0")
+	harness.Swath(t, "status", "live", "--home", home).Want(t, 0).Stdout(t, "0/3", " running", "1, with 2 slots", "x=0")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "live", "--home", home, "--format", "jsonl", "--where", `state == "running" && loss < 1`).Want(t, 0))
 	if len(rows) != 2 || rows[0].Metrics["loss"] != 0.1 {
 		t.Errorf("results of running trials: %+v", rows)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 0).Says(t, "live", "running", "0/3")
-	harness.Swath(t, "logs", "live/0", "--home", home).Want(t, 0).Says(t, "step=1 loss=0.1")
-	harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0").Want(t, 2).Says(t, "in use by another swath process at 127.0.0.1:", "choose another home")
+	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "live", "running", "0/3")
+	harness.Swath(t, "logs", "live/0", "--home", home).Want(t, 0).Stdout(t, "step=1 loss=0.1")
+	harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0").Want(t, 2).
+		Stderr(t, "in use by another swath process at 127.0.0.1:", "choose another home")
 	again := harness.Start(t, "run", g.File, "--home", home)
 	watcher := harness.Start(t, "watch", "live", "--home", home, "--json")
 	watcher.Printed(`"event":"sweep"`)
 	g.Open()
 	run.Wait().Want(t, 0)
-	again.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	again.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	// The run leaves when its sweep has ended, and a watcher may be cut off at the last word.
 	if o := watcher.Wait(); o.Code != 0 && o.Code != 3 && o.Code != 2 {
 		t.Errorf("watch ended with %d:\n%s", o.Code, o.Err)
@@ -274,15 +275,16 @@ func TestWaitingTrialsDoNotRun(t *testing.T) {
 	if rows := harness.ParseRows(t, harness.Swath(t, "results", "queue", "--home", home, "--format", "jsonl", "--where", `state == "waiting"`).Want(t, 0)); len(rows) == 0 || rows[0].State != "waiting" {
 		t.Errorf("the waiting trials are %+v", rows)
 	}
-	harness.Swath(t, "status", "queue", "--home", home).Want(t, 0).Says(t, "; 2 running")
-	harness.Swath(t, "ls", "--json", "--home", home).Want(t, 0).Says(t, `"running":2,`)
+	harness.Swath(t, "status", "queue", "--home", home).Want(t, 0).Stdout(t, "; 2 running")
+	harness.Swath(t, "ls", "--json", "--home", home).Want(t, 0).Stdout(t, `"running":2,`)
 	file, err := os.ReadFile(g.File)
 	if err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "edit", "queue", harness.Write(t, "edited.yaml", string(file)+"retries: 1\n"), "--home", home, "--yes", "--no-check").Want(t, 0).Says(t, "queue is running: 0/6 trials ended, 2 running")
+	harness.Swath(t, "edit", "queue", harness.Write(t, "edited.yaml", string(file)+"retries: 1\n"), "--home", home, "--yes", "--no-check").Want(t, 0).
+		Stdout(t, "queue is running: 0/6 trials ended, 2 running")
 	g.Open()
-	run.Wait().Want(t, 0).Says(t, "6 trials: 6 finished")
+	run.Wait().Want(t, 0).Stdout(t, "6 trials: 6 finished")
 }
 
 func TestBrokenPipe(t *testing.T) {
@@ -317,7 +319,7 @@ func TestBrokenPipe(t *testing.T) {
 		t.Error("it did not end in order: its address is left in the home")
 	}
 	g.Open()
-	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Says(t, "3 finished")
+	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stdout(t, "3 finished")
 
 	results := exec.Command("sh", "-c", `"$0" results pipe --home "$1" --format jsonl | head -n 1`, harness.Self(t), home)
 	results.Env = append(os.Environ(), harness.AsProgram+"=1")
@@ -349,7 +351,7 @@ func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "2 running")
 	})
 	g.Open()
-	harness.Swath(t, "watch", "stopped", "--coordinator", addr).Want(t, 0).Says(t, "2 trials: 2 finished")
+	harness.Swath(t, "watch", "stopped", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
@@ -367,12 +369,12 @@ func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
 	b.Await(1)
-	harness.Swath(t, "status", "left", "--home", home).Want(t, 0).Says(t, "2 running")
-	harness.Swath(t, "explain", "left/2", "--home", home).Want(t, 0).Says(t, "the sweep is suspended")
+	harness.Swath(t, "status", "left", "--home", home).Want(t, 0).Stdout(t, "2 running")
+	harness.Swath(t, "explain", "left/2", "--home", home).Want(t, 0).Stdout(t, "the sweep is suspended")
 	a.Open(a.Began()[0][0])
 	b.Await(2)
 	b.Open()
-	second.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	if said := second.Stderr(); !strings.Contains(said, "left was interrupted, but some of its trials still run (2)") {
 		t.Errorf("the second run says\n%s", said)
 	}
@@ -380,7 +382,7 @@ func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 		t.Errorf("%d attempts of the first sweep began beside the second", n)
 	}
 	a.Open()
-	harness.Swath(t, "run", a.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "3 trials: 3 finished")
+	harness.Swath(t, "run", a.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "left", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
 	for _, row := range rows {
 		if row.Trial == a.Began()[0][0] && row.Attempts != 1 {

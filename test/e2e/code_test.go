@@ -43,7 +43,7 @@ print("step=1 loss=%g" % loss())
 	p.Submit(addr)
 	harness.Worker(t, addr, "--slots", "1", "--workdir", t.TempDir(), "--name", "one")
 	harness.Worker(t, addr, "--slots", "1", "--workdir", t.TempDir(), "--name", "two")
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0).Says(t, "4 trials: 4 finished")
+	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	o := harness.Swath(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "worker,code,loss").Want(t, 0)
 	workers, codes := map[string]bool{}, map[string]bool{}
 	for _, line := range strings.Split(strings.TrimSpace(o.Out), "\n")[1:] {
@@ -56,7 +56,7 @@ print("step=1 loss=%g" % loss())
 	if len(workers) != 2 || len(codes) != 1 || codes[""] {
 		t.Errorf("trials ran on %v, and their code is %v", workers, codes)
 	}
-	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Says(t, commit[:7])
+	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, commit[:7])
 }
 
 // Sweeps of one folder that are submitted at the same time bring one copy of it.
@@ -97,7 +97,7 @@ func TestFolderTooLarge(t *testing.T) {
 	}
 	p.Git("add", "-N", ".")
 	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr).Says(t, "exp/faces.bin (300 MiB)")
+	p.Submit(addr).Stderr(t, "exp/faces.bin (300 MiB)")
 	harness.Worker(t, addr, "--slots", "1", "--name", "bare", "--workdir", t.TempDir())
 	testutil.Until(t, "the reason", func() bool {
 		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "worker bare does not have the folder")
@@ -164,7 +164,7 @@ while [ $(ls '%[1]s' | wc -l) -lt 2 ]; do sleep 0.02; done # until both workers 
 	harness.Swath(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
 	harness.Worker(t, addr, "--slots", "2", "--workdir", t.TempDir())
 	harness.Worker(t, addr, "--slots", "2", "--workdir", t.TempDir())
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0).Says(t, "4 trials: 4 finished")
+	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	if n := installed(); n != 2 {
 		t.Errorf("two workers were set up %d times", n)
 	}
@@ -176,7 +176,7 @@ while [ $(ls '%[1]s' | wc -l) -lt 2 ]; do sleep 0.02; done # until both workers 
 		t.Errorf("the logs of all trials say\n%s", said)
 	}
 	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "again").Want(t, 0)
-	harness.Swath(t, "watch", "again", "--coordinator", addr).Want(t, 0).Says(t, "4 trials: 4 finished")
+	harness.Swath(t, "watch", "again", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	if n := installed(); n != 2 {
 		t.Errorf("after a second sweep of the same program two workers were set up %d times", n)
 	}
@@ -192,7 +192,7 @@ func TestSetupFails(t *testing.T) {
 	testutil.Until(t, "the failure", func() bool {
 		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "cannot be set up")
 	})
-	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Says(t, "worker bare cannot be set up")
+	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bare cannot be set up")
 	testutil.Until(t, "what the setup printed", func() bool { // another attempt may have just begun
 		return strings.Contains(harness.Swath(t, "logs", "travels/0", "--coordinator", addr).Want(t, 0).Err, "no package of this name")
 	})

@@ -111,13 +111,13 @@ func TestCompact(t *testing.T) {
 		p.Kill()
 		verifyBigHome(t, home)
 	}
-	harness.Swath(t, "compact", "--home", home).Want(t, 0).Says(t, "state.db: ", "metrics.db: ")
+	harness.Swath(t, "compact", "--home", home).Want(t, 0).Stdout(t, "state.db: ", "metrics.db: ")
 	verifyBigHome(t, home)
 	if after := size(); after >= before {
 		t.Errorf("the file had %d bytes, and has %d", before, after)
 	}
 	_, addr := harness.Coordinator(t, home)
-	harness.Swath(t, "compact", "--home", home).Want(t, 2).Says(t, "in use")
-	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Says(t, "big")
-	harness.Swath(t, "compact", "--home", t.TempDir()).Want(t, 2).Says(t, "nothing is stored")
+	harness.Swath(t, "compact", "--home", home).Want(t, 2).Stderr(t, "in use")
+	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Stdout(t, "big")
+	harness.Swath(t, "compact", "--home", t.TempDir()).Want(t, 2).Stderr(t, "nothing is stored")
 }

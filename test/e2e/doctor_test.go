@@ -15,7 +15,8 @@ func TestDoctor(t *testing.T) {
 	t.Parallel()
 	settings := harness.Write(t, "settings.yaml", "listen: 127.0.0.1:0\ngpus: none\n")
 	home := filepath.Join(t.TempDir(), "a", "home")
-	harness.Swath(t, "doctor", "--config", settings, "--home", home, "--json").Want(t, 0).Says(t, `{"check":"home","ok":true,`, `{"check":"coordinator","ok":true,`)
+	harness.Swath(t, "doctor", "--config", settings, "--home", home, "--json").Want(t, 0).
+		Stdout(t, `{"check":"home","ok":true,`, `{"check":"coordinator","ok":true,`)
 
 	// What is wrong is said with what to do, and the other checks are made as well.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -25,11 +26,12 @@ func TestDoctor(t *testing.T) {
 	taken := l.Addr().String()
 	t.Cleanup(func() { _ = l.Close() }) // nobody was served
 	file := harness.Write(t, "file", "")
-	o := harness.Swath(t, "doctor", "--config", harness.Write(t, "settings.yaml", "gpus: none\nlisten: "+taken+"\n"), "--home", filepath.Join(file, "home")).Want(t, 1)
-	o.Says(t, "WRONG  home ", "choose another home with --home DIR", "WRONG  coordinator ", "address already in use", "ok     machine ")
+	o := harness.Swath(t, "doctor", "--config", harness.Write(t, "settings.yaml", "gpus: none\nlisten: "+taken+"\n"), "--home", filepath.Join(file, "home")).
+		Want(t, 1)
+	o.Stdout(t, "WRONG  home ", "choose another home with --home DIR", "WRONG  coordinator ", "address already in use", "ok     machine ")
 
 	_, addr := harness.Coordinator(t, t.TempDir())
-	o = harness.Swath(t, "doctor", "--config", settings, "--home", home, "--coordinator", addr).Want(t, 0).Says(t, "a coordinator answers at "+addr)
+	o = harness.Swath(t, "doctor", "--config", settings, "--home", home, "--coordinator", addr).Want(t, 0).Stdout(t, "a coordinator answers at "+addr)
 	if strings.Contains(o.Out, "WRONG") {
 		t.Error(o.Out)
 	}

@@ -22,7 +22,7 @@ func TestFiguresInFiles(t *testing.T) {
 	for _, kind := range []string{"curves", "scatter", "heatmap", "histogram", "parallel", "importance"} {
 		for _, format := range []string{"svg", "PNG", "pdf"} {
 			out := filepath.Join(dir, kind+"."+format)
-			harness.Swath(t, "plot", "seeds", kind, "-o", out, "--home", home).Want(t, 0).Says(t, out+": ")
+			harness.Swath(t, "plot", "seeds", kind, "-o", out, "--home", home).Want(t, 0).Stderr(t, out+": ")
 			if b, err := os.ReadFile(out); err != nil || len(b) < 1000 {
 				t.Errorf("%s has %d bytes: %v", out, len(b), err)
 			}
@@ -36,8 +36,8 @@ func TestFiguresInFiles(t *testing.T) {
 		t.Errorf("want a curve for each setting, named as text, and none for a seed:\n%s", svg)
 	}
 	nowhere := filepath.Join(dir, "none", "a.svg")
-	harness.Swath(t, "plot", "seeds", "-o", nowhere, "--home", home).Want(t, 2).Says(t, nowhere+": cannot write the figure")
-	harness.Swath(t, "plot", "seeds", "parallel", "--home", home).Want(t, 2).Says(t, "-o parallel.svg")
+	harness.Swath(t, "plot", "seeds", "-o", nowhere, "--home", home).Want(t, 2).Stderr(t, nowhere+": cannot write the figure")
+	harness.Swath(t, "plot", "seeds", "parallel", "--home", home).Want(t, 2).Stderr(t, "-o parallel.svg")
 }
 
 // A curve of one point shows nothing, so the trials stand above a parameter.
@@ -47,13 +47,13 @@ func TestFigureOfTrialsThatReportOnce(t *testing.T) {
 	file := harness.FakeSweep(t, "once", "method: grid\nparameters: {lr: {values: [0.1, 0.2, 0.4]}, steps: {value: 1}}")
 	harness.Swath(t, "run", file, "--home", home, "--name", "once", "--slots", "2").Want(t, 0)
 	out := filepath.Join(dir, "a.svg")
-	harness.Swath(t, "plot", "once", "-o", out, "--home", home).Want(t, 0).Says(t, "against lr")
+	harness.Swath(t, "plot", "once", "-o", out, "--home", home).Want(t, 0).Stderr(t, "against lr")
 	if got := harness.Swath(t, "plot", "once", "--home", home).Want(t, 0).Out; !strings.Contains(got, "lr") || strings.Contains(got, "step") {
 		t.Errorf("want lr across:\n%s", got)
 	}
-	harness.Swath(t, "plot", "once", "curves", "-o", out, "--home", home).Want(t, 0).Says(t, "over the steps")
+	harness.Swath(t, "plot", "once", "curves", "-o", out, "--home", home).Want(t, 0).Stderr(t, "over the steps")
 	for kind, why := range map[string]string{"parallel": "needs a parameter that differs", "importance": "no parameter differs"} {
-		harness.Swath(t, "plot", "once", kind, "--where", "lr == 0.1", "-o", out, "--home", home).Want(t, 2).Says(t, why)
+		harness.Swath(t, "plot", "once", kind, "--where", "lr == 0.1", "-o", out, "--home", home).Want(t, 2).Stderr(t, why)
 	}
 }
 
@@ -91,11 +91,11 @@ command: [/bin/sh, -c, 'cd "$SWATH_ARTIFACT_DIR"; for e in 5 10; do cp %s sample
 `, f.Name()))
 	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
 	out := filepath.Join(dir, "samples.svg")
-	harness.Swath(t, "plot", "dogs", "images", "-o", out, "--home", home).Want(t, 0).Says(t, "samples-epoch-*.png", "--images 'faces.png'")
+	harness.Swath(t, "plot", "dogs", "images", "-o", out, "--home", home).Want(t, 0).Stderr(t, "samples-epoch-*.png", "--images 'faces.png'")
 	b, err := os.ReadFile(out)
 	if n := strings.Count(string(b), "<image"); err != nil || n != 6 || !strings.Contains(string(b), ">epoch 10</text>") {
 		t.Errorf("%d images, want those of 3 trials at 2 epochs: %v", n, err)
 	}
-	harness.Swath(t, "plot", "dogs", "images", "--images", "cats", "-o", out, "--home", home).Want(t, 2).Says(t, "no picture", "swath artifacts dogs")
-	harness.Swath(t, "plot", "dogs", "images", "--home", home).Want(t, 2).Says(t, "-o images.svg")
+	harness.Swath(t, "plot", "dogs", "images", "--images", "cats", "-o", out, "--home", home).Want(t, 2).Stderr(t, "no picture", "swath artifacts dogs")
+	harness.Swath(t, "plot", "dogs", "images", "--home", home).Want(t, 2).Stderr(t, "-o images.svg")
 }

@@ -48,7 +48,8 @@ func TestGPUs(t *testing.T) {
 	at := []string{"--coordinator", addr}
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, at...)...) }
 
-	do("workers").Want(t, 0).Says(t, "2 x NVIDIA H200 (140.4 GiB), 1 left alone", "zone=lab", fmt.Sprintf("box: GPU 1 is left alone: used by pid %d (python), 29.3 GiB", os.Getpid()))
+	do("workers").Want(t, 0).
+		Stdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 left alone", "zone=lab", fmt.Sprintf("box: GPU 1 is left alone: used by pid %d (python), 29.3 GiB", os.Getpid()))
 	var w struct {
 		GPUs   []struct{ ID, Busy string }
 		Labels map[string]string
@@ -74,8 +75,8 @@ func TestGPUs(t *testing.T) {
 		"memory": {"resources: {gpu_memory: 200GiB}", "it asks for gpu_memory 200 GiB, the largest worker has 140.4 GiB on a GPU"},
 	} {
 		do("submit", harness.Write(t, name+".yaml", showGPUs+c.ask+"\n")).Want(t, 0)
-		do("status", name).Want(t, 0).Says(t, c.want)
-		do("explain", name+"/1").Want(t, 0).Says(t, c.want)
+		do("status", name).Want(t, 0).Stdout(t, c.want)
+		do("explain", name+"/1").Want(t, 0).Stdout(t, c.want)
 	}
 }
 
@@ -154,8 +155,8 @@ func TestASweepOnTheProcessorKeepsNoGPUIdle(t *testing.T) {
 		return strings.Contains(harness.Swath(t, "workers", "--coordinator", addr).Out, "busy")
 	})
 	harness.Swath(t, "submit", harness.Write(t, "quick.yaml", showGPUs), "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Says(t, "3 finished")
-	harness.Swath(t, "status", "slow", "--coordinator", addr).Want(t, 0).Says(t, "0/100 ended")
+	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Stdout(t, "3 finished")
+	harness.Swath(t, "status", "slow", "--coordinator", addr).Want(t, 0).Stdout(t, "0/100 ended")
 	harness.Swath(t, "cancel", "slow", "--coordinator", addr).Want(t, 0)
 }
 
@@ -206,7 +207,8 @@ func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 	harness.Swath(t, "run", file, "--home", t.TempDir(), "--gpus", "none").Want(t, 0)
 	standInGPUs(t)
 	for _, verb := range []string{"plan", "run"} {
-		harness.Swath(t, verb, file, "--home", t.TempDir()).Want(t, 0).Says(t, "the trials train on the processor, and the GPUs stay idle (", "add resources: {gpus: 1} to the sweep file")
+		harness.Swath(t, verb, file, "--home", t.TempDir()).Want(t, 0).
+			Stderr(t, "the trials train on the processor, and the GPUs stay idle (", "add resources: {gpus: 1} to the sweep file")
 	}
 	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
 		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.Code, o.Err)

@@ -30,7 +30,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	}
 	file := harness.FakeSweep(t, "both", "method: grid\nparameters: {steps: {value: 1}}")
 	as("run", file, "--name", "here").Want(t, 0)
-	if o := as("results").Want(t, 0).Says(t, "here, the last sweep of this folder:"); strings.Contains(o.Err, "coordinator") {
+	if o := as("results").Want(t, 0).Stderr(t, "here, the last sweep of this folder:"); strings.Contains(o.Err, "coordinator") {
 		t.Errorf("nobody logged in, but the answer mentions a coordinator:\n%s", o.Err)
 	}
 
@@ -38,9 +38,9 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("login", harness.Token(t, lab, addr, "--role", "user", "--name", "anna")).Want(t, 0)
 	as("run", file).Want(t, 0)
 	as("submit", file, "--name", "there").Want(t, 0)
-	as("status", "there").Want(t, 0).Says(t, "there")
-	as("status").Want(t, 0).Says(t, "there, the last sweep of this folder, at the coordinator "+addr)
-	if o := as("ls").Want(t, 0).Says(t, addr, "--home "+person); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
+	as("status", "there").Want(t, 0).Stdout(t, "there")
+	as("status").Want(t, 0).Stderr(t, "there, the last sweep of this folder, at the coordinator "+addr)
+	if o := as("ls").Want(t, 0).Stderr(t, addr, "--home "+person); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
 		t.Errorf("ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
 	}
 	if o := as("ls", "--home", person).Want(t, 0); strings.Contains(o.Out, "there") || !strings.Contains(o.Out, "both") {
@@ -49,16 +49,16 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	for _, subject := range []string{"results both", "results bot*", "logs both/0", "tag both/0 good"} {
 		as(strings.Fields(subject)...).Want(t, 0)
 	}
-	as("status", "neither").Want(t, 2).Says(t, "neither")
+	as("status", "neither").Want(t, 2).Stderr(t, "neither")
 
 	as("submit", file).Want(t, 0)
-	as("status", "both").Want(t, 0).Says(t, "both at the coordinator of the last login, "+addr, "--home "+person, "0/1")
-	as("cancel", "both").Want(t, 0).Says(t, "both is cancelled", addr)
-	as("status", "both", "--home", person).Want(t, 0).Says(t, "finished")
+	as("status", "both").Want(t, 0).Stdout(t, "0/1").Stderr(t, "both at the coordinator of the last login, "+addr, "--home "+person)
+	as("cancel", "both").Want(t, 0).Stdout(t, "both is cancelled").Stderr(t, addr)
+	as("status", "both", "--home", person).Want(t, 0).Stdout(t, "finished")
 	as("run", file, "--name", "later").Want(t, 0)
-	as("results").Want(t, 0).Says(t, "later, the last sweep of this folder, in the home "+person)
-	as("rm", "both", "--yes").Want(t, 0).Says(t, "both is removed")
-	as("status", "both").Want(t, 0).Says(t, "finished")
+	as("results").Want(t, 0).Stderr(t, "later, the last sweep of this folder, in the home "+person)
+	as("rm", "both", "--yes").Want(t, 0).Stdout(t, "both is removed")
+	as("status", "both").Want(t, 0).Stdout(t, "finished")
 
 	// A run on this machine goes on while the person uses the coordinator.
 	free := filepath.Join(dir, "free")
@@ -74,9 +74,9 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 
 	// The coordinator is off: the home still answers, and says so.
 	c.Stop()
-	as("results", "both").Want(t, 0).Says(t, addr+", does not answer", "about the home "+person)
-	as("results").Want(t, 0).Says(t, "does not answer", "later, the last sweep")
-	as("status", "there").Want(t, 3).Says(t, "does not answer")
+	as("results", "both").Want(t, 0).Stderr(t, addr+", does not answer", "about the home "+person)
+	as("results").Want(t, 0).Stderr(t, "does not answer", "later, the last sweep")
+	as("status", "there").Want(t, 3).Stderr(t, "does not answer")
 
 	// A machine that accepts connections and is silent does not hold up the home for long.
 	l, err := net.Listen("tcp", addr)
@@ -85,7 +85,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	began := time.Now()
-	as("results", "both").Want(t, 0).Says(t, "does not answer")
+	as("results", "both").Want(t, 0).Stderr(t, "does not answer")
 	t.Log("with a silent coordinator, the home answered after", time.Since(began))
 	if _, err := os.Stat(filepath.Join(person, "state.db")); err != nil {
 		t.Error(err)

@@ -64,14 +64,15 @@ func TestReuseAfterAModuleChanged(t *testing.T) {
 	put("model.py", "def loss(x): return x * 100\n")
 	run(script, "changed-script", "100,\n200,\n")
 	put("model.py", "def loss(x): return x * 10 # new\n")
-	harness.Swath(t, "plan", filepath.Join(dir, "named.yaml"), "--home", home).Want(t, 0).Says(t, "1 of the 2 trials would reuse")
+	harness.Swath(t, "plan", filepath.Join(dir, "named.yaml"), "--home", home).Want(t, 0).Stderr(t, "1 of the 2 trials would reuse")
 	run(filepath.Join(dir, "named.yaml"), "named", "2,s/1#1\n30,\n") // whoever names a sweep wants its results
 	// Nothing tells which of two results is meant if they differ in a parameter that the file does not have.
 	run(put("wide.yaml", "name: wide\nmethod: grid\nmetric: {name: loss}\nprogram: train.py\nparameters: {x: {value: 4}, y: {values: [1, 2]}}\n"), "wide", "40,\n40,\n")
 	const narrow = "reuse: wide\nmethod: grid\nmetric: {name: loss}\nprogram: train.py\nparameters: {x: {value: 4}"
 	run(put("narrow.yaml", narrow+"}\n"), "narrow", "40,\n")
 	run(put("exact.yaml", narrow+", y: {value: 2}}\n"), "exact", "40,wide/1#1\n")
-	harness.Swath(t, "run", put("unknown.yaml", "reuse: [gone]\nmethod: grid\nprogram: train.py\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 2).Says(t, "reuse: ")
+	harness.Swath(t, "run", put("unknown.yaml", "reuse: [gone]\nmethod: grid\nprogram: train.py\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 2).
+		Stderr(t, "reuse: ")
 }
 
 // A result is of the file of settings that the trial's parameters named.
@@ -112,13 +113,13 @@ func TestNameOfASweep(t *testing.T) {
 	for _, name := range []string{"first", "second"} {
 		harness.Swath(t, "run", harness.FakeSweep(t, name, "method: grid\nparameters: {steps: {value: 1}}"), "--home", home).Want(t, 0)
 	}
-	harness.Swath(t, "results", "--home", home).Want(t, 0).Says(t, "second, the last sweep of this folder")
-	harness.Swath(t, "edit", "first", "--name", "second", "--home", home).Want(t, 2).Says(t, "choose another name")
+	harness.Swath(t, "results", "--home", home).Want(t, 0).Stderr(t, "second, the last sweep of this folder")
+	harness.Swath(t, "edit", "first", "--name", "second", "--home", home).Want(t, 2).Stderr(t, "choose another name")
 	harness.Swath(t, "edit", "first", "--name", "lr study", "--home", home).Want(t, 2)
-	harness.Swath(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).Says(t, "first is called study")
+	harness.Swath(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).Stdout(t, "first is called study")
 	harness.Swath(t, "results", "study", "--home", home).Want(t, 0)
 	harness.Swath(t, "results", "first", "--home", home).Want(t, 2)
-	harness.Swath(t, "log", "study", "--home", home).Want(t, 0).Says(t, "name: study")
+	harness.Swath(t, "log", "study", "--home", home).Want(t, 0).Stdout(t, "name: study")
 	harness.Swath(t, "rm", "--home", home, "--yes").Want(t, 2)
 }
 
@@ -153,7 +154,7 @@ func TestRmRemovesArtifacts(t *testing.T) {
 	for _, name := range []string{"one", "two"} {
 		harness.Swath(t, "run", file, "--home", home, "--name", name).Want(t, 0)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 0).Says(t, "6 bytes")
+	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "6 bytes")
 	harness.Swath(t, "rm", "one", "--yes", "--home", home).Want(t, 0)
 	var left []string
 	err := filepath.WalkDir(home, func(path string, _ os.DirEntry, err error) error {
@@ -187,7 +188,7 @@ command:
     done
 `)
 	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "checkpoints", "get", "s/0", "--best", "--out", out, "--home", home).Want(t, 0).Says(t, "checkpoint of step 2")
+	harness.Swath(t, "checkpoints", "get", "s/0", "--best", "--out", out, "--home", home).Want(t, 0).Stderr(t, "checkpoint of step 2")
 	if b, err := os.ReadFile(filepath.Join(out, "2.pt")); err != nil || string(b) != "2\n" {
 		t.Errorf("the weights are %q, %v", b, err)
 	}

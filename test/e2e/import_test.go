@@ -31,17 +31,19 @@ const study = `number,value,params_lr,state
 func TestImport(t *testing.T) {
 	t.Parallel()
 	home, file := filepath.Join(t.TempDir(), "new"), harness.Write(t, "study.csv", study)
-	harness.Swath(t, "import", file, "--metric", "loss=value", "--dry-run", "--home", home).Want(t, 0).Says(t, "10 finished, 1 failed", "parameters  lr", "minimize loss")
+	harness.Swath(t, "import", file, "--metric", "loss=value", "--dry-run", "--home", home).Want(t, 0).
+		Stderr(t, "10 finished, 1 failed", "parameters  lr", "minimize loss")
 	o := harness.Swath(t, "import", file, "--metric", "loss=value", "--home", home).Want(t, 0)
 	if o.Out != "study\n" {
 		t.Errorf("it prints %q", o.Out)
 	}
-	harness.Swath(t, "results", "study", "--where", "lr < 0.6", "--columns", "lr,loss", "--format", "csv", "--home", home).Want(t, 0).Says(t, "lr,loss\n0.3,0.16\n0.1,0.36\n")
-	harness.Swath(t, "explain", "study/7", "--home", home).Want(t, 0).Says(t, "it failed with attempt 1 elsewhere")
-	harness.Swath(t, "import", file, "--home", home).Want(t, 2).Says(t, "--name")
-	harness.Swath(t, "rerun", "study", "--failed", "--home", home).Want(t, 2).Says(t, "imported")
-	harness.Swath(t, "import", file+"x", "--home", home).Want(t, 2).Says(t, "no such file")
-	harness.SwathWith(t, strings.NewReader(study), "import", "-", "--name", "again", "--home", home).Want(t, 0).Says(t, "again")
+	harness.Swath(t, "results", "study", "--where", "lr < 0.6", "--columns", "lr,loss", "--format", "csv", "--home", home).Want(t, 0).
+		Stdout(t, "lr,loss\n0.3,0.16\n0.1,0.36\n")
+	harness.Swath(t, "explain", "study/7", "--home", home).Want(t, 0).Stdout(t, "it failed with attempt 1 elsewhere")
+	harness.Swath(t, "import", file, "--home", home).Want(t, 2).Stderr(t, "--name")
+	harness.Swath(t, "rerun", "study", "--failed", "--home", home).Want(t, 2).Stderr(t, "imported")
+	harness.Swath(t, "import", file+"x", "--home", home).Want(t, 2).Stderr(t, "no such file")
+	harness.SwathWith(t, strings.NewReader(study), "import", "-", "--name", "again", "--home", home).Want(t, 0).Stdout(t, "again")
 }
 
 // A search that begins with an imported sweep proposes other points than one that knows nothing, and better ones.
@@ -52,7 +54,8 @@ func TestImportTeachesASearch(t *testing.T) {
 	first := func(name, more string) string {
 		file := harness.FakeSweep(t, name, "method: bayes\nrun_cap: 3\nparameters: {lr: {min: 0.0, max: 1.0}}\n"+more)
 		harness.Swath(t, "run", file, "--slots", "1", "--home", home).Want(t, 0)
-		return harness.Swath(t, "results", name, "--sort", "index", "--columns", "lr", "--where", "lr > 0.55 && lr < 0.85", "--format", "csv", "--home", home).Want(t, 0).Out
+		return harness.Swath(t, "results", name, "--sort", "index", "--columns", "lr", "--where", "lr > 0.55 && lr < 0.85", "--format", "csv", "--home", home).
+			Want(t, 0).Out
 	}
 	if near := strings.Count(first("taught", "warm_start: study"), "\n"); near != 4 {
 		t.Errorf("%d of the first 3 trials are near the best", near-1)

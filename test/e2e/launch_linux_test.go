@@ -59,7 +59,7 @@ func TestJobsThatAreForgotten(t *testing.T) {
 	if strings.Contains(l.Stderr(), "ended before") {
 		t.Errorf("the job had a trial, and launch says:\n%s", l.Stderr())
 	}
-	harness.Swath(t, "status", "short", "--home", home).Want(t, 0).Says(t, "1 finished")
+	harness.Swath(t, "status", "short", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	l.Stop().Want(t, 0)
 }
 
@@ -86,9 +86,10 @@ func TestMoreMemoryForATrialThatRanOut(t *testing.T) {
 		return harness.Slurm{T: t, Env: standIn(t)}.Launch("--home", home, "--dry-run").Wait()
 	}
 	failOn("box")
-	plan().Want(t, 0).Says(t, "--mem=200M", "--mem=100M", "host: a trial ran out of memory: its job asks for 200 MiB", `--name "slurm-200MiB-$SLURM_JOB_ID"`)
+	plan().Want(t, 0).Stdout(t, "--mem=200M", "--mem=100M", `--name "slurm-200MiB-$SLURM_JOB_ID"`).
+		Stderr(t, "host: a trial ran out of memory: its job asks for 200 MiB")
 	failOn("slurm-200MiB-7")
-	plan().Want(t, 0).Says(t, "--mem=400M", "--mem=100M")
+	plan().Want(t, 0).Stdout(t, "--mem=400M", "--mem=100M")
 }
 
 // A cluster may end a whole job when its memory runs out. The worker cannot report that, and its trial counts as lost.
@@ -109,7 +110,7 @@ func TestMoreMemoryForALostTrial(t *testing.T) {
 		return strings.Contains(l.Stderr(), "lost: a trial ran out of memory: its job asks for 200 MiB")
 	})
 	g.Open()
-	harness.Swath(t, "watch", "lost", "--home", home).Want(t, 0).Says(t, "1 finished")
+	harness.Swath(t, "watch", "lost", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	l.Stop().Want(t, 0)
 }
 
@@ -121,7 +122,7 @@ func TestAWorkerWithoutAnAccount(t *testing.T) {
 	harness.Swath(t, "submit", harness.Write(t, "caches.yaml", "method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'mkdir ~/cache && echo loss=1']\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
 	args := []string{"HOME=/", harness.Self(t), "worker", "--coordinator", addr, "--home", box}
 	harness.Launch(t, exec.Command("env", args...), args)
-	harness.Swath(t, "watch", "caches", "--home", home).Want(t, 0).Says(t, "1 finished")
+	harness.Swath(t, "watch", "caches", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	if _, err := os.Stat(filepath.Join(box, "cache")); err != nil {
 		t.Error(err)
 	}
@@ -141,11 +142,11 @@ func TestLaunchFromCron(t *testing.T) {
 	}
 	submit("first", "")
 	submit("picky", `requires: labels.zone == "lab" && cpus > 0`)
-	once().Want(t, 0).Says(t, "for first", `picky gets no jobs, because it requires labels.zone == "lab"`)
+	once().Want(t, 0).Stderr(t, "for first", `picky gets no jobs, because it requires labels.zone == "lab"`)
 	harness.Swath(t, "watch", "first", "--home", home).Want(t, 0)
 	testutil.Until(t, "the job to end", func() bool { return strings.Contains(once().Want(t, 0).Err, "has ended") })
-	once("--label", "zone=lab").Want(t, 0).Says(t, "for picky")
-	harness.Swath(t, "watch", "picky", "--home", home).Want(t, 0).Says(t, "1 finished")
+	once("--label", "zone=lab").Want(t, 0).Stderr(t, "for picky")
+	harness.Swath(t, "watch", "picky", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	if tokens := strings.Count(harness.Swath(t, "token", "ls", "--home", home).Want(t, 0).Out, "worker"); tokens > 5 {
 		t.Errorf("the calls made %d tokens and members", tokens)
 	}

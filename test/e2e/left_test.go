@@ -35,10 +35,10 @@ func TestTwoRunsOnOneHome(t *testing.T) {
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
 	b.Await(1)
 	a.Open()
-	first.Wait().Want(t, 0).Says(t, "2 trials: 2 finished", "second goes on in the process that submitted it")
+	first.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "second goes on in the process that submitted it")
 	b.Await(3)
 	b.Open()
-	second.Wait().Want(t, 0).Says(t, "another swath process works on this home", "has ended: going on with it here", "3 trials: 3 finished")
+	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished").Stderr(t, "another swath process works on this home", "has ended: going on with it here")
 	if n := len(a.Began()) + len(b.Began()); n != 5 {
 		t.Errorf("%d attempts began for 5 trials", n)
 	}
@@ -61,7 +61,7 @@ func TestTwoRunsGoOnTogether(t *testing.T) {
 	b.Open()
 	c.Open()
 	for _, run := range others {
-		run.Wait().Want(t, 0).Says(t, "1 trial: 1 finished")
+		run.Wait().Want(t, 0).Stdout(t, "1 trial: 1 finished")
 	}
 }
 
@@ -77,19 +77,19 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 	b.Await(2)
 	harness.Swath(t, "submit", c.File, "--home", home).Want(t, 0)
 	first.Signal(os.Interrupt)
-	said := first.Wait().Want(t, 130).Says(t, "the same command goes on with first", "third has not ended (0/2 trials ended)")
+	said := first.Wait().Want(t, 130).Stderr(t, "the same command goes on with first", "third has not ended (0/2 trials ended)")
 	b.Await(4)
 	b.Open()
-	second.Wait().Want(t, 0).Says(t, "has ended: going on with it here", "2 trials: 2 finished")
+	second.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "has ended: going on with it here")
 	c.Open()
-	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Says(t, "2 trials: 2 finished")
+	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 	for _, verb := range []string{"ls", "status"} {
 		if o := harness.Swath(t, verb, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
 			t.Errorf("swath %s says\n%s", verb, o.Out)
 		}
 	}
 	a.Open()
-	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Says(t, "going on with it", "2 trials: 2 finished")
+	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "going on with it")
 }
 
 // Where no coordinator runs on the home, what has to run runs there.
@@ -101,17 +101,17 @@ func TestVerbsWorkWhereNobodyRuns(t *testing.T) {
 	g.Await(1)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130)
-	harness.Swath(t, "pause", "alone", "--home", home).Want(t, 0).Says(t, "alone is paused")
-	harness.Swath(t, "cancel", "alone", "--home", home).Want(t, 0).Says(t, "alone is cancelled")
+	harness.Swath(t, "pause", "alone", "--home", home).Want(t, 0).Stdout(t, "alone is paused")
+	harness.Swath(t, "cancel", "alone", "--home", home).Want(t, 0).Stdout(t, "alone is cancelled")
 	g.Open()
-	one := harness.Swath(t, "rerun", "alone/0", "--home", home).Want(t, 0).Says(t, "1 trial of alone will run again", ": 1 finished")
-	harness.Swath(t, hinted(t, one.Err, "resume alone")...).Want(t, 0).Says(t, "4 trials: 4 finished")
+	one := harness.Swath(t, "rerun", "alone/0", "--home", home).Want(t, 0).Stdout(t, "1 trial of alone will run again", ": 1 finished")
+	harness.Swath(t, hinted(t, one.Err, "resume alone")...).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	before := len(g.Began())
-	harness.Swath(t, "rerun", "alone/2", "--home", home).Want(t, 0).Says(t, "1 trial of alone will run again", "4 trials: 4 finished")
+	harness.Swath(t, "rerun", "alone/2", "--home", home).Want(t, 0).Stdout(t, "1 trial of alone will run again", "4 trials: 4 finished")
 	if n := len(g.Began()) - before; n != 1 {
 		t.Errorf("a finished trial was to run again, and %d did", n)
 	}
-	harness.Swath(t, "rerun", "alone", "--failed", "--home", home).Want(t, 0).Says(t, "0 trials of alone will run again")
+	harness.Swath(t, "rerun", "alone", "--failed", "--home", home).Want(t, 0).Stdout(t, "0 trials of alone will run again")
 }
 
 // A cancelled sweep that is rerun has all its trials, if those that had not begun match as well.
@@ -128,10 +128,11 @@ func TestRerunAfterCancel(t *testing.T) {
 	})
 	g.Gone()
 	g.Open()
-	harness.Swath(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).Says(t, "1 trial of taken will run again", "had not begun when it was cancelled do not start")
-	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Says(t, ": 1 finished")
-	harness.Swath(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).Says(t, "had not begun when it was cancelled start, too")
-	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Says(t, "5 trials: 5 finished")
+	harness.Swath(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).Stdout(t, "1 trial of taken will run again").
+		Stderr(t, "had not begun when it was cancelled do not start")
+	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, ": 1 finished")
+	harness.Swath(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).Stdout(t, "had not begun when it was cancelled start, too")
+	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, "5 trials: 5 finished")
 }
 
 // A file in which something changed that is not of the trials goes on with its sweep; one that
@@ -148,12 +149,12 @@ func TestEditedFileGoesOn(t *testing.T) {
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
 	g.Await(2)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).Says(t, "edited had not ended: going on with it", "the file's changes to description, retries apply")
+	run.Wait().Want(t, 130).Stderr(t, "edited had not ended: going on with it", "the file's changes to description, retries apply")
 	g.Open()
 	g.Rewrite("[0, 1, 2]", "[0, 1, 2, 3]")
 	other := harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
-		Says(t, "edited has not ended", "differs from its file in parameters", "starting a new sweep, edited-2", "--reuse", "4 trials: 4 finished")
-	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Says(t, "3 trials: 3 finished")
+		Stdout(t, "4 trials: 4 finished").Stderr(t, "edited has not ended", "differs from its file in parameters", "starting a new sweep, edited-2", "--reuse")
+	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Stdout(t, "3 trials: 3 finished")
 }
 
 // A file whose parameters are in another order has the same trials, so its sweep goes on. This also holds after an edit,
@@ -172,14 +173,14 @@ func TestReorderedFileGoesOn(t *testing.T) {
 	}
 	interrupted(1, "--slots", "1")
 	g.Rewrite(inOrder, reordered)
-	harness.Swath(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).Says(t, "nothing to change")
-	interrupted(2, "--slots", "1").Says(t, "reordered had not ended: going on with it")
+	harness.Swath(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).Stdout(t, "nothing to change")
+	interrupted(2, "--slots", "1").Stderr(t, "reordered had not ended: going on with it")
 	g.Rewrite("retries: 0", "retries: 1")
-	harness.Swath(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).Says(t, "+ retries: 1")
+	harness.Swath(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).Stdout(t, "+ retries: 1")
 	interrupted(10, "--slots", "8")
 	g.Rewrite(reordered, inOrder)
 	g.Open()
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "15 trials: 15 finished")
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "15 trials: 15 finished")
 }
 
 // A home on the command line is asked, whatever coordinator the environment names; and so it is by the
@@ -190,9 +191,9 @@ func TestHomeOnTheCommandLineIsAsked(t *testing.T) {
 	home := filepath.Join(t.TempDir(), "with space")
 	g := harness.NewGated(t, "here", 1, "")
 	g.Open()
-	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Says(t, fmt.Sprintf("swath series here --home '%s' --metric loss", home))
-	harness.Swath(t, "ls", "--home", home).Want(t, 0).Says(t, "here")
-	harness.Swath(t, "status", "nobody", "--home", home).Want(t, 2).Says(t, fmt.Sprintf("`swath ls --home '%s'`", home))
+	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stderr(t, fmt.Sprintf("swath series here --home '%s' --metric loss", home))
+	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "here")
+	harness.Swath(t, "status", "nobody", "--home", home).Want(t, 2).Stderr(t, fmt.Sprintf("`swath ls --home '%s'`", home))
 	if o := harness.Swath(t, "ls").Want(t, 0); strings.Contains(o.Out, "here") {
 		t.Errorf("without a home the coordinator of the environment is to be asked:\n%s", o.Out)
 	}

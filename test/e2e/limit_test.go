@@ -17,11 +17,11 @@ func TestTimeLimitCountsWhileTrialsRun(t *testing.T) {
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	do("submit", harness.Write(t, "brief.yaml", "method: grid\ncommand: [sleep, '600']\nparameters: {x: {min: 1, max: 9}}\ntime_limit: 300ms\n")).Want(t, 0)
 	time.Sleep(400 * time.Millisecond) // longer than the limit
-	do("status", "brief").Want(t, 0).Says(t, "running")
+	do("status", "brief").Want(t, 0).Stdout(t, "running")
 	harness.Worker(t, addr, "--slots", "1")
 	const why = "it reached its time limit of 300ms"
-	do("watch", "brief").Want(t, 0).Says(t, "cancelled: "+why)
-	do("status", "brief").Want(t, 0).Says(t, "cancelled: "+why)
-	do("explain", "brief/0").Want(t, 0).Says(t, "the sweep ended, because "+why)
-	do("explain", "brief/8").Want(t, 0).Says(t, why)
+	do("watch", "brief").Want(t, 0).Stderr(t, "cancelled: "+why)
+	do("status", "brief").Want(t, 0).Stdout(t, "cancelled: "+why)
+	do("explain", "brief/0").Want(t, 0).Stdout(t, "the sweep ended, because "+why)
+	do("explain", "brief/8").Want(t, 0).Stdout(t, why)
 }

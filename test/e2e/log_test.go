@@ -34,7 +34,7 @@ func TestLog(t *testing.T) {
 	testutil.Until(t, "the end of the sweep", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "a", "--coordinator", addr).Out, "\nended")
 	})
-	harness.Swath(t, "status", "a", "--coordinator", addr).Want(t, 0).Says(t, "last act", "cancel by "+home.UserName())
+	harness.Swath(t, "status", "a", "--coordinator", addr).Want(t, 0).Stdout(t, "last act", "cancel by "+home.UserName())
 	do("rm", "a", "--yes")
 	w.Stop()
 	c.Stop()
@@ -60,5 +60,5 @@ func TestLog(t *testing.T) {
 	if got, want := acts("a", "--limit", "3"), "rm a\ncancel a\nstop a trials 0"; got != want {
 		t.Errorf("the acts on the sweep are\n%s\nwant\n%s", got, want)
 	}
-	harness.Swath(t, "log", "b", "--home", dir).Want(t, 2).Says(t, "no sweep")
+	harness.Swath(t, "log", "b", "--home", dir).Want(t, 2).Stderr(t, "no sweep")
 }

@@ -31,7 +31,7 @@ func TestPlanComparesFilesWithTheirProgram(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		o := harness.Swath(t, "plan", "s.yaml", "--home", t.TempDir()).Want(t, 0).Says(t, c.want)
+		o := harness.Swath(t, "plan", "s.yaml", "--home", t.TempDir()).Want(t, 0).Stderr(t, c.want)
 		if c.want == "" && strings.Contains(o.Err, "warning") {
 			t.Errorf("%s: %s", c.file, o.Err)
 		}

@@ -28,14 +28,14 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	c.Stop()
 
 	// While it is away, nobody reads that there are no sweeps.
-	harness.Swath(t, "ls", "--home", person).Want(t, 3).Says(t, old, "does not answer")
+	harness.Swath(t, "ls", "--home", person).Want(t, 3).Stderr(t, old, "does not answer")
 
 	c, addr, _ := harness.Encrypted(t, home)
 	if addr == old {
 		t.Skip("the coordinator got its old port again")
 	}
 	harness.Swath(t, "ls", "--home", person, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "login", addr, "--home", person).Want(t, 0).Says(t, "anna is logged in")
+	harness.Swath(t, "login", addr, "--home", person).Want(t, 0).Stdout(t, "anna is logged in")
 	harness.Swath(t, "ls", "--home", person).Want(t, 0)
 	for _, args := range [][]string{{"--coordinator", addr}, {"--join", addr + "/" + secret}} {
 		w = harness.Start(t, append([]string{"worker", "--home", box, "--name", "box"}, args...)...)
@@ -69,9 +69,9 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	if other == old || other == before || open == old || open == before {
 		t.Skip("another coordinator got a port at which anna has logged in")
 	}
-	harness.Swath(t, "ls", "--home", person, "--coordinator", other).Want(t, 2).Says(t, "swath token create")
+	harness.Swath(t, "ls", "--home", person, "--coordinator", other).Want(t, 2).Stderr(t, "swath token create")
 	harness.Swath(t, "ls", "--home", person, "--coordinator", open).Want(t, 0)
-	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Says(t, "has not joined")
+	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Stderr(t, "has not joined")
 	c.Stop()
 }
 
@@ -96,8 +96,8 @@ func TestLsWhereTheCoordinatorDoesNotAnswer(t *testing.T) {
 	if err := os.Remove(filepath.Join(home, "coordinator.addr")); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 3).Says(t, "no coordinator answers there")
-	harness.Swath(t, "ls", "--home", t.TempDir()).Says(t, "no sweeps yet")
+	harness.Swath(t, "ls", "--home", home).Want(t, 3).Stderr(t, "no coordinator answers there")
+	harness.Swath(t, "ls", "--home", t.TempDir()).Stderr(t, "no sweeps yet")
 }
 
 // TestCoordinatorTellsSystemd: a service of Type=notify has started when commands reach the coordinator. Its journal has no tokens.

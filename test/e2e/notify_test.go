@@ -41,7 +41,7 @@ func TestNews(t *testing.T) {
 		return harness.Swath(t, append(args, "--home", home, "--config", settings)...)
 	}
 
-	do("notify").Want(t, 0).Says(t, "lab-chat\nmail\n")
+	do("notify").Want(t, 0).Stdout(t, "lab-chat\nmail\n")
 	if o := do("notify", "phone"); o.Code == 0 || !strings.Contains(o.Err, "no channel phone: they have lab-chat, mail") {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)
 	}

@@ -18,16 +18,17 @@ func TestPlanOfASearch(t *testing.T) {
 	plan := func(more string, args ...string) harness.Outcome {
 		return harness.Swath(t, append([]string{"plan", harness.Write(t, "s.yaml", text+more), "--home", t.TempDir()}, args...)...).Want(t, 0)
 	}
-	o := plan("").Says(t, "as the results suggest, without end")
+	o := plan("").Stderr(t, "as the results suggest, without end")
 	if n := strings.Count(o.Out, "\n"); n != 11 { // with the head
 		t.Errorf("%d lines instead of the 10 trials that are known:\n%s", n, o.Out)
 	}
-	plan("run_cap: 40").Says(t, "… and 30 more, as the results suggest")
-	plan("run_cap: 40", "--limit", "12").Says(t, "the trials from 10 on are examples")
-	plan("run_cap: 40", "--trial-time", "30m", "--slots", "8").Says(t, "trials of 30m00s, 8 at a time: 40 trials take 2h30m and 10.0 GPU hours")
-	plan("run_cap: 40\nmax_concurrent_trials: 2", "--trial-time", "30m", "--slots", "8").Says(t, "trials of 30m00s, 2 at a time: 40 trials take 10h")
-	plan("run_cap: 40\ntime_limit: 2s", "--trial-time", "950ms", "--slots", "1").Says(t, "trials of 950ms, 1 at a time: 40 trials take 38s; the time limit of 2.0s is enough for 2 trials")
-	plan("", "--trial-time", "1h", "--slots", "3").Says(t, "a day is enough for 72 trials")
+	plan("run_cap: 40").Stderr(t, "… and 30 more, as the results suggest")
+	plan("run_cap: 40", "--limit", "12").Stderr(t, "the trials from 10 on are examples")
+	plan("run_cap: 40", "--trial-time", "30m", "--slots", "8").Stderr(t, "trials of 30m00s, 8 at a time: 40 trials take 2h30m and 10.0 GPU hours")
+	plan("run_cap: 40\nmax_concurrent_trials: 2", "--trial-time", "30m", "--slots", "8").Stderr(t, "trials of 30m00s, 2 at a time: 40 trials take 10h")
+	plan("run_cap: 40\ntime_limit: 2s", "--trial-time", "950ms", "--slots", "1").
+		Stderr(t, "trials of 950ms, 1 at a time: 40 trials take 38s; the time limit of 2.0s is enough for 2 trials")
+	plan("", "--trial-time", "1h", "--slots", "3").Stderr(t, "a day is enough for 72 trials")
 	if o := harness.Swath(t, "plan", "x.yaml", "--trial-time", "0s"); o.Code != 2 {
 		t.Errorf("a trial time of 0: exit code %d", o.Code)
 	}
@@ -42,7 +43,7 @@ func TestTimeLeft(t *testing.T) {
 	testutil.Until(t, "the end of a trial", func() bool {
 		return run.Stderr() != "" && strings.Contains(harness.Swath(t, "status", "s", "--home", home).Out, "1/9000 ended")
 	})
-	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Says(t, " left")
+	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, " left")
 	o := harness.Swath(t, "plan", file, "--home", home, "--slots", "2").Want(t, 0)
 	if !regexp.MustCompile(`trials of [0-9.]+m?s, 2 at a time: 9,000 trials take [0-9]+h.*, if the others are like the 1 trial of s`).MatchString(o.Out + o.Err) {
 		t.Errorf("the plan does not tell the time of 9,000 trials:\n%s", o.Err)
@@ -58,5 +59,5 @@ func TestResumedTrialsDoNotTellTheTime(t *testing.T) {
 	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nretries: 1\nparameters: {x: {values: [1, 2]}}\n"+
 		"command: [sh, -c, 'sleep 0.1; test $SWATH_INDEX/$SWATH_ATTEMPT != 0/1']\n")
 	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
-	harness.Swath(t, "plan", file, "--home", home).Want(t, 0).Says(t, "if the others are like the 1 trial of s")
+	harness.Swath(t, "plan", file, "--home", home).Want(t, 0).Stderr(t, "if the others are like the 1 trial of s")
 }

@@ -41,8 +41,8 @@ func TestAnotherPersonsSweep(t *testing.T) {
 		t.Errorf("acts that were not confirmed are on record, or %v: %v", err, acts)
 	}
 	do("pause", "of-").Want(t, 0)
-	do("pause", "of-anna", "--yes").Want(t, 0).Says(t, "of-anna is paused")
-	do("resume", "of-anna", "--yes").Want(t, 0).Says(t, "of-anna is running")
+	do("pause", "of-anna", "--yes").Want(t, 0).Stdout(t, "of-anna is paused")
+	do("resume", "of-anna", "--yes").Want(t, 0).Stdout(t, "of-anna is running")
 	// A name in a file is no reason to refuse another person's sweep, but one that was asked for is.
 	same := sweeps.Submission{ID: "s0000000000000003", Source: []byte("name: of-anna\nmethod: grid\nparameters: {x: {values: [1]}}\ncommand: [\"true\"]\n"), File: "a.yaml", By: "ben"}
 	if st, err := cl.Submit(t.Context(), same); err != nil || st.Name != "of-anna-ben" {
@@ -53,10 +53,10 @@ func TestAnotherPersonsSweep(t *testing.T) {
 		t.Errorf("a name that is taken: %v", err)
 	}
 	// Before she leaves, Anna gives her sweeps to Cleo.
-	do("edit", "of-anna*", "--by", "cleo").Want(t, 2).Says(t, "belongs to anna")
-	do("edit", "of-anna", "--by", "cleo", "--yes").Want(t, 0).Says(t, "of-anna belongs to cleo")
-	do("pause", "of-anna").Want(t, 2).Says(t, "belongs to cleo")
-	do("log", "of-anna").Want(t, 0).Says(t, "by: cleo")
+	do("edit", "of-anna*", "--by", "cleo").Want(t, 2).Stderr(t, "belongs to anna")
+	do("edit", "of-anna", "--by", "cleo", "--yes").Want(t, 0).Stdout(t, "of-anna belongs to cleo")
+	do("pause", "of-anna").Want(t, 2).Stderr(t, "belongs to cleo")
+	do("log", "of-anna").Want(t, 0).Stdout(t, "by: cleo")
 	// A program of an earlier version does not ask.
 	if _, err := cl.Cancel(t.Context(), "of-anna"); err != nil {
 		t.Error(err)

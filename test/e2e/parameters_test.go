@@ -63,10 +63,10 @@ print("loss =", int("artifacts" in sys.argv[1] and "$" not in sys.argv[1]))
 		}
 		t.Run(c.name, func(t *testing.T) {
 			home := t.TempDir()
-			harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, "best trial: 0 ", c.want)
+			harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "best trial: 0 ", c.want)
 			o := harness.Swath(t, "explain", "s/0", "--home", home).Want(t, 0)
 			o.Out = regexp.MustCompile(`/tmp/\w+-0/artifacts`).ReplaceAllString(o.Out, "ARTIFACTS")
-			o.Says(t, c.command)
+			o.Stdout(t, c.command)
 		})
 	}
 }
@@ -94,9 +94,9 @@ print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 	}
 	const right = `[python3, train.py, "${settings:small.json}"]`
 	harness.Swath(t, "run", sweep(`[python3, train.py, small.json, "${args}"]`), "--home", t.TempDir()).Want(t, 1).
-		Says(t, "To give each trial a copy of it, write: command: "+right)
+		Stderr(t, "To give each trial a copy of it, write: command: "+right)
 	home := t.TempDir()
-	harness.Swath(t, "run", sweep(right), "--home", home).Want(t, 0).Says(t, "best trial: 1 ", "loss 0.25 ")
-	harness.Swath(t, "explain", "s/1", "--home", home).Want(t, 0).Says(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "swath artifacts get s/1")
-	harness.Swath(t, "run", sweep(`[python3, train.py, "${settings:nosuch.json}"]`), "--home", t.TempDir()).Want(t, 1).Says(t, "nosuch.json: no such file")
+	harness.Swath(t, "run", sweep(right), "--home", home).Want(t, 0).Stdout(t, "best trial: 1 ", "loss 0.25 ")
+	harness.Swath(t, "explain", "s/1", "--home", home).Want(t, 0).Stdout(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "swath artifacts get s/1")
+	harness.Swath(t, "run", sweep(`[python3, train.py, "${settings:nosuch.json}"]`), "--home", t.TempDir()).Want(t, 1).Stdout(t, "nosuch.json: no such file")
 }

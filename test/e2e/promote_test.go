@@ -45,7 +45,7 @@ parameters:
 		return list
 	}
 	calm, home := t.TempDir(), t.TempDir()
-	harness.Swath(t, "run", file, "--home", calm, "--slots", "1").Want(t, 0).Says(t, "9 trials: 9 finished")
+	harness.Swath(t, "run", file, "--home", calm, "--slots", "1").Want(t, 0).Stdout(t, "9 trials: 9 finished")
 
 	c, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr, "--slots", "1")
@@ -59,13 +59,13 @@ parameters:
 		c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 		c.Printed("coordinator ready")
 	}
-	harness.Swath(t, "watch", "promoted", "--home", home).Want(t, 0).Says(t, "9 trials: 9 finished")
+	harness.Swath(t, "watch", "promoted", "--home", home).Want(t, 0).Stdout(t, "9 trials: 9 finished")
 	if got, want := trials(home), trials(calm); !slices.Equal(got, want) {
 		t.Errorf("the trials are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	promoted := slices.IndexFunc(trials(home), func(s string) bool { return strings.Contains(s, ": 3 epochs") })
 	harness.Swath(t, "explain", "promoted/"+strconv.Itoa(promoted), "--home", home).Want(t, 0).
-		Says(t, "with epochs 1, was rank 1 of ", "it resumes from the checkpoint of step 10")
+		Stdout(t, "with epochs 1, was rank 1 of ", "it resumes from the checkpoint of step 10")
 }
 
 // A built-in trainer goes on from a checkpoint that was made with another learning rate, where a population explores.
@@ -91,12 +91,13 @@ parameters:
 `
 	home := t.TempDir()
 	harness.Swath(t, "run", harness.Write(t, "bad.yaml", fmt.Sprintf(file, "values: [8, 16]")), "--home", home).Want(t, 2).
-		Says(t, "changes mlp_dim during a training, but trainer vit can change only dropout, learning_rate, weight_decay")
-	harness.Swath(t, "run", harness.Write(t, "population.yaml", fmt.Sprintf(file, "value: 8")), "--home", home, "--slots", "1").Want(t, 0).Says(t, "12 trials: 12 finished")
+		Stderr(t, "changes mlp_dim during a training, but trainer vit can change only dropout, learning_rate, weight_decay")
+	harness.Swath(t, "run", harness.Write(t, "population.yaml", fmt.Sprintf(file, "value: 8")), "--home", home, "--slots", "1").Want(t, 0).
+		Stdout(t, "12 trials: 12 finished")
 	explored := 0
 	for i := range 12 {
 		if o := harness.Swath(t, "explain", "population/"+strconv.Itoa(i), "--home", home); strings.Contains(o.Out, "takes its place, with learning_rate") {
-			o.Says(t, "it resumes from the checkpoint of step")
+			o.Stdout(t, "it resumes from the checkpoint of step")
 			explored++
 		}
 	}

@@ -60,13 +60,14 @@ func TestRunOfAProgram(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.Swath(t, "run", "train.py", "--home", home).Want(t, 2).Says(t, "lr: {values: [0.01, 0.1, 1.0]}", "train.py is a program", "swath run train-2.yaml")
-	harness.SwathWith(t, answering(t, "n"), "run", "train.py", "--home", home).Want(t, 2).Says(t, "nothing was written")
+	harness.Swath(t, "run", "train.py", "--home", home).Want(t, 2).Stdout(t, "lr: {values: [0.01, 0.1, 1.0]}").
+		Stderr(t, "train.py is a program", "swath run train-2.yaml")
+	harness.SwathWith(t, answering(t, "n"), "run", "train.py", "--home", home).Want(t, 2).Stderr(t, "nothing was written")
 	if files, _ := filepath.Glob("*.yaml"); len(files) != 1 {
 		t.Fatalf("files were written: %v", files)
 	}
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		Says(t, "the objective is to maximize val_acc, because train.py prints loss, val_acc", "best trial: 2 ")
+		Stdout(t, "best trial: 2 ").Stderr(t, "the objective is to maximize val_acc, because train.py prints loss, val_acc")
 	written, err := os.ReadFile("train-2.yaml")
 	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") {
 		t.Errorf("%v, the file is\n%s", err, written)
@@ -74,12 +75,12 @@ func TestRunOfAProgram(t *testing.T) {
 	if mine, _ := os.ReadFile("train.yaml"); string(mine) != "mine" {
 		t.Errorf("train.yaml was overwritten: %s", mine)
 	}
-	harness.Swath(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).Says(t, "has all trials of this file")
+	harness.Swath(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).Stderr(t, "has all trials of this file")
 	const command = "method: grid\nmetric:\nmetrics: all\ncommand: [python3, train.py, '--lr=${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n"
 	if err := os.WriteFile("own.yaml", []byte(command), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).Says(t, "because the program prints loss, val_acc")
+	harness.Swath(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).Stderr(t, "because the program prints loss, val_acc")
 }
 
 // A result may stand on a line without words. Once it is called loss, swath asks whether that number is meant, and trains nothing again.
@@ -91,7 +92,7 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		Says(t, "finds no number with a name in what train.py prints", "metric: {name: loss, goal: minimize}, in train.yaml")
+		Stderr(t, "finds no number with a name in what train.py prints", "metric: {name: loss, goal: minimize}, in train.yaml")
 	proposed, err := os.ReadFile("train.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -102,7 +103,7 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Swath(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 0).
-		Says(t, "best trial 0   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
+		Stdout(t, "best trial 0   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
 }
 
 // All trials may have ended before swath chooses the objective. It still sees that another printed number may be meant.
@@ -117,7 +118,7 @@ func TestAnObjectiveThatIsChosenLate(t *testing.T) {
 		}
 	}
 	harness.Swath(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
-		Says(t, "because the program prints accuracy, f1", "best trial: in doubt", `best trial 1   0.7         "Result: accuracy: {}"`)
+		Stdout(t, "best trial: in doubt", `best trial 1   0.7         "Result: accuracy: {}"`).Stderr(t, "because the program prints accuracy, f1")
 }
 
 // A program may have constants in place of options, modules where Python does not look, and a GPU in mind that this machine lacks. It may need
@@ -138,7 +139,8 @@ func TestRunOfAProgramThatNeedsHelp(t *testing.T) {
 		}
 	}
 	harness.SwathWith(t, answering(t, "faces\ny"), "run", "scripts/train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Says(t, "scripts/train.py needs a value for data:", "+lr = args.lr", "change scripts/train.py, write the sweep to train.yaml, and start it?", "best trial: 1 ")
+		Stdout(t, "best trial: 1 ").
+		Stderr(t, "scripts/train.py needs a value for data:", "+lr = args.lr", "change scripts/train.py, write the sweep to train.yaml, and start it?")
 	changed, err := os.ReadFile("scripts/train.py")
 	if err != nil || !strings.Contains(string(changed), `parser.add_argument("--device", type=str, default='cuda')`) {
 		t.Errorf("%v, the program is\n%s", err, changed)
@@ -164,7 +166,8 @@ func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
 		}
 	}
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Says(t, `+with open(os.environ.get("CONFIG", 'config.json')) as f:`, "metric: {name: loss, goal: minimize}", "best trial: 1 ", "loss 0 at", "lr = 0.5")
+		Stdout(t, "metric: {name: loss, goal: minimize}", "best trial: 1 ", "loss 0 at", "lr = 0.5").
+		Stderr(t, `+with open(os.environ.get("CONFIG", 'config.json')) as f:`)
 	if config, err := os.ReadFile("config.json"); err != nil || string(config) != `{"lr": 0.5, "device": "cuda"}` {
 		t.Errorf("%v, the program's own file is %s", err, config)
 	}

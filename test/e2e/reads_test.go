@@ -175,5 +175,5 @@ func TestAmbiguousMetricInLateOutput(t *testing.T) {
 		output[i] = fmt.Sprintf("validation loss: %.3f\n", 3-float64(i-1900)/100)
 	}
 	home := largeHome(t, 2000, output)
-	harness.Swath(t, "status", "large", "--json", "--home", home).Want(t, 0).Says(t, "may_be")
+	harness.Swath(t, "status", "large", "--json", "--home", home).Want(t, 0).Stdout(t, "may_be")
 }

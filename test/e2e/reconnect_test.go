@@ -36,7 +36,7 @@ func TestFollowersOutliveTheCoordinator(t *testing.T) {
 	if o := events.Wait().Want(t, 0); strings.Count(o.Out, `"event":"trial"`) != 3 || strings.Count(o.Out, `"event":"end"`) != 1 {
 		t.Errorf("want the ends of three trials and of the sweep, each once:\n%s", o.Out)
 	}
-	onHome.Wait().Want(t, 0).Says(t, "3 trials: 3 finished")
+	onHome.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	if got, want := output.Wait().Want(t, 0).Out, harness.Swath(t, "logs", "followed/0", "--home", home).Want(t, 0).Out; got != want {
 		t.Errorf("the follower printed\n%s, want\n%s", got, want)
 	}

@@ -55,8 +55,8 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 		return harness.Swath(t, "status", "hopeless", "--coordinator", addr).Want(t, 0)
 	}
 	testutil.Until(t, "the sweep to be paused", func() bool { return strings.Contains(status().Out, "paused") })
-	status().Says(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
-	harness.Swath(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).Says(t, "the sweep is paused", "all failed with the same error")
+	status().Stdout(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
+	harness.Swath(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).Stdout(t, "the sweep is paused", "all failed with the same error")
 	watcher := harness.Start(t, "watch", "hopeless", "--coordinator", addr)
 	testutil.Until(t, "the watcher to hear of it", func() bool { return strings.Contains(watcher.Stderr(), ", paused: its first") })
 	if strings.Contains(watcher.Stderr(), " left") {
@@ -77,9 +77,9 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 		t.Fatal(err)
 	}
 	harness.Swath(t, "resume", "hopeless", "--coordinator", addr).Want(t, 0)
-	watcher.Wait().Want(t, 1).Says(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
+	watcher.Wait().Want(t, 1).Stdout(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
 	harness.Swath(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).Says(t, "40 trials: 40 finished")
+	harness.Swath(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).Stdout(t, "40 trials: 40 finished")
 }
 
 // A worker that fails whatever it is given, and fast, neither eats the sweep nor has it paused:
@@ -108,16 +108,17 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 		return n
 	}
 	testutil.Until(t, "the broken worker to spoil trials", func() bool { return spoilt() >= 10 })
-	harness.Swath(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).Says(t, "worker bad gets no trials of this sweep for now")
+	harness.Swath(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bad gets no trials of this sweep for now")
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).Says(t, "30 trials: 30 finished")
-	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Says(t, "drained", "trials in a row failed on this worker while others finished on other workers; the last error: exit code 1: CUDA error: no device")
+	harness.Swath(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).Stdout(t, "30 trials: 30 finished")
+	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).
+		Stdout(t, "drained", "trials in a row failed on this worker while others finished on other workers; the last error: exit code 1: CUDA error: no device")
 	if on := column(t, addr, "one-broken", "worker"); !all(on, "good") {
 		t.Errorf("the trials finished on %v", on)
 	}
-	harness.Swath(t, "drain", "bad", "--undo", "--coordinator", addr).Want(t, 0).Says(t, "worker bad is idle")
+	harness.Swath(t, "drain", "bad", "--undo", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bad is idle")
 }
 
 // A drained worker finishes what it runs, and stays drained when its agent is started again.
@@ -136,7 +137,7 @@ func TestDrainAndPriority(t *testing.T) {
 	p := agent()
 	harness.Swath(t, "submit", low.File, "--coordinator", addr).Want(t, 0)
 	low.Await(1)
-	harness.Swath(t, "drain", "w", "--coordinator", addr).Want(t, 0).Says(t, "worker w is drained")
+	harness.Swath(t, "drain", "w", "--coordinator", addr).Want(t, 0).Stdout(t, "worker w is drained")
 	harness.Swath(t, "submit", high.File, "--coordinator", addr).Want(t, 0)
 	low.Open(low.Began()[0][0])
 	testutil.Until(t, "the trial to end, and what waited behind it to be given back", func() bool {
@@ -144,16 +145,16 @@ func TestDrainAndPriority(t *testing.T) {
 	})
 	p.Stop().Want(t, 0)
 	agent()
-	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Says(t, "drained by a user")
-	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Says(t, "no worker takes trials (worker w: drained by a user)")
-	harness.Swath(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).Says(t, "sweep high of priority 1 is served first")
+	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Stdout(t, "drained by a user")
+	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Stdout(t, "no worker takes trials (worker w: drained by a user)")
+	harness.Swath(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).Stdout(t, "sweep high of priority 1 is served first")
 	harness.Swath(t, "drain", "w", "--undo", "--coordinator", addr).Want(t, 0)
 	high.Await(1)
 	high.Open()
 	high.Await(2)
 	harness.Swath(t, "watch", "high", "--coordinator", addr).Want(t, 0)
 	low.Open()
-	harness.Swath(t, "watch", "low", "--coordinator", addr).Want(t, 0).Says(t, "3 trials: 3 finished")
+	harness.Swath(t, "watch", "low", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	if got := low.Times(); !slices.Equal(got, []int{1, 1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
@@ -168,15 +169,15 @@ func TestPauseAndTimeLimit(t *testing.T) {
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.Await(1)
-	harness.Swath(t, "pause", "limited", "--coordinator", addr).Want(t, 0).Says(t, "limited is paused")
+	harness.Swath(t, "pause", "limited", "--coordinator", addr).Want(t, 0).Stdout(t, "limited is paused")
 	g.Open(g.Began()[0][0])
 	status := func() harness.Outcome { return harness.Swath(t, "status", "limited", "--coordinator", addr).Want(t, 0) }
 	testutil.Until(t, "the running trial to finish", func() bool { return strings.Contains(status().Out, "1/4 ended: 1 finished") })
-	status().Says(t, "paused: by a user", "0 running")
+	status().Stdout(t, "paused: by a user", "0 running")
 	harness.Swath(t, "resume", "limited", "--coordinator", addr).Want(t, 0)
 	g.Await(2)
-	harness.Swath(t, "watch", "limited", "--coordinator", addr).Want(t, 0).Says(t, " cancelled")
-	status().Says(t, "cancelled: it reached its time limit of 6s")
+	harness.Swath(t, "watch", "limited", "--coordinator", addr).Want(t, 0).Stdout(t, " cancelled")
+	status().Stdout(t, "cancelled: it reached its time limit of 6s")
 	g.Gone()
 }
 
@@ -199,7 +200,7 @@ fi`, "parameters: {x: {distribution: int_uniform, min: 1, max: 6}}")
 	}
 	harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "hungry", "--coordinator", addr).Want(t, 0).Says(t, "6 trials: 6 finished")
+	harness.Swath(t, "watch", "hungry", "--coordinator", addr).Want(t, 0).Stdout(t, "6 trials: 6 finished")
 	if got := column(t, addr, "hungry", "attempts"); !slices.Equal(got, []string{"2", "1", "1", "1", "1", "1"}) {
 		t.Errorf("attempts %v", got)
 	}

@@ -17,8 +17,8 @@ func TestReport(t *testing.T) {
 	file := harness.FakeSweep(t, "rates", "method: grid\nrepeat: 2\nparameters: {lr: {values: [0.1, 1.0]}, steps: {value: 4}}")
 	harness.Swath(t, "run", file, "--home", home, "--name", "rates", "--slots", "2").Want(t, 0)
 	page, text := filepath.Join(dir, "r.html"), filepath.Join(dir, "my report.md")
-	harness.Swath(t, "report", "rates", "-o", page, "--home", home).Want(t, 0).Says(t, page+": the report")
-	harness.Swath(t, "report", "rates", "rates", "-o", text, "--home", home).Want(t, 0).Says(t, text+": the report")
+	harness.Swath(t, "report", "rates", "-o", page, "--home", home).Want(t, 0).Stderr(t, page+": the report")
+	harness.Swath(t, "report", "rates", "rates", "-o", text, "--home", home).Want(t, 0).Stderr(t, text+": the report")
 	b, err := os.ReadFile(page)
 	if err != nil || !strings.Contains(string(b), "Best is lr") {
 		t.Errorf("the page does not tell the best: %v\n%.2000s", err, b)
@@ -29,10 +29,10 @@ func TestReport(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "my report-figures", "rates-curves-2.svg")); err != nil {
 		t.Error(err)
 	}
-	harness.Swath(t, "report", "rates", "--home", home).Want(t, 2).Says(t, "-o FILE")
-	harness.Swath(t, "report", "-o", page, "--home", home).Want(t, 2).Says(t, "name one sweep or more")
-	harness.Swath(t, "report", "rates", "-o", filepath.Join(dir, "none", "r.html"), "--home", home).Want(t, 2).Says(t, "cannot write the report")
-	harness.Swath(t, "report", "rates", "--where", "lr > 5", "-o", page, "--home", home).Want(t, 2).Says(t, "lr > 5")
+	harness.Swath(t, "report", "rates", "--home", home).Want(t, 2).Stderr(t, "-o FILE")
+	harness.Swath(t, "report", "-o", page, "--home", home).Want(t, 2).Stderr(t, "name one sweep or more")
+	harness.Swath(t, "report", "rates", "-o", filepath.Join(dir, "none", "r.html"), "--home", home).Want(t, 2).Stderr(t, "cannot write the report")
+	harness.Swath(t, "report", "rates", "--where", "lr > 5", "-o", page, "--home", home).Want(t, 2).Stderr(t, "lr > 5")
 }
 
 // The report learns the earlier attempts of a trial from the records in the home.
@@ -58,8 +58,8 @@ func TestFiguresWhereSomeTrialsLackTheMetric(t *testing.T) {
 		"command: [sh, -c, 'echo loss=2; echo loss=1; test $1 != 3 && echo acc=0.$1 && echo acc=0.9$1', sh, '${x}']\n")
 	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 1)
 	harness.Swath(t, "plot", "s", "--home", home).Want(t, 0)
-	harness.Swath(t, "plot", "s", "curves", "-o", filepath.Join(dir, "c.svg"), "--home", home).Want(t, 0).Says(t, "acc over the steps")
-	harness.Swath(t, "plot", "s", "curves", "--metric", "accc", "--home", home).Want(t, 2).Says(t, "accc")
+	harness.Swath(t, "plot", "s", "curves", "-o", filepath.Join(dir, "c.svg"), "--home", home).Want(t, 0).Stderr(t, "acc over the steps")
+	harness.Swath(t, "plot", "s", "curves", "--metric", "accc", "--home", home).Want(t, 2).Stderr(t, "accc")
 	harness.Swath(t, "report", "s", "--where", "x == 3", "-o", filepath.Join(dir, "none.md"), "--home", home).Want(t, 0)
 	harness.Swath(t, "report", "s", "-o", filepath.Join(dir, "all.md"), "--home", home).Want(t, 0)
 	if _, err := os.Stat(filepath.Join(dir, "all-figures", "curves.svg")); err != nil {

@@ -34,20 +34,20 @@ func TestRereadWhileTheSweepRuns(t *testing.T) {
 		entry, _, _ = strings.Cut(after, "\n")
 		return is && strings.Contains(after, "\n")
 	})
-	harness.Swath(t, "status", "fid", "--home", home).Want(t, 0).Says(t, "running", "trial 0: ", "the objective fid", `FID came to {}`, entry)
-	harness.Swath(t, "explain", "fid/0", "--home", home).Want(t, 0).Says(t, "without a value of the objective fid", "`swath results fid")
+	harness.Swath(t, "status", "fid", "--home", home).Want(t, 0).Stdout(t, "running", "trial 0: ", "the objective fid", `FID came to {}`, entry)
+	harness.Swath(t, "explain", "fid/0", "--home", home).Want(t, 0).Stdout(t, "without a value of the objective fid", "`swath results fid")
 
 	if err := os.WriteFile(file, []byte(text+entry+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "reread", "fid", "--home", home, "--metrics", file).Want(t, 0).Says(t, "the output of 1 trial again", "fid: the values changed in 1 trial")
+	harness.Swath(t, "reread", "fid", "--home", home, "--metrics", file).Want(t, 0).Stdout(t, "the output of 1 trial again", "fid: the values changed in 1 trial")
 	if o := harness.Swath(t, "status", "fid", "--home", home).Want(t, 0); strings.Contains(o.Out, "objective") {
 		t.Errorf("the note stays:\n%s", o.Out)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	run.Wait().Want(t, 0).Says(t, "best trial: 0 (")
+	run.Wait().Want(t, 0).Stdout(t, "best trial: 0 (")
 	o := harness.Swath(t, "results", "fid", "--home", home, "--format", "csv", "--sort", "index", "--columns", "x,fid").Want(t, 0)
 	if want := "x,fid\n1,1.5\n2,2.5\n3,3.5\n"; strings.ReplaceAll(o.Out, "\r", "") != want {
 		t.Errorf("results are %q, want %q", o.Out, want)
@@ -68,11 +68,11 @@ func TestReread(t *testing.T) {
 	reread := func(args ...string) harness.Outcome {
 		return harness.Swath(t, append(append(at, "reread", "s"), args...)...)
 	}
-	reread().Want(t, 0).Says(t, "nothing changed")
-	reread("--metrics", "score").Want(t, 0).Says(t, "nothing changed")
-	reread("--metrics", `score=points ([0-9]+)`).Want(t, 0).Says(t, "score: the values changed in 2 trials")
-	reread("--metrics", `score='points ([0-9]+)'`).Want(t, 0).Says(t, "nothing changed")
-	reread("--metrics", `half=points ([0-9]+)`, "--json").Want(t, 0).Says(t, `{"sweep":"s","trials":2,"changed":{"half":2},"without":0}`)
+	reread().Want(t, 0).Stdout(t, "nothing changed")
+	reread("--metrics", "score").Want(t, 0).Stdout(t, "nothing changed")
+	reread("--metrics", `score=points ([0-9]+)`).Want(t, 0).Stdout(t, "score: the values changed in 2 trials")
+	reread("--metrics", `score='points ([0-9]+)'`).Want(t, 0).Stdout(t, "nothing changed")
+	reread("--metrics", `half=points ([0-9]+)`, "--json").Want(t, 0).Stdout(t, `{"sweep":"s","trials":2,"changed":{"half":2},"without":0}`)
 	o := harness.Swath(t, append(at, "series", "s", "--metric", "score", "--format", "csv")...).Want(t, 0)
 	var values []string
 	for _, m := range regexp.MustCompile(`,score,(\d+,\d+),`).FindAllStringSubmatch(o.Out, -1) {
@@ -81,20 +81,20 @@ func TestReread(t *testing.T) {
 	if got := strings.Join(values, " "); got != "1,5 2,10 3,15 1,7 2,14 3,21" {
 		t.Errorf("steps and values are %s in\n%s", got, o.Out)
 	}
-	reread("--metrics", `nothing=nowhere ([0-9]+)`).Want(t, 0).Says(t, "nothing changed")
+	reread("--metrics", `nothing=nowhere ([0-9]+)`).Want(t, 0).Stdout(t, "nothing changed")
 	// Values that a new rule does not find no longer count.
-	reread("--metrics", "score=points (7|14|21)$").Want(t, 0).Says(t, "score: the values changed in 1 trial", "1 trial finished without a value")
-	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Says(t, "best.score\n21\nNaN\n")
-	reread("--metrics", file).Want(t, 0).Says(t, "score: the values changed in 2 trials")
-	reread("--metrics", "points, score").Want(t, 0).Says(t, "points: the values changed in 2 trials")
-	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Says(t, "best.score\n3\n3\n")
+	reread("--metrics", "score=points (7|14|21)$").Want(t, 0).Stdout(t, "score: the values changed in 1 trial", "1 trial finished without a value")
+	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Stdout(t, "best.score\n21\nNaN\n")
+	reread("--metrics", file).Want(t, 0).Stdout(t, "score: the values changed in 2 trials")
+	reread("--metrics", "points, score").Want(t, 0).Stdout(t, "points: the values changed in 2 trials")
+	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Stdout(t, "best.score\n3\n3\n")
 
 	for arg, text := range map[string]string{
 		"score=([0-9]+)": "finds any number", "score=points": "no group", "score=(": "missing closing", "none.yaml": "no such file", "score=": "no pattern",
 	} {
-		reread("--metrics", arg).Want(t, 2).Says(t, text)
+		reread("--metrics", arg).Want(t, 2).Stderr(t, text)
 	}
-	harness.Swath(t, append(at, "reread", "nobody")...).Want(t, 2).Says(t, `no sweep "nobody"`)
+	harness.Swath(t, append(at, "reread", "nobody")...).Want(t, 2).Stderr(t, `no sweep "nobody"`)
 }
 
 // A file may name its metric only after the trials have run. They do not run again.
@@ -109,11 +109,11 @@ func TestAMetricThatIsNamedLater(t *testing.T) {
 		}
 		return harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	}
-	run(text).Says(t, "names no metric", "metric: {name: val_acc, goal: maximize}")
+	run(text).Stderr(t, "names no metric", "metric: {name: val_acc, goal: maximize}")
 	text += "metric: {name: val_acc, goal: maximize}\n"
-	run(text).Says(t, "none runs again", "best trial: 1 ", "val_acc 0.2 ")
-	run(text+"metrics: [{name: depth, read: 'of {} layers'}]\n").Says(t, "none runs again", "depth")
-	harness.Swath(t, "results", "s", "--home", home, "--columns", "val_acc,depth", "--sort", "index", "--format", "csv").Want(t, 0).Says(t, "0.1,1\n0.2,2\n")
+	run(text).Stdout(t, "best trial: 1 ", "val_acc 0.2 ").Stderr(t, "none runs again")
+	run(text+"metrics: [{name: depth, read: 'of {} layers'}]\n").Stdout(t, "depth").Stderr(t, "none runs again")
+	harness.Swath(t, "results", "s", "--home", home, "--columns", "val_acc,depth", "--sort", "index", "--format", "csv").Want(t, 0).Stdout(t, "0.1,1\n0.2,2\n")
 	if runs, err := os.ReadFile(filepath.Join(dir, "runs")); err != nil || len(runs) != 4 {
 		t.Errorf("the program ran with %q, %v; want two runs", runs, err)
 	}
@@ -129,9 +129,10 @@ func TestEveryMetric(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := []string{"--home", home}
-	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).Says(t, "the program also prints train_loss. To record them", "swath reread later", "--metrics all")
-	harness.Swath(t, append(at, "status", "later", "--json")...).Want(t, 0).Says(t, `"others":["train_loss"]`)
-	harness.Swath(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).Says(t, "train_loss: the values changed in 2 trials")
+	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).
+		Stderr(t, "the program also prints train_loss. To record them", "swath reread later", "--metrics all")
+	harness.Swath(t, append(at, "status", "later", "--json")...).Want(t, 0).Stdout(t, `"others":["train_loss"]`)
+	harness.Swath(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).Stdout(t, "train_loss: the values changed in 2 trials")
 	if err := os.WriteFile(file, []byte(text+"metrics: all\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -157,8 +158,8 @@ parameters: {x: {values: [1, 2]}}
 `
 	file := harness.Write(t, "chip.yaml", text)
 	advice := "metrics: [{name: cells, last: true}]"
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, advice)
-	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Says(t, "x,best.cells\n2,88\n1,89\n")
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, advice)
+	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Stdout(t, "x,best.cells\n2,88\n1,89\n")
 	if err := os.WriteFile(file, []byte(text+advice+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -166,5 +167,5 @@ parameters: {x: {values: [1, 2]}}
 	harness.Swath(t, "reread", "chip", "--home", home).Want(t, 0)
 	harness.Swath(t, "rerun", "chip/0", "--home", home).Want(t, 0)
 	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Says(t, "x,best.cells\n1,91\n2,92\n")
+	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Stdout(t, "x,best.cells\n1,91\n2,92\n")
 }

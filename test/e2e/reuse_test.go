@@ -34,9 +34,9 @@ func TestReuse(t *testing.T) {
 	script("echo loss=3 from $1")
 	harness.Swath(t, "run", file("first", "1, 2"), "--home", home).Want(t, 0)
 	more := file("second", "1, 2, 3")
-	harness.Swath(t, "plan", more, "--home", home).Want(t, 0).Says(t, "2 of the 3 trials would reuse an existing result")
-	harness.Swath(t, "run", more, "--home", home).Want(t, 0).Says(t, "2 trials reused", "3 finished")
-	harness.Swath(t, "plan", more, "--home", home).Want(t, 0).Says(t, "3 of the 3 trials would")
+	harness.Swath(t, "plan", more, "--home", home).Want(t, 0).Stderr(t, "2 of the 3 trials would reuse an existing result")
+	harness.Swath(t, "run", more, "--home", home).Want(t, 0).Stdout(t, "3 finished").Stderr(t, "2 trials reused")
+	harness.Swath(t, "plan", more, "--home", home).Want(t, 0).Stderr(t, "3 of the 3 trials would")
 	if o := harness.Swath(t, "plan", more, "--home", home, "--no-reuse").Want(t, 0); strings.Contains(o.Err, "would reuse") {
 		t.Errorf("planned against the user's word:\n%s", o.Err)
 	}
@@ -44,23 +44,23 @@ func TestReuse(t *testing.T) {
 	if want := "index,loss,attempts,reused_from\n0,3,0,first/0#1\n1,3,0,first/1#1\n2,3,1,\n"; o.Out != want {
 		t.Errorf("results:\n%swant:\n%s", o.Out, want)
 	}
-	harness.Swath(t, "logs", "second/1", "--home", home).Want(t, 0).Says(t, "from --x=2")
-	harness.Swath(t, "series", "second", "--home", home, "--metric", "loss", "--trial", "1").Want(t, 0).Says(t, "3")
-	harness.Swath(t, "status", "second", "--home", home).Want(t, 0).Says(t, "2 trials reused the result")
-	harness.Swath(t, "explain", "second/0", "--home", home).Want(t, 0).Says(t, "first/0")
+	harness.Swath(t, "logs", "second/1", "--home", home).Want(t, 0).Stdout(t, "from --x=2")
+	harness.Swath(t, "series", "second", "--home", home, "--metric", "loss", "--trial", "1").Want(t, 0).Stdout(t, "3")
+	harness.Swath(t, "status", "second", "--home", home).Want(t, 0).Stdout(t, "2 trials reused the result")
+	harness.Swath(t, "explain", "second/0", "--home", home).Want(t, 0).Stdout(t, "first/0")
 
 	o = harness.Swath(t, "run", more, "--home", home, "--name", "third", "--no-reuse").Want(t, 0)
 	if strings.Contains(o.Err, "reused") {
 		t.Errorf("reused against the user's word:\n%s", o.Err)
 	}
 	script("echo loss=2 from $1")
-	harness.Swath(t, "plan", more, "--home", home).Want(t, 0).Says(t, "0 of the 3 trials would")
+	harness.Swath(t, "plan", more, "--home", home).Want(t, 0).Stderr(t, "0 of the 3 trials would")
 	harness.Swath(t, "run", more, "--home", home, "--name", "fourth").Want(t, 0)
 	o = harness.Swath(t, "results", "fourth", "--home", home, "--format", "csv", "--columns", "loss").Want(t, 0)
 	if o.Out != "loss\n2\n2\n2\n" {
 		t.Errorf("the program changed, and the results are\n%s", o.Out)
 	}
-	harness.Swath(t, "run", more, "--home", home, "--reuse", "--no-reuse").Want(t, 2).Says(t, "use one of them")
+	harness.Swath(t, "run", more, "--home", home, "--reuse", "--no-reuse").Want(t, 2).Stderr(t, "use one of them")
 
 	// Where the file forbids it, its line is named, before anything is begun.
 	chain := harness.FakeSweep(t, "chain", "method: grid\ncontinue: steps\nparameters: {steps: {values: [1, 2]}}")

@@ -21,10 +21,10 @@ func TestRm(t *testing.T) {
 	for _, name := range []string{"first", "second", "third"} {
 		harness.Swath(t, "run", first, "--home", home, "--name", name).Want(t, 0)
 	}
-	harness.Swath(t, append(at, "rm", "first")...).Want(t, 2).Says(t, "--yes")
-	harness.Swath(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).Says(t, `no sweep "nobody"`)
-	harness.Swath(t, append(at, "rm", "first", "--yes")...).Want(t, 2).Says(t, "the series and logs of results that", `"second"`, `"third"`)
-	harness.Swath(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).Says(t, "third is removed, with 2 trials", "second is removed")
+	harness.Swath(t, append(at, "rm", "first")...).Want(t, 2).Stderr(t, "--yes")
+	harness.Swath(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).Stderr(t, `no sweep "nobody"`)
+	harness.Swath(t, append(at, "rm", "first", "--yes")...).Want(t, 2).Stderr(t, "the series and logs of results that", `"second"`, `"third"`)
+	harness.Swath(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).Stdout(t, "third is removed, with 2 trials", "second is removed")
 	o := harness.Swath(t, append(at, "rm", "first", "--yes", "--json")...).Want(t, 0)
 	var gone struct {
 		Name     string
@@ -33,7 +33,7 @@ func TestRm(t *testing.T) {
 	if err := json.Unmarshal([]byte(o.Out), &gone); err != nil || gone.Name != "first" || gone.Finished != 2 {
 		t.Errorf("%v: %q", err, o.Out)
 	}
-	harness.Swath(t, append(at, "results", "first")...).Want(t, 2).Says(t, `no sweep "first"`)
+	harness.Swath(t, append(at, "results", "first")...).Want(t, 2).Stderr(t, `no sweep "first"`)
 	for _, folder := range []string{"logs", "checkpoints"} {
 		if left, _ := os.ReadDir(filepath.Join(home, folder)); len(left) != 0 {
 			t.Errorf("left in %s: %v", folder, left)
@@ -41,15 +41,15 @@ func TestRm(t *testing.T) {
 	}
 	// Nothing is there to be reused any more.
 	if o := harness.Swath(t, "run", first, "--home", home).Want(t, 0); o.Err != "" {
-		o.Says(t, "first: 2 trials: 2 finished")
+		o.Stdout(t, "first: 2 trials: 2 finished")
 	}
 
 	_, addr := harness.Coordinator(t, home)
 	at = []string{"--coordinator", addr}
 	harness.Swath(t, append(at, "submit", first, "--name", "waits", "--no-reuse")...).Want(t, 0)
-	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).Says(t, "waits", "has not ended", "cancel it first")
+	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).Stderr(t, "waits", "has not ended", "cancel it first")
 	harness.Swath(t, append(at, "cancel", "waits")...).Want(t, 0)
-	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 0).Says(t, "first is removed", "waits is removed")
+	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 0).Stdout(t, "first is removed", "waits is removed")
 	if o := harness.Swath(t, append(at, "ls", "--json")...).Want(t, 0); o.Out != "" {
 		t.Errorf("left are\n%s", o.Out)
 	}
@@ -68,14 +68,14 @@ func TestCancelWhereNoCoordinatorRuns(t *testing.T) {
 	run = harness.Start(t, "run", gone.File, "--home", home, "--slots", "2")
 	gone.Await(2)
 	run.Kill()
-	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 2).Says(t, "cancel it first")
-	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Says(t, "gone is cancelled", "0 being stopped")
-	harness.Swath(t, "status", "gone", "--home", home).Want(t, 0).Says(t, "cancelled", "0 running")
-	harness.Swath(t, "status", "kept", "--home", home).Want(t, 0).Says(t, "running", "0/3 ended")
-	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Says(t, "gone is cancelled") // which changes nothing
-	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 0).Says(t, "gone is removed")
+	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 2).Stderr(t, "cancel it first")
+	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled", "0 being stopped")
+	harness.Swath(t, "status", "gone", "--home", home).Want(t, 0).Stdout(t, "cancelled", "0 running")
+	harness.Swath(t, "status", "kept", "--home", home).Want(t, 0).Stdout(t, "running", "0/3 ended")
+	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled") // which changes nothing
+	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 0).Stdout(t, "gone is removed")
 
 	kept.Open()
-	harness.Swath(t, "run", kept.File, "--home", home, "--slots", "2").Want(t, 0).Says(t, "3 trials: 3 finished")
+	harness.Swath(t, "run", kept.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	gone.Gone()
 }

@@ -100,7 +100,7 @@ parameters:
   diverge_at: {expr: 'nested.how == "diverge" ? 3 : 0'}
 retries: 1`)
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).
-		Says(t, "2 finished, 2 failed", "2 trials failed:  swath results failures --home ", "what one printed:  swath logs failures/")
+		Stdout(t, "2 finished, 2 failed").Stderr(t, "2 trials failed:  swath results failures --home ", "what one printed:  swath logs failures/")
 	if strings.Contains(o.Err, "swath: ") {
 		t.Errorf("failed trials are told as an error of the command:\n%s", o.Err)
 	}
@@ -120,7 +120,7 @@ diverge,failed,diverged,1
 			t.Errorf("logs %v: standard output %q, error %q: want each where it was", args, o.Out, o.Err)
 		}
 	}
-	harness.Swath(t, "logs", "failures/3", "--home", home).Want(t, 0).Says(t, "trial failures/3 printed nothing")
+	harness.Swath(t, "logs", "failures/3", "--home", home).Want(t, 0).Stderr(t, "trial failures/3 printed nothing")
 }
 
 // A trial that would never end is ended, and one that ignores that is killed.
@@ -128,7 +128,7 @@ func TestTimeout(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	file := harness.FakeSweep(t, "late", "method: grid\nparameters: {hang: {value: true}, ignore_term: {values: [false, true]}}\ntimeout: 500ms")
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--grace", "500ms").Want(t, 1).Says(t, "2 failed", "stopped after its time limit of 500ms")
+	harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--grace", "500ms").Want(t, 1).Stdout(t, "2 failed", "stopped after its time limit of 500ms")
 	o := harness.Swath(t, "results", "late", "--home", home, "--format", "csv", "--columns", "state,class", "--sort", "index").Want(t, 0)
 	if o.Out != "state,class\nfailed,timeout\nfailed,timeout\n" {
 		t.Errorf("results:\n%s", o.Out)
@@ -198,7 +198,7 @@ func TestRunJSONEvents(t *testing.T) {
 func TestRunOfAShellScriptThatOnlyPrints(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "run", "../../examples/shell/sweep.yaml", "--home", home, "--slots", "4").Want(t, 0).Says(t, "8 finished", "best trial:")
+	harness.Swath(t, "run", "../../examples/shell/sweep.yaml", "--home", home, "--slots", "4").Want(t, 0).Stdout(t, "8 finished", "best trial:")
 	o := harness.Swath(t, "series", "shell-descent", "--metric", "loss", "--home", home, "--trial", "0", "--format", "csv").Want(t, 0)
 	if n := strings.Count(o.Out, ",0,loss,"); n != 10 {
 		t.Errorf("%d points of trial 0, want 10:\n%s", n, o.Out)
@@ -219,7 +219,7 @@ func TestAModuleBesideTheSweepFile(t *testing.T) {
 	if err := os.WriteFile(module, []byte("import sys\nprint('loss:', sys.argv[1][5:])\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", file, "--home", t.TempDir(), "--http", "off").Want(t, 0).Says(t, "best trial: 0", "loss 0.5")
+	harness.Swath(t, "run", file, "--home", t.TempDir(), "--http", "off").Want(t, 0).Stdout(t, "best trial: 0", "loss 0.5")
 }
 
 // Metrics by a pattern, several on a line, exponents, NaN, steps by name and counted.
@@ -283,7 +283,7 @@ esac
 		t.Fatal(err)
 	}
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).Says(t, "9 finished, 1 failed")
+	harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).Stdout(t, "9 finished, 1 failed")
 	want := map[string]any{"binary": 1.0, "floods": 0.5, "longline": 2.0, "lingers": 3.0, "closes": 4.0, "reads": 5.0, "garbage": 6.0, "cleans": 7.0}
 	for _, r := range harness.ParseRows(t, harness.Swath(t, "results", "hostile", "--home", home, "--format", "jsonl").Want(t, 0)) {
 		how := r.Params["how"].(string)
@@ -332,7 +332,7 @@ parameters:
 		}
 	}
 	file, home := filepath.Join(dir, "größe.yaml"), filepath.Join(dir, "home")
-	o := harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, ":1:7: warning: the sweep is called größe-more")
+	o := harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, ":1:7: warning: the sweep is called größe-more")
 	// What is offered to ask next can be asked.
 	for line := range strings.Lines(o.Err) {
 		if _, command, ok := strings.Cut(line, "  swath "); ok {
@@ -344,19 +344,19 @@ parameters:
 		}
 	}
 	harness.Swath(t, "logs", "größe-more/1", "--home", home).Want(t, 0).
-		Says(t, `<--empty=><--größe=ü漢字 🎉><--learning rate=it's "quoted"><--lines=one`+"\ntwo><--list=[1, {'a': None}]>")
+		Stdout(t, `<--empty=><--größe=ü漢字 🎉><--learning rate=it's "quoted"><--lines=one`+"\ntwo><--list=[1, {'a': None}]>")
 	harness.Swath(t, "results", "größe-more", "--home", home, "--where", `params["learning rate"] == 0.1`, "--format", "csv", "--columns", "index,größe").
-		Want(t, 0).Says(t, "0,ü漢字 🎉")
+		Want(t, 0).Stdout(t, "0,ü漢字 🎉")
 }
 
 func TestNameOfARun(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	file := harness.FakeSweep(t, "named", "method: grid\nparameters: {x: {value: 0.5}}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, "named: 1 trial: 1 finished")
-	harness.Swath(t, "run", file, "--home", home, "--name", "named").Want(t, 2).Says(t, `a sweep named "named" is there already`, "--name")
-	harness.Swath(t, "run", file, "--home", home, "--name", "other").Want(t, 0).Says(t, "other: 1 trial: 1 finished")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, "named-2: 1 trial: 1 finished")
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "named: 1 trial: 1 finished")
+	harness.Swath(t, "run", file, "--home", home, "--name", "named").Want(t, 2).Stderr(t, `a sweep named "named" is there already`, "--name")
+	harness.Swath(t, "run", file, "--home", home, "--name", "other").Want(t, 0).Stdout(t, "other: 1 trial: 1 finished")
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "named-2: 1 trial: 1 finished")
 	o := harness.Swath(t, "ls", "--home", home, "--json").Want(t, 0)
 	var names []string
 	for line := range strings.Lines(o.Out) {
@@ -366,7 +366,7 @@ func TestNameOfARun(t *testing.T) {
 		}
 		names = append(names, s.Name)
 		// By its id a sweep is known as well as by its name.
-		harness.Swath(t, "status", s.ID, "--home", home).Want(t, 0).Says(t, s.Name)
+		harness.Swath(t, "status", s.ID, "--home", home).Want(t, 0).Stdout(t, s.Name)
 	}
 	if want := []string{"named-2", "other", "named"}; !slices.Equal(names, want) {
 		t.Errorf("ls has %v, want %v", names, want)
@@ -388,28 +388,28 @@ func TestSubmitRerunAndNames(t *testing.T) {
 	}
 
 	run(0, "submit", file)
-	run(2, "submit", file).Says(t, "flaky.yaml", `a sweep named "flaky" is there already`, "--name")
+	run(2, "submit", file).Stderr(t, "flaky.yaml", `a sweep named "flaky" is there already`, "--name")
 	if o := run(0, "submit", file, "--name", "flaky-again"); o.Out != "flaky-again\n" {
 		t.Errorf("submit printed %q", o.Out)
 	}
 	harness.SwathWith(t, strings.NewReader(strings.Replace(text, "method", "name: piped\nmethod", 1)), "submit", "-", "--coordinator", addr).Want(t, 0)
-	run(0, "status", "flaky").Says(t, "0/3")
-	run(0, "cancel", "flaky-again").Says(t, "flaky-again is cancelled")
+	run(0, "status", "flaky").Stdout(t, "0/3")
+	run(0, "cancel", "flaky-again").Stdout(t, "flaky-again is cancelled")
 	run(0, "cancel", "piped")
 
 	harness.Worker(t, addr, "--slots", "2")
-	run(1, "watch", "flaky").Says(t, "1 finished, 2 failed")
-	run(2, "rerun", "flaky").Says(t, "--failed")
+	run(1, "watch", "flaky").Stdout(t, "1 finished, 2 failed")
+	run(2, "rerun", "flaky").Stderr(t, "--failed")
 	if err := os.WriteFile(filepath.Join(dir, "mended"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	run(0, "rerun", "flaky", "--failed").Says(t, "2 trials of flaky will run again")
-	run(0, "watch", "flaky").Says(t, "3 finished")
+	run(0, "rerun", "flaky", "--failed").Stdout(t, "2 trials of flaky will run again")
+	run(0, "watch", "flaky").Stdout(t, "3 finished")
 	if got := harness.Attempts(t, harness.ParseRows(t, run(0, "results", "flaky", "--format", "jsonl"))); !slices.Equal(got, []int{1, 2, 2}) {
 		t.Errorf("attempts %v", got)
 	}
-	run(0, "rerun", "flaky", "--failed").Says(t, "0 trials")
-	run(2, "rerun", "nobody", "--failed").Says(t, `no sweep "nobody"`)
+	run(0, "rerun", "flaky", "--failed").Stdout(t, "0 trials")
+	run(2, "rerun", "nobody", "--failed").Stderr(t, `no sweep "nobody"`)
 }
 
 // An objective that only some trials report is one, also where they come late in a large sweep.

@@ -18,7 +18,7 @@ func TestBayesWithEarlyStopping(t *testing.T) {
 	home := t.TempDir()
 	file := harness.FakeSweep(t, "valley", "method: bayes\nrun_cap: 25\nearly_terminate: {type: hyperband, min_iter: 3}\n"+
 		"parameters: {x: {min: 0.0, max: 1.0}, y: {min: 0.0, max: 1.0}, step_ms: {value: 40}}")
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0).Says(t, "25 trials: 25 finished")
+	harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "25 trials: 25 finished")
 
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "valley", "--home", home, "--format", "jsonl").Want(t, 0))
 	if x, _ := rows[0].Params["x"].(float64); len(rows) != 25 || math.Abs(x-0.5) > 0.05 {
@@ -39,9 +39,10 @@ func TestBayesWithEarlyStopping(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
-	harness.Swath(t, "status", "enough", "--home", home).Want(t, 0).Says(t, "finished: trial ", "the target is 0.01")
+	harness.Swath(t, "status", "enough", "--home", home).Want(t, 0).Stdout(t, "finished: trial ", "the target is 0.01")
 
-	harness.Swath(t, "explain", stopped[0].Trial, "--home", home).Want(t, 0).Says(t, "it was stopped early, in attempt 1 ", "hyperband: at value ", "why these parameters: ")
+	harness.Swath(t, "explain", stopped[0].Trial, "--home", home).Want(t, 0).
+		Stdout(t, "it was stopped early, in attempt 1 ", "hyperband: at value ", "why these parameters: ")
 }
 
 func TestWarmStart(t *testing.T) {
@@ -49,7 +50,7 @@ func TestWarmStart(t *testing.T) {
 	home := t.TempDir()
 	text := "method: bayes\nrun_cap: 15\nparameters: {x: {min: 0.0, max: 1.0}}\n"
 	harness.Swath(t, "run", harness.FakeSweep(t, "first", text), "--home", home).Want(t, 0)
-	harness.Swath(t, "run", harness.FakeSweep(t, "second", text+"warm_start: [nobody]"), "--home", home).Want(t, 2).Says(t, "warm_start: ", "nobody")
+	harness.Swath(t, "run", harness.FakeSweep(t, "second", text+"warm_start: [nobody]"), "--home", home).Want(t, 2).Stderr(t, "warm_start: ", "nobody")
 	harness.Swath(t, "run", harness.FakeSweep(t, "third", text+"warm_start: first"), "--home", home).Want(t, 0)
-	harness.Swath(t, "explain", "third/0", "--home", home).Want(t, 0).Says(t, "why these parameters: largest expected improvement")
+	harness.Swath(t, "explain", "third/0", "--home", home).Want(t, 0).Stdout(t, "why these parameters: largest expected improvement")
 }

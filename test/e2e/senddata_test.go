@@ -74,11 +74,11 @@ func TestDataTravels(t *testing.T) {
 		t.Helper()
 		return harness.Swath(t, "submit", p.File, "--coordinator", addr, "--home", mine, "--name", name).Want(t, 0)
 	}
-	submit("first").Says(t, "data faces: 41 files, 20.19 MiB; copying 20.19 MiB to the coordinator")
-	submit("second").Says(t, "all of it at the coordinator already")
+	submit("first").Stderr(t, "data faces: 41 files, 20.19 MiB; copying 20.19 MiB to the coordinator")
+	submit("second").Stderr(t, "all of it at the coordinator already")
 	p.Write("exp/faces/1/1.png", harness.Random(t, 6000))
 	second := p.Loss()
-	if o := submit("third").Says(t, "to the coordinator"); !regexp.MustCompile(`copying [0-9.]+ KiB`).MatchString(o.Err) {
+	if o := submit("third").Stderr(t, "to the coordinator"); !regexp.MustCompile(`copying [0-9.]+ KiB`).MatchString(o.Err) {
 		t.Errorf("a changed file costs more than its piece:\n%s", o.Err)
 	}
 	harness.Swath(t, "pause", "third", "--coordinator", addr).Want(t, 0) // so that the versions come one after the other
@@ -115,7 +115,7 @@ func TestDataThatIsThereStays(t *testing.T) {
 	harness.Swath(t, "run", p.File, "--home", home).Want(t, 0)
 	_, addr := harness.Coordinator(t, t.TempDir())
 	w := harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Says(t, "which the coordinator reads where it is")
+	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Stderr(t, "which the coordinator reads where it is")
 	harness.AllHave(t, addr, "there", p.Loss())
 	if strings.Contains(w.Stderr(), "the data came to") || len(copiesOf(t, home)) > 0 {
 		t.Errorf("data was copied on its own machine:\n%s", w.Stderr())
@@ -228,7 +228,7 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	arrived(1)
 	r.cut()
 	arrived(20)
-	harness.Swath(t, "status", "travels", "--coordinator", addr).Want(t, 0).Says(t, "copies the data faces")
+	harness.Swath(t, "status", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "copies the data faces")
 	w.Kill()
 	w = begin()
 	harness.AllHave(t, addr, "travels", loss)
@@ -256,11 +256,11 @@ func TestWorkersGiveEachOtherData(t *testing.T) {
 		return w
 	}
 	one := join("one")
-	harness.Swath(t, "watch", "first", "--home", home).Want(t, 0).Says(t, "4 trials: 4 finished")
+	harness.Swath(t, "watch", "first", "--home", home).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	harness.Swath(t, "drain", "one", "--home", home).Want(t, 0)
 	two := join("two")
 	harness.Swath(t, "resume", "second", "--home", home).Want(t, 0)
-	harness.Swath(t, "watch", "second", "--home", home).Want(t, 0).Says(t, "4 trials: 4 finished", loss[:4])
+	harness.Swath(t, "watch", "second", "--home", home).Want(t, 0).Stdout(t, "4 trials: 4 finished", loss[:4])
 	if m := regexp.MustCompile(`fetched=(\d+) from_workers=(\d+)`).FindStringSubmatch(two.Stderr()); m == nil || m[1] != m[2] || fetched(t, one) != fetched(t, two) {
 		t.Errorf("the second worker did not get all data from the first:\n%s", two.Stderr())
 	}
@@ -318,7 +318,7 @@ func TestOldDataIsRemoved(t *testing.T) {
 	if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "long", "--coordinator", addr).Want(t, 0).Says(t, "1 trial: 1 finished")
+	harness.Swath(t, "watch", "long", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 }
 
 // A submission goes on when the connection is cut, and when the coordinator is started again.
@@ -381,7 +381,7 @@ func TestDataBesideTheProgram(t *testing.T) {
 	p.Write("../shared/deep/b", "0.3\n")
 	p.Write("exp/trial.sh", `. ../lib/say.sh; say "$(cat labels.csv ../lists/a ../../shared/deep/b | awk '{n += $1} END {print n}')"`)
 	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr).Says(t, "data labels.csv: 1 file, 4 bytes")
+	p.Submit(addr).Stderr(t, "data labels.csv: 1 file, 4 bytes")
 	if err := os.Rename(filepath.Join(p.Dir, "..", "shared"), filepath.Join(p.Dir, "..", "away")); err != nil {
 		t.Fatal(err)
 	}
@@ -452,8 +452,8 @@ func TestDataThatCannotTravel(t *testing.T) {
 		if err := os.WriteFile(file, bytes.Replace(text, []byte("./faces"), []byte(c.data), 1), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 2).Says(t, c.want)
-		harness.Swath(t, "plan", file).Want(t, 0).Says(t, c.want)
+		harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 2).Stderr(t, c.want)
+		harness.Swath(t, "plan", file).Want(t, 0).Stderr(t, c.want)
 	}
-	harness.Swath(t, "plan", p.File).Want(t, 0).Says(t, "data faces: 41 files, 20.19 MiB")
+	harness.Swath(t, "plan", p.File).Want(t, 0).Stderr(t, "data faces: 41 files, 20.19 MiB")
 }

@@ -24,11 +24,12 @@ func TestTheLineOfTheObjective(t *testing.T) {
 		return strings.Contains(status().Out, `loss is read from lines such as "step=1 loss=0.1" (1 value in trial 0)`)
 	})
 	g.Open()
-	run.Wait().Want(t, 0).Says(t, `lines: loss is read from lines such as "step=1 loss=0.1"`)
+	run.Wait().Want(t, 0).Stderr(t, `lines: loss is read from lines such as "step=1 loss=0.1"`)
 	if o := status(); !strings.Contains(o.Out, `"step=1 loss=0.1" (2 values in trial 0)`) {
 		t.Errorf("the status is\n%s", o.Out)
 	}
-	harness.Swath(t, "status", "lines", "--home", home, "--json").Want(t, 0).Says(t, `"read_from":{"metric":"loss","index":0,"line":"step=1 loss=0.1","values":2}`)
+	harness.Swath(t, "status", "lines", "--home", home, "--json").Want(t, 0).
+		Stdout(t, `"read_from":{"metric":"loss","index":0,"line":"step=1 loss=0.1","values":2}`)
 	harness.Swath(t, "reread", "lines", "--home", home, "--metrics", `loss=^step=2 loss=([0-9.]+)`).Want(t, 0)
 	if o := status(); !strings.Contains(o.Out, `"step=2 loss=0.5" (1 value in trial 0)`) {
 		t.Errorf("after another rule, the status is\n%s", o.Out)
@@ -59,7 +60,7 @@ func TestReportedObjectivesHaveNoLine(t *testing.T) {
 	file := harness.Write(t, "reports.yaml", "name: reports\nmethod: grid\nmetric: {name: loss}\n"+
 		`command: [sh, -c, 'echo "{\"loss\": 0.25}" >> "$SWATH_REPORT"; echo "loss: 9"']`+"\nparameters: {x: {values: [1]}}\n")
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Says(t, "0.25")
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "0.25")
 	if o := harness.Swath(t, "status", "reports", "--home", home).Want(t, 0); strings.Contains(o.Out, "is read from") {
 		t.Errorf("the status is\n%s", o.Out)
 	}
@@ -74,8 +75,10 @@ metric: {name: loss}
 command: [sh, -c, 'echo "{\"metrics\":{\"loss\":$1}}" >> $SWATH_REPORT; echo "accuracy: 0.5"', sh, '${x}']
 parameters: {x: {values: [1, 2]}}
 `)
-	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Says(t, "loss comes from the report file, not from what the program prints (1 value in trial 0)", "the program also prints accuracy")
-	harness.Swath(t, "status", "reports", "--home", home, "--json").Want(t, 0).Says(t, `"read_from":{"metric":"loss","index":0,"line":"","values":1,"others":["accuracy"],"logger":"the report file"}`)
+	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).
+		Stderr(t, "loss comes from the report file, not from what the program prints (1 value in trial 0)", "the program also prints accuracy")
+	harness.Swath(t, "status", "reports", "--home", home, "--json").Want(t, 0).
+		Stdout(t, `"read_from":{"metric":"loss","index":0,"line":"","values":1,"others":["accuracy"],"logger":"the report file"}`)
 }
 
 // A program that prints no result, but writes it to a file, has the value that each trial wrote. Trials that write one file side by side
@@ -86,8 +89,9 @@ func TestResultsInFiles(t *testing.T) {
 		`command: [sh, -c, 'echo started; sleep 0.3; echo "{\"score\": {\"train\": 9, \"test\": $x}}" > out.json; sleep 0.1']`+"\nparameters: {x: {values: [1, 2]}}\n")
 	home := t.TempDir()
 	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
-	harness.Swath(t, "results", "files", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Says(t, "x,score\n1,1\n2,2\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).Says(t, "trials that run at the same time write this file", "max_concurrent_trials: 1")
+	harness.Swath(t, "results", "files", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")
+	harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
+		Stderr(t, "trials that run at the same time write this file", "max_concurrent_trials: 1")
 
 	// A file that has the trial's parameters in its name is its own, unless another trial that runs has them, too.
 	// So is any file among its artifacts.
@@ -96,7 +100,7 @@ func TestResultsInFiles(t *testing.T) {
 			`command: [sh, -c, 'mkdir -p $out; echo "score: $x" > `+name+`.txt; sleep 0.5']`+"\nparameters: {x: {values: [1, 2]}, y: {value: 7}, out: {value: 'out/${trial}'}}\n")
 		home := t.TempDir()
 		harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
-		harness.Swath(t, "results", "own", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Says(t, want)
+		harness.Swath(t, "results", "own", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, want)
 	}
 }
 
@@ -105,7 +109,7 @@ func TestExitCodesThatAreNoFailure(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "codes.yaml", "name: codes\nmethod: grid\nmetric: {name: PSNR, goal: maximize}\n"+
 		`command: [sh, -c, 'echo "PSNR: $x"; exit 1']`+"\nparameters: {x: {values: [29.5]}}\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Says(t, "it printed a value of PSNR, and nothing about a failure")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Stderr(t, "it printed a value of PSNR, and nothing about a failure")
 }
 
 // Trials whose objective stands on lines with other words may not be comparable.
@@ -117,7 +121,7 @@ metric: {name: cells, goal: minimize}
 command: [sh, -c, 'if [ "$x" = 1 ]; then echo Number of cells: 500; else echo Removed a total of 9 cells.; fi']
 parameters: {x: {values: [1, 2]}}
 `)
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Says(t, "the objective is in doubt: trial ", `"Removed of cells"`)
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, "the objective is in doubt: trial ", `"Removed of cells"`)
 }
 
 // A program that asks a question gets no answer. The question is shown, with a command that answers it.
@@ -125,5 +129,5 @@ func TestAQuestionOfAProgram(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "asks.yaml", "name: asks\nmethod: grid\nmetric: {name: loss}\n"+
 		`command: [sh, -c, 'printf "Go on? [y/n]: "; echo "EOFError: EOF when reading a line" >&2; exit 1']`+"\nparameters: {x: {values: [1]}}\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Says(t, `the program asks "Go on? [y/n]:", and nobody answers`, "echo ANSWER | ")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Stderr(t, `the program asks "Go on? [y/n]:", and nobody answers`, "echo ANSWER | ")
 }

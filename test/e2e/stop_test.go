@@ -32,16 +32,16 @@ command: [sh, -c, 'echo "epoch=1 loss=0.25"; test $SWATH_INDEX = 2 || exec sleep
 	if o := do("stop", "s/2"); o.Code == 0 || !strings.Contains(o.Err, "trial 2 of sweep \"s\" has not begun") {
 		t.Errorf("a trial that has not begun: exit code %d, %s", o.Code, o.Err)
 	}
-	do("stop", "s/0").Want(t, 0).Says(t, "1 trial of s is being stopped")
+	do("stop", "s/0").Want(t, 0).Stdout(t, "1 trial of s is being stopped")
 	trains("s/1")
 	want := "state,class,loss\nfinished,stopped,0.25\n"
 	if got := do("results", "s", "--where", "index == 0", "--columns", "state,class,loss", "--format", "csv").Want(t, 0).Out; got != want {
 		t.Errorf("the results of the stopped trial are %q, want %q", got, want)
 	}
-	do("explain", "s/0").Want(t, 0).Says(t, "stopped by a user")
-	do("stop", "s/0", "s/1").Want(t, 0).Says(t, "1 trial of s is being stopped", "1 trial had ended before")
+	do("explain", "s/0").Want(t, 0).Stdout(t, "stopped by a user")
+	do("stop", "s/0", "s/1").Want(t, 0).Stdout(t, "1 trial of s is being stopped").Stderr(t, "1 trial had ended before")
 	do("watch", "s").Want(t, 0)
-	do("status", "s").Want(t, 0).Says(t, "finished", "3/3 ended")
+	do("status", "s").Want(t, 0).Stdout(t, "finished", "3/3 ended")
 
 	for _, args := range [][]string{{"stop", "s"}, {"stop", "s/x"}, {"stop", "s/0", "r/1"}, {"stop"}} {
 		if o := do(args...); o.Code == 0 {

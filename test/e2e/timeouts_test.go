@@ -20,13 +20,13 @@ timeout: [1s, 2s, 1h]
 parameters: {x: {values: [0, 60]}}
 command: [sh, -c, 'test $SWATH_ATTEMPT = 3 || sleep $x; echo loss=$SWATH_ATTEMPT']
 `)
-	do("run", file).Want(t, 0).Says(t, "2 trials: 2 finished")
-	do("explain", "slow/1").Want(t, 0).Says(t, "stopped after its time limit of 1s", "stopped after its time limit of 2s", "it finished with attempt 3")
+	do("run", file).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	do("explain", "slow/1").Want(t, 0).Stdout(t, "stopped after its time limit of 1s", "stopped after its time limit of 2s", "it finished with attempt 3")
 
 	do("run", harness.Write(t, "s.yaml", `name: s
 method: grid
 timeout: [1s, 2s]
 parameters: {x: {value: 60}}
 command: [sh, -c, 'sleep $x']
-`)).Want(t, 1).Says(t, "1 trial: 1 failed", "stopped after its time limit of 2s")
+`)).Want(t, 1).Stdout(t, "1 trial: 1 failed", "stopped after its time limit of 2s")
 }

@@ -92,7 +92,7 @@ func TestPageOfAKilledCoordinator(t *testing.T) {
 
 	leave()
 	harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "ui", "--no-browser", "--home", home).Want(t, 3).Says(t, "serves no dashboard")
+	harness.Swath(t, "ui", "--no-browser", "--home", home).Want(t, 3).Stderr(t, "serves no dashboard")
 }
 
 // A port that is taken stops no coordinator.
@@ -154,9 +154,9 @@ func TestPageAddress(t *testing.T) {
 	for address, says := range map[string]string{
 		"7421": "want HOST:PORT, or off", "127.0.0.1:99999": "a number up to 65535",
 	} {
-		harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", address).Want(t, 2).Says(t, says)
+		harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", address).Want(t, 2).Stderr(t, says)
 	}
-	harness.Swath(t, "ui", "--home", home, "--no-browser").Want(t, 2).Says(t, "has no sweeps yet")
+	harness.Swath(t, "ui", "--home", home, "--no-browser").Want(t, 2).Stderr(t, "has no sweeps yet")
 }
 
 // Other machines reach a dashboard encrypted, and with a key. The browser of the test reaches it through loopback.

@@ -29,7 +29,7 @@ func TestTrialsInOneUnit(t *testing.T) {
 			}
 		}
 	}
-	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Says(t, "best trial: 2 ")
+	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Stdout(t, "best trial: 2 ")
 	recorded(350, 1200, 90)
 	harness.Swath(t, "extend", "units/0", "took=2 s", "--home", home).Want(t, 0)
 	recorded(350, 1200, 90, 2000)

@@ -35,7 +35,7 @@ func TestUsageAndLimits(t *testing.T) {
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	const limit = "anna has 1 slots, a trial of the sweep needs 1, and the limit is 1"
 	testutil.Until(t, "the limit in status", func() bool { return strings.Contains(do("status", "a").Out, limit) })
-	do("explain", "a/2").Want(t, 0).Says(t, limit)
+	do("explain", "a/2").Want(t, 0).Stdout(t, limit)
 	usage := func(args ...string) (u apijson.Person) {
 		t.Helper()
 		if err := json.Unmarshal([]byte(harness.Swath(t, append([]string{"usage", "--json"}, args...)...).Want(t, 0).Out), &u); err != nil {
@@ -50,7 +50,7 @@ func TestUsageAndLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	testutil.Until(t, "the end of the sweep", func() bool { return strings.Contains(do("status", "a").Out, "3/3 ended") })
-	do("usage", "--since", "today").Want(t, 0).Says(t, "anna  0/1")
+	do("usage", "--since", "today").Want(t, 0).Stdout(t, "anna  0/1")
 	do("usage", "--since", "soon").Want(t, 2)
 	do("rm", "a", "--yes").Want(t, 0)
 	c.Stop()

@@ -38,9 +38,9 @@ func TestMistakesAreShown(t *testing.T) {
 func TestStrict(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "sweep.yaml", "method: grid\nprogram: a.py\nparameters: {b: {values: [1, 2]}}\ntags: [x]\n")
-	harness.Swath(t, "plan", file).Want(t, 0).Says(t, `sweep.yaml:4:1: warning: unknown key "tags"`)
+	harness.Swath(t, "plan", file).Want(t, 0).Stderr(t, `sweep.yaml:4:1: warning: unknown key "tags"`)
 	for _, verb := range []string{"plan", "run", "submit"} {
-		harness.Swath(t, verb, file, "--strict", "--home", t.TempDir()).Want(t, 2).Says(t, `sweep.yaml:4:1: unknown key "tags"`)
+		harness.Swath(t, verb, file, "--strict", "--home", t.TempDir()).Want(t, 2).Stderr(t, `sweep.yaml:4:1: unknown key "tags"`)
 	}
 }
 
@@ -48,10 +48,10 @@ func TestStrict(t *testing.T) {
 func TestRunCapFromOutside(t *testing.T) {
 	t.Parallel()
 	const file = "method: random\nprogram: a.py\nparameters: {b: {min: 0.0, max: 1.0}}\n"
-	harness.Swath(t, "plan", harness.Write(t, "a.yaml", file), "--run-cap", "3").Want(t, 0).Says(t, "3 trials")
+	harness.Swath(t, "plan", harness.Write(t, "a.yaml", file), "--run-cap", "3").Want(t, 0).Stderr(t, "3 trials")
 	harness.Swath(t, "plan", harness.Write(t, "a.json", `{"method": "random", "program": "a.py", "parameters": {"b": {"min": 0.5, "max": 1.5}}}`), "--run-cap", "3").
-		Want(t, 0).Says(t, "3 trials")
-	harness.Swath(t, "plan", harness.Write(t, "a.yaml", file+"run_cap: 7\n"), "--run-cap", "3", "--strict").Want(t, 0).Says(t, "3 trials")
+		Want(t, 0).Stderr(t, "3 trials")
+	harness.Swath(t, "plan", harness.Write(t, "a.yaml", file+"run_cap: 7\n"), "--run-cap", "3", "--strict").Want(t, 0).Stderr(t, "3 trials")
 }
 
 // A sweep of W&B Launch runs the file that its job is named after, if it is here.
@@ -68,9 +68,9 @@ func TestLaunchJob(t *testing.T) {
 	}
 	const file = "method: grid\nparameters: {b: {values: [1]}}\njob: "
 	harness.Swath(t, "plan", "--json", harness.Write(t, "a.yaml", file+"team/pro/job-source-pro-jobs_big_ones_train_it.py:v3")).Want(t, 0).
-		Says(t, `"jobs/big_ones/train_it.py","--b=1"`)
+		Stdout(t, `"jobs/big_ones/train_it.py","--b=1"`)
 	harness.Swath(t, "plan", "--strict", harness.Write(t, "a.yaml", file+"it.py")).Want(t, 0) // the job has an effect
 	elsewhere := harness.Write(t, "b.yaml", file+"team/pro/job-elsewhere:latest")
-	harness.Swath(t, "plan", elsewhere).Want(t, 0).Says(t, "nothing to run", "the program of the job")
-	harness.Swath(t, "submit", elsewhere, "--home", t.TempDir()).Want(t, 2).Says(t, "nothing to run", "--program FILE")
+	harness.Swath(t, "plan", elsewhere).Want(t, 0).Stderr(t, "nothing to run", "the program of the job")
+	harness.Swath(t, "submit", elsewhere, "--home", t.TempDir()).Want(t, 2).Stderr(t, "nothing to run", "--program FILE")
 }

@@ -32,9 +32,9 @@ func runMeanwhile(t *testing.T, needs string, flags ...string) {
 	slow := harness.FakeSweep(t, "slow", fmt.Sprintf("method: grid\nparameters: {x: {values: [1, 2]}}\nsetup: \"until [ -e '%s' ]; do sleep 0.1; done\"", free)+needs)
 	harness.Swath(t, "submit", slow, "--coordinator", addr).Want(t, 0)
 	harness.Swath(t, "submit", harness.FakeSweep(t, "quick", "method: grid\nparameters: {x: {values: [1, 2, 3]}}"+needs), "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Says(t, "3 trials: 3 finished")
+	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	if err := os.WriteFile(free, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "slow", "--coordinator", addr).Want(t, 0).Says(t, "2 trials: 2 finished")
+	harness.Swath(t, "watch", "slow", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 }

@@ -52,12 +52,23 @@ func (o Outcome) Want(t *testing.T, code int) Outcome {
 	return o
 }
 
-// Says fails the test unless standard output and error together hold all the texts.
-func (o Outcome) Says(t *testing.T, texts ...string) Outcome {
+// Stdout fails the test unless standard output contains all the texts.
+func (o Outcome) Stdout(t *testing.T, texts ...string) Outcome {
+	t.Helper()
+	return o.contains(t, "standard output", o.Out, texts)
+}
+
+// Stderr fails the test unless standard error contains all the texts.
+func (o Outcome) Stderr(t *testing.T, texts ...string) Outcome {
+	t.Helper()
+	return o.contains(t, "standard error", o.Err, texts)
+}
+
+func (o Outcome) contains(t *testing.T, stream, content string, texts []string) Outcome {
 	t.Helper()
 	for _, text := range texts {
-		if !strings.Contains(o.Out+o.Err, text) {
-			t.Errorf("swath %s: nothing about %q in\n%s%s", strings.Join(o.Args, " "), text, o.Out, o.Err)
+		if !strings.Contains(content, text) {
+			t.Errorf("%s does not contain %q:\n%s", stream, text, o.Transcript())
 		}
 	}
 	return o

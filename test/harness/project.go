@@ -120,7 +120,7 @@ func (p *Project) Loss() string {
 // AllHave fails the test unless all trials of a sweep have the loss.
 func AllHave(t *testing.T, addr, sweep, loss string) {
 	t.Helper()
-	Swath(t, "watch", sweep, "--coordinator", addr).Want(t, 0).Says(t, "4 trials: 4 finished")
+	Swath(t, "watch", sweep, "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	o := Swath(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)
 	for _, line := range strings.Fields(o.Out)[1:] {
 		if line != strings.TrimRight(loss, "0") {

@@ -136,8 +136,8 @@ func TestBadInput(t *testing.T) {
 func TestHugeSweepFile(t *testing.T) {
 	t.Parallel()
 	huge := harness.Write(t, "huge.yaml", "method: grid\ncommand: [x]\nparameters: {a: {values: [1"+strings.Repeat(",1234567890", 1<<19)+"]}}\n")
-	harness.Swath(t, "plan", huge, "--home", t.TempDir()).Want(t, 2).Says(t, "too large for a sweep file")
-	harness.SwathWith(t, endless{}, "plan", "-", "--home", t.TempDir()).Want(t, 2).Says(t, "too large for a sweep file")
+	harness.Swath(t, "plan", huge, "--home", t.TempDir()).Want(t, 2).Stderr(t, "too large for a sweep file")
+	harness.SwathWith(t, endless{}, "plan", "-", "--home", t.TempDir()).Want(t, 2).Stderr(t, "too large for a sweep file")
 }
 
 // endless is a file without end.
@@ -157,7 +157,7 @@ func TestBadEnvironment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)
-			harness.Swath(t, "ls", "--home", t.TempDir()).Want(t, 2).Says(t, value, "want ")
+			harness.Swath(t, "ls", "--home", t.TempDir()).Want(t, 2).Stderr(t, value, "want ")
 			harness.Swath(t, "version").Want(t, 0)
 		})
 	}
@@ -179,13 +179,13 @@ func TestBadHome(t *testing.T) {
 		{filepath.Join(string(os.PathSeparator), "proc", "swath"), "make the home"},
 	} {
 		for _, args := range [][]string{{"run", fine}, {"coordinator", "--listen", "127.0.0.1:0"}} {
-			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Says(t, c.says)
+			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Stderr(t, c.says)
 			if strings.Count(o.Err, "\n") != 1 || o.Out != "" {
 				t.Errorf("want one line:\n%s%s", o.Out, o.Err)
 			}
 		}
 	}
-	harness.Swath(t, "results", "x", "--home", damaged).Want(t, 2).Says(t, "is damaged")
+	harness.Swath(t, "results", "x", "--home", damaged).Want(t, 2).Stderr(t, "is damaged")
 }
 
 // Two coordinators cannot listen at one address; the second leaves no home behind.
@@ -197,10 +197,10 @@ func TestAddressInUse(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }() // at the end of the test
 	home := filepath.Join(t.TempDir(), "home")
-	harness.Swath(t, "coordinator", "--listen", l.Addr().String(), "--home", home).Want(t, 2).Says(t, "address already in use", "--listen HOST:PORT")
+	harness.Swath(t, "coordinator", "--listen", l.Addr().String(), "--home", home).Want(t, 2).Stderr(t, "address already in use", "--listen HOST:PORT")
 	if _, err := os.Stat(home); err == nil {
 		t.Error("a home was made")
 	}
 	// Something else answers there: no coordinator, and no hang.
-	harness.Swath(t, "worker", "--coordinator", l.Addr().String(), "--home", home).Want(t, 3).Says(t, "cannot reach the coordinator")
+	harness.Swath(t, "worker", "--coordinator", l.Addr().String(), "--home", home).Want(t, 3).Stderr(t, "cannot reach the coordinator")
 }

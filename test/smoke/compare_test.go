@@ -15,11 +15,11 @@ func TestCompare(t *testing.T) {
 		harness.Swath(t, "run", file, "--home", home, "--name", name, "--slots", "2").Want(t, 0)
 	}
 	harness.Swath(t, "compare", "short", "long", "--home", home).Want(t, 0).
-		Says(t, "\nsteps ", "mean(best.loss)", "loss is the same in all 2 pairs of trials with the same lr")
-	harness.Swath(t, "compare", "long/0", "long/1", "--home", home).Want(t, 0).Says(t, "lr ", "0.25", "0.5", "other properties are the same")
+		Stdout(t, "\nsteps ", "mean(best.loss)").Stderr(t, "loss is the same in all 2 pairs of trials with the same lr")
+	harness.Swath(t, "compare", "long/0", "long/1", "--home", home).Want(t, 0).Stdout(t, "lr ", "0.25", "0.5").Stderr(t, "other properties are the same")
 	harness.Swath(t, "compare", "long/0", "long/1", "--home", home, "--json").Want(t, 0).
-		Says(t, `{"compared":["long/0","long/1"]`, `{"kind":"parameter","name":"lr","values":[0.25,0.5]}`)
-	harness.Swath(t, "compare", "long/0", "long/7", "--home", home).Want(t, 2).Says(t, "long/0 to long/2")
+		Stdout(t, `{"compared":["long/0","long/1"]`, `{"kind":"parameter","name":"lr","values":[0.25,0.5]}`)
+	harness.Swath(t, "compare", "long/0", "long/7", "--home", home).Want(t, 2).Stderr(t, "long/0 to long/2")
 	harness.Swath(t, "results", "--sweeps", "long,short", "--group-by", "lr", "--pivot", "sweep", "--home", home).Want(t, 0).
-		Says(t, "sweep=long", "sweep=short")
+		Stdout(t, "sweep=long", "sweep=short")
 }

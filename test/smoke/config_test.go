@@ -32,8 +32,8 @@ func TestASweepCalledSwath(t *testing.T) {
 	if err := os.WriteFile("swath.yaml", []byte(oneTrial), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "plan", "swath.yaml", "--home", home).Want(t, 0).Says(t, "1 trial")
-	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Says(t, "it is a sweep file", "swath run swath.yaml")
+	harness.Swath(t, "plan", "swath.yaml", "--home", home).Want(t, 0).Stderr(t, "1 trial")
+	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Stderr(t, "it is a sweep file", "swath run swath.yaml")
 	settings := harness.Write(t, "my.yaml", "slots: 2\nhome: "+home+"\n")
-	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Says(t, "is a settings file")
+	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Stderr(t, "is a settings file")
 }

@@ -227,7 +227,7 @@ func TestListOfNoSweeps(t *testing.T) {
 	if o := harness.Swath(t, "trainer").Want(t, 0); !strings.Contains(o.Out, "vit  ") {
 		t.Errorf("trainer printed %s", o.Out)
 	}
-	harness.Swath(t, "trainer", "vit").Want(t, 0).Says(t, "patch_size", "heads", "PARAMETER", "DEFAULT")
+	harness.Swath(t, "trainer", "vit").Want(t, 0).Stdout(t, "patch_size", "heads", "PARAMETER", "DEFAULT")
 }
 
 // golden compares text with a file in testdata/golden.

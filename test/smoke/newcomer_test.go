@@ -49,7 +49,7 @@ func TestOtherWords(t *testing.T) {
 	for word, verb := range map[string]string{
 		"list": "ls [SWEEP...]", "stop": "cancel SWEEP", "kill": "cancel SWEEP...", "delete": "rm SWEEP...", "show": "status SWEEP", "agent": "worker", "Tail": "logs TRIAL",
 	} {
-		harness.Swath(t, word).Want(t, 2).Says(t, "`swath "+verb+"`")
+		harness.Swath(t, word).Want(t, 2).Stderr(t, "`swath "+verb+"`")
 	}
 	if a, b := harness.Swath(t, "--version").Want(t, 0).Out, harness.Swath(t, "version").Want(t, 0).Out; a != b {
 		t.Errorf("--version prints %q, and version %q", a, b)
@@ -81,7 +81,7 @@ func TestHelpfulRefusals(t *testing.T) {
 		{"results helped --columns lrate", "swath: --columns: unknown name"},
 		{"series helped/0 --trial 1", "name one of them"},
 	} {
-		harness.Swath(t, append(strings.Fields(c.args), "--home", home)...).Want(t, 2).Says(t, c.want)
+		harness.Swath(t, append(strings.Fields(c.args), "--home", home)...).Want(t, 2).Stderr(t, c.want)
 	}
 }
 
@@ -97,5 +97,5 @@ func TestSeriesWithoutPoints(t *testing.T) {
 			t.Errorf("series %q of a sweep that has ended: %s", args, o.Out)
 		}
 	}
-	harness.Swath(t, "logs", "silent", "--home", home).Want(t, 2).Says(t, "silent/0")
+	harness.Swath(t, "logs", "silent", "--home", home).Want(t, 2).Stderr(t, "silent/0")
 }

@@ -26,7 +26,7 @@ func TestVerbsTakePatterns(t *testing.T) {
 			t.Errorf("ls %s lists %q, want %q", args, got, want)
 		}
 	}
-	do("pause", "vit-*").Want(t, 0).Says(t, "vit-1 is paused", "vit-2 is paused")
+	do("pause", "vit-*").Want(t, 0).Stdout(t, "vit-1 is paused", "vit-2 is paused")
 	listed("vit-2 vit-1", "--state", "paused")
 	listed("gan vit-1", "gan", "*1")
 	do("resume", "*").Want(t, 0)
@@ -35,7 +35,7 @@ func TestVerbsTakePatterns(t *testing.T) {
 	if o := do("cancel", "vit-?", "gan").Want(t, 0); strings.Contains(o.Out, "vit-2") || !strings.Contains(o.Out, "vit-1 is cancelled") || !strings.Contains(o.Out, "gan is cancelled") {
 		t.Errorf("cancel says\n%s", o.Out)
 	}
-	do("rm", "vit-*", "--yes").Want(t, 0).Says(t, "vit-1 is removed", "vit-2 is removed")
+	do("rm", "vit-*", "--yes").Want(t, 0).Stdout(t, "vit-1 is removed", "vit-2 is removed")
 	listed("gan")
 	if o := do("cancel", "dcgan-*"); o.Code != 2 || !strings.Contains(o.Err, "no sweep matches dcgan-*") {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)

@@ -60,9 +60,10 @@ func TestReleasedHomeGoesOn(t *testing.T) {
 		}
 		for trial, from := range []int{0, 4, 4, 0} {
 			name := fmt.Sprintf("interrupted/%d", trial)
-			harness.Swath(t, "logs", name, "--home", home).Want(t, 0).Says(t, fmt.Sprintf("began after step %d\n", from))
+			harness.Swath(t, "logs", name, "--home", home).Want(t, 0).Stdout(t, fmt.Sprintf("began after step %d\n", from))
 			var steps []string
-			points := harness.CsvRows(t, harness.Swath(t, "series", "interrupted", "--trial", fmt.Sprint(trial), "--metric", "loss", "--home", home, "--format", "csv").Want(t, 0).Out)
+			points := harness.CsvRows(t, harness.Swath(t, "series", "interrupted", "--trial", fmt.Sprint(trial), "--metric", "loss", "--home", home, "--format", "csv").
+				Want(t, 0).Out)
 			for _, p := range points {
 				steps = append(steps, fmt.Sprint(p.(map[string]any)["step"]))
 			}

@@ -21,13 +21,13 @@ func TestReplay(t *testing.T) {
 	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stopped) < 4 || r.Best == nil || r.Stopped[0].Values != 4 {
 		t.Errorf("%v, %s", err, o.Out)
 	}
-	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).Says(t, "of 5 trials would have been stopped: ", "threshold: value 4 is ")
-	replay("--early-terminate", "{type: plateau, patience: 1000}").Want(t, 0).Says(t, "0 of 5 trials would have been stopped: ", "would have run to its end")
+	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).Stdout(t, "of 5 trials would have been stopped: ", "threshold: value 4 is ")
+	replay("--early-terminate", "{type: plateau, patience: 1000}").Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ", "would have run to its end")
 	file := harness.FakeSweep(t, "other", "method: grid\nearly_terminate: {type: plateau, patience: 1000}\nparameters: {x: {values: [1]}}")
-	replay("--early-terminate", file).Want(t, 0).Says(t, "0 of 5 trials would have been stopped: ")
+	replay("--early-terminate", file).Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ")
 
-	replay().Want(t, 2).Says(t, "sweep curves has no early-stopping rule: give a rule to try")
-	replay("--early-terminate", "{type: hyperbnd}").Want(t, 2).Says(t, `unknown type "hyperbnd"`)
-	replay("--early-terminate", "{type: hyperband}").Want(t, 2).Says(t, "neither min_iter nor max_iter")
-	replay("--early-terminate", "nowhere.yaml").Want(t, 2).Says(t, "nowhere.yaml: no such file")
+	replay().Want(t, 2).Stderr(t, "sweep curves has no early-stopping rule: give a rule to try")
+	replay("--early-terminate", "{type: hyperbnd}").Want(t, 2).Stderr(t, `unknown type "hyperbnd"`)
+	replay("--early-terminate", "{type: hyperband}").Want(t, 2).Stderr(t, "neither min_iter nor max_iter")
+	replay("--early-terminate", "nowhere.yaml").Want(t, 2).Stderr(t, "nowhere.yaml: no such file")
 }

@@ -21,7 +21,7 @@ func TestKilledWorkerLosesNoTrial(t *testing.T) {
 	g.Await(4)
 	doomed.Kill()
 	g.Open()
-	harness.Swath(t, "watch", "killed-worker", "--coordinator", addr).Want(t, 0).Says(t, "4 trials: 4 finished")
+	harness.Swath(t, "watch", "killed-worker", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	harness.Attempts(t, rows)
 	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {

@@ -47,7 +47,7 @@ func TestHomeOnABadDisk(t *testing.T) {
 		{filepath.Join(readOnly, "below"), "read-only file system"},
 	} {
 		for _, args := range [][]string{{"run", fine}, {"coordinator", "--listen", "127.0.0.1:0"}} {
-			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Says(t, c.says, "--home")
+			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Stderr(t, c.says, "--home")
 			if strings.Count(o.Err, "\n") != 1 || o.Out != "" {
 				t.Errorf("want one line:\n%s%s", o.Out, o.Err)
 			}
@@ -77,8 +77,9 @@ func TestReadOnlyHomeCanBeRead(t *testing.T) {
 	if out, err := exec.Command("mount", "-o", "remount,ro", dir).CombinedOutput(); err != nil {
 		t.Skipf("remount: %v: %s", err, out)
 	}
-	harness.Swath(t, "results", "kept", "--home", dir).Want(t, 0).Says(t, "finished")
+	harness.Swath(t, "results", "kept", "--home", dir).Want(t, 0).Stdout(t, "finished")
 	harness.Swath(t, "series", "kept", "--metric", "loss", "--home", dir).Want(t, 0)
-	harness.Swath(t, "ls", "--home", dir).Want(t, 0).Says(t, "kept")
-	harness.Swath(t, "run", harness.FakeSweep(t, "more", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", dir).Want(t, 2).Says(t, "read-only file system")
+	harness.Swath(t, "ls", "--home", dir).Want(t, 0).Stdout(t, "kept")
+	harness.Swath(t, "run", harness.FakeSweep(t, "more", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", dir).Want(t, 2).
+		Stderr(t, "read-only file system")
 }

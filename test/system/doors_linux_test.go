@@ -196,7 +196,7 @@ func TestDoorsOfARun(t *testing.T) {
 		if o := ben.swath(append(line, "--coordinator", addr)...); o.Code == 0 {
 			t.Errorf("Ben may: swath %s\n%s", strings.Join(line, " "), o.Out)
 		} else {
-			o.Says(t, "belongs to the user with the id 54321", "--listen", "--insecure")
+			o.Stderr(t, "belongs to the user with the id 54321", "--listen", "--insecure")
 		}
 	}
 	if o := ben.swath("ls", "--home", filepath.Join(anna.dir, "h")); o.Code == 0 {
@@ -235,10 +235,10 @@ func TestDoorsOfARun(t *testing.T) {
 			t.Errorf("the account %d is told %d %s", who.id, code, answer)
 		}
 	}
-	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Says(t, "hers")
+	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Stdout(t, "hers")
 	anna.swath("submit", anna.writes("more.yaml", strings.Replace(waiting, "hers", "more", 1)), "--coordinator", addr).Want(t, 0)
 	anna.writes("free", "")
-	run.Wait().Want(t, 0).Says(t, "best trial", "loss 1")
+	run.Wait().Want(t, 0).Stdout(t, "best trial", "loss 1")
 }
 
 // TestDoorsOfALab: beside a coordinator with members, the page on loopback answers the coordinator's account, and members.
@@ -251,14 +251,15 @@ func TestDoorsOfALab(t *testing.T) {
 	_, page, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "\n")
 
-	ben.swath("submit", ben.writes("b.yaml", curious), "--coordinator", addr).Says(t, "answers members only")
+	ben.swath("submit", ben.writes("b.yaml", curious), "--coordinator", addr).Stderr(t, "answers members only")
 	if code, answer, _ := ben.asks(page+"/api/sweeps", "", ""); code != 401 {
 		t.Errorf("Ben is told %d %s", code, answer)
 	}
 	if code, answer, _ := anna.asks(page+"/api/sweeps", "", ""); code != 200 {
 		t.Errorf("Anna is told %d %s", code, answer)
 	}
-	o := anna.swath("token", "create", "--home", "lab", "--role", "viewer", "--name", "ben").Want(t, 0).Says(t, "or in a browser on this machine: "+page+"/#key=")
+	o := anna.swath("token", "create", "--home", "lab", "--role", "viewer", "--name", "ben").Want(t, 0).
+		Stderr(t, "or in a browser on this machine: "+page+"/#key=")
 	_, key, _ := strings.Cut(strings.TrimSpace(o.Out), "/")
 	code, answer, set := ben.asks(page+"/api/login", `{"key": "`+key+`"}`, "")
 	if code != 200 || len(set) != 1 {
@@ -351,7 +352,7 @@ func TestOpenCoordinator(t *testing.T) {
 		name := sweep.name
 		text := "name: " + name + "\nmethod: grid\nmetric: {name: loss, goal: minimize}\ncommand: " + sweep.command + "\nparameters: {x: {value: 1}}\n"
 		ben.swath("submit", ben.writes(name+".yaml", text), "--coordinator", addr).Want(t, 0)
-		ben.swath("watch", name, "--coordinator", addr).Want(t, 0).Says(t, "1 finished")
+		ben.swath("watch", name, "--coordinator", addr).Want(t, 0).Stdout(t, "1 finished")
 	}
 	closed(t, filepath.Join(anna.dir, "w"))
 }

@@ -51,7 +51,7 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 				return strings.Contains(harness.Swath(t, "ls", "--home", filepath.Join(disk, "home")).Out, "/60")
 			})
 			empty := fill(t, disk)
-			first.Wait().Want(t, 1).Says(t, "waiting: ", "giving up after 2s", "the same command goes on with filling")
+			first.Wait().Want(t, 1).Stderr(t, "waiting: ", "giving up after 2s", "the same command goes on with filling")
 
 			empty()
 			again := harness.Start(t, args...)
@@ -61,7 +61,7 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 			// Until the worker has seen the full disk, it blames a failure on the trial.
 			testutil.Until(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
 			empty()
-			again.Wait().Want(t, 0).Says(t, "60 trials: 60 finished")
+			again.Wait().Want(t, 0).Stdout(t, "60 trials: 60 finished")
 		})
 	}
 }
@@ -95,9 +95,9 @@ func TestDiskReserve(t *testing.T) {
 	testutil.Until(t, "the status to say what it waits for", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "more", "--coordinator", addr).Out, "less than the reserve of 14.4 MiB")
 	})
-	harness.Swath(t, "workers", "--coordinator", addr).Says(t, "less than the reserve of 14.4 MiB")
+	harness.Swath(t, "workers", "--coordinator", addr).Stdout(t, "less than the reserve of 14.4 MiB")
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "more", "--coordinator", addr).Want(t, 0).Says(t, "30 finished")
+	harness.Swath(t, "watch", "more", "--coordinator", addr).Want(t, 0).Stdout(t, "30 finished")
 }

@@ -47,7 +47,7 @@ func TestLab(t *testing.T) {
 	c := serve("0.0.0.0:0")
 	addr := "127.0.0.1:" + c.Printed(`coordinator ready at \S+:(\d+)`)
 	t.Cleanup(func() { b.swath("down", "--home", lab) })
-	b.swath("up", "box", "crate", "--slots", "2", "--gpus", "none", "--home", lab).Want(t, 0).Says(t, "box: worker ", "crate: worker ")
+	b.swath("up", "box", "crate", "--slots", "2", "--gpus", "none", "--home", lab).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
 
 	laptop := map[string]string{}
 	for _, name := range []string{"anna", "ben", "cleo", "dan", "eve"} {
@@ -68,11 +68,11 @@ func TestLab(t *testing.T) {
 	if o := as("ben", "submit", sweep("lr", 24)).Want(t, 0); strings.TrimSpace(o.Out) != "lr-ben" {
 		t.Errorf("Ben's sweep is %s", o.Out)
 	}
-	as("ben", "submit", sweep("lr", 24)).Want(t, 2).Says(t, "choose another name")
-	as("ben", "cancel", "lr").Want(t, 2).Says(t, "belongs to anna")
-	as("cleo", "rerun", "lr", "--failed").Want(t, 2).Says(t, "belongs to anna")
+	as("ben", "submit", sweep("lr", 24)).Want(t, 2).Stderr(t, "choose another name")
+	as("ben", "cancel", "lr").Want(t, 2).Stderr(t, "belongs to anna")
+	as("cleo", "rerun", "lr", "--failed").Want(t, 2).Stderr(t, "belongs to anna")
 	as("cleo", "rm", "lr").Want(t, 2)
-	as("cleo", "drain", "box").Want(t, 2).Says(t, "joined as user")
+	as("cleo", "drain", "box").Want(t, 2).Stderr(t, "joined as user")
 
 	// Cleo is on a login node, where a coordinator of somebody else has the default address.
 	node := `ip link set lo up
@@ -81,16 +81,16 @@ until "$0" ls --coordinator ` + defaultAddress + ` --home "$2"; do sleep 0.1; do
 "$0" submit "$3" --home "$2"; code=$?
 kill $coordinator; wait; exit $code`
 	harness.Launch(t, exec.Command("unshare", "--net", "sh", "-c", node, harness.Self(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).Wait().
-		Want(t, 3).Says(t, "the one at "+defaultAddress+" belongs to the user with the id 54321")
+		Want(t, 3).Stderr(t, "the one at "+defaultAddress+" belongs to the user with the id 54321")
 
 	// Dan and Eve start workers on the same machines, each for a coordinator of their own. Dan stops his.
 	for _, person := range []string{"dan", "eve"} {
 		own := t.TempDir()
 		t.Cleanup(func() { b.swath("down", "--home", own) })
-		b.swath("up", "box", "crate", "--slots", "1", "--gpus", "none", "--home", own).Want(t, 0).Says(t, "box: worker ", "crate: worker ")
+		b.swath("up", "box", "crate", "--slots", "1", "--gpus", "none", "--home", own).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
 		laptop[person+"'s own"] = own
 	}
-	as("dan's own", "down").Want(t, 0).Says(t, "box: stopped", "crate: stopped")
+	as("dan's own", "down").Want(t, 0).Stdout(t, "box: stopped", "crate: stopped")
 	as("eve's own", "submit", sweep("own", 4)).Want(t, 0)
 
 	// The coordinator is restarted while trials run.
@@ -132,9 +132,9 @@ kill $coordinator; wait; exit $code`
 		})
 	})
 
-	as("eve's own", "watch", "own").Want(t, 0).Says(t, "4 trials: 4 finished")
+	as("eve's own", "watch", "own").Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	for person, name := range map[string]string{"anna": "lr", "ben": "lr-ben"} {
-		as(person, "watch", name).Want(t, 0).Says(t, "24 trials: 24 finished")
+		as(person, "watch", name).Want(t, 0).Stdout(t, "24 trials: 24 finished")
 	}
 	for _, machine := range []string{"box", "crate"} {
 		if status := b.swath("up", "--status", "--home", lab).Want(t, 0).Out; !strings.Contains(status, machine) || strings.Contains(status, "away") {

@@ -83,7 +83,7 @@ func TestLabHome(t *testing.T) {
 	}
 	first := onMachine(t, "laptop", serve...)
 	submit("monday", first.Printed(`coordinator ready at (\S+)`))
-	onMachine(t, "desk", serve...).Wait().Want(t, 2).Says(t, "in use", "on the machine laptop", "try again after")
+	onMachine(t, "desk", serve...).Wait().Want(t, 2).Stderr(t, "in use", "on the machine laptop", "try again after")
 
 	// The laptop sleeps. Another machine goes on, and the laptop notices that when it wakes up.
 	if !signalWithin(first, syscall.SIGSTOP) {
@@ -99,7 +99,7 @@ func TestLabHome(t *testing.T) {
 		t.Errorf("the laptop ends with code %d:\n%s", o.Code, o.Err)
 	}
 	submit("wednesday", addr)
-	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Says(t, "monday", "tuesday", "wednesday")
+	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Stdout(t, "monday", "tuesday", "wednesday")
 }
 
 // TestLabTakeover: the machine of the coordinator dies, another one takes over from its backups, and then the first one is plugged in again.
@@ -126,17 +126,18 @@ func TestLabTakeover(t *testing.T) {
 		list, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		return len(list) > 0 && filepath.Base(list[len(list)-1]) > ended+".backup"
 	})
-	harness.Swath(t, "coordinator", "--home", t.TempDir(), "--restore", backups).Want(t, 2).Says(t, "still runs")
+	harness.Swath(t, "coordinator", "--home", t.TempDir(), "--restore", backups).Want(t, 2).Stderr(t, "still runs")
 	first.Kill()
 
 	_, addr = serve(next, "--restore", backups)
 	harness.Swath(t, "login", addr, "--home", box).Want(t, 0)
 	harness.Swath(t, "submit", sweep("tuesday", "2"), "--home", next).Want(t, 0)
 	harness.Swath(t, "watch", "tuesday", "--home", next).Want(t, 0)
-	harness.Swath(t, "log", "--home", next).Want(t, 0).Says(t, "restore", "from the backup of", "is missing")
+	harness.Swath(t, "log", "--home", next).Want(t, 0).Stdout(t, "restore", "from the backup of", "is missing")
 
 	// The first machine is back, with the folder of its backups and without it. A worker's service has the old address.
-	harness.Start(t, append([]string{"coordinator", "--home", old, "--listen", "0.0.0.0:0"}, toNAS...)...).Wait().Want(t, 3).Says(t, "was replaced by", addr[strings.LastIndex(addr, ":"):])
+	harness.Start(t, append([]string{"coordinator", "--home", old, "--listen", "0.0.0.0:0"}, toNAS...)...).Wait().Want(t, 3).
+		Stderr(t, "was replaced by", addr[strings.LastIndex(addr, ":"):])
 	first, addr = serve(old)
 	w.Stop()
 	w = harness.Start(t, "worker", "--home", box, "--coordinator", addr, "--gpus", "none")

@@ -134,7 +134,8 @@ func TestLaunchSlurm(t *testing.T) {
 	} {
 		harness.Swath(t, "submit", file, "--home", home).Want(t, 0)
 	}
-	harness.Swath(t, "launch", "slurm", "--home", home, "--dry-run", "--", "--comment=two words").Want(t, 0).Says(t, "# jobs for waits: 5", "--cpus-per-task=64", "'--comment=two words'")
+	harness.Swath(t, "launch", "slurm", "--home", home, "--dry-run", "--", "--comment=two words").Want(t, 0).
+		Stdout(t, "# jobs for waits: 5", "--cpus-per-task=64", "'--comment=two words'")
 	if jobs := s.Run("squeue", "--noheader"); jobs != "" {
 		t.Errorf("a dry run submitted jobs:\n%s", jobs)
 	}
@@ -158,13 +159,13 @@ func TestLaunchSlurm(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "waits", "--home", home).Want(t, 0).Says(t, "5 finished")
+	harness.Swath(t, "watch", "waits", "--home", home).Want(t, 0).Stdout(t, "5 finished")
 	empty := func() bool { return s.Run("squeue", "--noheader") == "" }
 	testutil.Until(t, "the queue to be empty", empty)
 
 	// A trial on two machines gets two jobs.
 	harness.Swath(t, "submit", slurmSweep(t, dir, "pair", "resources: {machines: 2, cpus: 2}\nparameters: {x: {value: 1}}"), "--home", home).Want(t, 0)
-	harness.Swath(t, "watch", "pair", "--home", home).Want(t, 0).Says(t, "1 finished")
+	harness.Swath(t, "watch", "pair", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	if got, want := nodes(dir, "pair"), []string{"node1", "node2"}; !slices.Equal(got, want) {
 		t.Errorf("the trial on two machines ran on %v, want %v", got, want)
 	}
@@ -189,12 +190,12 @@ func TestSlurmArray(t *testing.T) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
 	testutil.Until(t, "the time limit to end the jobs", func() bool { return s.Run("squeue", "--noheader") == "" })
-	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Says(t, "4 waiting for another attempt")
+	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Stdout(t, "4 waiting for another attempt")
 	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	l := s.Launch("--home", home)
-	harness.Swath(t, "watch", "cut", "--home", home).Want(t, 0).Says(t, "4 finished")
+	harness.Swath(t, "watch", "cut", "--home", home).Want(t, 0).Stdout(t, "4 finished")
 	l.Stop().Want(t, 0)
 }
 
@@ -204,7 +205,7 @@ func TestNoTrialBeginsTooLate(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s") // the worker says with each heartbeat whether it takes trials
 	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sleep, '1']\n"), "--coordinator", addr).Want(t, 0)
 	harness.Worker(t, addr, "--slots", "1", "--time-left", "5s", "--idle-exit", "1s").Wait().Want(t, 0)
-	harness.Swath(t, "status", "short", "--coordinator", addr).Want(t, 0).Says(t, "running", "/1000 ended", " 0 failed")
+	harness.Swath(t, "status", "short", "--coordinator", addr).Want(t, 0).Stdout(t, "running", "/1000 ended", " 0 failed")
 }
 
 // Other workers have trained the sweep's trials, so the coordinator knows how long they take, and a new worker begins none in vain.
@@ -227,5 +228,6 @@ func TestRunEndsWithItsAllocation(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	args := []string{"SWATH_TIME_LEFT=3s", harness.Self(t), "run", harness.Write(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
-	harness.Launch(t, exec.Command("env", args...), args).Wait().Want(t, 1).Says(t, "the run ends, because its allocation ends at", "the same command goes on with cut")
+	harness.Launch(t, exec.Command("env", args...), args).Wait().Want(t, 1).
+		Stderr(t, "the run ends, because its allocation ends at", "the same command goes on with cut")
 }

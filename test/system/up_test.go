@@ -159,11 +159,11 @@ func TestUp(t *testing.T) {
 	t.Parallel()
 	b, home := newBoxes(t), t.TempDir()
 	t.Cleanup(func() { b.swath("down", "--home", home) })
-	b.swath("up", "--status", "--home", home).Want(t, 0).Says(t, "no machine has a worker")
-	b.swath("down", "--home", home).Want(t, 0).Says(t, "nothing runs")
+	b.swath("up", "--status", "--home", home).Want(t, 0).Stderr(t, "no machine has a worker")
+	b.swath("down", "--home", home).Want(t, 0).Stderr(t, "nothing runs")
 
 	o := b.swath("up", "box", "nowhere.invalid", "--slots", "1", "--label", "kind=a b", "--home", home).Want(t, 1)
-	o.Says(t, "coordinator ready", "box: worker ", "1 slots, through ssh", "nowhere.invalid: no worker: no ssh connection to the host")
+	o.Stdout(t, "box: worker ", "1 slots, through ssh").Stderr(t, "coordinator ready", "nowhere.invalid: no worker: no ssh connection to the host")
 
 	// A trial goes on while its worker is replaced by one with other flags, and while the connection breaks.
 	free, began := filepath.Join(b.home, "free"), filepath.Join(b.home, "began")
@@ -175,7 +175,7 @@ func TestUp(t *testing.T) {
 	}
 	testutil.Until(t, "the trial to begin", func() bool { _, err := os.Stat(began); return err == nil })
 	testutil.Until(t, "the trial to be busy", runs)
-	b.swath("up", "box", "--slots", "2", "--home", home).Want(t, 0).Says(t, "2 slots")
+	b.swath("up", "box", "--slots", "2", "--home", home).Want(t, 0).Stdout(t, "2 slots")
 	testutil.Until(t, "the trial to be taken over", runs)
 
 	connection := strings.Fields(string(harness.Output(t, "pgrep", "-P", fmt.Sprint(recorded(t, filepath.Join(home, "up", "box.link.json"))))))
@@ -192,9 +192,9 @@ func TestUp(t *testing.T) {
 		t.Errorf("want one trial that finished in its first attempt, got %+v", rows)
 	}
 
-	b.swath("up", "--status", "--home", home).Want(t, 0).Says(t, "box", "idle", "ssh")
-	b.swath("down", "crate", "--home", home).Want(t, 2).Says(t, "crate")
-	b.swath("down", "--home", home).Want(t, 0).Says(t, "box: stopped", "coordinator: stopped")
+	b.swath("up", "--status", "--home", home).Want(t, 0).Stdout(t, "box", "idle", "ssh")
+	b.swath("down", "crate", "--home", home).Want(t, 2).Stderr(t, "crate")
+	b.swath("down", "--home", home).Want(t, 0).Stdout(t, "box: stopped", "coordinator: stopped")
 	if out, err := exec.Command("pgrep", "-f", b.home+"/.swath/bin").Output(); err == nil {
 		t.Errorf("processes %s are left on the machine", out)
 	}
@@ -212,8 +212,8 @@ func TestUpWithOtherForwardings(t *testing.T) {
 	defer func() { _ = l.Close() }() // nobody connected
 	b.set(fmt.Sprintf("LocalForward %s 127.0.0.1:1\nExitOnForwardFailure yes\nRemoteCommand exit 7\n", l.Addr()))
 	t.Cleanup(func() { b.swath("down", "--home", home) })
-	b.swath("up", "box", "--slots", "1", "--home", home).Want(t, 0).Says(t, "through ssh")
-	b.swath("up", "--status", "--home", home).Want(t, 0).Says(t, "idle")
+	b.swath("up", "box", "--slots", "1", "--home", home).Want(t, 0).Stdout(t, "through ssh")
+	b.swath("up", "--status", "--home", home).Want(t, 0).Stdout(t, "idle")
 }
 
 // Machines that share the user's home have a worker each, and none ends a process of another one.
@@ -227,7 +227,7 @@ func TestUpWithASharedHome(t *testing.T) {
 	b.hasProgram()
 	t.Cleanup(func() { b.swath("down", "--home", home) })
 	for range 2 { // the second time nothing is to do
-		b.swath("up", "box", "crate", "--slots", "1", "--home", home).Want(t, 0).Says(t, "box: worker ", "crate: worker ")
+		b.swath("up", "box", "crate", "--slots", "1", "--home", home).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
 	}
 	status := b.swath("up", "--status", "--home", home).Want(t, 0).Out
 	if strings.Count(status, "idle") != 2 {
@@ -262,9 +262,9 @@ func TestUpRepairs(t *testing.T) {
 	repair.Kill()
 
 	kill()
-	b.swath("up", "--home", home).Want(t, 0).Says(t, "box: worker ", "3 slots")
+	b.swath("up", "--home", home).Want(t, 0).Stdout(t, "box: worker ", "3 slots")
 	b.swath("down", "--home", home).Want(t, 0)
-	b.swath("up", "--home", home).Want(t, 2).Says(t, "needs the names of machines")
+	b.swath("up", "--home", home).Want(t, 2).Stderr(t, "needs the names of machines")
 }
 
 // The machine of the coordinator is lost. From a restored home, up takes over the workers that the lost one had started.
@@ -287,7 +287,7 @@ func TestUpFromABackup(t *testing.T) {
 	}
 
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
-	b.swath("up", "--home", restored).Want(t, 0).Says(t, "box: worker ", "1 slots")
+	b.swath("up", "--home", restored).Want(t, 0).Stdout(t, "box: worker ", "1 slots")
 	if list := harness.Swath(t, "workers", "--home", restored).Out; strings.Count(list, "box") != 1 {
 		t.Errorf("the workers are\n%s", list)
 	}
@@ -326,7 +326,7 @@ func TestUpDirectly(t *testing.T) {
 	if strings.Contains(o.Out, "through ssh") {
 		t.Errorf("the worker does not reach the coordinator directly: %s", o.Out)
 	}
-	b.swath("token", "ls", "--home", home).Want(t, 0).Says(t, "box", "member")
+	b.swath("token", "ls", "--home", home).Want(t, 0).Stdout(t, "box", "member")
 	b.swath("down", "box", "--home", home).Want(t, 0)
 	if err := c.Cmd.Process.Signal(syscall.Signal(0)); err != nil {
 		t.Errorf("down stopped a coordinator that up had not started: %v", err)
