@@ -26,7 +26,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 		var out, errs strings.Builder
 		cmd.Stdout, cmd.Stderr = &out, &errs
 		_ = cmd.Run() // the exit code says it
-		return harness.Outcome{args, cmd.ProcessState.ExitCode(), out.String(), errs.String()}
+		return harness.Outcome{Args: args, Code: cmd.ProcessState.ExitCode(), Out: out.String(), Err: errs.String()}
 	}
 	file := harness.FakeSweep(t, "both", "method: grid\nparameters: {steps: {value: 1}}")
 	as("run", file, "--name", "here").Want(t, 0)

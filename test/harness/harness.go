@@ -21,6 +21,9 @@ import (
 // name does not begin with SWATH_, because trials do not inherit those.
 const AsProgram = "TEST_SWATH_PROGRAM"
 
+// scratch is a temporary directory of this run. It contains the home of commands that specify none.
+var scratch string
+
 // Main is the TestMain of a package of black-box tests. It lets the test binary act as three programs: the tests; swath itself, so
 // that processes can be started and killed; and the fake trainer, if a worker started it as a trial's command.
 //
@@ -47,7 +50,15 @@ func Main(m *testing.M, address string, env ...string) {
 			}
 		}
 	}
-	unused := filepath.Join(os.TempDir(), "swath-test-nobody-uses-this")
+	var err error
+	if scratch, err = os.MkdirTemp("", "swath-test-"); err == nil {
+		err = os.Chmod(scratch, 0o755) // some tests act as other users
+	}
+	if err != nil {
+		panic(err)
+	}
+	defer func() { _ = os.RemoveAll(scratch) }() // a leftover in the temporary directory is no failure
+	unused := filepath.Join(scratch, "swath-test-nobody-uses-this")
 	for _, setting := range append([]string{"SWATH_HOME=" + unused, "SWATH_DATA=" + unused}, env...) {
 		name, value, _ := strings.Cut(setting, "=")
 		if err := os.Setenv(name, value); err != nil {
@@ -55,7 +66,7 @@ func Main(m *testing.M, address string, env ...string) {
 		}
 	}
 	testutil.Parallel(6)
-	os.Exit(m.Run())
+	m.Run()
 }
 
 func runFake() int {

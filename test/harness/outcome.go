@@ -96,7 +96,7 @@ func (o Outcome) Transcript() string {
 // Scrub replaces what differs from run to run: the texts given, pairs of old and new, times
 // and the ids of sweeps.
 func Scrub(text string, pairs ...string) string {
-	text = strings.NewReplacer(append(pairs, os.TempDir(), "$TMPDIR")...).Replace(text)
+	text = strings.NewReplacer(append(pairs, scratch, "$TMPDIR", os.TempDir(), "$TMPDIR")...).Replace(text)
 	for _, s := range []struct {
 		what *regexp.Regexp
 		with string

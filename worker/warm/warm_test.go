@@ -131,6 +131,7 @@ func program(t *testing.T, text string, args ...string) place {
 
 // TestSameAsPlain runs programs plainly and as forks. They must leave the same.
 func TestSameAsPlain(t *testing.T) {
+	testutil.E2E(t)
 	for name, test := range map[string]struct {
 		text string
 		args []string // with the interpreter's options, if one of them is @, which stands for the program
@@ -198,6 +199,7 @@ func (p place) installed() place {
 
 // TestRefused runs programs whose forks would differ from a new process. They start plainly, and the reason is said.
 func TestRefused(t *testing.T) {
+	testutil.E2E(t)
 	for name, test := range map[string]struct{ text, why string }{
 		"thread":      {"import m\n== site-packages/m.py\nimport threading, time\nthreading.Thread(target=time.sleep, args=(0.5,)).start()", "an imported module started a thread (python"},
 		"process":     {"import m\n== site-packages/m.py\nimport subprocess\np = subprocess.Popen(['sleep', '0.5'])", "an imported module started a process"},
@@ -230,6 +232,7 @@ func TestRefused(t *testing.T) {
 
 // TestOtherCommands starts plainly what is no script of Python, and what was started with other variables.
 func TestOtherCommands(t *testing.T) {
+	testutil.E2E(t)
 	start := warm()
 	p := program(t, "print('x')")
 	for _, words := range [][]string{{"/bin/sh", "-c", "echo x"}, {p.argv[0], "-c", "print('x')"}, {p.argv[0], "-u", "-Wignore", "-c", "print('x')"}} {
@@ -246,6 +249,7 @@ func TestOtherCommands(t *testing.T) {
 
 // TestRandomness checks that forks differ as new processes do, also where a package made its own generator.
 func TestRandomness(t *testing.T) {
+	testutil.E2E(t)
 	text := `import random, uuid, tempfile, secrets
 import m
 from multiprocessing import current_process
@@ -311,6 +315,7 @@ func templates(t *testing.T) (pids []int) {
 
 // TestTemplateDies kills templates while trials start. Each trial must run once.
 func TestTemplateDies(t *testing.T) {
+	testutil.E2E(t)
 	p, start := program(t, "import sys\nopen('ran', 'a').write(sys.argv[1] + '\\n')"), warm()
 	works := make(chan struct{}, 1) // a template has forked a trial
 	var killer sync.WaitGroup
@@ -445,6 +450,7 @@ const callerPlace = "SWATH_TEST_CALLER"
 // TestCallerDies kills a process that starts trials one after the other, at any moment. No trial may run twice, or without
 // being asked for, and no process may be left.
 func TestCallerDies(t *testing.T) {
+	testutil.E2E(t)
 	if dir := os.Getenv(callerPlace); dir != "" {
 		start := warm()
 		p := place{dir, nil, os.Environ()}
