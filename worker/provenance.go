@@ -141,7 +141,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 // recordedCommand returns the attempt's command for [sweeps.Provenance], so that [command.Expand] gives a line that repeats the trial.
 // It begins with env if parameters or the sweep file set variables. Values from ${envvar:NAME} are omitted, because they may be secrets.
 func (at *attempt) recordedCommand(cmd exec.Command) []string {
-	task := at.task
+	task, _ := at.values.Resume(at.task, at.start.Params, command.NoCheckpoint) // the line repeats the trial from its beginning
 	if task.Trainer != "" {
 		return []string{filepath.Base(cmd.Path), "trainer", task.Trainer}
 	}

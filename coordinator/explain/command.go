@@ -50,7 +50,8 @@ func repeat(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []st
 	}
 	line := command.Quoted(argv...)
 	if slices.Equal(argv, r.Command) || strings.Contains(line, params) { // the program reads its parameters from a file
-		steps = append(steps, "echo "+command.Quoted(string(names.Params(t.Params).JSON()))+" >"+params)
+		_, given := command.Values{}.Resume(&sweeps.Task{}, t.Params, command.NoCheckpoint)
+		steps = append(steps, "echo "+command.Quoted(string(names.Params(given).JSON()))+" >"+params)
 		line = "SWATH_PARAMS=" + params + " " + line
 	}
 	steps = append(steps, line)

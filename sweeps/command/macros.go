@@ -53,12 +53,15 @@ func Macros() []string { return slices.Sorted(maps.Keys(macros)) }
 var envMacro = regexp.MustCompile(`\$\{envvar:([A-Z0-9_]*)\}`)
 
 // Macro returns the name of the macro that an item of a command consists of. As in W&B, an item that only contains a
-// macro is not one. Macros of names, files of settings and environment variables do not count, because they may be a part of any word.
+// macro is not one. Macros of names, checkpoints, config files and environment variables do not count, because they may be part of any word.
 func Macro(item string) (name string, is bool) {
 	if !strings.HasPrefix(item, "${") || !strings.HasSuffix(item, "}") || given.MatchString(item) {
 		return "", false
 	}
 	item = nameMacro.ReplaceAllString(envMacro.ReplaceAllString(settingsMacro.ReplaceAllString(item, "x"), "x"), "x")
+	if hasResume(item) {
+		item = resumeMacro().ReplaceAllString(item, "x")
+	}
 	if strings.HasPrefix(item, "${") && strings.Index(item, "}") == len(item)-1 { // ${a}-${b} is a word with two macros
 		return item[2 : len(item)-1], true
 	}

@@ -30,10 +30,11 @@ func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 	return command
 }
 
-// Expand returns the command line that a recorded command stands for in a trial with these parameters.
+// Expand returns the command line that a recorded command stands for in a trial with these parameters, when it starts from the beginning.
 func Expand(recorded []string, p sweeps.Params, v Values) ([]string, error) {
 	isParameter := func(name string) bool { _, has := p.Get(name); return has }
-	return Line(&sweeps.Task{Command: Items(recorded, isParameter)}, v.Names.Params(p), v)
+	task, given := v.Resume(&sweeps.Task{Command: Items(recorded, isParameter)}, p, NoCheckpoint)
+	return Line(task, v.Names.Params(given), v)
 }
 
 // Exact returns a command that [Expand] turns into ran. Macros cannot express every form in which a program takes a value, so the

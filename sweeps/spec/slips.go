@@ -153,6 +153,7 @@ func (d *decoder) retyped(n *yaml.Node, v any) {
 			d.warnf(n, "%s is text: %s", text, how)
 		}
 		d.unexpanded(n, inCommand)
+		d.checkResume(n, text)
 	}
 	if text, ok := v.(string); ok && n.Style == 0 && (plainInt().MatchString(n.Value) || plainNoNumber().MatchString(n.Value)) {
 		d.warnf(n, "%s is passed as the text %s: numbers are finite and have 64 bits", n.Value, text)

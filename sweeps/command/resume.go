@@ -1,0 +1,268 @@
+package command
+
+import (
+	"cmp"
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// This file implements ${resume} and ${resume:PATTERN}, the path of the checkpoint that an attempt resumes from.
+
+// resumeMacro matches both forms, and their escaped forms. ${resume:+word} tests a parameter, and is not matched.
+var resumeMacro = lazyregexp.New(`\$?\$\{resume(?::([^+{}][^{}]*))?\}`)
+
+// Resumes reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
+func Resumes(task *sweeps.Task, p sweeps.Params) bool {
+	return slices.ContainsFunc(task.Command, hasResume) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), hasResume) ||
+		anyString(map[string]any(p), hasResume)
+}
+
+func hasResume(text string) bool {
+	return strings.Contains(text, "${resume") && resumeMacro().MatchString(text)
+}
+
+// anyString reports whether a value is, or contains, a string that satisfies is.
+func anyString(v any, is func(string) bool) bool {
+	switch v := v.(type) {
+	case string:
+		return is(v)
+	case []any:
+		return slices.ContainsFunc(v, func(v any) bool { return anyString(v, is) })
+	case map[string]any:
+		for _, v := range v {
+			if anyString(v, is) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// NoCheckpoint is the lookup for [Values.Resume] of an attempt that starts from the beginning.
+func NoCheckpoint(string) string { return "" }
+
+// Resume returns the task and the parameters with ${resume} replaced. find returns the path for a pattern, which is empty for the plain macro.
+//
+// If find returns nothing, the parameter, variable or word that has the macro is removed. So are the words that name a removed parameter, and
+// the option before a removed value. In a command, a parameter named resume takes precedence over the plain macro.
+func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern string) string) (*sweeps.Task, sweeps.Params) {
+	if !Resumes(task, p) {
+		return task, p
+	}
+	// Hydra rejects an unquoted value with an equals sign, and Lightning names its checkpoints epoch=3-step=400.ckpt.
+	hydra := v.program().style == override || slices.ContainsFunc(task.Command, hydras)
+	r := resumption{find: find, quotesParams: hydra && slices.Contains(task.Command, "${args_no_hyphens}")}
+	params := r.group("", p)
+	resolved := *task
+	resolved.Command, resolved.Env = nil, map[string]string{}
+	for name, value := range task.Env {
+		if value, found := r.replace(value, ""); found {
+			resolved.Env[name] = value
+		}
+	}
+	shadowed := ""
+	if _, is := p["resume"]; is {
+		shadowed = "${resume}"
+	}
+	for i, item := range task.Command {
+		if IsScript(task.Command, i) {
+			resolved.Command = append(resolved.Command, item)
+			continue
+		}
+		word, found := r.replace(item, shadowed)
+		key, value, assigns := strings.Cut(word, "=")
+		switch {
+		case !found || slices.ContainsFunc(r.removed, func(name string) bool { return strings.Contains(item, "${"+name+"}") }):
+			if n := len(resolved.Command); n > 1 && isValueOf(task.Command[i-1], item) && resolved.Command[n-1] == task.Command[i-1] {
+				resolved.Command = resolved.Command[:n-1]
+			}
+			continue
+		case hydra && assigns && word != item && strings.HasPrefix(item, key+"=${resume") && !strings.HasPrefix(key, "-"):
+			word = key + "=" + hydraText(value)
+		}
+		resolved.Command = append(resolved.Command, word)
+	}
+	return &resolved, params
+}
+
+// isValueOf reports whether a word is the value of the option that precedes it.
+func isValueOf(option, word string) bool {
+	before, _, _ := strings.Cut(word, "${")
+	return strings.HasPrefix(option, "-") && option != "--" && !strings.Contains(option, "=") &&
+		!strings.HasPrefix(before, "-") && !strings.Contains(before, "=")
+}
+
+// resumption replaces the macro for one attempt.
+type resumption struct {
+	find         func(pattern string) string
+	quotesParams bool
+	removed      []string // the dotted names of the parameters that have no value
+}
+
+// replace replaces the macros in a text, except for the one that is spelled like skip. found is false if one of them has no checkpoint.
+func (r *resumption) replace(text, skip string) (replaced string, found bool) {
+	found = true
+	replaced = resumeMacro().ReplaceAllStringFunc(text, func(m string) string {
+		if skip != "" && strings.HasSuffix(m, skip) {
+			return m
+		}
+		if strings.HasPrefix(m, "$$") {
+			return m[1:]
+		}
+		at := r.find(resumeMacro().FindStringSubmatch(m)[1])
+		found = found && at != ""
+		return at
+	})
+	return replaced, found
+}
+
+func (r *resumption) group(prefix string, group map[string]any) map[string]any {
+	resolved := make(map[string]any, len(group))
+	for name, v := range group {
+		if v, found := r.value(prefix+name, v); found {
+			resolved[name] = v
+		} else {
+			r.removed = append(r.removed, prefix+name)
+		}
+	}
+	return resolved
+}
+
+func (r *resumption) value(name string, v any) (resolved any, found bool) {
+	switch v := v.(type) {
+	case string:
+		text, found := r.replace(v, "")
+		if r.quotesParams && text != v {
+			text = hydraText(text)
+		}
+		return text, found
+	case []any:
+		list := make([]any, len(v))
+		for i, item := range v {
+			if list[i], found = r.value(name, item); !found {
+				return nil, false
+			}
+		}
+		return list, true
+	case map[string]any:
+		group := r.group(name+".", v)
+		return group, len(group) > 0 || len(v) == 0
+	}
+	return v, true
+}
+
+// BadResumePattern returns the first ${resume:PATTERN} in a text that can never match; empty if there is none.
+func BadResumePattern(text string) string {
+	for _, m := range resumeMacro().FindAllStringSubmatch(text, -1) {
+		if _, err := path.Match(m[1], ""); m[1] != "" && !strings.HasPrefix(m[0], "$$") && (err != nil || !fs.ValidPath(path.Clean(m[1]))) {
+			return m[0]
+		}
+	}
+	return ""
+}
+
+// Entry is a file or a directory below a checkpoint directory.
+type Entry struct {
+	Path string // relative, with slashes
+	Dir  bool
+}
+
+var (
+	// numberedDir matches the directories of Trainer (checkpoint-500), accelerate (step_500), DeepSpeed (global_step500) and Orbax (500).
+	numberedDir = lazyregexp.New(`^(?:(?:checkpoint|ckpt|(?:global_)?step|epoch|iter)[-_=]?)?\d+$`)
+	stateFile   = lazyregexp.New(`\.(?:pt|pth|pth\.tar|pkl|pickle|npz|msgpack|keras|h5|safetensors)$`)
+	progress    = []func() *regexp.Regexp{lazyregexp.New(`(?:step|iter)[-_=]?(\d+)`), lazyregexp.New(`epoch[-_=]?(\d+)`)}
+	digitRun    = lazyregexp.New(`\d+`)
+)
+
+// NewestCheckpoint returns the path of the newest entry that matches a pattern; empty if none does. A pattern matches the end of a path, so
+// last.ckpt also finds checkpoints/last.ckpt. Without a pattern, the candidates are the entries that frameworks write as checkpoints.
+//
+// Age is inferred from names, because a checkpoint that was copied from another machine has lost its modification times.
+func NewestCheckpoint(entries []Entry, pattern string) string {
+	var matches []string
+	if pattern != "" {
+		pattern = path.Clean(pattern)
+		matches = topMatches(entries, func(e Entry) bool {
+			parts := strings.Split(e.Path, "/")
+			is, _ := path.Match(pattern, strings.Join(parts[max(0, len(parts)-1-strings.Count(pattern, "/")):], "/")) // see BadResumePattern
+			return is
+		})
+	} else {
+		isFramework := func(e Entry) bool {
+			name := path.Base(e.Path)
+			// A bare number also names runs and folds, so it counts only if nothing else does.
+			return path.Ext(name) == ".ckpt" || e.Dir && numberedDir().MatchString(name) && digitRun().FindString(name) != name
+		}
+		isState := func(e Entry) bool { return !e.Dir && stateFile().MatchString(e.Path) }
+		isNumber := func(e Entry) bool { return e.Dir && numberedDir().MatchString(path.Base(e.Path)) }
+		for _, is := range []func(Entry) bool{isFramework, isState, isNumber} {
+			if matches = topMatches(entries, is); len(matches) > 0 {
+				break
+			}
+		}
+	}
+	if len(matches) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(matches, compareAge)
+}
+
+// topMatches returns the paths of the entries that match, without those inside a directory that matches.
+func topMatches(entries []Entry, is func(Entry) bool) (paths []string) {
+	matches := map[string]bool{}
+	for _, e := range entries {
+		matches[e.Path] = is(e)
+	}
+	for _, e := range entries {
+		inside := false
+		for dir := path.Dir(e.Path); dir != "." && dir != "/" && !inside; dir = path.Dir(dir) {
+			inside = matches[dir]
+		}
+		if matches[e.Path] && !inside {
+			paths = append(paths, e.Path)
+		}
+	}
+	return paths
+}
+
+// compareAge orders checkpoints from old to new: "last" is the newest and "best" the oldest, then steps, epochs and other numbers decide.
+func compareAge(a, b string) int {
+	rank := func(p string) []int {
+		name, r := strings.ToLower(path.Base(p)), []int{1}
+		if strings.Contains(name, "last") || strings.Contains(name, "latest") {
+			r[0] = 2
+		} else if strings.Contains(name, "best") {
+			r[0] = 0
+		}
+		for _, counter := range progress {
+			n := -1
+			if m := counter().FindStringSubmatch(name); m != nil {
+				n, _ = strconv.Atoi(m[1]) // the maximum if it overflows
+			}
+			r = append(r, n)
+		}
+		for _, digits := range digitRun().FindAllString(p, -1) {
+			n, _ := strconv.Atoi(digits)
+			r = append(r, n)
+		}
+		return r
+	}
+	return cmp.Or(slices.Compare(rank(a), rank(b)), strings.Compare(a, b))
+}
+
+// Resumes reports whether the option names the checkpoint that training resumes from. Switches such as --resume do not.
+func (d Declared) Resumes() bool {
+	name := d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]
+	names := []string{"resume_from_checkpoint", "ckpt_path", "resume", "resume_from", "resume_path", "resume_checkpoint", "resume_ckpt"}
+	isBool := d.Switch != nil || strings.Contains(d.Type, "bool") && !strings.Contains(d.Type, "str")
+	return slices.Contains(names, name) && !isBool && !d.Required && !d.Place && slices.Contains([]string{"", "None", `""`, "''"}, d.Default)
+}
