@@ -69,12 +69,12 @@ func helpCommand() *cobra.Command {
 		Short:   "Help about a verb",
 		Example: `  swath help run`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			verb, rest, err := cmd.Root().Find(args)
+			target, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
-				return unknownVerb(cmd.Root(), strings.Join(args, " "))
+				return unknownCommand(cmd.Root(), strings.Join(args, " "))
 			}
-			verb.InitDefaultHelpFlag()
-			return verb.Help()
+			target.InitDefaultHelpFlag()
+			return target.Help()
 		},
 	}
 }

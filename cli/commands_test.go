@@ -12,34 +12,34 @@ import (
 	"swath/cli/console"
 )
 
-// The help of every verb fits into a terminal of 80 columns, and `swath --help` shows every verb in a group.
+// The help of every command fits into a terminal of 80 columns, and `swath --help` shows every command in a group.
 func TestHelpFits(t *testing.T) {
 	t.Parallel()
 	help := func(args ...string) (text string, root *cobra.Command) {
 		var out bytes.Buffer
 		a := newInvocation(strings.NewReader(""), &out, &out)
-		a.Stdout.(*console.Output).Size = func() (int, int) { return 80, 24 }
+		a.Stdout = console.NewFakeTerminal(a.Stdout, 80, 24)
 		root = a.root()
 		if code := a.execute(t.Context(), root, append(args, "--help")); code != app.ExitOK {
 			t.Errorf("swath %s --help: exit code %d", strings.Join(args, " "), code)
 		}
 		return out.String(), root
 	}
-	check := func(text, verb string) {
+	check := func(text, name string) {
 		example := false
 		for line := range strings.Lines(text) {
 			if line = strings.TrimSuffix(line, "\n"); line == "" || line[0] != ' ' {
 				example = line == "Examples:" // an example is one line, to paste it
 			}
 			if len([]rune(line)) > 80 && !example {
-				t.Errorf("%s --help has a line of more than 80 columns: %s", verb, line)
+				t.Errorf("%s --help has a line of more than 80 columns: %s", name, line)
 			}
 		}
 	}
 	text, root := help()
 	check(text, "swath")
 	if !root.AllChildCommandsHaveGroup() {
-		t.Errorf("a verb is in no group:\n%s", text)
+		t.Errorf("a command is in no group:\n%s", text)
 	}
 	var visit func(cmd *cobra.Command)
 	visit = func(cmd *cobra.Command) {
@@ -54,20 +54,20 @@ func TestHelpFits(t *testing.T) {
 	visit(root)
 }
 
-// A word of another program leads to verbs that exist, and is no verb itself: its entry would never be read.
+// A word of another program leads to commands that exist, and is no command itself: its entry would never be read.
 func TestSynonyms(t *testing.T) {
 	t.Parallel()
-	verbs := map[string]bool{}
+	names := map[string]bool{}
 	for _, cmd := range newInvocation(nil, io.Discard, io.Discard).root().Commands() {
-		verbs[cmd.Name()] = true
+		names[cmd.Name()] = true
 	}
-	for word, means := range verbSynonyms {
-		if verbs[word] {
-			t.Errorf("%s is a verb, and has synonyms", word)
+	for word, means := range commandSynonyms {
+		if names[word] {
+			t.Errorf("%s is a command, and has synonyms", word)
 		}
-		for _, verb := range means {
-			if !verbs[verb] {
-				t.Errorf("%s stands for %s, which is no verb", word, verb)
+		for _, name := range means {
+			if !names[name] {
+				t.Errorf("%s stands for %s, which is no command", word, name)
 			}
 		}
 	}

@@ -20,8 +20,8 @@ import (
 // completing bounds the time that a user waits after pressing the tab key.
 const completing = 3 * time.Second
 
-// completions registers completions for the arguments of all verbs, by the words in their usage, and for the values of
-// flags. The names come from the coordinator or the home that the verb itself would ask.
+// completions registers completions for the arguments of all commands, by the words in their usage, and for the values of
+// flags. The names come from the coordinator or the home that the command itself would ask.
 func (a *invocation) completions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		a.completions(sub)
@@ -94,9 +94,9 @@ func (a *invocation) argument(usage string) cobra.CompletionFunc {
 // argumentWords are the arguments in a usage.
 var argumentWords = regexp.MustCompile(`[A-Z]+`)
 
-// offer asks the coordinator or home for names. Errors are dropped here: the verb hits them again and reports them.
+// offer asks the coordinator or home for names. Errors are dropped here: the command hits them again and reports them.
 func (a *invocation) offer(cmd *cobra.Command, ask func(context.Context, *home.Client) []string) []cobra.Completion {
-	cfg, err := config.ReadConfig(cmd.Flags())
+	cfg, err := config.Read(cmd.Flags())
 	if err != nil {
 		return nil
 	}

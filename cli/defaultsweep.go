@@ -17,24 +17,24 @@ import (
 	"swath/sweeps/command"
 )
 
-// readers are the verbs that only read a sweep.
+// readers are the commands that only read a sweep.
 var readers = []string{"results", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
 
-// defaultSweepArg lets a verb that only reads a sweep do without its name: then it is the last sweep that was run in this folder.
-func (a *invocation) defaultSweepArg(verb *cobra.Command) {
-	if !slices.Contains(readers, verb.Name()) {
+// defaultSweepArg lets a command that only reads a sweep do without its name: then it is the last sweep that was run in this folder.
+func (a *invocation) defaultSweepArg(command *cobra.Command) {
+	if !slices.Contains(readers, command.Name()) {
 		return
 	}
-	verb.Long = cmp.Or(verb.Long, verb.Short+".") + "\n\nWithout a name, it is the last sweep of this folder, here or at the coordinator of the last login."
-	check, run := verb.Args, verb.RunE
-	verb.Args = func(cmd *cobra.Command, args []string) error {
+	command.Long = cmp.Or(command.Long, command.Short+".") + "\n\nWithout a name, it is the last sweep of this folder, here or at the coordinator of the last login."
+	check, run := command.Args, command.RunE
+	command.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return nil
 		}
 		return check(cmd, args)
 	}
-	verb.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && check(cmd, args) != nil { // else the verb has a flag that names sweeps
+	command.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 && check(cmd, args) != nil { // else the command has a flag that names sweeps
 			name, err := a.lastHere(cmd.Context())
 			if err != nil {
 				return err

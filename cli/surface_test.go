@@ -23,14 +23,14 @@ import (
 // The promise to those who wrote programs, scripts and settings: what a release understands,
 // every later version does. testdata/released has a list for each release, see its README.md;
 // this file also wrote it, in the release's own source. What a list leaves out, the answers of
-// verbs, the keys of a sweep file and the trainer protocol, is in programs.txt beside it.
+// commands, the keys of a sweep file and the trainer protocol, is in programs.txt beside it.
 
 var record = flag.String("surface", "", "write the list of verbs, flags, settings and exit codes to this `file`")
 
 // usualAddress is the default address before TestMain replaces it.
 var usualAddress = home.DefaultAddress
 
-// surface lists the verbs with their flags, types and defaults, the settings, the environment
+// surface lists the commands with their flags, types and defaults, the settings, the environment
 // variables, the exit codes, and the parameters and metrics of the built-in trainers, a line each.
 func surface() (list []string) {
 	var visit func(cmd *cobra.Command)
@@ -59,9 +59,9 @@ func surface() (list []string) {
 		}
 	}
 	visit(newInvocation(nil, io.Discard, io.Discard).root())
-	for _, key := range config.Settings {
+	for _, key := range config.Keys {
 		list = append(list, "setting "+key)
-		if !slices.Contains(config.NotFromEnvironment, key) {
+		if !slices.Contains(config.KeysWithoutEnv, key) {
 			list = append(list, "environment "+config.EnvName(key))
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"swath/internal/suggest"
 )
 
-// verbSynonyms maps the words that other programs use to the verbs of this program.
-var verbSynonyms = map[string][]string{
+// commandSynonyms maps the words that other programs use to the commands of this program.
+var commandSynonyms = map[string][]string{
 	"list": {"ls"}, "ps": {"ls"}, "sweeps": {"ls"},
 	"kill": {"cancel", "stop"}, "abort": {"cancel", "stop"}, "interrupt": {"cancel"},
 	"ignore": {"discard"}, "invalidate": {"discard"}, "exclude": {"discard"},
@@ -29,11 +29,11 @@ var verbSynonyms = map[string][]string{
 	"download": {"data"}, "dataset": {"data"}, "datasets": {"data"}, "train": {"trainer", "run"}, "trainers": {"trainer"}, "benchmark": {"bench"},
 }
 
-// suggestVerbs describes the verbs that a user may mean by another word.
-func suggestVerbs(root *cobra.Command, word string) string {
+// suggestCommands describes the commands that a user may mean by another word.
+func suggestCommands(root *cobra.Command, word string) string {
 	var list []string
 	for _, c := range root.Commands() {
-		if slices.Contains(verbSynonyms[strings.ToLower(word)], c.Name()) {
+		if slices.Contains(commandSynonyms[strings.ToLower(word)], c.Name()) {
 			list = append(list, fmt.Sprintf("`swath %s` (%s)", c.Use, strings.ToLower(c.Short[:1])+c.Short[1:]))
 		}
 	}

@@ -32,7 +32,7 @@ command: [/bin/sh, -c, 'for i in 8 4 2 1; do echo loss=$i; done']
 		var out bytes.Buffer
 		a := newInvocation(strings.NewReader(""), &out, io.Discard)
 		if terminal {
-			a.Stdout = &console.Output{W: &out, Size: func() (int, int) { return 200, 50 }}
+			a.Stdout = console.NewFakeTerminal(&out, 200, 50)
 		}
 		root := a.root()
 		root.SetArgs([]string{"results", "falls", "--home", home})

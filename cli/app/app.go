@@ -23,15 +23,15 @@ type App struct {
 	LastFile       SweepSource // the sweep file that was read last
 }
 
-// Serving annotates the verbs whose process runs for long and wakes up often.
-var Serving = map[string]string{"serving": "yes"}
+// ServingAnnotation marks the commands whose process is long-lived and wakes up often.
+var ServingAnnotation = map[string]string{"serving": "yes"}
 
 // New starts an invocation. Its configuration is read once the command is known.
 func New(version string, stdin io.Reader, stdout, stderr io.Writer) *App {
-	return &App{Version: version, Began: console.Now(), Stdin: stdin, Stdout: &console.Output{W: stdout}, Stderr: &console.Output{W: stderr}}
+	return &App{Version: version, Began: console.Now(), Stdin: stdin, Stdout: console.NewOutput(stdout), Stderr: console.NewOutput(stderr)}
 }
 
-// Note prints a line for people.
+// Note prints a message for the user on standard error.
 func (a *App) Note(format string, args ...any) {
 	fmt.Fprintln(a.Stderr, console.Sanitize(a.WithConnFlags(fmt.Sprintf(format, args...))))
 }

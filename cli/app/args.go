@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// SomeSweeps returns an error unless the arguments name a sweep.
-func SomeSweeps(cmd *cobra.Command, args []string) error {
+// SweepArgs returns an error unless the arguments name at least one sweep.
+func SweepArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return fmt.Errorf("%s needs the name of a sweep, or several names and patterns: `swath ls` lists them", cmd.CommandPath())
 	}
@@ -28,7 +28,7 @@ func ExactArgs(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// CompleteWith completes with values that are always the same.
+// CompleteWith returns a shell completion function for a fixed list of values.
 func CompleteWith[T ~string](values []T) cobra.CompletionFunc {
 	list := make([]string, len(values))
 	for i, v := range values {

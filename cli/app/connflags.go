@@ -15,10 +15,10 @@ import (
 // line behind two spaces.
 var hinted = regexp.MustCompile("`swath [a-z][^`\n]*`|  swath [a-z][^\n]*")
 
-// standalone are the verbs that use neither a coordinator nor a home.
+// standalone are the commands that use neither a coordinator nor a home.
 var standalone = []string{"help", "version", "plan", "data", "trainer", "bench", "completion", "library", "schema"}
 
-// homeOnly are the verbs that use a home, but no coordinator.
+// homeOnly are the commands that use a home, but no coordinator.
 var homeOnly = []string{"run", "coordinator", "compact"}
 
 // WithConnFlags adds flags to the commands in a message, so that they use the same coordinator or home as this command.
@@ -32,7 +32,7 @@ func (a *App) WithConnFlags(text string) string {
 		switch {
 		case slices.Contains(standalone, words[1]), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
 			return hint
-		case words[1] == "run" && len(words) == 2: // the verb is only mentioned, not meant to be run
+		case words[1] == "run" && len(words) == 2: // the command is only mentioned, not meant to be run
 			return hint
 		case slices.Contains(homeOnly, words[1]) && strings.Contains(a.ConnFlags, "--coordinator"):
 			return hint

@@ -8,8 +8,8 @@ import (
 	"swath/internal/fileio"
 )
 
-// DiskReserveCheck returns a function that says why nothing new should begin on the home's disk; empty if there is enough space, or
-// the space is unknown.
+// DiskReserveCheck returns a function that explains why no new work should start on the disk of the home directory. The
+// function returns "" if the free space is sufficient or unknown.
 func (a *App) DiskReserveCheck() func() string {
 	return func() string {
 		free, total, known := fileio.Space(a.Config.Home)

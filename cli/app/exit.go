@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The exit codes, a contract with scripts.
+// Exit codes. Scripts depend on these values.
 const (
 	ExitOK          = 0
 	ExitFailed      = 1   // trials failed, or a run gave up on a full disk
@@ -15,14 +15,16 @@ const (
 	ExitPipe        = 141 // as a shell reports SIGPIPE: the reader of the output has gone
 )
 
-// ErrTrialsFailed says that the sweep ended with failed trials. The results have shown them, so the error is not
-// printed.
+// ErrTrialsFailed means that the sweep ended with failed trials. It is not printed, because the results already show
+// them.
 var ErrTrialsFailed = errors.New("trials failed")
 
-// ErrInterrupted says that the user interrupted the command. The command has said so, and the error is not printed.
+// ErrInterrupted means that the user interrupted the command. It is not printed, because the command already reported
+// it.
 var ErrInterrupted = errors.New("interrupted")
 
-// ExitCode is an error that is nothing but an exit code.
+// ExitCode is an error that carries only an exit code.
 type ExitCode int
 
+// Error implements the error interface.
 func (c ExitCode) Error() string { return fmt.Sprintf("exit code %d", int(c)) }

@@ -16,7 +16,7 @@ type SweepSource struct {
 	Call  string // replaces the file's name and position if a program generated the file
 }
 
-// ErrorPosition returns where a mistake is: file:line:column, or the call that wrote the file.
+// ErrorPosition returns the location of an error: file:line:column, or the call that generated the file.
 func (a *App) ErrorPosition(e *spec.FileError) string {
 	if a.LastFile.Call != "" {
 		return a.LastFile.Call

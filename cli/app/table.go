@@ -12,8 +12,7 @@ import (
 // cheap are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
 var cheap = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID", "TRIAL"}
 
-// PrintTable prints rows under their heads, as wide as the terminal at most, without columns that
-// are empty.
+// PrintTable prints a table that fits the terminal, and omits empty columns.
 func (a *App) PrintTable(heads []string, rows [][]string) error {
 	columns := slices.DeleteFunc(tabular.Columns(heads, rows), func(c tabular.Column) bool {
 		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })
@@ -27,7 +26,7 @@ func (a *App) PrintTable(heads []string, rows [][]string) error {
 	return tabular.Write(a.Stdout, columns, width)
 }
 
-// Cells are the cells of a row.
+// Cells formats values as the cells of a table row.
 func Cells(values ...any) []string {
 	row := make([]string, len(values))
 	for i, v := range values {

@@ -18,45 +18,51 @@ import (
 	"swath/worker"
 )
 
+// agentsOptions are the flags of `swath bench agents`.
+type agentsOptions struct {
+	dispatchOptions
+	addr string
+}
+
 func (a *commands) agentsCommand() *cobra.Command {
-	var (
-		b    dispatchBench
-		addr string
-	)
+	var opt agentsOptions
 	cmd := &cobra.Command{
 		Use:   "agents",
 		Short: "The process with the agents that run the benchmarks' trials",
 		Args:  takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			stop, err := a.benchAgents(cmd.Context(), b, addr, a.Config.Home, nil)
-			if err != nil {
-				return err
-			}
-			return errors.Join(a.answerUsage("ready", nil), stop())
-		},
+		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runAgents(cmd.Context(), opt) },
 	}
-	cmd.Flags().StringVar(&addr, "addr", "", "address HOST:PORT of the coordinator")
-	cmd.Flags().StringVar(&b.identity, "identity", "", "identity file of the agents")
-	cmd.Flags().IntVar(&b.workers, "workers", 1, "number of agents")
-	cmd.Flags().IntVar(&b.slots, "slots", 1, "slots of each agent")
-	cmd.Flags().IntVar(&b.prefetch, "prefetch", 0, "trials that each agent holds beyond its slots")
-	cmd.Flags().BoolVar(&b.noSpawn, "no-spawn", false, "start no processes")
+	cmd.Flags().StringVar(&opt.addr, "addr", "", "address HOST:PORT of the coordinator")
+	cmd.Flags().StringVar(&opt.identity, "identity", "", "identity file of the agents")
+	cmd.Flags().IntVar(&opt.workers, "workers", 1, "number of agents")
+	cmd.Flags().IntVar(&opt.slots, "slots", 1, "slots of each agent")
+	cmd.Flags().IntVar(&opt.prefetch, "prefetch", 0, "trials that each agent holds beyond its slots")
+	cmd.Flags().BoolVar(&opt.noSpawn, "no-spawn", false, "start no processes")
 	return cmd
 }
 
+// runAgents runs worker agents until standard input is closed.
+func (a *commands) runAgents(ctx context.Context, opt agentsOptions) error {
+	stop, err := a.benchAgents(ctx, opt.dispatchOptions, opt.addr, a.Config.Home, nil)
+	if err != nil {
+		return err
+	}
+	return errors.Join(a.answerUsage("ready", nil), stop())
+}
+
 // startAgents starts agents in a process of their own.
-func startAgents(b dispatchBench, addr, home string) (*benchProcess, error) {
-	return startBench("the benchmark's agents", "agents", "--home", home, "--addr", addr, "--identity", b.identity, fmt.Sprintf("--workers=%d", b.workers),
-		fmt.Sprintf("--slots=%d", b.slots), fmt.Sprintf("--prefetch=%d", b.prefetch), fmt.Sprintf("--no-spawn=%t", b.noSpawn))
+func startAgents(opt dispatchOptions, addr, home string) (*benchProcess, error) {
+	return startBench("the benchmark's agents", "agents", "--home", home, "--addr", addr, "--identity", opt.identity, fmt.Sprintf("--workers=%d", opt.workers),
+		fmt.Sprintf("--slots=%d", opt.slots), fmt.Sprintf("--prefetch=%d", opt.prefetch), fmt.Sprintf("--no-spawn=%t", opt.noSpawn))
 }
 
 // benchAgents runs agents in this process, each with a home of its own.
-func (a *commands) benchAgents(ctx context.Context, b dispatchBench, addr, home string, refills *load.Refills) (stop func() error, err error) {
+func (a *commands) benchAgents(ctx context.Context, opt dispatchOptions, addr, home string, refills *load.Refills) (stop func() error, err error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find this program's file: %w", err)
 	}
-	owner, err := readIdentity(b.identity)
+	owner, err := readIdentity(opt.identity)
 	if err != nil {
 		return nil, err
 	}
@@ -64,8 +70,8 @@ func (a *commands) benchAgents(ctx context.Context, b dispatchBench, addr, home 
 	var (
 		wg      sync.WaitGroup
 		clients []*wire.Client
-		ready   = make(chan struct{}, b.workers)
-		ended   = make(chan error, b.workers)
+		ready   = make(chan struct{}, opt.workers)
+		ended   = make(chan error, opt.workers)
 	)
 	stop = func() error {
 		cancel()
@@ -80,22 +86,22 @@ func (a *commands) benchAgents(ctx context.Context, b dispatchBench, addr, home 
 		}
 		return errors.Join(errs...)
 	}
-	for i := range b.workers {
+	for i := range opt.workers {
 		c, err := wire.DialAs(owner, addr)
 		if err != nil {
 			return nil, errors.Join(err, stop())
 		}
 		clients = append(clients, c)
 		agent, err := worker.New(worker.Config{
-			Home: filepath.Join(home, fmt.Sprint(i)), Name: fmt.Sprintf("bench-%d", i), Slots: b.slots,
-			Prefetch: b.prefetch, NoSpawn: b.noSpawn,
+			Home: filepath.Join(home, fmt.Sprint(i)), Name: fmt.Sprintf("bench-%d", i), Slots: opt.slots,
+			Prefetch: opt.prefetch, NoSpawn: opt.noSpawn,
 			Resources: a.Config.Resources(), WorkDir: home, Binary: binary, Grace: time.Second,
 			Dial: func(ctx context.Context) (worker.Session, error) {
 				s, err := c.Session(ctx)
 				if err != nil || refills == nil {
 					return s, err
 				}
-				return refills.Watch(s, b.slots), nil
+				return refills.Watch(s, opt.slots), nil
 			},
 			Log:     slog.New(slog.DiscardHandler),
 			OnReady: func(sweeps.WorkerID) { ready <- struct{}{} },
@@ -106,7 +112,7 @@ func (a *commands) benchAgents(ctx context.Context, b dispatchBench, addr, home 
 		}
 		wg.Go(func() { ended <- agent.Run(ctx) })
 	}
-	for range b.workers {
+	for range opt.workers {
 		select {
 		case <-ready:
 		case <-ctx.Done():

@@ -26,46 +26,54 @@ import (
 	"swath/sweeps"
 )
 
+// coordinatorOptions are the flags of `swath bench coordinator`.
+type coordinatorOptions struct {
+	noSync    bool
+	encrypted bool
+	listen    string
+	http      string
+	profile   string
+}
+
 func (a *commands) coordinatorCommand() *cobra.Command {
-	var (
-		noSync                bool
-		encrypted             bool
-		listen, http, profile string
-	)
+	var opt coordinatorOptions
 	cmd := &cobra.Command{
 		Use:   "coordinator",
 		Short: "The process that the benchmarks put load on",
 		Args:  takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if profile != "" {
-				f, err := os.Create(profile)
-				if err != nil {
-					return fmt.Errorf("write the profile: %w", err)
-				}
-				if err := pprof.StartCPUProfile(f); err != nil {
-					return fmt.Errorf("write the profile: %w", err)
-				}
-				defer func() { pprof.StopCPUProfile(); _ = f.Close() }() // a profile that is cut short does not open
-			}
-			return a.serveLoad(cmd.Context(), listen, http, noSync, encrypted)
-		},
+		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
-	cmd.Flags().BoolVar(&noSync, "no-sync", false, "do not sync commits to the disk")
-	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt connections and accept members only")
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address HOST:PORT to listen on")
-	cmd.Flags().StringVar(&http, "http", "", "address HOST:PORT to serve the dashboard on; none if empty")
-	cmd.Flags().StringVar(&profile, "profile", "", "write a processor profile to this file")
+	cmd.Flags().BoolVar(&opt.noSync, "no-sync", false, "do not sync commits to the disk")
+	cmd.Flags().BoolVar(&opt.encrypted, "encrypted", false, "encrypt connections and accept members only")
+	cmd.Flags().StringVar(&opt.listen, "listen", "127.0.0.1:0", "address HOST:PORT to listen on")
+	cmd.Flags().StringVar(&opt.http, "http", "", "address HOST:PORT to serve the dashboard on; none if empty")
+	cmd.Flags().StringVar(&opt.profile, "profile", "", "write a processor profile to this file")
 	return cmd
 }
 
+// runCoordinator runs the coordinator of a benchmark, with a CPU profile if requested.
+func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) (err error) {
+	if opt.profile != "" {
+		f, err := os.Create(opt.profile)
+		if err != nil {
+			return fmt.Errorf("write the profile: %w", err)
+		}
+		if err := pprof.StartCPUProfile(f); err != nil {
+			return fmt.Errorf("write the profile: %w", err)
+		}
+		defer func() { pprof.StopCPUProfile(); _ = f.Close() }() // a profile that is cut short does not open
+	}
+	return a.serveLoad(ctx, opt)
+}
+
 // serveLoad runs a coordinator on the home until the input of the process ends.
-func (a *commands) serveLoad(ctx context.Context, listen, http string, noSync, encrypted bool) (err error) {
-	stores, err := boltstore.Open(a.Config.Home, boltstore.Options{NoSync: noSync})
+func (a *commands) serveLoad(ctx context.Context, opt coordinatorOptions) (err error) {
+	stores, err := boltstore.Open(a.Config.Home, boltstore.Options{NoSync: opt.noSync})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
-	listener, err := net.Listen("tcp", listen)
+	listener, err := net.Listen("tcp", opt.listen)
 	if err != nil {
 		return fmt.Errorf("listen for the benchmark's workers: %w", err)
 	}
@@ -75,7 +83,7 @@ func (a *commands) serveLoad(ctx context.Context, listen, http string, noSync, e
 	}
 	c := coordinator.New(stores.State, stores.Metrics, stores.Logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Pace: coordinator.DefaultPace})
 	var members *access.Authority
-	if encrypted {
+	if opt.encrypted {
 		if members, err = openAccess(a.Config.Home); err != nil {
 			return err
 		}
@@ -96,8 +104,8 @@ func (a *commands) serveLoad(ctx context.Context, listen, http string, noSync, e
 		ended <- err // the deferred function waits for both
 		return err
 	}
-	if http != "" {
-		if err := a.servePage(http, c); err != nil {
+	if opt.http != "" {
+		if err := a.servePage(opt.http, c); err != nil {
 			return err
 		}
 	}

@@ -15,8 +15,9 @@ import (
 	"swath/sweeps"
 )
 
-// dispatchBench has the flags of `swath bench dispatch`.
-type dispatchBench struct {
+// dispatchOptions are the flags of `swath bench dispatch`.
+type dispatchOptions struct {
+	hasSlots                         bool // --slots was given
 	trials, workers, slots, prefetch int
 	people, output                   int
 	noSpawn, simulate                bool
@@ -24,6 +25,7 @@ type dispatchBench struct {
 	profile                          string
 	encrypted                        bool
 	identity                         string // the file that agents identify themselves with; empty for none
+	asJSON                           bool
 }
 
 // dispatchResult is the result; --json prints it as one line.
@@ -65,10 +67,7 @@ type dispatchResult struct {
 }
 
 func (a *commands) dispatchCommand() *cobra.Command {
-	var (
-		b        dispatchBench
-		jsonForm bool
-	)
+	var opt dispatchOptions
 	cmd := &cobra.Command{
 		Use:   "dispatch",
 		Short: "Measure how many trials a second go through a coordinator",
@@ -95,55 +94,61 @@ trials. The second of the two trials is prefetched.`,
   swath bench dispatch --no-spawn --simulate --workers 1000 --slots 1 --people 50 --trials 200000 --output 100`,
 		Args: takes("no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if b.simulate && !b.noSpawn {
-				return errors.New("--simulate: simulated workers start no processes: add --no-spawn")
-			}
-			if b.output > 0 && !b.simulate {
-				return errors.New("--output: only simulated workers print: add --no-spawn --simulate")
-			}
-			if b.people > 1 && b.restart {
-				return errors.New("--restart: it is measured with the sweep of one person")
-			}
-			if !cmd.Flags().Changed("slots") && b.noSpawn {
-				b.slots = 256 / max(1, min(b.workers, 256))
-			}
-			if b.simulate && b.prefetch == 0 {
-				b.prefetch = b.slots
-			}
-			for name, n := range map[string]int{"trials": b.trials, "workers": b.workers, "slots": b.slots, "people": b.people} {
-				if n < 1 {
-					return fmt.Errorf("--%s %d: want at least 1", name, n)
-				}
-			}
-			r, err := a.benchDispatch(cmd.Context(), b)
-			if err != nil {
-				return err
-			}
-			if jsonForm {
-				return json.NewEncoder(a.Stdout).Encode(r)
-			}
-			a.printDispatch(r)
-			return nil
+			opt.hasSlots = cmd.Flags().Changed("slots")
+			return a.runDispatch(cmd.Context(), opt)
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&b.trials, "trials", 20_000, "trials of the sweep")
-	f.IntVar(&b.workers, "workers", 1, "number of workers")
-	f.IntVar(&b.people, "people", 1, "number of people who share the workers")
-	f.IntVar(&b.output, "output", 0, "with --simulate: bytes that each trial prints")
-	f.IntVar(&b.slots, "slots", 2*processors(), "slots of each worker (with --no-spawn, default 256 over all workers)")
-	f.IntVar(&b.prefetch, "prefetch", 0, "trials that a worker holds beyond its slots (default: as swath worker)")
-	f.BoolVar(&b.noSpawn, "no-spawn", false, "start no processes: every trial succeeds at once")
-	f.BoolVar(&b.simulate, "simulate", false, "with --no-spawn: simulate the workers' protocol instead of running agents")
-	f.BoolVar(&b.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
-	f.BoolVar(&b.restart, "restart", false, "kill the coordinator after half of the trials, and measure how long until it serves again")
-	f.BoolVar(&b.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
-	f.StringVar(&b.profile, "profile", "", "write a processor profile of the coordinator to this file")
-	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	f.IntVar(&opt.trials, "trials", 20_000, "trials of the sweep")
+	f.IntVar(&opt.workers, "workers", 1, "number of workers")
+	f.IntVar(&opt.people, "people", 1, "number of people who share the workers")
+	f.IntVar(&opt.output, "output", 0, "with --simulate: bytes that each trial prints")
+	f.IntVar(&opt.slots, "slots", 2*processors(), "slots of each worker (with --no-spawn, default 256 over all workers)")
+	f.IntVar(&opt.prefetch, "prefetch", 0, "trials that a worker holds beyond its slots (default: as swath worker)")
+	f.BoolVar(&opt.noSpawn, "no-spawn", false, "start no processes: every trial succeeds at once")
+	f.BoolVar(&opt.simulate, "simulate", false, "with --no-spawn: simulate the workers' protocol instead of running agents")
+	f.BoolVar(&opt.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
+	f.BoolVar(&opt.restart, "restart", false, "kill the coordinator after half of the trials, and measure how long until it serves again")
+	f.BoolVar(&opt.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
+	f.StringVar(&opt.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
 
-func (a *commands) benchDispatch(ctx context.Context, b dispatchBench) (r dispatchResult, err error) {
+// runDispatch runs the benchmark and prints its results.
+func (a *commands) runDispatch(ctx context.Context, opt dispatchOptions) error {
+	if opt.simulate && !opt.noSpawn {
+		return errors.New("--simulate: simulated workers start no processes: add --no-spawn")
+	}
+	if opt.output > 0 && !opt.simulate {
+		return errors.New("--output: only simulated workers print: add --no-spawn --simulate")
+	}
+	if opt.people > 1 && opt.restart {
+		return errors.New("--restart: it is measured with the sweep of one person")
+	}
+	if !opt.hasSlots && opt.noSpawn {
+		opt.slots = 256 / max(1, min(opt.workers, 256))
+	}
+	if opt.simulate && opt.prefetch == 0 {
+		opt.prefetch = opt.slots
+	}
+	for name, n := range map[string]int{"trials": opt.trials, "workers": opt.workers, "slots": opt.slots, "people": opt.people} {
+		if n < 1 {
+			return fmt.Errorf("--%s %d: want at least 1", name, n)
+		}
+	}
+	r, err := a.benchDispatch(ctx, opt)
+	if err != nil {
+		return err
+	}
+	if opt.asJSON {
+		return json.NewEncoder(a.Stdout).Encode(r)
+	}
+	a.printDispatch(r)
+	return nil
+}
+
+func (a *commands) benchDispatch(ctx context.Context, opt dispatchOptions) (r dispatchResult, err error) {
 	dir, remove, err := a.benchHome()
 	if err != nil {
 		return r, err
@@ -152,18 +157,18 @@ func (a *commands) benchDispatch(ctx context.Context, b dispatchBench) (r dispat
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r = dispatchResult{
-		Trials: b.trials, Durable: !b.noSync, Spawn: !b.noSpawn, Workers: b.workers, Slots: b.slots, People: b.people,
+		Trials: opt.trials, Durable: !opt.noSync, Spawn: !opt.noSpawn, Workers: opt.workers, Slots: opt.slots, People: opt.people,
 	}
-	loops := bareLoops{dir: filepath.Join(dir, "bare"), n: min(b.trials, 5000) / 2, parallel: b.workers * b.slots}
-	if !b.noSpawn {
+	loops := bareLoops{dir: filepath.Join(dir, "bare"), n: min(opt.trials, 5000) / 2, parallel: opt.workers * opt.slots}
+	if !opt.noSpawn {
 		if err := loops.run(ctx); err != nil {
 			return r, err
 		}
 	}
-	if err := a.dispatchTrials(ctx, b, filepath.Join(dir, "trials"), &r); err != nil {
+	if err := a.dispatchTrials(ctx, opt, filepath.Join(dir, "trials"), &r); err != nil {
 		return r, err
 	}
-	if !b.noSpawn {
+	if !opt.noSpawn {
 		if err := loops.run(ctx); err != nil {
 			return r, err
 		}
@@ -174,22 +179,22 @@ func (a *commands) benchDispatch(ctx context.Context, b dispatchBench) (r dispat
 			r.ShellRatio = round3(r.TrialsPerSecond / r.ShellPerSecond)
 		}
 	}
-	if err := a.refills(ctx, b, filepath.Join(dir, "refills"), &r); err != nil {
+	if err := a.refills(ctx, opt, filepath.Join(dir, "refills"), &r); err != nil {
 		return r, err
 	}
 	return r, nil
 }
 
 // dispatchTrials measures the throughput.
-func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home string, r *dispatchResult) (err error) {
-	options := loadOptions{home: home, noSync: b.noSync, profile: b.profile, encrypted: b.encrypted}
-	b.identity = identityOf(options)
+func (a *commands) dispatchTrials(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
+	options := loadOptions{home: home, noSync: opt.noSync, profile: opt.profile, encrypted: opt.encrypted}
+	opt.identity = identityOf(options)
 	c, err := startUnderLoad(ctx, options)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
-	workers, err := a.benchWorkers(ctx, b, c.addr, filepath.Join(home, "workers"), 0, nil)
+	workers, err := a.benchWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil)
 	if err != nil {
 		return err
 	}
@@ -199,12 +204,12 @@ func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home str
 		return err
 	}
 
-	sweep, each := load.Sweep("bench", b.trials/b.people, "true"), b.trials/b.people
+	sweep, each := load.Sweep("bench", opt.trials/opt.people, "true"), opt.trials/opt.people
 	errHalf := errors.New("half of the trials have ended")
 	var half usage
 	begun := time.Now()
 	var others []sweeps.Submission
-	for i := 1; i < b.people; i++ {
+	for i := 1; i < opt.people; i++ {
 		s := load.Sweep(fmt.Sprintf("bench-%d", i), each, "true")
 		s.By = fmt.Sprintf("person-%d", i)
 		if _, err := c.Submit(ctx, s); err != nil {
@@ -214,7 +219,7 @@ func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home str
 	}
 	ran, err := load.RunSweep(ctx, c, sweep, each, func(ended int64) (err error) {
 		if half.CPU == 0 && ended >= int64(each/2) {
-			if half, err = c.usage(); err == nil && b.restart {
+			if half, err = c.usage(); err == nil && opt.restart {
 				err = errHalf
 			}
 		}
@@ -229,7 +234,7 @@ func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home str
 		first = half
 		options.listen = c.addr
 		c.kill()
-		if b.simulate {
+		if opt.simulate {
 			_ = workers.stop() // its error is that the workers lost their coordinator
 		}
 		down := time.Now()
@@ -237,12 +242,12 @@ func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home str
 			return err
 		}
 		r.Restart = milliseconds(time.Since(down))
-		if b.simulate {
-			if workers, err = a.benchWorkers(ctx, b, c.addr, filepath.Join(home, "workers"), 0, nil); err != nil {
+		if opt.simulate {
+			if workers, err = a.benchWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil); err != nil {
 				return err
 			}
 		}
-		err = load.Wait(ctx, c, sweep, b.trials, nil)
+		err = load.Wait(ctx, c, sweep, opt.trials, nil)
 		ran.Elapsed = time.Since(begun)
 	}
 	if err != nil {
@@ -252,7 +257,7 @@ func (a *commands) dispatchTrials(ctx context.Context, b dispatchBench, home str
 	if err != nil {
 		return err
 	}
-	trials := float64(each * b.people)
+	trials := float64(each * opt.people)
 	r.TrialsPerSecond = round3(trials / ran.Elapsed.Seconds())
 	r.Submit = milliseconds(ran.Submit)
 	r.RSS = megabytes(max(first.PeakRSS, after.coordinator.PeakRSS))
@@ -315,9 +320,9 @@ const (
 )
 
 // refills measures how long slots are free.
-func (a *commands) refills(ctx context.Context, b dispatchBench, home string, r *dispatchResult) (err error) {
-	options := loadOptions{home: home, noSync: b.noSync, encrypted: b.encrypted}
-	b.identity = identityOf(options)
+func (a *commands) refills(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
+	options := loadOptions{home: home, noSync: opt.noSync, encrypted: opt.encrypted}
+	opt.identity = identityOf(options)
 	c, err := startUnderLoad(ctx, options)
 	if err != nil {
 		return err
@@ -326,14 +331,14 @@ func (a *commands) refills(ctx context.Context, b dispatchBench, home string, r 
 	var refills load.Refills
 	// As many slots as processors, so that the trials themselves wait for nothing, and one
 	// trial prefetched for each.
-	b.workers, b.slots = 1, processors()
-	b.prefetch = b.slots
-	b.simulate = b.noSpawn // an agent that starts no processes has no trials that take time
-	workers, err := a.benchWorkers(ctx, b, c.addr, filepath.Join(home, "workers"), refillTime, &refills)
+	opt.workers, opt.slots = 1, processors()
+	opt.prefetch = opt.slots
+	opt.simulate = opt.noSpawn // an agent that starts no processes has no trials that take time
+	workers, err := a.benchWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), refillTime, &refills)
 	if err != nil {
 		return err
 	}
-	n := refillRounds * b.slots
+	n := refillRounds * opt.slots
 	_, err = load.RunSweep(ctx, c, load.Sweep("refill", n, "sleep", fmt.Sprint(refillTime.Seconds())), n, nil)
 	if err = errors.Join(err, workers.stop()); err != nil {
 		return err
@@ -357,22 +362,22 @@ func (w ownWorkers) stop() error           { return w.end() }
 
 // benchWorkers starts workers. They are simulated ones in this process, or agents as `swath worker`
 // runs them. Agents are in a process of their own, unless refills watches their sessions.
-func (a *commands) benchWorkers(ctx context.Context, b dispatchBench, addr, home string, run time.Duration, refills *load.Refills) (w benchWorkers, err error) {
+func (a *commands) benchWorkers(ctx context.Context, opt dispatchOptions, addr, home string, run time.Duration, refills *load.Refills) (w benchWorkers, err error) {
 	var end func() error
 	switch {
-	case b.simulate:
-		owner, err := readIdentity(b.identity)
+	case opt.simulate:
+		owner, err := readIdentity(opt.identity)
 		if err != nil {
 			return nil, err
 		}
 		end, err = load.Fleet{
-			Addr: addr, As: owner, Workers: b.workers, Connections: min(b.workers, 100), Slots: b.slots, Prefetch: b.prefetch, Run: run, Output: b.output, Refills: refills,
+			Addr: addr, As: owner, Workers: opt.workers, Connections: min(opt.workers, 100), Slots: opt.slots, Prefetch: opt.prefetch, Run: run, Output: opt.output, Refills: refills,
 		}.Start(ctx)
 		return ownWorkers{end}, err
 	case refills != nil:
-		end, err = a.benchAgents(ctx, b, addr, home, refills)
+		end, err = a.benchAgents(ctx, opt, addr, home, refills)
 	default:
-		return startAgents(b, addr, home)
+		return startAgents(opt, addr, home)
 	}
 	return ownWorkers{end}, err
 }
@@ -395,7 +400,8 @@ func (a *commands) printDispatch(r dispatchResult) {
 		}
 	}
 	fmt.Fprintf(a.Stdout, "  refill       %.1f ms at the median, %.1f ms at the 99th percentile of %d\n", r.RefillP50, r.RefillP99, r.Refills)
-	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest (%.0f MB after half of the trials), %.0f ms of processor per 1000 trials, %.0f bytes a trial on disk\n", r.RSS, r.HalfRSS, r.CPUPer1000, r.BytesTrial)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest (%.0f MB after half of the trials), %.0f ms of processor per 1000 trials, "+
+		"%.0f bytes a trial on disk\n", r.RSS, r.HalfRSS, r.CPUPer1000, r.BytesTrial)
 	if r.LogFiles > 0 {
 		fmt.Fprintf(a.Stdout, "  output       %d files and folders\n", r.LogFiles)
 	}

@@ -46,56 +46,58 @@ const (
 // finishedCommand makes the home in a process of its own. Otherwise the system would count the memory for it in the
 // benchmark's other processes, too, because a process begins with the memory of the one that starts it.
 func (a *commands) finishedCommand() *cobra.Command {
-	var f finished
+	var opt finishedOptions
 	cmd := &cobra.Command{
 		Use:   "finished",
 		Short: "The process that creates a home with a finished sweep",
 		Args:  takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := cmd.Context()
-			if err := f.record(ctx, a.Config.Home); err != nil {
-				return err
-			}
-			ended := make(chan error, 1)
-			go func() { ended <- a.answerUsage("made", nil) }()
-			select {
-			case err := <-ended:
-				return err
-			case <-ctx.Done(): // the input may be a terminal, whose end nobody sends
-				return nil
-			}
-		},
+		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runFinished(cmd.Context(), opt) },
 	}
-	cmd.Flags().IntVar(&f.trials, "trials", 0, "trials of the sweep")
-	cmd.Flags().IntVar(&f.followed, "series", followedTrials, "trials whose series are recorded")
-	cmd.Flags().IntVar(&f.epochs, "epochs", finishedEpochs, "points of each series")
+	cmd.Flags().IntVar(&opt.trials, "trials", 0, "trials of the sweep")
+	cmd.Flags().IntVar(&opt.followed, "series", followedTrials, "trials whose series are recorded")
+	cmd.Flags().IntVar(&opt.epochs, "epochs", finishedEpochs, "points of each series")
 	return cmd
 }
 
-// finished is a sweep to make: its number of trials, how many of the first ones have their series recorded, and the
+// runFinished creates a home directory with a finished sweep, and reports the resources used.
+func (a *commands) runFinished(ctx context.Context, opt finishedOptions) error {
+	if err := opt.record(ctx, a.Config.Home); err != nil {
+		return err
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- a.answerUsage("made", nil) }()
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done(): // the input may be a terminal, whose end nobody sends
+		return nil
+	}
+}
+
+// finishedOptions describe a sweep to create: its number of trials, how many of the first ones have their series recorded, and the
 // number of epochs of each.
-type finished struct{ trials, followed, epochs int }
+type finishedOptions struct{ trials, followed, epochs int }
 
 // record makes a home with a sweep of trials that have finished, as the store keeps them.
-func (f finished) record(ctx context.Context, home string) (err error) {
+func (opt finishedOptions) record(ctx context.Context, home string) (err error) {
 	stores, err := boltstore.Open(home, boltstore.Options{NoSync: true})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
-	if sw, err := stores.State.Sweep(finishedSweep); err == nil && sw.Dispatched == int64(f.trials) {
+	if sw, err := stores.State.Sweep(finishedSweep); err == nil && sw.Dispatched == int64(opt.trials) {
 		return nil // an earlier run made the home and kept it
 	}
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	sweep := &sweeps.Sweep{
-		ID: finishedSweep, Name: finishedSweep, File: finishedSweep + ".yaml", Source: fmt.Appendf(nil, finishedFile, finishedSweep, f.trials),
-		State: sweeps.SweepFinished, Created: began, Ended: began.Add(time.Duration(f.trials) * time.Minute),
+		ID: finishedSweep, Name: finishedSweep, File: finishedSweep + ".yaml", Source: fmt.Appendf(nil, finishedFile, finishedSweep, opt.trials),
+		State: sweeps.SweepFinished, Created: began, Ended: began.Add(time.Duration(opt.trials) * time.Minute),
 	}
 	var changes dispatch.Changes
 	const page = 5000
-	for i := range f.trials {
-		t, points := finishedTrial(int64(i), f.epochs, began.Add(time.Duration(i)*time.Minute))
-		if changes.Trials = append(changes.Trials, t); len(changes.Trials) == page || i == f.trials-1 {
+	for i := range opt.trials {
+		t, points := finishedTrial(int64(i), opt.epochs, began.Add(time.Duration(i)*time.Minute))
+		if changes.Trials = append(changes.Trials, t); len(changes.Trials) == page || i == opt.trials-1 {
 			if err := ctx.Err(); err != nil {
 				return fmt.Errorf("make the home %s: %w", home, err)
 			}
@@ -107,7 +109,7 @@ func (f finished) record(ctx context.Context, home string) (err error) {
 			}
 			changes = dispatch.Changes{}
 		}
-		if i >= f.followed {
+		if i >= opt.followed {
 			continue
 		}
 		if _, err := stores.Metrics.Append([]coordinator.Batch{{Ref: t.Latest(), Points: points}}); err != nil {

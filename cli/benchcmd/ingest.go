@@ -15,11 +15,12 @@ import (
 	"swath/sweeps"
 )
 
-// ingestBench has the flags of `swath bench ingest`.
-type ingestBench struct {
+// ingestOptions are the flags of `swath bench ingest`.
+type ingestOptions struct {
 	points, attempts, workers int
 	noSync                    bool
 	profile                   string
+	asJSON                    bool
 }
 
 // ingestResult is the result; --json prints it as one line.
@@ -35,10 +36,7 @@ type ingestResult struct {
 }
 
 func (a *commands) ingestCommand() *cobra.Command {
-	var (
-		b        ingestBench
-		jsonForm bool
-	)
+	var opt ingestOptions
 	cmd := &cobra.Command{
 		Use:   "ingest",
 		Short: "Measure how many metric points a second a coordinator records",
@@ -51,54 +49,57 @@ reserved for growth.`,
 		Example: `  swath bench ingest
   swath bench ingest --points 10000000 --attempts 100 --json`,
 		Args: takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch {
-			case b.workers < 1 || b.attempts < b.workers:
-				return fmt.Errorf("--attempts %d, --workers %d: want at least one worker, and an attempt for each", b.attempts, b.workers)
-			case b.points < b.attempts:
-				return fmt.Errorf("--points %d: want at least one for each of %d attempts", b.points, b.attempts)
-			}
-			r, err := a.benchIngest(cmd.Context(), b)
-			if err != nil {
-				return err
-			}
-			if jsonForm {
-				return json.NewEncoder(a.Stdout).Encode(r)
-			}
-			how := "synced to disk"
-			if !r.Durable {
-				how = "not synced"
-			}
-			fmt.Fprintf(a.Stdout, "%d points of %d attempts on %d workers, every commit %s\n", r.Points, r.Attempts, r.Workers, how)
-			fmt.Fprintf(a.Stdout, "  ingest       %.0f points a second, %.2f bytes a point on disk\n", r.PointsPerSecond, r.BytesPerPoint)
-			fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest, %.0f ms of processor per million points\n", r.RSS, r.CPUPerMillion)
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runIngest(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&b.points, "points", 5_000_000, "total points to send")
-	f.IntVar(&b.attempts, "attempts", 20, "attempts that report at the same time")
-	f.IntVar(&b.workers, "workers", 2, "workers that run the attempts")
-	f.BoolVar(&b.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
-	f.StringVar(&b.profile, "profile", "", "write a processor profile of the coordinator to this file")
-	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	f.IntVar(&opt.points, "points", 5_000_000, "total points to send")
+	f.IntVar(&opt.attempts, "attempts", 20, "attempts that report at the same time")
+	f.IntVar(&opt.workers, "workers", 2, "workers that run the attempts")
+	f.BoolVar(&opt.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
+	f.StringVar(&opt.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
 
-func (a *commands) benchIngest(ctx context.Context, b ingestBench) (r ingestResult, err error) {
+// runIngest runs the benchmark and prints its results.
+func (a *commands) runIngest(ctx context.Context, opt ingestOptions) error {
+	switch {
+	case opt.workers < 1 || opt.attempts < opt.workers:
+		return fmt.Errorf("--attempts %d, --workers %d: want at least one worker, and an attempt for each", opt.attempts, opt.workers)
+	case opt.points < opt.attempts:
+		return fmt.Errorf("--points %d: want at least one for each of %d attempts", opt.points, opt.attempts)
+	}
+	r, err := a.benchIngest(ctx, opt)
+	if err != nil {
+		return err
+	}
+	if opt.asJSON {
+		return json.NewEncoder(a.Stdout).Encode(r)
+	}
+	how := "synced to disk"
+	if !r.Durable {
+		how = "not synced"
+	}
+	fmt.Fprintf(a.Stdout, "%d points of %d attempts on %d workers, every commit %s\n", r.Points, r.Attempts, r.Workers, how)
+	fmt.Fprintf(a.Stdout, "  ingest       %.0f points a second, %.2f bytes a point on disk\n", r.PointsPerSecond, r.BytesPerPoint)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest, %.0f ms of processor per million points\n", r.RSS, r.CPUPerMillion)
+	return nil
+}
+
+func (a *commands) benchIngest(ctx context.Context, opt ingestOptions) (r ingestResult, err error) {
 	dir, remove, err := a.benchHome()
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, remove()) }()
-	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), noSync: b.noSync, profile: b.profile})
+	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), noSync: opt.noSync, profile: opt.profile})
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
 
-	perWorker := b.attempts / b.workers
-	r = ingestResult{Points: b.points, Attempts: perWorker * b.workers, Workers: b.workers, Durable: !b.noSync}
+	perWorker := opt.attempts / opt.workers
+	r = ingestResult{Points: opt.points, Attempts: perWorker * opt.workers, Workers: opt.workers, Durable: !opt.noSync}
 	sweep := load.Sweep("bench", r.Attempts, "true")
 	if _, err := c.Submit(ctx, sweep); err != nil {
 		return r, err
@@ -108,12 +109,12 @@ func (a *commands) benchIngest(ctx context.Context, b ingestBench) (r ingestResu
 		return r, err
 	}
 	r.Points = 0
-	times := make([]time.Duration, b.workers)
+	times := make([]time.Duration, opt.workers)
 	sending, fail := context.WithCancelCause(ctx) // the first error cancels the other workers
 	defer fail(nil)
 	var all sync.WaitGroup
-	for i := range b.workers {
-		g := load.Ingest{Points: b.points / b.workers, Attempts: perWorker}
+	for i := range opt.workers {
+		g := load.Ingest{Points: opt.points / opt.workers, Attempts: perWorker}
 		r.Points += g.Points / perWorker * perWorker
 		all.Go(func() {
 			s, err := c.Session(sending)

@@ -13,7 +13,7 @@ import (
 
 // The benchmarks run the coordinator and the agents in processes of their own, as in real use. So
 // the processor time and the memory of each can be told from those of the load. Each process is a
-// hidden verb of this program. It prints a line when it is ready, then its usage for every line
+// hidden command of this program. It prints a line when it is ready, then its usage for every line
 // that it reads. It shuts down when its input ends.
 
 // usage is what a process has used so far.

@@ -18,11 +18,11 @@ import (
 	"swath/sweeps"
 )
 
-// resultsBench has the flags of `swath bench results`.
-type resultsBench struct {
+// resultsOptions are the flags of `swath bench results`.
+type resultsOptions struct {
 	trials int
 	keep   string
-	brief  bool // measure only what the JSON has
+	asJSON bool // also limits the measurements to those in the JSON
 }
 
 // resultsResult is the result; --json prints its exported fields as one line.
@@ -50,10 +50,7 @@ func (a queryTime) String() string {
 }
 
 func (a *commands) resultsCommand() *cobra.Command {
-	var (
-		b        resultsBench
-		jsonForm bool
-	)
+	var opt resultsOptions
 	cmd := &cobra.Command{
 		Use:   "results",
 		Short: "Measure how fast questions about finished trials are answered",
@@ -69,39 +66,41 @@ slower a coordinator records metrics while it is asked questions every second.`,
 		Example: `  swath bench results --trials 100000
   swath bench results --trials 1000000 --json`,
 		Args: takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if b.trials < 1 {
-				return fmt.Errorf("--trials %d: want at least 1", b.trials)
-			}
-			b.brief = jsonForm
-			r, err := a.benchResults(cmd.Context(), b)
-			if err != nil && r.csv.wall == 0 { // otherwise only the last measurements are missing
-				return err
-			}
-			if jsonForm {
-				return json.NewEncoder(a.Stdout).Encode(r)
-			}
-			fmt.Fprintf(a.Stdout, "%d finished trials\n", r.Trials)
-			fmt.Fprintf(a.Stdout, "  first question       %s\n", r.cold)
-			fmt.Fprintf(a.Stdout, "  the best 10          %s\n", r.top)
-			fmt.Fprintf(a.Stdout, "  two conditions       %s\n", r.filter)
-			fmt.Fprintf(a.Stdout, "  groups by two        %s\n", r.group)
-			fmt.Fprintf(a.Stdout, "  series of a trial    %s\n", r.series)
-			fmt.Fprintf(a.Stdout, "  csv of all           %s\n", r.csv)
-			fmt.Fprintf(a.Stdout, "  memory               %6.0f MB, %.0f MB with the csv\n", r.RSS, r.csvRSS)
-			fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points a second, %.0f without questions\n", r.questioned, r.alone)
-			return err
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runResults(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&b.trials, "trials", 1_000_000, "finished trials that the questions are about")
-	f.StringVar(&b.keep, "keep", "", "create the home in this folder and keep it, to try questions or to measure again")
-	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	f.IntVar(&opt.trials, "trials", 1_000_000, "finished trials that the questions are about")
+	f.StringVar(&opt.keep, "keep", "", "create the home in this folder and keep it, to try questions or to measure again")
+	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
 
-func (a *commands) benchResults(ctx context.Context, b resultsBench) (r resultsResult, err error) {
-	home := b.keep
+// runResults runs the benchmark and prints its results.
+func (a *commands) runResults(ctx context.Context, opt resultsOptions) error {
+	if opt.trials < 1 {
+		return fmt.Errorf("--trials %d: want at least 1", opt.trials)
+	}
+	r, err := a.benchResults(ctx, opt)
+	if err != nil && r.csv.wall == 0 { // otherwise only the last measurements are missing
+		return err
+	}
+	if opt.asJSON {
+		return json.NewEncoder(a.Stdout).Encode(r)
+	}
+	fmt.Fprintf(a.Stdout, "%d finished trials\n", r.Trials)
+	fmt.Fprintf(a.Stdout, "  first question       %s\n", r.cold)
+	fmt.Fprintf(a.Stdout, "  the best 10          %s\n", r.top)
+	fmt.Fprintf(a.Stdout, "  two conditions       %s\n", r.filter)
+	fmt.Fprintf(a.Stdout, "  groups by two        %s\n", r.group)
+	fmt.Fprintf(a.Stdout, "  series of a trial    %s\n", r.series)
+	fmt.Fprintf(a.Stdout, "  csv of all           %s\n", r.csv)
+	fmt.Fprintf(a.Stdout, "  memory               %6.0f MB, %.0f MB with the csv\n", r.RSS, r.csvRSS)
+	fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points a second, %.0f without questions\n", r.questioned, r.alone)
+	return err
+}
+
+func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r resultsResult, err error) {
+	home := opt.keep
 	if home == "" {
 		dir, remove, err := a.benchHome()
 		if err != nil {
@@ -110,7 +109,7 @@ func (a *commands) benchResults(ctx context.Context, b resultsBench) (r resultsR
 		defer func() { err = errors.Join(err, remove()) }()
 		home = filepath.Join(dir, "home")
 	}
-	made, err := startBench("the process that records finished trials", "finished", "--home", home, "--trials", fmt.Sprint(b.trials))
+	made, err := startBench("the process that records finished trials", "finished", "--home", home, "--trials", fmt.Sprint(opt.trials))
 	if err == nil {
 		err = made.stop()
 	}
@@ -126,7 +125,7 @@ func (a *commands) benchResults(ctx context.Context, b resultsBench) (r resultsR
 	if err != nil {
 		return r, err
 	}
-	r.Trials = b.trials
+	r.Trials = opt.trials
 	q := querier{ctx: ctx, c: c, wait: time.Second / 2}
 	top := []string{"results", finishedSweep, "--limit", "10"}
 	filter := []string{"results", finishedSweep, "--where", "learning_rate < 0.001 && patch_size == 4", "--sort", "-test_accuracy", "--limit", "20"}
@@ -138,10 +137,10 @@ func (a *commands) benchResults(ctx context.Context, b resultsBench) (r resultsR
 		used, err := c.usage()
 		return megabytes(used.PeakRSS - idle.RSS + q.memory), err
 	}
-	if r.RSS, err = memory(); err != nil || q.err != nil || b.brief {
+	if r.RSS, err = memory(); err != nil || q.err != nil || opt.asJSON {
 		return r, errors.Join(err, q.err)
 	}
-	r.series = q.ask(9, "series", finishedSweep, "--metric", "test_accuracy", "--trial", fmt.Sprint(min(b.trials, followedTrials)-1))
+	r.series = q.ask(9, "series", finishedSweep, "--metric", "test_accuracy", "--trial", fmt.Sprint(min(opt.trials, followedTrials)-1))
 	r.csv = q.ask(1, "results", finishedSweep, "--format", "csv")
 	if r.csvRSS, err = memory(); err != nil || q.err != nil {
 		return r, errors.Join(err, q.err)

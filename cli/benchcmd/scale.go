@@ -13,13 +13,18 @@ import (
 	"swath/bench/load"
 )
 
-// scaleBench has the flags of `swath bench scale`.
-type scaleBench struct {
+// scaleOptions are the flags of `swath bench scale`.
+type scaleOptions struct {
 	workers, connections int
-	length, trial        time.Duration
+	seconds              int
+	trial                time.Duration
 	encrypted            bool
 	profile              string
+	asJSON               bool
 }
+
+// length returns the duration of the measurement.
+func (opt scaleOptions) length() time.Duration { return time.Duration(opt.seconds) * time.Second }
 
 // scaleResult is the result; --json prints it as one line.
 type scaleResult struct {
@@ -33,10 +38,7 @@ type scaleResult struct {
 }
 
 func (a *commands) scaleCommand() *cobra.Command {
-	var (
-		b        scaleBench
-		jsonForm bool
-	)
+	var opt scaleOptions
 	cmd := &cobra.Command{
 		Use:   "scale",
 		Short: "Measure what many connected workers cost a coordinator",
@@ -48,72 +50,74 @@ some seconds how many processor cores it uses, and how much memory. Workers are 
 		Example: `  swath bench scale
   swath bench scale --workers 10000 --trial 30s --seconds 30 --json`,
 		Args: takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if b.workers < 1 || b.connections < 1 {
-				return fmt.Errorf("--workers %d, --connections %d: want at least 1", b.workers, b.connections)
-			}
-			if b.length < time.Second {
-				return fmt.Errorf("--seconds %s: want at least 1s", b.length)
-			}
-			r, err := a.benchScale(cmd.Context(), b)
-			if err != nil {
-				return err
-			}
-			if jsonForm {
-				return json.NewEncoder(a.Stdout).Encode(r)
-			}
-			fmt.Fprintf(a.Stdout, "%d workers on %d connections, for %.0f s\n", r.Workers, r.Connections, r.Seconds)
-			fmt.Fprintf(a.Stdout, "  coordinator  %.2f cores, %.0f MB at its highest\n", r.Cores, r.RSS)
-			fmt.Fprintf(a.Stdout, "  connecting   %.1f s until all were accepted\n", r.Connect)
-			fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials a second\n", r.Trials)
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runScale(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&b.workers, "workers", 10_000, "number of workers")
-	f.IntVar(&b.connections, "connections", 100, "TCP connections that the workers' sessions share")
-	seconds := f.Int("seconds", 20, "seconds to measure")
-	f.DurationVar(&b.trial, "trial", 0, "length of each worker's trials (default: workers are idle)")
-	f.BoolVar(&b.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
-	f.StringVar(&b.profile, "profile", "", "write a processor profile of the coordinator to this file")
-	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
-	cmd.PreRun = func(*cobra.Command, []string) { b.length = time.Duration(*seconds) * time.Second }
+	f.IntVar(&opt.workers, "workers", 10_000, "number of workers")
+	f.IntVar(&opt.connections, "connections", 100, "TCP connections that the workers' sessions share")
+	f.IntVar(&opt.seconds, "seconds", 20, "seconds to measure")
+	f.DurationVar(&opt.trial, "trial", 0, "length of each worker's trials (default: workers are idle)")
+	f.BoolVar(&opt.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
+	f.StringVar(&opt.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
 
-func (a *commands) benchScale(ctx context.Context, b scaleBench) (r scaleResult, err error) {
+// runScale runs the benchmark and prints its results.
+func (a *commands) runScale(ctx context.Context, opt scaleOptions) error {
+	if opt.workers < 1 || opt.connections < 1 {
+		return fmt.Errorf("--workers %d, --connections %d: want at least 1", opt.workers, opt.connections)
+	}
+	if opt.length() < time.Second {
+		return fmt.Errorf("--seconds %s: want at least 1s", opt.length())
+	}
+	r, err := a.benchScale(ctx, opt)
+	if err != nil {
+		return err
+	}
+	if opt.asJSON {
+		return json.NewEncoder(a.Stdout).Encode(r)
+	}
+	fmt.Fprintf(a.Stdout, "%d workers on %d connections, for %.0f s\n", r.Workers, r.Connections, r.Seconds)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.2f cores, %.0f MB at its highest\n", r.Cores, r.RSS)
+	fmt.Fprintf(a.Stdout, "  connecting   %.1f s until all were accepted\n", r.Connect)
+	fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials a second\n", r.Trials)
+	return nil
+}
+
+func (a *commands) benchScale(ctx context.Context, opt scaleOptions) (r scaleResult, err error) {
 	dir, remove, err := a.benchHome()
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, remove()) }()
-	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), profile: b.profile, encrypted: b.encrypted})
+	c, err := startUnderLoad(ctx, loadOptions{home: filepath.Join(dir, "home"), profile: opt.profile, encrypted: opt.encrypted})
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
-	if b.trial > 0 {
-		n := int(float64(b.workers)*(b.length.Seconds()+60)/b.trial.Seconds()) + 2*b.workers
+	if opt.trial > 0 {
+		n := int(float64(opt.workers)*(opt.length().Seconds()+60)/opt.trial.Seconds()) + 2*opt.workers
 		if _, err := c.Submit(ctx, load.Sweep("bench", n, "true")); err != nil {
 			return r, err
 		}
 	}
 	begun := time.Now()
 	stop, err := load.Fleet{
-		Addr: c.addr, As: c.owner, Workers: b.workers, Connections: b.connections, Slots: 1, Prefetch: 1, Run: b.trial, Heartbeat: true,
+		Addr: c.addr, As: c.owner, Workers: opt.workers, Connections: opt.connections, Slots: 1, Prefetch: 1, Run: opt.trial, Heartbeat: true,
 	}.Start(ctx)
 	if err != nil {
 		return r, err
 	}
-	r = scaleResult{Workers: b.workers, Connections: min(b.connections, b.workers), Connect: round3(time.Since(begun).Seconds())}
-	err = a.watchScale(ctx, b, c, &r)
+	r = scaleResult{Workers: opt.workers, Connections: min(opt.connections, opt.workers), Connect: round3(time.Since(begun).Seconds())}
+	err = a.watchScale(ctx, opt, c, &r)
 	return r, errors.Join(err, stop())
 }
 
 // watchScale measures while the workers are connected.
-func (a *commands) watchScale(ctx context.Context, b scaleBench, c *underLoad, r *scaleResult) error {
+func (a *commands) watchScale(ctx context.Context, opt scaleOptions, c *underLoad, r *scaleResult) error {
 	ended := func() (int64, error) {
-		if b.trial == 0 {
+		if opt.trial == 0 {
 			return 0, nil
 		}
 		st, err := load.Status(ctx, c, "bench")
@@ -134,7 +138,7 @@ func (a *commands) watchScale(ctx context.Context, b scaleBench, c *underLoad, r
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(b.length):
+	case <-time.After(opt.length()):
 	}
 	after, err := c.usage()
 	if err != nil {
@@ -155,8 +159,8 @@ func (a *commands) watchScale(ctx context.Context, b scaleBench, c *underLoad, r
 			connected++
 		}
 	}
-	if connected != b.workers {
-		return fmt.Errorf("%d of %d workers are connected at the end: the coordinator lost the others", connected, b.workers)
+	if connected != opt.workers {
+		return fmt.Errorf("%d of %d workers are connected at the end: the coordinator lost the others", connected, opt.workers)
 	}
 	r.Seconds = round3(elapsed)
 	r.Cores = round3((after.CPU - before.CPU).Seconds() / elapsed)

@@ -1,6 +1,7 @@
 package benchcmd
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -12,12 +13,16 @@ import (
 	"swath/bench/search"
 )
 
+// searchOptions are the flags of `swath bench search`.
+type searchOptions struct {
+	compare search.Options
+	methods string
+	rival   string
+	asJSON  bool
+}
+
 func (a *commands) searchCommand() *cobra.Command {
-	var (
-		o              search.Options
-		methods, rival string
-		jsonForm       bool
-	)
+	var opt searchOptions
 	cmd := &cobra.Command{
 		Use:   "search",
 		Short: "Measure how good the points are that the search methods find",
@@ -41,49 +46,52 @@ Optuna. In --methods, names that swath does not have are methods of the rival.`,
   swath bench search --models bench/search/models --trials 50 --seeds 8
   swath bench search --models bench/search/models/curves --trials 20 --methods random,bayes,asha,hyperband`,
 		Args: takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if o.Trials < 4 || slices.Min(o.Parallel) < 1 || o.Seeds < 1 {
-				return fmt.Errorf("--trials %d, --parallel %d, --seeds %d: want at least 4, 1 and 1", o.Trials, o.Parallel, o.Seeds)
-			}
-			o.Rival = strings.Fields(rival)
-			if methods != "" {
-				if o.Methods, err = search.Entries(methods); err != nil {
-					return err
-				}
-			}
-			rows := []search.Row{}
-			if !jsonForm {
-				fmt.Fprintf(a.Stdout, "at once  problem          method            seeds  regret after %d, %d and %d trials\n", o.Trials/4, o.Trials/2, o.Trials)
-			}
-			err = search.Compare(cmd.Context(), o, func(r search.Row) {
-				if rows = append(rows, r); !jsonForm {
-					fmt.Fprintf(a.Stdout, "%7d  %-15s  %-16s  %5d  %.4f  %.4f  %.4f\n",
-						r.Parallel, r.Problem, r.Method, r.Seeds, r.Regret[0], r.Regret[1], r.Regret[2])
-				}
-			})
-			if err != nil {
-				return err
-			}
-			if jsonForm {
-				return json.NewEncoder(a.Stdout).Encode(rows)
-			}
-			for _, v := range search.Verdicts(rows) {
-				fmt.Fprintln(a.Stdout, v)
-			}
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runSearch(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&o.Trials, "trials", 100, "trials of each search")
-	o.Parallel = []int{1}
-	f.Var((*counts)(&o.Parallel), "parallel", "trials at a time; 1,8 compares twice")
-	f.IntVar(&o.Seeds, "seeds", 5, "searches of each method on each problem")
-	f.StringVar(&methods, "methods", "", "methods to compare; METHOD:2 takes two seeds (default random, tpe, bayes and the rival's)")
-	f.StringVar(&rival, "rival", "", "a `command` that runs another search library, to compare with")
-	f.StringVar(&o.Models, "models", "", "a `folder` of recorded models to search on")
-	f.StringVar(&o.Record, "record", "", "a `file` of finished searches, from which an interrupted comparison resumes")
-	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	f.IntVar(&opt.compare.Trials, "trials", 100, "trials of each search")
+	opt.compare.Parallel = []int{1}
+	f.Var((*counts)(&opt.compare.Parallel), "parallel", "trials at a time; 1,8 compares twice")
+	f.IntVar(&opt.compare.Seeds, "seeds", 5, "searches of each method on each problem")
+	f.StringVar(&opt.methods, "methods", "", "methods to compare; METHOD:2 takes two seeds (default random, tpe, bayes and the rival's)")
+	f.StringVar(&opt.rival, "rival", "", "a `command` that runs another search library, to compare with")
+	f.StringVar(&opt.compare.Models, "models", "", "a `folder` of recorded models to search on")
+	f.StringVar(&opt.compare.Record, "record", "", "a `file` of finished searches, from which an interrupted comparison resumes")
+	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
+}
+
+// runSearch compares the search methods and prints the results.
+func (a *commands) runSearch(ctx context.Context, opt searchOptions) (err error) {
+	if opt.compare.Trials < 4 || slices.Min(opt.compare.Parallel) < 1 || opt.compare.Seeds < 1 {
+		return fmt.Errorf("--trials %d, --parallel %d, --seeds %d: want at least 4, 1 and 1", opt.compare.Trials, opt.compare.Parallel, opt.compare.Seeds)
+	}
+	opt.compare.Rival = strings.Fields(opt.rival)
+	if opt.methods != "" {
+		if opt.compare.Methods, err = search.Entries(opt.methods); err != nil {
+			return err
+		}
+	}
+	rows := []search.Row{}
+	if !opt.asJSON {
+		fmt.Fprintf(a.Stdout, "at once  problem          method            seeds  regret after %d, %d and %d trials\n", opt.compare.Trials/4, opt.compare.Trials/2, opt.compare.Trials)
+	}
+	err = search.Compare(ctx, opt.compare, func(r search.Row) {
+		if rows = append(rows, r); !opt.asJSON {
+			fmt.Fprintf(a.Stdout, "%7d  %-15s  %-16s  %5d  %.4f  %.4f  %.4f\n",
+				r.Parallel, r.Problem, r.Method, r.Seeds, r.Regret[0], r.Regret[1], r.Regret[2])
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if opt.asJSON {
+		return json.NewEncoder(a.Stdout).Encode(rows)
+	}
+	for _, v := range search.Verdicts(rows) {
+		fmt.Fprintln(a.Stdout, v)
+	}
+	return nil
 }
 
 // counts is a flag with a whole number or, behind commas, several.

@@ -1,6 +1,7 @@
 package benchcmd
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -13,12 +14,15 @@ import (
 	"swath/trainer/builtin"
 )
 
+// trainOptions are the flags of `swath bench train`.
+type trainOptions struct {
+	bench  bench.Options
+	params []string
+	asJSON bool
+}
+
 func (a *commands) trainCommand() *cobra.Command {
-	var (
-		o        bench.Options
-		params   []string
-		jsonForm bool
-	)
+	var opt trainOptions
 	cmd := &cobra.Command{
 		Use:   "train --model NAME",
 		Short: "Measure the training steps of a built-in trainer",
@@ -31,35 +35,38 @@ Measure on an idle machine. bench/torch has programs that do the same work with 
 		Example: `  swath bench train --model vit --threads 2
   swath bench train --model vit --threads 1 --param patch_size=8 --param heads=16 --json`,
 		Args: takes("no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			t, ok := builtin.Lookup(o.Model)
-			if !ok || !slices.Contains(bench.Models(), o.Model) {
-				return fmt.Errorf("--model %q has no benchmark; choose one of %s", o.Model, strings.Join(bench.Models(), ", "))
-			}
-			var err error
-			if o.Params, err = bench.Params(t.Params, params); err != nil {
-				return err
-			}
-			r, err := bench.Run(cmd.Context(), o)
-			if err != nil {
-				return err
-			}
-			if jsonForm {
-				return json.NewEncoder(a.Stdout).Encode(r)
-			}
-			a.printBench(r)
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runTrain(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Model, "model", "", "model to train: "+strings.Join(bench.Models(), ", "))
-	f.IntVar(&o.Threads, "threads", 0, "threads to compute with (default all processors)")
-	f.StringVar(&o.Device, "device", "cpu", "device to compute on: "+strings.Join(trainer.Devices(), ", "))
-	f.IntVar(&o.Steps, "steps", 10, "steps to measure, after 2 to warm up")
-	f.BoolVar(&o.AllTokens, "all-tokens", false, "vit: compute the last encoder layer for every token; the trainer computes it only for the class token")
-	f.StringArrayVar(&params, "param", nil, "a parameter of the trainer, as `name=value`; may be repeated (swath trainer NAME lists them)")
-	f.BoolVar(&jsonForm, "json", false, "print one line of JSON")
+	f.StringVar(&opt.bench.Model, "model", "", "model to train: "+strings.Join(bench.Models(), ", "))
+	f.IntVar(&opt.bench.Threads, "threads", 0, "threads to compute with (default all processors)")
+	f.StringVar(&opt.bench.Device, "device", "cpu", "device to compute on: "+strings.Join(trainer.Devices(), ", "))
+	f.IntVar(&opt.bench.Steps, "steps", 10, "steps to measure, after 2 to warm up")
+	f.BoolVar(&opt.bench.AllTokens, "all-tokens", false, "vit: compute the last encoder layer for every token; the trainer computes it only for the class token")
+	f.StringArrayVar(&opt.params, "param", nil, "a parameter of the trainer, as `name=value`; may be repeated (swath trainer NAME lists them)")
+	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
+}
+
+// runTrain runs the benchmark and prints its results.
+func (a *commands) runTrain(ctx context.Context, opt trainOptions) error {
+	t, ok := builtin.Lookup(opt.bench.Model)
+	if !ok || !slices.Contains(bench.Models(), opt.bench.Model) {
+		return fmt.Errorf("--model %q has no benchmark; choose one of %s", opt.bench.Model, strings.Join(bench.Models(), ", "))
+	}
+	var err error
+	if opt.bench.Params, err = bench.Params(t.Params, opt.params); err != nil {
+		return err
+	}
+	r, err := bench.Run(ctx, opt.bench)
+	if err != nil {
+		return err
+	}
+	if opt.asJSON {
+		return json.NewEncoder(a.Stdout).Encode(r)
+	}
+	a.printBench(r)
+	return nil
 }
 
 func (a *commands) printBench(r bench.Result) {

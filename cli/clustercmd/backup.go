@@ -63,8 +63,14 @@ func (a *commands) backup(ctx context.Context, file string) (err error) {
 	return nil
 }
 
+// restoreOptions are the flags of `swath restore`.
+type restoreOptions struct {
+	sweep string
+	name  string
+}
+
 func (a *commands) restoreCommand() *cobra.Command {
-	var sweep, name string
+	var opt restoreOptions
 	cmd := &cobra.Command{
 		Use:   "restore BACKUP",
 		Short: "Create a home from a backup, or bring one removed sweep back",
@@ -85,29 +91,32 @@ cancelled, and starts nothing before swath resume.`,
   swath restore --sweep vit-heads
   swath restore sweeps.tar --sweep vit-heads --name vit-heads-old`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if sweep != "" && len(args) == 0 {
+			if opt.sweep != "" && len(args) == 0 {
 				return nil
 			}
 			return app.ExactArgs(1, "one backup")(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			switch {
-			case sweep != "":
-				return a.restoreSweep(cmd.Context(), args, sweep, name)
-			case name != "":
-				return fmt.Errorf("%w: --name is for one sweep: name it with --sweep", sweeps.ErrInvalid)
-			}
-			if err := a.restore(home.Restore, args[0]); err != nil {
-				return err
-			}
-			a.Note("the home %s is restored: `swath coordinator --home %s` continues its sweeps", a.Config.Home, a.Config.Home)
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.restoreBackup(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().StringVar(&sweep, "sweep", "", "bring only this sweep back, which was removed: its name or id")
-	cmd.Flags().StringVar(&name, "name", "", "with --sweep, the sweep's new `name`, if another sweep has its name now")
+	cmd.Flags().StringVar(&opt.sweep, "sweep", "", "bring only this sweep back, which was removed: its name or id")
+	cmd.Flags().StringVar(&opt.name, "name", "", "with --sweep, the sweep's new `name`, if another sweep has its name now")
 	a.AddYesFlag(cmd.Flags())
 	return cmd
+}
+
+// restoreBackup restores a whole home directory, or one sweep.
+func (a *commands) restoreBackup(ctx context.Context, args []string, opt restoreOptions) error {
+	switch {
+	case opt.sweep != "":
+		return a.restoreSweep(ctx, args, opt.sweep, opt.name)
+	case opt.name != "":
+		return fmt.Errorf("%w: --name is for one sweep: name it with --sweep", sweeps.ErrInvalid)
+	}
+	if err := a.restore(home.Restore, args[0]); err != nil {
+		return err
+	}
+	a.Note("the home %s is restored: `swath coordinator --home %s` continues its sweeps", a.Config.Home, a.Config.Home)
+	return nil
 }
 
 // restoreSweep brings a removed sweep back.

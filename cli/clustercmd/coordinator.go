@@ -19,12 +19,17 @@ import (
 	"swath/sweeps"
 )
 
+// coordinatorOptions are the flags of `swath coordinator`.
+type coordinatorOptions struct {
+	restore string
+}
+
 func (a *commands) coordinatorCommand() *cobra.Command {
-	var restore string
+	var opt coordinatorOptions
 	cmd := &cobra.Command{
 		Use:         "coordinator",
 		Short:       "Dispatch the trials of sweeps to workers, and record the results",
-		Annotations: app.Serving,
+		Annotations: app.ServingAnnotation,
 		Long: `Coordinator serves until it is stopped. When it is ready, it prints a line with its address, and on
 standard error the address of the dashboard. Sweeps that had not ended go on. Workers may connect and
 disconnect at any time. The coordinator may be restarted at any time, too: trainers go on without it,
@@ -37,29 +42,32 @@ which workers join; swath token create prints more.`,
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			reach, err := server.IsExposed(a.Config.Listen)
-			if err != nil {
-				return err
-			}
-			if restore != "" && !home.Exists(a.Config.Home) {
-				if err := a.restore(home.TakeOver, restore); err != nil {
-					return err
-				}
-			}
-			a.host.Restored = restore
-			return a.coordinate(cmd.Context(), reach && !a.host.Insecure)
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
 	cmd.Flags().String("listen", home.DefaultAddress, "address HOST:PORT to listen on (port 0: any free port)")
 	a.host.AddInsecureFlag(cmd.Flags())
 	cmd.Flags().String("backup-to", "", "folder for regular backups, on another disk or machine; only changes are written")
 	cmd.Flags().Duration("backup-every", home.DefaultBackupEvery, "time between two regular backups")
-	cmd.Flags().StringVar(&restore, "restore", "", "if the home has no sweeps yet, create it from this backup, as swath restore does")
+	cmd.Flags().StringVar(&opt.restore, "restore", "", "if the home has no sweeps yet, create it from this backup, as swath restore does")
 	server.AddDashboardFlag(cmd.Flags())
 	config.AddServerFlags(cmd.Flags())
 	config.AddDiskFlags(cmd.Flags())
 	return cmd
+}
+
+// runCoordinator restores the home directory if requested, and serves it.
+func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) error {
+	reach, err := server.IsExposed(a.Config.Listen)
+	if err != nil {
+		return err
+	}
+	if opt.restore != "" && !home.Exists(a.Config.Home) {
+		if err := a.restore(home.TakeOver, opt.restore); err != nil {
+			return err
+		}
+	}
+	a.host.Restored = opt.restore
+	return a.coordinate(ctx, reach && !a.host.Insecure)
 }
 
 func (a *commands) coordinate(ctx context.Context, members bool) error {

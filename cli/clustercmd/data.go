@@ -71,8 +71,14 @@ func pathOf(p string) string {
 	return p
 }
 
+// dataFetchOptions are the flags of `swath data fetch`.
+type dataFetchOptions struct {
+	url    string
+	sha256 string
+}
+
 func (a *commands) dataFetchCommand() *cobra.Command {
-	var url, sum string
+	var opt dataFetchOptions
 	cmd := &cobra.Command{
 		Use:   "fetch NAME",
 		Short: "Download a public data set into the data folder",
@@ -81,16 +87,16 @@ where it stopped. A file that has the right checksum is not downloaded again.`,
 		Example: `  swath data fetch cifar10
   swath data fetch cifar10 --url https://mirror.example/cifar-10-binary.tar.gz`,
 		Args: app.ExactArgs(1, "one data set"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.fetch(cmd.Context(), args[0], url, sum) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.fetch(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().StringVar(&url, "url", "", "download from this address instead of the published source")
-	cmd.Flags().StringVar(&sum, "sha256", "", "checksum that the file must have instead of the published one")
+	cmd.Flags().StringVar(&opt.url, "url", "", "download from this address instead of the published source")
+	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "checksum that the file must have instead of the published one")
 	return cmd
 }
 
-func (a *commands) fetch(ctx context.Context, name, url, sum string) error {
+func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions) error {
 	p := console.NewDownload(a.Stderr, name)
-	o := fetch.Options{URL: url, SHA256: sum, Progress: p.Update, Space: fileio.Space}
+	o := fetch.Options{URL: opt.url, SHA256: opt.sha256, Progress: p.Update, Space: fileio.Space}
 	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
 	for said := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; said = true {
 		if !said {

@@ -23,8 +23,13 @@ import (
 	"swath/worker/gpu"
 )
 
+// doctorOptions are the flags of `swath doctor`.
+type doctorOptions struct {
+	asJSON bool
+}
+
 func (a *commands) doctorCommand() *cobra.Command {
-	var asJSON bool
+	var opt doctorOptions
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check this machine for problems, and say how to fix them",
@@ -34,9 +39,9 @@ is 1 if something is wrong.`,
 		Example: `  swath doctor
   swath doctor --coordinator 127.0.0.1:7420`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), asJSON) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per check")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per check")
 	return cmd
 }
 
@@ -61,7 +66,7 @@ func wrong(mend, format string, args ...any) finding {
 	return finding{Says: fmt.Sprintf(format, args...), Mend: mend}
 }
 
-func (a *commands) doctor(ctx context.Context, asJSON bool) error {
+func (a *commands) doctor(ctx context.Context, opt doctorOptions) error {
 	bad := false
 	for _, c := range []struct {
 		name string
@@ -77,7 +82,7 @@ func (a *commands) doctor(ctx context.Context, asJSON bool) error {
 		f.Check = c.name
 		bad = bad || !f.OK
 		switch {
-		case asJSON:
+		case opt.asJSON:
 			if err := json.NewEncoder(a.Stdout).Encode(f); err != nil {
 				return err
 			}
@@ -121,7 +126,8 @@ func (a *commands) checkDisk(context.Context) finding {
 		return finding{}
 	}
 	if least := a.Config.DiskReserve.Of(total); free < least {
-		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s", bytesize.Format(free), bytesize.Format(least))
+		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s",
+			bytesize.Format(free), bytesize.Format(least))
 	}
 	return fine("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
 }
@@ -171,7 +177,7 @@ func (a *commands) checkPython(context.Context) finding {
 	return unsure("install Python, or activate an environment that has it, if your programs are in Python", "neither python nor python3 is in PATH")
 }
 
-// checkCoordinator checks the coordinator that the verbs would use. If there is none, it checks whether a coordinator
+// checkCoordinator checks the coordinator that the commands would use. If there is none, it checks whether a coordinator
 // could listen.
 func (a *commands) checkCoordinator(ctx context.Context) finding {
 	addr := a.Config.Coordinator
@@ -199,7 +205,8 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
-		return wrong("choose another address with --listen HOST:PORT, or, if a coordinator listens there, name it with --coordinator", "a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))
+		return wrong("choose another address with --listen HOST:PORT, or, if a coordinator listens there, name it with --coordinator",
+			"a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))
 	}
 	_ = l.Close() // nobody was served
 	return fine("no coordinator runs on the home; a new one can listen on %s", listen)

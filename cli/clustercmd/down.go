@@ -18,8 +18,13 @@ import (
 	"swath/sweeps"
 )
 
+// downOptions are the flags of `swath down`.
+type downOptions struct {
+	forget bool
+}
+
 func (a *commands) downCommand() *cobra.Command {
-	var forget bool
+	var opt downOptions
 	cmd := &cobra.Command{
 		Use:   "down [HOST...]",
 		Short: "Stop the workers that swath up started",
@@ -29,13 +34,13 @@ worker; its sweeps go on with the next swath up.`,
 		Example: `  swath down
   swath down gpu3`,
 		Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.down(cmd.Context(), args, forget) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.down(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&forget, "forget", false, "forget machines that ssh cannot reach any more")
+	cmd.Flags().BoolVar(&opt.forget, "forget", false, "forget machines that ssh cannot reach any more")
 	return cmd
 }
 
-func (a *commands) down(ctx context.Context, names []string, forget bool) error {
+func (a *commands) down(ctx context.Context, names []string, opt downOptions) error {
 	list, err := a.hosts()
 	if err != nil {
 		return err
@@ -57,7 +62,7 @@ func (a *commands) down(ctx context.Context, names []string, forget bool) error 
 			continue
 		}
 		wg.Go(func() {
-			if err := a.stopHost(ctx, h, forget); err != nil {
+			if err := a.stopHost(ctx, h, opt.forget); err != nil {
 				left.Store(h.Host, true)
 				a.Note("%s: %s", h.Host, console.OneLine(err))
 				return

@@ -96,7 +96,7 @@ type hostStatus struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-func (a *commands) upStatus(ctx context.Context, names []string, asJSON bool) error {
+func (a *commands) upStatus(ctx context.Context, names []string, opt upOptions) error {
 	list, err := a.hosts()
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (a *commands) upStatus(ctx context.Context, names []string, asJSON bool) er
 		}
 	}
 	status := func(h upHost) hostStatus { return a.hostStatus(h, workers, unreached) }
-	if asJSON {
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, list, status)
 	}
 	var rows [][]string

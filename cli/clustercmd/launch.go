@@ -35,7 +35,7 @@ type queueOptions struct {
 }
 
 func (a *commands) slurmCommand() *cobra.Command {
-	var o queueOptions
+	var opt queueOptions
 	cmd := &cobra.Command{
 		Use:   "slurm [-- SBATCH-ARGS...]",
 		Short: "Start workers as Slurm jobs, for waiting trials",
@@ -52,21 +52,21 @@ and the home. Arguments after -- go to sbatch.`,
   */5 * * * * swath launch slurm --once          # a line for crontab -e`,
 		Args: onlyAfterDashes("sbatch"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.args = args
-			return a.launchSlurm(cmd.Context(), o)
+			opt.args = args
+			return a.launchSlurm(cmd.Context(), opt)
 		},
 	}
-	o.flags(cmd.Flags())
+	opt.addFlags(cmd.Flags())
 	return cmd
 }
 
-func (o *queueOptions) flags(f *pflag.FlagSet) {
-	f.IntVar(&o.limit, "max", 10, "maximum number of jobs at a time")
-	f.IntVar(&o.slots, "slots", 1, "trials that a worker runs at a time")
-	f.DurationVar(&o.idle, "idle-exit", time.Minute, "time without a trial after which a worker ends")
+func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
+	f.IntVar(&opt.limit, "max", 10, "maximum number of jobs at a time")
+	f.IntVar(&opt.slots, "slots", 1, "trials that a worker runs at a time")
+	f.DurationVar(&opt.idle, "idle-exit", time.Minute, "time without a trial after which a worker ends")
 	f.StringArray("label", nil, "label NAME=VALUE of the workers, that sweeps may ask for with requires; may be repeated")
-	f.BoolVar(&o.once, "once", false, "submit what is missing now, and end: for cron")
-	f.BoolVar(&o.dryRun, "dry-run", false, "print what would be submitted, and submit nothing")
+	f.BoolVar(&opt.once, "once", false, "submit what is missing now, and end: for cron")
+	f.BoolVar(&opt.dryRun, "dry-run", false, "print what would be submitted, and submit nothing")
 }
 
 // onlyAfterDashes accepts arguments only after --.
@@ -79,9 +79,16 @@ func onlyAfterDashes(program string) cobra.PositionalArgs {
 	}
 }
 
+// kubernetesOptions are the flags of `swath launch kubernetes`.
+type kubernetesOptions struct {
+	queueOptions
+	image       string
+	gpuResource string
+	pod         string
+}
+
 func (a *commands) kubernetesCommand() *cobra.Command {
-	var o queueOptions
-	var image, gpu, pod string
+	var opt kubernetesOptions
 	cmd := &cobra.Command{
 		Use:     "kubernetes --image IMAGE [-- KUBECTL-ARGS...]",
 		Aliases: []string{"k8s"},
@@ -93,40 +100,43 @@ whose settings choose the cluster.`,
 		Example: `  swath launch kubernetes --image registry.lab/train:7 --max 20 -- --namespace=lab
   swath launch kubernetes --image registry.lab/train:7 --pod volumes.json --dry-run`,
 		Args: onlyAfterDashes("kubectl"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			o.args = args
-			if image == "" {
-				return errors.New("name a container image with --image: it must have swath and what the trials need (packaging/Containerfile shows how to add swath)")
-			}
-			queue := launch.Kubernetes{Image: image, GPU: gpu, Args: args}
-			if pod != "" {
-				text, err := os.ReadFile(pod)
-				if err == nil {
-					err = json.Unmarshal([]byte(spec.Decoded(text)), &queue.Pod)
-				}
-				if err != nil {
-					return fmt.Errorf("--pod %s: want a file with a JSON object of the pod's specification: %w", pod, console.WithoutPath(err))
-				}
-			}
-			return a.launchKubernetes(cmd.Context(), queue, o)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.kubernetes(cmd.Context(), args, opt) },
 	}
-	o.flags(cmd.Flags())
-	cmd.Flags().StringVar(&image, "image", "", "container image with swath and what the trials need")
-	cmd.Flags().StringVar(&gpu, "gpu-resource", "nvidia.com/gpu", "name of the cluster's resource for a GPU")
-	cmd.Flags().StringVar(&pod, "pod", "", "file with more of the pods' specification as JSON: volumes, tolerations, nodeSelector")
+	opt.addFlags(cmd.Flags())
+	cmd.Flags().StringVar(&opt.image, "image", "", "container image with swath and what the trials need")
+	cmd.Flags().StringVar(&opt.gpuResource, "gpu-resource", "nvidia.com/gpu", "name of the cluster's resource for a GPU")
+	cmd.Flags().StringVar(&opt.pod, "pod", "", "file with more of the pods' specification as JSON: volumes, tolerations, nodeSelector")
 	return cmd
 }
 
-func (a *commands) launchKubernetes(ctx context.Context, queue launch.Kubernetes, o queueOptions) error {
-	c, err := a.cluster(ctx, "kubernetes", o)
+// kubernetes starts workers as Kubernetes jobs. args are passed to kubectl.
+func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetesOptions) error {
+	opt.args = args
+	if opt.image == "" {
+		return errors.New("name a container image with --image: it must have swath and what the trials need (packaging/Containerfile shows how to add swath)")
+	}
+	queue := launch.Kubernetes{Image: opt.image, GPU: opt.gpuResource, Args: args}
+	if opt.pod != "" {
+		text, err := os.ReadFile(opt.pod)
+		if err == nil {
+			err = json.Unmarshal([]byte(spec.Decoded(text)), &queue.Pod)
+		}
+		if err != nil {
+			return fmt.Errorf("--pod %s: want a file with a JSON object of the pod's specification: %w", opt.pod, console.WithoutPath(err))
+		}
+	}
+	return a.launchKubernetes(ctx, queue, opt.queueOptions)
+}
+
+func (a *commands) launchKubernetes(ctx context.Context, queue launch.Kubernetes, opt queueOptions) error {
+	c, err := a.cluster(ctx, "kubernetes", opt)
 	if err != nil {
 		return err
 	}
 	defer c.cl.Close()
 	queue.Name, queue.Join, queue.Worker = c.name, c.join, append([]string{"swath"}, c.worker...)
-	if o.dryRun {
-		return a.showJobs(ctx, c.cl, queue, o, func(n launch.Need) (string, error) {
+	if opt.dryRun {
+		return a.showJobs(ctx, c.cl, queue, opt, func(n launch.Need) (string, error) {
 			job, err := queue.Job("swath-"+c.name+"-ID", n)
 			if err != nil {
 				return "", err
@@ -138,7 +148,7 @@ func (a *commands) launchKubernetes(ctx context.Context, queue launch.Kubernetes
 	if err := queue.Prepare(ctx); err != nil {
 		return fmt.Errorf("copy the workers' token to the cluster: %w", err)
 	}
-	return a.autoscale(ctx, c, queue, o)
+	return a.autoscale(ctx, c, queue, opt)
 }
 
 // cluster is what all kinds of cluster need.
@@ -151,8 +161,8 @@ type cluster struct {
 }
 
 // cluster makes ready for jobs of a kind.
-func (a *commands) cluster(ctx context.Context, kind string, o queueOptions) (*cluster, error) {
-	if o.limit < 1 || o.slots < 1 {
+func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (*cluster, error) {
+	if opt.limit < 1 || opt.slots < 1 {
 		return nil, errors.New("--max and --slots have to be 1 or more")
 	}
 	dir, err := filepath.Abs(filepath.Join(a.Config.Home, kind))
@@ -175,12 +185,12 @@ func (a *commands) cluster(ctx context.Context, kind string, o queueOptions) (*c
 		a.Note("other machines cannot reach the coordinator at %s: start it with --listen 0.0.0.0:7420", addr)
 	}
 	c := &cluster{cl: cl, name: name, dir: dir, worker: []string{
-		"worker", "--coordinator", addr, "--slots", strconv.Itoa(o.slots), "--idle-exit", o.idle.String(),
+		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idle.String(),
 	}}
 	for _, l := range a.Config.Labels {
 		c.worker = append(c.worker, "--label", l)
 	}
-	if cl.Member && !o.dryRun {
+	if cl.Member && !opt.dryRun {
 		if err := c.makeToken(ctx, addr); err != nil {
 			cl.Close()
 			return nil, err
@@ -217,22 +227,22 @@ func (c *cluster) makeToken(ctx context.Context, addr string) error {
 	return nil
 }
 
-func (a *commands) launchSlurm(ctx context.Context, o queueOptions) error {
+func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
-	c, err := a.cluster(ctx, "slurm", o)
+	c, err := a.cluster(ctx, "slurm", opt)
 	if err != nil {
 		return err
 	}
 	defer c.cl.Close()
-	queue := launch.Slurm{Name: c.name, Dir: c.dir, Args: o.args, Worker: append(append([]string{program}, c.worker...), "--data", a.Config.Data)}
+	queue := launch.Slurm{Name: c.name, Dir: c.dir, Args: opt.args, Worker: append(append([]string{program}, c.worker...), "--data", a.Config.Data)}
 	if c.join != "" {
 		queue.Env = []string{"SWATH_JOIN=" + c.join}
 	}
-	if o.dryRun {
-		return a.showJobs(ctx, c.cl, queue, o, func(n launch.Need) (string, error) {
+	if opt.dryRun {
+		return a.showJobs(ctx, c.cl, queue, opt, func(n launch.Need) (string, error) {
 			args, script := queue.Command(ctx, n)
 			for i, word := range args {
 				args[i] = command.Quoted(word)
@@ -240,12 +250,12 @@ func (a *commands) launchSlurm(ctx context.Context, o queueOptions) error {
 			return strings.Join(args, " ") + " <<'END'\n" + script + "END\n", nil
 		})
 	}
-	return a.autoscale(ctx, c, queue, o)
+	return a.autoscale(ctx, c, queue, opt)
 }
 
 // showJobs prints the jobs that would be submitted, each kind once.
-func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Queue, o queueOptions, text func(launch.Need) (string, error)) error {
-	demands, unmet, err := autoscale.Demands(ctx, cl.Client, queue, o.slots, a.Config.WorkerLabels(), nil)
+func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Queue, opt queueOptions, text func(launch.Need) (string, error)) error {
+	demands, unmet, err := autoscale.Demands(ctx, cl.Client, queue, opt.slots, a.Config.WorkerLabels(), nil)
 	if err != nil {
 		return err
 	}
@@ -256,7 +266,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 		a.Note("no trials wait for a worker")
 	}
 	counts := map[launch.Need]int{}
-	missing := launch.Missing(demands, nil, o.slots, o.limit)
+	missing := launch.Missing(demands, nil, opt.slots, opt.limit)
 	for _, d := range missing {
 		counts[d.Need]++
 	}
@@ -276,11 +286,11 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 	return nil
 }
 
-func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue, o queueOptions) error {
+func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue, opt queueOptions) error {
 	scaler := autoscale.New(c.cl.Client, queue, autoscale.Options{
-		Slots: o.slots, Limit: o.limit, Labels: a.Config.WorkerLabels(), Note: a.Note, Message: console.OneLine,
+		Slots: opt.slots, Limit: opt.limit, Labels: a.Config.WorkerLabels(), Note: a.Note, Message: console.OneLine,
 	})
-	if o.once {
+	if opt.once {
 		return scaler.RunOnce(ctx, filepath.Join(c.dir, "jobs"))
 	}
 	return scaler.Run(ctx)

@@ -22,7 +22,7 @@ import (
 	"swath/sweeps"
 )
 
-// launchCommand starts workers on clusters. It also has the hidden verbs that swath up runs on both sides of a
+// launchCommand starts workers on clusters. It also has the hidden commands that swath up runs on both sides of a
 // connection.
 func (a *commands) launchCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -41,13 +41,18 @@ func (a *commands) launchCommand() *cobra.Command {
 	return cmd
 }
 
+// repairOptions are the flags of `swath repair`.
+type repairOptions struct {
+	every time.Duration
+}
+
 func (a *commands) repairCommand() *cobra.Command {
-	var every time.Duration
+	var opt repairOptions
 	cmd := &cobra.Command{
 		Use: "repair", Short: "Start lost workers of swath up again", Hidden: true, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.repair(cmd.Context(), every) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.repair(cmd.Context(), opt) },
 	}
-	cmd.Flags().DurationVar(&every, "every", 15*time.Second, "time between two looks")
+	cmd.Flags().DurationVar(&opt.every, "every", 15*time.Second, "time between two looks")
 	return cmd
 }
 

@@ -37,9 +37,9 @@ func (a *commands) keepRepairing(ctx context.Context, program string) error {
 
 // repair looks every so often which workers are away, and starts them again. A worker may need a while to connect again
 // by itself, so it must be away twice in a row.
-func (a *commands) repair(ctx context.Context, every time.Duration) error {
+func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 	log := a.Logger(a.Stderr, slog.LevelInfo)
-	fmt.Fprintf(a.Stdout, "%s every %s\n", repairLater, every)
+	fmt.Fprintf(a.Stdout, "%s every %s\n", repairLater, opt.every)
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
@@ -54,7 +54,7 @@ func (a *commands) repair(ctx context.Context, every time.Duration) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(every):
+		case <-time.After(opt.every):
 		}
 		list, err := a.hosts()
 		if err != nil || len(list) == 0 {

@@ -112,10 +112,16 @@ join: each exchanges it once for a certificate of its own, which can be revoked 
 	return cmd
 }
 
+// tokenCreateOptions are the flags of `swath token create`.
+type tokenCreateOptions struct {
+	role    string
+	address string
+	expires time.Duration
+	uses    int
+}
+
 func (a *commands) tokenCreateCommand() *cobra.Command {
-	var role, address string
-	var life time.Duration
-	var uses int
+	var opt tokenCreateOptions
 	cmd := &cobra.Command{
 		Use:   "create",
 		Short: "Print the command with which a machine or a person joins",
@@ -128,35 +134,38 @@ func (a *commands) tokenCreateCommand() *cobra.Command {
 		Example: `  swath token create                                    # for machines
   swath token create --role viewer --name anna --uses 1`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			t, secret, err := cl.CreateToken(cmd.Context(), sweeps.JoinToken{Role: sweeps.Role(role), Name: a.Config.Name, Uses: uses}, life)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintln(a.Stdout, joinLine(t.Role, cmp.Or(address, server.ReachableAddress(cl.Addr)), secret))
-			a.Note("for %s, until %s", a.forWhom(t), t.Expires.Local().Format(time.DateTime))
-			if page := home.PageAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
-				where := ""
-				if strings.HasPrefix(page, "http:") {
-					where = " on this machine"
-				}
-				a.Note("or in a browser%s: %s/%s%s", where, page, server.TokenFragment, secret)
-			}
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.createToken(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&role, "role", string(sweeps.RoleWorker), "worker, viewer, user or admin")
+	f.StringVar(&opt.role, "role", string(sweeps.RoleWorker), "worker, viewer, user or admin")
 	f.String("name", "", "name of the new member (default the name of the machine or the user)")
-	f.DurationVar(&life, "expires", server.TokenLifetime, "how long the token can be used; members that joined with it stay")
-	f.IntVar(&uses, "uses", 0, "how many machines or people may join with it (default any number)")
-	f.StringVar(&address, "address", "", "HOST:PORT at which the other machine reaches the coordinator (default a guess)")
+	f.DurationVar(&opt.expires, "expires", server.TokenLifetime, "how long the token can be used; members that joined with it stay")
+	f.IntVar(&opt.uses, "uses", 0, "how many machines or people may join with it (default any number)")
+	f.StringVar(&opt.address, "address", "", "HOST:PORT at which the other machine reaches the coordinator (default a guess)")
 	return cmd
+}
+
+// createToken creates a join token and prints the command that uses it.
+func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) error {
+	cl, err := a.Config.Connect(ctx, home.ToChange)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	t, secret, err := cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.Role(opt.role), Name: a.Config.Name, Uses: opt.uses}, opt.expires)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(a.Stdout, joinLine(t.Role, cmp.Or(opt.address, server.ReachableAddress(cl.Addr)), secret))
+	a.Note("for %s, until %s", a.forWhom(t), t.Expires.Local().Format(time.DateTime))
+	if page := home.PageAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
+		where := ""
+		if strings.HasPrefix(page, "http:") {
+			where = " on this machine"
+		}
+		a.Note("or in a browser%s: %s/%s%s", where, page, server.TokenFragment, secret)
+	}
+	return nil
 }
 
 func (a *commands) forWhom(t sweeps.JoinToken) string {
@@ -181,20 +190,25 @@ func joinLine(role sweeps.Role, addr, secret string) string {
 	return "swath login " + addr + "/" + secret
 }
 
+// tokenListOptions are the flags of `swath token ls`.
+type tokenListOptions struct {
+	asJSON bool
+}
+
 func (a *commands) tokenListCommand() *cobra.Command {
-	var asJSON bool
+	var opt tokenListOptions
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Short:   "List tokens and members",
 		Example: `  swath token ls`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listAccess(cmd.Context(), asJSON) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listAccess(cmd.Context(), opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per token or member")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per token or member")
 	return cmd
 }
 
-func (a *commands) listAccess(ctx context.Context, asJSON bool) error {
+func (a *commands) listAccess(ctx context.Context, opt tokenListOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
@@ -204,7 +218,7 @@ func (a *commands) listAccess(ctx context.Context, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		if err := app.PrintJSONLines(a.App, tokens, func(t sweeps.JoinToken) any { return t }); err != nil {
 			return err
 		}

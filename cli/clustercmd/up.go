@@ -31,9 +31,16 @@ import (
 // This file starts workers on machines that the user reaches with ssh. The commands that run on those machines are in
 // remote.go, and the list of machines is in hosts.go.
 
+// upOptions are the flags of `swath up`.
+type upOptions struct {
+	status      bool
+	asJSON      bool
+	binary      string
+	workerFlags []string // the flags that are passed on to the workers
+}
+
 func (a *commands) upCommand() *cobra.Command {
-	var status, asJSON bool
-	var binary string
+	var opt upOptions
 	cmd := &cobra.Command{
 		Use:   "up [HOST...]",
 		Short: "Start workers on other machines through ssh",
@@ -51,30 +58,36 @@ workers on machines that were restarted begin again by themselves.`,
   swath down`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if status {
-				return a.upStatus(cmd.Context(), args, asJSON)
-			}
-			var hosts []upHost
-			for _, host := range args {
-				hosts = append(hosts, upHost{Host: host, Binary: binary, Args: workerArgs(cmd.Flags())})
-			}
-			if len(args) == 0 {
-				var err error
-				if hosts, err = a.hosts(); err != nil {
-					return err
-				}
-				if len(hosts) == 0 {
-					return errors.New("swath up needs the names of machines, as for ssh: see `swath up --help`")
-				}
-			}
-			return a.up(cmd.Context(), hosts)
+			opt.workerFlags = workerArgs(cmd.Flags())
+			return a.upHosts(cmd.Context(), args, opt)
 		},
 	}
 	config.AddWorkerFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&status, "status", false, "show the state of the workers, and start none")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "with --status, print JSON, one line per machine")
-	cmd.Flags().StringVar(&binary, "binary", "", "swath program for machines with another system or processor (default swath-SYSTEM-PROCESSOR beside this program)")
+	cmd.Flags().BoolVar(&opt.status, "status", false, "show the state of the workers, and start none")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "with --status, print JSON, one line per machine")
+	cmd.Flags().StringVar(&opt.binary, "binary", "", "swath program for machines with another system or processor (default swath-SYSTEM-PROCESSOR beside this program)")
 	return cmd
+}
+
+// upHosts starts workers on the hosts in args, or on the recorded hosts, or prints their status.
+func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) error {
+	if opt.status {
+		return a.upStatus(ctx, args, opt)
+	}
+	var hosts []upHost
+	for _, host := range args {
+		hosts = append(hosts, upHost{Host: host, Binary: opt.binary, Args: opt.workerFlags})
+	}
+	if len(args) == 0 {
+		var err error
+		if hosts, err = a.hosts(); err != nil {
+			return err
+		}
+		if len(hosts) == 0 {
+			return errors.New("swath up needs the names of machines, as for ssh: see `swath up --help`")
+		}
+	}
+	return a.up(ctx, hosts)
 }
 
 // workerArgs returns the worker flags of the command line. Settings from other sources are left out, because they are
@@ -249,7 +262,8 @@ func (s *upSession) other(binary, system, here string) (launch.Program, error) {
 	file := cmp.Or(binary, filepath.Join(filepath.Dir(s.program), "swath-"+strings.ReplaceAll(system, "/", "-")))
 	p, err := launch.ReadProgram(file)
 	if err != nil {
-		return p, fmt.Errorf("the machine is %s, but this program is for %s: put a swath for that machine at %s, or name its file with --binary FILE: %w", system, here, file, console.WithoutPath(err))
+		return p, fmt.Errorf("the machine is %s, but this program is for %s: put a swath for that machine at %s, or name its file with --binary FILE: %w",
+			system, here, file, console.WithoutPath(err))
 	}
 	return p, nil
 }

@@ -12,9 +12,14 @@ import (
 	"swath/results/apijson"
 )
 
+// usageOptions are the flags of `swath usage`.
+type usageOptions struct {
+	since  string
+	asJSON bool
+}
+
 func (a *commands) usageCommand() *cobra.Command {
-	var asJSON bool
-	var span string
+	var opt usageOptions
 	cmd := &cobra.Command{
 		Use:   "usage",
 		Short: "Show what each person uses of the workers, and the limits",
@@ -26,24 +31,24 @@ after a slash.`,
   swath usage --since 7d
   swath usage --since all --json`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.usage(cmd.Context(), span, asJSON) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.usage(cmd.Context(), opt) },
 	}
-	cmd.Flags().StringVar(&span, "since", "month", "which days count: today, month, all, a number of days such as 7d, or a first day such as 2026-12-01")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per person")
+	cmd.Flags().StringVar(&opt.since, "since", "month", "which days count: today, month, all, a number of days such as 7d, or a first day such as 2026-12-01")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per person")
 	return cmd
 }
 
-func (a *commands) usage(ctx context.Context, span string, asJSON bool) error {
+func (a *commands) usage(ctx context.Context, opt usageOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	people, err := cl.People(ctx, span)
+	people, err := cl.People(ctx, opt.since)
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, people, apijson.FromPerson)
 	}
 	if len(people) == 0 {
@@ -53,7 +58,7 @@ func (a *commands) usage(ctx context.Context, span string, asJSON bool) error {
 	var rows [][]string
 	for _, x := range people {
 		hours := fmt.Sprintf("%.1f", x.PersonDay.GPUs.Hours())
-		if x.Quota.GPUHours > 0 && (span == "month" || span == "") {
+		if x.Quota.GPUHours > 0 && (opt.since == "month" || opt.since == "") {
 			hours += fmt.Sprintf("/%.6g", x.Quota.GPUHours)
 		}
 		rows = append(rows, app.Cells(cmp.Or(x.By, "-"), of(float64(x.SlotsNow), float64(x.Quota.Slots)), of(x.GPUsNow, x.Quota.GPUs),

@@ -25,7 +25,7 @@ func (a *commands) workerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "worker",
 		Short:       "Run trials on this machine for a coordinator",
-		Annotations: app.Serving,
+		Annotations: app.ServingAnnotation,
 		Long: `Worker runs the trials that a coordinator gives it, --slots at a time, until it is stopped. It prints
 one line when the coordinator has accepted it. If the coordinator goes away, trials go on, their
 reports wait on disk, and the worker keeps trying to reconnect. A worker that was killed continues its

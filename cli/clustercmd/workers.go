@@ -17,20 +17,25 @@ import (
 	"swath/sweeps"
 )
 
+// workersOptions are the flags of `swath workers`.
+type workersOptions struct {
+	asJSON bool
+}
+
 func (a *commands) workersCommand() *cobra.Command {
-	var asJSON bool
+	var opt workersOptions
 	cmd := &cobra.Command{
 		Use:     "workers",
 		Short:   "List the workers that are connected or hold trials",
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context(), asJSON) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context(), opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per worker")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per worker")
 	return cmd
 }
 
-func (a *commands) workers(ctx context.Context, asJSON bool) error {
+func (a *commands) workers(ctx context.Context, opt workersOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
@@ -40,7 +45,7 @@ func (a *commands) workers(ctx context.Context, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, list, apijson.FromWorker)
 	}
 	if len(list) == 0 {
@@ -123,8 +128,13 @@ func labelLine(labels map[string]string) string {
 	return strings.Join(parts, ",")
 }
 
+// drainOptions are the flags of `swath workers drain`.
+type drainOptions struct {
+	undo bool
+}
+
 func (a *commands) drainCommand() *cobra.Command {
-	var undo bool
+	var opt drainOptions
 	cmd := &cobra.Command{
 		Use:   "drain WORKER",
 		Short: "Give a worker no more trials; its running trials go on",
@@ -134,20 +144,23 @@ others finish elsewhere. --undo gives the worker trials again.`,
 		Example: `  swath drain gpu-box-3
   swath drain gpu-box-3 --undo`,
 		Args: app.ExactArgs(1, "one worker, by name or id"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			w, err := cl.Admit(cmd.Context(), args[0], undo)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(a.Stdout, "worker %s is %s: %s running\n", w.Name, apijson.FromWorker(w).State, console.TrialCount(int64(w.Running)))
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.drain(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&undo, "undo", false, "give it trials again")
+	cmd.Flags().BoolVar(&opt.undo, "undo", false, "give it trials again")
 	return cmd
+}
+
+// drain stops giving trials to a worker, or resumes doing so.
+func (a *commands) drain(ctx context.Context, args []string, opt drainOptions) error {
+	cl, err := a.Config.Connect(ctx, home.ToChange)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	w, err := cl.Admit(ctx, args[0], opt.undo)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Stdout, "worker %s is %s: %s running\n", w.Name, apijson.FromWorker(w).State, console.TrialCount(int64(w.Running)))
+	return nil
 }

@@ -25,8 +25,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Config is the configuration of a verb. Flags override the environment, the environment overrides the settings file,
-// and the file overrides the defaults.
+// Config is the configuration of a command. Flags override the environment, which overrides the config file, which
+// overrides the defaults.
 type Config struct {
 	home.Route // the home, and the coordinator that the user named
 
@@ -69,23 +69,30 @@ type Config struct {
 	ArtifactQuota   int64         // bytes of all artifacts of a coordinator; negative for the default
 }
 
-// Settings are the keys of the settings file, which are names of flags. The environment variable of a key is the key in
-// capitals after SWATH_.
-var Settings = []string{"home", "data", "coordinator", "proxy", "join", "listen", "slots", "cpus", "memory", "gpus", "label", "name", "address", "workdir", "lease", "grace", "verbose", "checkpoint-every", "checkpoint-quota", "artifact-quota", "log-quota", "data-quota", "disk-reserve", "disk-wait", "idle-exit", "time-left", "http", "channel", "quota", "shared-priorities", "backup-to", "backup-every"}
+// Keys are the keys of the config file, which are also flag names. See [EnvName] for their environment variables.
+var Keys = []string{
+	"home", "data", "coordinator", "proxy", "join", "listen", "slots", "cpus", "memory", "gpus", "label", "name",
+	"address", "workdir", "lease", "grace", "verbose", "checkpoint-every", "checkpoint-quota", "artifact-quota",
+	"log-quota", "data-quota", "disk-reserve", "disk-wait", "idle-exit", "time-left", "http", "channel", "quota",
+	"shared-priorities", "backup-to", "backup-every",
+}
 
-// NotFromEnvironment are keys without an environment variable. Their variables would collide with those that trainers
-// get, or make no sense for a whole shell.
-var NotFromEnvironment = []string{"name", "cpus", "memory"}
+// KeysWithoutEnv are the keys that have no environment variable, because it would collide with a variable that trainers
+// receive, or make no sense for a whole shell.
+var KeysWithoutEnv = []string{"name", "cpus", "memory"}
 
+// AddGlobalFlags adds the flags that every command accepts.
 func AddGlobalFlags(f *pflag.FlagSet) {
 	f.String("home", "", "folder in which swath keeps sweeps, results and logs (SWATH_HOME; default ~/.swath)")
 	f.String("data", "", "folder of data sets (SWATH_DATA; default HOME/data)")
-	f.String("coordinator", "", "address HOST:PORT of the coordinator (SWATH_COORDINATOR; default the coordinator on this home, else that of the last swath login, else "+home.DefaultAddress+")")
+	f.String("coordinator", "", "address HOST:PORT of the coordinator (SWATH_COORDINATOR; "+
+		"default the coordinator on this home, else that of the last swath login, else "+home.DefaultAddress+")")
 	f.Bool("proxy", false, "reach the coordinator through the proxy that HTTPS_PROXY names (SWATH_PROXY)")
 	f.String("config", "", "settings file (default swath.yaml in the working directory, if there is one)")
 	f.BoolP("verbose", "v", false, "print more log messages")
 }
 
+// AddServerFlags adds the flags of commands that run a coordinator.
 func AddServerFlags(f *pflag.FlagSet) {
 	f.Duration("lease", coordinator.DefaultDispatch().Lease, "how long a worker may be silent before its trials go to others")
 	AddChannelFlag(f)
@@ -96,6 +103,7 @@ func AddServerFlags(f *pflag.FlagSet) {
 	f.String("artifact-quota", "", "space for the trials' artifacts, such as 20GiB, or 0 to leave them on the workers (default a twentieth of the disk, 10GiB at most)")
 }
 
+// AddWorkerFlags adds the flags of commands that run a worker.
 func AddWorkerFlags(f *pflag.FlagSet) {
 	f.Int("slots", DefaultSlots(), "trials to run at a time; without this flag at least one for each GPU")
 	f.String("cpus", "", "cores to offer (default all that this process may use)")
@@ -109,30 +117,37 @@ func AddWorkerFlags(f *pflag.FlagSet) {
 	f.String("workdir", "", "working directory of trials whose submitter's directory is not on this machine (default the current one)")
 }
 
+// AddChannelFlag adds --channel, which defines notification channels.
+func AddChannelFlag(f *pflag.FlagSet) {
+	f.StringArray("channel", nil, "channel NAME=TARGET for news of sweeps: the URL of a web hook, or a shell command; may be repeated")
+}
+
+// AddDiskFlags adds the flags that control the behavior on a full disk.
 func AddDiskFlags(f *pflag.FlagSet) {
 	f.String("disk-reserve", "", "start nothing new while the home's disk has less free space than this: 2GiB, 5%, or 0 (default 1% of the disk, 500MiB at most)")
 }
 
-// DefaultSlots is a guess for machines without a GPU: a few trials side by side, each with
-// its share of the cores.
+// DefaultSlots returns the default number of slots of a machine without a GPU: a few concurrent trials that share the
+// cores.
 func DefaultSlots() int {
 	cpus, _ := machineCapacity()
-	return SlotsOf(cpus)
+	return SlotsForCPUs(cpus)
 }
 
-func SlotsOf(cpus float64) int { return max(1, min(4, int(cpus))) }
+// SlotsForCPUs returns the default number of slots for a number of CPUs.
+func SlotsForCPUs(cpus float64) int { return max(1, min(4, int(cpus))) }
 
-// ReadConfig reads the configuration. It is the only use of viper.
-func ReadConfig(flags *pflag.FlagSet) (Config, error) {
+// Read reads the configuration. It is the only use of viper.
+func Read(flags *pflag.FlagSet) (Config, error) {
 	v := viper.NewWithOptions(viper.WithDecoderRegistry(asWritten{}))
 	v.SetConfigType("yaml")
-	for _, key := range Settings {
+	for _, key := range Keys {
 		if f := flags.Lookup(key); f != nil {
 			if err := v.BindPFlag(key, f); err != nil {
 				return Config{}, fmt.Errorf("read the flag --%s: %w", f.Name, err)
 			}
 		}
-		if !slices.Contains(NotFromEnvironment, key) {
+		if !slices.Contains(KeysWithoutEnv, key) {
 			if err := v.BindEnv(key, EnvName(key)); err != nil {
 				return Config{}, fmt.Errorf("read the environment: %w", err)
 			}
@@ -148,13 +163,15 @@ func ReadConfig(flags *pflag.FlagSet) (Config, error) {
 			HomeFirst: flags.Changed("home") && !flags.Changed("coordinator"),
 		},
 		Data: r.text("data"), Join: r.text("join"),
-		Listen: r.text("listen"), Slots: r.whole("slots"), CPUs: r.cores("cpus"), Memory: r.bytes("memory"), GPUs: r.text("gpus"), Labels: r.list("label"), Name: r.text("name"), WorkDir: r.text("workdir"),
+		Listen: r.text("listen"), Slots: r.whole("slots"), CPUs: r.cores("cpus"), Memory: r.bytes("memory"), GPUs: r.text("gpus"), Labels: r.list("label"),
+		Name: r.text("name"), WorkDir: r.text("workdir"),
 		Lease: r.duration("lease"), Grace: r.duration("grace"), Verbose: r.yes("verbose"),
 		CheckpointEvery: r.duration("checkpoint-every"), CheckpointQuota: r.bytes("checkpoint-quota"),
 		DataQuota: r.bytes("data-quota"),
 		BackupTo:  r.text("backup-to"), BackupEvery: r.duration("backup-every"),
 		ArtifactQuota: -1, LogQuota: r.bytes("log-quota"),
-		DiskReserve: defaultReserve, DiskWait: r.duration("disk-wait"), IdleExit: r.duration("idle-exit"), Address: r.text("address"), TimeLeft: r.duration("time-left"), HTTP: r.text("http"),
+		DiskReserve: defaultReserve, DiskWait: r.duration("disk-wait"), IdleExit: r.duration("idle-exit"), Address: r.text("address"),
+		TimeLeft: r.duration("time-left"), HTTP: r.text("http"),
 		Channels: r.channels(), Quotas: r.quotas(), SharedPriorities: r.yes("shared-priorities"),
 	}
 	if r.text("artifact-quota") != "" {
@@ -325,7 +342,7 @@ func (r *settingsReader) bad(key, want string) {
 	switch f := r.flags.Lookup(key); {
 	case f != nil && f.Changed:
 		r.err = fmt.Errorf("--%s %s: want %s", f.Name, f.Value, want)
-	case os.Getenv(env) != "" && !slices.Contains(NotFromEnvironment, key):
+	case os.Getenv(env) != "" && !slices.Contains(KeysWithoutEnv, key):
 		r.err = fmt.Errorf("environment variable %s=%s: want %s", env, os.Getenv(env), want)
 	default:
 		r.err = fmt.Errorf("settings file %s: %s: want %s, not %v", r.v.ConfigFileUsed(), key, want, r.v.Get(key))
@@ -358,19 +375,20 @@ func (asWritten) Decode(source []byte, v map[string]any) error {
 	return err
 }
 
-// IsSettings reports whether a file has settings and nothing else. A name alone does not count, because sweeps have a
-// name, too.
-func IsSettings(source []byte) bool {
+// IsConfigFile reports whether source contains only configuration keys. A name alone does not count, because sweep
+// files also have one.
+func IsConfigFile(source []byte) bool {
 	texts, err := spec.Texts(source)
 	delete(texts, "name")
 	for key := range texts {
-		if !slices.Contains(Settings, key) {
+		if !slices.Contains(Keys, key) {
 			return false
 		}
 	}
 	return err == nil && len(texts) > 0
 }
 
+// EnvName returns the environment variable of a key.
 func EnvName(key string) string { return "SWATH_" + strings.ToUpper(strings.ReplaceAll(key, "-", "_")) }
 
 func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
@@ -403,8 +421,8 @@ func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
 		return v.ReadConfig(strings.NewReader("")) // a sweep file may be named swath.yaml, too: it is no settings file
 	}
 	for _, key := range v.AllKeys() {
-		if v.InConfig(key) && !slices.Contains(Settings, key) {
-			return fmt.Errorf("settings file %s: unknown key %q: known are %s", file, key, strings.Join(Settings, ", "))
+		if v.InConfig(key) && !slices.Contains(Keys, key) {
+			return fmt.Errorf("settings file %s: unknown key %q: known are %s", file, key, strings.Join(Keys, ", "))
 		}
 	}
 	return nil
@@ -465,8 +483,4 @@ func absolute(path string) (string, error) {
 		path = filepath.Join(user, strings.TrimPrefix(rest, "~"))
 	}
 	return filepath.Abs(path)
-}
-
-func AddChannelFlag(f *pflag.FlagSet) {
-	f.StringArray("channel", nil, "channel NAME=TARGET for news of sweeps: the URL of a web hook, or a shell command; may be repeated")
 }

@@ -35,7 +35,7 @@ func parseReserve(text string) (reserve, error) {
 	return reserve{bytes: n}, nil
 }
 
-// Of is the reserve of a disk of that size, in bytes.
+// Of returns the reserve in bytes for a disk of the given size.
 func (r reserve) Of(total int64) int64 {
 	part := int64(r.percent / 100 * float64(total))
 	if r.least {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// download shows the progress of a download: a bar on a terminal, lines in a log.
-type download struct {
+// Download shows the progress of a download: a bar on a terminal, lines in a log.
+type Download struct {
 	out     io.Writer
 	name    string
 	live    bool
@@ -17,12 +17,14 @@ type download struct {
 	drawn   bool
 }
 
-func NewDownload(out io.Writer, name string) *download {
+// NewDownload returns a progress display for the download of name, which writes to out.
+func NewDownload(out io.Writer, name string) *Download {
 	_, live := TerminalWidth(out)
-	return &download{out: out, name: name, live: live, began: Now(), Start: -1}
+	return &Download{out: out, name: name, live: live, began: Now(), Start: -1}
 }
 
-func (d *download) Update(done, total int64) {
+// Update reports that done of total bytes have arrived.
+func (d *Download) Update(done, total int64) {
 	if d.Start < 0 {
 		d.Start = done
 	}
@@ -54,14 +56,15 @@ func (d *download) Update(done, total int64) {
 	fmt.Fprintln(d.out, line)
 }
 
-func (d *download) End() {
+// End finishes the display.
+func (d *Download) End() {
 	if d.drawn {
 		fmt.Fprintln(d.out)
 	}
 }
 
-// Now is the clock of the command line.
+// Now returns the current time. It is the only clock of the command line.
 func Now() time.Time { return time.Now() }
 
-// LogInterval is the time between two lines of a log.
+// LogInterval is the time between two progress lines in a log.
 const LogInterval = 10 * time.Second

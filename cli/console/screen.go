@@ -11,27 +11,36 @@ import (
 	"swath/results/tabular"
 )
 
-// Output is a stream with several writers: the verb, and the loggers of what the verb started. On a terminal its last
-// lines may be live: they are redrawn again and again, and other text appears above them.
+// Output is a stream that a command shares with its loggers. On a terminal, its last lines may be live: they are
+// redrawn repeatedly, and other text appears above them.
 type Output struct {
 	mu   sync.Mutex
-	W    io.Writer
+	w    io.Writer
 	live []string                   // the lines that are drawn
-	Size func() (width, height int) // of the terminal, set only by tests
+	size func() (width, height int) // of the terminal, set only by tests
 }
 
+// NewOutput returns an Output that writes to w.
+func NewOutput(w io.Writer) *Output { return &Output{w: w} }
+
+// NewFakeTerminal returns an Output that treats w as a terminal of a fixed size. It is for tests.
+func NewFakeTerminal(w io.Writer, width, height int) *Output {
+	return &Output{w: w, size: func() (int, int) { return width, height }}
+}
+
+// Write prints b above the live lines.
 func (o *Output) Write(b []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.live) == 0 {
-		return o.W.Write(b)
+		return o.w.Write(b)
 	}
 	text := string(b)
 	if !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}
 	width, _, _ := TerminalSize(o)
-	if _, err := io.WriteString(o.W, o.erased(width)+text+strings.Join(o.live, "")); err != nil {
+	if _, err := io.WriteString(o.w, o.erased(width)+text+strings.Join(o.live, "")); err != nil {
 		return 0, err
 	}
 	return len(b), nil
@@ -49,7 +58,7 @@ func (o *Output) Draw(lines []string) {
 		// A terminal may wrap once its last cell is filled, so that cell stays free.
 		o.live = append(o.live, tabular.Cut(tabular.Clean(l), width-1)+"\n")
 	}
-	_, _ = io.WriteString(o.W, text+strings.Join(o.live, "")) // nobody is looking, or the next write reports the error
+	_, _ = io.WriteString(o.w, text+strings.Join(o.live, "")) // nobody is looking, or the next write reports the error
 }
 
 // erased returns the escape sequences that remove the live lines: cursor up, and clear to the end of the screen. If the
@@ -68,8 +77,8 @@ func TerminalWidth(w io.Writer) (width int, is bool) {
 	return width, is
 }
 
-// SanitizingWriter returns w for output with users' texts, and its width if it is a terminal. Escape sequences are removed
-// for a terminal. Any other w gets every byte.
+// SanitizingWriter returns a writer for text that users supplied, and the width of w if it is a terminal. Escape
+// sequences are removed for a terminal only.
 func SanitizingWriter(w io.Writer) (width int, out io.Writer) {
 	if width, is := TerminalWidth(w); is {
 		return width, tabular.Harmless(w)
@@ -83,13 +92,14 @@ func CanRedraw(w io.Writer) bool {
 	return is && os.Getenv("TERM") != "dumb"
 }
 
+// TerminalSize reports whether w is a terminal, and its size in characters.
 func TerminalSize(w io.Writer) (width, height int, is bool) {
 	if o, is := w.(*Output); is {
-		if o.Size != nil {
-			width, height = o.Size()
+		if o.size != nil {
+			width, height = o.size()
 			return width, height, true
 		}
-		w = o.W
+		w = o.w
 	}
 	f, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {

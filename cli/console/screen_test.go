@@ -53,7 +53,7 @@ func (x *terminalOf) Write(b []byte) (int, error) {
 
 func TestLiveLines(t *testing.T) {
 	x := &terminalOf{t: t, width: 20, height: 5}
-	out := &Output{W: x, Size: func() (int, int) { return x.width, x.height }}
+	out := &Output{w: x, size: func() (int, int) { return x.width, x.height }}
 	want := func(lines ...string) {
 		t.Helper()
 		if got := strings.Join(x.lines, "\n"); got != strings.Join(lines, "\n") {

@@ -31,7 +31,7 @@ func OneLine(err error) string {
 	return s
 }
 
-// Sanitize removes escape sequences and control characters from a text, line by line: the text may quote users' data.
+// Sanitize removes escape sequences and control characters from each line of s, which may quote user data.
 func Sanitize(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, l := range lines {
@@ -40,7 +40,7 @@ func Sanitize(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// ByteSize formats a size for a table; - for none.
+// ByteSize formats a size for a table, or returns "-" if there is none.
 func ByteSize(n int64) string {
 	if n == 0 {
 		return "-"
@@ -48,7 +48,7 @@ func ByteSize(n int64) string {
 	return bytesize.Format(n)
 }
 
-// WithoutPath is the system's error without the path, which the message has already.
+// WithoutPath strips the path from a file system error, for messages that already contain the path.
 func WithoutPath(err error) error {
 	var p *fs.PathError
 	if errors.As(err, &p) {
@@ -57,7 +57,7 @@ func WithoutPath(err error) error {
 	return err
 }
 
-// EndedOfTotal is how many trials have ended, of how many.
+// EndedOfTotal formats the number of ended trials and the total number.
 func EndedOfTotal(s *sweeps.SweepStatus) string {
 	if s.Total < 0 {
 		return fmt.Sprintf("%d", s.Counts.Ended())
@@ -65,7 +65,7 @@ func EndedOfTotal(s *sweeps.SweepStatus) string {
 	return fmt.Sprintf("%d/%d", s.Counts.Ended(), s.Total)
 }
 
-// ExactDuration prints a length of time as short does, but one below a second exactly.
+// ExactDuration formats a duration like [Duration], but does not round one below a second.
 func ExactDuration(d time.Duration) string {
 	if d < time.Second {
 		return d.String()
@@ -73,7 +73,7 @@ func ExactDuration(d time.Duration) string {
 	return Duration(d)
 }
 
-// Thousands prints 1234567 as 1,234,567.
+// Thousands formats 1234567 as 1,234,567.
 func Thousands(n int64) string {
 	s := fmt.Sprint(n)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
@@ -82,7 +82,7 @@ func Thousands(n int64) string {
 	return s
 }
 
-// Duration prints a duration as people say it: 0.4s, 12s, 3m05s, 2h10m.
+// Duration formats a duration compactly: 0.4s, 12s, 3m05s, 2h10m.
 func Duration(d time.Duration) string {
 	switch {
 	case d < 10*time.Second:
@@ -96,7 +96,7 @@ func Duration(d time.Duration) string {
 	}
 }
 
-// TrialCount counts trials in words.
+// TrialCount formats a number of trials, with the noun in singular or plural.
 func TrialCount(n int64) string {
 	if n == 1 {
 		return "1 trial"
@@ -104,7 +104,7 @@ func TrialCount(n int64) string {
 	return Thousands(n) + " trials"
 }
 
-// TruncateList lists the first names of many.
+// TruncateList joins names, and omits the rest of a long list.
 func TruncateList(names []string) string {
 	const most = 6
 	text := strings.Join(names[:min(most, len(names))], ", ")

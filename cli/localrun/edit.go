@@ -31,11 +31,11 @@ func (a *Runner) PrintEdit(to io.Writer, differences []spec.Difference, effects 
 }
 
 // renew gives a sweep that goes on the user's version of its file.
-func (a *Runner) renew(ctx context.Context, cl *home.Client, f *sweepfile.SweepFile, t RunTarget) error {
+func (a *Runner) renew(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target) error {
 	if len(t.change.Keys) == 0 {
 		return nil
 	}
-	_, effects, err := cl.Edit(ctx, string(t.Id), sweeps.Edit{Source: f.Source, File: f.Path, Of: t.version, Resumes: true})
+	_, effects, err := cl.Edit(ctx, string(t.ID), sweeps.Edit{Source: f.Source, File: f.Path, Of: t.version, Resumes: true})
 	if err != nil {
 		return err
 	}

@@ -11,15 +11,15 @@ import (
 	"swath/worker"
 )
 
-// ErrGaveUp says that a run ended before its sweep, because the disk is full, or the machine is taken away. The user has been told, so the
-// error is not printed.
+// ErrGaveUp means that a run ended before its sweep did, because the disk is full or the machine's allocation is
+// ending. It is not printed, because the user has already been told.
 var ErrGaveUp = errors.New("the run cannot go on here")
 
 // watchMachine watches the disk during a run of a coordinator in this process. It tells the user when the disk stops the
 // run, and when there is space again. If nothing progresses for DiskWait, it cancels the context that it returned. It also does that if the
 // machine is taken away too soon for another trial. done ends the watch, and returns ErrGaveUp in these cases. The run also ends, with
 // another error, if another machine took the home.
-func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep RunTarget, agent *worker.Agent) (watched context.Context, done func() error) {
+func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target, agent *worker.Agent) (watched context.Context, done func() error) {
 	watched, cancel := context.WithCancelCause(ctx)
 	ended := make(chan struct{})
 	go func() {
@@ -38,7 +38,7 @@ func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep RunTarg
 			case <-tick.C:
 			}
 			if why := agent.TooLate(); why != "" {
-				if sw, err := s.Coordinator.Record(sweep.Id); err == nil && sw.State == sweeps.SweepRunning {
+				if sw, err := s.Coordinator.Record(sweep.ID); err == nil && sw.State == sweeps.SweepRunning {
 					a.Note("the run ends, because %s; the same command goes on with %s", why, sweep.Name)
 					cancel(ErrGaveUp)
 					return

@@ -22,20 +22,20 @@ import (
 	"swath/worker"
 )
 
-// Job is a sweep of the home that is worked on to its end.
+// Job is a sweep of the home directory that is run to completion.
 type Job struct {
-	File *sweepfile.SweepFile
+	File *sweepfile.File
 	// Choose finds the sweep, or decides on a new one. There is no client if the home does not exist.
-	Choose func(context.Context, *home.Client) (RunTarget, error)
+	Choose func(context.Context, *home.Client) (Target, error)
 	// Begin submits the sweep, or makes trials of it run again. gpus says which GPUs trials see if the sweep file does
 	// not. begin reports whether there are trials to wait for.
-	Begin  func(ctx context.Context, cl *home.Client, t RunTarget, gpus string) (bool, error)
+	Begin  func(ctx context.Context, cl *home.Client, t Target, gpus string) (bool, error)
 	AsJSON bool
-	target *RunTarget // set once the job has begun
-	page   string     // for programs, the address of the sweep's page
+	target *Target // set once the job has begun
+	page   string  // for programs, the address of the sweep's page
 }
 
-// AddFlags are the flags of verbs that may run trials on this machine.
+// AddFlags adds the flags of commands that may run trials on this machine.
 func (a *Runner) AddFlags(f *pflag.FlagSet) {
 	config.AddChannelFlag(f)
 	config.AddWorkerFlags(f)
@@ -107,7 +107,7 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 		if err := a.renew(ctx, cl, j.File, t); err != nil {
 			return err
 		}
-		if err := worker.SaveEnviron(a.Config.Home, t.Id); err != nil {
+		if err := worker.SaveEnviron(a.Config.Home, t.ID); err != nil {
 			return fmt.Errorf("note the environment of %s: %w", t.Name, err)
 		}
 		goesOn, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
@@ -115,17 +115,17 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 		if err != nil || !goesOn {
 			return err
 		}
-	} else if _, err := cl.Resume(ctx, string(j.target.Id)); err != nil { // the other process left it alone so far
+	} else if _, err := cl.Resume(ctx, string(j.target.ID)); err != nil { // the other process left it alone so far
 		return err
 	}
 	if _, err := a.machineFor(ctx, j); err == nil { // else the other process has to stay
-		if f, err := worker.StandBy(a.Config.Home, j.target.Id); err == nil {
+		if f, err := worker.StandBy(a.Config.Home, j.target.ID); err == nil {
 			defer func() { _ = f.Close() }() // nothing was written
 		}
 	}
 	err := a.finish(ctx, cl, j)
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
-		worker.ForgetEnviron(a.Config.Home, j.target.Id)
+		worker.ForgetEnviron(a.Config.Home, j.target.ID)
 	}
 	return err
 }
@@ -175,7 +175,7 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	began := time.Now()
 	a.Config.Lease = server.DefaultLease
 	log := a.Logger(a.Stderr, slog.LevelWarn)
-	s, page, err := a.host.Serve("127.0.0.1:0", false, log, func(sw *sweeps.Sweep) bool { return sw.ID != target.Id && sw.Created.Before(began) })
+	s, page, err := a.host.Serve("127.0.0.1:0", false, log, func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) })
 	if errors.Is(err, sweeps.ErrConflict) {
 		return errTaken
 	}
@@ -205,30 +205,30 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	}
 	end := func() error { return errors.Join(stopWorker(), s.Stop()) }
 	ctx, done := a.watchMachine(ctx, s, *target, agent)
-	err = a.noteOthers(ctx, cl, target.Id, ready)
+	err = a.noteOthers(ctx, cl, target.ID, ready)
 	goesOn := true
 	switch {
 	case err != nil:
 	case begun:
-		_, err = cl.Resume(ctx, string(target.Id))
+		_, err = cl.Resume(ctx, string(target.ID))
 		if errors.Is(err, sweeps.ErrNotFound) { // the other process ended before it recorded the sweep
-			goesOn, err = j.Begin(ctx, cl, *target, m.GpuNote(j.File))
+			goesOn, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 		}
 	default:
-		goesOn, err = j.Begin(ctx, cl, *target, m.GpuNote(j.File))
+		goesOn, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 	}
 	if j.target = target; err == nil && goesOn {
 		err = a.finish(ctx, cl, j)
 	}
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
-		rest := a.waitForOthers(ctx, cl, s, target.Id, agent)
+		rest := a.waitForOthers(ctx, cl, s, target.ID, agent)
 		if errors.Is(rest, errHandedOver) {
 			s.Leave()
 			return err // the end of the process frees the home, and leaves the trials running
 		}
 		err = errors.Join(err, rest)
 	}
-	a.noteUnfinished(cl, s, target.Id)
+	a.noteUnfinished(cl, s, target.ID)
 	if full := done(); full != nil {
 		err = full
 	}
@@ -236,16 +236,16 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 }
 
 // chooseAlone finds the job's sweep in the home's files.
-func (a *Runner) chooseAlone(ctx context.Context, j *Job) (RunTarget, error) {
+func (a *Runner) chooseAlone(ctx context.Context, j *Job) (Target, error) {
 	if !home.Exists(a.Config.Home) {
 		return j.Choose(ctx, nil)
 	}
 	cl, err := home.Read(a.Config.Home)
 	if errors.Is(err, sweeps.ErrConflict) {
-		return RunTarget{}, errTaken
+		return Target{}, errTaken
 	}
 	if err != nil {
-		return RunTarget{}, err
+		return Target{}, err
 	}
 	defer cl.Close()
 	return j.Choose(ctx, cl)
@@ -254,10 +254,10 @@ func (a *Runner) chooseAlone(ctx context.Context, j *Job) (RunTarget, error) {
 // finish follows the job's sweep to its end.
 func (a *Runner) finish(ctx context.Context, cl *home.Client, j *Job) error {
 	name := j.target.Name
-	err := a.progress.Follow(ctx, cl, string(j.target.Id), j.File, progress.FollowOptions{AsJSON: j.AsJSON, Page: j.page, LeavePaused: true})
+	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{AsJSON: j.AsJSON, Page: j.page, LeavePaused: true})
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
-		return errors.Join(err, a.chooseReading(ctx, cl, j.target.Id, j.File))
+		return errors.Join(err, a.chooseReading(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
 	case errors.Is(err, app.ErrInterrupted):
 		a.Note("\ninterrupted: what ran is recorded; the same command goes on with %s", name)
@@ -348,10 +348,10 @@ func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask fun
 	cl.Close()
 	return a.RunJob(ctx, &Job{
 		File: f, AsJSON: asJSON,
-		Choose: func(context.Context, *home.Client) (RunTarget, error) {
-			return RunTarget{Id: st.ID, Name: st.Name, Resumed: true}, nil
+		Choose: func(context.Context, *home.Client) (Target, error) {
+			return Target{ID: st.ID, Name: st.Name, Resumed: true}, nil
 		},
-		Begin: func(ctx context.Context, cl *home.Client, _ RunTarget, _ string) (bool, error) {
+		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ string) (bool, error) {
 			st, err := ask(ctx, cl)
 			return err == nil && st.State != sweeps.SweepPaused && !st.State.Terminal(), err
 		},

@@ -19,7 +19,7 @@ import (
 
 // chooseReading lets the user press the number of the reading that is the objective, if there is a terminal. The recorded output is then read
 // again, and the sweep file gets the entry.
-func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.SweepFile) error {
+func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
 	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || !seen || !a.CanAsk() {
 		return err
@@ -49,7 +49,7 @@ func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.S
 }
 
 // record makes a reading the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
-func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.Reading, f *sweepfile.SweepFile) error {
+func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.Reading, f *sweepfile.File) error {
 	objective := f.Spec.Objective.Name
 	if _, err := cl.Reread(ctx, string(st.ID), []sweeps.MetricRule{choice.Rule(objective)}, true); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	var err error
 	if _, unread := spec.Parse(more, f.Path); unread == nil && len(f.Spec.Metrics) == 0 && f.IsUnchanged() {
 		err = fileio.Replace(f.Path, more)
-		a.Note("%s has the line: %s", f.Describe(), entry)
+		a.Note("%s has the line: %s", f.DisplayName(), entry)
 	} else {
 		a.Note("add to the sweep file: %s", entry)
 	}

@@ -13,9 +13,16 @@ import (
 	"swath/sweeps/spec"
 )
 
-// RunTarget is the sweep that a run works on.
-type RunTarget struct {
-	Id      sweeps.SweepID
+// Request describes the sweep that the user asked to run.
+type Request struct {
+	Name  string
+	Named bool  // the name was given with --name
+	Reuse *bool // nil for the sweep file's own setting
+}
+
+// Target is the sweep that a run works on.
+type Target struct {
+	ID      sweeps.SweepID
 	Name    string
 	Resumed bool
 	ended   bool // it is resumed although it had ended
@@ -25,10 +32,10 @@ type RunTarget struct {
 	change  spec.Change
 }
 
-// ResumeRun lets a sweep go on, and says what is left to do. The failed trials of a sweep that had ended run again, and also those of a
-// sweep that was paused because all its trials failed alike: the user has presumably mended the cause.
-func (a *Runner) ResumeRun(ctx context.Context, cl *home.Client, t RunTarget) error {
-	st, err := cl.Sweep(ctx, string(t.Id))
+// Resume resumes a sweep and prints what remains to be done. Failed trials run again if the sweep had ended, or was
+// paused because all its trials failed with the same error: the user has presumably fixed the cause.
+func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
+	st, err := cl.Sweep(ctx, string(t.ID))
 	if err != nil {
 		return err
 	}
@@ -51,34 +58,35 @@ func (a *Runner) ResumeRun(ctx context.Context, cl *home.Client, t RunTarget) er
 		return err
 	}
 	if st.State == sweeps.SweepPaused || t.ended && failed > 0 {
-		if _, _, err := cl.Rerun(ctx, string(t.Id), sweeps.Rerun{Failed: true}); err != nil {
+		if _, _, err := cl.Rerun(ctx, string(t.ID), sweeps.Rerun{Failed: true}); err != nil {
 			return err
 		}
 	} else if st.State.Terminal() {
 		return nil
 	}
-	_, err = cl.Resume(ctx, string(t.Id)) // this also wakes a sweep that the coordinator left alone
+	_, err = cl.Resume(ctx, string(t.ID)) // this also wakes a sweep that the coordinator left alone
 	return err
 }
 
-// ChooseRun decides whether the run goes on with a sweep of this folder, or begins a new one under a free name. The client is nil if there are
-// no sweeps yet.
-func (a *Runner) ChooseRun(ctx context.Context, cl *home.Client, name string, opt RunOptions, f *sweepfile.SweepFile) (RunTarget, error) {
+// ChooseTarget decides whether the run resumes a sweep of this directory or starts a new one under an unused name. The
+// client is nil if there are no sweeps yet.
+func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, error) {
+	name := req.Name
 	var all []*sweeps.SweepStatus
 	if cl != nil {
 		var err error
 		if all, err = cl.Sweeps(ctx); err != nil {
-			return RunTarget{}, err
+			return Target{}, err
 		}
 	}
 	var why reason
 	taken := map[string]bool{}
 	for _, sw := range all { // the latest first
 		taken[sw.Name] = true
-		if sw.Name != name && (opt.Named || !sweepfile.IsNumberedName(sw.Name, name) && !sweepfile.IsNumberedName(sw.Name, sweeps.ASCIIName(name))) || why.done {
+		if sw.Name != name && (req.Named || !sweepfile.IsNumberedName(sw.Name, name) && !sweepfile.IsNumberedName(sw.Name, sweeps.ASCIIName(name))) || why.done {
 			continue
 		}
-		if !f.IsHere(sw.Sweep) {
+		if !f.OwnsSweep(sw.Sweep) {
 			if why.text == "" {
 				why.text = fmt.Sprintf("%s is a sweep of %s", sw.Name, sw.WorkDir)
 			}
@@ -86,9 +94,9 @@ func (a *Runner) ChooseRun(ctx context.Context, cl *home.Client, name string, op
 		}
 		st, err := cl.Sweep(ctx, string(sw.ID)) // with its file
 		if err != nil {
-			return RunTarget{}, err
+			return Target{}, err
 		}
-		t, because, err := resumeTarget(f, st.Sweep, opt)
+		t, because, err := resumeTarget(f, st.Sweep, req)
 		if err != nil || t.Resumed {
 			return t, err
 		}
@@ -96,10 +104,10 @@ func (a *Runner) ChooseRun(ctx context.Context, cl *home.Client, name string, op
 			why = because
 		}
 	}
-	if opt.Named && taken[name] {
-		return RunTarget{}, fmt.Errorf("%w: a sweep named %q is there already: choose another name with --name", sweeps.ErrExists, name)
+	if req.Named && taken[name] {
+		return Target{}, fmt.Errorf("%w: a sweep named %q is there already: choose another name with --name", sweeps.ErrExists, name)
 	}
-	t := RunTarget{Id: sweepfile.NewSweepID(), Name: name}
+	t := Target{ID: sweepfile.NewSweepID(), Name: name}
 	for n := 2; taken[t.Name]; n++ {
 		t.Name = fmt.Sprintf("%s-%d", name, n)
 	}
@@ -116,7 +124,7 @@ type reason struct {
 }
 
 // resumeTarget decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
-func resumeTarget(f *sweepfile.SweepFile, sw *sweeps.Sweep, opt RunOptions) (t RunTarget, why reason, err error) {
+func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why reason, err error) {
 	ended := sw.State.Terminal()
 	before, err := spec.Parse(sw.Source, sw.File)
 	if err != nil && ended {
@@ -126,7 +134,7 @@ func resumeTarget(f *sweepfile.SweepFile, sw *sweeps.Sweep, opt RunOptions) (t R
 		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: choose another name with --name: %w", sw.Name, err)
 	}
 	now := f.WithGoalOf(before)
-	t = RunTarget{Id: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
+	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
 	state, ways := "has not ended", fmt.Sprintf(". `swath resume %s` resumes the earlier sweep", sw.Name)
 	if ended {
 		state, ways = "has ended", ""
@@ -137,13 +145,13 @@ func resumeTarget(f *sweepfile.SweepFile, sw *sweeps.Sweep, opt RunOptions) (t R
 	changed := f.ChangedSince(sw)
 	switch {
 	case t.change.Another != "":
-		if changed == "" && opt.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
+		if changed == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
 			ways = " (--reuse reuses the results of trials that both sweeps have)" + ways
 		}
 		if changed == "" && t.change.Impossible == nil && f.Path != "-" {
 			ways += fmt.Sprintf(". `swath edit %s %s` adds the new points to it", sw.Name, command.Quoted(f.Path))
 		}
-		why = reason{fmt.Sprintf("%s %s, but %s differs from its file in %s", sw.Name, state, f.Describe(), t.change.Another), ways, false}
+		why = reason{fmt.Sprintf("%s %s, but %s differs from its file in %s", sw.Name, state, f.DisplayName(), t.change.Another), ways, false}
 	case changed != "" && sw.Counts.Finished > 0:
 		why = reason{fmt.Sprintf("%s %s, but its %s %s", sw.Name, state, console.TrialCount(sw.Counts.Finished), changed), ways, false}
 	case sw.State == sweeps.SweepCancelled:
@@ -159,10 +167,4 @@ func resumeTarget(f *sweepfile.SweepFile, sw *sweeps.Sweep, opt RunOptions) (t R
 		*f = *now
 	}
 	return t, why, nil
-}
-
-// RunOptions are the flags of run.
-type RunOptions struct {
-	Named, AsJSON, Check bool
-	Reuse                *bool // nil for the file's own setting
 }

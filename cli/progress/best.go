@@ -10,8 +10,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// BestTrial is the best trial of a sweep among those that have finished. If no trial keeps the limits on results, it is the one
-// that breaks them by the least.
+// BestTrial tracks the best finished trial of a sweep. If no trial satisfies the metric constraints, it is the one with
+// the smallest violation.
 type BestTrial struct {
 	aims      results.Objectives
 	Objective sweeps.Objective // without a name: the sweep has none, or several
@@ -23,6 +23,7 @@ type BestTrial struct {
 	varied    bool // in their parameters, beside the seed
 }
 
+// NewBestTrial returns a tracker that has seen no trials.
 func NewBestTrial(file *spec.Spec) BestTrial {
 	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file)}
 	if file.Front() == nil {
@@ -31,7 +32,7 @@ func NewBestTrial(file *spec.Spec) BestTrial {
 	return l
 }
 
-// BestTrialOf asks the coordinator for the best trial. If it does not answer, only trials that end from now on count.
+// BestTrialOf asks the coordinator for the best trial. If the request fails, only trials that end later are considered.
 func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
 	l := NewBestTrial(file)
 	if l.Objective.Name == "" {
@@ -86,7 +87,7 @@ func (l *BestTrial) String() string {
 	return fmt.Sprintf("%s %s, trial %d", l.Objective.Name, results.Short(l.Value, 4), l.Trial.Index)
 }
 
-// Parameters are the parameters of the best trial, each behind a space.
+// Parameters formats the parameters of the best trial, each preceded by a space.
 func (l *BestTrial) Parameters() (s string) {
 	if l.alike() {
 		return " the parameters had no effect"

@@ -23,7 +23,10 @@ func TestLeader(t *testing.T) {
 		t.Errorf("%q leads before any trial ended", &l)
 	}
 	for i, v := range []float64{0.5, math.NaN(), 0.7, 0.6, 0.9} {
-		trial := &sweeps.Trial{State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i), "epochs": int64(1)}, Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: v})}}
+		trial := &sweeps.Trial{
+			State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i), "epochs": int64(1)},
+			Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: v})},
+		}
 		trial.Index = int64(i)
 		if i == 4 {
 			trial.State = sweeps.TrialFailed
@@ -35,14 +38,17 @@ func TestLeader(t *testing.T) {
 	}
 	same := NewBestTrial(file)
 	for i := range 3 {
-		trial := &sweeps.Trial{State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i)}, Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: 0.5})}}
+		trial := &sweeps.Trial{
+			State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i)},
+			Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: 0.5})},
+		}
 		same.Add(trial)
 	}
 	if got := same.String() + ":" + same.Parameters(); got != "none, as all trials have the same accuracy, 0.5: the parameters had no effect" {
 		t.Errorf("%q leads, though the trials do not differ", got)
 	}
 	var out bytes.Buffer
-	v := &liveView{reporter: reporter{f: &sweepfile.SweepFile{Spec: file}, best: l}, out: &console.Output{W: &out, Size: func() (int, int) { return 100, 20 }}}
+	v := &liveView{reporter: reporter{f: &sweepfile.File{Spec: file}, best: l}, out: console.NewFakeTerminal(&out, 100, 20)}
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Created: time.Now(), State: sweeps.SweepRunning}, Total: 8}}
 	if err := v.update(p); err != nil || !strings.Contains(out.String(), "best so far: accuracy 0.7, trial 2: heads=2\n") {
 		t.Errorf("the live view shows %v\n%s", err, &out)

@@ -13,14 +13,15 @@ import (
 	"swath/sweeps/spec"
 )
 
-// trialTimes is how long the finished trials of a sweep took. Trials with several attempts do not count: the last attempt may have trained only the rest.
-type trialTimes struct {
+// TrialTimes holds the durations of a sweep's finished trials. Trials with several attempts are excluded, because the
+// last attempt may have resumed from a checkpoint.
+type TrialTimes struct {
 	Trials int64
 	time   time.Duration // of all of them
 }
 
 // add adds a trial that has ended.
-func (p *trialTimes) add(t *sweeps.Trial) {
+func (p *TrialTimes) add(t *sweeps.Trial) {
 	if t.State == sweeps.TrialFinished && !t.Reused() && t.Attempts() == 1 {
 		p.Trials++
 		p.time += t.Duration(t.Ended)
@@ -28,38 +29,38 @@ func (p *trialTimes) add(t *sweeps.Trial) {
 }
 
 // MeanTrial returns the mean time of a trial; 0 if none has finished.
-func (p *trialTimes) MeanTrial() time.Duration {
+func (p *TrialTimes) MeanTrial() time.Duration {
 	if p.Trials == 0 {
 		return 0
 	}
 	return p.time / time.Duration(p.Trials)
 }
 
-// TrialTimesOf asks the coordinator how long the trials of a sweep took. An error is ignored, because the pace is only for an
-// estimate.
-func TrialTimesOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) trialTimes {
+// TrialTimesOf asks the coordinator for the durations of a sweep's trials. Errors are ignored, because the result is
+// only used for an estimate.
+func TrialTimesOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) TrialTimes {
 	found, _, err := cl.QueryGroups(ctx, wire.Question{
 		Sweeps: []string{string(id)}, Where: `state == "finished" && attempts == 1`, Agg: "count(), mean(duration_s)",
 	})
 	if err != nil || len(found.Groups) != 1 || len(found.Groups[0].Aggregates) != 2 {
-		return trialTimes{}
+		return TrialTimes{}
 	}
 	count, mean := found.Groups[0].Aggregates[0], found.Groups[0].Aggregates[1]
 	if !(count > 0 && mean >= 0) { // NaN if no trial has finished
-		return trialTimes{}
+		return TrialTimes{}
 	}
-	return trialTimes{Trials: int64(count), time: sweepfile.DurationOf(count * mean)}
+	return TrialTimes{Trials: int64(count), time: sweepfile.SecondsToDuration(count * mean)}
 }
 
-// eta estimates the time and the GPU hours that a sweep still takes.
-type eta struct {
+// ETA is an estimate of a sweep's remaining time and GPU hours.
+type ETA struct {
 	left     time.Duration
 	gpuHours float64 // 0 if no GPU is used, or the number is unknown
 	guess    bool    // it rests on one trial
 }
 
-// Eta extrapolates from the trials that have ended, or else from those that run. It returns false if the rest cannot be estimated.
-func (p trialTimes) Eta(st *sweeps.SweepStatus, f *sweepfile.SweepFile, at time.Time) (eta, bool) {
+// ETA extrapolates from the ended trials, or else from the running ones. It returns false if no estimate is possible.
+func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) (ETA, bool) {
 	guess := p.Trials == 0
 	for _, t := range st.Running {
 		if takes := f.ExpectedDuration(t, at); guess && takes > 0 {
@@ -69,7 +70,7 @@ func (p trialTimes) Eta(st *sweeps.SweepStatus, f *sweepfile.SweepFile, at time.
 	}
 	trial := p.MeanTrial().Seconds()
 	if trial == 0 || st.Total < 0 || st.State != sweeps.SweepRunning {
-		return eta{}, false
+		return ETA{}, false
 	}
 	work := trial * float64(st.Total-st.Counts.Ended()-st.Begun)
 	for _, t := range st.Running {
@@ -80,12 +81,12 @@ func (p trialTimes) Eta(st *sweeps.SweepStatus, f *sweepfile.SweepFile, at time.
 	if more := st.Begun - int64(len(st.Running)); more > 0 { // half done, on the average
 		work += trial * float64(more) / 2
 	}
-	o := eta{left: sweepfile.DurationOf(work / float64(max(st.Begun, 1))), gpuHours: work / 3600 * gpusOf(f.Spec, st.Running), guess: guess || p.Trials == 1}
+	o := ETA{left: sweepfile.SecondsToDuration(work / float64(max(st.Begun, 1))), gpuHours: work / 3600 * gpusOf(f.Spec, st.Running), guess: guess || p.Trials == 1}
 	return o, o.left >= time.Second
 }
 
-// String tells the outlook, as in "about 1h30m left, 6.0 GPU hours".
-func (o eta) String() string {
+// String formats the estimate, as in "about 1h30m left, 6.0 GPU hours".
+func (o ETA) String() string {
 	s := fmt.Sprintf("about %s left", console.Duration(o.left.Round(time.Second)))
 	if o.gpuHours >= 0.05 {
 		s += fmt.Sprintf(", %.1f GPU hours", o.gpuHours)
@@ -112,9 +113,9 @@ func gpusOf(file *spec.Spec, running []*sweeps.Trial) float64 {
 // maxAsked is how many trials of an earlier sweep tell how long a trial takes.
 const maxAsked = 1000
 
-// EarlierTrialTimes asks the home, if there is one, how long the trials of the last sweep of this file took, and returns its name. Only trials count
-// that are like those of the file: a shorter training, or another version of the program, does not tell.
-func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.SweepFile) (so trialTimes, sweep string) {
+// EarlierTrialTimes returns the trial durations and the name of this file's last sweep in the home directory, if any.
+// Only comparable trials count: shorter training runs and other versions of the program are excluded.
+func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (so TrialTimes, sweep string) {
 	cl, err := a.Config.OnHome(ctx, home.ToRead)
 	if err != nil || cl == nil {
 		return so, ""
@@ -125,7 +126,7 @@ func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.SweepFile
 		return so, ""
 	}
 	for _, sw := range all { // the latest first
-		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.IsHere(sw.Sweep) || f.ChangedSince(sw.Sweep) != "" {
+		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.ChangedSince(sw.Sweep) != "" {
 			continue
 		}
 		asked := 0

@@ -15,8 +15,8 @@ import (
 	"swath/sweeps"
 )
 
-// FollowOptions say how a sweep is followed.
-type FollowOptions struct {
+// Options control how a sweep is followed.
+type Options struct {
 	AsJSON bool
 	Page   string // for programs, the address of the sweep's page
 	// LeavePaused ends the command when the sweep is paused and none of its trials runs. It is for a command whose own
@@ -27,11 +27,12 @@ type FollowOptions struct {
 	Waits bool
 }
 
+// ErrStopped means that the progress stream ended before the sweep did.
 var ErrStopped = errors.New("the coordinator stopped sending the sweep's progress: see `swath status`")
 
 // Follow shows a sweep's progress until the sweep has ended, and then its results. The error is ErrTrialsFailed if
 // trials failed.
-func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sweepfile.SweepFile, opt FollowOptions) error {
+func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sweepfile.File, opt Options) error {
 	view := a.newView(f, opt, TrialTimesOf(ctx, cl, sweeps.SweepID(id)))
 	last, err := a.showProgress(ctx, cl, id, f, view, opt.leaves)
 	for opt.Waits && ctx.Err() == nil && (errors.Is(err, sweeps.ErrUnavailable) || err == nil && (last == nil || !last.State.Terminal())) {
@@ -78,7 +79,9 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or leave
 // returns true. It returns the last progress. If the file is edited meanwhile, f becomes its current version.
-func (a *Follower) showProgress(ctx context.Context, cl *home.Client, id string, f *sweepfile.SweepFile, view view, leave func(*sweeps.Progress) bool) (last *sweeps.Progress, err error) {
+func (a *Follower) showProgress(
+	ctx context.Context, cl *home.Client, id string, f *sweepfile.File, view view, leave func(*sweeps.Progress,
+	) bool) (last *sweeps.Progress, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	told := make(chan *sweeps.Progress)
 	watched := make(chan error, 1)
@@ -104,7 +107,7 @@ func (a *Follower) showProgress(ctx context.Context, cl *home.Client, id string,
 		case p := <-told:
 			first := last == nil
 			last = p
-			if f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last) || f.Update(ctx, cl, last) || first {
+			if f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last) || f.Refresh(ctx, cl, last) || first {
 				view.judge(ctx, cl, last.ID)
 			}
 			if err = view.update(last); err == nil && first {
@@ -125,6 +128,6 @@ func (a *Follower) showProgress(ctx context.Context, cl *home.Client, id string,
 	}
 }
 
-func (o FollowOptions) leaves(p *sweeps.Progress) bool {
+func (o Options) leaves(p *sweeps.Progress) bool {
 	return o.LeavePaused && p.State == sweeps.SweepPaused && p.Counts.Running == 0
 }

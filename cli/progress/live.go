@@ -81,7 +81,7 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 		}
 		step, metric, speed := "", "", ""
 		if len(t.Metrics) > 0 {
-			step, metric, speed = "step "+StepOf(t), shownMetric(t, file), speedOf(t, at)
+			step, metric, speed = "step "+LastStep(t), shownMetric(t, file), speedOf(t, at)
 		}
 		rows = append(rows, append(row, metric, step, console.Duration(t.Duration(at)), speed))
 	}
@@ -147,8 +147,8 @@ func bar(p *sweeps.Progress, n int) string {
 	return "[" + strings.Repeat("█", full) + strings.Repeat("·", n-full) + "]"
 }
 
-// StepOf is the last step that the trial reported.
-func StepOf(t *sweeps.Trial) string {
+// LastStep formats the last step that the trial reported.
+func LastStep(t *sweeps.Trial) string {
 	if len(t.Metrics) == 0 {
 		return "-"
 	}

@@ -15,8 +15,8 @@ import (
 // a machine to restart.
 const patience = 10 * time.Minute
 
-// Reconnect waits until a coordinator has the sweep again, or the home's files show that the sweep has ended. was is
-// the lost connection, and lost its error. A coordinator that refuses this person, perhaps since a moment ago, is not waited for.
+// Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. was
+// is the lost connection, and lost is its error. It does not wait for a coordinator that rejects the user.
 func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
 	gone, login := false, was.Addr != "" && was.Addr == a.Config.Login()
 	for end := console.Now().Add(patience); console.Now().Before(end); {

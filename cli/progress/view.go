@@ -38,7 +38,7 @@ type view interface {
 	report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error
 }
 
-func (a *Follower) newView(f *sweepfile.SweepFile, opt FollowOptions, so trialTimes) view {
+func (a *Follower) newView(f *sweepfile.File, opt Options, so TrialTimes) view {
 	r := reporter{a: a, f: f, pace: so}
 	if opt.AsJSON {
 		return &jsonView{reporter: r, out: json.NewEncoder(a.Stdout), page: opt.Page, since: a.Began, told: map[int64]int{}}
@@ -52,8 +52,8 @@ func (a *Follower) newView(f *sweepfile.SweepFile, opt FollowOptions, so trialTi
 // reporter prints the results at the end, for people.
 type reporter struct {
 	a    *Follower
-	f    *sweepfile.SweepFile
-	pace trialTimes
+	f    *sweepfile.File
+	pace TrialTimes
 	best BestTrial
 }
 
@@ -74,7 +74,9 @@ func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *ana
 	}
 	name := last.Name
 	r.a.Note("")
-	if last.Counts.Finished == 0 && last.Hint.Text != "" || slices.Contains([]sweeps.HintKind{sweeps.HintDoubt, sweeps.HintPattern, sweeps.HintUnread, sweeps.HintShared}, last.Hint.Kind) { // it was said when the first trial ended, perhaps long ago
+	// it was said when the first trial ended, perhaps long ago
+	if last.Counts.Finished == 0 && last.Hint.Text != "" || slices.Contains([]sweeps.HintKind{sweeps.HintDoubt, sweeps.HintPattern, sweeps.HintUnread,
+		sweeps.HintShared}, last.Hint.Kind) {
 		r.a.Note("%s", tabular.Clean(last.Hint.Text))
 	}
 	if last.Reused > 0 {
@@ -145,7 +147,7 @@ func (r *reporter) headline(p *sweeps.Progress, at time.Time) string {
 		b.WriteString(", waiting for a worker")
 	}
 	fmt.Fprintf(&b, ", %s", console.Duration(at.Sub(p.Created)))
-	if o, ok := r.pace.Eta(&p.SweepStatus, r.f, at); ok {
+	if o, ok := r.pace.ETA(&p.SweepStatus, r.f, at); ok {
 		fmt.Fprintf(&b, ", %s", o)
 	}
 	if n := len(p.Codes); n > 1 {
@@ -185,7 +187,7 @@ func tellWaits(a *Follower, w io.Writer, p *sweeps.Progress, why []string, told 
 // tell prints the sweep's hint, and the line from which the objective is read, when they are new.
 func tell(w io.Writer, p *sweeps.Progress, objective string, told *told) {
 	if s := p.ReadFrom; s != nil && withoutNumbers(s.Metric+": "+s.Line) != withoutNumbers(told.source) {
-		said := ReadFrom(s)
+		said := MetricSourceNote(s)
 		if strings.HasPrefix(told.source, s.Metric+": ") { // a better line was found
 			said = strings.Replace(said, s.Metric+" is read", s.Metric+" is now read", 1)
 		}
@@ -193,13 +195,14 @@ func tell(w io.Writer, p *sweeps.Progress, objective string, told *told) {
 		told.source = s.Metric + ": " + s.Line
 	}
 	if s := p.ReadFrom; s != nil && told.others == "" {
-		if told.others = AlsoPrinted(p.Name, s); told.others != "" {
+		if told.others = UnrecordedMetricsNote(p.Name, s); told.others != "" {
 			fmt.Fprintf(w, "%s: %s\n", p.Name, tabular.Clean(told.others))
 		}
 	}
 	if p.ReadFrom == nil && len(p.MayBe) > 0 && told.mayBe == "" {
 		told.mayBe = p.MayBe[0].Note(objective)
-		fmt.Fprintf(w, "%s: %s\n%s: after that change, read the recorded output again with:  swath reread %s --metrics FILE\n", p.Name, tabular.Clean(told.mayBe), p.Name, command.Quoted(p.Name))
+		fmt.Fprintf(w, "%s: %s\n%s: after that change, read the recorded output again with:  swath reread %s --metrics FILE\n", p.Name,
+			tabular.Clean(told.mayBe), p.Name, command.Quoted(p.Name))
 	}
 	if p.Hint.Text == told.hint || p.Hint.Text == "" {
 		return
@@ -219,8 +222,9 @@ func withoutNumbers(text string) string {
 	}, text)
 }
 
-// ReadFrom says from where a metric is read, so that a wrong reading is seen after the first trial.
-func ReadFrom(s *sweeps.MetricSource) string {
+// MetricSourceNote describes where a metric is read from, so that the user notices a wrong reading after the first
+// trial.
+func MetricSourceNote(s *sweeps.MetricSource) string {
 	values := "1 value"
 	if s.Values != 1 {
 		values = console.Thousands(s.Values) + " values"
@@ -234,12 +238,14 @@ func ReadFrom(s *sweeps.MetricSource) string {
 	return fmt.Sprintf("%s is read from lines such as %q (%s in trial %d)", s.Metric, s.Line, values, s.Trial)
 }
 
-// AlsoPrinted says which metrics the program prints that are not recorded, and how to record them.
-func AlsoPrinted(sweep string, s *sweeps.MetricSource) string {
+// UnrecordedMetricsNote lists the metrics that the program prints but that are not recorded, and explains how to record
+// them.
+func UnrecordedMetricsNote(sweep string, s *sweeps.MetricSource) string {
 	if len(s.Others) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the program also prints %s. To record them: metrics: all in the sweep file, or later swath reread %s --metrics all", console.TruncateList(s.Others), command.Quoted(sweep))
+	return fmt.Sprintf("the program also prints %s. To record them: metrics: all in the sweep file, or later swath reread %s --metrics all",
+		console.TruncateList(s.Others), command.Quoted(sweep))
 }
 
 func (v *logView) update(p *sweeps.Progress) error {
@@ -307,7 +313,7 @@ func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
 	if v.best.Trial != nil && len(v.best.row.Breaks) == 0 {
 		e.Best = &v.best.row
 	}
-	if o, ok := v.pace.Eta(&p.SweepStatus, v.f, at); ok {
+	if o, ok := v.pace.ETA(&p.SweepStatus, v.f, at); ok {
 		e.Left = o.left.Seconds()
 	}
 	v.emit(e)

@@ -13,8 +13,8 @@ import (
 // mostConcluded is up to how many trials an answer is asked for. More trials take seconds.
 const mostConcluded = 20_000
 
-// Conclude answers the sweep from its trials so far, or from those for which an expression is true. It is nil if they cannot be read, because
-// all who ask have more to say.
+// Conclude summarizes a sweep's trials so far, or those that match where. It returns nil if they cannot be read,
+// because the summary is optional for every caller.
 func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil || st.Dispatched > mostConcluded || len(st.MayBe) > 0 {

@@ -10,7 +10,8 @@ import (
 	"swath/sweeps"
 )
 
-// NoteOtherDirectory says if a sweep that the user names is of another folder, and this folder has a sweep whose name differs only in its number.
+// NoteOtherDirectory warns if the named sweep belongs to another directory while this directory has a sweep whose name
+// differs only in its number.
 func (a *Runner) NoteOtherDirectory(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) {
 	dir, err := os.Getwd()
 	if err != nil || st.WorkDir == "" || sweepfile.SameDirectory(st.WorkDir, dir) {

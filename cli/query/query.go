@@ -18,7 +18,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// SweepSet are the sweeps that a question is about.
+// SweepSet is the set of sweeps that a query covers.
 type SweepSet struct {
 	Sweeps []*sweeps.SweepStatus
 	Files  []*spec.Spec
@@ -91,7 +91,8 @@ func matching(ctx context.Context, cl *home.Client, pattern string) (found []*sw
 	return found, nil
 }
 
-// ForEachSweep calls do for each sweep that is named. Of the sweeps that match a pattern, it leaves out those that do not concern the verb.
+// ForEachSweep calls do for each named sweep. It skips sweeps that only match a pattern if concerns returns false for
+// their state.
 func (a *Runner) ForEachSweep(ctx context.Context, names []string, concerns func(sweeps.SweepState) bool, do func(sweep string) error) error {
 	for _, name := range names {
 		if !isPattern(name) {
@@ -133,7 +134,7 @@ func (s *SweepSet) String() string {
 	return strings.Join(names, ", ")
 }
 
-// Objective is the name of the metric that the sweeps optimise; empty if they have several.
+// Objective returns the name of the metric that the sweeps optimize, or "" if they have several.
 func (s *SweepSet) Objective() string { return results.ObjectiveOf(s.Files...).Name }
 
 // Question converts q into the question that is sent to the coordinator.
@@ -145,7 +146,7 @@ func (s *SweepSet) Question(q results.Question, show string) wire.Question {
 	return out
 }
 
-// HasAtMost reports whether a question can find at most most trials; limit is 0 for all trials.
+// HasAtMost reports whether a query returns no more than most trials. A limit of 0 means all trials.
 func (s *SweepSet) HasAtMost(limit, most int) bool {
 	begun := int64(0)
 	for _, st := range s.Sweeps {
@@ -154,10 +155,10 @@ func (s *SweepSet) HasAtMost(limit, most int) bool {
 	return limit > 0 && limit <= most || begun <= int64(most)
 }
 
-// PrintRows prints the trials that a question finds.
+// PrintRows prints the trials that match a query.
 func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Question, w *RowWriter) error {
-	names, hints, err := cl.QueryColumns(ctx, w.Of.Question(q, w.show()), func(n sweeps.TrialNames, b *columns.Batch) error {
-		if err := w.begin(results.FieldsTold(n, results.ObjectivesOf(w.Of.Files...))); err != nil {
+	names, hints, err := cl.QueryColumns(ctx, w.sweeps.Question(q, w.show()), func(n sweeps.TrialNames, b *columns.Batch) error {
+		if err := w.begin(results.FieldsTold(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {
 			return err
 		}
 		return w.batch(b, console.Now())
@@ -167,7 +168,7 @@ func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Quest
 		return a.PrintRows(ctx, cl, q, w)
 	}
 	if err == nil {
-		err = w.begin(results.FieldsTold(names, results.ObjectivesOf(w.Of.Files...)))
+		err = w.begin(results.FieldsTold(names, results.ObjectivesOf(w.sweeps.Files...)))
 	}
 	if err != nil {
 		return err
@@ -175,13 +176,13 @@ func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Quest
 	return w.end(hints)
 }
 
-// TrialsOf visits the records of a sweep's trials.
+// TrialsOf returns an iterator over the trial records of a sweep.
 func TrialsOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) results.Trials {
 	return func(fn func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(id), fn) }
 }
 
-// Ask answers a question about the trials of a sweep, and returns the sweep's status, too. If x names a column, the trials
-// have its values among their parameters. If metric names a value of a metric, such as loss.at(best), the trials have it among their metrics.
+// Ask runs a query on the trials of a sweep, and also returns the sweep's status. If x names a column, its values are
+// added to the trials' parameters. If metric names a value such as loss.at(best), it is added to their metrics.
 func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {

@@ -9,21 +9,27 @@ import (
 	"swath/results/analysis"
 )
 
-// MaxSparks is how many trials have their curves drawn beside them in a terminal: each has to be read.
-const MaxSparks = 50
+// MaxSparklines is the maximum number of trials that get a sparkline in a terminal. Each sparkline requires reading a
+// series.
+const MaxSparklines = 50
 
-// RowWriter prints trials while they arrive.
+// RowWriter prints trials as they arrive. Set Answer and Curve before the first row.
 type RowWriter struct {
 	*batchWriter
-	Runner  *Runner
-	Out     io.Writer
-	Format  results.Format
-	Columns string
+	runner  *Runner
+	out     io.Writer
+	format  results.Format
+	columns string
 	Answer  *analysis.Conclusion // which orders the columns; nil for none
 	Curve   string               // the metric whose curve is drawn beside its value; empty for none
-	Of      *SweepSet
-	Layout  results.Layout
+	sweeps  *SweepSet
+	layout  results.Layout
 	hints   []string
+}
+
+// NewRowWriter returns a writer of the trials of a set of sweeps. columns is the value of --columns.
+func (a *Runner) NewRowWriter(out io.Writer, of *SweepSet, format results.Format, columns string, layout results.Layout) *RowWriter {
+	return &RowWriter{runner: a, out: out, sweeps: of, format: format, columns: columns, layout: layout}
 }
 
 // begin chooses the columns, once the names are known. Later calls do nothing.
@@ -31,20 +37,20 @@ func (w *RowWriter) begin(fields results.Fields) (err error) {
 	if w.batchWriter != nil {
 		return nil
 	}
-	if w.Layout.Columns, err = results.ColumnsFor(w.Format, w.Columns, fields, results.ObjectiveOf(w.Of.Files...)); err != nil {
+	if w.layout.Columns, err = results.ColumnsFor(w.format, w.columns, fields, results.ObjectiveOf(w.sweeps.Files...)); err != nil {
 		return fmt.Errorf("--columns: %w", err)
 	}
 	if w.Answer != nil {
-		w.Answer.Arrange(w.Layout.Columns)
+		w.Answer.Arrange(w.layout.Columns)
 	}
-	w.Layout.Edits = fields.Edits()
+	w.layout.Edits = fields.Edits()
 	if w.Curve != "" {
-		w.Layout.Columns = results.WithCurve(w.Layout.Columns, fields, w.Curve)
+		w.layout.Columns = results.WithCurve(w.layout.Columns, fields, w.Curve)
 	}
-	for _, c := range w.Layout.Columns {
+	for _, c := range w.layout.Columns {
 		w.hints = append(w.hints, c.Hint())
 	}
-	w.batchWriter, err = newBatchWriter(w.Out, w.Format, w.Layout, results.ObjectivesOf(w.Of.Files...))
+	w.batchWriter, err = newBatchWriter(w.out, w.format, w.layout, results.ObjectivesOf(w.sweeps.Files...))
 	return err
 }
 
@@ -53,12 +59,12 @@ func (w *RowWriter) show() string {
 	if w.Curve != "" {
 		return "*, " + results.CurveName(w.Curve)
 	}
-	return w.Columns
+	return w.columns
 }
 
 // end prints the hints of the question and of the columns, and ends the output.
 func (w *RowWriter) end(hints []string) error {
-	w.Runner.PrintHints(append(w.hints, hints...))
+	w.runner.PrintHints(append(w.hints, hints...))
 	return w.Close()
 }
 

@@ -20,8 +20,13 @@ import (
 	"swath/sweeps"
 )
 
+// artifactsOptions are the flags of `swath artifacts`.
+type artifactsOptions struct {
+	asJSON bool
+}
+
 func (a *commands) artifactsCommand() *cobra.Command {
-	var asJSON bool
+	var opt artifactsOptions
 	cmd := &cobra.Command{
 		Use:   "artifacts SWEEP|TRIAL",
 		Short: "List the files that trials left, such as pictures, and fetch them",
@@ -32,9 +37,9 @@ the oldest files beyond the quota, stay on the worker that the list names.`,
   swath artifacts get quickstart/3 --out pictures
   swath artifacts get quickstart 'samples-*.png' --out pictures`,
 		Args: app.ExactArgs(1, "one sweep or one trial"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.artifacts(cmd.Context(), args[0], asJSON) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.artifacts(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per file")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per file")
 	cmd.AddCommand(a.artifactsGetCommand())
 	return cmd
 }
@@ -52,7 +57,7 @@ func findArtifacts(ctx context.Context, cl *home.Client, name string) (list []wi
 	return ofTrial, false, trialErr
 }
 
-func (a *commands) artifacts(ctx context.Context, name string, asJSON bool) error {
+func (a *commands) artifacts(ctx context.Context, name string, opt artifactsOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -62,7 +67,7 @@ func (a *commands) artifacts(ctx context.Context, name string, asJSON bool) erro
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, list, artifactJSON)
 	}
 	if len(list) == 0 {
@@ -106,9 +111,14 @@ func artifactJSON(x wire.ListedArtifact) jsonArtifact {
 	return j
 }
 
+// artifactsGetOptions are the flags of `swath artifacts get`.
+type artifactsGetOptions struct {
+	out   string
+	force bool
+}
+
 func (a *commands) artifactsGetCommand() *cobra.Command {
-	var out string
-	var force bool
+	var opt artifactsGetOptions
 	cmd := &cobra.Command{
 		Use:   "get TRIAL|SWEEP [NAME] --out DIR",
 		Short: "Fetch the artifacts of a trial, or of a whole sweep, into a folder",
@@ -125,14 +135,14 @@ only new files.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if out == "" {
+			if opt.out == "" {
 				return errors.New("name a folder for the artifacts with --out DIR")
 			}
-			return a.getArtifacts(cmd.Context(), args[0], append(args, "")[1], out, force)
+			return a.getArtifacts(cmd.Context(), args[0], append(args, "")[1], opt)
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "", "folder for the files")
-	cmd.Flags().BoolVar(&force, "force", false, "replace existing files that differ")
+	cmd.Flags().StringVar(&opt.out, "out", "", "folder for the files")
+	cmd.Flags().BoolVar(&opt.force, "force", false, "replace existing files that differ")
 	return cmd
 }
 
@@ -143,7 +153,7 @@ func named(artifact, pattern string) bool {
 	return pattern == "" || artifact == pattern || whole || base
 }
 
-func (a *commands) getArtifacts(ctx context.Context, name, pattern, out string, force bool) (err error) {
+func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt artifactsGetOptions) (err error) {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -170,13 +180,13 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern, out string, 
 	if len(wanted) == 0 {
 		return fmt.Errorf("%w: the coordinator has no such artifact of %s: `swath artifacts %s` lists them", sweeps.ErrNotFound, name, name)
 	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
-		return fmt.Errorf("make the folder %s: %w", out, console.WithoutPath(err))
+	if err := os.MkdirAll(opt.out, 0o755); err != nil {
+		return fmt.Errorf("make the folder %s: %w", opt.out, console.WithoutPath(err))
 	}
 	// Trainers choose the names, so the root keeps every file inside the folder.
-	root, err := os.OpenRoot(out)
+	root, err := os.OpenRoot(opt.out)
 	if err != nil {
-		return fmt.Errorf("write to %s: %w", out, console.WithoutPath(err))
+		return fmt.Errorf("write to %s: %w", opt.out, console.WithoutPath(err))
 	}
 	defer func() { err = errors.Join(err, root.Close()) }()
 	fetched := 0
@@ -189,17 +199,17 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern, out string, 
 		switch {
 		case err == nil && there.Size() == x.Size && there.ModTime().Equal(x.Saved):
 			continue // an earlier command fetched it
-		case err == nil && !force:
-			return fmt.Errorf("%s exists already, with other contents: choose another folder with --out, or replace it with --force", filepath.Join(out, to))
+		case err == nil && !opt.force:
+			return fmt.Errorf("%s exists already, with other contents: choose another folder with --out, or replace it with --force", filepath.Join(opt.out, to))
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			return fmt.Errorf("write %s: %w", filepath.Join(out, to), console.WithoutPath(err))
+			return fmt.Errorf("write %s: %w", filepath.Join(opt.out, to), console.WithoutPath(err))
 		}
 		if err := fetchArtifact(ctx, cl, x.Artifact, root, to); err != nil {
 			return fmt.Errorf("fetch %s: %w", x.Name, err)
 		}
 		fetched++
 	}
-	a.Note("%d files are in %s, of which %d are new", len(wanted), out, fetched)
+	a.Note("%d files are in %s, of which %d are new", len(wanted), opt.out, fetched)
 	return nil
 }
 

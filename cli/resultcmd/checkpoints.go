@@ -21,8 +21,13 @@ import (
 	"swath/worker/bundle"
 )
 
+// checkpointsOptions are the flags of `swath checkpoints`.
+type checkpointsOptions struct {
+	asJSON bool
+}
+
 func (a *commands) checkpointsCommand() *cobra.Command {
-	var asJSON bool
+	var opt checkpointsOptions
 	cmd := &cobra.Command{
 		Use:   "checkpoints SWEEP",
 		Short: "List the kept checkpoints of a sweep, and fetch one",
@@ -32,14 +37,14 @@ can ask for more. Get fetches one checkpoint: the trained model, for instance.`,
 		Example: `  swath checkpoints quickstart
   swath checkpoints get quickstart/3 --out model`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.checkpoints(cmd.Context(), args[0], asJSON) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.checkpoints(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per checkpoint")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per checkpoint")
 	cmd.AddCommand(a.checkpointsGetCommand())
 	return cmd
 }
 
-func (a *commands) checkpoints(ctx context.Context, sweep string, asJSON bool) error {
+func (a *commands) checkpoints(ctx context.Context, sweep string, opt checkpointsOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -49,7 +54,7 @@ func (a *commands) checkpoints(ctx context.Context, sweep string, asJSON bool) e
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, list, checkpointJSON)
 	}
 	if len(list) == 0 {
@@ -102,9 +107,14 @@ func checkpointJSON(k wire.ListedCheckpoint) jsonCheckpoint {
 	return j
 }
 
+// checkpointsGetOptions are the flags of `swath checkpoints get`.
+type checkpointsGetOptions struct {
+	out  string
+	best bool
+}
+
 func (a *commands) checkpointsGetCommand() *cobra.Command {
-	var out string
-	var best bool
+	var opt checkpointsGetOptions
 	cmd := &cobra.Command{
 		Use:   "get TRIAL --out DIR",
 		Short: "Fetch the last checkpoint of a trial into a new folder",
@@ -114,18 +124,18 @@ TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX.`,
   swath checkpoints get 4f1c9b --best --out model`,
 		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if out == "" {
+			if opt.out == "" {
 				return errors.New("name a folder for the checkpoint with --out DIR")
 			}
-			return a.getCheckpoint(cmd.Context(), args[0], out, best)
+			return a.getCheckpoint(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "", "folder for the checkpoint; it must be empty or not exist yet")
-	cmd.Flags().BoolVar(&best, "best", false, "fetch the checkpoint with the best objective instead of the last one, if the sweep keeps it")
+	cmd.Flags().StringVar(&opt.out, "out", "", "folder for the checkpoint; it must be empty or not exist yet")
+	cmd.Flags().BoolVar(&opt.best, "best", false, "fetch the checkpoint with the best objective instead of the last one, if the sweep keeps it")
 	return cmd
 }
 
-func (a *commands) getCheckpoint(ctx context.Context, trial, out string, best bool) error {
+func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpointsGetOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -137,28 +147,28 @@ func (a *commands) getCheckpoint(ctx context.Context, trial, out string, best bo
 	}
 	var found *wire.ListedCheckpoint
 	for i, k := range list {
-		if found == nil && (best && k.Best || !best && k.Last) {
+		if found == nil && (opt.best && k.Best || !opt.best && k.Last) {
 			found = &list[i]
 		}
 	}
-	if found == nil && !best && len(list) > 0 { // the sweep keeps only the best ones
+	if found == nil && !opt.best && len(list) > 0 { // the sweep keeps only the best ones
 		found = &list[0]
 	}
 	if found == nil {
 		return fmt.Errorf("%w: no such checkpoint of trial %s is kept: `swath checkpoints SWEEP` lists the kept checkpoints", sweeps.ErrNotFound, trial)
 	}
-	switch entries, err := os.ReadDir(out); {
+	switch entries, err := os.ReadDir(opt.out); {
 	case err == nil && len(entries) > 0:
-		return fmt.Errorf("the folder %s is not empty: choose another with --out", out)
+		return fmt.Errorf("the folder %s is not empty: choose another with --out", opt.out)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("read the folder %s: %w", out, console.WithoutPath(err))
+		return fmt.Errorf("read the folder %s: %w", opt.out, console.WithoutPath(err))
 	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
-		return fmt.Errorf("make the folder %s: %w", out, console.WithoutPath(err))
+	if err := os.MkdirAll(opt.out, 0o755); err != nil {
+		return fmt.Errorf("make the folder %s: %w", opt.out, console.WithoutPath(err))
 	}
 	// The bundle is written beside the files that it will become, so that nothing of it is unpacked before it is
 	// verified.
-	file := filepath.Join(out, ".swath-checkpoint")
+	file := filepath.Join(opt.out, ".swath-checkpoint")
 	if err := fetchCheckpoint(ctx, cl, found, file); err != nil {
 		return errors.Join(err, os.Remove(file))
 	}
@@ -166,12 +176,12 @@ func (a *commands) getCheckpoint(ctx context.Context, trial, out string, best bo
 	if err != nil {
 		return err
 	}
-	err = bundle.Unpack(f, out, "")
+	err = bundle.Unpack(f, opt.out, "")
 	if err = errors.Join(err, f.Close(), os.Remove(file)); err != nil {
 		return err
 	}
-	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, out)
-	if best {
+	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, opt.out)
+	if opt.best {
 		return a.noteBetter(ctx, cl, found)
 	}
 	return nil
@@ -193,7 +203,8 @@ func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.List
 	}
 	o := f.Spec.Objective
 	if value, step := found[0].Metrics[o.Name].Best(o.Goal); found[0].Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
-		a.Note("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d. swath takes a checkpoint at most every %s: --checkpoint-every 1s of swath run and swath worker takes more",
+		a.Note("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d. "+
+			"swath takes a checkpoint at most every %s: --checkpoint-every 1s of swath run and swath worker takes more",
 			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
 	}
 	return nil

@@ -21,8 +21,13 @@ import (
 	"swath/sweeps/spec"
 )
 
+// compareOptions are the flags of `swath compare`.
+type compareOptions struct {
+	asJSON bool
+}
+
 func (a *commands) compareCommand() *cobra.Command {
-	var asJSON bool
+	var opt compareOptions
 	cmd := &cobra.Command{
 		Use:   "compare TRIAL... | SWEEP...",
 		Short: "Show how trials or sweeps differ",
@@ -40,13 +45,13 @@ shows what a change of the code does, without the influence of the parameters.`,
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return a.compare(cmd.Context(), args, asJSON) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.compare(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
-func (a *commands) compare(ctx context.Context, names []string, asJSON bool) error {
+func (a *commands) compare(ctx context.Context, names []string, opt compareOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -64,7 +69,7 @@ func (a *commands) compare(ctx context.Context, names []string, asJSON bool) err
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	empty := fmt.Sprintf("no difference: %d properties are the same", c.Same)
-	if err := analysis.WriteComparison(out, c, asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || asJSON {
+	if err := analysis.WriteComparison(out, c, opt.asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || opt.asJSON {
 		return err
 	}
 	if c.Pairs != nil {

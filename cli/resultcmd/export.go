@@ -26,8 +26,14 @@ import (
 // exportFormats are the formats of an export.
 var exportFormats = []string{"parquet", "csv", "tensorboard", "mlflow"}
 
+// exportOptions are the flags of `swath export`.
+type exportOptions struct {
+	format string
+	out    string
+}
+
 func (a *commands) exportCommand() *cobra.Command {
-	var format, out string
+	var opt exportOptions
 	cmd := &cobra.Command{
 		Use:   "export SWEEP",
 		Short: "Export a sweep's trials and series for other tools",
@@ -48,13 +54,13 @@ MLFLOW_TRACKING_USERNAME and MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("format") {
-				format = formatOf(out)
+				opt.format = formatOf(opt.out)
 			}
-			return a.export(cmd.Context(), args[0], format, out)
+			return a.export(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "parquet", "parquet, csv, tensorboard or mlflow (default what --out says, or parquet)")
-	cmd.Flags().StringVarP(&out, "out", "o", "", "`path` to write to, or the address of the MLflow server (default a folder with the sweep's name, or MLFLOW_TRACKING_URI)")
+	cmd.Flags().StringVar(&opt.format, "format", "parquet", "parquet, csv, tensorboard or mlflow (default what --out says, or parquet)")
+	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "`path` to write to, or the address of the MLflow server (default a folder with the sweep's name, or MLFLOW_TRACKING_URI)")
 	_ = cmd.RegisterFlagCompletionFunc("format", app.CompleteWith(exportFormats)) // the flag is there
 	return cmd
 }
@@ -70,16 +76,16 @@ func formatOf(out string) string {
 	return "parquet"
 }
 
-func (a *commands) export(ctx context.Context, sweep, format, out string) error {
+func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) error {
 	write := map[string]func(*export.Source, string) (export.Count, error){
 		"parquet": export.Parquet, "csv": export.CSV, "tensorboard": export.TensorBoard,
 		"mlflow": func(s *export.Source, address string) (export.Count, error) { return a.toMLflow(ctx, s, address) },
-	}[format]
+	}[opt.format]
 	if write == nil {
-		return fmt.Errorf("--format %q: want one of %s", format, strings.Join(exportFormats, ", "))
+		return fmt.Errorf("--format %q: want one of %s", opt.format, strings.Join(exportFormats, ", "))
 	}
-	if format == "mlflow" {
-		if out = cmp.Or(out, os.Getenv("MLFLOW_TRACKING_URI")); out == "" {
+	if opt.format == "mlflow" {
+		if opt.out = cmp.Or(opt.out, os.Getenv("MLFLOW_TRACKING_URI")); opt.out == "" {
 			return errors.New("name the MLflow server, as in -o http://HOST:5000")
 		}
 	}
@@ -92,8 +98,8 @@ func (a *commands) export(ctx context.Context, sweep, format, out string) error 
 	if err != nil {
 		return err
 	}
-	out = cmp.Or(out, source.Name)
-	n, err := write(source, out)
+	opt.out = cmp.Or(opt.out, source.Name)
+	n, err := write(source, opt.out)
 	if err != nil {
 		return err
 	}
@@ -102,7 +108,7 @@ func (a *commands) export(ctx context.Context, sweep, format, out string) error 
 		points = fmt.Sprintf(" and %s points", console.Thousands(n.Points))
 	}
 	a.Note("%s: %s trials%s written", source.Name, console.Thousands(n.Trials), points)
-	fmt.Fprintln(a.Stdout, out)
+	fmt.Fprintln(a.Stdout, opt.out)
 	return nil
 }
 

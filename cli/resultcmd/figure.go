@@ -26,8 +26,8 @@ import (
 // kinds are the kinds of figures, as plot takes them.
 var kinds = []string{"curves", "scatter", "settings", "front", "heatmap", "histogram", "parallel", "importance", "images"}
 
-// figureFlags are the flags of plot that are for figures of a named kind.
-type figureFlags struct {
+// figureOptions are the flags of plot that are for figures of a named kind.
+type figureOptions struct {
 	kind, out, y, by, band string
 	width, images          string
 	title, xlabel, ylabel  string
@@ -42,43 +42,43 @@ type style struct {
 }
 
 // put draws a figure on the terminal, or into the file that the user named.
-func (a *commands) put(sweep string, f figures.Figure, d figures.Data, fl plotFlags, drawn style) error {
-	f, ok := f.Named(fl.xlabel, fl.ylabel)
+func (a *commands) put(sweep string, f figures.Figure, d figures.Data, opt plotOptions, drawn style) error {
+	f, ok := f.Named(opt.xlabel, opt.ylabel)
 	if !ok {
-		return fmt.Errorf("the figure %s has no axes that --xlabel and --ylabel could name", fl.kind)
+		return fmt.Errorf("the figure %s has no axes that --xlabel and --ylabel could name", opt.kind)
 	}
-	if fl.out == "" {
-		return a.show(sweep, f.Drawing, d.Metric, fl)
+	if opt.out == "" {
+		return a.show(sweep, f.Drawing, d.Metric, opt)
 	}
 	var b strings.Builder
 	some, err := plot.Write(&b, f, drawn.format, drawn.page)
 	switch {
 	case err != nil:
 		return err
-	case !some && fl.kind == "images":
-		return fmt.Errorf("%s was not written: the coordinator has no picture of these trials: `swath artifacts %s` lists what it has", fl.out, sweep)
-	case !some && fl.kind == "importance" && len(d.Varying()) == 0:
+	case !some && opt.kind == "images":
+		return fmt.Errorf("%s was not written: the coordinator has no picture of these trials: `swath artifacts %s` lists what it has", opt.out, sweep)
+	case !some && opt.kind == "importance" && len(d.Varying()) == 0:
 		return errNothingVaries(sweep, "")
-	case !some && fl.kind == "importance":
-		return fmt.Errorf("%s was not written: too few trials of %s have a value of %s yet to be compared", fl.out, sweep, d.Metric)
+	case !some && opt.kind == "importance":
+		return fmt.Errorf("%s was not written: too few trials of %s have a value of %s yet to be compared", opt.out, sweep, d.Metric)
 	case !some:
-		return fmt.Errorf("%s was not written: none of the chosen trials of %s has a value of %s yet", fl.out, sweep, d.Metric)
+		return fmt.Errorf("%s was not written: none of the chosen trials of %s has a value of %s yet", opt.out, sweep, d.Metric)
 	}
-	if err := os.WriteFile(fl.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
-		return fmt.Errorf("%s: cannot write the figure: %w", fl.out, console.WithoutPath(err))
+	if err := os.WriteFile(opt.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
+		return fmt.Errorf("%s: cannot write the figure: %w", opt.out, console.WithoutPath(err))
 	}
-	a.Note("%s: %s", fl.out, f.Caption)
+	a.Note("%s: %s", opt.out, f.Caption)
 	return nil
 }
 
 // choose makes the figure of the kind, with parameters that the user did not name chosen by their
 // importance.
-func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, fl plotFlags) (figures.Figure, error) {
-	by := app.SplitList(fl.by)
-	if err := d.Check(slices.DeleteFunc(append([]string{fl.x, fl.y}, by...), func(s string) bool { return s == "" })...); err != nil {
+func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
+	by := app.SplitList(opt.by)
+	if err := d.Check(slices.DeleteFunc(append([]string{opt.x, opt.y}, by...), func(s string) bool { return s == "" })...); err != nil {
 		return figures.Figure{}, err
 	}
-	ranked := slices.DeleteFunc(d.Ranked(), func(name string) bool { return name == fl.x || name == fl.y })
+	ranked := slices.DeleteFunc(d.Ranked(), func(name string) bool { return name == opt.x || name == opt.y })
 	next := func(chosen string) string {
 		if chosen == "" && len(ranked) > 0 {
 			chosen, ranked = ranked[0], ranked[1:]
@@ -87,7 +87,7 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	}
 	scatter := func() (figures.Figure, error) {
 		slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.Named(a), d.Named(b)) })
-		x := next(fl.x)
+		x := next(opt.x)
 		if x == "" {
 			return figures.Figure{}, errNothingVaries(st.Name, ": name one with --x")
 		}
@@ -96,12 +96,12 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		}
 		return d.Scatter(x, strings.Join(by[:min(len(by), 1)], "")), nil
 	}
-	switch fl.kind {
+	switch opt.kind {
 	case "scatter":
 		return scatter()
 	case "heatmap":
-		x := next(fl.x)
-		y := next(fl.y)
+		x := next(opt.x)
+		y := next(opt.y)
 		if y == "" {
 			return figures.Figure{}, fmt.Errorf("%w: a heat map needs two parameters that differ between the trials of sweep %q: name them with --x and --y", sweeps.ErrInvalid, st.Name)
 		}
@@ -123,13 +123,13 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	case "importance":
 		return d.Importance(), nil
 	case "images":
-		return a.images(ctx, cl, st, d, fl)
+		return a.images(ctx, cl, st, d, opt)
 	default:
-		if fl.x != "" {
+		if opt.x != "" {
 			return scatter()
 		}
 		f, err := d.Curves(by, a.curvesOf(ctx, cl, st, d.Metric))
-		if fl.kind == "" && len(ranked) > 0 && reportOnce(f, d.Rows) {
+		if opt.kind == "" && len(ranked) > 0 && reportOnce(f, d.Rows) {
 			return scatter()
 		}
 		return f, err
@@ -137,8 +137,8 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 }
 
 // images shows the pictures whose names match the user's patterns; by default the first series of pictures.
-func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, fl plotFlags) (figures.Figure, error) {
-	files, err := pictures(ctx, cl, st, d.Rows, app.SplitList(fl.images))
+func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
+	files, err := pictures(ctx, cl, st, d.Rows, app.SplitList(opt.images))
 	if err != nil {
 		return figures.Figure{}, err
 	}
@@ -201,26 +201,26 @@ func (a *commands) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.Swe
 }
 
 // style reads how the figure is to be drawn.
-func (fl plotFlags) style() (style, error) {
-	s := style{page: plot.Column, format: strings.ToLower(strings.TrimPrefix(filepath.Ext(fl.out), "."))}
-	if fl.limit < 0 {
-		return s, fmt.Errorf("--limit %d: want 0 or more", fl.limit)
+func (opt plotOptions) style() (style, error) {
+	s := style{page: plot.Column, format: strings.ToLower(strings.TrimPrefix(filepath.Ext(opt.out), "."))}
+	if opt.limit < 0 {
+		return s, fmt.Errorf("--limit %d: want 0 or more", opt.limit)
 	}
-	if fl.kind != "" && !slices.Contains(kinds, fl.kind) {
-		return s, fmt.Errorf("there is no figure %q: want %s", fl.kind, strings.Join(kinds, ", "))
+	if opt.kind != "" && !slices.Contains(kinds, opt.kind) {
+		return s, fmt.Errorf("there is no figure %q: want %s", opt.kind, strings.Join(kinds, ", "))
 	}
-	s.page.Title = fl.title
+	s.page.Title = opt.title
 	var err error
-	if s.page.Width, err = length(fl.width); err != nil {
-		return s, fmt.Errorf("--width %s: %w", tabular.Clean(fl.width), err)
+	if s.page.Width, err = length(opt.width); err != nil {
+		return s, fmt.Errorf("--width %s: %w", tabular.Clean(opt.width), err)
 	}
-	if s.page.Font = fl.font; !(fl.font >= 4 && fl.font <= 40) {
-		return s, fmt.Errorf("--font %v: want a font size in points, from 4 to 40", fl.font)
+	if s.page.Font = opt.font; !(opt.font >= 4 && opt.font <= 40) {
+		return s, fmt.Errorf("--font %v: want a font size in points, from 4 to 40", opt.font)
 	}
-	if fl.out != "" && !slices.Contains(plot.Formats(), s.format) {
-		return s, fmt.Errorf("-o %s: the end of the name chooses the format: want .%s", fl.out, strings.Join(plot.Formats(), ", ."))
+	if opt.out != "" && !slices.Contains(plot.Formats(), s.format) {
+		return s, fmt.Errorf("-o %s: the end of the name chooses the format: want .%s", opt.out, strings.Join(plot.Formats(), ", ."))
 	}
-	if s.spread, err = figures.ParseSpread(fl.band); err != nil {
+	if s.spread, err = figures.ParseSpread(opt.band); err != nil {
 		return s, fmt.Errorf("--band: %w", err)
 	}
 	return s, nil

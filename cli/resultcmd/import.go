@@ -16,10 +16,15 @@ import (
 	"swath/sweeps"
 )
 
+// importOptions are the flags of `swath import`.
+type importOptions struct {
+	table  importer.Options
+	goal   string
+	dryRun bool
+}
+
 func (a *commands) importCommand() *cobra.Command {
-	var opt importer.Options
-	var goal string
-	var dry bool
+	var opt importOptions
 	cmd := &cobra.Command{
 		Use:   "import FILE",
 		Short: "Record runs of W&B, MLflow or Optuna as a sweep",
@@ -39,35 +44,35 @@ files, such as W&B's table of runs, name the metrics with --metric; the other co
 		Args: app.ExactArgs(1, "one file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("goal") {
-				g, err := sweeps.ParseGoal(goal)
+				g, err := sweeps.ParseGoal(opt.goal)
 				if err != nil {
 					return fmt.Errorf("--goal: %w", err)
 				}
-				opt.Goal = g
+				opt.table.Goal = g
 			}
 			if cmd.Flags().Changed("name") {
-				if err := sweeps.CheckName(opt.Name); err != nil {
+				if err := sweeps.CheckName(opt.table.Name); err != nil {
 					return err
 				}
 			}
-			return a.importRuns(cmd.Context(), args[0], opt, dry)
+			return a.importRuns(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.Name, "name", "", "name of the sweep (default the file's name)")
-	cmd.Flags().StringSliceVar(&opt.Metrics, "metric", nil, "`columns` that are metrics, the objective first; loss=value renames the column value to loss")
-	cmd.Flags().StringSliceVar(&opt.Params, "param", nil, "`columns` that are parameters; lr=x renames the column x to lr")
-	cmd.Flags().StringVar(&goal, "goal", "", "minimize or maximize the objective (default from the file, or from the name of the objective)")
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "only show what would be recorded")
+	cmd.Flags().StringVar(&opt.table.Name, "name", "", "name of the sweep (default the file's name)")
+	cmd.Flags().StringSliceVar(&opt.table.Metrics, "metric", nil, "`columns` that are metrics, the objective first; loss=value renames the column value to loss")
+	cmd.Flags().StringSliceVar(&opt.table.Params, "param", nil, "`columns` that are parameters; lr=x renames the column x to lr")
+	cmd.Flags().StringVar(&opt.goal, "goal", "", "minimize or maximize the objective (default from the file, or from the name of the objective)")
+	cmd.Flags().BoolVar(&opt.dryRun, "dry-run", false, "only show what would be recorded")
 	_ = cmd.RegisterFlagCompletionFunc("goal", app.CompleteWith([]string{string(sweeps.Minimize), string(sweeps.Maximize)})) // the flag is there
 	return cmd
 }
 
-func (a *commands) importRuns(ctx context.Context, path string, opt importer.Options, dry bool) error {
-	found, err := opt.Read(path, a.Stdin)
+func (a *commands) importRuns(ctx context.Context, path string, opt importOptions) error {
+	found, err := opt.table.Read(path, a.Stdin)
 	if err != nil {
 		return err
 	}
-	if dry {
+	if opt.dryRun {
 		a.Note("%s", recorded(found))
 		return nil
 	}

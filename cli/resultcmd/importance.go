@@ -15,9 +15,15 @@ import (
 	"swath/sweeps/spec"
 )
 
+// importanceOptions are the flags of `swath importance`.
+type importanceOptions struct {
+	where  string
+	format string
+	pairs  bool
+}
+
 func (a *commands) importanceCommand() *cobra.Command {
-	var where, format string
-	var pairs bool
+	var opt importanceOptions
 	cmd := &cobra.Command{
 		Use:   "importance SWEEP",
 		Short: "Show which parameters separate the best trials from the rest",
@@ -32,17 +38,17 @@ and how much more each pair of parameters explains together (fANOVA).`,
   swath importance vit-patch-size --pairs`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.importance(cmd.Context(), args[0], where, pairs, format)
+			return a.importance(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&where, "where", "", "expression that a trial must satisfy to be compared")
-	cmd.Flags().BoolVar(&pairs, "pairs", false, "show how much of the objective's variance parameters and pairs of parameters explain")
-	addFormat(cmd.Flags(), &format)
+	cmd.Flags().StringVar(&opt.where, "where", "", "expression that a trial must satisfy to be compared")
+	cmd.Flags().BoolVar(&opt.pairs, "pairs", false, "show how much of the objective's variance parameters and pairs of parameters explain")
+	addFormat(cmd.Flags(), &opt.format)
 	return cmd
 }
 
-func (a *commands) importance(ctx context.Context, sweep, where string, pairs bool, formatName string) error {
-	format, err := results.ParseFormat(formatName)
+func (a *commands) importance(ctx context.Context, sweep string, opt importanceOptions) error {
+	format, err := results.ParseFormat(opt.format)
 	if err != nil {
 		return err
 	}
@@ -51,7 +57,7 @@ func (a *commands) importance(ctx context.Context, sweep, where string, pairs bo
 		return err
 	}
 	defer cl.Close()
-	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where, Sort: "index"}, "", "")
+	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", "")
 	if err != nil {
 		return err
 	}
@@ -64,16 +70,18 @@ func (a *commands) importance(ctx context.Context, sweep, where string, pairs bo
 	}
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
-	if pairs {
+	if opt.pairs {
 		list := analysis.InteractionsOf(file, found.Rows)
 		empty := fmt.Sprintf("the parameters explain nothing of %s, as far as %d %ss can tell", file.Objective.Name, list.Trials, list.Unit)
 		if list.Trials < analysis.FewestInteractions {
 			empty = tooFew(st.Name, file.Objective.Name, list.Trials, list.Unit)
 		}
-		if err := analysis.WriteImportances(out, format, analysis.Importances{Parameters: list.Parts}, results.Layout{MaxWidth: width, Empty: empty}); err != nil || len(list.Parts) == 0 {
+		layout := results.Layout{MaxWidth: width, Empty: empty}
+		if err := analysis.WriteImportances(out, format, analysis.Importances{Parameters: list.Parts}, layout); err != nil || len(list.Parts) == 0 {
 			return err
 		}
-		a.Note("share of the variance of %s over %d %[3]ss; %.0[4]f %% is not explained by the parameters, as far as so many %[3]ss can tell", file.Objective.Name, list.Trials, list.Unit, 100*(1-list.Explained))
+		a.Note("share of the variance of %s over %d %[3]ss; %.0[4]f %% is not explained by the parameters, as far as so many %[3]ss can tell",
+			file.Objective.Name, list.Trials, list.Unit, 100*(1-list.Explained))
 		return nil
 	}
 	list := analysis.ImportancesOf(file, found.Rows)
@@ -87,7 +95,7 @@ func (a *commands) importance(ctx context.Context, sweep, where string, pairs bo
 	if len(list.Parameters) > 0 {
 		a.Note("importance: how much a parameter separates the best %s from the rest; - if chance explains as much", list.Compared())
 	}
-	if answer := a.query.Conclude(ctx, cl, st, where); answer != nil {
+	if answer := a.query.Conclude(ctx, cl, st, opt.where); answer != nil {
 		for _, effect := range answer.Told() {
 			a.Note("%s", tabular.Clean(effect))
 		}

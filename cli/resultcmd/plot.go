@@ -22,12 +22,12 @@ import (
 	"swath/sweeps/spec"
 )
 
-// plotFlags are the flags of plot.
-type plotFlags struct {
+// plotOptions are the flags of plot.
+type plotOptions struct {
 	x, metric, where, sweeps string
 	metrics                  repeated // metric is the one that is drawn
 	limit                    int
-	figureFlags
+	figureOptions
 }
 
 // repeated is a flag that may be given several times.
@@ -38,7 +38,7 @@ func (r *repeated) Set(s string) error { *r = append(*r, s); return nil }
 func (r *repeated) Type() string       { return "string" }
 
 func (a *commands) plotCommand() *cobra.Command {
-	var fl plotFlags
+	var opt plotOptions
 	cmd := &cobra.Command{
 		Use:   "plot SWEEP [KIND]",
 		Short: "Draw figures of a sweep, on the terminal or in a file for a paper",
@@ -60,34 +60,34 @@ as a column of a two-column paper, and a caption for it is printed.`,
   swath plot dcgan-epochs images --images 'samples*' -o samples.png`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				fl.kind = args[1]
+				opt.kind = args[1]
 				args = args[:1]
 			}
 			return app.ExactArgs(1, "one sweep, by name or id, and perhaps the kind of figure")(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return a.plot(cmd.Context(), args[0], fl) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.plot(cmd.Context(), args[0], opt) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&fl.x, "x", "", "parameter to draw the metric against, a dot for each trial")
-	f.Var(&fl.metrics, "metric", "metric to draw, or a value of one such as loss.at(best) (default the objective); give it again for several in one figure")
-	f.StringVar(&fl.sweeps, "sweeps", "", "other sweeps to draw in the same figure, separated by commas")
-	f.StringVar(&fl.where, "where", "", "expression that a trial must satisfy")
-	f.IntVar(&fl.limit, "limit", 0, "number of the best trials to draw (default 5 curves, or all dots)")
-	f.StringVarP(&fl.out, "out", "o", "", "file to draw into; its name ends in .svg, .png or .pdf")
-	f.StringVar(&fl.y, "y", "", "second parameter of a heat map")
-	f.StringVar(&fl.by, "by", "", "parameters whose values get separate curves or dots, separated by commas; trials are averaged over the others")
-	f.StringVar(&fl.images, "images", "*", "names or patterns of the images to draw, separated by commas")
-	f.StringVar(&fl.band, "band", string(figures.Deviation), "what the band around a mean is: sd, ci (95 % confidence interval) or range; quartiles draws them around the median")
-	f.StringVar(&fl.title, "title", "", "title above the figure")
-	f.StringVar(&fl.xlabel, "xlabel", "", "name of the horizontal axis (default its label in the sweep file, or the parameter's or metric's name)")
-	f.StringVar(&fl.ylabel, "ylabel", "", "name of the vertical axis")
-	f.StringVar(&fl.width, "width", "column", "width of the figure in a file: column, page, or a length such as 8.5cm")
-	f.Float64Var(&fl.font, "font", plot.Column.Font, "font size in a file, in points")
+	f.StringVar(&opt.x, "x", "", "parameter to draw the metric against, a dot for each trial")
+	f.Var(&opt.metrics, "metric", "metric to draw, or a value of one such as loss.at(best) (default the objective); give it again for several in one figure")
+	f.StringVar(&opt.sweeps, "sweeps", "", "other sweeps to draw in the same figure, separated by commas")
+	f.StringVar(&opt.where, "where", "", "expression that a trial must satisfy")
+	f.IntVar(&opt.limit, "limit", 0, "number of the best trials to draw (default 5 curves, or all dots)")
+	f.StringVarP(&opt.out, "out", "o", "", "file to draw into; its name ends in .svg, .png or .pdf")
+	f.StringVar(&opt.y, "y", "", "second parameter of a heat map")
+	f.StringVar(&opt.by, "by", "", "parameters whose values get separate curves or dots, separated by commas; trials are averaged over the others")
+	f.StringVar(&opt.images, "images", "*", "names or patterns of the images to draw, separated by commas")
+	f.StringVar(&opt.band, "band", string(figures.Deviation), "what the band around a mean is: sd, ci (95 % confidence interval) or range; quartiles draws them around the median")
+	f.StringVar(&opt.title, "title", "", "title above the figure")
+	f.StringVar(&opt.xlabel, "xlabel", "", "name of the horizontal axis (default its label in the sweep file, or the parameter's or metric's name)")
+	f.StringVar(&opt.ylabel, "ylabel", "", "name of the vertical axis")
+	f.StringVar(&opt.width, "width", "column", "width of the figure in a file: column, page, or a length such as 8.5cm")
+	f.Float64Var(&opt.font, "font", plot.Column.Font, "font size in a file, in points")
 	return cmd
 }
 
-func (a *commands) plot(ctx context.Context, sweep string, fl plotFlags) error {
-	drawn, err := fl.style()
+func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) error {
+	drawn, err := opt.style()
 	if err != nil {
 		return err
 	}
@@ -96,55 +96,55 @@ func (a *commands) plot(ctx context.Context, sweep string, fl plotFlags) error {
 		return err
 	}
 	defer cl.Close()
-	if names := append([]string{sweep}, app.SplitList(fl.sweeps)...); len(names) > 1 || len(fl.metrics) > 1 {
-		return a.together(ctx, cl, names, fl, drawn)
+	if names := append([]string{sweep}, app.SplitList(opt.sweeps)...); len(names) > 1 || len(opt.metrics) > 1 {
+		return a.together(ctx, cl, names, opt, drawn)
 	}
-	fl.metric = strings.Join(fl.metrics, "")
-	return a.draw(ctx, cl, sweep, fl, drawn, fl.kind == "" && fl.out == "" && fl.by == "")
+	opt.metric = strings.Join(opt.metrics, "")
+	return a.draw(ctx, cl, sweep, opt, drawn, opt.kind == "" && opt.out == "" && opt.by == "")
 }
 
 // draw draws a figure. A simple figure has the best trials as they are.
-func (a *commands) draw(ctx context.Context, cl *home.Client, sweep string, fl plotFlags, drawn style, simple bool) error {
-	if results.IsView(fl.metric) { // each trial has one such value, and no curve
-		fl.kind, simple = cmp.Or(fl.kind, "scatter"), simple && fl.x != ""
+func (a *commands) draw(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, drawn style, simple bool) error {
+	if results.IsView(opt.metric) { // each trial has one such value, and no curve
+		opt.kind, simple = cmp.Or(opt.kind, "scatter"), simple && opt.x != ""
 	}
-	q := results.Question{Where: fl.where, Limit: fl.limit}
-	if simple && fl.limit == 0 && fl.x == "" {
+	q := results.Question{Where: opt.where, Limit: opt.limit}
+	if simple && opt.limit == 0 && opt.x == "" {
 		q.Limit = 5
 	}
-	st, d, err := a.drawable(ctx, cl, sweep, q, fl, drawn)
+	st, d, err := a.drawable(ctx, cl, sweep, q, opt, drawn)
 	if err != nil {
 		return err
 	}
-	if d.Metric == "" && fl.kind != "images" {
+	if d.Metric == "" && opt.kind != "images" {
 		return a.nothingToDraw(st.Name, "no metric")
 	}
 	choose := a.choose
 	if simple {
 		choose = a.simple
 	}
-	f, err := choose(ctx, cl, st, d, fl)
+	f, err := choose(ctx, cl, st, d, opt)
 	if err != nil {
 		return err
 	}
-	if simple && fl.x == "" && reportOnce(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
-		return a.draw(ctx, cl, sweep, fl, drawn, false)
+	if simple && opt.x == "" && reportOnce(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
+		return a.draw(ctx, cl, sweep, opt, drawn, false)
 	}
-	return a.put(st.Name, f.Labelled(d.File.Labels), d, fl, drawn)
+	return a.put(st.Name, f.Labelled(d.File.Labels), d, opt, drawn)
 }
 
 // drawable returns the trials that a question finds, for figures.
-func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, q results.Question, fl plotFlags, drawn style) (*sweeps.SweepStatus, figures.Data, error) {
+func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, q results.Question, opt plotOptions, drawn style) (*sweeps.SweepStatus, figures.Data, error) {
 	d := figures.Data{Spread: drawn.spread, Page: drawn.page}
 	view := ""
-	if results.IsView(fl.metric) {
-		view = fl.metric
+	if results.IsView(opt.metric) {
+		view = opt.metric
 	}
-	st, found, err := a.query.Ask(ctx, cl, sweep, q, fl.x, view)
+	st, found, err := a.query.Ask(ctx, cl, sweep, q, opt.x, view)
 	if err != nil {
 		if wrong, is := strings.CutPrefix(err.Error(), "--columns: "); is {
 			flag := "--x"
-			if fl.x == "" {
+			if opt.x == "" {
 				flag = "--metric"
 			}
 			return nil, d, fmt.Errorf("%s: %s", flag, wrong)
@@ -156,28 +156,28 @@ func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, 
 	if err != nil {
 		return st, d, err
 	}
-	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(fl.metric, results.Metric(found.Objective, found.Rows)), analysis.Conclude(d.File, found.Rows)
+	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(opt.metric, results.Metric(found.Objective, found.Rows)), analysis.Conclude(d.File, found.Rows)
 	return st, d.Cached(), nil
 }
 
 // together draws several metrics, or several sweeps, in one figure.
-func (a *commands) together(ctx context.Context, cl *home.Client, names []string, fl plotFlags, drawn style) error {
-	if !slices.Contains([]string{"", "curves", "scatter"}, fl.kind) {
-		return fmt.Errorf("the figure %s shows one metric of one sweep: draw curves or scatter, or name one", fl.kind)
+func (a *commands) together(ctx context.Context, cl *home.Client, names []string, opt plotOptions, drawn style) error {
+	if !slices.Contains([]string{"", "curves", "scatter"}, opt.kind) {
+		return fmt.Errorf("the figure %s shows one metric of one sweep: draw curves or scatter, or name one", opt.kind)
 	}
-	metrics, all := max(len(fl.metrics), 1), figures.Data{}
+	metrics, all := max(len(opt.metrics), 1), figures.Data{}
 	var parts []figures.Part
 	for i := range len(names) * metrics {
-		if len(fl.metrics) > 0 {
-			fl.metric = fl.metrics[i%metrics]
+		if len(opt.metrics) > 0 {
+			opt.metric = opt.metrics[i%metrics]
 		}
-		st, d, err := a.drawable(ctx, cl, names[i/metrics], results.Question{Where: fl.where, Limit: fl.limit}, fl, drawn)
+		st, d, err := a.drawable(ctx, cl, names[i/metrics], results.Question{Where: opt.where, Limit: opt.limit}, opt, drawn)
 		if err != nil {
 			return err
 		}
 		d.Parts = len(names) * metrics
 		var part figures.Part
-		if part.Figure, err = a.choose(ctx, cl, st, d, fl); err != nil {
+		if part.Figure, err = a.choose(ctx, cl, st, d, opt); err != nil {
 			return err
 		}
 		part.Figure = part.Labelled(d.File.Labels)
@@ -190,7 +190,7 @@ func (a *commands) together(ctx context.Context, cl *home.Client, names []string
 		}
 		parts, all = append(parts, part), d
 	}
-	return a.put(strings.Join(names, ", "), figures.Together(parts), all, fl, drawn)
+	return a.put(strings.Join(names, ", "), figures.Together(parts), all, opt, drawn)
 }
 
 // reportOnce reports whether each trial has only one value of the metric, so that a curve shows nothing. At least one
@@ -201,33 +201,33 @@ func reportOnce(f figures.Figure, trials []results.Row) bool {
 }
 
 // simple has a curve for each trial, or a dot if the user named a column to draw the metric against.
-func (a *commands) simple(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, fl plotFlags) (f figures.Figure, err error) {
-	if fl.x == "" {
+func (a *commands) simple(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (f figures.Figure, err error) {
+	if opt.x == "" {
 		f.Drawing, err = d.Trials(a.curvesOf(ctx, cl, st, d.Metric))
 		return f, err
 	}
-	dots, lacking := d.Dots(fl.x)
+	dots, lacking := d.Dots(opt.x)
 	if lacking > 0 {
-		a.Note("note: %d of %d trials are not drawn: they lack %s or a finite %s", lacking, len(d.Rows), fl.x, d.Metric)
+		a.Note("note: %d of %d trials are not drawn: they lack %s or a finite %s", lacking, len(d.Rows), opt.x, d.Metric)
 	}
 	return figures.Figure{Drawing: dots}, nil
 }
 
 // show draws a figure on the terminal.
-func (a *commands) show(sweep string, drawing plot.Drawing, metric string, fl plotFlags) error {
+func (a *commands) show(sweep string, drawing plot.Drawing, metric string, opt plotOptions) error {
 	drawn, is := drawing.(interface{ Draw(size plot.Size) []string })
 	if !is {
-		return fmt.Errorf("a terminal cannot show the figure %s: write it to a file with -o %s.svg", fl.kind, fl.kind)
+		return fmt.Errorf("a terminal cannot show the figure %s: write it to a file with -o %s.svg", opt.kind, opt.kind)
 	}
 	lines := drawn.Draw(a.canvas())
 	switch {
 	case len(lines) > 0:
-		if fl.title != "" {
-			lines = slices.Insert(lines, 0, tabular.Clean(fl.title))
+		if opt.title != "" {
+			lines = slices.Insert(lines, 0, tabular.Clean(opt.title))
 		}
 		_, err := fmt.Fprintln(a.Stdout, strings.Join(lines, "\n"))
 		return err
-	case fl.kind == "importance":
+	case opt.kind == "importance":
 		_, err := fmt.Fprintf(a.Stdout, "too few trials of %s have a value of %s yet to be compared\n", sweep, metric)
 		return err
 	default:

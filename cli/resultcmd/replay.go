@@ -21,9 +21,14 @@ import (
 	"swath/sweeps/spec"
 )
 
+// replayOptions are the flags of `swath replay`.
+type replayOptions struct {
+	rule   string
+	asJSON bool
+}
+
 func (a *commands) replayCommand() *cobra.Command {
-	var rule string
-	var asJSON bool
+	var opt replayOptions
 	cmd := &cobra.Command{
 		Use:   "replay SWEEP --early-terminate RULE",
 		Short: "Show what another early-stopping rule would have done",
@@ -37,15 +42,15 @@ is the sweep's own rule. Replay cannot know which trials would have started in t
   swath replay vit-heads --early-terminate other.yaml --json`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.replay(cmd.Context(), args[0], rule, asJSON)
+			return a.replay(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&rule, "early-terminate", "", "the rule, as in a sweep file, or the name of a sweep file (default the sweep's own rule)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().StringVar(&opt.rule, "early-terminate", "", "the rule, as in a sweep file, or the name of a sweep file (default the sweep's own rule)")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
-func (a *commands) replay(ctx context.Context, sweep, text string, asJSON bool) error {
+func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -63,8 +68,8 @@ func (a *commands) replay(ctx context.Context, sweep, text string, asJSON bool) 
 		return fmt.Errorf("sweep %s has no objective to compare trials by: name one as metric in the sweep file", st.Name)
 	}
 	rule := file.EarlyStop
-	if text != "" {
-		if rule, err = a.earlyStop(text, file.Objective); err != nil {
+	if opt.rule != "" {
+		if rule, err = a.earlyStop(opt.rule, file.Objective); err != nil {
 			return err
 		}
 	}
@@ -76,7 +81,7 @@ func (a *commands) replay(ctx context.Context, sweep, text string, asJSON bool) 
 		return err
 	}
 	r := analysis.ReplayStops(rule, file.Objective, file.Limits, trials)
-	if asJSON {
+	if opt.asJSON {
 		return json.NewEncoder(a.Stdout).Encode(r)
 	}
 	return a.printReplay(st.Name, file.Objective, r)
@@ -87,7 +92,7 @@ func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, e
 	source, name := []byte(text), "--early-terminate"
 	if !strings.ContainsAny(text, "{:\n") || sweepfile.IsFile(text) {
 		var err error
-		if source, err = a.files.ReadSweep(text); err != nil {
+		if source, err = a.files.ReadSource(text); err != nil {
 			return nil, err
 		}
 		name = text

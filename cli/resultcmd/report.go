@@ -25,8 +25,16 @@ import (
 	"swath/sweeps/spec"
 )
 
+// reportOptions are the flags of `swath report`.
+type reportOptions struct {
+	out    string
+	where  string
+	images string
+	claims string
+}
+
 func (a *commands) reportCommand() *cobra.Command {
-	var out, where, images, claims string
+	var opt reportOptions
 	cmd := &cobra.Command{
 		Use:   "report SWEEP... -o FILE",
 		Short: "Write a report with figures, as one HTML page or as Markdown",
@@ -48,19 +56,19 @@ undecided.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.report(cmd.Context(), args, out, where, images, claims)
+			return a.report(cmd.Context(), args, opt)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVarP(&out, "out", "o", "", "file to write; its name ends in .html or .md")
-	f.StringVar(&where, "where", "", "expression that a trial must satisfy")
-	f.StringVar(&images, "images", "*", "names or patterns of the pictures to show, separated by commas; none for no pictures")
-	f.StringVar(&claims, "claims", "", "sweep file, or @NAME of the library, whose claims are checked instead of the sweep's own")
+	f.StringVarP(&opt.out, "out", "o", "", "file to write; its name ends in .html or .md")
+	f.StringVar(&opt.where, "where", "", "expression that a trial must satisfy")
+	f.StringVar(&opt.images, "images", "*", "names or patterns of the pictures to show, separated by commas; none for no pictures")
+	f.StringVar(&opt.claims, "claims", "", "sweep file, or @NAME of the library, whose claims are checked instead of the sweep's own")
 	return cmd
 }
 
-func (a *commands) report(ctx context.Context, names []string, out, where, images, claimsOf string) error {
-	ending := strings.ToLower(filepath.Ext(out))
+func (a *commands) report(ctx context.Context, names []string, opt reportOptions) error {
+	ending := strings.ToLower(filepath.Ext(opt.out))
 	if !slices.Contains([]string{".html", ".htm", ".md"}, ending) {
 		return fmt.Errorf("say where to write the report with -o FILE: a name that ends in .html or .md")
 	}
@@ -71,12 +79,12 @@ func (a *commands) report(ctx context.Context, names []string, out, where, image
 	defer cl.Close()
 	var list []report.Sweep
 	for _, name := range names {
-		s, err := a.reported(ctx, cl, name, where, app.SplitList(images))
+		s, err := a.reported(ctx, cl, name, opt.where, app.SplitList(opt.images))
 		if err != nil {
 			return err
 		}
-		if claimsOf != "" {
-			if s.Claims, err = a.claimsOf(claimsOf); err != nil {
+		if opt.claims != "" {
+			if s.Claims, err = a.claimsOf(opt.claims); err != nil {
 				return err
 			}
 		}
@@ -87,16 +95,16 @@ func (a *commands) report(ctx context.Context, names []string, out, where, image
 		return err
 	}
 	if ending == ".md" {
-		return a.writeMarkdown(d, out)
+		return a.writeMarkdown(d, opt.out)
 	}
 	var b bytes.Buffer
 	if err := d.HTML(&b); err != nil {
 		return err
 	}
-	if err := os.WriteFile(out, b.Bytes(), 0o644); err != nil { //nolint:gosec // a report is for others to read
-		return fmt.Errorf("%s: cannot write the report: %w", out, console.WithoutPath(err))
+	if err := os.WriteFile(opt.out, b.Bytes(), 0o644); err != nil { //nolint:gosec // a report is for others to read
+		return fmt.Errorf("%s: cannot write the report: %w", opt.out, console.WithoutPath(err))
 	}
-	a.Note("%s: the report, %s", out, console.ByteSize(int64(b.Len())))
+	a.Note("%s: the report, %s", opt.out, console.ByteSize(int64(b.Len())))
 	return nil
 }
 
@@ -189,7 +197,7 @@ func openArtifact(ctx context.Context, cl *home.Client) func(figures.File) ([]by
 
 // claimsOf reads the claims of another sweep file.
 func (a *commands) claimsOf(name string) ([]spec.Claim, error) {
-	source, err := a.files.ReadSweep(name)
+	source, err := a.files.ReadSource(name)
 	if err != nil {
 		return nil, err
 	}

@@ -18,8 +18,8 @@ import (
 	"swath/results/tabular"
 )
 
-// resultsFlags are the flags of results.
-type resultsFlags struct {
+// resultsOptions are the flags of results.
+type resultsOptions struct {
 	where, sort, columns, format string
 	groupBy, agg, pivot          string
 	sweeps, pareto               string
@@ -27,7 +27,7 @@ type resultsFlags struct {
 }
 
 func (a *commands) resultsCommand() *cobra.Command {
-	var fl resultsFlags
+	var opt resultsOptions
 	cmd := &cobra.Command{
 		Use:   "results SWEEP",
 		Short: "Show the trials of a sweep: filter, sort and group them",
@@ -54,29 +54,29 @@ that you name. Less is better, unless the metric has another goal or a - stands 
   swath results --sweeps 'vit-*' --group-by sweep`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
-			case fl.pareto == results.Goals && len(args) == 2:
+			case opt.pareto == results.Goals && len(args) == 2:
 				return fmt.Errorf("write names for --pareto after an equals sign, as in --pareto=%s", args[1])
-			case fl.sweeps != "" && len(args) == 0:
+			case opt.sweeps != "" && len(args) == 0:
 				return nil
 			}
 			return app.ExactArgs(1, "one sweep, by name or id")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.results(cmd.Context(), append(args, app.SplitList(fl.sweeps)...), fl)
+			return a.results(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&fl.where, "where", "", "expression that a trial must satisfy")
-	f.StringVar(&fl.sort, "sort", "", "columns to sort by, separated by commas, with - in front for the largest first (default by the objective, best first)")
-	f.IntVar(&fl.limit, "limit", 0, "maximum number of rows (default all)")
-	f.StringVar(&fl.columns, "columns", "", "columns to show, separated by commas")
-	f.StringVar(&fl.groupBy, "group-by", "", "a row for each group of trials that share these values, separated by commas")
-	f.StringVar(&fl.agg, "agg", "", "what to compute for each group, as in 'mean(loss), count()' (default the mean of the objective with its interval)")
-	f.StringVar(&fl.pivot, "pivot", "", "with groups: a column for each value of this parameter (--agg is the mean of the objective by default)")
-	f.StringVar(&fl.pareto, "pareto", "", "show only trials that no other trial dominates in these numbers, separated by commas")
+	f.StringVar(&opt.where, "where", "", "expression that a trial must satisfy")
+	f.StringVar(&opt.sort, "sort", "", "columns to sort by, separated by commas, with - in front for the largest first (default by the objective, best first)")
+	f.IntVar(&opt.limit, "limit", 0, "maximum number of rows (default all)")
+	f.StringVar(&opt.columns, "columns", "", "columns to show, separated by commas")
+	f.StringVar(&opt.groupBy, "group-by", "", "a row for each group of trials that share these values, separated by commas")
+	f.StringVar(&opt.agg, "agg", "", "what to compute for each group, as in 'mean(loss), count()' (default the mean of the objective with its interval)")
+	f.StringVar(&opt.pivot, "pivot", "", "with groups: a column for each value of this parameter (--agg is the mean of the objective by default)")
+	f.StringVar(&opt.pareto, "pareto", "", "show only trials that no other trial dominates in these numbers, separated by commas")
 	f.Lookup("pareto").NoOptDefVal = results.Goals
-	f.StringVar(&fl.sweeps, "sweeps", "", "ask about several sweeps: names separated by commas, or patterns such as 'vit-*'")
-	addFormat(f, &fl.format)
+	f.StringVar(&opt.sweeps, "sweeps", "", "ask about several sweeps: names separated by commas, or patterns such as 'vit-*'")
+	addFormat(f, &opt.format)
 	return cmd
 }
 
@@ -91,32 +91,32 @@ func addFormat(f *pflag.FlagSet, to *string) {
 }
 
 // question converts the flags into a question.
-func (fl *resultsFlags) question() (q results.Question, err error) {
-	if fl.limit < 0 {
-		return q, fmt.Errorf("--limit %d: want 0 or more", fl.limit)
+func (opt *resultsOptions) question() (q results.Question, err error) {
+	if opt.limit < 0 {
+		return q, fmt.Errorf("--limit %d: want 0 or more", opt.limit)
 	}
-	q = results.Question{Where: fl.where, Sort: fl.sort, Limit: fl.limit, GroupBy: fl.groupBy, Agg: fl.agg, Pareto: fl.pareto}
-	if fl.pivot != "" {
-		q.GroupBy, q.Limit = results.PivotBy(fl.groupBy, strings.TrimSpace(fl.pivot)), 0
+	q = results.Question{Where: opt.where, Sort: opt.sort, Limit: opt.limit, GroupBy: opt.groupBy, Agg: opt.agg, Pareto: opt.pareto}
+	if opt.pivot != "" {
+		q.GroupBy, q.Limit = results.PivotBy(opt.groupBy, strings.TrimSpace(opt.pivot)), 0
 		if q.Sort == "" {
-			q.Sort = fl.groupBy
+			q.Sort = opt.groupBy
 		}
 	}
 	switch {
-	case q.Grouped() && fl.columns != "":
+	case q.Grouped() && opt.columns != "":
 		return q, fmt.Errorf("--columns chooses the columns of trials: for groups, use --group-by and --agg")
-	case q.Grouped() && fl.pareto != "":
+	case q.Grouped() && opt.pareto != "":
 		return q, fmt.Errorf("--pareto chooses trials, not groups of them: leave out --group-by, --agg and --pivot")
 	}
 	return q, nil
 }
 
-func (a *commands) results(ctx context.Context, names []string, fl resultsFlags) error {
-	format, err := results.ParseFormat(fl.format)
+func (a *commands) results(ctx context.Context, names []string, opt resultsOptions) error {
+	format, err := results.ParseFormat(opt.format)
 	if err != nil {
 		return err
 	}
-	q, err := fl.question()
+	q, err := opt.question()
 	if err != nil {
 		return err
 	}
@@ -141,13 +141,13 @@ func (a *commands) results(ctx context.Context, names []string, fl resultsFlags)
 		layout.Labels = of.Files[0].Labels
 	}
 	switch {
-	case fl.where != "":
-		layout.Empty = fmt.Sprintf("no trial of %s matches --where '%s'", of, fl.where)
-	case fl.pareto != "":
+	case opt.where != "":
+		layout.Empty = fmt.Sprintf("no trial of %s matches --where '%s'", of, opt.where)
+	case opt.pareto != "":
 		layout.Empty = fmt.Sprintf("no trial of %s has all the numbers that --pareto compares", of)
 	}
 	if q.Grouped() {
-		if q.Agg == "" && fl.pivot != "" {
+		if q.Agg == "" && opt.pivot != "" {
 			q.Agg = "count()"
 			if o := of.Objective(); o != "" {
 				q.Agg = "mean(best[" + strconv.Quote(o) + "])"
@@ -158,19 +158,19 @@ func (a *commands) results(ctx context.Context, names []string, fl resultsFlags)
 			return err
 		}
 		cells := ""
-		if fl.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
+		if opt.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
 			cells = "the cells are " + groups.Aggregates[0]
 		}
-		chosen := fl.agg != ""
+		chosen := opt.agg != ""
 		complete := !format.Exact() && !(chosen && format == results.Table)
 		if len(of.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
-			if answer := a.query.Conclude(ctx, cl, of.Sweeps[0], fl.where); answer != nil {
+			if answer := a.query.Conclude(ctx, cl, of.Sweeps[0], opt.where); answer != nil {
 				if groups = answer.Intervals(groups); complete {
 					groups = answer.Complete(groups, chosen)
 				}
 			}
 		}
-		if fl.pivot != "" {
+		if opt.pivot != "" {
 			if cells != "" && len(groups.Aggregates) > 1 {
 				cells += " with its 95 % confidence interval"
 			}
@@ -180,21 +180,21 @@ func (a *commands) results(ctx context.Context, names []string, fl resultsFlags)
 			if groups, err = results.Pivot(groups, groups.By[len(groups.By)-1]); err != nil {
 				return err
 			}
-			if fl.limit > 0 && fl.limit < len(groups.Groups) {
-				groups.Groups = groups.Groups[:fl.limit]
+			if opt.limit > 0 && opt.limit < len(groups.Groups) {
+				groups.Groups = groups.Groups[:opt.limit]
 			}
 		}
 		a.query.PrintHints(hints)
 		return results.WriteGroups(out, format, groups, layout)
 	}
-	w := query.RowWriter{Runner: a.query, Out: out, Format: format, Columns: fl.columns, Of: of, Layout: layout}
-	if width > 0 && format == results.Table && fl.columns == "" && of.HasAtMost(fl.limit, query.MaxSparks) {
+	w := a.query.NewRowWriter(out, of, format, opt.columns, layout)
+	if width > 0 && format == results.Table && opt.columns == "" && of.HasAtMost(opt.limit, query.MaxSparklines) {
 		w.Curve = of.Objective()
 	}
-	if width > 0 && format == results.Table && len(of.Sweeps) == 1 && fl.columns == "" { // a person reads
+	if width > 0 && format == results.Table && len(of.Sweeps) == 1 && opt.columns == "" { // a person reads
 		w.Answer = a.query.Conclude(ctx, cl, of.Sweeps[0], "")
 	}
-	if err := a.query.PrintRows(ctx, cl, q, &w); err != nil || w.Curve == "" || fl.where != "" || fl.pareto != "" {
+	if err := a.query.PrintRows(ctx, cl, q, w); err != nil || w.Curve == "" || opt.where != "" || opt.pareto != "" {
 		return err
 	}
 	if w.Answer != nil && w.Answer.Answer != "" {

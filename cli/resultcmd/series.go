@@ -17,9 +17,16 @@ import (
 	"swath/sweeps"
 )
 
+// seriesOptions are the flags of `swath series`.
+type seriesOptions struct {
+	metric string
+	trial  string
+	format string
+	points int
+}
+
 func (a *commands) seriesCommand() *cobra.Command {
-	var metric, trial, format string
-	var points int
+	var opt seriesOptions
 	cmd := &cobra.Command{
 		Use:   "series SWEEP[/INDEX] --metric NAME",
 		Short: "Print the recorded points of a metric",
@@ -33,26 +40,26 @@ values stay.`,
 		Args: app.ExactArgs(1, "one sweep, by name or id, or one trial"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sweep, index, one := strings.Cut(args[0], "/")
-			if one && trial != "" {
-				return fmt.Errorf("%s is a trial, and so is --trial %s: name one of them", args[0], trial)
+			if one && opt.trial != "" {
+				return fmt.Errorf("%s is a trial, and so is --trial %s: name one of them", args[0], opt.trial)
 			}
-			return a.series(cmd.Context(), sweep, metric, cmp.Or(trial, index), points, format)
+			return a.series(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt)
 		},
 	}
-	cmd.Flags().StringVar(&metric, "metric", "", "name of the metric (default all)")
-	cmd.Flags().StringVar(&trial, "trial", "", "one trial: its index, its id or the beginning of its id (default all)")
-	cmd.Flags().IntVar(&points, "points", 0, "maximum number of points per curve: leave out points that a figure would not show (default all)")
-	addFormat(cmd.Flags(), &format)
+	cmd.Flags().StringVar(&opt.metric, "metric", "", "name of the metric (default all)")
+	cmd.Flags().StringVar(&opt.trial, "trial", "", "one trial: its index, its id or the beginning of its id (default all)")
+	cmd.Flags().IntVar(&opt.points, "points", 0, "maximum number of points per curve: leave out points that a figure would not show (default all)")
+	addFormat(cmd.Flags(), &opt.format)
 	return cmd
 }
 
-func (a *commands) series(ctx context.Context, sweep, metric, trial string, points int, formatName string) error {
-	format, err := results.ParseFormat(formatName)
+func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOptions) error {
+	format, err := results.ParseFormat(opt.format)
 	if err != nil {
 		return err
 	}
-	if points < 0 {
-		return fmt.Errorf("--points %d: want 0 or more", points)
+	if opt.points < 0 {
+		return fmt.Errorf("--points %d: want 0 or more", opt.points)
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
@@ -63,7 +70,7 @@ func (a *commands) series(ctx context.Context, sweep, metric, trial string, poin
 	layout := results.Layout{MaxWidth: width}
 	var w *results.Writer[results.SeriesRow]
 	var writeErr error
-	err = cl.ThinSeries(ctx, sweep, metric, trial, points, func(piece wire.SeriesPiece) bool {
+	err = cl.ThinSeries(ctx, sweep, opt.metric, trial, opt.points, func(piece wire.SeriesPiece) bool {
 		if w == nil {
 			w, writeErr = results.NewSeriesWriter(out, format, layout)
 		}
@@ -81,7 +88,7 @@ func (a *commands) series(ctx context.Context, sweep, metric, trial string, poin
 		return writeErr
 	}
 	if w == nil {
-		if layout.Empty, err = whyNoPoints(ctx, cl, sweep, metric, trial); err != nil {
+		if layout.Empty, err = whyNoPoints(ctx, cl, sweep, opt.metric, trial); err != nil {
 			return err
 		}
 		if w, err = results.NewSeriesWriter(out, format, layout); err != nil {
@@ -123,6 +130,7 @@ func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial stri
 	case sweeps.IsUsage(metric):
 		return fmt.Sprintf("no %s was recorded: the trials were too short, the worker cannot measure it, or an earlier version of swath ran them", metric), nil
 	default:
-		return fmt.Sprintf("no points were recorded: `swath logs %s/%d` shows what a trial printed, and the key metrics of the sweep file says which metrics to read from it", st.Name, last), nil
+		return fmt.Sprintf("no points were recorded: `swath logs %s/%d` shows what a trial printed, "+
+			"and the key metrics of the sweep file says which metrics to read from it", st.Name, last), nil
 	}
 }

@@ -18,8 +18,13 @@ import (
 	"swath/sweeps"
 )
 
+// uiOptions are the flags of `swath ui`.
+type uiOptions struct {
+	noBrowser bool
+}
+
 func (a *commands) uiCommand() *cobra.Command {
-	var noBrowser bool
+	var opt uiOptions
 	cmd := &cobra.Command{
 		Use:   "ui [SWEEP]",
 		Short: "Open the dashboard in a browser",
@@ -40,22 +45,22 @@ starts on the home, the same page shows its sweeps.`,
 			if len(args) == 1 {
 				path = "/sweep/" + url.PathEscape(args[0])
 			}
-			return a.ui(cmd.Context(), path, !noBrowser)
+			return a.ui(cmd.Context(), path, opt)
 		},
 	}
 	server.AddDashboardFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the address")
+	cmd.Flags().BoolVar(&opt.noBrowser, "no-browser", false, "only print the address")
 	return cmd
 }
 
-func (a *commands) ui(ctx context.Context, path string, browse bool) error {
+func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 	if a.Config.Coordinator != "" && !a.Config.HomeFirst {
 		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed: "+
 			"reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)
 	}
 	show := func(base, key string) {
 		fmt.Fprintln(a.Stdout, base+path+key)
-		if browse {
+		if !opt.noBrowser {
 			openBrowser(base + path + key)
 		}
 	}

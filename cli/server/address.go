@@ -6,7 +6,7 @@ import (
 	"os"
 )
 
-// IsExposed reports whether other machines can reach an address to listen on.
+// IsExposed reports whether other machines can reach a listen address.
 func IsExposed(listen string) (bool, error) {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
@@ -21,12 +21,13 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
+// IsLoopbackAddress reports whether addr refers to the loopback interface.
 func IsLoopbackAddress(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err != nil || isLoopback(host)
 }
 
-// DialableAddress is an address at which this machine reaches a listener.
+// DialableAddress returns an address at which this machine can reach a listener.
 func DialableAddress(listener string) string {
 	host, port, err := net.SplitHostPort(listener)
 	if ip := net.ParseIP(host); err == nil && ip != nil && ip.IsUnspecified() {
@@ -35,8 +36,8 @@ func DialableAddress(listener string) string {
 	return listener
 }
 
-// TrialAddress is the address at which the trials of other machines most likely reach those of this one: the address from which
-// it speaks to the coordinator, unless that is on this machine.
+// TrialAddress returns the address at which trials on other machines most likely reach this one: the local address of
+// the connection to the coordinator, unless the coordinator is on this machine.
 func TrialAddress(coordinator string) string {
 	if conn, err := net.Dial("udp", coordinator); err == nil { // it sends nothing
 		defer func() { _ = conn.Close() }()
@@ -48,7 +49,7 @@ func TrialAddress(coordinator string) string {
 	return host
 }
 
-// ReachableAddress is the address at which other machines most likely reach a listener.
+// ReachableAddress returns the address at which other machines most likely reach a listener.
 func ReachableAddress(listener string) string {
 	host, port, err := net.SplitHostPort(listener)
 	if err != nil {

@@ -24,19 +24,21 @@ import (
 // DefaultDashboardAddress is the default address of the dashboard. If the port is taken, any free port is used.
 const DefaultDashboardAddress = "127.0.0.1:7421"
 
-// NoDashboard is the setting that serves no dashboard.
+// NoDashboard is the value of --http that disables the dashboard.
 const NoDashboard = "off"
 
+// AddDashboardFlag adds --http, the address of the dashboard.
 func AddDashboardFlag(f *pflag.FlagSet) {
 	f.String("http", "", "address HOST:PORT of the dashboard, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
 }
 
+// AddInsecureFlag adds --insecure, which disables TLS and authentication.
 func (a *Host) AddInsecureFlag(f *pflag.FlagSet) {
 	f.BoolVar(&a.Insecure, "insecure", false, "do not encrypt connections, and answer everybody who can reach the address, also other accounts of this machine")
 }
 
-// dashboard is a server of the dashboard.
-type dashboard struct {
+// Dashboard is the HTTP server of the dashboard.
+type Dashboard struct {
 	*Host
 	log      *slog.Logger
 	listener net.Listener      // since Listen
@@ -46,11 +48,11 @@ type dashboard struct {
 	http     *http.Server
 }
 
-func (a *Host) newDashboard(log *slog.Logger) *dashboard { return &dashboard{Host: a, log: log} }
+func (a *Host) newDashboard(log *slog.Logger) *Dashboard { return &Dashboard{Host: a, log: log} }
 
 // Listen opens the port of the dashboard. If the port is taken, another one is used, and the user is told if the first
 // was set explicitly. Only a malformed address is an error.
-func (p *dashboard) Listen() error {
+func (p *Dashboard) Listen() error {
 	wanted := cmp.Or(p.Config.HTTP, DefaultDashboardAddress)
 	host, port, err := net.SplitHostPort(wanted)
 	if err != nil {
@@ -76,21 +78,22 @@ func (p *dashboard) Listen() error {
 	return nil
 }
 
-// HasMembers reports whether other machines can reach the dashboard, so that it is encrypted and answers members only.
-func (p *dashboard) HasMembers() bool {
+// HasMembers reports whether other machines can reach the dashboard, in which case it uses TLS and requires
+// authentication.
+func (p *Dashboard) HasMembers() bool {
 	host, _, _ := net.SplitHostPort(cmp.Or(p.Config.HTTP, DefaultDashboardAddress)) // Listen reports a malformed address
 	return !isLoopback(host) && !p.Insecure
 }
 
 // Serve serves the dashboard of a coordinator in this process, and returns its address.
-func (p *dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
+func (p *Dashboard) Serve(c *coordinator.Coordinator, members *access.Authority) string {
 	p.build(members, func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil })
 	p.start()
 	return p.url
 }
 
 // build makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
-func (p *dashboard) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
+func (p *Dashboard) build(members *access.Authority, open func(context.Context) (*coordinator.Coordinator, func(), error)) {
 	host, _, _ := net.SplitHostPort(p.Config.HTTP) // Listen has checked the address
 	at := p.listener.Addr().String()
 	hosts := append(web.Hostname(), strings.ToLower(host))
@@ -109,7 +112,7 @@ func (p *dashboard) build(members *access.Authority, open func(context.Context) 
 }
 
 // start answers requests, encrypted if other machines can send them.
-func (p *dashboard) start() {
+func (p *Dashboard) start() {
 	serve := p.http.Serve
 	if p.HasMembers() {
 		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
@@ -122,14 +125,14 @@ func (p *dashboard) start() {
 }
 
 // PrintAddress prints the address of a page of the dashboard.
-func (p *dashboard) PrintAddress(path string) {
+func (p *Dashboard) PrintAddress(path string) {
 	if address := p.Address(path); address != "" {
 		p.Note("dashboard: %s", address)
 	}
 }
 
 // Address returns the address of a page of the dashboard; empty if there is none.
-func (p *dashboard) Address(path string) string {
+func (p *Dashboard) Address(path string) string {
 	if p == nil {
 		return ""
 	}
@@ -146,7 +149,7 @@ func (p *dashboard) Address(path string) string {
 
 // key returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
 // the account.
-func (p *dashboard) key() (string, error) {
+func (p *Dashboard) key() (string, error) {
 	switch {
 	case p.members == nil || !p.HasMembers() && access.KnowsAccounts(p.listener):
 		return "", nil
@@ -161,8 +164,8 @@ func (p *dashboard) key() (string, error) {
 // the token.
 const TokenFragment = "#key="
 
-// Close ends the dashboard. Open pages retry, and find the next dashboard at the address.
-func (p *dashboard) Close() {
+// Close stops the dashboard. Open pages retry, and connect to the next dashboard at the same address.
+func (p *Dashboard) Close() {
 	if p.http == nil {
 		_ = p.listener.Close() // nobody was served
 		return
@@ -184,7 +187,7 @@ func prepare(sub *sweeps.Submission) (notes []string, err error) {
 	if s.Snapshot {
 		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the program's folder: submit the file with `swath submit`")
 	}
-	f := &sweepfile.SweepFile{Path: sub.File, Source: sub.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: sub.WorkDir}
+	f := &sweepfile.File{Path: sub.File, Source: sub.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: sub.WorkDir}
 	if err := f.Check(); err != nil {
 		return nil, err
 	}

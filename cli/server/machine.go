@@ -15,10 +15,10 @@ import (
 	"swath/worker/gpu"
 )
 
-// Machine is what a worker on this machine offers.
+// Machine describes the resources that a worker on this machine offers.
 type Machine struct {
 	total  sweeps.Resources
-	Gpus   gpu.Set
+	GPUs   gpu.Set
 	labels map[string]string
 	// ownGPU says that a trial whose file does not mention GPUs gets one GPU to itself. It is false if the user set the
 	// number of slots: then such trials share all GPUs.
@@ -34,7 +34,7 @@ func (a *Host) ThisMachine(ctx context.Context) (Machine, error) {
 	if err != nil {
 		return Machine{}, err
 	}
-	m := Machine{total: a.Config.Resources(), Gpus: set, labels: map[string]string{"os": runtime.GOOS, "arch": runtime.GOARCH}}
+	m := Machine{total: a.Config.Resources(), GPUs: set, labels: map[string]string{"os": runtime.GOOS, "arch": runtime.GOARCH}}
 	if host, err := os.Hostname(); err == nil {
 		m.labels["host"] = host
 	}
@@ -46,7 +46,7 @@ func (a *Host) ThisMachine(ctx context.Context) (Machine, error) {
 	}
 	set.Share(m.total.Memory)
 	if !a.Config.SlotsGiven {
-		a.Config.Slots = max(config.SlotsOf(m.total.CPUs), len(set.Devices)) // no GPU is idle for want of a slot
+		a.Config.Slots = max(config.SlotsForCPUs(m.total.CPUs), len(set.Devices)) // no GPU is idle for want of a slot
 		m.ownGPU = len(set.Devices) > 0
 	}
 	maps.Copy(m.labels, a.Config.WorkerLabels())
@@ -55,21 +55,22 @@ func (a *Host) ThisMachine(ctx context.Context) (Machine, error) {
 
 // DefaultGPUs describes which GPUs a trial sees if its file does not mention GPUs; empty if the machine has none.
 func (m Machine) DefaultGPUs() string {
-	n := len(m.Gpus.Devices)
+	n := len(m.GPUs.Devices)
 	switch {
 	case n == 0:
 		return ""
 	case m.ownGPU:
-		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs gets its own GPU (resources: {gpus: 0.5} lets two trials share a GPU, gpus: 0 uses none; with --slots, each trial sees all GPUs)", n)
+		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs gets its own GPU (resources: {gpus: 0.5} lets two trials share a GPU, gpus: "+
+			"0 uses none; with --slots, each trial sees all GPUs)", n)
 	default:
 		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs sees all GPUs, because the number of slots is set (resources: {gpus: 1} gives each trial its own GPU)", n)
 	}
 }
 
-// GpuNote says which GPUs the trials of a sweep see, unless its file does.
-func (m Machine) GpuNote(f *sweepfile.SweepFile) string {
+// GPUNote describes which GPUs the trials of a sweep see, unless the sweep file specifies them.
+func (m Machine) GPUNote(f *sweepfile.File) string {
 	if needs := f.Spec.Needs(); needs.WantsGPU() || needs.NoGPU {
-		return f.IdleGPUsNote(len(m.Gpus.Devices))
+		return f.IdleGPUsNote(len(m.GPUs.Devices))
 	}
 	return m.DefaultGPUs()
 }
@@ -81,7 +82,7 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 		return 0
 	}
 	parts := 0
-	for _, d := range m.Gpus.Devices {
+	for _, d := range m.GPUs.Devices {
 		if share := needs.ShareOf(d.GPU); share.In(d.GPU, sweeps.GPUShare{}, needs) {
 			parts += sweeps.WholeGPU / share.Part
 		}
@@ -92,29 +93,31 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 // worker returns the machine as the dispatcher would see it, with this number of slots.
 func (m Machine) worker(slots int) sweeps.Worker {
 	w := sweeps.Worker{Slots: slots, Total: m.total, Labels: m.labels, BringsData: true}
-	for _, d := range m.Gpus.Devices {
+	for _, d := range m.GPUs.Devices {
 		w.GPUs = append(w.GPUs, d.GPU)
 	}
 	return w
 }
 
 // CheckFits returns an error if this machine could never run the sweep's trials.
-func (m Machine) CheckFits(f *sweepfile.SweepFile, slots int) error {
+func (m Machine) CheckFits(f *sweepfile.File, slots int) error {
 	file := cmp.Or(f.Call, f.Path)
 	const otherwise = "or submit the sweep to a coordinator whose workers have it"
 	if n := f.Spec.Resources.Machines; n > 1 {
-		return fmt.Errorf("%w: %s: a trial runs on %d machines at once, and swath run uses this machine only: submit the sweep to a coordinator that has as many workers", sweeps.ErrInvalid, file, n)
+		return fmt.Errorf("%w: %s: a trial runs on %d machines at once, and swath run uses this machine only: "+
+			"submit the sweep to a coordinator that has as many workers", sweeps.ErrInvalid, file, n)
 	}
 	w := m.worker(slots)
 	for _, r := range f.Spec.Requirements() {
 		if !r.Met(w) {
-			return fmt.Errorf("%w: %s: its trials require %s, and this machine does not meet that: %s, %s", sweeps.ErrInvalid, file, r, cmp.Or(r.Remedy(), "give it a label with --label NAME=VALUE"), otherwise)
+			return fmt.Errorf("%w: %s: its trials require %s, and this machine does not meet that: %s, %s", sweeps.ErrInvalid, file, r,
+				cmp.Or(r.Remedy(), "give it a label with --label NAME=VALUE"), otherwise)
 		}
 	}
 	asked, has := w.Lacks(f.Spec.Resources)
 	switch {
-	case asked != "" && m.Gpus.Note != "" && f.Spec.Resources.WantsGPU():
-		return fmt.Errorf("%w: %s: a trial asks for %s, and this machine has %s (%s): ask for less, %s", sweeps.ErrInvalid, file, asked, has, m.Gpus.Note, otherwise)
+	case asked != "" && m.GPUs.Note != "" && f.Spec.Resources.WantsGPU():
+		return fmt.Errorf("%w: %s: a trial asks for %s, and this machine has %s (%s): ask for less, %s", sweeps.ErrInvalid, file, asked, has, m.GPUs.Note, otherwise)
 	case asked != "":
 		return fmt.Errorf("%w: %s: a trial asks for %s, and this machine has %s: ask for less, %s", sweeps.ErrInvalid, file, asked, has, otherwise)
 	}

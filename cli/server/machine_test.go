@@ -13,7 +13,7 @@ import (
 func TestSlotsThatFillTheGPUs(t *testing.T) {
 	m := Machine{total: sweeps.Resources{CPUs: 32}}
 	for i := range 4 {
-		m.Gpus.Devices = append(m.Gpus.Devices, gpu.Device{GPU: sweeps.GPU{ID: string(rune('a' + i)), Index: i, Memory: 80 << 30}})
+		m.GPUs.Devices = append(m.GPUs.Devices, gpu.Device{GPU: sweeps.GPU{ID: string(rune('a' + i)), Index: i, Memory: 80 << 30}})
 	}
 	for _, c := range []struct {
 		needs sweeps.Resources

@@ -16,11 +16,13 @@ import (
 	"swath/coordinator/web"
 )
 
-// ServeRecords serves the dashboard of a home without a coordinator, until ctx is done. show gets its address and its token.
+// ServeRecords serves the dashboard of a home directory without a coordinator until ctx is done. It calls show with the
+// address and the token.
 func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) error {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
 	if p.HasMembers() {
-		return fmt.Errorf("--http %s: swath ui serves only this machine: for other machines, `swath coordinator --http %s` serves a dashboard that answers members", a.Config.HTTP, a.Config.HTTP)
+		return fmt.Errorf("--http %s: swath ui serves only this machine: "+
+			"for other machines, `swath coordinator --http %s` serves a dashboard that answers members", a.Config.HTTP, a.Config.HTTP)
 	}
 	records := home.NewRecords(a.Config.Home)
 	defer records.Close()

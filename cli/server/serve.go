@@ -13,9 +13,14 @@ import (
 	"swath/sweeps"
 )
 
+// DefaultLease is the default duration of a worker's lease.
 var DefaultLease = coordinator.DefaultDispatch().Lease
 
-// InJournal reports whether systemd keeps what this process prints. Many people may read that, so it has no tokens.
+// TokenLifetime is the default lifetime of a token. It is short, because machines usually join at once.
+const TokenLifetime = 24 * time.Hour
+
+// InJournal reports whether systemd records this process's output. Many users may be able to read the journal, so
+// tokens must not be printed.
 func InJournal() bool {
 	_, inode, _ := strings.Cut(os.Getenv("JOURNAL_STREAM"), ":")
 	to, _ := os.Readlink("/proc/self/fd/2") // empty on other systems
@@ -36,16 +41,17 @@ func (a *Host) closeHome() {
 	}
 }
 
-// Serve starts a coordinator on the home, with a dashboard unless the user turned it off. With members it encrypts
-// connections, and answers only members. dormant selects the sweeps that it leaves alone; nil for none.
-func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *dashboard, error) {
+// Serve starts a coordinator on the home directory, with a dashboard unless it is disabled. If members is true, it uses
+// TLS and requires authentication. dormant, if not nil, selects the sweeps that it does not run.
+func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *Dashboard, error) {
 	app.GCBallast()
 	o := home.Options{
 		Listen: listen, Members: members, Everybody: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
 		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, Restored: a.Restored,
-		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota, ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota,
+		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota,
+		ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota,
 	}
-	var p *dashboard
+	var p *Dashboard
 	if a.Config.HTTP != NoDashboard {
 		p = a.newDashboard(log)
 		o.Dashboard = p
@@ -56,6 +62,3 @@ func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func
 	}
 	return s, p, err
 }
-
-// TokenLifetime is the default lifetime of a token. It is short, because machines usually join at once.
-const TokenLifetime = 24 * time.Hour

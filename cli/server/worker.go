@@ -39,24 +39,25 @@ func (a *Host) StartWorker(ctx context.Context, s *home.Server, m Machine, log *
 	}, nil
 }
 
-// workerLimits say when a worker exits by itself; 0 for never.
-type workerLimits struct {
+// WorkerLimits specify when a worker exits automatically. Zero means never.
+type WorkerLimits struct {
 	Refused time.Duration // after being refused for so long, because another agent runs as this worker
 	Idle    time.Duration // after so long without a trial
 	until   time.Time     // when the machine is taken away: no trial begins that takes longer
 	lent    time.Duration // how long the machine is there in all
 }
 
-// NewAgent makes a worker that speaks to the coordinator through cl.
-func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends workerLimits, ready func(sweeps.WorkerID)) (*worker.Agent, error) {
+// NewAgent creates a worker that connects to the coordinator through cl.
+func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends WorkerLimits, ready func(sweeps.WorkerID)) (*worker.Agent, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find this program's file, to run built-in trainers with: %w", err)
 	}
 	defer a.closeHome()
 	return worker.New(worker.Config{
-		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, Processor: capacity.Processor(), GPUs: m.Gpus, Labels: m.labels, OwnGPU: m.ownGPU,
-		Address: m.Address, WorkDir: a.Config.WorkDir, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data), Binary: binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.DiskFull,
+		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, Processor: capacity.Processor(), GPUs: m.GPUs, Labels: m.labels, OwnGPU: m.ownGPU,
+		Address: m.Address, WorkDir: a.Config.WorkDir, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data),
+		Binary: binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.DiskFull,
 		Dial:     func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },
 		Log:      log,
 		OnReady:  ready,
@@ -71,14 +72,14 @@ func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends worke
 	})
 }
 
-// Allocation returns when this machine is taken away, as the user or Slurm says.
-func (a *Host) Allocation(ctx context.Context) workerLimits {
+// Allocation returns the time limits of this machine, as set by the user or by Slurm.
+func (a *Host) Allocation(ctx context.Context) WorkerLimits {
 	if a.Config.TimeLeft > 0 {
-		return workerLimits{until: console.Now().Add(a.Config.TimeLeft)}
+		return WorkerLimits{until: console.Now().Add(a.Config.TimeLeft)}
 	}
 	end := launch.AllocationEnd(ctx, console.Now())
 	if end.IsZero() {
-		return workerLimits{}
+		return WorkerLimits{}
 	}
-	return workerLimits{until: end, lent: launch.AllocationLength(end, console.Now())}
+	return WorkerLimits{until: end, lent: launch.AllocationLength(end, console.Now())}
 }

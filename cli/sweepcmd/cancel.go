@@ -22,7 +22,7 @@ Cancelling a sweep that has ended changes nothing. If no coordinator runs on the
 interrupted swath run, the sweep is cancelled in the home's files.`,
 		Example: `  swath cancel quickstart
   swath cancel 'vit-*'`,
-		Args: app.SomeSweeps,
+		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return !s.Terminal() && s != sweeps.SweepCancelling },
 				func(sweep string) error { return a.cancel(cmd.Context(), sweep) })

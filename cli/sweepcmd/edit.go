@@ -13,10 +13,16 @@ import (
 	"swath/sweeps/spec"
 )
 
+// editOptions are the flags of `swath edit`.
+type editOptions struct {
+	file    sweepfile.Options
+	name    string
+	by      string
+	noCheck bool
+}
+
 func (a *commands) editCommand() *cobra.Command {
-	var noCheck bool
-	var loading sweepfile.FileOptions
-	var name, by string
+	var opt editOptions
 	cmd := &cobra.Command{
 		Use:   "edit SWEEP FILE",
 		Short: "Change the file of a sweep, also while the sweep runs",
@@ -35,32 +41,34 @@ The column version of swath results, and swath explain, show which version of th
   swath edit vit-heads sweep.yaml --yes
   swath edit 'vit-*' --by anna`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if by != "" && name == "" {
-				return app.SomeSweeps(cmd, args)
+			if opt.by != "" && opt.name == "" {
+				return app.SweepArgs(cmd, args)
 			}
-			if name != "" {
+			if opt.name != "" {
 				return app.ExactArgs(1, "one sweep, by name or id, and no file with --name")(cmd, args)
 			}
 			return app.ExactArgs(2, "one sweep, by name or id, and the new version of its file")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if name != "" && by != "" {
+			if opt.name != "" && opt.by != "" {
 				return fmt.Errorf("%w: --name and --by: give one of them at a time", sweeps.ErrInvalid)
 			}
-			if name != "" {
-				return a.relabel(cmd.Context(), args[0], sweeps.Edit{Name: name})
+			if opt.name != "" {
+				return a.relabel(cmd.Context(), args[0], sweeps.Edit{Name: opt.name})
 			}
-			if by != "" {
-				return a.query.ForEachSweep(cmd.Context(), args, func(sweeps.SweepState) bool { return true }, func(sweep string) error { return a.relabel(cmd.Context(), sweep, sweeps.Edit{By: by}) })
+			if opt.by != "" {
+				return a.query.ForEachSweep(cmd.Context(), args, func(sweeps.SweepState) bool { return true }, func(sweep string) error {
+					return a.relabel(cmd.Context(), sweep, sweeps.Edit{By: opt.by})
+				})
 			}
-			return a.edit(cmd.Context(), args[0], args[1], loading, !noCheck)
+			return a.edit(cmd.Context(), args[0], args[1], opt)
 		},
 	}
-	cmd.Flags().StringVar(&name, "name", "", "give the sweep another name, and keep its file")
-	cmd.Flags().StringVar(&by, "by", "", "give the sweep to this person, and keep its file")
-	loading.AddFlags(cmd.Flags())
+	cmd.Flags().StringVar(&opt.name, "name", "", "give the sweep another name, and keep its file")
+	cmd.Flags().StringVar(&opt.by, "by", "", "give the sweep to this person, and keep its file")
+	opt.file.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&noCheck, "no-check", false, "do not look for the program on this machine")
+	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not look for the program on this machine")
 	return cmd
 }
 
@@ -83,12 +91,12 @@ func (a *commands) relabel(ctx context.Context, sweep string, e sweeps.Edit) err
 	return nil
 }
 
-func (a *commands) edit(ctx context.Context, sweep, file string, loading sweepfile.FileOptions, check bool) error {
-	f, err := a.files.Load(file, loading)
+func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions) error {
+	f, err := a.files.Load(file, opt.file)
 	if err != nil {
 		return err
 	}
-	if check {
+	if !opt.noCheck {
 		if err := f.Check(); err != nil {
 			return err
 		}
@@ -108,7 +116,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, loading sweepfi
 	}
 	differences := spec.Differences(st.Source, f.Source)
 	if len(differences) == 0 {
-		fmt.Fprintf(a.Stdout, "%s has the same settings as the current file of %s: nothing to change\n", f.Describe(), st.Name)
+		fmt.Fprintf(a.Stdout, "%s has the same settings as the current file of %s: nothing to change\n", f.DisplayName(), st.Name)
 		return nil
 	}
 	if parseErr == nil { // here its errors can quote the file
@@ -123,7 +131,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, loading sweepfi
 	}
 	a.local.PrintEdit(a.Stdout, differences, effects)
 	if !a.Yes {
-		if err := a.Confirm(fmt.Sprintf("change %s%s in this way?", st.Name, app.OfAnother(cl, st)), "nothing was changed"); err != nil {
+		if err := a.Confirm(fmt.Sprintf("change %s%s in this way?", st.Name, app.OtherOwner(cl, st)), "nothing was changed"); err != nil {
 			return err
 		}
 	}

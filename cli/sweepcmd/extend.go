@@ -20,14 +20,20 @@ import (
 	"swath/sweeps"
 )
 
+// extendOptions are the flags of `swath extend`.
+type extendOptions struct {
+	best   int
+	seeds  int
+	where  string
+	asJSON bool
+}
+
 func (a *commands) extendCommand() *cobra.Command {
-	var best, seeds int
-	var where string
-	var asJSON bool
+	var opt extendOptions
 	cmd := &cobra.Command{
 		Use:         "extend (SWEEP --best N | SWEEP/INDEX...) NAME=VALUE...",
 		Short:       "Train trials of a sweep on, or repeat them with other seeds",
-		Annotations: app.Serving,
+		Annotations: app.ServingAnnotation,
 		Long: `Extend trains trials that have ended on, with other values of some parameters. Each gets a new trial of
 the sweep, with the parameters of the earlier one but for the changes. The new trial begins with the last
 checkpoint that is kept of the earlier one, and without a checkpoint from the beginning. To keep
@@ -46,61 +52,64 @@ The flags for slots, resources, disk and dashboard have an effect only then.`,
   swath extend vit-heads/4 vit-heads/9 epochs=100 lr=1e-4
   swath extend vit-heads --best 3 --seeds 5`,
 		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			split := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(arg, "=") })
-			if split < 0 {
-				split = len(args)
-			}
-			changes := args[split:]
-			if split == 0 || len(changes) > 0 == (seeds > 0) {
-				return errors.New("extend: say what changes, either as in `swath extend SWEEP --best 3 epochs=100`, or as in `swath extend SWEEP --best 3 --seeds 5`")
-			}
-			sweep, indices, err := namedTrials("extend", args[:split])
-			if err != nil {
-				return err
-			}
-			if len(indices) > 0 == (best > 0) || best == 0 && where != "" {
-				return errors.New("extend: select trials with --best N, or name them as SWEEP/INDEX")
-			}
-			told := a.Stdout
-			if asJSON { // which has the events only
-				told = a.Stderr
-			}
-			return a.local.OnSweep(cmd.Context(), sweep, asJSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
-				if best > 0 {
-					if indices, err = a.bestOf(ctx, cl, sweep, where, best); err != nil {
-						return nil, err
-					}
-				}
-				before, err := cl.Sweep(ctx, sweep)
-				if err != nil {
-					return nil, err
-				}
-				f, err := sweepfile.ParseRecorded(before)
-				if err != nil {
-					return nil, err
-				}
-				if seeds > 0 {
-					return a.repeat(ctx, cl, told, f, before, indices, seeds)
-				}
-				var options []string
-				for _, change := range changes {
-					name, _, _ := strings.Cut(change, "=")
-					if _, has := f.ParameterDefault(name); has {
-						options = append(options, name)
-					}
-				}
-				return a.extend(ctx, cl, told, before, indices, changes, options)
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.extendTrials(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().IntVar(&best, "best", 0, "select the N best trials")
-	cmd.Flags().IntVar(&seeds, "seeds", 0, "repeat the settings of the trials with other seeds, until each has N trials")
-	cmd.Flags().StringVar(&where, "where", "", "with --best: consider only the trials that match this expression (as for swath results)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the events of the trials that this process runs as JSON, one per line")
+	cmd.Flags().IntVar(&opt.best, "best", 0, "select the N best trials")
+	cmd.Flags().IntVar(&opt.seeds, "seeds", 0, "repeat the settings of the trials with other seeds, until each has N trials")
+	cmd.Flags().StringVar(&opt.where, "where", "", "with --best: consider only the trials that match this expression (as for swath results)")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print the events of the trials that this process runs as JSON, one per line")
 	a.local.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
 	return cmd
+}
+
+// extendTrials continues training the selected trials, or repeats them with more seeds.
+func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOptions) error {
+	split := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(arg, "=") })
+	if split < 0 {
+		split = len(args)
+	}
+	changes := args[split:]
+	if split == 0 || len(changes) > 0 == (opt.seeds > 0) {
+		return errors.New("extend: say what changes, either as in `swath extend SWEEP --best 3 epochs=100`, or as in `swath extend SWEEP --best 3 --seeds 5`")
+	}
+	sweep, indices, err := namedTrials("extend", args[:split])
+	if err != nil {
+		return err
+	}
+	if len(indices) > 0 == (opt.best > 0) || opt.best == 0 && opt.where != "" {
+		return errors.New("extend: select trials with --best N, or name them as SWEEP/INDEX")
+	}
+	told := a.Stdout
+	if opt.asJSON { // which has the events only
+		told = a.Stderr
+	}
+	return a.local.OnSweep(ctx, sweep, opt.asJSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+		if opt.best > 0 {
+			if indices, err = a.bestOf(ctx, cl, sweep, opt.where, opt.best); err != nil {
+				return nil, err
+			}
+		}
+		before, err := cl.Sweep(ctx, sweep)
+		if err != nil {
+			return nil, err
+		}
+		f, err := sweepfile.ParseRecorded(before)
+		if err != nil {
+			return nil, err
+		}
+		if opt.seeds > 0 {
+			return a.repeat(ctx, cl, told, f, before, indices, opt.seeds)
+		}
+		var options []string
+		for _, change := range changes {
+			name, _, _ := strings.Cut(change, "=")
+			if _, has := f.ParameterDefault(name); has {
+				options = append(options, name)
+			}
+		}
+		return a.extend(ctx, cl, told, before, indices, changes, options)
+	})
 }
 
 func (a *commands) extend(ctx context.Context, cl *home.Client, told io.Writer, sw *sweeps.SweepStatus, indices []int64, changes, options []string) (*sweeps.SweepStatus, error) {
@@ -115,7 +124,7 @@ func (a *commands) extend(ctx context.Context, cl *home.Client, told io.Writer, 
 }
 
 // repeat adds trials with other seeds to the settings of trials, until each setting has so many trials.
-func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.SweepFile, sw *sweeps.SweepStatus, indices []int64, want int) (*sweeps.SweepStatus, error) {
+func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.File, sw *sweeps.SweepStatus, indices []int64, want int) (*sweeps.SweepStatus, error) {
 	own, _ := f.ParameterDefault(sweeps.SeedParam) // a trial without a seed had this one
 	seeds, first, chosen := map[string][]string{}, map[string]int64{}, []string(nil)
 	err := cl.Trials(ctx, string(sw.ID), func(t *sweeps.Trial) bool {

@@ -29,7 +29,7 @@ which data it needs. They run from any folder: write @ before the name.`,
 		Example: `  swath library show vit-heads > mine.yaml`,
 		Args:    app.ExactArgs(1, "one sweep of the library"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			s, err := sweepfile.InLibrary(strings.TrimPrefix(args[0], "@"))
+			s, err := sweepfile.FromLibrary(strings.TrimPrefix(args[0], "@"))
 			if err == nil {
 				_, err = a.Stdout.Write(s.Source)
 			}

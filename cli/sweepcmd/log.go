@@ -15,9 +15,14 @@ import (
 	"swath/sweeps"
 )
 
+// logOptions are the flags of `swath log`.
+type logOptions struct {
+	limit  int
+	asJSON bool
+}
+
 func (a *commands) logCommand() *cobra.Command {
-	var asJSON bool
-	var most int
+	var opt logOptions
 	cmd := &cobra.Command{
 		Use:   "log [SWEEP]",
 		Short: "Show who did what to a sweep, or to anything",
@@ -35,25 +40,25 @@ the latest 20,000 acts, also those on sweeps that were removed. What a trial pri
 			if strings.Contains(sweep, "/") {
 				return fmt.Errorf("%s is a trial, and swath log shows what people did to a sweep: see `swath logs %s` for what the trial printed", sweep, sweep)
 			}
-			return a.log(cmd.Context(), sweep, most, asJSON)
+			return a.log(cmd.Context(), sweep, opt)
 		},
 	}
-	cmd.Flags().IntVar(&most, "limit", 50, "how many acts to show; 0 for all")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per act")
+	cmd.Flags().IntVar(&opt.limit, "limit", 50, "how many acts to show; 0 for all")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per act")
 	return cmd
 }
 
-func (a *commands) log(ctx context.Context, sweep string, most int, asJSON bool) error {
+func (a *commands) log(ctx context.Context, sweep string, opt logOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	acts, err := cl.AuditLog(ctx, sweep, most)
+	acts, err := cl.AuditLog(ctx, sweep, opt.limit)
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, acts, apijson.FromAuditEntry)
 	}
 	if len(acts) == 0 {

@@ -21,22 +21,27 @@ import (
 	"swath/sweeps/spec"
 )
 
+// lsOptions are the flags of `swath ls`.
+type lsOptions struct {
+	filter sweepFilter
+	asJSON bool
+}
+
 func (a *commands) lsCommand() *cobra.Command {
-	var asJSON bool
-	var of sweepFilter
+	var opt lsOptions
 	cmd := &cobra.Command{
 		Use:   "ls [SWEEP...]",
 		Short: "List the sweeps, the latest first",
 		Example: `  swath ls
   swath ls 'vit-*' --state running`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			of.names = args
-			return a.ls(cmd.Context(), of, asJSON)
+			opt.filter.names = args
+			return a.ls(cmd.Context(), opt)
 		},
 	}
-	cmd.Flags().StringSliceVar(&of.states, "state", nil, "list only sweeps in these states, such as running,paused")
-	cmd.Flags().StringVar(&of.by, "by", "", "list only the sweeps of this person")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per sweep")
+	cmd.Flags().StringSliceVar(&opt.filter.states, "state", nil, "list only sweeps in these states, such as running,paused")
+	cmd.Flags().StringVar(&opt.filter.by, "by", "", "list only the sweeps of this person")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per sweep")
 	return cmd
 }
 
@@ -55,8 +60,8 @@ func (f sweepFilter) selects(st *sweeps.SweepStatus) bool {
 		(len(f.states) == 0 || slices.Contains(f.states, string(st.State))) && (f.by == "" || f.by == st.By)
 }
 
-func (a *commands) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
-	for _, state := range of.states {
+func (a *commands) ls(ctx context.Context, opt lsOptions) error {
+	for _, state := range opt.filter.states {
 		if _, err := sweeps.ParseSweepState(state); err != nil {
 			return err
 		}
@@ -75,8 +80,8 @@ func (a *commands) ls(ctx context.Context, of sweepFilter, asJSON bool) error {
 		return err
 	}
 	all := len(list)
-	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !of.selects(st) })
-	if asJSON {
+	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.selects(st) })
+	if opt.asJSON {
 		return app.PrintJSONLines(a.App, list, apijson.FromSweep)
 	}
 	if all > 0 && len(list) == 0 {

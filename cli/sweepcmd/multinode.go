@@ -10,7 +10,7 @@ import (
 )
 
 // planMachines says how many of the present workers could run a trial together.
-func (a *commands) planMachines(ctx context.Context, f *sweepfile.SweepFile) error {
+func (a *commands) planMachines(ctx context.Context, f *sweepfile.File) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if errors.Is(err, sweeps.ErrUnavailable) {
 		a.Note("%s", f.MultiNodeNote(nil))
@@ -24,7 +24,7 @@ func (a *commands) planMachines(ctx context.Context, f *sweepfile.SweepFile) err
 }
 
 // noteMachines does the same for a coordinator. It says nothing of a sweep whose trials run on one machine.
-func (a *commands) noteMachines(ctx context.Context, cl *home.Client, f *sweepfile.SweepFile) error {
+func (a *commands) noteMachines(ctx context.Context, cl *home.Client, f *sweepfile.File) error {
 	if f.Spec.Resources.Machines <= 1 {
 		return nil
 	}

@@ -12,8 +12,13 @@ import (
 	"swath/sweeps"
 )
 
+// pauseOptions are the flags of `swath pause`.
+type pauseOptions struct {
+	now bool
+}
+
 func (a *commands) pauseCommand() *cobra.Command {
-	var atOnce bool
+	var opt pauseOptions
 	cmd := &cobra.Command{
 		Use:   "pause SWEEP...",
 		Short: "Pause sweeps: start no more trials; running trials go on",
@@ -21,25 +26,29 @@ func (a *commands) pauseCommand() *cobra.Command {
 slots at once, for something urgent. After resume they go on from their last checkpoint, or begin again without one.`,
 		Example: `  swath pause vit-heads
   swath pause 'vit-*' --now`,
-		Args: app.SomeSweeps,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepRunning || atOnce && s == sweeps.SweepPaused }, func(sweep string) error {
-				return a.control(cmd.Context(), sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
-					return cl.Pause(cmd.Context(), sweep, atOnce)
-				})
-			})
-		},
+		Args: app.SweepArgs,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.pause(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&atOnce, "now", false, "put the running trials back to their checkpoints, too")
+	cmd.Flags().BoolVar(&opt.now, "now", false, "put the running trials back to their checkpoints, too")
 	a.AddYesFlag(cmd.Flags())
 	return cmd
+}
+
+// pause pauses the sweeps in args.
+func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) error {
+	pausable := func(s sweeps.SweepState) bool { return s == sweeps.SweepRunning || opt.now && s == sweeps.SweepPaused }
+	return a.query.ForEachSweep(ctx, args, pausable, func(sweep string) error {
+		return a.control(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
+			return cl.Pause(ctx, sweep, opt.now)
+		})
+	})
 }
 
 func (a *commands) resumeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "resume SWEEP...",
 		Short:       "Continue sweeps that were paused, interrupted or cancelled",
-		Annotations: app.Serving,
+		Annotations: app.ServingAnnotation,
 		Long: `Resume continues a sweep that was paused, by you or because its first trials all failed with the same
 error. It also continues a sweep whose run was interrupted, or that was cancelled: the stopped trials
 run again, and the other trials start, too.
@@ -48,7 +57,7 @@ If no coordinator runs on the home, this process works on the sweep to its end, 
 The flags for slots, resources, disk and dashboard have an effect only then.`,
 		Example: `  swath resume vit-heads
   swath resume 'vit-*'`,
-		Args: app.SomeSweeps,
+		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepPaused }, func(sweep string) error {
 				return a.local.OnSweep(cmd.Context(), sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {

@@ -20,11 +20,19 @@ import (
 	"swath/sweeps"
 )
 
+// planOptions are the flags of `swath plan`.
+type planOptions struct {
+	file         sweepfile.Options
+	limit        int64
+	trialTime    time.Duration
+	asJSON       bool
+	reuse        sweepfile.ReuseOptions
+	hasLimit     bool // --limit was given
+	hasTrialTime bool // --trial-time was given
+}
+
 func (a *commands) planCommand() *cobra.Command {
-	var asJSON bool
-	var loading sweepfile.FileOptions
-	var limit int64
-	var trialTime time.Duration
+	var opt planOptions
 	cmd := &cobra.Command{
 		Use:   "plan FILE",
 		Short: "Show the trials of a sweep file, and run nothing",
@@ -38,96 +46,103 @@ coordinator.`,
 		Example: `  swath plan @vit-heads
   swath plan sweep.yaml --json --limit 5
   swath plan sweep.yaml --trial-time 12m --slots 8`,
-		Args: sweepfile.OneFile,
+		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed("limit") && limit < 0 {
-				return fmt.Errorf("--limit %d: want 0 or more", limit)
-			}
-			if cmd.Flags().Changed("trial-time") && trialTime <= 0 {
-				return fmt.Errorf("--trial-time %s: want a time above 0, such as 90s or 12m", trialTime)
-			}
-			reuse, err := sweepfile.ReuseOf(cmd.Flags())
-			if err != nil {
-				return err
-			}
-			f, err := a.files.Read(args[0], loading)
-			if err != nil {
-				return err
-			}
-			for _, e := range f.Spec.Refused {
-				a.Note("%s", e)
-			}
-			if err := f.CheckReuse(reuse); err != nil {
-				return err
-			}
-			if !cmd.Flags().Changed("limit") {
-				limit = math.MaxInt64
-				if !asJSON {
-					limit = min(50, f.Plan.Known())
-				} else if !f.Count.Bounded {
-					return fmt.Errorf("%s: the sweep has no end without run_cap: choose how many trials to list with --limit N", args[0])
-				}
-			}
-			if err := a.plan(cmd.Context(), f, asJSON, limit); err != nil {
-				return err
-			}
-			if !asJSON {
-				if each := cmp.Or(trialTime, f.Spec.TrainTime); each > 0 {
-					a.Note("%s", f.Budget(each, a.Config.Slots))
-				} else if so, sweep := a.progress.EarlierTrialTimes(cmd.Context(), f); so.MeanTrial() > 0 {
-					a.Note("%s, if the others are like the %s of %s", f.Budget(so.MeanTrial(), a.Config.Slots), console.TrialCount(so.Trials), sweep)
-				}
-				if m, err := a.host.ThisMachine(cmd.Context()); err == nil {
-					if idle := f.IdleGPUsNote(len(m.Gpus.Devices)); idle != "" {
-						a.Note("%s", idle)
-					}
-				}
-			}
-			if !asJSON {
-				data, err := f.ScanData()
-				if err != nil { // as with the program, the data may be where the sweep is submitted
-					a.Note("%s", err)
-				}
-				for _, d := range data {
-					a.Note("%s", d.Summary())
-				}
-			}
-			if f.Spec.Resources.Machines > 1 && !asJSON {
-				if err := a.planMachines(cmd.Context(), f); err != nil {
-					return err
-				}
-			}
-			if reuse == nil && f.Spec.Reuse || reuse != nil && *reuse {
-				if err := a.files.PlanReuse(cmd.Context(), f); err != nil {
-					return err
-				}
-			}
-			if f.Spec.Trainer != "" {
-				return f.CheckTrainer() // reports the mistakes that run would report
-			}
-			return nil
+			opt.hasLimit = cmd.Flags().Changed("limit")
+			opt.hasTrialTime = cmd.Flags().Changed("trial-time")
+			return a.plan(cmd.Context(), args[0], opt)
 		},
 	}
-	sweepfile.AddReuseFlags(cmd.Flags())
-	loading.AddFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per trial: index, id, params, argv")
-	cmd.Flags().Int64Var(&limit, "limit", 0, "maximum number of trials to list (default 50, with --json all)")
-	cmd.Flags().DurationVar(&trialTime, "trial-time", 0, "how long a trial takes, such as 12m, to estimate the time of the sweep (default from an earlier sweep of this name)")
+	opt.reuse.AddFlags(cmd.Flags())
+	opt.file.AddFlags(cmd.Flags())
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per trial: index, id, params, argv")
+	cmd.Flags().Int64Var(&opt.limit, "limit", 0, "maximum number of trials to list (default 50, with --json all)")
+	cmd.Flags().DurationVar(&opt.trialTime, "trial-time", 0, "how long a trial takes, such as 12m, to estimate the time of the sweep (default from an earlier sweep of this name)")
 	cmd.Flags().Int("slots", config.DefaultSlots(), "how many trials run at a time, for --trial-time")
 	return cmd
 }
 
-func (a *commands) plan(ctx context.Context, f *sweepfile.SweepFile, asJSON bool, limit int64) error {
+// plan prints the trials of a sweep file and estimates their cost, without running anything.
+func (a *commands) plan(ctx context.Context, file string, opt planOptions) error {
+	if opt.hasLimit && opt.limit < 0 {
+		return fmt.Errorf("--limit %d: want 0 or more", opt.limit)
+	}
+	if opt.hasTrialTime && opt.trialTime <= 0 {
+		return fmt.Errorf("--trial-time %s: want a time above 0, such as 90s or 12m", opt.trialTime)
+	}
+	reuse, err := opt.reuse.Override()
+	if err != nil {
+		return err
+	}
+	f, err := a.files.Read(file, opt.file)
+	if err != nil {
+		return err
+	}
+	for _, e := range f.Spec.Refused {
+		a.Note("%s", e)
+	}
+	if err := f.CheckReuse(reuse); err != nil {
+		return err
+	}
+	if !opt.hasLimit {
+		opt.limit = math.MaxInt64
+		if !opt.asJSON {
+			opt.limit = min(50, f.Plan.Known())
+		} else if !f.Count.Bounded {
+			return fmt.Errorf("%s: the sweep has no end without run_cap: choose how many trials to list with --limit N", file)
+		}
+	}
+	if err := a.printPlan(ctx, f, opt); err != nil {
+		return err
+	}
+	if !opt.asJSON {
+		if each := cmp.Or(opt.trialTime, f.Spec.TrainTime); each > 0 {
+			a.Note("%s", f.Budget(each, a.Config.Slots))
+		} else if so, sweep := a.progress.EarlierTrialTimes(ctx, f); so.MeanTrial() > 0 {
+			a.Note("%s, if the others are like the %s of %s", f.Budget(so.MeanTrial(), a.Config.Slots), console.TrialCount(so.Trials), sweep)
+		}
+		if m, err := a.host.ThisMachine(ctx); err == nil {
+			if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
+				a.Note("%s", idle)
+			}
+		}
+	}
+	if !opt.asJSON {
+		data, err := f.ScanData()
+		if err != nil { // as with the program, the data may be where the sweep is submitted
+			a.Note("%s", err)
+		}
+		for _, d := range data {
+			a.Note("%s", d.Summary())
+		}
+	}
+	if f.Spec.Resources.Machines > 1 && !opt.asJSON {
+		if err := a.planMachines(ctx, f); err != nil {
+			return err
+		}
+	}
+	if reuse == nil && f.Spec.Reuse || reuse != nil && *reuse {
+		if err := a.files.PlanReuse(ctx, f); err != nil {
+			return err
+		}
+	}
+	if f.Spec.Trainer != "" {
+		return f.CheckTrainer() // reports the mistakes that run would report
+	}
+	return nil
+}
+
+func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOptions) error {
 	a.Note("%s", f.Summary(f.Spec.Name))
 	out := bufio.NewWriter(a.Stdout)
 	var trials []*sweeps.Trial
 	listed := int64(0)
-	for p, err := range f.Trials(ctx, limit) {
+	for p, err := range f.Trials(ctx, opt.limit) {
 		if err != nil {
 			return errors.Join(err, out.Flush())
 		}
 		listed++
-		if !asJSON {
+		if !opt.asJSON {
 			trials = append(trials, &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: p.Index}, ID: p.ID, Params: p.Params})
 			continue
 		}
@@ -145,19 +160,19 @@ func (a *commands) plan(ctx context.Context, f *sweepfile.SweepFile, asJSON bool
 			return err
 		}
 	}
-	if !asJSON && listed > 0 {
+	if !opt.asJSON && listed > 0 {
 		if err := a.planTable(out, f, trials); err != nil {
 			return err
 		}
 	}
-	if !asJSON {
+	if !opt.asJSON {
 		a.noteMore(f, listed)
 	}
 	return out.Flush()
 }
 
 // noteMore describes the trials that were not listed.
-func (a *commands) noteMore(f *sweepfile.SweepFile, listed int64) {
+func (a *commands) noteMore(f *sweepfile.File, listed int64) {
 	more := f.Count.Trials - listed
 	known := f.Plan.Known()
 	switch {
@@ -178,7 +193,7 @@ func (a *commands) noteMore(f *sweepfile.SweepFile, listed int64) {
 	}
 }
 
-func (a *commands) planTable(out *bufio.Writer, f *sweepfile.SweepFile, trials []*sweeps.Trial) error {
+func (a *commands) planTable(out *bufio.Writer, f *sweepfile.File, trials []*sweeps.Trial) error {
 	batches, err := results.TrialsOf(trials).ByColumn()
 	if err != nil {
 		return err

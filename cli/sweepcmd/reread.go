@@ -20,9 +20,14 @@ import (
 	"swath/sweeps/spec"
 )
 
+// rereadOptions are the flags of `swath reread`.
+type rereadOptions struct {
+	metrics []string
+	asJSON  bool
+}
+
 func (a *commands) rereadCommand() *cobra.Command {
-	var metrics []string
-	var asJSON bool
+	var opt rereadOptions
 	cmd := &cobra.Command{
 		Use:   "reread SWEEP",
 		Short: "Read metrics again from the trials' output, without training again",
@@ -41,19 +46,19 @@ values, unless the program printed the objective. Repeating the command changes 
   swath reread my-sweep --metrics sweep.yaml`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.reread(cmd.Context(), args[0], metrics, asJSON)
+			return a.reread(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringArrayVar(&metrics, "metrics", nil, "what to look for: NAME='PATTERN', NAME, a sweep FILE or all; may be repeated")
+	cmd.Flags().StringArrayVar(&opt.metrics, "metrics", nil, "what to look for: NAME='PATTERN', NAME, a sweep FILE or all; may be repeated")
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
-func (a *commands) reread(ctx context.Context, sweep string, metrics []string, asJSON bool) error {
+func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) error {
 	var rules []sweeps.MetricRule
-	replace := len(metrics) > 0
-	for _, m := range metrics {
+	replace := len(opt.metrics) > 0
+	for _, m := range opt.metrics {
 		if m == "all" {
 			rules, replace = append(rules, sweeps.MetricRule{Name: sweeps.EveryMetric}), false
 			continue
@@ -91,7 +96,7 @@ func (a *commands) reread(ctx context.Context, sweep string, metrics []string, a
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if opt.asJSON {
 		return json.NewEncoder(a.Stdout).Encode(struct {
 			Sweep   string           `json:"sweep"`
 			Trials  int64            `json:"trials"`

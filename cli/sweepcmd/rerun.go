@@ -17,13 +17,18 @@ import (
 	"swath/sweeps"
 )
 
+// rerunOptions are the flags of `swath rerun`.
+type rerunOptions struct {
+	failed bool
+	where  string
+}
+
 func (a *commands) rerunCommand() *cobra.Command {
-	var failed bool
-	var where string
+	var opt rerunOptions
 	cmd := &cobra.Command{
 		Use:         "rerun SWEEP (--failed | --where EXPR) | rerun SWEEP/INDEX...",
 		Short:       "Run trials of a sweep again",
-		Annotations: app.Serving,
+		Annotations: app.ServingAnnotation,
 		Long: `Rerun runs trials again, with all their retries; the numbers of their attempts go on. --failed selects
 the trials that failed. --where selects the trials that match and that failed or were cancelled. In a
 cancelled sweep, trials that had not begun count as cancelled trials without metrics. A trial that is
@@ -35,28 +40,31 @@ The flags for slots, resources, disk and dashboard have an effect only then.`,
   swath rerun quickstart --where 'class == "oom" and patch_size == 2'
   swath rerun quickstart/3 quickstart/7`,
 		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			sweep, indices, err := namedTrials("rerun", args)
-			switch {
-			case err != nil:
-				return err
-			case len(indices) > 0 && (failed || where != ""), len(indices) == 0 && failed == (where != ""):
-				return errors.New("rerun: select trials with either --failed or --where EXPR, or name them as SWEEP/INDEX")
-			}
-			return a.local.OnSweep(cmd.Context(), sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
-				return a.rerun(ctx, cl, sweep, where, sweeps.Rerun{Failed: failed, Indices: indices, Finished: len(indices) > 0})
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.rerunTrials(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&failed, "failed", false, "run the failed trials again")
-	cmd.Flags().StringVar(&where, "where", "", "run the trials again that match this expression (as for swath results) and failed or were cancelled")
+	cmd.Flags().BoolVar(&opt.failed, "failed", false, "run the failed trials again")
+	cmd.Flags().StringVar(&opt.where, "where", "", "run the trials again that match this expression (as for swath results) and failed or were cancelled")
 	a.local.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
 	return cmd
 }
 
-// namedTrials parses the arguments of a verb: one sweep, or several trials of one sweep as SWEEP/INDEX.
-func namedTrials(verb string, args []string) (sweep string, indices []int64, err error) {
+// rerunTrials runs the selected trials again.
+func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOptions) error {
+	sweep, indices, err := namedTrials("rerun", args)
+	switch {
+	case err != nil:
+		return err
+	case len(indices) > 0 && (opt.failed || opt.where != ""), len(indices) == 0 && opt.failed == (opt.where != ""):
+		return errors.New("rerun: select trials with either --failed or --where EXPR, or name them as SWEEP/INDEX")
+	}
+	return a.local.OnSweep(ctx, sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+		return a.rerun(ctx, cl, sweep, opt.where, sweeps.Rerun{Failed: opt.failed, Indices: indices, Finished: len(indices) > 0})
+	})
+}
+
+// namedTrials parses the arguments of a command: one sweep, or several trials of one sweep as SWEEP/INDEX.
+func namedTrials(commandName string, args []string) (sweep string, indices []int64, err error) {
 	for i, arg := range args {
 		name, index, named := strings.Cut(arg, "/")
 		if !named && len(args) == 1 {
@@ -64,7 +72,7 @@ func namedTrials(verb string, args []string) (sweep string, indices []int64, err
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
 		if err != nil || n < 0 || i > 0 && name != sweep {
-			return "", nil, fmt.Errorf("%s %s: want one sweep, or trials of one sweep as SWEEP/INDEX", verb, strings.Join(args, " "))
+			return "", nil, fmt.Errorf("%s %s: want one sweep, or trials of one sweep as SWEEP/INDEX", commandName, strings.Join(args, " "))
 		}
 		sweep, indices = name, append(indices, n)
 	}

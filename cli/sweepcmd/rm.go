@@ -22,8 +22,13 @@ import (
 	"swath/worker"
 )
 
+// rmOptions are the flags of `swath rm`.
+type rmOptions struct {
+	asJSON bool
+}
+
 func (a *commands) rmCommand() *cobra.Command {
-	var asJSON bool
+	var opt rmOptions
 	cmd := &cobra.Command{
 		Use:     "rm SWEEP...",
 		Aliases: []string{"remove"},
@@ -36,15 +41,15 @@ Swath uses the freed space again. To return all of it to the disk, use swath com
 that starts on the home returns much of it.`,
 		Example: `  swath rm quickstart
   swath rm first-try 'vit-*' --yes`,
-		Args: app.SomeSweeps,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.remove(cmd.Context(), args, asJSON) },
+		Args: app.SweepArgs,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.remove(cmd.Context(), args, opt) },
 	}
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one line per removed sweep")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per removed sweep")
 	return cmd
 }
 
-func (a *commands) remove(ctx context.Context, names []string, asJSON bool) error {
+func (a *commands) remove(ctx context.Context, names []string, opt rmOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
 		return err
@@ -62,7 +67,7 @@ func (a *commands) remove(ctx context.Context, names []string, asJSON bool) erro
 			return fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, st.Name, st.State)
 		}
 		ids = append(ids, st.ID)
-		what = append(what, fmt.Sprintf("%s%s (%s trials, of %s)", st.Name, app.OfAnother(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
+		what = append(what, fmt.Sprintf("%s%s (%s trials, of %s)", st.Name, app.OtherOwner(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
 	if !a.Yes {
 		if err := a.Confirm("remove "+strings.Join(what, ", ")+" for good?", "nothing was removed"); err != nil {
@@ -86,7 +91,7 @@ func (a *commands) remove(ctx context.Context, names []string, asJSON bool) erro
 		if here == 0 && len(left) > 0 {
 			a.Note("copies of the artifacts of %s remain on the machines that ran it, in the folder artifacts of the workers' homes", st.Name)
 		}
-		if asJSON {
+		if opt.asJSON {
 			if err := enc.Encode(apijson.FromSweep(st)); err != nil {
 				return err
 			}

@@ -28,20 +28,25 @@ import (
 	"swath/sweeps/spec"
 )
 
+// statusOptions are the flags of `swath status`.
+type statusOptions struct {
+	asJSON bool
+}
+
 func (a *commands) statusCommand() *cobra.Command {
-	var asJSON bool
+	var opt statusOptions
 	cmd := &cobra.Command{
 		Use:     "status SWEEP",
 		Short:   "Show the progress of a sweep, and its running trials",
 		Example: `  swath status quickstart`,
 		Args:    app.ExactArgs(1, "one sweep, by name or id"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.status(cmd.Context(), args[0], asJSON) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.status(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
-func (a *commands) status(ctx context.Context, sweep string, asJSON bool) error {
+func (a *commands) status(ctx context.Context, sweep string, opt statusOptions) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -52,7 +57,7 @@ func (a *commands) status(ctx context.Context, sweep string, asJSON bool) error 
 		return err
 	}
 	answer := a.query.Conclude(ctx, cl, st, "")
-	if asJSON {
+	if opt.asJSON {
 		told := apijson.FromSweep(st)
 		told.Interrupted = cl.Offline && !st.State.Terminal()
 		if file, err := spec.Parse(st.Source, st.File); err == nil {
@@ -83,7 +88,7 @@ func (a *commands) status(ctx context.Context, sweep string, asJSON bool) error 
 	}
 	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
 		so := progress.TrialTimesOf(ctx, cl, st.ID)
-		if o, ok := so.Eta(st, f, console.Now()); ok {
+		if o, ok := so.ETA(st, f, console.Now()); ok {
 			left = o.String()
 		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {
 			left = fmt.Sprintf("no end without run_cap; a trial takes %s", console.ExactDuration(so.MeanTrial()))
@@ -117,7 +122,9 @@ func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fi
 
 // printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer what the trials say, and over how many
 // of them break a limit on results. act is the latest act of a person. why explains what the next trial waits for, if no trial runs.
-func (a *commands) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string, why []string) {
+func (a *commands) printStatus(
+	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string, why []string,
+) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	row := func(key, format string, args ...any) {
 		fmt.Fprintf(w, "%s\t%s\n", key, tabular.Clean(fmt.Sprintf(format, args...)))
@@ -173,8 +180,8 @@ func (a *commands) printStatus(st *sweeps.SweepStatus, workers []sweeps.WorkerSt
 		row("limits", "%s", over)
 	}
 	if st.ReadFrom != nil {
-		row("metric", "%s", progress.ReadFrom(st.ReadFrom))
-		if others := progress.AlsoPrinted(st.Name, st.ReadFrom); others != "" {
+		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom))
+		if others := progress.UnrecordedMetricsNote(st.Name, st.ReadFrom); others != "" {
 			row("others", "%s", others)
 		}
 	}
@@ -222,7 +229,7 @@ func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string)
 		if t.Started.IsZero() {
 			continue // the trial waits on its worker for a slot
 		}
-		row := app.Cells(t.Index, t.ID, t.Attempt, t.WorkerName, progress.StepOf(t))
+		row := app.Cells(t.Index, t.ID, t.Attempt, t.WorkerName, progress.LastStep(t))
 		for _, metric := range metrics {
 			value := "-"
 			if s, ok := t.Metrics[metric]; ok {
@@ -259,7 +266,7 @@ func (a *commands) sparks(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	}
 	curves := map[int64]string{}
 	name := results.CurveName(file.Objective.Name)
-	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "running"`, Sort: "index", Show: "index, " + name, Limit: query.MaxSparks}
+	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "running"`, Sort: "index", Show: "index, " + name, Limit: query.MaxSparklines}
 	_, _, _ = cl.QueryColumns(ctx, q, func(n sweeps.TrialNames, b *columns.Batch) error {
 		column, err := results.ParseColumns(name, results.FieldsTold(n, results.Objectives{}))
 		if err != nil {

@@ -13,39 +13,36 @@ import (
 	"swath/sweeps"
 )
 
+// submitOptions are the flags of `swath submit`.
+type submitOptions struct {
+	file    sweepfile.Options
+	reuse   sweepfile.ReuseOptions
+	noCheck bool
+	hasName bool // --name was given
+}
+
 func (a *commands) submitCommand() *cobra.Command {
-	var noCheck bool
-	var loading sweepfile.FileOptions
+	var opt submitOptions
 	cmd := &cobra.Command{
 		Use:   "submit FILE",
 		Short: "Submit a sweep to a coordinator, and print its name",
 		Example: `  swath submit sweep.yaml --coordinator 127.0.0.1:7420
   swath watch $(swath submit sweep.yaml --name second-try)`,
-		Args: sweepfile.OneFile,
+		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name := ""
-			if cmd.Flags().Changed("name") {
-				name = a.Config.Name
-				if err := sweeps.CheckName(name); err != nil {
-					return err
-				}
-			}
-			reuse, err := sweepfile.ReuseOf(cmd.Flags())
-			if err != nil {
-				return err
-			}
-			return a.submit(cmd.Context(), args[0], name, reuse, loading, !noCheck)
+			opt.hasName = cmd.Flags().Changed("name")
+			return a.submit(cmd.Context(), args[0], opt)
 		},
 	}
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
-	sweepfile.AddReuseFlags(cmd.Flags())
-	loading.AddFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&noCheck, "no-check", false, "do not look for the program on this machine")
+	opt.reuse.AddFlags(cmd.Flags())
+	opt.file.AddFlags(cmd.Flags())
+	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not look for the program on this machine")
 	return cmd
 }
 
 // checkChannels says if the coordinator lacks a channel that the sweep's news should go through.
-func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepfile.SweepFile, id sweeps.SweepID) {
+func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepfile.File, id sweeps.SweepID) {
 	if len(f.Spec.Notify) == 0 {
 		return
 	}
@@ -58,15 +55,26 @@ func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepf
 	}
 }
 
-func (a *commands) submit(ctx context.Context, file, name string, reuse *bool, loading sweepfile.FileOptions, check bool) error {
-	f, err := a.files.Load(file, loading)
+func (a *commands) submit(ctx context.Context, file string, opt submitOptions) error {
+	name := ""
+	if opt.hasName {
+		name = a.Config.Name
+		if err := sweeps.CheckName(name); err != nil {
+			return err
+		}
+	}
+	reuse, err := opt.reuse.Override()
+	if err != nil {
+		return err
+	}
+	f, err := a.files.Load(file, opt.file)
 	if err != nil {
 		return err
 	}
 	if err := f.CheckReuse(reuse); err != nil {
 		return err
 	}
-	if check {
+	if !opt.noCheck {
 		if err := f.Check(); err != nil {
 			return err
 		}
@@ -85,10 +93,13 @@ func (a *commands) submit(ctx context.Context, file, name string, reuse *bool, l
 	if err != nil {
 		return err
 	}
-	st, err := cl.Submit(ctx, sweeps.Submission{ID: id, Source: f.Source, File: f.Path, Name: name, WorkDir: f.WorkDir, By: home.UserName(), Code: code, Data: data, Reuse: reuse, Program: f.ProgramDigest()})
+	st, err := cl.Submit(ctx, sweeps.Submission{
+		ID: id, Source: f.Source, File: f.Path, Name: name, WorkDir: f.WorkDir, By: home.UserName(), Code: code, Data: data,
+		Reuse: reuse, Program: f.ProgramDigest(),
+	})
 	if err != nil {
 		if errors.Is(err, sweeps.ErrExists) {
-			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.Describe(), console.OneLine(err))
+			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.DisplayName(), console.OneLine(err))
 		}
 		return err
 	}

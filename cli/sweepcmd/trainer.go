@@ -12,8 +12,8 @@ import (
 	"swath/trainer/protocol"
 )
 
-// trainerCommand is the verb with which workers run built-in trainers: the worker starts this same program again.
-// Without a name the verb lists the trainers.
+// trainerCommand is the command with which workers run built-in trainers: the worker starts this same program again.
+// Without a name the command lists the trainers.
 func (a *commands) trainerCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "trainer [NAME]",

@@ -13,16 +13,16 @@ import (
 	"swath/worker/code"
 )
 
-// DurationOf converts seconds to a duration, limited to the longest duration that there is.
-func DurationOf(s float64) time.Duration {
+// SecondsToDuration converts seconds to a duration, capped at the maximum duration.
+func SecondsToDuration(s float64) time.Duration {
 	if s >= math.MaxInt64/float64(time.Second) {
 		return math.MaxInt64
 	}
 	return time.Duration(s * float64(time.Second))
 }
 
-// Budget describes the cost of the sweep, if a trial takes this long and the workers have so many slots.
-func (f *SweepFile) Budget(trial time.Duration, slots int) string {
+// Budget describes the cost of the sweep for a given trial duration and number of slots.
+func (f *File) Budget(trial time.Duration, slots int) string {
 	if most := f.Spec.MaxConcurrent; most > 0 {
 		slots = min(slots, most)
 	}
@@ -32,7 +32,7 @@ func (f *SweepFile) Budget(trial time.Duration, slots int) string {
 	if f.Count.Bounded && f.Count.Exact {
 		work := each * float64(f.Count.Trials)
 		rounds := math.Ceil(float64(f.Count.Trials) / float64(slots))
-		fmt.Fprintf(&b, "%s take %s", console.TrialCount(f.Count.Trials), console.Duration(DurationOf(rounds*each)))
+		fmt.Fprintf(&b, "%s take %s", console.TrialCount(f.Count.Trials), console.Duration(SecondsToDuration(rounds*each)))
 		if gpus := f.Spec.Resources.GPUs; work*gpus >= 180 {
 			fmt.Fprintf(&b, " and %.1f GPU hours", work*gpus/3600)
 		}
@@ -46,7 +46,7 @@ func (f *SweepFile) Budget(trial time.Duration, slots int) string {
 }
 
 // within is how many trials fit into a time.
-func (f *SweepFile) within(limit, trial time.Duration, slots int) int64 {
+func (f *File) within(limit, trial time.Duration, slots int) int64 {
 	n := int64(limit/trial) * int64(slots)
 	if f.Count.Bounded {
 		n = min(n, f.Count.Trials)
@@ -58,7 +58,7 @@ func (f *SweepFile) within(limit, trial time.Duration, slots int) int64 {
 var lengths = []string{"epochs", "num_epochs", "n_epochs", "max_epochs", "num_train_epochs", "nepochs"}
 
 // epochs returns for how many epochs a trial trains; 0 if nothing tells.
-func (f *SweepFile) epochs(p sweeps.Params) float64 {
+func (f *File) epochs(p sweeps.Params) float64 {
 	for _, name := range lengths {
 		v, has := p[name]
 		if !has {
@@ -75,7 +75,7 @@ func (f *SweepFile) epochs(p sweeps.Params) float64 {
 }
 
 // usually returns the number that a parameter is unless it is given; nil if the trainer or the program has none.
-func (f *SweepFile) usually(name string) any {
+func (f *File) usually(name string) any {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		for _, p := range t.Params {
 			if p.Name == name {
@@ -92,8 +92,9 @@ func (f *SweepFile) usually(name string) any {
 	return n
 }
 
-// ExpectedDuration estimates how long a running trial takes, from the file or from the epochs that it has reported; 0 if nothing tells.
-func (f *SweepFile) ExpectedDuration(t *sweeps.Trial, at time.Time) time.Duration {
+// ExpectedDuration estimates the duration of a running trial from the file or from the epochs that it has reported. It
+// returns 0 if there is no estimate.
+func (f *File) ExpectedDuration(t *sweeps.Trial, at time.Time) time.Duration {
 	if f.Spec.TrainTime > 0 {
 		return f.Spec.TrainTime
 	}
@@ -102,5 +103,5 @@ func (f *SweepFile) ExpectedDuration(t *sweeps.Trial, at time.Time) time.Duratio
 	if s.Count == 0 || float64(s.Count) > all || f.Spec.Trainer == "" && !each || t.Attempts() > 1 {
 		return 0
 	}
-	return DurationOf(t.Duration(at).Seconds() * all / float64(s.Count))
+	return SecondsToDuration(t.Duration(at).Seconds() * all / float64(s.Count))
 }

@@ -23,7 +23,7 @@ const maxChecked = 10_000
 
 // CheckTrainer checks whether the sweep's built-in trainer accepts the parameters of the trials, and whether a trial
 // reports the objective. The errors are those of the first refused trial, with their positions in the file.
-func (f *SweepFile) CheckTrainer() error {
+func (f *File) CheckTrainer() error {
 	t, ok := builtin.Lookup(f.Spec.Trainer)
 	if !ok {
 		return f.Spec.ErrorAt("trainer", "trainer %q does not exist: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
@@ -96,7 +96,7 @@ func (r *refusals) add(index int64, err error) {
 }
 
 // refused returns the mistakes of the first refused trial, and says how many trials are refused.
-func (f *SweepFile) refused(r refusals) spec.FileErrors {
+func (f *File) refused(r refusals) spec.FileErrors {
 	if r.first == nil {
 		return nil
 	}
@@ -153,7 +153,7 @@ func checkContinue(t trainer.Trainer, param string, params map[string]any) error
 }
 
 // checkAdjusted returns an error if the sweep changes a parameter during a training that must stay fixed.
-func (f *SweepFile) checkAdjusted(t trainer.Trainer) error {
+func (f *File) checkAdjusted(t trainer.Trainer) error {
 	if !f.Spec.Adjusts() {
 		return nil
 	}
@@ -173,7 +173,7 @@ func (f *SweepFile) checkAdjusted(t trainer.Trainer) error {
 }
 
 // beginning is part of a message, and says that only the first trials were checked.
-func (f *SweepFile) beginning() string {
+func (f *File) beginning() string {
 	if f.Plan.Size() > maxChecked {
 		return "first "
 	}
@@ -182,7 +182,7 @@ func (f *SweepFile) beginning() string {
 
 // atParameters adds the position in the file to the errors of a trainer. Each error begins with the parameter's name
 // and a colon.
-func (f *SweepFile) atParameters(err error, which string) spec.FileErrors {
+func (f *File) atParameters(err error, which string) spec.FileErrors {
 	list := []error{err}
 	var several interface{ Unwrap() []error }
 	if errors.As(err, &several) {
@@ -197,9 +197,9 @@ func (f *SweepFile) atParameters(err error, which string) spec.FileErrors {
 	return out
 }
 
-// CheckData checks whether this machine has the data sets of a built-in trainer's trials, and whether the data sets
-// have what the trials need. note is called with the warnings about a data set.
-func (f *SweepFile) CheckData(ctx context.Context, dir string, note func(format string, args ...any)) error {
+// CheckData checks that this machine has the datasets of a built-in trainer's trials, and that they contain what the
+// trials need. It passes warnings to note.
+func (f *File) CheckData(ctx context.Context, dir string, note func(format string, args ...any)) error {
 	t, ok := builtin.Lookup(f.Spec.Trainer)
 	if !ok {
 		return nil
@@ -246,8 +246,8 @@ func dataSet(t builtin.Trainer, p sweeps.Params) string {
 	return ""
 }
 
-// MissingDataset returns the function that tells a worker which data set a trial lacks; see [worker.Config]. It remembers the
-// data sets that it found.
+// MissingDataset returns the function that tells a worker which dataset is missing for a trial; see [worker.Config]. It
+// caches the datasets that it found.
 func MissingDataset(dir string) func(trainer string, p sweeps.Params) (string, error) {
 	var found sync.Map
 	return func(trainer string, p sweeps.Params) (string, error) {

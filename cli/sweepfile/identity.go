@@ -1,6 +1,8 @@
 package sweepfile
 
 import (
+	"crypto/rand"
+	"encoding/hex"
 	"os"
 	"slices"
 	"strings"
@@ -8,27 +10,28 @@ import (
 	"swath/sweeps"
 )
 
-// SameDirectory reports whether two paths lead to one folder.
+// SameDirectory reports whether two paths refer to the same directory.
 func SameDirectory(a, b string) bool {
 	x, errX := os.Stat(a)
 	y, errY := os.Stat(b)
 	return a == b || errX == nil && errY == nil && os.SameFile(x, y)
 }
 
-// IsNumberedName reports whether a name is another one, or that with a number.
+// IsNumberedName reports whether name equals of, with or without a numeric suffix.
 func IsNumberedName(name, of string) bool {
 	number, is := strings.CutPrefix(name, of+"-")
 	return name == of || is && strings.Trim(number, "0123456789") == ""
 }
 
-// IsHere reports whether a sweep belongs to the folder of the file. If the sweep's folder is gone and the program is the same, the folder was moved.
-func (f *SweepFile) IsHere(sw *sweeps.Sweep) bool {
+// OwnsSweep reports whether a sweep belongs to the file's directory. If the sweep's directory no longer exists and the
+// program is the same, the directory is assumed to have moved.
+func (f *File) OwnsSweep(sw *sweeps.Sweep) bool {
 	return sw.WorkDir == "" || SameDirectory(sw.WorkDir, f.WorkDir) || !exists(sw.WorkDir) && f.ChangedSince(sw) == ""
 }
 
-// ChangedSince says what the trials of a sweep had that has changed: the program, or the data; empty for nothing. Sweeps of released versions
-// do not tell.
-func (f *SweepFile) ChangedSince(sw *sweeps.Sweep) string {
+// ChangedSince describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
+// nothing has changed, or if an earlier release did not record it.
+func (f *File) ChangedSince(sw *sweeps.Sweep) string {
 	if now := f.codeVersion(); !sweeps.SameCode(now, sw.Code.Version) && !slices.Contains(sw.Codes, now) {
 		return "ran another version of the program"
 	}
@@ -42,4 +45,11 @@ func (f *SweepFile) ChangedSince(sw *sweeps.Sweep) string {
 		}
 	}
 	return ""
+}
+
+// NewSweepID returns a random id for a sweep.
+func NewSweepID() sweeps.SweepID {
+	var b [6]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return sweeps.SweepID("s" + hex.EncodeToString(b[:]))
 }

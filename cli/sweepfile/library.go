@@ -9,9 +9,9 @@ import (
 	"swath/sweeps/library"
 )
 
-// ReadSweep reads a sweep file, or the sweep of the library that @NAME means. If a file has that name, the file is
+// ReadSource reads a sweep file, or the sweep of the library that @NAME means. If a file has that name, the file is
 // read.
-func (a *Loader) ReadSweep(file string) ([]byte, error) {
+func (a *Loader) ReadSource(file string) ([]byte, error) {
 	name, ok := strings.CutPrefix(file, "@")
 	if !ok || IsFile(file) {
 		source, err := a.ReadFile(file)
@@ -20,12 +20,12 @@ func (a *Loader) ReadSweep(file string) ([]byte, error) {
 		}
 		return source, err
 	}
-	s, err := InLibrary(name)
+	s, err := FromLibrary(name)
 	return s.Source, err
 }
 
-// InLibrary returns a sweep of the library by its name.
-func InLibrary(name string) (library.Sweep, error) {
+// FromLibrary returns the library sweep with the given name.
+func FromLibrary(name string) (library.Sweep, error) {
 	s, ok := library.Get(name)
 	if ok {
 		return s, nil
@@ -37,6 +37,7 @@ func InLibrary(name string) (library.Sweep, error) {
 	return s, fmt.Errorf("%w: the library has no sweep %q%s: `swath library` lists them", sweeps.ErrNotFound, name, hint)
 }
 
+// LibraryNames returns the names of the library sweeps, each prefixed with before.
 func LibraryNames(before string) (names []string) {
 	for _, s := range library.All() {
 		names = append(names, before+s.Name)

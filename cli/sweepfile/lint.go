@@ -31,7 +31,7 @@ type mistake struct {
 const maxCompared = 20
 
 // mistakes compares the parameters with what the program takes.
-func (f *SweepFile) mistakes() (all []mistake) {
+func (f *File) mistakes() (all []mistake) {
 	task := f.Spec.Task()
 	if task.Trainer != "" {
 		return nil
@@ -94,13 +94,13 @@ func (f *SweepFile) mistakes() (all []mistake) {
 }
 
 // varies reports whether the sweep varies one of the parameters.
-func (f *SweepFile) varies(names []string) bool {
+func (f *File) varies(names []string) bool {
 	varied := results.Varying(f.Spec)
 	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(varied, name) })
 }
 
 // lacking returns the parameters that are neither options of the program nor keys of a file of settings that it reads.
-func (f *SweepFile) lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
+func (f *File) lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
 	lacking := program.Lacks(names)
 	if !command.Passes(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
 		return nil
@@ -121,7 +121,7 @@ func outsideFiles(program *command.Program, dir string, params sweeps.Params, na
 
 // unpassed returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
 // what to do. Programs that ask swath or W&B for the parameters get them anyway.
-func (f *SweepFile) unpassed(task *sweeps.Task, params sweeps.Params) (names []string, advice string) {
+func (f *File) unpassed(task *sweeps.Task, params sweeps.Params) (names []string, advice string) {
 	if command.Passes(task) || command.CopiedSettings(task.Command, params).Path != "" {
 		return nil, ""
 	}
@@ -165,7 +165,7 @@ func (f *SweepFile) unpassed(task *sweeps.Task, params sweeps.Params) (names []s
 }
 
 // ParameterDefault returns the default value of a parameter, and whether the program takes it, whether or not the file has it.
-func (f *SweepFile) ParameterDefault(name string) (value string, has bool) {
+func (f *File) ParameterDefault(name string) (value string, has bool) {
 	if trainer, builtIn := builtin.Lookup(f.Spec.Trainer); builtIn {
 		i := slices.IndexFunc(trainer.Params, func(p builtin.Param) bool { return p.Name == name })
 		if i < 0 {

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -29,16 +27,16 @@ import (
 	"swath/worker/code"
 )
 
-// SweepFile is a sweep file that was read, and that can be run.
-type SweepFile struct {
+// File is a parsed sweep file.
+type File struct {
 	Path    string
 	Call    string // what messages name in its place, if a program wrote the file; else empty
 	Source  []byte
 	Spec    *spec.Spec
 	Plan    *spec.Plan
 	Count   spec.Count
-	WorkDir string       // relative paths of the program begin here
-	data    []dataFolder // once it was listed
+	WorkDir string    // relative paths of the program begin here
+	data    []DataDir // once it was listed
 	code    *code.Program
 	// withoutGoal is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
 	// tells.
@@ -47,8 +45,8 @@ type SweepFile struct {
 	ObjectiveOpen bool
 }
 
-// FileOptions are the flags of the commands that read a sweep file.
-type FileOptions struct {
+// Options are the flags of the commands that read a sweep file.
+type Options struct {
 	program string
 	runCap  uint64 // 0 keeps the file's run_cap
 	set     []string
@@ -57,7 +55,7 @@ type FileOptions struct {
 }
 
 // AddFlags adds the options to a command's flags.
-func (opt *FileOptions) AddFlags(f *pflag.FlagSet) {
+func (opt *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&opt.program, "program", "", "`file` to run, for a sweep file that names no program")
 	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials, instead of the sweep file's run_cap")
 	f.StringArrayVar(&opt.set, "set", nil, "`NAME=VALUE` gives a parameter one value, instead of the values in the file; repeat it for others")
@@ -66,8 +64,18 @@ func (opt *FileOptions) AddFlags(f *pflag.FlagSet) {
 	_ = f.MarkHidden("call") // it exists
 }
 
+// OneFileArg returns an error unless there is exactly one argument, the sweep file.
+func OneFileArg(cmd *cobra.Command, args []string) error {
+	for _, arg := range args {
+		if len(args) > 1 && command.Script(arg, nil) && IsFile(arg) { // as in python train.py
+			return fmt.Errorf("%s takes one file, and starts a program itself: write `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
+		}
+	}
+	return app.ExactArgs(1, "one sweep file")(cmd, args)
+}
+
 // Load reads a sweep file that is to be run.
-func (a *Loader) Load(file string, opt FileOptions) (*SweepFile, error) {
+func (a *Loader) Load(file string, opt Options) (*File, error) {
 	f, err := a.Read(file, opt)
 	if err == nil && len(f.Spec.Refused) > 0 {
 		return nil, f.Spec.Refused
@@ -76,8 +84,8 @@ func (a *Loader) Load(file string, opt FileOptions) (*SweepFile, error) {
 }
 
 // Read reads and parses a sweep file, and prints its warnings.
-func (a *Loader) Read(file string, opt FileOptions) (*SweepFile, error) {
-	source, err := a.ReadSweep(file)
+func (a *Loader) Read(file string, opt Options) (*File, error) {
+	source, err := a.ReadSource(file)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +146,7 @@ func (a *Loader) Read(file string, opt FileOptions) (*SweepFile, error) {
 		a.Note("%s: warning: %s", a.ErrorPosition(w), w.Message)
 	}
 	if err != nil {
-		if config.IsSettings(source) {
+		if config.IsConfigFile(source) {
 			return nil, fmt.Errorf("%w: %s is a settings file of swath, not a sweep: a sweep file has method and parameters; see `swath help run`", sweeps.ErrInvalid, file)
 		}
 		return nil, err
@@ -147,7 +155,7 @@ func (a *Loader) Read(file string, opt FileOptions) (*SweepFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("working directory: %w", err)
 	}
-	f := &SweepFile{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.LeavesObjective(source)}
+	f := &File{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.LeavesObjective(source)}
 	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
 		f.withoutGoal = written
 	}
@@ -166,8 +174,9 @@ func (a *Loader) Read(file string, opt FileOptions) (*SweepFile, error) {
 	return f, nil
 }
 
-// WithGoalOf returns the file for a sweep that has begun. If the file does not say the goal of its objective, the sweep keeps the one that it has.
-func (f *SweepFile) WithGoalOf(before *spec.Spec) *SweepFile {
+// WithGoalOf returns the file for a sweep that has already started. If the file specifies no goal for its objective,
+// the sweep keeps its current goal.
+func (f *File) WithGoalOf(before *spec.Spec) *File {
 	if f.withoutGoal == nil || before.Objective.Name != f.Spec.Objective.Name || before.Objective.Goal == f.Spec.Objective.Goal {
 		return f
 	}
@@ -182,7 +191,7 @@ func (f *SweepFile) WithGoalOf(before *spec.Spec) *SweepFile {
 
 // chooseWorkDir chooses the current directory, as W&B's agent does. If the program, or the data of a command that names no
 // program, exists only beside the sweep file, it chooses that directory.
-func (f *SweepFile) chooseWorkDir() {
+func (f *File) chooseWorkDir() {
 	if f.Path == "-" {
 		return
 	}
@@ -208,7 +217,7 @@ func (f *SweepFile) chooseWorkDir() {
 }
 
 // modules returns the files that a module of Python may be, if the command starts one.
-func (f *SweepFile) modules() []string {
+func (f *File) modules() []string {
 	i := slices.Index(f.Spec.Command, "-m") + 1
 	if i == 0 || i == len(f.Spec.Command) {
 		return nil
@@ -218,7 +227,7 @@ func (f *SweepFile) modules() []string {
 }
 
 // programFiles are the items of the command that may be files.
-func (f *SweepFile) programFiles() []string {
+func (f *File) programFiles() []string {
 	var names []string
 	if f.Spec.Program != "" {
 		names = append(names, f.Spec.Program)
@@ -236,14 +245,15 @@ func exists(path string) bool {
 	return err == nil
 }
 
+// IsFile reports whether path is a regular file.
 func IsFile(path string) bool {
 	st, err := os.Stat(path)
 	return err == nil && st.Mode().IsRegular()
 }
 
-// Check looks for mistakes that would make every trial fail, before anything is recorded: a missing trainer or program,
-// or parameters that the trainer refuses.
-func (f *SweepFile) Check() error {
+// Check finds errors that would make every trial fail, before anything is recorded: a missing trainer or program, or
+// parameters that the trainer rejects.
+func (f *File) Check() error {
 	if f.Spec.Trainer == "" {
 		return f.checkProgram()
 	}
@@ -251,9 +261,10 @@ func (f *SweepFile) Check() error {
 }
 
 // checkProgram looks for the program on this machine.
-func (f *SweepFile) checkProgram() error {
+func (f *File) checkProgram() error {
 	if p := f.Spec.Program; p != "" && !IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && IsFile(p)) && !installed(p) {
-		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
+		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file: "+
+			"run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
 	}
 	planned, err := f.first()
 	if err != nil {
@@ -286,9 +297,8 @@ func installed(name string) bool {
 	return err == nil && filepath.Base(name) == name
 }
 
-// Argv is the command line of a trial, as it would be on this machine; none for a
-// built-in trainer.
-func (f *SweepFile) Argv(p sweeps.Planned) ([]string, error) {
+// Argv returns the command line of a trial on this machine. It is empty for a built-in trainer.
+func (f *File) Argv(p sweeps.Planned) ([]string, error) {
 	values := code.Values(f.WorkDir, f.Spec.Task())
 	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
 	argv, err := command.Line(f.Spec.Task(), p.Params, values)
@@ -299,7 +309,7 @@ func (f *SweepFile) Argv(p sweeps.Planned) ([]string, error) {
 }
 
 // first is the first trial that no constraint excludes.
-func (f *SweepFile) first() (sweeps.Planned, error) {
+func (f *File) first() (sweeps.Planned, error) {
 	for i := f.Plan.Skip(0); i < f.Plan.Size(); i = f.Plan.Skip(i + 1) {
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
@@ -332,47 +342,31 @@ func (a *Loader) ReadFile(file string) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, console.WithoutPath(err))
 	case len(b) > maxFile:
-		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file: is it the right file? Write a range of whole numbers with min and max, not as a list", file, maxFile>>20)
+		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file: "+
+			"is it the right file? Write a range of whole numbers with min and max, not as a list", file, maxFile>>20)
 	}
 	return b, nil
 }
 
-// OneFile returns an error unless there is one argument, as the verbs need that read a sweep file.
-func OneFile(cmd *cobra.Command, args []string) error {
-	for _, arg := range args {
-		if len(args) > 1 && command.Script(arg, nil) && IsFile(arg) { // as in python train.py
-			return fmt.Errorf("%s takes one file, and starts a program itself: write `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
-		}
-	}
-	return app.ExactArgs(1, "one sweep file")(cmd, args)
-}
-
-// NewSweepID returns a random id for a sweep.
-func NewSweepID() sweeps.SweepID {
-	var b [6]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return sweeps.SweepID("s" + hex.EncodeToString(b[:]))
-}
-
-// Describe is the file's name as messages show it.
-func (f *SweepFile) Describe() string {
+// DisplayName returns the file's name for messages.
+func (f *File) DisplayName() string {
 	if f.Path == "-" {
 		return cmp.Or(f.Call, "standard input")
 	}
 	return filepath.Base(f.Path)
 }
 
-// ParseRecorded is the file of a sweep that is recorded.
-func ParseRecorded(st *sweeps.SweepStatus) (*SweepFile, error) {
+// ParseRecorded parses the file that is stored with a sweep.
+func ParseRecorded(st *sweeps.SweepStatus) (*File, error) {
 	s, plan, err := spec.ReadSweep(st.Sweep)
 	if err != nil {
 		return nil, err
 	}
-	return &SweepFile{Path: st.File, Source: st.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: st.WorkDir}, nil
+	return &File{Path: st.File, Source: st.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: st.WorkDir}, nil
 }
 
-// Update replaces the file by the sweep's current version, and reports whether that is another one.
-func (f *SweepFile) Update(ctx context.Context, cl *home.Client, p *sweeps.Progress) bool {
+// Refresh replaces the file with the sweep's current version, and reports whether it changed.
+func (f *File) Refresh(ctx context.Context, cl *home.Client, p *sweeps.Progress) bool {
 	if len(p.Source) == 0 || bytes.Equal(p.Source, f.Source) {
 		return false
 	}

@@ -41,7 +41,10 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		return "", nil, fmt.Errorf("working directory: %w", err)
 	}
 	reads := code.Values(dir, &sweeps.Task{Program: program}).Program
-	draft := spec.Draft{Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: set, Result: reads.Nameless(), Trains: reads.Trains(), Modules: code.Elsewhere(dir, program)}
+	draft := spec.Draft{
+		Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: set, Result: reads.Nameless(),
+		Trains: reads.Trains(), Modules: code.Elsewhere(dir, program),
+	}
 	asks := a.Command == "run" && a.CanAsk()
 	if a.Command == "run" {
 		draft.Given = slices.Concat(a.withoutGPU(draft.Options), apart(draft.Options), begun(draft.Options), set)
@@ -59,7 +62,8 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		source, missing = draft.Propose()
 	}
 	if unknown := reads.Imported(); len(unknown) > 0 && slices.Contains(missing, spec.Unvaried) {
-		a.Note("%s takes options from %s, which no package that is installed here defines: activate the program's environment, and repeat the command", program, strings.Join(unknown, ", "))
+		a.Note("%s takes options from %s, which no package that is installed here defines: activate the program's environment, and repeat the command",
+			program, strings.Join(unknown, ", "))
 	}
 	base := strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
 	file = unused(base, ".yaml")
@@ -78,7 +82,8 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		if change.advice != "" {
 			fill = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
 		}
-		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file: save the lines above as %s%s, and start the sweep with `swath run %s`", sweeps.ErrInvalid, program, file, fill, command.Quoted(file))
+		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file: save the lines above as %s%s, and start the sweep with `swath run %s`",
+			sweeps.ErrInvalid, program, file, fill, command.Quoted(file))
 	}
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
 	if change.lines != nil {
@@ -208,14 +213,14 @@ func (c adaptation) apply() error {
 }
 
 // IsUnchanged reports whether the sweep file still has the text that was read.
-func (f *SweepFile) IsUnchanged() bool {
+func (f *File) IsUnchanged() bool {
 	now, err := os.ReadFile(f.Path)
 	return err == nil && bytes.Equal(now, f.Source)
 }
 
-// ChooseObjective gives a sweep that leaves its metric open its objective as soon as a trial has finished: the likeliest of the metrics that the program prints. It reports
-// whether the file has changed.
-func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *SweepFile, p *sweeps.Progress) bool {
+// ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most
+// likely of the metrics that the program prints, and reports whether the file changed.
+func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) bool {
 	var printed []string
 	finished := false
 	for _, t := range p.Ended {
@@ -255,7 +260,8 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *SweepF
 		a.Note("cannot make %s the objective: %s", o.Name, console.OneLine(err))
 		return false
 	}
-	a.Note("the objective is to %s %s, because %s prints %s. For another one, change metric in %s, and repeat `swath run %s`", o.Goal, o.Name, program, console.TruncateList(printed), f.Path, command.Quoted(f.Path))
+	a.Note("the objective is to %s %s, because %s prints %s. For another one, change metric in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
+		console.TruncateList(printed), f.Path, command.Quoted(f.Path))
 	current, err := ParseRecorded(st)
 	if err != nil {
 		return false

@@ -17,32 +17,30 @@ import (
 	"swath/sweeps"
 )
 
-func AddReuseFlags(f *pflag.FlagSet) {
-	f.Bool("reuse", false, "reuse the results of equal trials that finished in other sweeps, whatever the file says")
-	f.Bool("no-reuse", false, "run every trial, whatever the file says")
+// ReuseOptions are the flags that override the sweep file's reuse setting.
+type ReuseOptions struct {
+	reuse, noReuse bool
 }
 
-// ReuseOf returns what the flags say about reuse; nil if neither is given.
-func ReuseOf(f *pflag.FlagSet) (*bool, error) {
-	var reuse *bool
-	for name, value := range map[string]bool{"reuse": true, "no-reuse": false} {
-		set, err := f.GetBool(name)
-		if err != nil {
-			return nil, err
-		}
-		if !set {
-			continue
-		}
-		if reuse != nil {
-			return nil, errors.New("--reuse and --no-reuse exclude each other: use one of them")
-		}
-		reuse = &value
+// AddFlags binds the options to a command's flags.
+func (opt *ReuseOptions) AddFlags(f *pflag.FlagSet) {
+	f.BoolVar(&opt.reuse, "reuse", false, "reuse the results of equal trials that finished in other sweeps, whatever the file says")
+	f.BoolVar(&opt.noReuse, "no-reuse", false, "run every trial, whatever the file says")
+}
+
+// Override returns whether to reuse results, or nil if the sweep file decides.
+func (opt *ReuseOptions) Override() (reuse *bool, err error) {
+	if opt.reuse && opt.noReuse {
+		return nil, errors.New("--reuse and --no-reuse exclude each other: use one of them")
+	}
+	if opt.reuse || opt.noReuse {
+		reuse = &opt.reuse
 	}
 	return reuse, nil
 }
 
 // CheckReuse returns an error if the flags ask for reuse and the file does not allow it.
-func (f *SweepFile) CheckReuse(reuse *bool) error {
+func (f *File) CheckReuse(reuse *bool) error {
 	if reuse == nil || !*reuse {
 		return nil
 	}
@@ -55,7 +53,7 @@ const maxDigest = 32 << 20
 
 // ProgramDigest returns a digest of the files that the sweep's command names and that exist here, and of the names, sizes and
 // times of its data; empty if there is nothing of this. Trials of different programs, or with different data, are not equal.
-func (f *SweepFile) ProgramDigest() string {
+func (f *File) ProgramDigest() string {
 	sum := sha256.New()
 	found := false
 	if data, err := f.ScanData(); err == nil { // else the sweep does not begin
@@ -102,9 +100,9 @@ func digestFile(sum io.Writer, name, path string) bool {
 	return true
 }
 
-// PlanReuse says how many trials of the file would reuse a result. If no coordinator and no home can be asked, it
-// prints why, without an error.
-func (a *Loader) PlanReuse(ctx context.Context, f *SweepFile) error {
+// PlanReuse prints how many trials would reuse a result. If neither a coordinator nor a home directory is available, it
+// prints the reason and returns no error.
+func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
 	cl, err := a.Config.Connect(ctx, home.ToReadHome)
 	if errors.Is(err, sweeps.ErrUnavailable) {
 		a.Note("reuse: %s", console.OneLine(err))

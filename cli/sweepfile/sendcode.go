@@ -22,11 +22,11 @@ import (
 // maxCode is how large the copy of a program's folder may be.
 const maxCode = 256 << 20
 
-// SendCode uploads a copy of the program's folder to the coordinator, for workers that do not have the folder. It
-// returns what workers need to know about the code. If away is false, only this machine runs trials, and it needs a
-// copy only if the sweep file asks for a snapshot. Unless the file asks for one, a folder that cannot be copied is only
-// reported: the workers may have it.
-func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *SweepFile, away bool) (sweeps.Code, error) {
+// SendCode uploads the program's directory to the coordinator for workers that do not have it, and returns its
+// description. If away is false, only this machine runs trials, so a copy is needed only if the sweep file requests a
+// snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
+// it.
+func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (sweeps.Code, error) {
 	seed, _ := f.ParameterDefault(sweeps.SeedParam)
 	if f.Spec.Trainer != "" {
 		return sweeps.Code{Seed: seed}, nil
@@ -40,7 +40,8 @@ func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 		return c, nil
 	}
 	if word := program.Fixed(); f.Spec.Snapshot && word != "" {
-		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy: use a path relative to the folder in which you run swath", word)
+		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy: "+
+			"use a path relative to the folder in which you run swath", word)
 	}
 	err := a.copyFolder(ctx, cl, id, program, f.WorkDir, f.Spec.Data, &c)
 	switch {
@@ -57,7 +58,7 @@ func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 }
 
 // Program returns the program that the command runs, as far as its files are on this machine.
-func (f *SweepFile) Program() *code.Program {
+func (f *File) Program() *code.Program {
 	if f.code == nil {
 		f.code = code.Open(f.WorkDir, command.Common(f.Spec.Task(), code.Values(f.WorkDir, f.Spec.Task())))
 	}
@@ -65,15 +66,15 @@ func (f *SweepFile) Program() *code.Program {
 }
 
 // codeVersion returns the version of the program; empty for a built-in trainer, or if the command names no file.
-func (f *SweepFile) codeVersion() string {
+func (f *File) codeVersion() string {
 	if f.Spec.Trainer != "" {
 		return ""
 	}
 	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.Spec.Space.Inputs(), ""))
 }
 
-// RenewCode brings the coordinator a new copy of a sweep's program, if the program was changed since it was copied. Then the trials that begin from now on run
-// the new version. Workers without a copy run what is in the folder.
+// RenewCode uploads a sweep's program again if it has changed, so that new trials run the new version. Workers that use
+// no copy run what is in the directory.
 func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
 	f, err := ParseRecorded(st)
 	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || !exists(f.WorkDir) {
@@ -126,7 +127,7 @@ func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 		return err
 	}
 	archive.Parts = parts
-	d := dataFolder{sweeps.Data{Path: tree.Root, Size: info.Size}, archive}
+	d := DataDir{sweeps.Data{Path: tree.Root, Size: info.Size}, archive}
 	if err := a.sendFolder(ctx, cl, id, &d, "", func(string, ...any) {}); err != nil {
 		return err
 	}

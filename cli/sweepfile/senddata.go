@@ -22,21 +22,22 @@ import (
 	"swath/sweeps"
 )
 
-// dataFolder is data of a sweep file that is on this machine.
-type dataFolder struct {
+// DataDir is a local file or directory that a sweep file names as data.
+type DataDir struct {
 	sweeps.Data
 	*chunk.Folder
 }
 
-// ScanData lists the data that the file names. Nothing of it is read.
-func (f *SweepFile) ScanData() (list []dataFolder, err error) {
+// ScanData lists the data that the file names, without reading its contents.
+func (f *File) ScanData() (list []DataDir, err error) {
 	if f.data != nil { // it may have millions of files
 		return f.data, nil
 	}
 	for _, name := range f.Spec.Data {
 		clean := path.Clean(filepath.ToSlash(name))
 		if filepath.IsAbs(name) || path.IsAbs(clean) || strings.HasPrefix(name, "~") {
-			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path: give the path from the program's folder, as in ./%s. A link in the folder will do: ln -s %s %s",
+			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path: give the path from the program's folder, as in ./%s. "+
+				"A link in the folder will do: ln -s %s %s",
 				name, path.Base(clean), name, path.Base(clean))
 		}
 		if clean == "." || strings.HasPrefix(f.WorkDir+string(filepath.Separator), filepath.Join(f.WorkDir, clean)+string(filepath.Separator)) {
@@ -50,14 +51,14 @@ func (f *SweepFile) ScanData() (list []dataFolder, err error) {
 			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
 		}
 		d := sweeps.Data{Path: clean, File: folder.File, Stamp: folder.Fingerprint(), Size: folder.Size(), Files: folder.Files()}
-		list = append(list, dataFolder{d, folder})
+		list = append(list, DataDir{d, folder})
 	}
 	f.data = list
 	return list, nil
 }
 
-// Summary says how much data it is.
-func (d dataFolder) Summary() string {
+// Summary describes the size of the data.
+func (d DataDir) Summary() string {
 	files := "1 file"
 	if d.Data.Files != 1 {
 		files = console.Thousands(d.Data.Files) + " files"
@@ -65,9 +66,9 @@ func (d dataFolder) Summary() string {
 	return fmt.Sprintf("data %s: %s, %s", d.Path, files, bytesize.Format(d.Data.Size))
 }
 
-// SendData uploads the sweep's data to the coordinator, as far as the coordinator lacks it, and returns its description. If away
-// is false, only this machine runs trials, and finds the data where it is.
-func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *SweepFile, away bool) (list []sweeps.Data, err error) {
+// SendData uploads the data that the coordinator is missing, and returns its description. If away is false, only this
+// machine runs trials, and they use the data in place.
+func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (list []sweeps.Data, err error) {
 	folders, err := f.ScanData()
 	if err != nil {
 		return nil, err
@@ -95,7 +96,7 @@ func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 }
 
 // sendFolder describes a folder, and uploads what the coordinator lacks. The coordinator may read the folder at source itself, unless that is empty.
-func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *dataFolder, source string, note func(string, ...any)) error {
+func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *DataDir, source string, note func(string, ...any)) error {
 	read := a.newMove("reading "+d.Path, d.Data.Size)
 	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
 	read.end()

@@ -14,8 +14,9 @@ import (
 	"swath/sweeps/spec"
 )
 
-// IdleGPUsNote says that a built-in trainer leaves GPUs idle, because the file does not request one. It is empty if the file decides.
-func (f *SweepFile) IdleGPUsNote(gpus int) string {
+// IdleGPUsNote returns a warning that a built-in trainer leaves GPUs idle because the file requests none. It returns ""
+// if the file specifies GPUs.
+func (f *File) IdleGPUsNote(gpus int) string {
 	onCPU := func(p spec.ParameterInfo) bool { return p.Name == "device" && p.Text == "cpu" }
 	if gpus == 0 || f.Spec.Trainer == "" || f.Spec.GivesGPU() || f.Spec.Resources.NoGPU || slices.ContainsFunc(f.Spec.Space.Parameters(), onCPU) {
 		return ""
@@ -27,8 +28,8 @@ func (f *SweepFile) IdleGPUsNote(gpus int) string {
 	return fmt.Sprintf("the trials train on the processor, and the GPUs stay idle (%d): to use them, add resources: {gpus: 1} to %s", gpus, file)
 }
 
-// IdleClusterGPUsNote is idles for the workers of a coordinator.
-func (f *SweepFile) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string {
+// IdleClusterGPUsNote is like [File.IdleGPUsNote] for the workers of a coordinator.
+func (f *File) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string {
 	workers, err := cl.Workers(ctx)
 	if err != nil {
 		return "" // it is only a hint
@@ -42,8 +43,8 @@ func (f *SweepFile) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) st
 	return f.IdleGPUsNote(gpus)
 }
 
-// MultiNodeNote says whether workers could run a trial of the sweep, which runs on several machines at once.
-func (f *SweepFile) MultiNodeNote(workers []sweeps.WorkerStatus) string {
+// MultiNodeNote describes whether the workers can run a multi-node trial of the sweep.
+func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
 	needs, could := f.Spec.Needs(), 0
 	for _, w := range workers {
 		lacks, _ := w.Lacks(needs)
@@ -79,7 +80,7 @@ type PlannedTrial struct {
 
 // Trials yields the first trials of the plan, at most limit and at most its run cap. It stops when ctx is done, because
 // any number of excluded points may lie between two trials.
-func (f *SweepFile) Trials(ctx context.Context, limit int64) func(func(sweeps.Planned, error) bool) {
+func (f *File) Trials(ctx context.Context, limit int64) func(func(sweeps.Planned, error) bool) {
 	if c := f.Plan.RunCap(); c > 0 {
 		limit = min(limit, c)
 	}
@@ -105,7 +106,7 @@ func (f *SweepFile) Trials(ctx context.Context, limit int64) func(func(sweeps.Pl
 }
 
 // Summary describes the sweep in one line.
-func (f *SweepFile) Summary(name string) string {
+func (f *File) Summary(name string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: ", name)
 	about := ""
@@ -165,7 +166,7 @@ func (f *SweepFile) Summary(name string) string {
 
 // excludedBy says what excludes points. It is empty if only a parameter's when does: such points differ only in
 // parameters that they do not have.
-func (f *SweepFile) excludedBy() string {
+func (f *File) excludedBy() string {
 	switch {
 	case len(f.Spec.Space.Constraints()) == 0:
 		return ""
