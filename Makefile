@@ -1,6 +1,6 @@
 # Shortcuts for common tasks. .ci/run has all checks.
 
-.PHONY: help build release test e2e system sim proto web lint
+.PHONY: help build release test e2e system sim proto web docs lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / { printf "%-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -30,6 +30,9 @@ proto: ## lint the API and generate its code
 
 web: ## check the dashboard and bundle it; needs npm
 	.ci/run web
+
+docs: ## regenerate docs/reference from the code; `.ci/run docs` builds the site
+	go test ./cli -run 'TestReference$$' -update
 
 lint: ## gofmt, go vet and golangci-lint
 	.ci/run format vet lint

@@ -15,8 +15,8 @@ import (
 	"swath/results/tabular"
 )
 
-// groups are the headings of `swath --help` with their commands, in the order in which a new user needs them. docs/commands.md
-// has the same groups.
+// groups are the headings of `swath --help` with their commands, in the order in which a new user needs them. The command
+// reference is generated with the same groups.
 var groups = []struct {
 	title    string
 	commands []string

@@ -24,7 +24,7 @@ func Devices() []string { return []string{deviceAuto, deviceCPU, deviceGPU} }
 // DeviceParam is the parameter device of trainers that can compute on GPUs; see [Options.OpenDevice].
 func DeviceParam() Param {
 	return Param{Name: "device", Default: deviceAuto, Choices: Devices(),
-		Help: "device to train on: gpu, cpu, or auto (the trial's GPU, or the processor if the trial has no GPU)"}
+		Help: "device to train on: auto (the trial's GPU, or the CPU if it has none), gpu (the trial fails without one) or cpu"}
 }
 
 // CheckDevice returns an error for parameters that need a GPU in a trial that has none. It does not check what they need

@@ -18,7 +18,9 @@ const (
 // PrecisionParam is the parameter precision, which trainers share.
 func PrecisionParam() Param {
 	return Param{Name: "precision", Default: float32Precision, Choices: []string{float32Precision, tf32, bf16},
-		Help: "number format of matrix products: float32; bf16, on GPUs and on processors with AMX; or tf32, on NVIDIA's GPUs. Sums, weights and the optimizer use float32"}
+		Help: "number format of matrix products; sums, weights and the optimizer always use float32. " +
+			"bf16 (7 mantissa bits) needs a GPU, or an Intel Xeon with AMX on Linux. tf32 (10 bits) needs an NVIDIA GPU. " +
+			"On NVIDIA GPUs, both need compute capability 8.0 or later"}
 }
 
 // LacksBF16 returns why this machine's processor cannot compute in bf16; nil if it can.

@@ -28,8 +28,33 @@ func portTaken(g *sweeps.Rendezvous) bool {
 	return false
 }
 
-// groupEnv returns the variables by which the processes of an attempt on several machines find each other. Torchrun reads those
-// that begin with PET_ in place of its flags, and the programs of most frameworks the others. address is this machine's.
+// groupEnv returns the rendezvous variables of an attempt. address is this machine's.
+//
+// # Multi-node trials
+//
+// With `resources: {machines: N}`, the processes of a trial find each other through these variables:
+//
+//	MASTER_ADDR              The address of the first machine. PyTorch, DeepSpeed and Lightning read it.
+//	MASTER_PORT              The rendezvous port on the first machine.
+//	NNODES                   The number of machines.
+//	NODE_RANK                The index of this machine, from 0. Lightning reads it.
+//	PET_MASTER_ADDR          The same as `MASTER_ADDR`. `torchrun` reads the `PET_` variables in place of its flags.
+//	PET_MASTER_PORT          The same as `MASTER_PORT`.
+//	PET_NNODES               The same as `NNODES`.
+//	PET_NODE_RANK            The same as `NODE_RANK`.
+//	PET_NPROC_PER_NODE       The number of processes on each machine: one per GPU, and at least one.
+//	JAX_COORDINATOR_ADDRESS  The address and port of the first machine. JAX reads it.
+//	JAX_NUM_PROCESSES        The number of machines. Pass it to `jax.distributed.initialize`.
+//	JAX_PROCESS_ID           The index of this machine. Pass it to `jax.distributed.initialize`.
+//	GLOO_SOCKET_IFNAME       The network interface of this machine's address, for PyTorch with Gloo, unless the worker has
+//	                         this variable.
+//
+// If the trial has at most one GPU per machine, scripts without a launcher, including DeepSpeed scripts, also get:
+//
+//	WORLD_SIZE        The number of machines.
+//	RANK              The index of this machine.
+//	LOCAL_RANK        Always 0.
+//	LOCAL_WORLD_SIZE  Always 1.
 func groupEnv(g *sweeps.Rendezvous, gpus int, address string) []string {
 	if g == nil {
 		return nil

@@ -5,14 +5,14 @@ import (
 	"fmt"
 )
 
-// Exit codes. Scripts depend on these values.
+// Exit codes. Scripts depend on these values. The comments are the table in docs/reference/exit-codes.md.
 const (
-	ExitOK          = 0
-	ExitFailed      = 1   // trials failed, or a run gave up on a full disk
-	ExitUsage       = 2   // bad usage, a bad file, a home that cannot be written
-	ExitUnavailable = 3   // the coordinator cannot be reached
-	ExitInterrupted = 130 // as a shell reports SIGINT
-	ExitPipe        = 141 // as a shell reports SIGPIPE: the reader of the output has gone
+	ExitOK          = 0   // Success.
+	ExitFailed      = 1   // Trials failed, a run gave up on a full disk, or `swath doctor` found a problem.
+	ExitUsage       = 2   // Invalid usage, an invalid file, or another error, such as a home directory that is not writable.
+	ExitUnavailable = 3   // The coordinator is unreachable.
+	ExitInterrupted = 130 // The command was interrupted, for example by Ctrl-C. Shells report SIGINT with this code.
+	ExitPipe        = 141 // The reader closed the output pipe, as `head` does. Shells report SIGPIPE with this code.
 )
 
 // ErrTrialsFailed means that the sweep ended with failed trials. It is not printed, because the results already show

@@ -165,7 +165,18 @@ func (c Channel) body(m Message) (mediaType string, body []byte) {
 	return asJSON, body
 }
 
-// run runs the command. It finds the message in its environment, and the text also on its standard input.
+// run runs the channel's shell command.
+//
+// # Notification commands
+//
+// The shell command of a notification channel gets the message on its standard input, and these variables:
+//
+//	SWATH_NEWS_EVENT  The event: `ended`, `paused`, `failed`, `better`, `backup` or `test`.
+//	SWATH_NEWS_SWEEP  The sweep's name. It is empty if the event concerns the coordinator.
+//	SWATH_NEWS_STATE  The sweep's state.
+//	SWATH_NEWS_BY     The user who submitted the sweep, if known.
+//	SWATH_NEWS_TITLE  The first line of the message.
+//	SWATH_NEWS_TEXT   The whole message.
 func (c Channel) run(ctx context.Context, m Message) error {
 	ctx, cancel := context.WithTimeout(ctx, commandTime)
 	defer cancel()

@@ -12,7 +12,7 @@ from ._program import answer, lines
 
 
 class Figure:
-    """A figure of a sweep. Notebooks show it, `print` draws it in the terminal, and `save` writes a file."""
+    """A figure, as `Sweep.plot` returns it. Notebooks display it, and `print` draws it in the terminal."""
 
     def __init__(self, sweep: str, kind: str, options: Mapping[str, Any]) -> None:
         """Take what `swath plot` takes."""

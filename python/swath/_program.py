@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 
 
 class Error(RuntimeError):
-    """The program's error message, when it cannot do what was asked."""
+    """Raised when a swath command fails. The message is the command's error message."""
 
 
 def find() -> str:

@@ -7,7 +7,10 @@ from typing import Any
 
 
 def loguniform(low: float, high: float) -> dict[str, Any]:
-    """Return a range that is searched evenly in the logarithm, such as `loguniform(1e-5, 0.1)` for a learning rate."""
+    """Return a range that is sampled on a log scale, such as `loguniform(1e-5, 0.1)` for a learning rate.
+
+    If both bounds are integers, so are the values.
+    """
     if isinstance(low, int) and isinstance(high, int):
         return {"distribution": "q_log_uniform_values", "min": low, "max": high, "q": 1}
     return {"distribution": "log_uniform_values", "min": float(low), "max": float(high)}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/sweeps/command"
 )
 
 // validator checks values against a JSON Schema, as far as [Schema] uses its language.
@@ -165,6 +167,35 @@ func TestSchemaMarksMistakes(t *testing.T) {
 		from, to, _ := strings.Cut(change, " -> ")
 		if wrong := validate(t, []byte(strings.Replace(good, from, to, 1))); !strings.Contains(wrong, want) {
 			t.Errorf("%s: the schema says %q, want %q", change, wrong, want)
+		}
+	}
+}
+
+// The schema lists the keys of the early stopping rules, and describes every macro, method and distribution.
+func TestSchemaHasEveryName(t *testing.T) {
+	file := keysOfFile()
+	var methods []string
+	for _, m := range Methods() {
+		methods = append(methods, string(m))
+	}
+	want := append(slices.Concat(slices.Collect(maps.Values(stopKeys))...), "type")
+	have := slices.Sorted(maps.Keys(file["early_terminate"].value["properties"].(map[string]schema)))
+	if slices.Sort(want); !slices.Equal(have, slices.Compact(want)) {
+		t.Errorf("schema.go describes the keys %v of early_terminate, and the decoder has %v", have, stopKeys)
+	}
+	for _, c := range []struct {
+		about, format string
+		names         []string
+	}{
+		{file["command"].about, "`${%s}`", command.Macros()},
+		{file["method"].about, "`%s`", methods},
+		{file["early_terminate"].about, "`%s`", stopTypes},
+		{keysOfParameter()["distribution"].about, "`%s`", distributions},
+	} {
+		for _, name := range c.names {
+			if name = fmt.Sprintf(c.format, name); !strings.Contains(c.about, name) {
+				t.Errorf("schema.go does not describe %s", name)
+			}
 		}
 	}
 }

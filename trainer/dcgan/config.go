@@ -22,30 +22,30 @@ const channels = 3
 // Params returns the trainer's hyperparameters.
 func Params() []trainer.Param {
 	return []trainer.Param{
-		{Name: "dataset", Default: "folder:afhq", Help: "data set: folder:PATH (AFHQ's layout or any folder of JPEG and PNG images), cifar10, shapes"},
+		{Name: "dataset", Default: "folder:afhq", Help: "dataset: folder:PATH (AFHQ's layout or any directory of JPEG and PNG images), cifar10, shapes"},
 		{Name: "image_class", Default: "", Help: "use only images of this class, for instance dog; empty: all classes"},
-		{Name: "train_images", Default: 0, Help: "training images to take; 0: all"},
+		{Name: "train_images", Default: 0, Help: "number of training images to use; 0: all"},
 		{Name: "image_size", Default: 64, Min: 16, Max: 256, Help: "height and width of images, in pixels: a power of two"},
-		{Name: "crop", Default: string(data.CropCenter), Choices: []string{string(data.CropCenter), string(data.CropNone)}, Help: "how images of a folder are made square: center crops the largest square in the middle; none squeezes the whole image"},
+		{Name: "crop", Default: string(data.CropCenter), Choices: []string{string(data.CropCenter), string(data.CropNone)}, Help: "how the images of a folder:PATH dataset are made square: center crops the largest centered square; none resizes the whole image"},
 
 		{Name: "generator", Default: plainGenerator, Choices: []string{plainGenerator, styleGenerator}, Help: "dcgan (transposed convolutions) or style (mapping network, noise and AdaIN)"},
-		{Name: "latent_dim", Default: 100, Min: 1, Max: 65536, Help: "length of the latent vector z"},
+		{Name: "latent_dim", Default: 100, Min: 1, Max: 65536, Help: "dimension of the latent vector z"},
 		{Name: "generator_features", Default: 64, Min: 2, Max: 4096, Help: "feature maps of the generator at half the image's size; each halving of the size doubles them; must be even"},
 		{Name: "discriminator_features", Default: 64, Min: 1, Max: 4096, Help: "feature maps of the discriminator at half the image's size; each halving of the size doubles them"},
 		{Name: "mapping_depth", Default: 8, Min: 1, Max: 64, Help: "style: layers of the mapping network from z to w"},
 		{Name: "mapping_width", Default: 512, Min: 1, Max: 65536, Help: "style: units of a layer of the mapping network, and length of w"},
 
-		{Name: "learning_rate", Default: 2e-4, Open: trainer.OpenMin, Adjustable: true, Help: "step size of Adam, for both networks"},
+		{Name: "learning_rate", Default: 2e-4, Open: trainer.OpenMin, Adjustable: true, Help: "learning rate of Adam, for both networks"},
 		{Name: "beta1", Default: 0.5, Max: 1, Open: trainer.OpenMax, Adjustable: true, Help: "Adam's decay rate for the mean of the gradient"},
-		{Name: "batch_size", Default: 128, Min: 2, Max: 65536, Help: "images in each step, at most all training images; an epoch leaves out images that do not fill its last batch"},
+		{Name: "batch_size", Default: 128, Min: 2, Max: 65536, Help: "images per step, at most the size of the training set; an incomplete last batch is dropped"},
 		{Name: "epochs", Default: 80, Min: 1, Max: 1_000_000, Help: "passes over the training images"},
-		{Name: "seed", Default: 0, Min: -(1 << 53), Max: 1 << 53, Help: "random seed of initial weights, order of images, latents and noise; the choice of images does not depend on it"},
-		{Name: "threads", Default: 0, Max: 4096, Help: "threads to compute with; 0: the trial's share of the machine. Results do not depend on it"},
+		{Name: "seed", Default: 0, Min: -(1 << 53), Max: 1 << 53, Help: "random seed of initial weights, order of images, latents and noise; the subset of images does not depend on it"},
+		{Name: "threads", Default: 0, Max: 4096, Help: "number of CPU threads; 0: the trial's share of the CPUs. Results do not depend on it"},
 		trainer.DeviceParam(),
 		trainer.PrecisionParam(),
 
-		{Name: "report_every", Default: 10, Max: 1 << 31, Help: "steps between two reports of losses and scores, which are means since the previous report; 0: no reports"},
-		{Name: "sample_every", Default: 5, Max: 1_000_000, Help: "epochs between two grids of samples; 0: only after the last epoch"},
+		{Name: "report_every", Default: 10, Max: 1 << 31, Help: "steps between reports of losses and scores, which are means since the previous report; 0: no reports"},
+		{Name: "sample_every", Default: 5, Max: 1_000_000, Help: "epochs between sample grids, which are saved as artifacts; 0: only after the last epoch"},
 		{Name: "swd_images", Default: 512, Max: 1_000_000, Help: "number of held-out images, and of generated images, that swd compares; at most all held-out images; 0: no swd"},
 	}
 }

@@ -1,54 +1,51 @@
-// Package protocol is the trainer protocol, for both sides: what a trainer may rely on,
-// what it may write, and how a worker reads it. This comment is the specification.
+// Package protocol implements both sides of the trainer protocol. This comment is the specification. From its first heading on,
+// it is also docs/reference/trainer-protocol.md (make docs).
 //
-// The package is a leaf: it imports the standard library only, so a trainer written
-// in Go can use it without the rest of swath. A trainer in another language does not
-// need the package: the protocol is environment variables and a file.
+// The package imports only the standard library, so a trainer written in Go can use it without the rest of swath.
 //
-// # Vocabulary
+// # Overview
 //
-//   - A trainer is any program that trains one trial and exits.
-//   - An attempt is one execution of it, in a directory of its own.
-//   - A report file is where the trainer appends its measurements, one JSON object a
-//     line. It is both the transport and the spool: the worker follows the file and
-//     remembers the offset that the coordinator has acknowledged. So nothing is lost
-//     when worker, coordinator or network die while the trainer goes on.
-//   - A point is one (metric, step, value, time).
+// A trainer is any program that trains one trial and exits, usually your training script. An attempt is one execution of the
+// trainer. The protocol consists of environment variables and one file, so it works in any language, without a library.
 //
-// # What a trainer is given
+// The trainer appends its metrics to the report file. The worker follows this file, and remembers the offset that the
+// coordinator has acknowledged. No data point (a metric, step, value and time) is lost if the worker, the coordinator or the
+// network fails while the trainer keeps running.
 //
-// The trainer gets the command line that the sweep file asks for, an empty standard
-// input, and these variables:
+// # Trial environment
 //
-//	SWATH_PARAMS          path of a JSON file: one object, the trial's parameters
-//	SWATH_REPORT          path of the report file, to append to; may not exist yet
-//	SWATH_CHECKPOINT_DIR  existing folder for checkpoints; empty, or with only the
-//	                      checkpoint from which the attempt resumes
-//	SWATH_ARTIFACT_DIR    existing folder for files worth keeping
-//	SWATH_DATA            the folder of data sets; unset or empty where there is none
-//	SWATH_SWEEP           the sweep's name or id
-//	SWATH_TRIAL           the trial's id
-//	SWATH_INDEX           the trial's index in its sweep, from 0
-//	SWATH_ATTEMPT         the attempt's number, from 1
-//	SWATH_SEED            the parameter "seed", where the trial has one
-//	SWATH_CPUS            how many cores the trial may use (for thread counts); unset
-//	                      where there is no limit
-//	SWATH_ADJUSTED        1 in a sweep that changes parameters in the middle of a training
-//	                      (method pbt): the checkpoint may come from other parameter values
-//	SWATH_SLOT            the worker's slot that the attempt occupies while it runs, from 0
-//	SWATH_PORT            a free TCP port; no other trial of the worker gets it at the same
-//	                      time. MASTER_PORT has the same value unless it is set already
+// The trainer gets the command line from the sweep file, an empty standard input, and these variables:
 //
-// The worker passes SWATH_KERNEL on to the trainer if it is set: it holds the built-in trainers
-// to a set of numeric kernels. Other variables whose names begin with SWATH_ are not passed on.
-// If SWATH_REPORT is unset, no worker started the program. It should print its metrics
-// then.
+//	SWATH_PARAMS          The path of a JSON file with one object: the trial's hyperparameters.
+//	SWATH_REPORT          The path of the report file, which may not exist yet. If it is unset, the script is not
+//	                      running under swath, and should print its metrics.
+//	SWATH_CHECKPOINT_DIR  An existing directory for checkpoints. It is empty, or contains only the checkpoint to
+//	                      resume from.
+//	SWATH_ARTIFACT_DIR    An existing directory for artifacts: files to keep, such as images and models.
+//	SWATH_DATA            The dataset directory. It is unset or empty if there is none.
+//	SWATH_SWEEP           The sweep's name or ID.
+//	SWATH_TRIAL           The trial's ID.
+//	SWATH_INDEX           The trial's index in its sweep, from 0.
+//	SWATH_ATTEMPT         The attempt's number, from 1.
+//	SWATH_SEED            The parameter `seed`, if the trial has one.
+//	SWATH_CPUS            The number of CPU cores that the trial may use. It is unset if there is no limit.
+//	SWATH_ADJUSTED        `1` if the checkpoint may have been saved with other parameter values (`method: pbt`).
+//	SWATH_SLOT            The trial's slot on its worker, from 0. Concurrent trials have different slots.
+//	SWATH_PORT            A free TCP port, which no concurrent trial on the worker gets.
+//	MASTER_PORT           The same as `SWATH_PORT`, for PyTorch, unless it is already set.
+//	CUDA_VISIBLE_DEVICES  The GPUs assigned to the trial, unless the sweep file's `env` sets it. AMD GPUs are in
+//	                      `ROCR_VISIBLE_DEVICES`.
+//	CUDA_DEVICE_ORDER     `PCI_BUS_ID`, so that GPU indices match those of `nvidia-smi`.
+//	OMP_NUM_THREADS       The trial's number of cores, if that is less than the whole machine and the variable is not
+//	                      already set. So are the equivalents for MKL, OpenBLAS, BLIS, Accelerate and NumExpr.
 //
-// # What a trainer may write: the report file
+// The trainer also inherits the worker's environment, except for variables that begin with `SWATH_`. Of these, only
+// `SWATH_KERNEL` is passed on.
 //
-// The file has lines of UTF-8 (or UTF-16). Each line is one JSON object and ends with a
-// line feed. A line must be appended (O_APPEND, mode "a", >>), and should be written in
-// one call. The file must not be rewritten. A line holds one or more of:
+// # Report file
+//
+// The file is UTF-8 or UTF-16 text. Each line is one JSON object, and ends with a line feed. Append each line (`O_APPEND`, mode
+// `"a"` or `>>`), preferably in one write, and never rewrite the file. For example:
 //
 //	{"step": 3, "time": "2026-03-01T12:00:00.5Z", "metrics": {"loss": 0.31, "acc": 0.9}}
 //	{"loss": 0.31, "acc": 0.9, "step": 3}
@@ -57,100 +54,94 @@
 //	{"error": "the third shard is unreadable"}
 //	{"checkpoint": "step-400.pt", "step": 400}
 //
-// The keys:
+// A line has one or more of these keys:
 //
-//   - metrics maps a metric's name to its value: a number, or a string that spells one.
-//     Not-a-number and the infinities are written as Python's json.dumps writes them
-//     (NaN, Infinity, -Infinity) or as strings ("NaN", "inf"). The value null is no
-//     measurement. Any other value is skipped with a warning.
-//   - result, if it is true beside metrics, says that these values are the result: the trial is
-//     ranked by them, whatever it reported before. The curves keep the earlier values.
-//   - A line without the keys metrics, end and error has the flat form: every top-level
-//     number is a metric. The exceptions are the reserved keys step, epoch, time,
-//     timestamp and progress, and keys that begin with an underscore. Values that are
-//     not numbers are ignored. In a line with one of the three keys, unknown keys are
-//     ignored.
-//   - step is an integer. Without a step, an integral epoch takes its place, unless
-//     epochs have fractions. Without either, the step is the metric's previous step plus
-//     one, from 1.
-//   - time (or timestamp) is RFC 3339 or seconds since 1970. Without a time, a point's
-//     time is when the worker read it.
-//   - progress is the fraction done, 0 to 1.
-//   - end says how the trainer ends; the trainer writes it before it exits. Classes: "ok",
-//     "diverged" (the loss became NaN or infinite; not tried again), "oom" (out of
-//     host or device memory), "spec" (the parameters cannot work; not tried again),
-//     "exit" (any other failure). The last end in the file counts.
-//   - error is a message for people that explains a non-zero exit. The last error in the
-//     file counts. A number is no message, but a metric. An end or error of null or false
-//     is as if the line had none.
-//   - checkpoint names a complete entry of SWATH_CHECKPOINT_DIR, from which another attempt
-//     could resume. The entry is a file, a folder, or a link to a file or folder that is
-//     in there, too. It must not change any more: write the next checkpoint under another name,
-//     or beside it and rename it. See Checkpoints. (If the value is a number, it is a
-//     metric with the name checkpoint.)
-//   - printed, an object like metrics, is written by the worker only: see Checkpoints.
-//   - logged, an object like metrics, is written by the worker only. It has values that the
-//     program gave to a logger, such as TensorBoard's. They count for metrics that the program
-//     neither reports nor prints.
+//	metrics     Maps each metric's name to a number, or to a string that contains one. Write NaN and infinities as
+//	            Python's `json.dumps` does (`NaN`, `Infinity`, `-Infinity`) or as strings (`"NaN"`, `"inf"`). `null` is
+//	            ignored, and any other value is skipped with a warning.
+//	result      If `true`, the line's `metrics` are the final result. They rank the trial, whatever it reported
+//	            before. The curves keep the earlier values.
+//	step        An integer. If it is missing, an integer `epoch` is used, unless epochs are fractional. Without
+//	            either, the step is the metric's previous step plus one, starting at 1.
+//	time        RFC 3339, or seconds since 1970. `timestamp` is an alias. Default: the time when the worker reads
+//	            the line.
+//	progress    The completed fraction, from 0 to 1.
+//	end         The outcome, written before the trainer exits: an object with a `class` and a `message`. The last
+//	            `end` in the file counts.
+//	error       A message that explains a nonzero exit code. The last `error` in the file counts. A number is a
+//	            metric named `error`.
+//	checkpoint  The name of a complete checkpoint in `SWATH_CHECKPOINT_DIR`. A number is a metric named `checkpoint`.
+//	printed     Like `metrics`, but written only by the worker: values that were printed before a checkpoint.
+//	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
+//	            used for metrics that the script neither reports nor prints.
 //
-// Any other line is skipped, counted and reported as a warning; so is a line longer than
-// [MaxLine]. Only an end in the file can make an attempt fail. A last line without its
-// line feed waits until it is complete or the process has exited.
+// A line without `metrics`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
+// `timestamp`, `progress` and keys that begin with an underscore. Other values are ignored. In a line that is not flat, unknown
+// keys are ignored. An `end` or `error` of `null` or `false` counts as absent.
+//
+// The `class` of an `end` is one of:
+//
+//	ok        Success.
+//	diverged  The loss became NaN or infinite. The trial is not retried.
+//	oom       Out of host or device memory.
+//	spec      The parameters are invalid. The trial is not retried.
+//	exit      Any other failure.
+//
+// Any other line, and any line longer than [MaxLine] bytes, is skipped, counted and reported in a warning. Of the file's
+// contents, only an `end` can make an attempt fail. A last line without a line feed is read when it is complete, or when the
+// process has exited.
 //
 // # Checkpoints
 //
-// The worker uploads the checkpoint that was named last to the coordinator: now and then
-// while the trainer runs, and when the attempt ends, unless it ended well. The next attempt
-// of the trial, on any worker, resumes from there:
+// A checkpoint is an entry of `SWATH_CHECKPOINT_DIR`: a file, a directory, or a link to either within that directory. It must not
+// change once the report file names it. Write the next checkpoint under another name, or write a temporary file and rename it.
+// The trainer may remove a checkpoint after it has named a later one.
 //
-//   - Its checkpoint folder holds that entry and nothing else.
-//   - Its report file holds the earlier report, up to the line that names the checkpoint. So
-//     the curves are whole, and the trainer should report only what comes after.
-//   - Before that last line, the report file has the metrics that were printed until then, each
-//     in a line of its own: {"printed": {"loss": 0.31}, "step": 3}.
+// The worker uploads the latest named checkpoint to the coordinator periodically, and when the attempt ends unsuccessfully. The
+// trial's next attempt, on any worker, resumes from it:
 //
-// The worker tells by time which metrics were printed before the checkpoint. For output around
-// the moment of the checkpoint it compares steps. So it helps if the printed steps and the
-// checkpoint's step count the same thing.
+//   - The checkpoint directory contains only that entry. If it is empty, the trainer starts from the beginning.
+//   - The report file contains the earlier lines, up to the one that names the checkpoint. The curves are therefore complete,
+//     and the trainer should report only later steps.
+//   - Before that last line, the report file has the metrics printed until then, one per line:
+//     `{"printed": {"loss": 0.31}, "step": 3}`.
 //
-// If a program writes into the folder and names nothing, the worker names the whole folder for it, as ".". Then the next
-// attempt finds all entries.
+// The worker uses timestamps to decide which metrics were printed before the checkpoint, and compares steps for output close to
+// that moment. Use the same unit for printed steps and for the checkpoint's step.
 //
-// A trainer that finds nothing in the folder starts from the beginning. It may remove an entry
-// after it has named a later one.
+// If a script writes to the directory without naming a checkpoint, the worker names the whole directory, as `"."`. The next
+// attempt then finds all of its entries.
 //
-// # What a trainer may print
+// # Printed metrics
 //
-// A program that does not know swath prints its metrics. While it runs, the worker scans its
-// standard output and standard error for the metrics that the sweep file names. It finds them
-// in the forms in which trainers print them, above all name=value, or by the user's regular
-// expression. Package scrape has the rules. A metric that occurs in the report file
-// is not read from the output.
+// A script does not have to use the report file. The worker scans its standard output and standard error for the metrics that the
+// sweep file names. It recognizes common formats, such as `name=value`, and the patterns in the sweep file's `metrics`. A metric
+// that occurs in the report file is not read from the output.
 //
-// # How a trainer ends
+// # Trainer exit codes
 //
-// A trainer ends by exiting. Its exit code means:
+// The exit code of a trainer determines the outcome of the attempt:
 //
-//	0      done ([ExitOK])
-//	64     the parameters cannot work; no retry ([ExitSpec])
-//	other  failed; retried where the sweep file allows it
+//	0               Success.
+//	10, 11, 20, 30  Success if the output has a SAT solver's verdict, such as `s SATISFIABLE`. Otherwise a failure.
+//	64              The parameters are invalid. The trial fails, and is not retried.
+//	other           Failure. The trial is retried if the sweep file allows it.
 //
-// An end line overrides the code, with one exception: nothing turns a non-zero exit into
-// success.
+// An `end` line overrides the exit code, but cannot turn a nonzero exit code into success.
 //
-// To stop a trainer, the worker sends SIGTERM to its process group and, after a grace period
-// (10 seconds by default), SIGKILL. Processes that the trainer leaves behind are ended too. On
-// Linux this includes processes that left the group, in two cases: the trainer was stopped, or
-// it ran for more than a moment and they still hold its output open.
+// # Stopping a trainer
 //
-// The trial of a stopped trainer goes on elsewhere, however the trainer exits. The exception is
-// a trainer that was done: it exits with code 0 and an end line that says "ok".
+// The worker sends SIGTERM to the trainer's process group, and SIGKILL after a grace period (`--grace`, 10 seconds by default).
+// Processes that the trainer leaves behind are terminated as well. On Linux, this includes processes that left the group, if the
+// trainer was stopped, or if it ran for more than a moment and they still hold its output open.
 //
-// # Rules for readers
+// When a worker stops a trainer in order to move its trial, the trial resumes elsewhere whatever the exit code, unless the trainer
+// exits with code 0 and has written an `end` of class `ok`.
 //
-//   - A reader's position is the offset after the last line that it returned, with the
-//     counters that later lines depend on. A reader that continues from a saved position
-//     neither loses nor repeats a point.
-//   - Reading the same bytes from the same position returns the same points in the same
-//     order, however often the file was read in between.
+// # Reading a report file
+//
+//   - A reader's position is the offset after the last line that it returned, together with the counters that later lines depend
+//     on. A reader that resumes from a saved position neither loses nor repeats a data point.
+//   - Reading the same bytes from the same position returns the same data points in the same order, however often the file was
+//     read in between.
 package protocol

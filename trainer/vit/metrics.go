@@ -13,9 +13,9 @@ func layerAccuracy(layer int) string { return fmt.Sprintf("test_accuracy_layer_%
 func Metrics() []trainer.Metric {
 	return []trainer.Metric{
 		{Name: "train_loss", Help: "mean loss over the steps of an epoch, measured while training: with dropout and changing weights"},
-		{Name: "train_accuracy", Help: "share of training images classified correctly, measured like train_loss"},
+		{Name: "train_accuracy", Help: "fraction of training images classified correctly, measured like train_loss"},
 		{Name: "test_loss", Help: "loss on the test images, after each epoch"},
-		{Name: "test_accuracy", Help: "share of test images classified correctly, after each epoch"},
+		{Name: "test_accuracy", Help: "fraction of test images classified correctly, after each epoch"},
 		{Name: "test_accuracy_layer_K", Help: "with probe_layers, after each epoch: test accuracy with the class token after encoder layer K, up to class_token_layer", Names: func(v trainer.Values) []string {
 			if !v.Bool("probe_layers") {
 				return nil

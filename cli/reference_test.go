@@ -1,0 +1,519 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"swath/cli/config"
+	"swath/internal/testutil"
+	"swath/sweeps/spec"
+	"swath/trainer/builtin"
+	"swath/trainer/protocol"
+)
+
+// TestReference generates the pages of docs/reference from the code, and fails if one is stale. `make docs` rewrites them.
+// The pages must be the same on every machine.
+func TestReference(t *testing.T) {
+	for _, c := range []struct {
+		file, title, source string
+		write               func(*page)
+	}{
+		{"commands", "Commands", "the help texts in cli/", (*page).commands},
+		{"sweep-file", "Sweep file", "sweeps/spec/schema.go", (*page).sweepFile},
+		{"configuration", "Configuration", "the settings and flags in cli/", (*page).configuration},
+		{"environment", "Environment variables", "the comments that cli/reference_test.go names", (*page).environment},
+		{"exit-codes", "Exit codes", "cli/app/exit.go and trainer/protocol/doc.go", (*page).exitCodes},
+		{"python", "Python API", "the docstrings in python/swath/", (*page).python},
+		{"trainers", "Built-in trainers", "the parameters and metrics in trainer/", (*page).trainers},
+		{"trainer-protocol", "Trainer protocol", "trainer/protocol/doc.go", (*page).trainerProtocol},
+	} {
+		t.Run(c.file, func(t *testing.T) {
+			p := &page{t: t}
+			p.add("<!-- Generated from " + c.source + ". Do not edit: run `make docs`. -->")
+			p.add("# " + c.title)
+			c.write(p)
+			testutil.Golden(t, "../docs/reference/"+c.file+".md", strings.Join(p.blocks, "\n\n")+"\n")
+		})
+	}
+}
+
+// page is a Markdown page under construction.
+type page struct {
+	t      *testing.T
+	blocks []string
+}
+
+func (p *page) add(block string) { p.blocks = append(p.blocks, block) }
+
+func (p *page) fence(language, text string) { p.add("```" + language + "\n" + text + "\n```") }
+
+// table adds a table, unless it has no rows.
+func (p *page) table(rows [][]string, head ...string) {
+	if len(rows) == 0 {
+		return
+	}
+	lines := []string{"| " + strings.Join(head, " | ") + " |", strings.Repeat("|---", len(head)) + "|"}
+	for _, row := range rows {
+		lines = append(lines, "| "+strings.NewReplacer("|", `\|`, "\n", " ", "\x00", " | ").Replace(strings.Join(row, "\x00"))+" |")
+	}
+	p.add(strings.Join(lines, "\n"))
+}
+
+// read returns a file of the repository.
+func (p *page) read(file string) string {
+	b, err := os.ReadFile(filepath.Join("..", file))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return string(b)
+}
+
+func code(text string) string {
+	if text == "" {
+		return ""
+	}
+	return "`" + text + "`"
+}
+
+var markup = regexp.MustCompile("`[^`]*`|[*<]")
+
+// plain escapes text that was written for a terminal.
+func plain(text string) string {
+	return markup.ReplaceAllStringFunc(text, func(m string) string {
+		if len(m) > 1 {
+			return m
+		}
+		return map[string]string{"*": `\*`, "<": "&lt;"}[m]
+	})
+}
+
+func dedent(text, indent string) string {
+	return strings.ReplaceAll(strings.TrimPrefix(text, indent), "\n"+indent, "\n")
+}
+
+func fullRoot() *cobra.Command {
+	root := newInvocation(nil, io.Discard, io.Discard).root()
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	return root
+}
+
+func (p *page) commands() {
+	root := fullRoot()
+	p.add("`swath COMMAND --help` prints the same text as this page. See also [Configuration](configuration.md) and [Exit codes](exit-codes.md).")
+	p.add("- Specify a trial by its ID or as `SWEEP/INDEX`.\n" +
+		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
+		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
+		"- `ls`, `pause`, `resume`, `cancel` and `rm` accept several names, and patterns such as `'vit-*'`.\n" +
+		"- Results go to standard output, and everything else to standard error. Most commands print JSON with `--json` or `--format json`.\n" +
+		"- If no coordinator is running, commands read and change the swath home directory directly. `rerun` and `resume` then run the\n" +
+		"  sweep to its end, as `run` does.")
+	var index [][]string
+	for _, group := range root.Groups() {
+		var links []string
+		for _, cmd := range root.Commands() {
+			if cmd.GroupID == group.ID && !cmd.Hidden {
+				links = append(links, fmt.Sprintf("[%s](#swath-%[1]s)", cmd.Name()))
+			}
+		}
+		index = append(index, []string{group.ID, strings.Join(links, ", ")})
+	}
+	p.table(index, "Group", "Commands")
+	p.add("## Global flags")
+	p.flags(root)
+	for _, group := range root.Groups() {
+		p.add("## " + group.ID)
+		for _, cmd := range root.Commands() {
+			if cmd.GroupID == group.ID {
+				p.command(cmd)
+			}
+		}
+	}
+}
+
+var indentedLines = regexp.MustCompile(`(?m)(^[ \t].*\n?)+|(^[^ \t\n].*\n?)+`)
+
+func (p *page) command(cmd *cobra.Command) {
+	if cmd.Hidden {
+		return
+	}
+	p.add("### " + cmd.CommandPath())
+	p.add(plain(cmd.Short) + ".")
+	p.fence("text", cmd.UseLine())
+	if len(cmd.Aliases) > 0 {
+		p.add("Aliases: " + code(strings.Join(cmd.Aliases, "`, `")))
+	}
+	for _, block := range indentedLines.FindAllString(cmd.Long, -1) {
+		if block = strings.TrimRight(block, "\n"); block[0] == ' ' || block[0] == '\t' {
+			p.fence("text", dedent(dedent(block, "\t"), "  "))
+		} else if strings.HasPrefix(block, "#") { // cobra's own help has headings
+			p.add(strings.TrimLeft(block, "# "))
+		} else {
+			p.add(plain(block))
+		}
+	}
+	p.flags(cmd)
+	if cmd.Example != "" {
+		p.add("Examples:")
+		p.fence("text", dedent(cmd.Example, "  "))
+	}
+	for _, sub := range cmd.Commands() {
+		p.command(sub)
+	}
+}
+
+func (p *page) flags(cmd *cobra.Command) {
+	var rows [][]string
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
+		value, usage := pflag.UnquoteUsage(f)
+		name := code(strings.TrimSpace("--" + f.Name + " " + value))
+		if f.Shorthand != "" {
+			name = code("-"+f.Shorthand) + ", " + name
+		}
+		rows = append(rows, []string{name, plain(usage) + defaultOf(cmd, f)})
+	})
+	p.table(rows, "Flag", "Description")
+}
+
+// defaultOf returns the end of a flag's description. As in the help, a zero value is not shown.
+func defaultOf(cmd *cobra.Command, f *pflag.Flag) string {
+	switch {
+	// The defaults of --slots depend on the machine, except for launched workers and simulated agents.
+	case f.Name == "slots" && cmd.CommandPath() == "swath bench dispatch":
+		return " (default two per CPU core)"
+	case f.Name == "slots" && cmd.Parent() == cmd.Root() && cmd.Name() != "launch":
+		return fmt.Sprintf(" (default one per CPU core, at most %d)", config.SlotsForCPUs(1<<20))
+	case slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue):
+		return ""
+	}
+	return " (default " + code(f.DefValue) + ")"
+}
+
+func (p *page) configuration() {
+	p.add("Each setting can be a flag, an environment variable, or a key in the config file. Flags override the environment, and the\n" +
+		"environment overrides the file.")
+	p.add("## Config file")
+	p.add("swath reads `swath.yaml` in the working directory if it exists, or the file given with `--config FILE`. The keys are the names of\n" +
+		"the flags. An unknown key is an error.")
+	p.fence("yml", "slots: 2\ncheckpoint-quota: 20GiB\nlabel: {zone: lab}")
+	p.add("A setting of type list has `NAME=VALUE` items. Repeat the flag, write a list or a mapping in the file, or separate the items with\n" +
+		"spaces in the environment variable.")
+	p.add("## Settings")
+	root := fullRoot()
+	seen := map[string]bool{}
+	for _, section := range [][2]string{{"All commands", ""}, {"Workers", "worker"}, {"Coordinator", "coordinator"}, {"Local runs", "run"}} {
+		cmd, _, err := root.Find(strings.Fields(section[1]))
+		if err != nil {
+			p.t.Fatal(err)
+		}
+		var rows [][]string
+		for _, key := range config.Keys {
+			if f := cmd.LocalFlags().Lookup(key); f != nil && !seen[key] {
+				seen[key] = true
+				kind := strings.NewReplacer("stringArray", "list", "int", "integer", "bool", "boolean").Replace(f.Value.Type())
+				_, usage := pflag.UnquoteUsage(f)
+				rows = append(rows, []string{code(key), code(variableOf(key)), kind, plain(usage) + defaultOf(cmd, f)})
+			}
+		}
+		p.add("### " + section[0])
+		if section[1] != "" {
+			p.add(fmt.Sprintf("These settings apply to [`swath %s`](commands.md#swath-%[1]s), and to other commands that have the same flag.", section[1]))
+		}
+		p.table(rows, "Key", "Environment variable", "Type", "Description")
+	}
+	if len(seen) != len(config.Keys) {
+		p.t.Errorf("only these settings were found as flags: %v", seen)
+	}
+}
+
+func variableOf(key string) string {
+	if slices.Contains(config.KeysWithoutEnv, key) {
+		return ""
+	}
+	return config.EnvName(key)
+}
+
+func (p *page) environment() {
+	var variables []string
+	for _, key := range config.Keys {
+		if name := variableOf(key); name != "" {
+			variables = append(variables, code(name))
+		}
+	}
+	slices.Sort(variables)
+	p.add("## Settings")
+	p.add("Each of these variables sets the flag of the same name, so `SWATH_LOG_QUOTA` sets `--log-quota`. [Configuration](configuration.md)\n" +
+		"describes them. The settings " + code(strings.Join(config.KeysWithoutEnv, "`, `")) + " have no variable.")
+	p.add(strings.Join(variables, ",\n"))
+	p.section("cli/config/doc.go", "Other variables")
+	p.section("trainer/protocol/doc.go", "Trial environment")
+	p.section("worker/multinode.go", "Multi-node trials")
+	p.section("coordinator/notify/channel.go", "Notification commands")
+}
+
+func (p *page) exitCodes() {
+	var rows [][]string
+	for _, m := range regexp.MustCompile(`(?m)^\tExit\w+ += (\d+) *(?:// )?(.*)$`).FindAllStringSubmatch(p.read("cli/app/exit.go"), -1) {
+		rows = append(rows, m[1:])
+	}
+	p.add("## swath exit codes")
+	p.table(rows, "Code", "Meaning")
+	p.section("trainer/protocol/doc.go", "Trainer exit codes")
+}
+
+func (p *page) trainerProtocol() {
+	const file = "trainer/protocol/doc.go"
+	for _, m := range regexp.MustCompile(`(?m)^// # (.+)$`).FindAllStringSubmatch(p.read(file), -1) {
+		p.section(file, m[1])
+	}
+}
+
+// section adds the text under a heading of a Go comment. An indented block of two aligned columns becomes a table.
+func (p *page) section(file, heading string) {
+	parsed, err := parser.ParseFile(token.NewFileSet(), file, p.read(file), parser.ParseComments)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	marker := "\n# " + heading + "\n\n"
+	i := slices.IndexFunc(parsed.Comments, func(c *ast.CommentGroup) bool { return strings.Contains(c.Text(), marker) })
+	if i < 0 {
+		p.t.Fatalf("no comment in %s has the heading %q", file, heading)
+	}
+	_, text, _ := strings.Cut(parsed.Comments[i].Text(), marker)
+	text, _, _ = strings.Cut(text, "\n# ")
+	text = strings.ReplaceAll(text, "[MaxLine]", fmt.Sprint(protocol.MaxLine))
+	p.add("## " + heading)
+	for block := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
+		var rows [][]string
+		for _, m := range columns.FindAllStringSubmatch(block, -1) {
+			rows = append(rows, []string{code(m[1]), strings.Join(strings.Fields(m[2]), " ")})
+		}
+		switch {
+		case rows != nil:
+			p.table(rows, "Name", "Meaning")
+		case block[0] == '\t':
+			p.fence("text", dedent(block, "\t"))
+		default:
+			p.add(dedent(block, "  "))
+		}
+	}
+}
+
+// columns matches a row of a table in a comment, with its continuation lines.
+var columns = regexp.MustCompile(`(?m)^\t(\S.*?)  +(.*(?:\n\t .*)*)`)
+
+// jsonSchema is the part of JSON Schema that [spec.Schema] uses.
+type jsonSchema struct {
+	Description             string
+	Type                    any // a name or a list of names
+	Enum                    []any
+	Ref                     string `json:"$ref"`
+	Items                   *jsonSchema
+	AnyOf, AllOf            []*jsonSchema
+	Properties, Definitions map[string]*jsonSchema
+	Required                []string
+}
+
+// kind describes the type in words.
+func (s *jsonSchema) kind() string {
+	var kinds []string
+	for _, way := range slices.Concat(s.AnyOf, s.AllOf) {
+		kinds = append(kinds, way.kind())
+	}
+	for _, value := range s.Enum {
+		if name, ok := value.(string); ok {
+			kinds = append(kinds, code(name))
+		}
+	}
+	switch name := fmt.Sprint(s.Type); {
+	case slices.Contains(s.Enum, any(true)):
+		return "boolean"
+	case len(s.Enum) > 4: // the description explains them
+		return "string"
+	case kinds != nil:
+		return strings.Join(kinds, " or ")
+	case s.Ref != "" || name == "object":
+		return "mapping"
+	case s.Items != nil && s.Items.AnyOf != nil:
+		return "list of (" + s.Items.kind() + ")"
+	case s.Items != nil:
+		return "list of " + s.Items.kind()
+	case name == "array":
+		return "list"
+	case name == "[string number]":
+		return "string or number"
+	case name[0] == '[': // YAML may read a string as another scalar
+		return "string"
+	case s.Type == nil:
+		return "any"
+	default:
+		return name
+	}
+}
+
+// nested returns a row for each key of the mappings that the schema allows.
+func (s *jsonSchema) nested() (rows [][]string) {
+	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
+		key := s.Properties[name]
+		if slices.Contains(s.Required, name) {
+			rows = slices.Insert(rows, 0, []string{code(name), key.kind(), "Required. " + key.Description})
+		} else {
+			rows = append(rows, []string{code(name), key.kind(), key.Description})
+		}
+	}
+	for _, way := range append(slices.Clone(s.AnyOf), s.Items) {
+		if way != nil {
+			rows = append(rows, way.nested()...)
+		}
+	}
+	return rows
+}
+
+func (p *page) sweepFile() {
+	var file jsonSchema
+	if err := json.Unmarshal(spec.Schema(), &file); err != nil {
+		p.t.Fatal(err)
+	}
+	intro, rules, _ := strings.Cut(file.Description, "\n\n")
+	p.add(intro)
+	p.add("For completion in an editor, see [`swath schema`](commands.md#swath-schema).")
+	maps.DeleteFunc(file.Properties, func(_ string, key *jsonSchema) bool { return key.kind() == "any" }) // ignored keys of W&B
+	var links []string
+	for _, name := range slices.Sorted(maps.Keys(file.Properties)) {
+		links = append(links, fmt.Sprintf("[`%s`](#%[1]s)", name))
+	}
+	p.add("## Keys")
+	p.add(strings.Join(links, ",\n"))
+	p.keys(file.Properties, "")
+	p.add("## Parameter keys")
+	p.add("These are the keys of one entry of [`parameters`](#parameters), whose name is `NAME` here.")
+	p.keys(file.Definitions["parameter"].Properties, "NAME.")
+	p.add("## Unknown keys and YAML values")
+	p.add(rules)
+}
+
+func (p *page) keys(keys map[string]*jsonSchema, prefix string) {
+	for _, name := range slices.Sorted(maps.Keys(keys)) {
+		key := keys[name]
+		about, example, hasExample := strings.Cut(key.Description, "\n\nExample: ")
+		p.add("### " + code(prefix+name))
+		p.add("Type: " + key.kind())
+		p.add(about)
+		p.table(key.nested(), "Key", "Type", "Description")
+		if hasExample {
+			p.add("Example: " + example)
+		}
+	}
+}
+
+var (
+	overload = regexp.MustCompile(`(?s)@overload\n.*?: \.\.\.\n`)
+	// definition matches the indent, @property, name, signature and docstring of a function or class that ruff has formatted.
+	definition = regexp.MustCompile(`(?ms)^( *)(@property\n *)?(?:def|class) (\w+)(.*?):\n(?: +"""(.*?)""")?`)
+	selfArg    = regexp.MustCompile(`\bself(, )?`)
+	// literalBlock matches an example in a docstring.
+	literalBlock = regexp.MustCompile(`::\n\n((?:    .*\n+)*    .*)`)
+)
+
+// python reads the source instead of importing it, so that the test needs no Python.
+func (p *page) python() {
+	index := p.read("python/swath/__init__.py")
+	p.docstring(strings.Split(index, `"""`)[1])
+	for _, section := range []struct {
+		title string
+		files []string
+	}{
+		{"Running sweeps", []string{"_space", "_sweep", "_figure"}},
+		{"Querying results", []string{"_results"}},
+		{"In a training script", []string{"_trainer"}},
+		{"Errors", []string{"_program"}},
+	} {
+		p.add("## " + section.title)
+		for _, file := range section.files {
+			class := "" // the public class whose methods follow
+			for _, m := range definition.FindAllStringSubmatch(overload.ReplaceAllString(p.read("python/swath/"+file+".py"), ""), -1) {
+				indent, property, name, signature, doc := m[1], m[2] != "", m[3], m[4], m[5]
+				exported, isClass := `    "`+name+`",`+"\n", strings.HasPrefix(m[0], "class ")
+				if indent == "" {
+					class = ""
+				}
+				switch {
+				case isClass && name[0] != '_': // including classes that are only returned
+					class = name
+					p.add("### " + code(name))
+				case indent == "" && strings.Contains(index, exported):
+					p.add("### " + code("swath."+name))
+					p.fence("py", "swath."+name+signature)
+				case class != "" && name[0] != '_':
+					p.add("#### " + code(class+"."+name))
+					if signature = selfArg.ReplaceAllString(dedent(signature, indent), ""); property {
+						signature = strings.Replace(signature, "() ->", ":", 1)
+					}
+					p.fence("py", class+"."+name+signature)
+				default:
+					continue
+				}
+				if indent == "" {
+					index = strings.Replace(index, exported, "", 1)
+				}
+				p.docstring(dedent(doc, indent+"    "))
+			}
+		}
+	}
+	if !strings.Contains(index, "__all__ = [\n]") {
+		p.t.Errorf("some exported names are in no file that this test reads: %s", index[strings.Index(index, "__all__"):])
+	}
+}
+
+func (p *page) docstring(text string) {
+	p.add(literalBlock.ReplaceAllStringFunc(strings.TrimSpace(text), func(m string) string {
+		return ":\n\n```py\n" + dedent(strings.TrimPrefix(m, "::\n\n"), "    ") + "\n```"
+	}))
+}
+
+func (p *page) trainers() {
+	p.add("Select a built-in trainer with the sweep file's [`trainer`](sweep-file.md#trainer) key. `swath trainer NAME` prints its parameters\n" +
+		"and metrics. A trainer uses a GPU only if [`resources`](sweep-file.md#resources) requests one.")
+	for _, name := range builtin.Names() {
+		tr, _ := builtin.Lookup(name)
+		var params, metrics [][]string
+		var adjustable []string
+		for _, param := range tr.Params {
+			kind := strings.NewReplacer("int", "integer", "float64", "number", "bool", "boolean").Replace(fmt.Sprintf("%T", param.Default))
+			if param.Choices != nil {
+				kind = code(strings.Join(param.Choices, "`, `"))
+			}
+			params = append(params, []string{code(param.Name), kind, code(fmt.Sprint(param.Default)), plain(param.Help)})
+			if param.Adjustable {
+				adjustable = append(adjustable, code(param.Name))
+			}
+		}
+		for _, metric := range tr.Metrics {
+			metrics = append(metrics, []string{code(metric.Name), plain(metric.Help)})
+		}
+		p.add("## " + name)
+		p.add(strings.ToUpper(tr.Summary[:1]) + tr.Summary[1:] + ".")
+		p.add("### " + name + " parameters")
+		p.table(params, "Parameter", "Type", "Default", "Description")
+		p.add("`method: pbt` can change these parameters during training: " + strings.Join(adjustable, ", ") + ".")
+		p.add("### " + name + " metrics")
+		p.table(metrics, "Metric", "Description")
+	}
+}
