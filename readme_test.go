@@ -8,6 +8,7 @@ import (
 	"iter"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -21,8 +22,8 @@ import (
 )
 
 // These tests check the manual, which is README.md and the pages under docs/. Its commands must
-// work, and its flags, keys and link targets must exist. Its sweep files must be valid. Every verb
-// of the program and every key of sweep files must be in the manual.
+// work, and its flags and link targets must exist. Its sweep files must be valid. TestReference in
+// package cli checks that the generated pages of docs/reference are up to date.
 //
 // A block fenced as "sh" is run line by line, with one home for all blocks, in this folder. A block
 // fenced as "sh slow" needs minutes, a network or a second machine. Its commands are not run: only
@@ -48,23 +49,36 @@ type block struct {
 // at returns the file and line number of line i of the block's text.
 func (b block) at(i int) string { return fmt.Sprintf("%s:%d", b.file, b.line+1+i) }
 
-// manual reads README.md, then the pages under docs/ in alphabetical order.
+// manual reads README.md, then the pages under docs/ in alphabetical order. The blocks of the reports in docs/examples are omitted,
+// because they are records of long sweeps.
 func manual(t *testing.T) (pages []page, blocks []block) {
 	t.Helper()
-	docs, err := filepath.Glob("docs/*.md")
-	if err != nil || len(docs) == 0 {
+	files := []string{"README.md"}
+	err := walk(func(file string) {
+		if strings.HasPrefix(file, "docs/") && strings.HasSuffix(file, ".md") {
+			files = append(files, file)
+		}
+	})
+	if err != nil || len(files) == 1 {
 		t.Fatalf("there are no pages under docs/ (%v)", err)
 	}
-	for _, file := range append([]string{"README.md"}, docs...) {
-		file = filepath.ToSlash(file)
-		b, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+	for _, file := range files {
+		text := readFile(t, file)
+		pages = append(pages, page{file, text})
+		if !strings.HasPrefix(file, "docs/examples/") {
+			blocks = append(blocks, fenced(t, file, text)...)
 		}
-		pages = append(pages, page{file, string(b)})
-		blocks = append(blocks, fenced(t, file, string(b))...)
 	}
 	return pages, blocks
+}
+
+func readFile(t *testing.T, file string) string {
+	t.Helper()
+	b, err := os.ReadFile(filepath.FromSlash(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
 }
 
 // fenced returns the fenced blocks of a page.
@@ -144,43 +158,112 @@ func swath(t *testing.T, stdin string, args ...string) (stdout, stderr string, o
 
 func TestManual(t *testing.T) {
 	pages, blocks := manual(t)
-	var all strings.Builder
-	for _, p := range pages {
-		all.WriteString(p.text)
-	}
-	text := all.String()
 	t.Run("links", func(t *testing.T) { testManualLinks(t, pages) })
 	t.Run("commands", func(t *testing.T) { testManualCommands(t, swathBinary(t), blocks) })
 	t.Run("python", func(t *testing.T) { testManualPython(t, swathBinary(t), blocks) })
 	t.Run("flags", func(t *testing.T) { testManualFlags(t, blocks) })
-	t.Run("verbs", func(t *testing.T) { testManualVerbs(t) })
-	t.Run("sweep files", func(t *testing.T) { testManualSweepFiles(t, text, blocks) })
+	t.Run("sweep files", func(t *testing.T) { testManualSweepFiles(t, blocks) })
+	t.Run("messages", func(t *testing.T) { testManualMessages(t, blocks) })
+	t.Run("spelling", func(t *testing.T) { testManualSpelling(t, pages) })
 }
 
-var link = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)
+var (
+	fencedBlock = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	codeSpan    = regexp.MustCompile("`[^`]*`")
+	link        = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	notInAnchor = regexp.MustCompile(`\]\([^)]*\)|[^\p{L}\p{N} _-]`)
+)
 
-// testManualLinks checks that links to other pages and to headings have a target.
+// prose returns a page without its code.
+func prose(text string) string {
+	return codeSpan.ReplaceAllString(fencedBlock.ReplaceAllString(text, ""), "")
+}
+
+// anchors returns the anchors of a page's headings, as GitHub and mkdocs.yml derive them.
+func anchors(text string) (list []string) {
+	for _, m := range heading.FindAllStringSubmatch(fencedBlock.ReplaceAllString(text, ""), -1) {
+		list = append(list, "#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return list
+}
+
+// testManualLinks checks that links to files, directories and headings have a target.
 func testManualLinks(t *testing.T, pages []page) {
-	anchors := func(text string) map[string]bool {
-		set := map[string]bool{}
-		for _, m := range regexp.MustCompile(`(?m)^#+ (.+)$`).FindAllStringSubmatch(text, -1) {
-			words := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(m[1]), "")
-			set["#"+strings.ReplaceAll(words, " ", "-")] = true
-		}
-		return set
+	for _, file := range []string{"ARCHITECTURE.md", "CHANGELOG.md"} {
+		pages = append(slices.Clip(pages), page{file, readFile(t, file)})
 	}
 	for _, p := range pages {
-		for _, m := range link.FindAllStringSubmatch(p.text, -1) {
+		for _, m := range link.FindAllStringSubmatch(prose(p.text), -1) {
 			target := p.file
 			if m[1] != "" {
 				target = filepath.ToSlash(filepath.Join(filepath.Dir(p.file), m[1]))
 			}
-			b, err := os.ReadFile(target)
-			if err != nil {
-				t.Errorf("%s: the link %s leads nowhere: %v", p.file, m[0], err)
-			} else if m[2] != "" && !anchors(string(b))[m[2]] {
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s: the link %s is broken: %v", p.file, m[0], err)
+			} else if m[2] != "" && !slices.Contains(anchors(readFile(t, target)), m[2]) {
 				t.Errorf("%s: %s has no heading for %s", p.file, target, m[2])
 			}
+		}
+	}
+}
+
+var (
+	variablePart  = regexp.MustCompile("\\.\\.\\.|…|: |\"[^\"]*\"|`[^`]*`|\\b[A-Z][A-Z_]*\\b|\\S*\\d\\S*")
+	concatenation = regexp.MustCompile(`" ?\+\s*"`)
+)
+
+// testManualMessages checks that the messages quoted in docs/troubleshooting.md still occur in the source.
+//
+// Convention: each line of a block fenced as "text" is a message of swath. Write its variable parts as NAME (in capitals) or "...".
+// Words with digits and text in quotes also count as variable. The line is split at these parts and at colons, and every piece must
+// occur in a Go or Python file that is not a test. Fence the output of other programs as "console".
+func testManualMessages(t *testing.T, blocks []block) {
+	var all strings.Builder
+	err := walk(func(file string) {
+		if strings.HasSuffix(file, ".go") && !strings.HasSuffix(file, "_test.go") || path.Dir(file) == "python/swath" {
+			all.WriteString(readFile(t, file))
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	source := concatenation.ReplaceAllString(all.String(), "")
+	missing := func(message string) []string {
+		return slices.DeleteFunc(variablePart.Split(message, -1), func(piece string) bool {
+			return strings.Contains(source, strings.Trim(piece, " .,;:()"))
+		})
+	}
+	if got := missing("FILE: no version of swath ever printed this: 3 trials"); len(got) != 1 {
+		t.Fatalf("the missing pieces of an invented message are %q, want one", got)
+	}
+	for _, b := range blocks {
+		if b.file != "docs/troubleshooting.md" || b.info != "text" {
+			continue
+		}
+		for i, message := range strings.Split(b.text, "\n") {
+			if pieces := missing(message); len(pieces) > 0 {
+				t.Errorf("%s: the source does not contain %q", b.at(i), pieces)
+			}
+		}
+	}
+}
+
+// british matches common British spellings. "cancelled" is allowed, because it is the name of a state.
+var british = regexp.MustCompile(`(?i)\b(\w*(colo|behavio|neighbo|favo|hono|flavo)ur\w*|` +
+	`\w*(optim|recogn|normal|initial|minim|maxim|organ|summar|serial|random|visual|custom|priorit|synchron|author|util|regular|standard|` +
+	`special|general|parallel|quant|token|categor|parameter)is(e|es|ed|er|ers|ing|ation|ations)|` +
+	`analys(e|ed|ing)|(un)?(label|model|travel|signal)l(ed|ing)|centre[sd]?|licence|catalogue|grey|artefacts?|whilst|judgements?)\b`)
+
+// testManualSpelling checks that the prose of handwritten pages has American spelling.
+func testManualSpelling(t *testing.T, pages []page) {
+	unconverted := []string{"docs/dashboard.md", "docs/exchange.md", "docs/figures.md", "docs/search.md", "docs/trainers.md"}
+	for _, p := range pages {
+		if strings.HasPrefix(p.text, "<!-- Generated") || strings.HasPrefix(p.file, "docs/examples/") || slices.Contains(unconverted, p.file) {
+			continue
+		}
+		if words := british.FindAllString(prose(p.text), -1); words != nil {
+			t.Errorf("%s: use American spelling for %s", p.file, strings.Join(words, ", "))
 		}
 	}
 }
@@ -344,47 +427,8 @@ func commands(text string) iter.Seq2[int, string] {
 	}
 }
 
-// testManualVerbs checks that the page of commands has the groups of `swath --help`, with the same verbs in the same order.
-func testManualVerbs(t *testing.T) {
-	out, stderr, ok := swath(t, "", "--help")
-	if !ok {
-		t.Fatalf("swath --help fails:\n%s", stderr)
-	}
-	page, err := os.ReadFile("docs/commands.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, help, _ := strings.Cut(out, "\nExamples:\n")
-	_, help, _ = strings.Cut(help, "\n\n")
-	help, _, _ = strings.Cut(help, "\n\nFlags:\n")
-	var inHelp, inPage []string
-	for line := range strings.SplitSeq(help, "\n") {
-		if title, is := strings.CutSuffix(line, ":"); is {
-			inHelp = append(inHelp, "## "+title)
-		} else if line != "" {
-			inHelp = append(inHelp, strings.Fields(line)[0])
-		}
-	}
-	heading := ""
-	for line := range strings.Lines(string(page)) {
-		if strings.HasPrefix(line, "## ") {
-			heading = strings.TrimSpace(line)
-		} else if verb, is := strings.CutPrefix(line, "| `swath "); is {
-			if heading != "" {
-				inPage = append(inPage, heading)
-				heading = ""
-			}
-			inPage = append(inPage, strings.FieldsFunc(verb, func(r rune) bool { return r == ' ' || r == '`' })[0])
-		}
-	}
-	if len(inHelp) < 40 || !slices.Equal(inHelp, inPage) {
-		t.Errorf("docs/commands.md has the verbs\n%s\nand swath --help has\n%s", strings.Join(inPage, " "), strings.Join(inHelp, " "))
-	}
-}
-
-// testManualSweepFiles plans the sweep files of the manual, and a sweep file for each example in
-// the table of keys. The table must have every key of sweep files, and no others.
-func testManualSweepFiles(t *testing.T, text string, blocks []block) {
+// testManualSweepFiles plans the sweep files of the manual, and a sweep file for the example of each key in the reference.
+func testManualSweepFiles(t *testing.T, blocks []block) {
 	plan := func(what, file string) {
 		if _, stderr, ok := swath(t, file, "plan", "-", "--limit", "1"); !ok {
 			t.Errorf("the manual: %s cannot be planned:\n%s\n%s", what, stderr, file)
@@ -407,12 +451,14 @@ func testManualSweepFiles(t *testing.T, text string, blocks []block) {
 		"parameters": "parameters: {heads: {values: [2, 4]}, embed_dim: {values: [48, 96]}, epochs: {values: [80, 160]}}",
 		"metric":     "metric: {name: loss}",
 	}
-	row := regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|.*\\| `([^`|]+)` \\|$")
-	example := map[string]string{}
-	for _, m := range row.FindAllStringSubmatch(text, -1) {
-		example[m[1]] = m[2]
+	_, keys, _ := strings.Cut(readFile(t, "docs/reference/sweep-file.md"), "\n## Keys\n")
+	keys, _, _ = strings.Cut(keys, "\n## ")
+	examples := regexp.MustCompile("(?m)^Example: `(([a-z_]+): .*)`$").FindAllStringSubmatch(keys, -1)
+	if n := strings.Count(keys, "\n### "); n == 0 || n != len(examples) {
+		t.Errorf("the reference has %d keys and %d examples: end each description in sweeps/spec/schema.go with an example", n, len(examples))
 	}
-	for key, text := range example {
+	for _, m := range examples {
+		text, key := m[1], m[2]
 		file := text + "\n"
 		for other, line := range base {
 			runs := []string{"trainer", "program", "command"}
@@ -421,22 +467,5 @@ func testManualSweepFiles(t *testing.T, text string, blocks []block) {
 			}
 		}
 		plan("the example of "+key, file)
-	}
-
-	// The error about an unknown key lists all keys.
-	_, stderr, planned := swath(t, "method: grid\nzzzzzzzzzzzzzzzz: 1\n", "plan", "-")
-	_, list, ok := strings.Cut(stderr, "the keys of a sweep file are ")
-	if planned || !ok {
-		t.Fatalf("an unknown key is not refused with a list of those that there are:\n%s", stderr)
-	}
-	list, _, _ = strings.Cut(list, "\n")
-	for _, key := range strings.Split(list, ", ") {
-		if example[key] == "" {
-			t.Errorf("the manual has no row with an example for the key %s of a sweep file", key)
-		}
-		delete(example, key)
-	}
-	for key := range example {
-		t.Errorf("the manual tells of a key %s, which sweep files do not have", key)
 	}
 }
