@@ -25,7 +25,11 @@ theme:
     - {media: "(prefers-color-scheme: dark)", scheme: slate}
   features: [navigation.sections, navigation.footer, search.highlight, content.code.copy]
 
-plugins: [search]
+extra_css: [site.css]
+
+plugins:
+  - search:
+      separator: '[\s\-,:;.!?=()\[\]{}"`/$]+' # by default, a word next to punctuation is not found
 
 markdown_extensions:
   - tables

@@ -89,15 +89,20 @@ func code(text string) string {
 	return "`" + text + "`"
 }
 
-var markup = regexp.MustCompile("`[^`]*`|[*<]")
+var markup = regexp.MustCompile("`[^`]*`|\\B--[a-z][a-z0-9-]*|[*<]")
 
-// plain escapes text that was written for a terminal.
+// plain escapes text that was written for a terminal, and formats its flags as code.
 func plain(text string) string {
 	return markup.ReplaceAllStringFunc(text, func(m string) string {
-		if len(m) > 1 {
-			return m
+		switch m[0] {
+		case '-':
+			return code(m)
+		case '*':
+			return `\*`
+		case '<':
+			return "&lt;"
 		}
-		return map[string]string{"*": `\*`, "<": "&lt;"}[m]
+		return m
 	})
 }
 
@@ -306,6 +311,8 @@ func (p *page) section(file, heading string) {
 			rows = append(rows, []string{code(m[1]), strings.Join(strings.Fields(m[2]), " ")})
 		}
 		switch {
+		case rows != nil && rows[0][0] == "`0`":
+			p.table(rows, "Code", "Meaning")
 		case rows != nil:
 			p.table(rows, "Name", "Meaning")
 		case block[0] == '\t':

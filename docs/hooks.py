@@ -68,6 +68,7 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
     """Point links at the site's paths, and translate the GitHub syntax that MkDocs reads differently."""
     uri = page.file.src_uri
+    markdown = re.sub(r"\A<!--.*-->\s*", "", markdown)  # MkDocs finds the title only at the very top
 
     def rewrite(m: re.Match[str]) -> str:
         if m["path"]:
