@@ -484,8 +484,8 @@ func (p *page) python() {
 			}
 		}
 	}
-	if !strings.Contains(index, "__all__ = [\n]") {
-		p.t.Errorf("some exported names are in no file that this test reads: %s", index[strings.Index(index, "__all__"):])
+	if _, rest, _ := strings.Cut(index, "__all__ = [\n"); !strings.HasPrefix(rest, "]") {
+		p.t.Errorf("some exported names are in no file that this test reads: %s", rest)
 	}
 }
 
