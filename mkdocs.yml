@@ -41,26 +41,61 @@ markdown_extensions:
 
 nav:
   - Home: index.md
-  - Manual:
-      - cluster.md
-      - commands.md
-      - dashboard.md
-      - development.md
-      - exchange.md
-      - figures.md
-      - machine.md
-      - performance.md
-      - python.md
-      - results.md
-      - search.md
-      - sweep-file.md
-      - trainers.md
+  - Getting started:
+      - getting-started/installation.md
+      - getting-started/tutorial.md
+      - getting-started/concepts.md
+  - Tuning:
+      - guides/search-space.md
+      - guides/python.md
+      - guides/early-stopping.md
+      - guides/multi-objective.md
+      - guides/best-model.md
+      - guides/resume.md
+  - Scaling:
+      - guides/gpus.md
+      - guides/ssh.md
+      - guides/slurm.md
+      - guides/kubernetes.md
+      - guides/multi-node.md
+  - Integrations:
+      - guides/hugging-face.md
+      - guides/hydra-lightning.md
+      - guides/migrate-from-wandb.md
+      - guides/migrate-from-optuna.md
+  - Results:
+      - guides/results.md
+      - guides/figures.md
+      - guides/dashboard.md
+      - guides/export-import.md
+      - guides/notifications.md
+  - Administration:
+      - admin/shared-server.md
+      - admin/authentication.md
+      - admin/backups.md
+  - How it works:
+      - how-it-works/search-methods.md
+      - how-it-works/metrics.md
+      - how-it-works/parameters.md
+      - how-it-works/code-and-data.md
+      - how-it-works/scheduling.md
+      - how-it-works/fault-tolerance.md
+      - how-it-works/statistics.md
+      - how-it-works/editing-and-reuse.md
+      - how-it-works/preloaded-imports.md
+      - how-it-works/built-in-trainers.md
+  - Help:
+      - troubleshooting.md
   - Reference:
       - reference/commands.md
       - reference/sweep-file.md
+      - reference/expressions.md
       - reference/configuration.md
       - reference/environment.md
       - reference/exit-codes.md
       - reference/python.md
       - reference/trainers.md
       - reference/trainer-protocol.md
+  - Project:
+      - benchmarks.md
+      - development.md

@@ -25,12 +25,18 @@ import (
 // work, and its flags and link targets must exist. Its sweep files must be valid. TestReference in
 // package cli checks that the generated pages of docs/reference are up to date.
 //
-// A block fenced as "sh" is run line by line, with one home for all blocks, in this folder. A block
-// fenced as "sh slow" needs minutes, a network or a second machine. Its commands are not run: only
-// their verbs and flags are checked.
+// Each page must work on its own, so it gets its own swath home and its own working directory, with a copy of examples/.
+// The text after a block's opening fence selects the check:
 //
-// A block fenced as "python" is run as a script, with one home for the blocks of a page. A block fenced
-// as "python part" is a fragment of a training script: only its syntax is checked.
+//	sh           each line is run
+//	sh slow      needs a cluster, a GPU, a download or the reader's own script; only commands and flags are checked
+//	python       run as a script
+//	python part  a fragment; only its syntax is checked
+//	yaml         planned as a sweep file
+//	yaml part    not checked
+//
+// A block whose fence ends in title="NAME" is saved as the file NAME for the page's later commands. A Python block with a
+// title is not run by itself.
 
 // page is a page of the manual.
 type page struct {
@@ -40,10 +46,11 @@ type page struct {
 
 // block is a fenced block of a page.
 type block struct {
-	info string // the text after the opening fence
-	file string
-	line int // of the opening fence
-	text string
+	info  string // the text after the opening fence, without the title
+	title string // the name of the file that the block shows, if any
+	file  string
+	line  int // of the opening fence
+	text  string
 }
 
 // at returns the file and line number of line i of the block's text.
@@ -89,7 +96,8 @@ func fenced(t *testing.T, file, text string) (blocks []block) {
 		info, fence := strings.CutPrefix(line, "```")
 		switch {
 		case fence && open == nil:
-			open = &block{info: info, file: file, line: i + 1}
+			info, title, _ := strings.Cut(info, " title=")
+			open = &block{info: info, title: strings.Trim(title, `"`), file: file, line: i + 1}
 		case fence:
 			blocks = append(blocks, *open)
 			open = nil
@@ -257,9 +265,8 @@ var british = regexp.MustCompile(`(?i)\b(\w*(colo|behavio|neighbo|favo|hono|flav
 
 // testManualSpelling checks that the prose of handwritten pages has American spelling.
 func testManualSpelling(t *testing.T, pages []page) {
-	unconverted := []string{"docs/dashboard.md", "docs/exchange.md", "docs/figures.md", "docs/search.md", "docs/trainers.md"}
 	for _, p := range pages {
-		if strings.HasPrefix(p.text, "<!-- Generated") || strings.HasPrefix(p.file, "docs/examples/") || slices.Contains(unconverted, p.file) {
+		if strings.HasPrefix(p.text, "<!-- Generated") || strings.HasPrefix(p.file, "docs/examples/") {
 			continue
 		}
 		if words := british.FindAllString(prose(p.text), -1); words != nil {
@@ -268,41 +275,61 @@ func testManualSpelling(t *testing.T, pages []page) {
 	}
 }
 
-// testManualCommands runs the commands in blocks fenced as "sh".
+// testManualCommands runs the commands in blocks fenced as "sh", page by page.
 func testManualCommands(t *testing.T, binary string, blocks []block) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no sh to run the commands with")
 	}
-	home := t.TempDir()
-	ran := 0
+	pages := map[string][]block{}
 	for _, b := range blocks {
-		if b.info != "sh" {
+		if b.info == "sh" || b.title != "" {
+			pages[b.file] = append(pages[b.file], b)
+		}
+	}
+	if len(pages) < 10 {
+		t.Errorf("only %d pages of the manual have commands", len(pages))
+	}
+	for file, blocks := range pages {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			runPage(t, shell, binary, blocks)
+		})
+	}
+}
+
+// runPage saves the files of a page and runs its commands, in the order of the blocks.
+func runPage(t *testing.T, shell, binary string, blocks []block) {
+	if slices.ContainsFunc(blocks, func(b block) bool { return b.info == "python" }) && !anyOnPath("python", "python3") {
+		t.Skip("the page has a Python script, and Python was not found")
+	}
+	dir, home := t.TempDir(), t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "examples"), os.DirFS("examples")); err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range blocks {
+		if b.title != "" {
+			if err := os.WriteFile(filepath.Join(dir, b.title), []byte(b.text), 0o644); err != nil {
+				t.Fatal(err)
+			}
 			continue
 		}
 		for i, line := range strings.Split(strings.TrimSpace(b.text), "\n") {
-			if strings.Contains(line, "python") && !anyOnPath("python", "python3") {
-				t.Logf("%s: not run, there is no Python: %s", b.at(i), line)
-				continue
-			}
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			cmd := exec.CommandContext(ctx, shell, "-ec", line)
-			cmd.Env = append(os.Environ(), "SWATH_HOME="+home, "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
+			cmd.Dir = dir
+			cmd.Env = append(os.Environ(), "SWATH_HOME="+home, "SWATH_HTTP=off", "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
 			out, err := cmd.CombinedOutput()
 			cancel()
 			if err != nil {
-				t.Errorf("%s: %s: %v\n%s", b.at(i), line, err, out)
+				t.Fatalf("%s: %s: %v\n%s", b.at(i), line, err, out)
 			}
-			if _, file, writes := strings.Cut(line, " -o "); writes {
-				if err := os.Remove(file); err != nil {
-					t.Errorf("%s: %s: the file is not there: %v", b.at(i), line, err)
+			if _, rest, writes := strings.Cut(line, " -o "); writes {
+				if _, err := os.Stat(filepath.Join(dir, strings.Fields(rest)[0])); err != nil {
+					t.Errorf("%s: %s: the output is missing: %v", b.at(i), line, err)
 				}
 			}
-			ran++
 		}
-	}
-	if ran < 5 {
-		t.Errorf("only %d commands of the manual were run", ran)
 	}
 }
 
@@ -330,7 +357,7 @@ func testManualPython(t *testing.T, binary string, blocks []block) {
 			continue
 		}
 		dir, args := t.TempDir(), []string{"-m", "py_compile", "example.py"}
-		if b.info != "python part" {
+		if b.info == "python" && b.title == "" {
 			dirs[b.file] = cmp.Or(dirs[b.file], dir)
 			dir, args = dirs[b.file], []string{"example.py"}
 		}

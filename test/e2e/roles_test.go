@@ -15,11 +15,11 @@ import (
 // TestRoles: every role may do what the manual's table says, and nothing else. What changes a sweep of another person needs --yes.
 func TestRoles(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../docs/cluster.md")
+	manual, err := os.ReadFile("../../docs/admin/authentication.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, ok := strings.Cut(string(manual), "| verbs | viewer | user | admin |\n|---|---|---|---|\n")
+	_, table, ok := strings.Cut(string(manual), "| Commands | viewer | user | admin |\n|---|---|---|---|\n")
 	if table, _, _ = strings.Cut(table, "\n\n"); !ok || table == "" {
 		t.Fatal("the manual has no table of the roles")
 	}
