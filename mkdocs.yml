@@ -3,6 +3,7 @@
 site_name: swath
 site_description: Hyperparameter sweeps on one machine or many
 strict: true
+use_directory_urls: false # keeps relative paths in raw HTML, such as the dashboard's <picture>, valid
 hooks: [docs/hooks.py]
 exclude_docs: |
   /hooks.py

@@ -420,7 +420,7 @@ func testManualFlags(t *testing.T, blocks []block) {
 				continue
 			}
 			verb := words[1:2]
-			if slices.Contains([]string{"data", "launch", "token"}, verb[0]) {
+			if len(words) > 2 && slices.Contains([]string{"bench", "data", "launch", "token"}, verb[0]) {
 				verb = words[1:3]
 			}
 			text := help(verb)
