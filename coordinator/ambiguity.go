@@ -46,9 +46,11 @@ func (c *Coordinator) objectiveCandidates(sw *sweeps.Sweep) []sweeps.Reading {
 	return known.candidates
 }
 
+// maxComparedOutputs is how many trials are read. The readings of so many trials differ if those of all trials do.
+const maxComparedOutputs = 20
+
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
 func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []objective.Trial, err error) {
-	const most = 20 // the readings of so many trials differ if those of all trials do
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
 			return nil, err
@@ -69,7 +71,7 @@ func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (t
 		if values, has := t.Metrics[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
 		}
-		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == most {
+		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == maxComparedOutputs {
 			break
 		}
 	}

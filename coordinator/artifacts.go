@@ -5,14 +5,19 @@ import (
 	"io"
 	"math"
 	"slices"
+	"time"
 
 	"swath/internal/bytesize"
 	"swath/sweeps"
 )
 
 // Workers upload the files that trials write while the trials run, so that the pictures of all machines are in one
-// place. The uploads are copies: the workers keep the originals. So nothing waits for space here. The content of a file
-// that is too large is not stored, and the oldest contents are evicted for new ones.
+// place. The uploads are copies: the workers keep the originals. So nothing waits for space here, and the oldest contents are evicted
+// for new ones.
+//
+// A file above ArtifactLimit, usually a model, is only recorded while its trial runs. When the attempt has ended, the worker offers
+// it. The coordinator links the file if it is in its own home, and otherwise takes a copy if the quota allows. Such copies are evicted
+// first, except those of a sweep's best trial, which are evicted last.
 
 // artifactShare is how many artifacts of the largest allowed size fit into the quota.
 const artifactShare = 100
@@ -29,23 +34,70 @@ func (c *Coordinator) ArtifactLimit() int64 {
 	}
 }
 
-// KeepArtifact records an artifact of a running attempt, and its content if there is room. An artifact of a superseded
-// attempt is ignored without an error.
-func (c *Coordinator) KeepArtifact(worker sweeps.WorkerID, a sweeps.Artifact, content io.Reader) error {
-	if c.artifacts == nil || !c.Running() {
-		return errNotRunning
+// KeepArtifact records an artifact of a running attempt, and its content if there is room. accepted says that OfferArtifact asked
+// for the content, which may then exceed ArtifactLimit. An artifact of a superseded attempt is ignored without an error.
+func (c *Coordinator) KeepArtifact(worker sweeps.WorkerID, a sweeps.Artifact, content io.Reader, accepted bool) error {
+	if live, err := c.admitArtifact(worker, &a); !live {
+		return err
 	}
-	if !c.fence.passes(worker, a.Ref) {
-		return nil
-	}
-	if a.Name == "" || len(a.Name) > maxArtifactName {
-		return fmt.Errorf("%w: the name of an artifact has %d bytes: it may have 1 to %d", sweeps.ErrInvalid, len(a.Name), maxArtifactName)
-	}
-	a.Saved = c.cfg.Now()
-	if a.Size > c.ArtifactLimit() || !c.hasRoom(a.Size) {
+	if a.Size > c.ArtifactLimit() && !accepted || !c.hasRoom(a.Size) {
 		content = nil
 	}
 	return c.artifacts.Put(a, content)
+}
+
+// ArtifactOffer is a worker's offer of a file whose attempt has ended.
+type ArtifactOffer struct {
+	Path     string    // relative to the worker's home, with slashes
+	Modified time.Time // with the size, it identifies the file
+	LinkOnly bool      // the worker will not send the content
+}
+
+// OfferArtifact links an offered file if it is in the coordinator's home. Otherwise it reports whether the worker should send the
+// content.
+func (c *Coordinator) OfferArtifact(worker sweeps.WorkerID, a sweeps.Artifact, offer ArtifactOffer) (wanted bool, err error) {
+	if live, err := c.admitArtifact(worker, &a); !live {
+		return false, err
+	}
+	quota, large := c.cfg.ArtifactQuota, a.Size > c.ArtifactLimit()
+	if quota >= 0 {
+		if linked, err := c.artifacts.Link(a, offer.Path, offer.Modified, large); linked || err != nil {
+			return false, err
+		}
+	}
+	switch {
+	case !offer.LinkOnly && (quota == 0 || a.Size <= quota) && c.hasRoom(a.Size):
+		return true, nil
+	case offer.LinkOnly && !large:
+		return false, nil // the content was sent earlier
+	}
+	return false, c.artifacts.Put(a, nil)
+}
+
+// ForgetArtifact removes the record of a file that the training script has deleted.
+func (c *Coordinator) ForgetArtifact(worker sweeps.WorkerID, a sweeps.Artifact) error {
+	if live, err := c.admitArtifact(worker, &a); !live {
+		return err
+	}
+	return c.artifacts.Forget(a)
+}
+
+// admitArtifact validates an artifact and sets its time. live is false after an error, and for a superseded attempt.
+func (c *Coordinator) admitArtifact(worker sweeps.WorkerID, a *sweeps.Artifact) (live bool, err error) {
+	if c.artifacts == nil || !c.Running() {
+		return false, errNotRunning
+	}
+	if !c.fence.passes(worker, a.Ref) {
+		return false, nil
+	}
+	if a.Name == "" || len(a.Name) > maxArtifactName {
+		return false, fmt.Errorf("%w: the name of an artifact has %d bytes: it may have 1 to %d", sweeps.ErrInvalid, len(a.Name), maxArtifactName)
+	}
+	if a.Size < 0 {
+		return false, fmt.Errorf("%w: an artifact cannot have %d bytes", sweeps.ErrInvalid, a.Size)
+	}
+	a.Saved = c.cfg.Now()
+	return true, nil
 }
 
 // maxArtifactName is as long as a path may be on Linux.
@@ -57,6 +109,12 @@ func (c *Coordinator) Sizes() (map[sweeps.SweepID]int64, error) {
 	if err != nil {
 		return nil, err
 	}
+	var stored map[string]int64 // records also refer to checkpoints that were deleted
+	if c.blobs.store != nil {
+		if stored, err = c.blobs.store.List(); err != nil {
+			return nil, err
+		}
+	}
 	type file struct {
 		of     sweeps.SweepID
 		digest string
@@ -65,7 +123,7 @@ func (c *Coordinator) Sizes() (map[sweeps.SweepID]int64, error) {
 	add := func(of sweeps.SweepID, k sweeps.Checkpoint) {
 		if !seen[file{of, k.Digest}] {
 			seen[file{of, k.Digest}] = true
-			size[of] += k.Size
+			size[of] += stored[k.Digest]
 		}
 	}
 	for _, sw := range list {
@@ -102,24 +160,93 @@ func (c *Coordinator) hasRoom(size int64) bool {
 	return disk == 0 || free-size > c.cfg.Quota.Reserve
 }
 
-// TrimArtifacts drops the contents of the oldest artifacts if all together exceed the quota. It frees a tenth of the
+// TrimArtifacts drops the contents of artifacts if all together exceed the quota. It frees a tenth of the
 // quota more than it must, so that not every upload has to trim.
 func (c *Coordinator) TrimArtifacts() {
 	quota := c.cfg.ArtifactQuota
 	if c.artifacts == nil || quota <= 0 {
 		return
 	}
+	c.trimming.Lock()
+	defer c.trimming.Unlock()
 	size, err := c.artifacts.Size()
 	dropped := 0
 	if err == nil && size > quota {
-		dropped, err = c.artifacts.Trim(quota - quota/10)
+		dropped, size, err = c.evictArtifacts(quota)
 	}
+	c.overQuota.Store(err == nil && size > quota)
 	if err != nil {
 		c.cfg.Log.Warn("cannot remove artifacts beyond the quota", "err", err)
 	}
 	if dropped > 0 {
 		c.cfg.Log.Info("removed the oldest artifacts to make room for new ones: the workers still have them", "files", dropped, "quota", bytesize.Format(quota))
 	}
+}
+
+// evictArtifacts evicts contents in the order of their worth. It returns their number, and the size of the rest.
+func (c *Coordinator) evictArtifacts(quota int64) (dropped int, size int64, err error) {
+	limit := c.ArtifactLimit()
+	leaders := map[sweeps.SweepID]int64{} // -1 for none
+	isBest := func(trial sweeps.TrialKey) bool {
+		if _, known := leaders[trial.Sweep]; !known {
+			leaders[trial.Sweep] = c.leaderIndex(trial.Sweep)
+		}
+		return leaders[trial.Sweep] == trial.Index
+	}
+	// Large files of a trial that is about to finish wait for its result. Until then they must not displace anything.
+	var waiting int64
+	stored, err := c.artifacts.Copies()
+	if err != nil {
+		return 0, 0, err
+	}
+	var large, small, best []sweeps.Artifact
+	for _, a := range stored {
+		switch size += a.Size; {
+		case a.Size > limit && c.fence.live(a.Ref):
+			waiting += a.Size
+		case a.Size <= limit:
+			small = append(small, a)
+		case isBest(a.Ref.TrialKey):
+			best = append(best, a)
+		default:
+			large = append(large, a)
+		}
+	}
+	if size-waiting <= quota {
+		return 0, size, nil
+	}
+	order := slices.Concat(large, small, best)
+	for i, a := range order {
+		target := quota - quota/10
+		if i >= len(large)+len(small) {
+			target = quota
+		}
+		if size-waiting <= target {
+			break
+		}
+		if err := c.artifacts.Evict(a); err != nil {
+			return dropped, size, err
+		}
+		size -= a.Size
+		dropped++
+	}
+	return dropped, size, nil
+}
+
+// leaderIndex returns the index of a sweep's best trial, or -1 if there is none or it cannot be read.
+func (c *Coordinator) leaderIndex(id sweeps.SweepID) int64 {
+	sw, err := c.store.Sweep(string(id))
+	if err != nil {
+		return -1
+	}
+	l, err := c.specs.get(sw)
+	if err != nil {
+		return -1
+	}
+	if best, err := c.leader(sw, l); err == nil && best != nil {
+		return best.Index
+	}
+	return -1
 }
 
 // ListedArtifact is an artifact, listed for the trial Index. A trial whose result was reused shows the artifacts of the

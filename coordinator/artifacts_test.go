@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"swath/coordinator"
 	"swath/sweeps"
 )
 
@@ -15,7 +16,7 @@ import (
 func (w *world) leave(ref sweeps.AttemptRef, name string, size int) {
 	w.Helper()
 	a := sweeps.Artifact{Ref: ref, Name: name, Size: int64(size), Worker: "host-a"}
-	if err := w.KeepArtifact("a", a, strings.NewReader(strings.Repeat("x", size))); err != nil {
+	if err := w.KeepArtifact("a", a, strings.NewReader(strings.Repeat("x", size)), false); err != nil {
 		w.Errorf("artifact %s of %s: %v", name, ref, err)
 	}
 	w.TrimArtifacts()
@@ -113,5 +114,34 @@ func TestQuotaOfArtifacts(t *testing.T) {
 		if _, err := w.OpenArtifact(ref.TrialKey, "one"); !errors.Is(err, sweeps.ErrNotFound) {
 			t.Errorf("kept although the quota is 0: %v", err)
 		}
+	})
+}
+
+// A model on another machine is copied when its trial ends. If the quota is short, the best trial's model stays.
+func TestLargeArtifactsOfTheBestTrialAreKept(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.most = 1000
+		w.restart()
+		m := w.connect("a", 1)
+		w.submit("s", 4, "")
+		for i, trial := range []struct {
+			loss float64
+			size int
+		}{{2, 600}, {1, 600}, {3, 600}, {4, 1001}} {
+			synctest.Wait()
+			ref := at("s", int64(i), 1)
+			w.leave(ref, "plot", 10)
+			a := sweeps.Artifact{Ref: ref, Name: "model", Size: int64(trial.size)}
+			wanted, err := w.OfferArtifact("a", a, coordinator.ArtifactOffer{})
+			if err != nil || wanted != (trial.size <= 1000) {
+				t.Fatalf("the offer of trial %d: wanted is %v, %v", i, wanted, err)
+			}
+			if wanted {
+				must(t, w.KeepArtifact("a", a, strings.NewReader(strings.Repeat("x", trial.size)), true))
+			}
+			w.TrimArtifacts()
+			m.run(ref, sweeps.ClassOK, trial.loss)
+		}
+		w.wantLeft("s", "", "0 model 600 elsewhere, 0 plot 10, 1 model 600, 1 plot 10, 2 model 600 elsewhere, 2 plot 10, 3 model 1001 elsewhere, 3 plot 10")
 	})
 }

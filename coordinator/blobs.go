@@ -32,6 +32,9 @@ type blobs struct {
 	data    map[string]int       // how many sweeps need a digest for their data
 	busy    map[string]*arriving // uploads under way, by digest
 	parts   map[owner]string     // the digest that each owner uploads, or uploaded when its connection broke
+
+	outputs  map[sweeps.SweepID]map[int64]standing // the finished trials whose output is not beaten, by index; see outputs.go
+	unranked map[sweeps.SweepID]bool               // the sweeps whose outputs must be compared again
 }
 
 // arriving is the space that an upload under way still claims; zero when its file is complete.
@@ -79,6 +82,7 @@ func (k *blobs) load(records Store) error {
 	defer k.mu.Unlock()
 	k.sizes, k.owners, k.names = sizes, map[owner]owned{}, map[string]int{}
 	k.data, k.sources = map[string]int{}, map[string]source{}
+	k.outputs, k.unranked = map[sweeps.SweepID]map[int64]standing{}, map[sweeps.SweepID]bool{}
 	if k.busy == nil {
 		k.busy, k.parts = map[string]*arriving{}, map[owner]string{}
 	}
@@ -92,7 +96,7 @@ func (k *blobs) load(records Store) error {
 			return err
 		}
 	}
-	err = records.Checkpointed(func(t *sweeps.Trial) bool { k.set(t.TrialKey, ownedByTrial(t)); return true })
+	err = records.Checkpointed(func(t *sweeps.Trial) bool { k.setTrial(t); return true })
 	if err != nil {
 		return fmt.Errorf("load the checkpoints' records: %w", err)
 	}
@@ -118,16 +122,18 @@ func (k *blobs) update(changes dispatch.Changes) (dropped []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range changes.Trials {
-		dropped = append(dropped, k.set(t.TrialKey, ownedByTrial(t))...)
+		dropped = append(dropped, k.setTrial(t)...)
 	}
 	for _, sw := range changes.Sweeps {
 		dropped = append(dropped, k.set(owner{Sweep: sw.ID, Index: ownsBest}, ownedBySweep(sw))...)
 		k.pinData(sw)
 		if sw.State.Terminal() {
 			dropped = append(dropped, k.settle(sw)...)
+			k.closeRanking(sw.ID)
 		}
 	}
 	for _, id := range changes.Removed {
+		delete(k.outputs, id)
 		for by := range k.owners {
 			if by.Sweep == id {
 				dropped = append(dropped, k.set(by, owned{})...)
@@ -137,12 +143,19 @@ func (k *blobs) update(changes dispatch.Changes) (dropped []string) {
 	return dropped
 }
 
+// setTrial applies the record of a trial to the account. It returns the digests that no owner names any more. The caller holds mu.
+func (k *blobs) setTrial(t *sweeps.Trial) (dropped []string) {
+	o := ownedByTrial(t)
+	k.enter(t.TrialKey, o)
+	return k.set(t.TrialKey, o)
+}
+
 // settle releases the checkpoints that the finished trials of an ended sweep kept for other trials to go on from. It
 // returns the digests that no owner names any more. The caller holds mu.
 func (k *blobs) settle(sw *sweeps.Sweep) (dropped []string) {
 	keep := -1
 	for by, o := range k.owners {
-		if by.Sweep != sw.ID || !o.done {
+		if by.Sweep != sw.ID || !o.done || k.outputs[sw.ID][by.Index] != 0 { // rankOutputs decides about these
 			continue
 		}
 		if keep < 0 {
@@ -276,24 +289,28 @@ func (k *blobs) enforce(but string) (evicted []string, err error) {
 }
 
 // victims chooses checkpoints to evict that have at least so many bytes together. It takes those of ended trials first,
-// then the oldest. enough is false if all that may be evicted are too few. The caller holds mu.
+// of which the outputs of best trials come last, then the oldest. enough is false if all that may be evicted are too few. The caller holds mu.
 func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []string, enough bool) {
 	if bytes <= 0 {
 		return nil, true
 	}
 	type victim struct {
 		live, pinned bool
+		output       standing
 		saved        time.Time
 	}
 	all := map[string]victim{}
-	for _, o := range k.owners {
-		for _, d := range o.digests {
+	for by, o := range k.owners {
+		for i, d := range o.digests {
 			v := all[d]
-			all[d] = victim{v.live || o.live, v.pinned || o.pinned, later(v.saved, o.saved)}
+			if i == 0 {
+				v.output = max(v.output, k.outputs[by.Sweep][by.Index])
+			}
+			all[d] = victim{v.live || o.live, v.pinned || o.pinned, v.output, later(v.saved, o.saved)}
 		}
 	}
 	for d, v := range all {
-		if v.pinned {
+		if v.pinned || v.output == leading {
 			continue
 		}
 		if _, there := k.sizes[d]; there && k.busy[d] == nil && !spared(d) {
@@ -308,7 +325,7 @@ func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []st
 			}
 			return 1
 		}
-		return cmp.Or(x.saved.Compare(y.saved), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(x.output, y.output), x.saved.Compare(y.saved), cmp.Compare(a, b))
 	})
 	for i, d := range list {
 		if bytes -= k.sizes[d]; bytes <= 0 {
@@ -318,14 +335,19 @@ func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []st
 	return list, false
 }
 
-// collect removes the files of dropped digests. It runs beside the loop, which must never wait for the disk to remove a
-// file.
+// collect removes the files of dropped digests and of beaten outputs. It runs beside the loop, which must never wait for the disk to
+// remove a file. Its last round follows the end of ctx, so that a run leaves only what it keeps.
 func (c *Coordinator) collect(ctx context.Context) {
-	for {
+	for last := false; !last; {
+		c.rankOutputs()
 		select {
 		case <-ctx.Done():
-			return
+			last = true
+			c.rankOutputs()
 		case <-c.dropping:
+		}
+		if c.overQuota.Load() {
+			c.TrimArtifacts()
 		}
 		c.dropMu.Lock()
 		dropped := c.dropped
@@ -337,6 +359,14 @@ func (c *Coordinator) collect(ctx context.Context) {
 	}
 }
 
+// tidy applies committed changes to the account of the blobs, and wakes collect if they give it work.
+func (c *Coordinator) tidy(changes dispatch.Changes) {
+	c.drop(c.blobs.update(changes))
+	if c.blobs.needsRanking() || c.overQuota.Load() && slices.ContainsFunc(changes.Trials, func(t *sweeps.Trial) bool { return t.State.Terminal() }) {
+		c.wakeCollector()
+	}
+}
+
 // drop hands digests to collect.
 func (c *Coordinator) drop(digests []string) {
 	if len(digests) == 0 {
@@ -345,6 +375,10 @@ func (c *Coordinator) drop(digests []string) {
 	c.dropMu.Lock()
 	c.dropped = append(c.dropped, digests...)
 	c.dropMu.Unlock()
+	c.wakeCollector()
+}
+
+func (c *Coordinator) wakeCollector() {
 	select {
 	case c.dropping <- struct{}{}:
 	default:

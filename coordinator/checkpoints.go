@@ -153,7 +153,13 @@ func (c *Coordinator) OpenBlob(digest string) (read func(offset int64, limit int
 }
 
 // Kept reports whether the file of a checkpoint is there.
-func (c *Coordinator) Kept(digest string) bool { return c.blobs.kept(digest) }
+func (c *Coordinator) Kept(digest string) bool {
+	if c.blobs.store == nil {
+		return false
+	}
+	_, complete, err := c.blobs.store.Have(digest) // the account is loaded only while the coordinator runs
+	return complete && err == nil
+}
 
 // ListedCheckpoint is a checkpoint, its trial, and why it is kept.
 type ListedCheckpoint struct {
@@ -171,7 +177,8 @@ func (c *Coordinator) Checkpoints(nameOrID, trial string) ([]ListedCheckpoint, e
 		if err != nil {
 			return nil, err
 		}
-		nameOrID, only = string(t.Sweep), t.Index
+		ran := t.Latest() // of another sweep, if the result was reused
+		nameOrID, only = string(ran.Sweep), ran.Index
 	}
 	sw, err := c.find(nameOrID)
 	if err != nil {
@@ -180,6 +187,7 @@ func (c *Coordinator) Checkpoints(nameOrID, trial string) ([]ListedCheckpoint, e
 	if c.blobs.store == nil {
 		return nil, nil
 	}
+	c.rankOutputs() // do not list what is about to be deleted
 	there, err := c.blobs.store.List()
 	if err != nil {
 		return nil, err

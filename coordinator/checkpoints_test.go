@@ -101,8 +101,8 @@ func TestCheckpointIsHandedToTheNextAttempt(t *testing.T) {
 		}
 		n.run(at("s", 0, 2), sweeps.ClassOK)
 		w.want("s", sweeps.SweepFinished, "0 finished 2")
-		w.wantKept("s", "")
-		w.wantFiles(0)
+		w.wantKept("s", "0 at 10")
+		w.wantFiles(1)
 	})
 }
 
@@ -391,7 +391,7 @@ func TestTrialsGoOnFromEachOther(t *testing.T) {
 		m.exit(at("s", 0, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/0#1, start s/1#1 from step 80")
 		w.want("s", sweeps.SweepRunning, "0 finished 1, 1 running 1 on a")
-		w.wantKept("s", "1 at 80")
+		w.wantKept("s", "0 at 80, 1 at 80")
 		// It fails before it wrote one of its own: the next goes on from the last there is.
 		m.run(at("s", 1, 1), sweeps.ClassExit)
 		m.wantSaid("forget s/1#1, start s/2#1 from step 80")

@@ -55,9 +55,14 @@ func promotions(t *testing.T, method string, restart func(trial int) bool) (tria
 			w.Errorf("the sweep is %s", st.State)
 		}
 		w.wantFollowers("s")
-		w.wantKept("s", "") // nobody goes on from them any more
+		best, err := w.FindTrial("s/best")
+		if err != nil {
+			w.Fatal(err)
+		}
+		output := fmt.Sprintf("%d at %d", best.Index, best.Checkpoints[0].Step)
+		w.wantKept("s", output) // no trial continues from the others any more
 		w.restart()
-		w.wantKept("s", "")
+		w.wantKept("s", output)
 	})
 	return trials
 }

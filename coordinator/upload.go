@@ -174,6 +174,7 @@ func (u *Upload) Finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	u.c.rankOutputs() // beaten outputs go before anything is evicted
 	evicted, err := k.enforce(u.digest)
 	u.logEvicted(evicted)
 	if err != nil {

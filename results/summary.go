@@ -76,7 +76,7 @@ func Summarise(rows []Row, objective sweeps.Objective) Summary {
 			continue
 		}
 		if v, ok := r.Best[objective.Name]; ok && finite(v) {
-			if r.Violation > 0 {
+			if !r.Qualifies(objective.Name) {
 				if !math.IsInf(r.Violation, 1) && (s.Nearest == nil || Better(objective, r, s.Nearest)) {
 					s.Nearest = r
 				}
@@ -220,6 +220,12 @@ func (r *Row) Result(metric string) (v float64, ok bool) {
 func (r *Row) Contends(metric string) (v float64, ok bool) {
 	v, ok = r.Result(metric)
 	return v, ok && r.Violation == 0
+}
+
+// Qualifies reports whether the row can be [Summary.Best]: it has a finite value of the metric, has not diverged, and breaks no limit.
+func (r *Row) Qualifies(metric string) bool {
+	v, has := r.Best[metric]
+	return has && finite(v) && !r.Diverged(metric) && r.Violation == 0
 }
 
 // Better reports whether a is the better answer: it finished and b did not, or else it breaks the limits by less, or else it did

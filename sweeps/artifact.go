@@ -20,6 +20,10 @@ type Artifact struct {
 	Kept bool
 }
 
+// MinLinkedArtifact is the size in bytes from which a worker offers an artifact before it sends the content. A coordinator on the same
+// machine then links the file instead of storing a copy.
+const MinLinkedArtifact = 1 << 20
+
 var stepInName = lazyregexp.New(`(?i)(?:^|[^\pL\pN])(epoch|step|iteration|iter|ep)s?[-_= .]*([0-9]{1,18})`)
 
 // Step returns the number of the epoch or step that the artifact's name contains. unit says which of the two it is;

@@ -26,6 +26,8 @@ const (
 	HintUnread HintKind = "unread"
 	// HintShared says that trials write or read the same file.
 	HintShared HintKind = "shared"
+	// HintOutput says that the final checkpoint of a finished trial did not reach the coordinator.
+	HintOutput HintKind = "output"
 )
 
 // Remark returns a hint of no special kind; none if there is no text.

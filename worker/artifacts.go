@@ -59,6 +59,15 @@ func keptArtifacts(root, sweep string, ref sweeps.AttemptRef) string {
 	return dir
 }
 
+// ArtifactsUpTo is like keptArtifacts, but only if the directory includes the files of this attempt.
+func ArtifactsUpTo(root, sweep string, ref sweeps.AttemptRef) string {
+	dir := artifactsDir(root, sweep, ref.Index)
+	if owner, ours := ownerOf(dir, ref); !ours || owner.Attempt < ref.Attempt {
+		return ""
+	}
+	return dir
+}
+
 func artifactsDir(root, sweep string, index int64) string {
 	return filepath.Join(root, "artifacts", safeName(sweep), strconv.FormatInt(index, 10))
 }

@@ -65,5 +65,8 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
 	fmt.Fprintf(a.Stdout, "best trial: %s:%s\n", &best, best.Parameters())
+	for _, line := range a.progress.DescribeOutput(ctx, cl, st.Sweep, f.Spec) {
+		fmt.Fprintln(a.Stdout, a.WithConnFlags(line))
+	}
 	return err
 }

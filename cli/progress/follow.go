@@ -62,7 +62,11 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		return err
 	}
 	d := results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now())
-	if err := view.report(last, d, a.query.Conclude(ctx, cl, &last.SweepStatus, "")); err != nil {
+	var output []string
+	if !opt.AsJSON {
+		output = a.DescribeOutput(ctx, cl, last.Sweep, f.Spec)
+	}
+	if err := view.report(last, d, a.query.Conclude(ctx, cl, &last.SweepStatus, ""), output); err != nil {
 		return err
 	}
 	if !opt.AsJSON {

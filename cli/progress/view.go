@@ -34,8 +34,9 @@ type view interface {
 	// catchUp takes in the trials that ended before the first update.
 	catchUp(ctx context.Context, cl *home.Client, id sweeps.SweepID) error
 	close() // no more updates
-	// report prints the results at the end. answer is nil if there are too many trials to ask for it.
-	report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error
+	// report prints the results at the end. answer is nil if there are too many trials to ask for it. output says where the best
+	// trial's output is.
+	report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion, output []string) error
 }
 
 func (a *Follower) newView(f *sweepfile.File, opt Options, so TrialTimes) view {
@@ -63,13 +64,17 @@ func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them
 
-func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error {
+func (r *reporter) report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion, output []string) error {
 	rows, err := d.Rows()
 	if err != nil {
 		return err
 	}
 	width, _ := console.TerminalWidth(r.a.Stdout)
-	if err := analysis.Report(r.a.Stdout, d, rows, analysis.ReportOptions{Limit: 20, MaxWidth: width, Answer: answer, MayBe: last.MayBe}); err != nil {
+	opt := analysis.ReportOptions{Limit: 20, MaxWidth: width, Answer: answer, MayBe: last.MayBe}
+	for _, line := range output {
+		opt.Output = append(opt.Output, r.a.WithConnFlags(line))
+	}
+	if err := analysis.Report(r.a.Stdout, d, rows, opt); err != nil {
 		return err
 	}
 	name := last.Name
@@ -352,7 +357,7 @@ func (v *jsonView) waits(*sweeps.Progress, []string) {} // `swath explain` answe
 
 func (v *jsonView) close() {}
 
-func (v *jsonView) report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion) error {
+func (v *jsonView) report(last *sweeps.Progress, d *results.Dataset, answer *analysis.Conclusion, output []string) error {
 	rows, err := d.Rows()
 	if err != nil {
 		return err

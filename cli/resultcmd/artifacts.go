@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -18,6 +19,7 @@ import (
 	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/worker"
 )
 
 // artifactsOptions are the flags of `swath artifacts`.
@@ -31,8 +33,8 @@ func (a *commands) artifactsCommand() *cobra.Command {
 		Use:   "artifacts SWEEP|TRIAL",
 		Short: "List the files that trials left, such as pictures, and fetch them",
 		Long: `Artifacts lists what trials put into the folder SWATH_ARTIFACT_DIR, while they run and afterwards.
-The coordinator gathers these files from all workers, up to its --artifact-quota. Larger files, and
-the oldest files beyond the quota, stay on the worker that the list names.`,
+The coordinator gathers these files from all workers, up to its --artifact-quota. Large files arrive
+when their trial has ended. Files beyond the quota stay on the worker that the list names.`,
 		Example: `  swath artifacts quickstart
   swath artifacts get quickstart/3 --out pictures
   swath artifacts get quickstart 'samples-*.png' --out pictures`,
@@ -123,9 +125,10 @@ func (a *commands) artifactsGetCommand() *cobra.Command {
 		Use:   "get TRIAL|SWEEP [NAME] --out DIR",
 		Short: "Fetch the artifacts of a trial, or of a whole sweep, into a folder",
 		Long: `Get fetches the artifacts of a trial, or of a whole sweep, into a folder. TRIAL is a trial's id, the
-beginning of the id, or SWEEP/INDEX. NAME is one file, or a pattern such as '*.png'. The artifacts of
+beginning of the id, SWEEP/INDEX or SWEEP/best. NAME is one file, or a pattern such as '*.png'. The artifacts of
 a sweep are put into one folder per trial, named by the trial's index. The same command later fetches
-only new files.`,
+only new files. Large files that are on this machine are hard-linked, not copied, so do not modify
+them in place. The command fails if a file could not be fetched.`,
 		Example: `  swath artifacts get quickstart/3 --out pictures
   swath artifacts get quickstart 'samples-epoch-*' --out pictures`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -163,19 +166,19 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	if err != nil {
 		return err
 	}
-	var wanted []wire.ListedArtifact
-	elsewhere := map[string]int{}
+	local := localArtifacts{home: a.Config.Home}
+	var wanted, missing []wire.ListedArtifact
 	for _, x := range list {
 		switch {
 		case !named(x.Name, pattern):
-		case x.Kept:
+		case x.Kept || local.find(ctx, cl, x.Artifact) != "":
 			wanted = append(wanted, x)
 		default:
-			elsewhere[x.Worker]++
+			missing = append(missing, x)
 		}
 	}
-	for worker, n := range elsewhere {
-		a.Note("files that the coordinator does not keep: %d; they are on worker %s, in its home's folder artifacts", n, worker)
+	if len(wanted) == 0 && len(missing) > 0 {
+		return local.errMissing(ctx, cl, missing)
 	}
 	if len(wanted) == 0 {
 		return fmt.Errorf("%w: the coordinator has no such artifact of %s: `swath artifacts %s` lists them", sweeps.ErrNotFound, name, name)
@@ -195,35 +198,115 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		if ofSweep {
 			to = filepath.Join(fmt.Sprint(x.Index), to)
 		}
+		source := ""
+		if !x.Kept || x.Size >= minLinked {
+			source = local.find(ctx, cl, x.Artifact)
+		}
 		there, err := root.Stat(to)
 		switch {
-		case err == nil && there.Size() == x.Size && there.ModTime().Equal(x.Saved):
+		case err == nil && there.Size() == x.Size && (there.ModTime().Equal(x.Saved) || isFile(source, there)):
 			continue // an earlier command fetched it
 		case err == nil && !opt.force:
 			return fmt.Errorf("%s exists already, with other contents: choose another folder with --out, or replace it with --force", filepath.Join(opt.out, to))
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			return fmt.Errorf("write %s: %w", filepath.Join(opt.out, to), console.WithoutPath(err))
 		}
-		if err := fetchArtifact(ctx, cl, x.Artifact, root, to); err != nil {
+		if err := fetchArtifact(ctx, cl, x.Artifact, source, root, to); err != nil {
 			return fmt.Errorf("fetch %s: %w", x.Name, err)
 		}
 		fetched++
 	}
 	a.Note("%d files are in %s, of which %d are new", len(wanted), opt.out, fetched)
+	if len(missing) > 0 {
+		return local.errMissing(ctx, cl, missing)
+	}
 	return nil
 }
 
-// fetchArtifact first writes to a temporary file, so that a partial file never has the artifact's name.
-func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, root *os.Root, to string) error {
+// minLinked is the size in bytes from which a fetched file is a hard link if possible. Smaller files are copied, because users may edit
+// them.
+const minLinked = 16 << 20
+
+// localArtifacts finds the artifacts that workers on this machine keep in the user's home.
+type localArtifacts struct {
+	home  string
+	names map[sweeps.SweepID]string
+}
+
+// sweepName returns the name of a sweep, or its id if the coordinator does not answer.
+func (l *localArtifacts) sweepName(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
+	if l.names == nil {
+		l.names = map[sweeps.SweepID]string{}
+	}
+	if l.names[id] == "" {
+		l.names[id] = string(id)
+		if st, err := cl.Sweep(ctx, string(id)); err == nil {
+			l.names[id] = st.Name
+		}
+	}
+	return l.names[id]
+}
+
+// find returns the path of an artifact in the home, or "" if it is not there.
+func (l *localArtifacts) find(ctx context.Context, cl *home.Client, x sweeps.Artifact) string {
+	dir := worker.ArtifactsUpTo(l.home, l.sweepName(ctx, cl, x.Ref.Sweep), x.Ref)
+	if dir == "" || !filepath.IsLocal(x.Name) {
+		return ""
+	}
+	file := filepath.Join(dir, x.Name)
+	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() != x.Size {
+		return ""
+	}
+	return file
+}
+
+// errMissing is the error for artifacts that only their workers have.
+func (l *localArtifacts) errMissing(ctx context.Context, cl *home.Client, missing []wire.ListedArtifact) error {
+	x, others := missing[0], ""
+	if len(missing) > 1 {
+		others = fmt.Sprintf(" and %d more", len(missing)-1)
+	}
+	return fmt.Errorf("%w: the coordinator does not have %q (%s)%s\n"+
+		"hint: once its trial has ended, the file is on worker %s, in artifacts/%s/%d of its home directory. A larger --artifact-quota keeps such files",
+		sweeps.ErrNotFound, x.Name, console.ByteSize(x.Size), others, x.Worker, l.sweepName(ctx, cl, x.Ref.Sweep), x.Ref.Index)
+}
+
+// isFile reports whether info describes the file at path.
+func isFile(path string, info fs.FileInfo) bool {
+	other, err := os.Stat(path)
+	return err == nil && os.SameFile(info, other)
+}
+
+// copyFile writes the content of a file to w.
+func copyFile(w io.Writer, path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(w, f)
+	return errors.Join(err, f.Close())
+}
+
+// fetchArtifact first writes to a temporary file, so that a partial file never has the artifact's name. source is the
+// artifact's file on this machine, or "" to read it from the coordinator.
+func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, source string, root *os.Root, to string) error {
 	if err := root.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return console.WithoutPath(err)
 	}
 	part := to + ".part"
+	_ = root.Remove(part) // an interrupted command may have left a link, which must not be overwritten
+	if source != "" && x.Size >= minLinked && filepath.IsLocal(part) && os.Link(source, filepath.Join(root.Name(), part)) == nil {
+		return root.Rename(part, to)
+	}
 	f, err := root.Create(part)
 	if err != nil {
 		return console.WithoutPath(err)
 	}
-	err = cl.ReadArtifact(ctx, x, f)
+	if source != "" {
+		err = copyFile(f, source)
+	} else {
+		err = cl.ReadArtifact(ctx, x, f)
+	}
 	if err = errors.Join(err, f.Close()); err == nil {
 		err = root.Rename(part, to)
 	}

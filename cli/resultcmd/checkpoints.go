@@ -2,12 +2,16 @@ package resultcmd
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,10 +36,11 @@ func (a *commands) checkpointsCommand() *cobra.Command {
 		Use:   "checkpoints SWEEP",
 		Short: "List the kept checkpoints of a sweep, and fetch one",
 		Long: `Checkpoints lists the checkpoints that the coordinator keeps. For every trial that has not finished,
-it keeps the last checkpoint, from which the next attempt resumes. The sweep file's key checkpoints
-can ask for more. Get fetches one checkpoint: the trained model, for instance.`,
+it keeps the last checkpoint, from which the next attempt resumes. Of the finished trials, it keeps the
+final checkpoint of the best one, which is usually the trained model. The sweep file's key checkpoints
+can ask for more. Get fetches one checkpoint.`,
 		Example: `  swath checkpoints quickstart
-  swath checkpoints get quickstart/3 --out model`,
+  swath checkpoints get quickstart/best --out model`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.checkpoints(cmd.Context(), args[0], opt) },
 	}
@@ -58,7 +63,7 @@ func (a *commands) checkpoints(ctx context.Context, sweep string, opt checkpoint
 		return app.PrintJSONLines(a.App, list, checkpointJSON)
 	}
 	if len(list) == 0 {
-		a.Note("no checkpoints of %s are kept: finished trials keep checkpoints only if the sweep file asks for it, as in `checkpoints: {keep_last: 1}`", sweep)
+		a.Note("no checkpoints of %s are kept: swath keeps what the best trial saves in ${checkpoints}, and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
 		return nil
 	}
 	var rows [][]string
@@ -119,10 +124,10 @@ func (a *commands) checkpointsGetCommand() *cobra.Command {
 		Use:   "get TRIAL --out DIR",
 		Short: "Fetch the last checkpoint of a trial into a new folder",
 		Long: `Get fetches the last checkpoint of a trial into a new folder, under the name that the trainer gave it.
-TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX.`,
-		Example: `  swath checkpoints get quickstart/3 --out model
+TRIAL is a trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best.`,
+		Example: `  swath checkpoints get quickstart/best --out model
   swath checkpoints get 4f1c9b --best --out model`,
-		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
+		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, SWEEP/INDEX or SWEEP/best"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.out == "" {
 				return errors.New("name a folder for the checkpoint with --out DIR")
@@ -141,7 +146,15 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return err
 	}
 	defer cl.Close()
-	list, err := cl.Checkpoints(ctx, "", trial)
+	trials, err := cl.FindTrials(ctx, trial)
+	if err != nil {
+		return err
+	}
+	if len(trials) != 1 {
+		return fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
+	}
+	t := trials[0]
+	list, err := cl.Checkpoints(ctx, "", fmt.Sprintf("%s/%d", t.Sweep, t.Index)) // by index, because the best trial may change
 	if err != nil {
 		return err
 	}
@@ -155,7 +168,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		found = &list[0]
 	}
 	if found == nil {
-		return fmt.Errorf("%w: no such checkpoint of trial %s is kept: `swath checkpoints SWEEP` lists the kept checkpoints", sweeps.ErrNotFound, trial)
+		return errNoCheckpoint(trial, t, len(list) > 0)
 	}
 	switch entries, err := os.ReadDir(opt.out); {
 	case err == nil && len(entries) > 0:
@@ -166,23 +179,17 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err := os.MkdirAll(opt.out, 0o755); err != nil {
 		return fmt.Errorf("make the folder %s: %w", opt.out, console.WithoutPath(err))
 	}
-	// The bundle is written beside the files that it will become, so that nothing of it is unpacked before it is
-	// verified.
-	file := filepath.Join(opt.out, ".swath-checkpoint")
-	if err := fetchCheckpoint(ctx, cl, found, file); err != nil {
-		return errors.Join(err, os.Remove(file))
-	}
-	f, err := os.Open(file)
-	if err != nil {
-		return err
-	}
-	err = bundle.Unpack(f, opt.out, "")
-	if err = errors.Join(err, f.Close(), os.Remove(file)); err != nil {
+	if err := fetchCheckpoint(ctx, cl, found, opt.out); err != nil {
 		return err
 	}
 	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, opt.out)
-	if opt.best {
+	switch {
+	case opt.best:
 		return a.noteBetter(ctx, cl, found)
+	case t.Outcome.Hint.Kind == sweeps.HintOutput && t.State == sweeps.TrialFinished:
+		a.Note("warning: this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
+	case t.State != sweeps.TrialFinished:
+		a.Note("warning: this is not a final model, because trial %d is %s", t.Index, t.State)
 	}
 	return nil
 }
@@ -210,15 +217,51 @@ func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.List
 	return nil
 }
 
-// fetchCheckpoint reads a bundle and verifies it.
-func fetchCheckpoint(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint, file string) error {
-	f, err := os.Create(file)
-	if err != nil {
-		return fmt.Errorf("write %s: %w", file, console.WithoutPath(err))
+// errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
+func errNoCheckpoint(name string, t *sweeps.Trial, hasLast bool) error {
+	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}; `swath artifacts get` fetches ${artifacts}"
+	switch {
+	case hasLast:
+		hint = "without --best, the command fetches the trial's last checkpoint; --best needs `checkpoints: {keep_best: N}` in the sweep file"
+	case t.Outcome.Hint.Kind == sweeps.HintOutput:
+		hint = t.Outcome.Hint.Text
+	case len(t.Checkpoints) > 0:
+		hint = "it was deleted for a better trial's output or for the quota. `swath rerun` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs"
 	}
-	err = cl.ReadCheckpoint(ctx, k.Digest, 0, f)
-	if err = errors.Join(err, f.Close()); err != nil {
+	return fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)
+}
+
+// fetchCheckpoint unpacks a checkpoint into the empty directory out while it arrives, so that a large model needs its space only once.
+// The files get their names in out only after the digest has been verified.
+func fetchCheckpoint(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint, out string) (err error) {
+	staging, err := os.MkdirTemp(out, ".swath-checkpoint-")
+	if err != nil {
+		return fmt.Errorf("write to %s: %w", out, console.WithoutPath(err))
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(staging)) }()
+	r, w := io.Pipe()
+	hash := sha256.New()
+	var reading sync.WaitGroup
+	reading.Go(func() { w.CloseWithError(cl.ReadCheckpoint(ctx, k.Digest, 0, io.MultiWriter(hash, w))) })
+	if err = bundle.Unpack(r, staging, ""); err == nil {
+		_, err = io.Copy(io.Discard, r) // the padding at the end of the archive
+	}
+	r.CloseWithError(err)
+	reading.Wait()
+	if err != nil {
 		return err
 	}
-	return bundle.Verify(file, k.Digest)
+	if got := hex.EncodeToString(hash.Sum(nil)); got != k.Digest {
+		return fmt.Errorf("the checkpoint is damaged: its SHA-256 is %.12s, and not %.12s", got, k.Digest)
+	}
+	entries, err := os.ReadDir(staging)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := os.Rename(filepath.Join(staging, e.Name()), filepath.Join(out, e.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -32,7 +32,7 @@ func (a *commands) compareCommand() *cobra.Command {
 		Use:   "compare TRIAL... | SWEEP...",
 		Short: "Show how trials or sweeps differ",
 		Long: `Compare shows the parameters in which trials differ, what they ran (code, commit, command, host),
-how they ended, and their metrics. TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX.
+how they ended, and their metrics. TRIAL is a trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best.
 
 For sweeps it shows the values of the parameters, the versions of the program, and the metrics with
 a goal. For two sweeps it also compares the objective between trials with the same parameters. This

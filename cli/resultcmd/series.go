@@ -47,7 +47,7 @@ values stay.`,
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "name of the metric (default all)")
-	cmd.Flags().StringVar(&opt.trial, "trial", "", "one trial: its index, its id or the beginning of its id (default all)")
+	cmd.Flags().StringVar(&opt.trial, "trial", "", "one trial: its index, its id, the beginning of its id, or best (default all)")
 	cmd.Flags().IntVar(&opt.points, "points", 0, "maximum number of points per curve: leave out points that a figure would not show (default all)")
 	addFormat(cmd.Flags(), &opt.format)
 	return cmd
@@ -106,7 +106,7 @@ func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial stri
 	}
 	goesOn, last := !st.State.Terminal() && trial == "", int64(-1)
 	look := func(t *sweeps.Trial) bool {
-		if trial == "" || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
+		if trial == "" || trial == sweeps.BestTrial || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
 			last = t.Index
 			goesOn = goesOn || !t.State.Terminal()
 		}

@@ -37,7 +37,7 @@ rerun runs it again. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`
 
 // discard discards the results of the trials in args, or restores them.
 func (a *commands) discard(ctx context.Context, args []string, opt discardOptions) error {
-	sweep, indices, err := namedTrials("discard", args)
+	sweep, indices, err := a.namedTrials(ctx, "discard", args)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,11 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 		a.Note("results of %s were %s before", console.TrialCount(had), before)
 	}
 	if !opt.undo && n > 0 {
-		a.Note("`swath discard %s --undo` brings them back", strings.Join(args, " "))
+		var names []string // by index, because SWEEP/best now means another trial
+		for _, index := range indices {
+			names = append(names, fmt.Sprintf("%s/%d", sweep, index))
+		}
+		a.Note("`swath discard %s --undo` brings them back", strings.Join(names, " "))
 	}
 	return nil
 }

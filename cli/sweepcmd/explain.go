@@ -17,11 +17,11 @@ func (a *commands) explainCommand() *cobra.Command {
 		Use:   "explain TRIAL",
 		Short: "Say why a trial waits, where it runs, or how it ended",
 		Long: `Explain says why a trial waits, where it runs, or how it ended, and what its attempts ran. TRIAL is a
-trial's id, the beginning of the id, or SWEEP/INDEX. SWEEP/next is the trial that starts next.`,
+trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best. SWEEP/next is the trial that starts next.`,
 		Example: `  swath explain vit-heads/3
   swath explain vit-heads/next
   swath explain 4f1c9b`,
-		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
+		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, SWEEP/INDEX or SWEEP/best"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := a.Config.Connect(cmd.Context(), home.ToRead)
 			if err != nil {

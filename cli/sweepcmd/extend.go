@@ -73,7 +73,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 	if split == 0 || len(changes) > 0 == (opt.seeds > 0) {
 		return errors.New("extend: say what changes, either as in `swath extend SWEEP --best 3 epochs=100`, or as in `swath extend SWEEP --best 3 --seeds 5`")
 	}
-	sweep, indices, err := namedTrials("extend", args[:split])
+	sweep, indices, err := a.namedTrials(ctx, "extend", args[:split])
 	if err != nil {
 		return err
 	}

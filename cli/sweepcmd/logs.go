@@ -29,11 +29,11 @@ func (a *commands) logsCommand() *cobra.Command {
 		Use:   "logs TRIAL",
 		Short: "Print the output of a trial",
 		Long: `Logs prints a trial's standard output to standard output, and its standard error to standard error.
-TRIAL is a trial's id, the beginning of the id, or SWEEP/INDEX. On a terminal, escape sequences such
+TRIAL is a trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best. On a terminal, escape sequences such
 as colours are left out unless --raw is given; files and pipes get every byte.`,
 		Example: `  swath logs quickstart/3
   swath logs 4f1c9b --follow`,
-		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, or SWEEP/INDEX"),
+		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, SWEEP/INDEX or SWEEP/best"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.logs(cmd.Context(), args[0], opt) },
 	}
 	cmd.Flags().IntVar(&opt.attempt, "attempt", 0, "number of the attempt (default the latest)")

@@ -51,7 +51,7 @@ The flags for slots, resources, disk and dashboard have an effect only then.`,
 
 // rerunTrials runs the selected trials again.
 func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOptions) error {
-	sweep, indices, err := namedTrials("rerun", args)
+	sweep, indices, err := a.namedTrials(ctx, "rerun", args)
 	switch {
 	case err != nil:
 		return err
@@ -63,20 +63,42 @@ func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOpti
 	})
 }
 
-// namedTrials parses the arguments of a command: one sweep, or several trials of one sweep as SWEEP/INDEX.
-func namedTrials(commandName string, args []string) (sweep string, indices []int64, err error) {
+// namedTrials parses the arguments of a command: one sweep, or several trials of one sweep as SWEEP/INDEX or SWEEP/best.
+func (a *commands) namedTrials(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
 	for i, arg := range args {
 		name, index, named := strings.Cut(arg, "/")
 		if !named && len(args) == 1 {
 			return arg, nil, nil
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
-		if err != nil || n < 0 || i > 0 && name != sweep {
+		if err != nil && index != sweeps.BestTrial || n < 0 || i > 0 && name != sweep {
 			return "", nil, fmt.Errorf("%s %s: want one sweep, or trials of one sweep as SWEEP/INDEX", commandName, strings.Join(args, " "))
+		}
+		if index == sweeps.BestTrial {
+			if n, err = a.indexOf(ctx, arg); err != nil {
+				return "", nil, err
+			}
 		}
 		sweep, indices = name, append(indices, n)
 	}
 	return sweep, indices, nil
+}
+
+// indexOf asks the coordinator for the index of a trial.
+func (a *commands) indexOf(ctx context.Context, trial string) (int64, error) {
+	cl, err := a.Config.Connect(ctx, home.ToRead, trial)
+	if err != nil {
+		return 0, err
+	}
+	defer cl.Close()
+	found, err := cl.FindTrials(ctx, trial)
+	if err != nil {
+		return 0, err
+	}
+	if len(found) != 1 {
+		return 0, fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
+	}
+	return found[0].Index, nil
 }
 
 func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where string, which sweeps.Rerun) (*sweeps.SweepStatus, error) {

@@ -24,7 +24,7 @@ are. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`,
 			if len(args) == 0 {
 				return errors.New("stop: name a trial, as SWEEP/INDEX; `swath cancel SWEEP` stops a whole sweep")
 			}
-			sweep, indices, err := namedTrials("stop", args)
+			sweep, indices, err := a.namedTrials(cmd.Context(), "stop", args)
 			if err != nil {
 				return err
 			}

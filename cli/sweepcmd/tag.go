@@ -66,7 +66,7 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 	case words == 0:
 		return errors.New("tag: name trials as SWEEP/INDEX, and then their tags, as in: swath tag vit-heads/3 paper")
 	default:
-		sweep, indices, err = namedTrials("tag", args[:words])
+		sweep, indices, err = a.namedTrials(ctx, "tag", args[:words])
 	}
 	if err != nil {
 		return err

@@ -21,10 +21,11 @@ type artifactService struct {
 }
 
 func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse]) error {
-	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.ArtifactLimit()}}
+	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.ArtifactLimit()}, TakesOffers: true}
 	if err := stream.Send(limit); err != nil {
 		return err
 	}
+	var accepted sweeps.Artifact // the file whose offer was accepted last
 	m, err := stream.Recv()
 	for err == nil {
 		if m.GetBegin() == nil {
@@ -35,7 +36,16 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 			return err
 		}
 		content := &incoming{stream: stream, data: m.GetData()}
-		if err := s.c.KeepArtifact(worker, wire.ArtifactFromProto(m.GetBegin()), content); err != nil {
+		a := wire.ArtifactFromProto(m.GetBegin())
+		switch {
+		case m.GetOffer() != nil:
+			accepted, err = s.answerOffer(stream, worker, a, m.GetOffer())
+		case m.GetRemoved():
+			err = s.c.ForgetArtifact(worker, a)
+		default:
+			err = s.c.KeepArtifact(worker, a, content, a == accepted)
+		}
+		if err != nil {
 			return err
 		}
 		m, err = content.skip()
@@ -45,6 +55,22 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 	}
 	s.c.TrimArtifacts()
 	return stream.Send(&pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Recorded{Recorded: true}})
+}
+
+// answerOffer tells the worker whether to send a file. It returns the artifact if so.
+func (s *artifactService) answerOffer(
+	stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse], worker sweeps.WorkerID, a sweeps.Artifact, offer *pb.ArtifactOffer,
+) (sweeps.Artifact, error) {
+	wanted, err := s.c.OfferArtifact(worker, a, coordinator.ArtifactOffer{
+		Path: offer.GetPath(), Modified: offer.GetModified().AsTime(), LinkOnly: offer.GetLinkOnly(),
+	})
+	if err != nil {
+		return sweeps.Artifact{}, err
+	}
+	if !wanted {
+		a = sweeps.Artifact{}
+	}
+	return a, stream.Send(&pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Wanted{Wanted: wanted}})
 }
 
 // incoming reads the content of an artifact from the stream's messages, up to the first message of the next artifact.

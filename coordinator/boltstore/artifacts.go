@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -38,6 +39,8 @@ type artifactStore struct {
 const (
 	artifactFolder = "gathered"
 	listFile       = "list"
+	// linkSuffix ends the name of a large content that is a hard link to a worker's file.
+	linkSuffix = ".link"
 )
 
 // artifactLine is a line of the list.
@@ -49,6 +52,8 @@ type artifactLine struct {
 	Saved   int64  `json:"saved"` // in milliseconds since 1970
 	Worker  string `json:"worker,omitempty"`
 	Kept    bool   `json:"kept"`
+	Linked  bool   `json:"linked,omitempty"` // the content is in the file with linkSuffix, if that exists; Kept is false
+	Gone    bool   `json:"gone,omitempty"`   // the artifact was deleted
 }
 
 func (s *artifactStore) folder(id sweeps.SweepID) (string, error) {
@@ -80,8 +85,80 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 			return err
 		}
 	}
+	return s.install(a, path, part, lineOf(a))
+}
+
+// Link implements coordinator.ArtifactStore.
+func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time, large bool) (linked bool, err error) {
+	path, err := s.path(a.Ref.TrialKey, a.Name)
+	if err != nil || s.readOnly {
+		return false, err
+	}
+	// A worker on another machine chooses from, so it must not reach any other file of the home.
+	within, ok := strings.CutPrefix(from, "worker/")
+	if !ok || !filepath.IsLocal(within) || !strings.HasSuffix(within, "/artifacts/"+a.Name) || !filepath.IsLocal(a.Name) {
+		return false, nil
+	}
+	workers := filepath.Join(filepath.Dir(s.root), "worker")
+	source, err := statBelow(workers, within)
+	if err != nil || !source.Mode().IsRegular() || source.Size() != a.Size || !source.ModTime().Equal(modified) {
+		return false, nil //nolint:nilerr // the file is on another machine
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return false, storageError("make the directory of", path, err)
+	}
+	part := path + linkSuffix + partSuffix
+	_ = os.Remove(part) // left by a crash
+	if os.Link(filepath.Join(workers, within), part) != nil {
+		return false, nil //nolint:nilerr // another file system, or one without hard links
+	}
+	defer func() { _ = os.Remove(part) }() // renaming a link onto the same file leaves both names
+	if link, err := os.Lstat(part); err != nil || !os.SameFile(source, link) {
+		return false, nil //nolint:nilerr // the file was replaced meanwhile
+	}
+	if a.Kept = !large; a.Kept {
+		return true, s.install(a, path, part, lineOf(a))
+	}
+	line := lineOf(a)
+	line.Linked = true
+	if err := os.Rename(part, path+linkSuffix); err != nil {
+		return false, storageError("write", path, err)
+	}
+	return true, s.install(a, path, "", line)
+}
+
+// statBelow describes a file below dir. Symbolic links must not lead out of dir.
+func statBelow(dir, name string) (fs.FileInfo, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = root.Close() }() // it was only read
+	return root.Lstat(name)
+}
+
+// Forget implements coordinator.ArtifactStore.
+func (s *artifactStore) Forget(a sweeps.Artifact) error {
+	path, err := s.path(a.Ref.TrialKey, a.Name)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return storageError("make the directory of", path, err)
+	}
+	a.Kept = false
+	line := lineOf(a)
+	line.Gone = true
+	return s.install(a, path, "", line)
+}
+
+// install moves the content of a kept artifact from part to path, removes its earlier content, and appends its line to the list.
+func (s *artifactStore) install(a sweeps.Artifact, path, part string, line artifactLine) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if !line.Linked {
+		_ = os.Remove(path + linkSuffix) // few artifacts have one
+	}
 	size, err := s.total()
 	if err != nil {
 		return errors.Join(err, removePart(part))
@@ -103,7 +180,7 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 		size += a.Size
 	}
 	s.size = size
-	return s.note(a)
+	return s.note(a.Ref.Sweep, line)
 }
 
 // writePart writes a content to a temporary file beside path. If path does not exist, it writes
@@ -130,13 +207,17 @@ func removePart(part string) error {
 	return os.Remove(part)
 }
 
-// note adds a line to the list of the artifact's sweep. The caller holds mu.
-func (s *artifactStore) note(a sweeps.Artifact) (err error) {
-	line, err := json.Marshal(artifactLine{a.Ref.Index, a.Name, a.Ref.Attempt, a.Size, a.Saved.UnixMilli(), a.Worker, a.Kept})
+func lineOf(a sweeps.Artifact) artifactLine {
+	return artifactLine{Index: a.Ref.Index, Name: a.Name, Attempt: a.Ref.Attempt, Size: a.Size, Saved: a.Saved.UnixMilli(), Worker: a.Worker, Kept: a.Kept}
+}
+
+// note adds a line to the list of a sweep. The caller holds mu.
+func (s *artifactStore) note(id sweeps.SweepID, l artifactLine) (err error) {
+	line, err := json.Marshal(l)
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(s.root, string(a.Ref.Sweep), listFile)
+	path := filepath.Join(s.root, string(id), listFile)
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err == nil {
 		// The first newline ends a line that a crash cut short. Readers skip the empty line
@@ -151,7 +232,10 @@ func (s *artifactStore) note(a sweeps.Artifact) (err error) {
 }
 
 // List implements coordinator.ArtifactStore.
-func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) {
+func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) { return s.list(id, true) }
+
+// list reads the list of a sweep. withLinks says whether large linked contents count as kept.
+func (s *artifactStore) list(id sweeps.SweepID, withLinks bool) ([]sweeps.Artifact, error) {
 	dir, err := s.folder(id)
 	if err != nil {
 		return nil, err
@@ -179,6 +263,14 @@ func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) {
 			Ref:  sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: id, Index: l.Index}, Attempt: l.Attempt},
 			Name: l.Name, Size: l.Size, Saved: time.UnixMilli(l.Saved), Worker: l.Worker, Kept: l.Kept,
 		}
+		if l.Linked && withLinks {
+			content, _ := s.path(a.Ref.TrialKey, a.Name) // the id was checked above
+			_, err := os.Stat(content + linkSuffix)
+			a.Kept = err == nil // a restored home has no links
+		}
+		if l.Gone {
+			a.Name = ""
+		}
 		k := key{l.Index, l.Name}
 		if i, there := at[k]; there {
 			list[i] = a
@@ -187,6 +279,7 @@ func (s *artifactStore) List(id sweeps.SweepID) ([]sweeps.Artifact, error) {
 		at[k] = len(list)
 		list = append(list, a)
 	}
+	list = slices.DeleteFunc(list, func(a sweeps.Artifact) bool { return a.Name == "" })
 	slices.SortFunc(list, sweeps.CompareArtifacts)
 	return list, nil
 }
@@ -198,6 +291,9 @@ func (s *artifactStore) Open(trial sweeps.TrialKey, name string) (io.ReadSeekClo
 		return nil, err
 	}
 	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		f, err = os.Open(path + linkSuffix)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: artifact %.200q of trial %d is not kept here", sweeps.ErrNotFound, name, trial.Index)
 	}
@@ -236,7 +332,7 @@ func (s *artifactStore) each(fn func(sweeps.Artifact)) error {
 		return storageError("read", s.root, err)
 	}
 	for _, e := range entries {
-		list, err := s.List(sweeps.SweepID(e.Name()))
+		list, err := s.list(sweeps.SweepID(e.Name()), false)
 		if err != nil {
 			return err
 		}
@@ -247,42 +343,34 @@ func (s *artifactStore) each(fn func(sweeps.Artifact)) error {
 	return nil
 }
 
-// Trim implements coordinator.ArtifactStore.
-func (s *artifactStore) Trim(most int64) (dropped int, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if size, err := s.total(); err != nil || size <= most {
-		return 0, err
-	}
-	var kept []sweeps.Artifact
+// Copies implements coordinator.ArtifactStore.
+func (s *artifactStore) Copies() (kept []sweeps.Artifact, err error) {
 	err = s.each(func(a sweeps.Artifact) {
 		if a.Kept {
 			kept = append(kept, a)
 		}
 	})
-	if err != nil {
-		return 0, err
-	}
 	slices.SortStableFunc(kept, func(a, b sweeps.Artifact) int { return cmp.Compare(a.Saved.UnixMilli(), b.Saved.UnixMilli()) })
-	for _, a := range kept {
-		if s.size <= most {
-			break
-		}
-		path, err := s.path(a.Ref.TrialKey, a.Name)
-		if err == nil {
-			err = os.Remove(path)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return dropped, storageError("remove", path, err)
-		}
-		s.size -= a.Size
-		a.Kept = false
-		if err := s.note(a); err != nil {
-			return dropped, err
-		}
-		dropped++
+	return kept, err
+}
+
+// Evict implements coordinator.ArtifactStore.
+func (s *artifactStore) Evict(a sweeps.Artifact) error {
+	path, err := s.path(a.Ref.TrialKey, a.Name)
+	if err != nil {
+		return err
 	}
-	return dropped, nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if info, err := os.Stat(path); err != nil || info.Size() != a.Size {
+		return nil //nolint:nilerr // it was removed or replaced
+	}
+	if err := os.Remove(path); err != nil {
+		return storageError("remove", path, err)
+	}
+	s.size -= a.Size
+	a.Kept = false
+	return s.note(a.Ref.Sweep, lineOf(a))
 }
 
 // Remove implements coordinator.ArtifactStore.

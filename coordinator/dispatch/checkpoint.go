@@ -79,8 +79,8 @@ func (s *State) retain(sw *sweep, t *sweeps.Trial) {
 		return
 	}
 	keep := sw.policy.Retention.Last
-	if sw.policy.Promotes && t.State == sweeps.TrialFinished {
-		keep = max(keep, 1) // another trial may continue from it
+	if (sw.policy.Promotes || sw.policy.KeepsOutput) && t.State == sweeps.TrialFinished {
+		keep = max(keep, 1) // another trial may continue from it, or it may be the sweep's result
 	}
 	if t.State != sweeps.TrialFinished && t.Outcome.Class.Resumable() {
 		keep = max(keep, 1) // it may be rerun

@@ -105,17 +105,24 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) coordi
 	lists("a", strange, two, large)
 	takes(13)
 
-	// The oldest go first.
-	if n, err := s.Trim(13); n != 0 || err != nil {
-		t.Errorf("trimmed %d, %v", n, err)
+	// The oldest comes first.
+	copies, err := s.Copies()
+	if err != nil || len(copies) != 3 || copies[0].Name != strange.Name {
+		t.Fatalf("copies: %v, %v", copies, err)
 	}
-	if n, err := s.Trim(10); n != 1 || err != nil {
-		t.Errorf("trimmed %d, %v", n, err)
+	if err := s.Evict(copies[0]); err != nil {
+		t.Error(err)
 	}
 	reads(strange, "")
 	strange.Kept = false
 	lists("a", strange, two, large)
 	lists("b", other)
+	takes(6)
+
+	if err := s.Forget(large); err != nil {
+		t.Error(err)
+	}
+	lists("a", strange, two)
 	takes(6)
 
 	for range 2 {

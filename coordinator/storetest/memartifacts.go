@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"swath/coordinator"
 	"swath/sweeps"
@@ -91,23 +92,37 @@ func (m *MemArtifacts) Size() (size int64, err error) {
 	return size, nil
 }
 
-// Trim implements coordinator.ArtifactStore.
-func (m *MemArtifacts) Trim(most int64) (dropped int, err error) {
-	size, _ := m.Size() // never fails
+// Link implements coordinator.ArtifactStore. No file is in a store in memory.
+func (*MemArtifacts) Link(sweeps.Artifact, string, time.Time, bool) (bool, error) { return false, nil }
+
+// Forget implements coordinator.ArtifactStore.
+func (m *MemArtifacts) Forget(a sweeps.Artifact) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	oldest := slices.SortedFunc(maps.Values(m.files), func(a, b *memContent) int { return a.order - b.order })
-	for _, c := range oldest {
-		if size <= most {
-			break
-		}
+	delete(m.files, memArtifact{a.Ref.TrialKey, a.Name})
+	return nil
+}
+
+// Copies implements coordinator.ArtifactStore.
+func (m *MemArtifacts) Copies() (list []sweeps.Artifact, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, c := range slices.SortedFunc(maps.Values(m.files), func(a, b *memContent) int { return a.order - b.order }) {
 		if c.Kept {
-			size -= c.Size
-			c.Kept, c.data = false, nil
-			dropped++
+			list = append(list, c.Artifact)
 		}
 	}
-	return dropped, nil
+	return list, nil
+}
+
+// Evict implements coordinator.ArtifactStore.
+func (m *MemArtifacts) Evict(a sweeps.Artifact) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if c := m.files[memArtifact{a.Ref.TrialKey, a.Name}]; c != nil && c.Size == a.Size {
+		c.Kept, c.data = false, nil
+	}
+	return nil
 }
 
 // Remove implements coordinator.ArtifactStore.

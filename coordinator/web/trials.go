@@ -328,7 +328,9 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		}
 	}
 	for _, k := range t.Checkpoints {
-		out.Checkpoints = append(out.Checkpoints, checkpoint{k.Step, k.Size, k.Saved})
+		if c.Kept(k.Digest) {
+			out.Checkpoints = append(out.Checkpoints, checkpoint{k.Step, k.Size, k.Saved})
+		}
 	}
 	return answer(w, out)
 }

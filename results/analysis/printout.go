@@ -22,6 +22,8 @@ type ReportOptions struct {
 	MayBe []sweeps.Reading
 	// Answer is what the trials say. If it is nil, Report computes it.
 	Answer *Conclusion
+	// Output are lines that say where the best trial's output is. They follow the best trial.
+	Output []string
 }
 
 // Report prints the final summary of a sweep: the leaderboard, the failures, the means over seeds if the sweep has repeats,
@@ -60,6 +62,9 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 			reportBest(&b, d.Params(), d.Objective, summary, found)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
+	}
+	for _, line := range opt.Output {
+		fmt.Fprintln(&b, tabular.Clean(line))
 	}
 	if len(opt.MayBe) == 0 {
 		for _, effect := range found.Told() {

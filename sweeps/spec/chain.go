@@ -9,11 +9,11 @@ import (
 	"swath/sweeps"
 )
 
-// checkpoints decodes which checkpoints are kept.
-func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention) {
+// checkpoints decodes which checkpoints are kept. discard is true for an explicit keep_best: 0.
+func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention, discard bool) {
 	entries, ok := d.entries(n, "checkpoints")
 	if !ok {
-		return k
+		return k, false
 	}
 	const most = 100
 	for _, e := range entries {
@@ -23,7 +23,7 @@ func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention)
 			k.Last = int(last)
 		case "keep_best":
 			best, _ := d.whole(e.value, "checkpoints.keep_best", 0, most)
-			k.Best = int(best)
+			k.Best, discard = int(best), best == 0
 			if best > 0 && !objective {
 				d.errorf(e.at, "checkpoints.keep_best needs a metric to find the best trials: add metric: {name: loss, goal: minimize}")
 			}
@@ -31,7 +31,7 @@ func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention)
 			d.unknownKey(e, "checkpoints", []string{"keep_last", "keep_best"})
 		}
 	}
-	return k
+	return k, discard
 }
 
 // noReuse says why a sweep cannot have both. A trial that continues another one needs its checkpoint, and a trial

@@ -63,7 +63,7 @@ command:
 	if b, err := os.ReadFile(mine); string(b) != "mine" || err != nil {
 		t.Errorf("the user's file is %q, %v", b, err)
 	}
-	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--force", "--coordinator", addr).Want(t, 0).Stderr(t, "1 are new")
+	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--force", "--coordinator", addr).Want(t, 2).Stderr(t, "1 are new", `"model"`, "and 3 more")
 	harness.Swath(t, "artifacts", "get", "pics/1", "model", "--out", out, "--coordinator", addr).Want(t, 2).Stderr(t, "on worker")
 	harness.Swath(t, "artifacts", "nope", "--coordinator", addr).Want(t, 2).Stderr(t, `no sweep "nope"`)
 	harness.Swath(t, "rm", "pics", "--yes", "--coordinator", addr).Want(t, 0)

@@ -164,9 +164,9 @@ done
 	if got := points(t, "lost", "--coordinator", addr); !slices.Equal(got, want) {
 		t.Errorf("points %q, want every step once", got)
 	}
-	// Nobody asked to keep that of a trial that has finished.
-	testutil.Until(t, "the checkpoint to be dropped", func() bool { return len(keptSteps(t, "lost", addr)) == 0 })
-	harness.Swath(t, "checkpoints", "lost", "--coordinator", addr).Want(t, 0).Stderr(t, "no checkpoints of lost are kept", "keep_last")
+	if steps := keptSteps(t, "lost", addr); len(steps) != 1 {
+		t.Errorf("the checkpoints of steps %v are kept, want only the output of the best trial", steps)
+	}
 }
 
 const tinyEpochs = 50 // 750 steps: the first checkpoint is seen long before the last
@@ -266,7 +266,9 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 			t.Errorf("trial %d, want it to go on from step %d:\n%s%s", index, step, o.Out, o.Err)
 		}
 	}
-	harness.Swath(t, "checkpoints", "chain", "--home", home).Want(t, 0).Stderr(t, "no checkpoints")
+	if kept := harness.Swath(t, "checkpoints", "chain", "--json", "--home", home).Want(t, 0).Out; strings.Count(kept, "\n") != 1 {
+		t.Errorf("want only the output of the best trial:\n%s", kept)
+	}
 }
 
 // A program that knows nothing of swath leaves its model in the checkpoint folder. The model of the best trial can be fetched.

@@ -141,7 +141,24 @@ func (g *gathered) look() {
 		}
 		return nil
 	})
+	if g.final {
+		g.addRemoved(dir)
+	}
 	s.next = time.Now().Add(gatherShare * time.Since(began))
+}
+
+// addRemoved adds the large files that the script has deleted since they were recorded, such as old checkpoints. Their records would
+// make the trial's artifacts look incomplete.
+func (g *gathered) addRemoved(dir string) {
+	for name, was := range g.at.gathering.sent {
+		if was.size < sweeps.MinLinkedArtifact {
+			continue
+		}
+		if _, err := os.Lstat(filepath.Join(dir, name)); errors.Is(err, fs.ErrNotExist) {
+			g.files = append(g.files, wire.ArtifactFile{Artifact: sweeps.Artifact{Ref: g.at.Ref, Name: name, Size: was.size}, Removed: true})
+			g.state = append(g.state, was)
+		}
+	}
 }
 
 // add adds a file of the artifact folder, unless it has not changed since its upload, or is being
@@ -149,8 +166,13 @@ func (g *gathered) look() {
 func (g *gathered) add(dir, path string, info fs.FileInfo, now time.Time) {
 	name, err := filepath.Rel(dir, path)
 	was := g.at.gathering.sent[filepath.ToSlash(name)]
-	if err != nil || was.times > 0 && was.size == info.Size() && was.modified.Equal(info.ModTime()) ||
-		!g.final && now.Sub(info.ModTime()) < quietFor<<min(was.times, 20) {
+	sent := was.times > 0 && was.size == info.Size() && was.modified.Equal(info.ModTime())
+	var offer *wire.ArtifactOffer
+	if g.final && info.Size() >= sweeps.MinLinkedArtifact { // only now, because a linked file must not change any more
+		inHome, _ := filepath.Rel(g.at.up.Home, path) // without a path, the file is copied
+		offer = &wire.ArtifactOffer{Path: filepath.ToSlash(inHome), Modified: info.ModTime(), Sent: sent, Finished: g.at.finished()}
+	}
+	if err != nil || sent && offer == nil || !g.final && now.Sub(info.ModTime()) < quietFor<<min(was.times, 20) {
 		return
 	}
 	if was.times == 0 {
@@ -166,6 +188,7 @@ func (g *gathered) add(dir, path string, info fs.FileInfo, now time.Time) {
 	g.files = append(g.files, wire.ArtifactFile{
 		Artifact: sweeps.Artifact{Ref: g.at.Ref, Name: filepath.ToSlash(name), Size: info.Size(), Worker: g.at.up.Name},
 		Open:     func() (io.ReadCloser, error) { return os.OpenInRoot(dir, name) },
+		Offer:    offer,
 	})
 	g.state = append(g.state, sentFile{info.Size(), info.ModTime(), was.times + 1})
 }

@@ -37,6 +37,7 @@ const MaxTries = 5
 type Config struct {
 	Worker   sweeps.WorkerID
 	Name     string        // the worker's, which is recorded with artifacts
+	Home     string        // the worker's home directory, which the coordinator may share
 	Transfer Transfer      // nil to leave checkpoints where they are
 	Gatherer Gatherer      // nil to leave artifacts where they are
 	Every    time.Duration // between two uploads of a trial's checkpoint, at least
@@ -107,6 +108,7 @@ type Attempt struct {
 	checkpoint, artifacts need
 	forgotten             bool            // nobody needs anything of it
 	outcome               *sweeps.Outcome // nil until it has ended
+	lost                  string          // why the latest checkpoint did not reach the coordinator; empty if it did
 
 	cached    atomic.Bool // a bundle of the trial may be in the cache
 	resumed   int64       // the length of the report that came with the checkpoint it resumed from

@@ -115,6 +115,8 @@ type UploadArtifactsRequest struct {
 	WorkerId      string                 `protobuf:"bytes,1,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"` // with begin
 	Begin         *Artifact              `protobuf:"bytes,2,opt,name=begin,proto3" json:"begin,omitempty"`                       // a file begins with this message
 	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`                         // content of the file that began last
+	Offer         *ArtifactOffer         `protobuf:"bytes,4,opt,name=offer,proto3" json:"offer,omitempty"`                       // with begin, instead of the content
+	Removed       bool                   `protobuf:"varint,5,opt,name=removed,proto3" json:"removed,omitempty"`                  // with begin: the training script has deleted the file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,6 +172,81 @@ func (x *UploadArtifactsRequest) GetData() []byte {
 	return nil
 }
 
+func (x *UploadArtifactsRequest) GetOffer() *ArtifactOffer {
+	if x != nil {
+		return x.Offer
+	}
+	return nil
+}
+
+func (x *UploadArtifactsRequest) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
+}
+
+// ArtifactOffer lets a coordinator that shares the worker's home link a file instead of copying it.
+type ArtifactOffer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"` // relative to the worker's home, with slashes
+	Modified      *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=modified,proto3" json:"modified,omitempty"`
+	LinkOnly      bool                   `protobuf:"varint,3,opt,name=link_only,json=linkOnly,proto3" json:"link_only,omitempty"` // the worker will not send the content
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ArtifactOffer) Reset() {
+	*x = ArtifactOffer{}
+	mi := &file_swath_v1_artifact_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ArtifactOffer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ArtifactOffer) ProtoMessage() {}
+
+func (x *ArtifactOffer) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_artifact_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ArtifactOffer.ProtoReflect.Descriptor instead.
+func (*ArtifactOffer) Descriptor() ([]byte, []int) {
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ArtifactOffer) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *ArtifactOffer) GetModified() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Modified
+	}
+	return nil
+}
+
+func (x *ArtifactOffer) GetLinkOnly() bool {
+	if x != nil {
+		return x.LinkOnly
+	}
+	return false
+}
+
 // UploadArtifactsResponse is a message of the coordinator.
 type UploadArtifactsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -177,14 +254,16 @@ type UploadArtifactsResponse struct {
 	//
 	//	*UploadArtifactsResponse_Limit
 	//	*UploadArtifactsResponse_Recorded
+	//	*UploadArtifactsResponse_Wanted
 	Message       isUploadArtifactsResponse_Message `protobuf_oneof:"message"`
+	TakesOffers   bool                              `protobuf:"varint,3,opt,name=takes_offers,json=takesOffers,proto3" json:"takes_offers,omitempty"` // with limit: the coordinator supports offer and removed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UploadArtifactsResponse) Reset() {
 	*x = UploadArtifactsResponse{}
-	mi := &file_swath_v1_artifact_proto_msgTypes[2]
+	mi := &file_swath_v1_artifact_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -196,7 +275,7 @@ func (x *UploadArtifactsResponse) String() string {
 func (*UploadArtifactsResponse) ProtoMessage() {}
 
 func (x *UploadArtifactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_artifact_proto_msgTypes[2]
+	mi := &file_swath_v1_artifact_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -209,7 +288,7 @@ func (x *UploadArtifactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadArtifactsResponse.ProtoReflect.Descriptor instead.
 func (*UploadArtifactsResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{2}
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UploadArtifactsResponse) GetMessage() isUploadArtifactsResponse_Message {
@@ -237,6 +316,22 @@ func (x *UploadArtifactsResponse) GetRecorded() bool {
 	return false
 }
 
+func (x *UploadArtifactsResponse) GetWanted() bool {
+	if x != nil {
+		if x, ok := x.Message.(*UploadArtifactsResponse_Wanted); ok {
+			return x.Wanted
+		}
+	}
+	return false
+}
+
+func (x *UploadArtifactsResponse) GetTakesOffers() bool {
+	if x != nil {
+		return x.TakesOffers
+	}
+	return false
+}
+
 type isUploadArtifactsResponse_Message interface {
 	isUploadArtifactsResponse_Message()
 }
@@ -249,9 +344,15 @@ type UploadArtifactsResponse_Recorded struct {
 	Recorded bool `protobuf:"varint,2,opt,name=recorded,proto3,oneof"`
 }
 
+type UploadArtifactsResponse_Wanted struct {
+	Wanted bool `protobuf:"varint,4,opt,name=wanted,proto3,oneof"` // answers an offer
+}
+
 func (*UploadArtifactsResponse_Limit) isUploadArtifactsResponse_Message() {}
 
 func (*UploadArtifactsResponse_Recorded) isUploadArtifactsResponse_Message() {}
+
+func (*UploadArtifactsResponse_Wanted) isUploadArtifactsResponse_Message() {}
 
 // ListArtifactsRequest names a sweep, or a trial by its id, a prefix of its id, or SWEEP/INDEX.
 type ListArtifactsRequest struct {
@@ -264,7 +365,7 @@ type ListArtifactsRequest struct {
 
 func (x *ListArtifactsRequest) Reset() {
 	*x = ListArtifactsRequest{}
-	mi := &file_swath_v1_artifact_proto_msgTypes[3]
+	mi := &file_swath_v1_artifact_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +377,7 @@ func (x *ListArtifactsRequest) String() string {
 func (*ListArtifactsRequest) ProtoMessage() {}
 
 func (x *ListArtifactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_artifact_proto_msgTypes[3]
+	mi := &file_swath_v1_artifact_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +390,7 @@ func (x *ListArtifactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListArtifactsRequest.ProtoReflect.Descriptor instead.
 func (*ListArtifactsRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{3}
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListArtifactsRequest) GetSweep() string {
@@ -316,7 +417,7 @@ type ListArtifactsResponse struct {
 
 func (x *ListArtifactsResponse) Reset() {
 	*x = ListArtifactsResponse{}
-	mi := &file_swath_v1_artifact_proto_msgTypes[4]
+	mi := &file_swath_v1_artifact_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +429,7 @@ func (x *ListArtifactsResponse) String() string {
 func (*ListArtifactsResponse) ProtoMessage() {}
 
 func (x *ListArtifactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_artifact_proto_msgTypes[4]
+	mi := &file_swath_v1_artifact_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +442,7 @@ func (x *ListArtifactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListArtifactsResponse.ProtoReflect.Descriptor instead.
 func (*ListArtifactsResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{4}
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListArtifactsResponse) GetArtifacts() []*ListedArtifact {
@@ -364,7 +465,7 @@ type ListedArtifact struct {
 
 func (x *ListedArtifact) Reset() {
 	*x = ListedArtifact{}
-	mi := &file_swath_v1_artifact_proto_msgTypes[5]
+	mi := &file_swath_v1_artifact_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -376,7 +477,7 @@ func (x *ListedArtifact) String() string {
 func (*ListedArtifact) ProtoMessage() {}
 
 func (x *ListedArtifact) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_artifact_proto_msgTypes[5]
+	mi := &file_swath_v1_artifact_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -389,7 +490,7 @@ func (x *ListedArtifact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedArtifact.ProtoReflect.Descriptor instead.
 func (*ListedArtifact) Descriptor() ([]byte, []int) {
-	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{5}
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListedArtifact) GetIndex() int64 {
@@ -419,7 +520,7 @@ type ReadArtifactRequest struct {
 
 func (x *ReadArtifactRequest) Reset() {
 	*x = ReadArtifactRequest{}
-	mi := &file_swath_v1_artifact_proto_msgTypes[6]
+	mi := &file_swath_v1_artifact_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +532,7 @@ func (x *ReadArtifactRequest) String() string {
 func (*ReadArtifactRequest) ProtoMessage() {}
 
 func (x *ReadArtifactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_artifact_proto_msgTypes[6]
+	mi := &file_swath_v1_artifact_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +545,7 @@ func (x *ReadArtifactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadArtifactRequest.ProtoReflect.Descriptor instead.
 func (*ReadArtifactRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{6}
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadArtifactRequest) GetSweepId() string {
@@ -485,7 +586,7 @@ type ReadArtifactResponse struct {
 
 func (x *ReadArtifactResponse) Reset() {
 	*x = ReadArtifactResponse{}
-	mi := &file_swath_v1_artifact_proto_msgTypes[7]
+	mi := &file_swath_v1_artifact_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -497,7 +598,7 @@ func (x *ReadArtifactResponse) String() string {
 func (*ReadArtifactResponse) ProtoMessage() {}
 
 func (x *ReadArtifactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_artifact_proto_msgTypes[7]
+	mi := &file_swath_v1_artifact_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -510,7 +611,7 @@ func (x *ReadArtifactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadArtifactResponse.ProtoReflect.Descriptor instead.
 func (*ReadArtifactResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{7}
+	return file_swath_v1_artifact_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadArtifactResponse) GetData() []byte {
@@ -531,14 +632,22 @@ const file_swath_v1_artifact_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x03R\x04size\x120\n" +
 	"\x05saved\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05saved\x12\x16\n" +
 	"\x06worker\x18\x05 \x01(\tR\x06worker\x12\x12\n" +
-	"\x04kept\x18\x06 \x01(\bR\x04kept\"s\n" +
+	"\x04kept\x18\x06 \x01(\bR\x04kept\"\xbc\x01\n" +
 	"\x16UploadArtifactsRequest\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12(\n" +
 	"\x05begin\x18\x02 \x01(\v2\x12.swath.v1.ArtifactR\x05begin\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\"Z\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\x12-\n" +
+	"\x05offer\x18\x04 \x01(\v2\x17.swath.v1.ArtifactOfferR\x05offer\x12\x18\n" +
+	"\aremoved\x18\x05 \x01(\bR\aremoved\"x\n" +
+	"\rArtifactOffer\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x126\n" +
+	"\bmodified\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bmodified\x12\x1b\n" +
+	"\tlink_only\x18\x03 \x01(\bR\blinkOnly\"\x97\x01\n" +
 	"\x17UploadArtifactsResponse\x12\x16\n" +
 	"\x05limit\x18\x01 \x01(\x03H\x00R\x05limit\x12\x1c\n" +
-	"\brecorded\x18\x02 \x01(\bH\x00R\brecordedB\t\n" +
+	"\brecorded\x18\x02 \x01(\bH\x00R\brecorded\x12\x18\n" +
+	"\x06wanted\x18\x04 \x01(\bH\x00R\x06wanted\x12!\n" +
+	"\ftakes_offers\x18\x03 \x01(\bR\vtakesOffersB\t\n" +
 	"\amessage\"B\n" +
 	"\x14ListArtifactsRequest\x12\x14\n" +
 	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12\x14\n" +
@@ -572,36 +681,39 @@ func file_swath_v1_artifact_proto_rawDescGZIP() []byte {
 	return file_swath_v1_artifact_proto_rawDescData
 }
 
-var file_swath_v1_artifact_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_swath_v1_artifact_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_swath_v1_artifact_proto_goTypes = []any{
 	(*Artifact)(nil),                // 0: swath.v1.Artifact
 	(*UploadArtifactsRequest)(nil),  // 1: swath.v1.UploadArtifactsRequest
-	(*UploadArtifactsResponse)(nil), // 2: swath.v1.UploadArtifactsResponse
-	(*ListArtifactsRequest)(nil),    // 3: swath.v1.ListArtifactsRequest
-	(*ListArtifactsResponse)(nil),   // 4: swath.v1.ListArtifactsResponse
-	(*ListedArtifact)(nil),          // 5: swath.v1.ListedArtifact
-	(*ReadArtifactRequest)(nil),     // 6: swath.v1.ReadArtifactRequest
-	(*ReadArtifactResponse)(nil),    // 7: swath.v1.ReadArtifactResponse
-	(*AttemptRef)(nil),              // 8: swath.v1.AttemptRef
-	(*timestamppb.Timestamp)(nil),   // 9: google.protobuf.Timestamp
+	(*ArtifactOffer)(nil),           // 2: swath.v1.ArtifactOffer
+	(*UploadArtifactsResponse)(nil), // 3: swath.v1.UploadArtifactsResponse
+	(*ListArtifactsRequest)(nil),    // 4: swath.v1.ListArtifactsRequest
+	(*ListArtifactsResponse)(nil),   // 5: swath.v1.ListArtifactsResponse
+	(*ListedArtifact)(nil),          // 6: swath.v1.ListedArtifact
+	(*ReadArtifactRequest)(nil),     // 7: swath.v1.ReadArtifactRequest
+	(*ReadArtifactResponse)(nil),    // 8: swath.v1.ReadArtifactResponse
+	(*AttemptRef)(nil),              // 9: swath.v1.AttemptRef
+	(*timestamppb.Timestamp)(nil),   // 10: google.protobuf.Timestamp
 }
 var file_swath_v1_artifact_proto_depIdxs = []int32{
-	8, // 0: swath.v1.Artifact.ref:type_name -> swath.v1.AttemptRef
-	9, // 1: swath.v1.Artifact.saved:type_name -> google.protobuf.Timestamp
-	0, // 2: swath.v1.UploadArtifactsRequest.begin:type_name -> swath.v1.Artifact
-	5, // 3: swath.v1.ListArtifactsResponse.artifacts:type_name -> swath.v1.ListedArtifact
-	0, // 4: swath.v1.ListedArtifact.artifact:type_name -> swath.v1.Artifact
-	1, // 5: swath.v1.ArtifactService.UploadArtifacts:input_type -> swath.v1.UploadArtifactsRequest
-	3, // 6: swath.v1.ArtifactService.ListArtifacts:input_type -> swath.v1.ListArtifactsRequest
-	6, // 7: swath.v1.ArtifactService.ReadArtifact:input_type -> swath.v1.ReadArtifactRequest
-	2, // 8: swath.v1.ArtifactService.UploadArtifacts:output_type -> swath.v1.UploadArtifactsResponse
-	4, // 9: swath.v1.ArtifactService.ListArtifacts:output_type -> swath.v1.ListArtifactsResponse
-	7, // 10: swath.v1.ArtifactService.ReadArtifact:output_type -> swath.v1.ReadArtifactResponse
-	8, // [8:11] is the sub-list for method output_type
-	5, // [5:8] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	9,  // 0: swath.v1.Artifact.ref:type_name -> swath.v1.AttemptRef
+	10, // 1: swath.v1.Artifact.saved:type_name -> google.protobuf.Timestamp
+	0,  // 2: swath.v1.UploadArtifactsRequest.begin:type_name -> swath.v1.Artifact
+	2,  // 3: swath.v1.UploadArtifactsRequest.offer:type_name -> swath.v1.ArtifactOffer
+	10, // 4: swath.v1.ArtifactOffer.modified:type_name -> google.protobuf.Timestamp
+	6,  // 5: swath.v1.ListArtifactsResponse.artifacts:type_name -> swath.v1.ListedArtifact
+	0,  // 6: swath.v1.ListedArtifact.artifact:type_name -> swath.v1.Artifact
+	1,  // 7: swath.v1.ArtifactService.UploadArtifacts:input_type -> swath.v1.UploadArtifactsRequest
+	4,  // 8: swath.v1.ArtifactService.ListArtifacts:input_type -> swath.v1.ListArtifactsRequest
+	7,  // 9: swath.v1.ArtifactService.ReadArtifact:input_type -> swath.v1.ReadArtifactRequest
+	3,  // 10: swath.v1.ArtifactService.UploadArtifacts:output_type -> swath.v1.UploadArtifactsResponse
+	5,  // 11: swath.v1.ArtifactService.ListArtifacts:output_type -> swath.v1.ListArtifactsResponse
+	8,  // 12: swath.v1.ArtifactService.ReadArtifact:output_type -> swath.v1.ReadArtifactResponse
+	10, // [10:13] is the sub-list for method output_type
+	7,  // [7:10] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_artifact_proto_init() }
@@ -610,9 +722,10 @@ func file_swath_v1_artifact_proto_init() {
 		return
 	}
 	file_swath_v1_types_proto_init()
-	file_swath_v1_artifact_proto_msgTypes[2].OneofWrappers = []any{
+	file_swath_v1_artifact_proto_msgTypes[3].OneofWrappers = []any{
 		(*UploadArtifactsResponse_Limit)(nil),
 		(*UploadArtifactsResponse_Recorded)(nil),
+		(*UploadArtifactsResponse_Wanted)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -620,7 +733,7 @@ func file_swath_v1_artifact_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_artifact_proto_rawDesc), len(file_swath_v1_artifact_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,7 +37,8 @@ type ArtifactServiceClient interface {
 	// size of a file. The worker then sends the files one after the other, each with its record
 	// first. For a file that is too large it sends only the record. When the worker has closed its
 	// side, the coordinator answers recorded. If the call ends in any other way, the worker tries
-	// again.
+	// again. If the coordinator takes offers, the worker offers each large file of an attempt that has
+	// ended. The coordinator answers wanted, and only if that is true, the worker sends the file.
 	UploadArtifacts(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[UploadArtifactsRequest, UploadArtifactsResponse], error)
 	// ListArtifacts lists the artifacts of a sweep, or of a trial, by index, then name.
 	ListArtifacts(ctx context.Context, in *ListArtifactsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListArtifactsResponse], error)
@@ -115,7 +116,8 @@ type ArtifactServiceServer interface {
 	// size of a file. The worker then sends the files one after the other, each with its record
 	// first. For a file that is too large it sends only the record. When the worker has closed its
 	// side, the coordinator answers recorded. If the call ends in any other way, the worker tries
-	// again.
+	// again. If the coordinator takes offers, the worker offers each large file of an attempt that has
+	// ended. The coordinator answers wanted, and only if that is true, the worker sends the file.
 	UploadArtifacts(grpc.BidiStreamingServer[UploadArtifactsRequest, UploadArtifactsResponse]) error
 	// ListArtifacts lists the artifacts of a sweep, or of a trial, by index, then name.
 	ListArtifacts(*ListArtifactsRequest, grpc.ServerStreamingServer[ListArtifactsResponse]) error

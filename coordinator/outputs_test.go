@@ -1,0 +1,104 @@
+package coordinator_test
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"swath/sweeps"
+)
+
+// train runs the first attempt of a trial of sweep s, which saves a model of 100 bytes after its last loss.
+func (m *machine) train(index int, losses ...float64) {
+	m.w.Helper()
+	synctest.Wait()
+	ref := at("s", int64(index), 1)
+	m.Started(ref, 0, nil)
+	m.points(ref, 0, losses...)
+	synctest.Wait()
+	if err := m.w.save("a", ref, 1, content(fmt.Sprint("model ", index), 100), math.NaN()); err != nil {
+		m.w.Fatal(err)
+	}
+	m.exit(ref, sweeps.ClassOK)
+}
+
+func TestOutputOfTheBestTrialIsKept(t *testing.T) {
+	for _, test := range []struct {
+		name, more string
+		losses     [][]float64
+		kept       string
+		best       int64 // -1 for none
+	}{
+		{"the best value counts, not the last", "", [][]float64{{3}, {1, 4}, {2}}, "1 at 1", 1},
+		{"the lower index wins a tie", "", [][]float64{{2}, {1}, {1}}, "1 at 1", 1},
+		{"a diverged trial loses", "", [][]float64{{1, math.NaN()}, {3}, {2}}, "2 at 1", 2},
+		{"a trial without a value loses", "", [][]float64{{}, {3}, {}}, "1 at 1", 1},
+		{"a trial that breaks a constraint loses", "constraints: [metrics.loss >= 2]", [][]float64{{1}, {3}, {2}}, "2 at 1", 2},
+		{"all stay while none is better", "", [][]float64{{}, {}, {}}, "0 at 1, 1 at 1, 2 at 1", -1},
+		{"keep_last keeps all", "checkpoints: {keep_last: 1}", [][]float64{{3}, {1}, {2}}, "0 at 1, 1 at 1, 2 at 1", 1},
+		{"keep_best keeps the output as well", "checkpoints: {keep_best: 1}", [][]float64{{3}, {1}, {2}}, "1 at 1", 1},
+		{"keep_best 0 keeps none", "checkpoints: {keep_best: 0}", [][]float64{{3}, {1}, {2}}, "", 1},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				m := w.connect("a", 1)
+				w.submit("s", len(test.losses), test.more)
+				for i, losses := range test.losses {
+					m.train(i, losses...)
+				}
+				w.wantKept("s", test.kept)
+				w.restart()
+				w.wantKept("s", test.kept)
+				w.wantFiles(strings.Count(test.kept, "at"))
+				best, err := w.FindTrial("name-s/best")
+				if test.best < 0 && !errors.Is(err, sweeps.ErrNotFound) || test.best >= 0 && (err != nil || best.Index != test.best) {
+					t.Errorf("the best trial is %v, %v, want index %d", best, err, test.best)
+				}
+			})
+		})
+	}
+}
+
+// With space for one model, a worse trial's upload must not evict the best model.
+func TestQuotaSparesTheBestOutput(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.quota.Total = 150
+		w.restart()
+		m := w.connect("a", 1)
+		w.submit("s", 3, "")
+		for i, loss := range []float64{2, 1, 3} {
+			m.train(i, loss)
+		}
+		w.wantKept("s", "1 at 1")
+	})
+}
+
+func TestBestFollowsDiscardAndReuse(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 2, "")
+		m.train(0, 2)
+		m.train(1, 1)
+		synctest.Wait()
+		w.submitReusing("t", 2, "", "")
+		synctest.Wait()
+		if list, err := w.Checkpoints("", "t/best"); len(list) != 1 || err != nil {
+			t.Errorf("the output of a reused result: %v, %v", list, err)
+		}
+		_, _, err := w.Discard(w.Context(), "s", []int64{1}, false)
+		must(t, err)
+		var curves []int64
+		must(t, w.Series("s", "loss", sweeps.BestTrial, func(trial *sweeps.Trial, _ []sweeps.Point) bool {
+			curves = append(curves, trial.Index)
+			return true
+		}))
+		if fmt.Sprint(curves) != "[0]" {
+			t.Errorf("the curves of the best trial are those of %v, want trial 0", curves)
+		}
+		w.restart()
+		w.wantKept("s", "1 at 1") // for discard --undo
+	})
+}

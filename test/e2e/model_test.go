@@ -1,0 +1,109 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// modelSweep has three trials, of which trial 1 is the best. Each saves a model after its last metric, once as a checkpoint and once as a
+// large artifact.
+const modelSweep = `name: s
+method: grid
+metric: {name: loss}
+parameters: {lr: {values: [2, 1, 3]}}
+command:
+  - /bin/sh
+  - -c
+  - |
+    echo loss=$lr
+    echo "weights $lr" > "$SWATH_CHECKPOINT_DIR/model"
+    head -c 17000000 /dev/zero > "$SWATH_ARTIFACT_DIR/large"
+`
+
+func TestBestModelIsKeptOnThisMachine(t *testing.T) {
+	t.Parallel()
+	home, out := t.TempDir(), t.TempDir()
+	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+	kept := filepath.Join(home, "artifacts", "s", "1")
+	swath("run", harness.Write(t, "s.yaml", modelSweep), "--artifact-quota", "1MB").Want(t, 0).
+		Stdout(t, "best trial: 1 ", "swath checkpoints get s/best --out DIR", kept)
+	swath("checkpoints", "get", "s/best", "--out", filepath.Join(out, "model")).Want(t, 0)
+	if b, err := os.ReadFile(filepath.Join(out, "model", "model")); string(b) != "weights 1\n" || err != nil {
+		t.Errorf("the best model is %q, %v", b, err)
+	}
+	swath("checkpoints", "get", "s/0", "--out", filepath.Join(out, "beaten")).Want(t, 2).Stderr(t, "better trial")
+
+	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0)
+	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0).Stderr(t, "0 are new")
+	original, _ := os.Stat(filepath.Join(kept, "large"))
+	stored, _ := filepath.Glob(filepath.Join(home, "gathered", "*", "1", "*"))
+	if len(stored) != 1 {
+		t.Fatalf("the coordinator stores %v, want one file", stored)
+	}
+	for _, file := range []string{filepath.Join(out, "large"), stored[0]} {
+		if info, err := os.Stat(file); err != nil || !os.SameFile(original, info) {
+			t.Errorf("%s is not a link to the worker's file: %v", file, err)
+		}
+	}
+
+	swath("logs", "s/best").Want(t, 0).Stdout(t, "loss=1")
+	swath("explain", "s/best").Want(t, 0)
+	swath("compare", "s/best", "s/0").Want(t, 0)
+	swath("series", "s/best", "--format", "csv").Want(t, 0).Stdout(t, ",1,")
+	swath("tag", "s/best", "winner").Want(t, 0)
+	swath("results", "s", "--columns", "index,tags", "--format", "csv").Want(t, 0).Stdout(t, "1,winner")
+	swath("discard", "s/best").Want(t, 0).Stderr(t, "swath discard s/1 --undo")
+	swath("logs", "s/best").Want(t, 0).Stdout(t, "loss=2")
+}
+
+func TestBestModelComesFromAnotherMachine(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	_, addr := harness.Coordinator(t, t.TempDir(), "--artifact-quota", "20MB")
+	harness.Worker(t, addr, "--slots", "1", "--name", "far")
+	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
+	swath("submit", harness.Write(t, "s.yaml", modelSweep)).Want(t, 0)
+	swath("watch", "s").Want(t, 0).Stdout(t, "swath checkpoints get s/best", "swath artifacts get s/best")
+	swath("checkpoints", "get", "s/best", "--out", filepath.Join(out, "model")).Want(t, 0)
+	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0)
+	if info, err := os.Stat(filepath.Join(out, "large")); err != nil || info.Size() != 17_000_000 {
+		t.Errorf("the large artifact: %v, %v", info, err)
+	}
+	swath("artifacts", "get", "s/0", "--out", filepath.Join(out, "beaten")).Want(t, 2).Stderr(t, `"large"`, "on worker far, in artifacts/s/0")
+}
+
+func TestOutputBeyondTheQuotaIsReported(t *testing.T) {
+	t.Parallel()
+	harness.Swath(t, "run", harness.Write(t, "s.yaml", modelSweep), "--home", t.TempDir(), "--checkpoint-quota", "1KB").Want(t, 0).
+		Stdout(t, "warning: trial 1: the trial's final output was not kept", "checkpoint-quota")
+}
+
+// A script that announces its checkpoints may save the final model beside them.
+func TestModelSavedAfterTheLastCheckpointIsKept(t *testing.T) {
+	t.Parallel()
+	home, out := t.TempDir(), t.TempDir()
+	harness.Swath(t, "run", "--home", home, harness.Write(t, "s.yaml", `name: s
+method: grid
+metric: {name: loss}
+parameters: {lr: {values: [1]}}
+command:
+  - /bin/sh
+  - -c
+  - |
+    echo state > "$SWATH_CHECKPOINT_DIR/epoch-1"
+    echo '{"loss": 1, "step": 1}' >> "$SWATH_REPORT"
+    echo '{"checkpoint": "epoch-1", "step": 1}' >> "$SWATH_REPORT"
+    echo weights > "$SWATH_CHECKPOINT_DIR/model"
+`)).Want(t, 0)
+	harness.Swath(t, "checkpoints", "get", "s/best", "--out", out, "--home", home).Want(t, 0)
+	for _, name := range []string{"epoch-1", "model"} {
+		if _, err := os.Stat(filepath.Join(out, name)); err != nil {
+			t.Error(err)
+		}
+	}
+}
