@@ -72,7 +72,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		return false
 	}
 	at := newAttempt(a, start, was.Task, dir)
-	at.ran, at.secret = was.Run, was.Secret
+	at.ran, at.secret, at.tempDir = was.Run, was.Secret, was.TempDir
 	if recorded {
 		at.saved.Do(func() {}) // it is written
 	}

@@ -3,6 +3,7 @@ package worker
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -38,12 +39,47 @@ type shared struct {
 	param    string // the parameter that names a folder above the file; empty for none
 }
 
-// look returns a file in a program's folder that a trial shares with an earlier one. Only files count that the program's source names, and
-// models in a folder that a parameter names. The source may be large, so it is searched only for files that trials have written.
-func (s *sharedFiles) look(dir string, began, ended time.Time, params sweeps.Params, source func() string) (found shared) {
+// look returns a file that a trial shares with an earlier one, in the project directory or at a path that a parameter names. Only files
+// count that the script's source names, and models at such a path. The source may be large, so it is searched only for files that trials
+// have written.
+func (s *sharedFiles) look(dir string, began, ended time.Time, params sweeps.Params, source func() string) shared {
+	found := s.lookBelow(dir, dir, began, ended, params, source)
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		outside, below := outsideProject(dir, name, params[name])
+		if outside == "" {
+			continue
+		}
+		relative := maps.Clone(params)
+		relative[name] = below
+		if other := s.lookBelow(dir, outside, began, ended, relative, source); found.file == "" && other.file != "" {
+			found, found.file = other, filepath.Join(dir, other.file)
+		}
+	}
+	return found
+}
+
+// outsideProject returns the path that a parameter names, also relative to the project directory, if it is outside that directory. Caches
+// and datasets are meant to be shared, so they are ignored.
+func outsideProject(dir, name string, value any) (outside, relative string) {
+	outside, _ = value.(string)
+	if name = strings.ToLower(name); strings.Contains(name, "cache") || strings.Contains(name, "data") || strings.Contains(outside, "${") {
+		return "", ""
+	}
+	if !filepath.IsAbs(outside) {
+		outside = filepath.Join(dir, outside)
+	}
+	relative, err := filepath.Rel(dir, outside)
+	if err != nil || filepath.IsLocal(relative) || filepath.Base(relative) == ".." { // a parent of the project has many other files
+		return "", ""
+	}
+	return filepath.Clean(outside), filepath.ToSlash(relative)
+}
+
+// lookBelow is look for the files below root. Their names are relative to dir.
+func (s *sharedFiles) lookBelow(dir, root string, began, ended time.Time, params sweeps.Params, source func() string) (found shared) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	before := s.of.Of(dir, func() *writtenFiles { return &writtenFiles{files: map[string]bool{}} })
+	before := s.of.Of(root, func() *writtenFiles { return &writtenFiles{files: map[string]bool{}} })
 	together := before.ended.After(began)
 	before.ended = ended // not now: the next trial may have begun before this one's end is looked at
 	const (
@@ -51,16 +87,16 @@ func (s *sharedFiles) look(dir string, began, ended time.Time, params sweeps.Par
 		deepest = 8
 	)
 	seen := 0
-	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // a folder that cannot be read has nothing
+	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error { // a folder that cannot be read has nothing
 		if seen++; seen > entries {
 			return filepath.SkipAll
 		}
-		if err != nil || path == dir {
+		if err != nil || path == root && entry.IsDir() {
 			return nil //nolint:nilerr // see above
 		}
 		below, _ := filepath.Rel(dir, path)
 		if entry.IsDir() {
-			if strings.ContainsAny(entry.Name()[:1], "._") || strings.Count(below, string(filepath.Separator)) >= deepest || code.OwnedBySwath(path) {
+			if strings.ContainsAny(entry.Name()[:1], "._") || strings.Count(strings.TrimPrefix(path, root+"/"), string(filepath.Separator)) >= deepest || code.OwnedBySwath(path) {
 				return filepath.SkipDir
 			}
 			return nil
@@ -119,6 +155,9 @@ func isModel(name string) bool {
 func folderGiven(below string, params sweeps.Params) (param, rest string) {
 	for name, value := range params {
 		folder, is := value.(string)
+		if is && filepath.ToSlash(below) == path.Clean(folder) {
+			return name, ""
+		}
 		if rest, inside := strings.CutPrefix(filepath.ToSlash(below), path.Clean(folder)+"/"); is && inside {
 			return name, rest
 		}
@@ -161,7 +200,11 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 	remedy := "let each trial write to a folder of its own, such as ${artifacts}"
 	line := code.Values(run.Dir, at.task).Program.Moves(filepath.ToSlash(s.file))
 	if s.param != "" {
-		line = s.param + `: {value: "${artifacts}"}`
+		own := "${artifacts}"
+		if given, _ := at.start.Params[s.param].(string); filepath.Base(given) == filepath.Base(s.file) { // the parameter names the file itself
+			own += "/" + filepath.Base(s.file)
+		}
+		line = fmt.Sprintf("%s: {value: %q}", s.param, own)
 	}
 	if line != "" {
 		remedy = "write into the parameters of the sweep file: " + line

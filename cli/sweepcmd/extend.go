@@ -37,7 +37,8 @@ func (a *commands) extendCommand() *cobra.Command {
 		Long: `Extend trains trials that have ended on, with other values of some parameters. Each gets a new trial of
 the sweep, with the parameters of the earlier one but for the changes. The new trial begins with the last
 checkpoint that is kept of the earlier one, and without a checkpoint from the beginning. To keep
-checkpoints, write checkpoints: {keep_last: 1} or {keep_best: 3} into the sweep file before the sweep
+the checkpoints of more than the best trial,
+write checkpoints: {keep_last: 1} or {keep_best: 3} into the sweep file before the sweep
 runs.
 
 --seeds N repeats the settings of the trials with other seeds, until each has N trials. Repetitions train

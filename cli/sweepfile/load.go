@@ -161,7 +161,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	f.chooseWorkDir()
 	var grave spec.FileErrors
-	for _, m := range f.mistakes() {
+	for _, m := range append(f.mistakes(), f.sharedOutputs()...) {
 		if opt.strict && m.grave {
 			grave = append(grave, m.FileError)
 			continue

@@ -194,7 +194,7 @@ func prepare(path string, argv []string, options int, attr *os.ProcAttr) (*templ
 		}
 	}
 	env := slices.DeleteFunc(slices.Clone(attr.Env), func(kv string) bool { return strings.HasPrefix(kv, protocol.EnvPrefix) })
-	env = slices.Clip(env)
+	env = slices.Clip(withSharedTempDir(env))
 	// The process shows other processes the trial's command and report file in the place of its own arguments and of a
 	// variable.
 	const longer, longest = 200, 4200 // bytes: how much longer another trial's command may be, and a path

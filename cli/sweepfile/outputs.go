@@ -1,0 +1,55 @@
+package sweepfile
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+)
+
+// sharedOutputs warns about output paths that are the same in all trials.
+func (f *File) sharedOutputs() (all []mistake) {
+	task := f.Spec.Task()
+	if task.Trainer != "" {
+		return nil
+	}
+	var trials []sweeps.Params
+	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 {
+		if p, err := f.Plan.At(i); err == nil {
+			trials = append(trials, p.Params)
+		}
+	}
+	inProject := func(path string) string {
+		if filepath.IsAbs(path) {
+			return path
+		}
+		return filepath.Join(f.WorkDir, path)
+	}
+	read := func(file string) ([]byte, error) { return os.ReadFile(inProject(file)) }
+	for _, o := range command.SharedOutputs(task, code.Values(f.WorkDir, task).Program, trials, read) {
+		if entries, _ := os.ReadDir(inProject(o.Path)); o.MayBeInput && len(entries) > 0 {
+			continue // probably a pretrained model; the worker warns if trials write there
+		}
+		own := "${artifacts}"
+		if ext := filepath.Ext(o.Path); len(ext) > 1 && (ext[1] < '0' || ext[1] > '9') {
+			own += "/" + filepath.Base(o.Path)
+		}
+		at, from, fix := o.Name, "", fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, own)
+		switch o.Source {
+		case "parameters":
+		case "command", "env":
+			at, fix = o.Source, "replace the path with "+own
+		case "":
+			from = " by default"
+		default:
+			from = " in " + o.Source
+		}
+		all = append(all, mistake{FileError: f.Spec.ErrorAt(at,
+			"all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s\nhint: %s, which is separate for each trial",
+			o.Name, o.Path, from, fix)})
+	}
+	return all
+}

@@ -1,0 +1,120 @@
+package worker
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"swath/worker/warm"
+)
+
+// Each attempt has its own TMPDIR, which is removed when the attempt ends: a script that is stopped early never reaches its own cleanup.
+// The directory is below the TMPDIR that the attempt would otherwise have, because users point that at a large or fast disk.
+
+// maxTempDir is the maximum length of a TMPDIR. The path of a Unix socket has at most 103 bytes on macOS and 107 on Linux, and Python's
+// multiprocessing appends 32 of them. A longer path is reached through a symbolic link in shortTempDir.
+const (
+	maxTempDir   = 64
+	shortTempDir = "/tmp"
+)
+
+// chooseTempDir returns the path of the attempt's temporary directory, or "" if the sweep file sets TMPDIR itself.
+func (at *attempt) chooseTempDir() string {
+	if _, set := at.task.Env["TMPDIR"]; set || at.task.Trainer != "" {
+		return ""
+	}
+	parent, _ := at.lookupEnv("TMPDIR")
+	if parent != "" && !filepath.IsAbs(parent) {
+		return "" // relative to the script's working directory
+	}
+	return filepath.Join(cmp.Or(parent, os.TempDir()), warm.TempPrefix+strings.ToLower(rand.Text()[:8]))
+}
+
+// makeTempDir creates the attempt's temporary directory, and returns the variables to add to the script's environment. If it fails, the
+// script keeps the worker's TMPDIR.
+func (at *attempt) makeTempDir(workDir string) []string {
+	if at.tempDir == "" {
+		return nil
+	}
+	if err := os.Mkdir(at.tempDir, 0o700); err != nil {
+		at.log.Info("cannot create a temporary directory for the attempt", "err", err)
+		return nil
+	}
+	at.linkStagedFiles(workDir)
+	dir := at.tempDir
+	if link := shortLink(dir); link != "" && os.Symlink(dir, link) == nil {
+		dir = link
+	}
+	env := []string{"TMPDIR=" + dir}
+	// PyTorch caches compiled models below TMPDIR. Without the shared cache, every trial would compile its model again.
+	const compileCache = "TORCHINDUCTOR_CACHE_DIR"
+	if _, set := at.lookupEnv(compileCache); !set && at.task.Env[compileCache] == "" && userName() != "" {
+		env = append(env, compileCache+"="+filepath.Join(filepath.Dir(at.tempDir), "torchinductor_"+userName()))
+	}
+	return env
+}
+
+var userName = sync.OnceValue(func() string {
+	if u, err := user.Current(); err == nil {
+		return u.Username
+	}
+	return ""
+})
+
+// linkStagedFiles keeps files visible that the user put into $TMPDIR beforehand, as cluster jobs do with datasets. That takes time, so it
+// is done only if TMPDIR is set and the script or its command refers to the variable.
+func (at *attempt) linkStagedFiles(workDir string) {
+	parent, _ := at.lookupEnv("TMPDIR")
+	if parent == "" || filepath.Clean(parent) == shortTempDir {
+		return
+	}
+	mentions := at.agent.mentionsTempDir.Of(at.task, func() bool {
+		text := strings.Join(at.task.Command, " ") + string(at.start.Params.JSON()) + openProgram(workDir, at.task).Text()
+		return strings.Contains(text, "TMPDIR")
+	})
+	if !mentions {
+		return
+	}
+	const most = 1000
+	entries, _ := os.ReadDir(parent) // the script reports what it misses
+	for _, e := range entries[:min(len(entries), most)] {
+		if !strings.HasPrefix(e.Name(), warm.TempPrefix) {
+			_ = os.Symlink(filepath.Join(parent, e.Name()), filepath.Join(at.tempDir, e.Name())) // likewise
+		}
+	}
+}
+
+// shortLink returns the path of the link to a temporary directory whose own path is too long, or "".
+func shortLink(dir string) string {
+	if len(dir) <= maxTempDir {
+		return ""
+	}
+	return filepath.Join(shortTempDir, filepath.Base(dir))
+}
+
+// removeTempDir removes a temporary directory with its contents.
+func removeTempDir(dir string) error {
+	if !strings.HasPrefix(filepath.Base(dir), warm.TempPrefix) {
+		return nil // none, or a damaged record
+	}
+	if link := shortLink(dir); link != "" {
+		_ = os.Remove(link) // it may never have been created
+	}
+	err := os.RemoveAll(dir)
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { // caches often make their directories read-only
+		if d != nil && d.IsDir() {
+			_ = os.Chmod(path, 0o700) // RemoveAll reports what remains
+		}
+		return nil
+	})
+	return os.RemoveAll(dir)
+}
