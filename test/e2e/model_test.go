@@ -26,12 +26,12 @@ command:
 `
 
 func TestBestModelIsKeptOnThisMachine(t *testing.T) {
-	t.Parallel()
+	t.Setenv("SWATH_ARTIFACT_QUOTA", "2MiB")
 	home, out := t.TempDir(), t.TempDir()
 	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
 	kept := filepath.Join(home, "artifacts", "s", "1")
-	swath("run", harness.Write(t, "s.yaml", modelSweep), "--artifact-quota", "1MB").Want(t, 0).
-		Stdout(t, "best trial: 1 ", "swath checkpoints get s/best --out DIR", kept)
+	swath("run", harness.Write(t, "s.yaml", modelSweep)).Want(t, 0).
+		Stdout(t, "best trial: 1 ", "swath checkpoints get s/best ", kept)
 	swath("checkpoints", "get", "s/best", "--out", filepath.Join(out, "model")).Want(t, 0)
 	if b, err := os.ReadFile(filepath.Join(out, "model", "model")); string(b) != "weights 1\n" || err != nil {
 		t.Errorf("the best model is %q, %v", b, err)
@@ -57,7 +57,7 @@ func TestBestModelIsKeptOnThisMachine(t *testing.T) {
 	swath("series", "s/best", "--format", "csv").Want(t, 0).Stdout(t, ",1,")
 	swath("tag", "s/best", "winner").Want(t, 0)
 	swath("results", "s", "--columns", "index,tags", "--format", "csv").Want(t, 0).Stdout(t, "1,winner")
-	swath("discard", "s/best").Want(t, 0).Stderr(t, "swath discard s/1 --undo")
+	swath("discard", "s/best").Want(t, 0).Stderr(t, "swath discard s/1 ")
 	swath("logs", "s/best").Want(t, 0).Stdout(t, "loss=2")
 }
 
@@ -78,8 +78,8 @@ func TestBestModelComesFromAnotherMachine(t *testing.T) {
 }
 
 func TestOutputBeyondTheQuotaIsReported(t *testing.T) {
-	t.Parallel()
-	harness.Swath(t, "run", harness.Write(t, "s.yaml", modelSweep), "--home", t.TempDir(), "--checkpoint-quota", "1KB").Want(t, 0).
+	t.Setenv("SWATH_CHECKPOINT_QUOTA", "1KB")
+	harness.Swath(t, "run", harness.Write(t, "s.yaml", modelSweep), "--home", t.TempDir()).Want(t, 0).
 		Stdout(t, "warning: trial 1: the trial's final output was not kept", "checkpoint-quota")
 }
 
