@@ -298,12 +298,30 @@ func testManualCommands(t *testing.T, binary string, blocks []block) {
 	}
 }
 
+// libraryPythons are the interpreters for scripts that import a library. They are read before TestMain clears the environment.
+var libraryPythons = map[string]string{"hydra": os.Getenv("SWATH_HYDRA"), "wandb": os.Getenv("SWATH_WANDB")}
+
+// searchPath returns the PATH for a page's commands: swath, and a Python with the library that the page's script imports.
+func searchPath(t *testing.T, binary string, blocks []block) string {
+	dirs := []string{filepath.Dir(binary)}
+	for library, python := range libraryPythons {
+		if !slices.ContainsFunc(blocks, func(b block) bool { return strings.Contains(b.text, "import "+library+"\n") }) {
+			continue
+		}
+		if python == "" {
+			t.Skipf("set SWATH_%s to a Python that has %s", strings.ToUpper(library), library)
+		}
+		dirs = append(dirs, filepath.Dir(python))
+	}
+	return strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))
+}
+
 // runPage saves the files of a page and runs its commands, in the order of the blocks.
 func runPage(t *testing.T, shell, binary string, blocks []block) {
 	if slices.ContainsFunc(blocks, func(b block) bool { return b.info == "python" }) && !anyOnPath("python", "python3") {
 		t.Skip("the page has a Python script, and Python was not found")
 	}
-	dir, home := t.TempDir(), t.TempDir()
+	dir, home, path := t.TempDir(), t.TempDir(), searchPath(t, binary, blocks)
 	if err := os.CopyFS(filepath.Join(dir, "examples"), os.DirFS("examples")); err != nil {
 		t.Fatal(err)
 	}
@@ -318,7 +336,7 @@ func runPage(t *testing.T, shell, binary string, blocks []block) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			cmd := exec.CommandContext(ctx, shell, "-ec", line)
 			cmd.Dir = dir
-			cmd.Env = append(os.Environ(), "SWATH_HOME="+home, "SWATH_HTTP=off", "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
+			cmd.Env = append(os.Environ(), "SWATH_HOME="+home, "SWATH_HTTP=off", "PATH="+path)
 			out, err := cmd.CombinedOutput()
 			cancel()
 			if err != nil {
