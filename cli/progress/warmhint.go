@@ -2,8 +2,8 @@ package progress
 
 import (
 	"context"
+	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +15,7 @@ import (
 
 // suggestWarm suggests warm starts if the first trials of a Python program needed long before they trained.
 func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) {
-	python := func(word string) bool { return strings.HasSuffix(word, ".py") }
-	if runtime.GOOS != "linux" || file.Warm || file.Trainer != "" || !slices.ContainsFunc(append([]string{file.Program}, file.Command...), python) {
+	if runtime.GOOS != "linux" || file.Warm || file.Trainer != "" || !runsPythonScript(file.Task()) {
 		return
 	}
 	const some = 5
@@ -43,6 +42,26 @@ func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, id sweeps.S
 		a.Note("slow starts:       a trial takes %.1f s, and the first %.1f s pass before it trains: if it imports packages then, add `warm: true` to the sweep file",
 			(took / n).Seconds(), (idle / n).Seconds())
 	}
+}
+
+// runsPythonScript reports whether Python itself starts a task's script. Imports cannot be preloaded through a launcher, such as torchrun.
+func runsPythonScript(task *sweeps.Task) bool {
+	python := false
+	for _, word := range task.Command {
+		if word == "${program}" {
+			word = task.Program
+		}
+		switch name := filepath.Base(word); {
+		case strings.HasSuffix(word, ".py"):
+			return python
+		case word == "${interpreter}" || strings.HasPrefix(name, "python"):
+			python = true
+		case word == "${env}" || name == "env":
+		case !python || !strings.HasPrefix(word, "-") || word == "-m" || word == "-c":
+			return false
+		}
+	}
+	return false
 }
 
 // untilTraining returns how long a trial did something else than its steps before it reported the first one. It is 0 if
