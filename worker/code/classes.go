@@ -79,13 +79,38 @@ func importedFrom(source []byte, name, own string) (roots []string) {
 		if from == "" {
 			return []string{own}
 		}
-		for _, dir := range packageFolders() {
-			if root := filepath.Join(dir, from); isDir(root) {
-				roots = append(roots, root)
+		roots = append(roots, packageRoots(from)...)
+	}
+	return roots
+}
+
+// packageRoots returns the directories of an installed package. It may be on PYTHONPATH, or be reached through a .pth file or the import
+// hook of an editable installation.
+func packageRoots(name string) (roots []string) {
+	for _, dir := range filepath.SplitList(os.Getenv("PYTHONPATH")) {
+		roots = append(roots, filepath.Join(dir, name))
+	}
+	mapped := regexp.MustCompile(`(?m)^MAPPING\b.*["']` + regexp.QuoteMeta(name) + `["']: *["']([^"']+)["']`)
+	for _, site := range packageFolders() {
+		roots = append(roots, filepath.Join(site, name))
+		entries, _ := os.ReadDir(site) // an unreadable directory has no packages
+		for _, e := range entries {
+			isHook := strings.HasPrefix(e.Name(), "__editable__") && filepath.Ext(e.Name()) == ".py"
+			if !isHook && filepath.Ext(e.Name()) != ".pth" {
+				continue
+			}
+			text, _ := os.ReadFile(filepath.Join(site, e.Name())) // an unreadable file names nothing
+			if m := mapped.FindSubmatch(text); m != nil {
+				roots = append(roots, string(m[1]))
+			}
+			for line := range strings.Lines(string(text)) {
+				if dir := strings.TrimSpace(line); !isHook && dir != "" { // comments and import statements name no directory
+					roots = append(roots, filepath.Join((&Program{dir: site}).abs(dir), name))
+				}
 			}
 		}
 	}
-	return roots
+	return slices.DeleteFunc(roots, func(root string) bool { return !isDir(root) })
 }
 
 // packageFolders returns the folders in which the Python that runs programs finds installed packages.

@@ -70,3 +70,28 @@ data, config = HfArgumentParser((Data, Config)).parse_args_into_dataclasses()
 		t.Errorf("the command is %s, %v", got, err)
 	}
 }
+
+func TestEditablePackagesAreFound(t *testing.T) {
+	env, src := t.TempDir(), t.TempDir()
+	site := filepath.Join(env, "lib", "python3.12", "site-packages")
+	for name, text := range map[string]string{
+		filepath.Join(env, "bin", "python"):             "#!/bin/sh\n",
+		filepath.Join(site, "a.pth"):                    "import os\n" + src + "\n",
+		filepath.Join(site, "__editable___b_finder.py"): "MAPPING: dict[str, str] = {'b': '" + filepath.Join(src, "other") + "'}\n",
+		filepath.Join(src, "a", "__init__.py"):          "",
+		filepath.Join(src, "other", "__init__.py"):      "",
+	} {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", filepath.Join(env, "bin"))
+	for name, dir := range map[string]string{"a": "a", "b": "other"} {
+		if got := packageRoots(name); !slices.Equal(got, []string{filepath.Join(src, dir)}) {
+			t.Errorf("package %s is in %q", name, got)
+		}
+	}
+}
