@@ -26,7 +26,7 @@ import (
 
 // isProgram reports whether somebody named a program where a sweep file belongs.
 func isProgram(file string, text []byte) bool {
-	if command.Binary(text) || filepath.Ext(file) == ".py" {
+	if command.Binary(text) || filepath.Ext(file) == ".py" || filepath.Ext(file) == ".ipynb" {
 		return true
 	}
 	_, err := spec.Texts(text)
@@ -45,6 +45,7 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: set, Result: reads.Nameless(),
 		Trains: reads.Trains(), Modules: code.Elsewhere(dir, program),
 	}
+	draft.Options = append(draft.Options, reads.Configured(draft.Program, set, os.ReadFile)...)
 	asks := a.Command == "run" && a.CanAsk()
 	if a.Command == "run" {
 		draft.Given = slices.Concat(a.withoutGPU(draft.Options), apart(draft.Options), begun(draft.Options), set)
@@ -131,15 +132,22 @@ func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
 }
 
 // apart returns the values with which each trial writes into a folder of its own: trials that run at the same time would overwrite each other's
-// files.
+// files. A program that can resume writes into its checkpoint directory, and is told where to resume from.
 func apart(options []command.Declared) (given []string) {
+	dir, resume := "${artifacts}", slices.IndexFunc(options, command.Declared.Resumes)
+	if resume >= 0 {
+		dir = "${checkpoints}"
+	}
 	for _, o := range options {
 		file := o.Output()
 		if st, err := os.Stat(file); file != "" && err == nil && st.IsDir() { // the program may not make it
-			given = append(given, o.Parameter+"=${artifacts}")
+			given = append(given, o.Parameter+"="+dir)
 		} else if file != "" {
-			given = append(given, o.Parameter+"=${artifacts}/"+filepath.Base(file))
+			given = append(given, o.Parameter+"="+dir+"/"+filepath.Base(file))
 		}
+	}
+	if resume >= 0 && len(given) > 0 {
+		given = append(given, options[resume].Parameter+"=${resume}")
 	}
 	return given
 }

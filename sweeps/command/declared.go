@@ -184,9 +184,10 @@ func (d Declared) OnProcessor() string {
 // Output returns the file or the folder into which a program writes by default, if the option names one; else it is empty. A folder without a
 // default is ".".
 func (d Declared) Output() string {
-	words := strings.Split(strings.ToLower(d.Parameter), "_")
+	words := strings.Split(strings.ToLower(d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]), "_")
 	last, file := words[len(words)-1], d.Value()
-	isOutput := slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
+	isOutput := strings.HasSuffix(d.Parameter, "default_root_dir") ||
+		slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
 	isPath := slices.Contains([]string{"dir", "folder", "path", "file", "outdir", "workdir"}, last) || strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)
 	switch {
 	case !isOutput || !isPath:

@@ -265,7 +265,10 @@ func TestConstantsOfAProgramAreReplaced(t *testing.T) {
 		{"a Makefile", "Makefile", "all:\n\ttrain --lr $(LR)", "width", "use $(width) in it"},
 		{"a Makefile with conditions", "Makefile", "ifdef LR\nifndef WIDTH\n", "", ""},
 		{"a Makefile with others", "Makefile", "-include $(PORT).mak\n", "", ""},
-		{"a notebook", "t.ipynb", notebook(""), "lr width", "give the cell that sets lr the tag `parameters`, and give the cell that sets width the tag `parameters`"},
+		{"a notebook", "t.ipynb", notebook(""), "", ""},
+		{"a notebook that assigns twice", "t.ipynb", strings.Replace(notebook(""), "print(lr)", "lr = 2", 1), "lr", "remove the second assignment of lr, in cell 2"},
+		{"a notebook in R", "t.ipynb", `{"metadata": {"kernelspec": {"language": "R"}}, "cells": [{"cell_type": "code", "source": "lr = 1; f(width)"}]}`, "lr",
+			"assign lr in a cell that has the tag `parameters`, and use it only in later cells"},
 		{"a notebook with parameters", "t.ipynb", notebook(`"parameters"`), "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

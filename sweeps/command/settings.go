@@ -76,6 +76,7 @@ func settingsIn(file string, text []byte) (all []Declared) {
 	if err != nil {
 		return nil
 	}
+	maps.DeleteFunc(read.places, func(_ string, p place) bool { return p.listed })
 	times := map[string]int{}
 	for at := range read.places {
 		times[at[strings.LastIndexByte(at, '.')+1:]]++
@@ -148,10 +149,7 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 		found := map[string]any{}
 		given := maps.Collect(leaves(key, params[key]))
 		for name, value := range given {
-			at := slices.DeleteFunc(slices.Sorted(maps.Keys(file.places)), func(path string) bool { return !strings.HasSuffix("."+path, "."+name) })
-			if slices.Contains(at, name) {
-				at = []string{name}
-			}
+			at := file.find(name)
 			if len(at) > 1 {
 				return nil, nil, fmt.Errorf("%w: parameter %s can be any of %s in %s: give its whole name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
 			}
@@ -172,4 +170,19 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 		return nil, nil, fmt.Errorf("write the settings of %s: %w", f.Path, err)
 	}
 	return changed, rest, nil
+}
+
+// find returns the paths that a parameter's name may mean. Keys outside of lists take precedence. An index is written a.0.b or a[0].b.
+func (s *settings) find(name string) []string {
+	if _, is := s.places[name]; !is {
+		name = strings.NewReplacer("[", ".", "]", "").Replace(name)
+	}
+	if _, is := s.places[name]; is {
+		return []string{name}
+	}
+	at := slices.DeleteFunc(slices.Sorted(maps.Keys(s.places)), func(path string) bool { return !strings.HasSuffix(path, "."+name) })
+	if plain := slices.DeleteFunc(slices.Clone(at), func(path string) bool { return s.places[path].listed }); len(plain) > 0 {
+		return plain
+	}
+	return at
 }

@@ -38,7 +38,6 @@ parser.add_argument('--device', default=(
 		{"variables", "import os\nwidth = int(os.environ.get('WIDTH', 64))\nlr = float(os.getenv(\"LR\", 0.1))\nepochs = 3", nil, "lr (0.01, 0.1, 1.0) width (32, 64, 128)", "", ""},
 		{"variables of a shell", "#!/bin/bash\nWIDTH=${WIDTH:-64}\nfit --lr ${LR:-0.1} $WIDTH", nil, "lr (0.01, 0.1, 1.0) width (32, 64, 128)", "", ""},
 		{"arguments of a shell", "#!/bin/bash\nfit --lr ${1:-0.1}", nil, "lr (0.01, 0.1, 1.0)", "", ""},
-		{"no options", "print(1)", nil, "lr (0.1, 0.01)", "what to vary", ""},
 		{"a switch that turns something off", head + "parser.add_argument('--lr', type=float, default=0.1)\nparser.add_argument('--cuda', action='store_false')", []string{"cuda=false"}, "cuda (false) lr (0.01, 0.1, 1.0)", "", ""},
 		{"a file of settings", head + "parser.add_argument('--config', default='c.yaml')\nparser.parse_args()", nil, "max_depth (2, 4, 8) opt.lr (0.01, 0.1, 1.0)", "",
 			"opt: {lr: 0.1, kind: sgd}  # the optimizer\nother: {lr: text}\nmax_depth: 4\nlist: [1, 2]\n"},
@@ -62,5 +61,12 @@ parser.add_argument('--device', default=(
 		if got := strings.Join(points, " "); got != c.points || strings.Join(missing, ", ") != c.missing || s.Program != "t.py" {
 			t.Errorf("%s: %s, missing %q; want %s, %q\n%s", c.name, got, missing, c.points, c.missing, file)
 		}
+	}
+}
+
+func TestAProposalInventsNoOption(t *testing.T) {
+	file, missing := Draft{Program: "t.py"}.Propose()
+	if text := string(file); strings.Contains(text, "lr") || !strings.Contains(text, "found no options") || len(missing) != 1 || missing[0] != Unvaried {
+		t.Errorf("%q is missing in:\n%s", missing, file)
 	}
 }

@@ -1,0 +1,118 @@
+package command
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// This file finds what a command and a program's source say about GPUs.
+
+// Launch is the number of processes that a launcher starts, each of which expects a GPU of its own.
+type Launch struct {
+	Flag      string // as it is written, with its value
+	Processes int
+	Total     bool // Processes counts all machines together
+}
+
+// launchers maps the programs and modules that start a process for each GPU to their flag for the number.
+var launchers = map[string]string{
+	"torchrun": "nproc_per_node", "torch.distributed.run": "nproc_per_node", "torch.distributed.launch": "nproc_per_node",
+	"accelerate": "num_processes", "accelerate-launch": "num_processes", "accelerate.commands.launch": "num_processes",
+	"deepspeed": "num_gpus",
+}
+
+// Launched returns what the launcher in a command line starts. Processes is 0 if there is no launcher, or if it is given no number.
+func Launched(line []string) Launch {
+	words, flag := Words(line), ""
+	for i, word := range words {
+		name, value, joined := strings.Cut(word, "=")
+		switch {
+		case launchers[path.Base(word)] != "":
+			flag = launchers[path.Base(word)]
+		case strings.HasSuffix(word, ".py"): // the remaining options are the script's
+			flag = ""
+		case flag != "" && underscored(name) == "__"+flag:
+			if !joined && i+1 < len(words) {
+				value = words[i+1]
+				word += " " + value
+			}
+			if n, err := strconv.Atoi(value); err == nil && !slices.Contains(words, "--cpu") {
+				return Launch{Flag: word, Processes: n, Total: flag == "num_processes"}
+			}
+		}
+	}
+	return Launch{}
+}
+
+// Selection is a place that overwrites the variable by which a worker assigns GPUs.
+type Selection struct {
+	Variable, Value string
+	Where           string // such as "train.py:12"
+}
+
+const visibleDevices = `((?:CUDA|HIP|ROCR)_VISIBLE_DEVICES)`
+
+var (
+	// selects matches an assignment to the variable in Python, R, Julia or a shell script. setdefault keeps the worker's value, and is not matched.
+	selects = lazyregexp.New(`(?:(?:environ|ENV)\[\s*["']` + visibleDevices + `["']\s*\]\s*=([^=].*)|(?:putenv\(|environ\.update\(\s*\{)\s*["']` +
+		visibleDevices + `["']\s*[,:](.*)|(?:environ\.update\(|Sys\.setenv\(|%env\s)\s*` + visibleDevices + `\s*=(.*))`)
+	shellSelects = lazyregexp.New(`(?:^|[\s;&(])` + visibleDevices + `=(\S*)`)
+	// ifUnset matches a test for whether the variable is set already.
+	ifUnset = lazyregexp.New(`_VISIBLE_DEVICES["']\s+not\s+in\b|\bif\s+not\s+os\.\S+_VISIBLE_DEVICES|_VISIBLE_DEVICES["']\)\s+is\s+None|-z\s+\S*_VISIBLE_DEVICES`)
+)
+
+// SelectsGPUs returns the first place where a command or one of its program's files chooses GPUs itself. Variable is empty if there is none.
+func SelectsGPUs(items []string, files []Source) Selection {
+	if s, _ := selectionIn(strings.Join(items, " "), true); s.Variable != "" {
+		s.Where = "the command"
+		return s
+	}
+	for i, f := range files {
+		text := string(f.Text)
+		if Binary(f.Text) || !strings.Contains(text, "_VISIBLE_DEVICES") {
+			continue
+		}
+		if n := parseNotebook(f.Text); n != nil {
+			for cell, code := range n.cells {
+				if s, _ := selectionIn(code.text, false); s.Variable != "" {
+					s.Where = fmt.Sprintf("cell %d of %s", cell+1, f.Name)
+					return s
+				}
+			}
+			continue
+		}
+		if i > 0 && Calls(files[0]) == nil { // an imported module
+			text, _, _ = strings.Cut(text, "\nif __name__ ==")
+		}
+		if s, line := selectionIn(text, Calls(f) != nil); s.Variable != "" {
+			s.Where = fmt.Sprintf("%s:%d", f.Name, line)
+			return s
+		}
+	}
+	return Selection{}
+}
+
+// selectionIn returns the first assignment that ignores the variable's earlier value, and its line.
+func selectionIn(text string, shell bool) (s Selection, line int) {
+	pattern, lines := selects(), strings.Split(text, "\n")
+	if shell {
+		pattern = shellSelects()
+	}
+	for i, code := range lines {
+		code, _, _ = strings.Cut(code, "#")
+		m := pattern.FindStringSubmatch(code)
+		if m == nil || ifUnset().MatchString(strings.Join(lines[max(0, i-1):i+1], "\n")) {
+			continue
+		}
+		at := 1 + slices.IndexFunc(m[1:], func(group string) bool { return group != "" })
+		if !strings.Contains(m[at+1], "_VISIBLE_DEVICES") {
+			return Selection{Variable: m[at], Value: strings.Trim(m[at+1], " \t\r\"')}")}, i + 1
+		}
+	}
+	return Selection{}, 0
+}

@@ -1,0 +1,239 @@
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// This file sets parameters in notebooks. papermill inserts them after the cell with the tag "parameters", or at the top if there is none.
+// That is too late if the cell already uses a parameter, and too early if a later cell assigns it. Such parameters are set in a copy of the
+// notebook, directly after their assignment.
+
+// notebook is the code of a notebook.
+type notebook struct {
+	text     []byte
+	cells    []*source // empty for cells without code
+	tagged   int       // the index of the cell with the tag; -1 for none
+	python   bool
+	bindings []binding
+}
+
+// binding is a top-level assignment to a variable.
+type binding struct {
+	name, value string // value is empty if the statement assigns several variables
+	cell, end   int
+}
+
+// targets matches the variables that a statement assigns.
+var targets = lazyregexp.New(`^[ \t]*((?:\w+[ \t]*,[ \t]*)*\w+)[ \t]*(?::[^=\n]+)?=[^=]`)
+
+// statements returns where the statements of Python code begin and end, without trailing comments.
+func (s *source) statements() (all [][2]int) {
+	code := s.code()
+	for from := 0; from < len(code); {
+		to := s.end(from, "\n;")
+		for to < len(code) && to > from && code[to-1] == '\\' {
+			to = s.end(to+1, "\n;")
+		}
+		if n := len(strings.TrimRight(code[from:to], " \t\r")); n > 0 {
+			all = append(all, [2]int{from, from + n})
+		}
+		from = to + 1
+	}
+	return all
+}
+
+// parseNotebook returns nil if the text is no notebook.
+func parseNotebook(text []byte) *notebook {
+	var file struct {
+		Metadata struct{ Kernelspec struct{ Language string } } `json:"metadata"`
+		Cells    []struct {
+			Kind     string                  `json:"cell_type"`
+			Metadata struct{ Tags []string } `json:"metadata"`
+			Source   any                     `json:"source"` // a string, or its lines
+		} `json:"cells"`
+	}
+	if json.Unmarshal(text, &file) != nil {
+		return nil
+	}
+	language := strings.ToLower(file.Metadata.Kernelspec.Language)
+	n := &notebook{text: text, tagged: -1, python: language == "" || strings.HasPrefix(language, "python")}
+	for i, c := range file.Cells {
+		if n.tagged < 0 && slices.Contains(c.Metadata.Tags, "parameters") {
+			n.tagged = i
+		}
+		s := &source{}
+		if c.Kind == "code" {
+			s.text = strings.Join((&Program{}).words(c.Source), "")
+		}
+		n.cells = append(n.cells, s)
+		for _, at := range s.statements() {
+			line := s.code()[strings.LastIndexByte(s.code()[:at[0]], '\n')+1:]
+			m := targets().FindStringSubmatchIndex(s.code()[at[0]:at[1]])
+			if m == nil || line[0] == ' ' || line[0] == '\t' {
+				continue
+			}
+			names := word().FindAllString(s.code()[at[0]+m[2]:at[0]+m[3]], -1)
+			for _, name := range names {
+				b := binding{name: name, cell: i, end: at[1]}
+				if len(names) == 1 {
+					b.value = s.trimmed(at[0]+m[1]-1, at[1])
+				}
+				n.bindings = append(n.bindings, b)
+			}
+		}
+	}
+	return n
+}
+
+// assignments returns the assignments of a parameter's variable. Its name may differ in case, as in BATCH_SIZE.
+func (n *notebook) assignments(name string) []binding {
+	i := slices.IndexFunc(n.bindings, func(b binding) bool { return b.name == name })
+	if i < 0 {
+		i = slices.IndexFunc(n.bindings, func(b binding) bool { return strings.EqualFold(b.name, name) })
+	}
+	return slices.DeleteFunc(slices.Clone(n.bindings), func(b binding) bool { return i < 0 || b.name != n.bindings[i].name })
+}
+
+// defaultOf returns the assignment that a trial's value replaces: the first one in the tagged cell, or else the first one of all.
+func (n *notebook) defaultOf(all []binding) int {
+	return max(0, slices.IndexFunc(all, func(b binding) bool { return b.cell == n.tagged }))
+}
+
+// injectable reports whether papermill's inserted cell sets a variable before its first use.
+func (n *notebook) injectable(b binding) bool {
+	if n.tagged < 0 || b.cell > n.tagged {
+		return false
+	}
+	mentions := 0
+	for _, s := range n.cells[:n.tagged+1] {
+		for _, w := range word().FindAllString(unrelated().ReplaceAllString(s.text, ""), -1) { // strings count, because of f-strings
+			if w == b.name {
+				mentions++
+			}
+		}
+	}
+	return mentions <= 1
+}
+
+// notebook reads which parameters reach a notebook, and which variables a first sweep could vary.
+func (p *Program) notebook(f Source) *Program {
+	p.style, p.variables, p.replace = cell, map[string]string{}, map[string]change{}
+	n := parseNotebook(f.Text)
+	if p.book, p.deaf = n, n != nil; n == nil {
+		return p // papermill reports what is wrong with it
+	}
+	for _, s := range n.cells {
+		for _, name := range word().FindAllString(s.text, -1) {
+			p.variables[strings.ToLower(name)] = name
+		}
+	}
+	seen := map[string]bool{}
+	for i, b := range n.bindings {
+		key := strings.ToLower(b.name)
+		if seen[key] {
+			continue
+		}
+		seen[key] = true
+		all := n.assignments(b.name)
+		first, advice := n.defaultOf(all), ""
+		b = all[first]
+		again := slices.IndexFunc(all[first+1:], func(b binding) bool { return b.cell > n.tagged && literalType(b.value) != "" })
+		switch {
+		case !n.python && !n.injectable(b):
+			advice = "assign " + b.name + " in a cell that has the tag `parameters`, and use it only in later cells"
+		case again >= 0:
+			advice = fmt.Sprintf("remove the second assignment of %s, in cell %d", b.name, all[first+1+again].cell+1)
+		case literalType(b.value) != "" && (n.tagged < 0 || b.cell == n.tagged):
+			p.settings = append(p.settings, Declared{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
+		}
+		if p.variables[key] = b.name; advice != "" {
+			delete(p.variables, key)
+			p.replace[key] = change{advice: advice}
+		}
+	}
+	return p
+}
+
+// literalType returns the type of a Python number, string or Boolean; empty for any other expression.
+func literalType(value string) string {
+	if _, err := strconv.Atoi(value); err == nil {
+		return "int"
+	}
+	if _, err := strconv.ParseFloat(value, 64); err == nil && strings.ContainsAny(value, "0123456789") {
+		return "float"
+	}
+	switch {
+	case value == "True" || value == "False":
+		return "bool"
+	case value != "" && quotedText().FindString(value) == value:
+		return "str"
+	}
+	return ""
+}
+
+// NotebookCopy returns the file name and the content of a copy of the task's notebook that sets the parameters which papermill cannot set in
+// time. rest has the other parameters. The name is empty if no copy is needed.
+func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
+	n := p.book
+	if n == nil || !n.python || !slices.Contains(task.Command, "${program}") || !Passes(task) {
+		return "", nil, params, nil
+	}
+	var inserts []binding
+	rest = maps.Clone(params)
+	for _, name := range Rest(task.Command, params) {
+		all := n.assignments(name)
+		if len(all) == 0 || n.injectable(all[n.defaultOf(all)]) {
+			continue
+		}
+		var literal strings.Builder
+		pythonLiteral.write(&literal, params[name])
+		for _, b := range all[:n.defaultOf(all)+1] {
+			b.value = literal.String()
+			inserts = append(inserts, b)
+		}
+		delete(rest, name)
+	}
+	if len(inserts) == 0 {
+		return "", nil, params, nil
+	}
+	if text, err = n.with(inserts); err != nil {
+		return "", nil, nil, fmt.Errorf("set the parameters in a copy of %s: %w", task.Program, err)
+	}
+	return strings.TrimSuffix(path.Base(task.Program), ".ipynb") + ".input.ipynb", text, rest, nil
+}
+
+// with returns the notebook with a further assignment after each of some statements, and without the outputs of earlier runs.
+func (n *notebook) with(inserts []binding) ([]byte, error) {
+	var file map[string]any
+	decoder := json.NewDecoder(bytes.NewReader(n.text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&file); err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(inserts, func(a, b binding) int { return b.end - a.end }) // from the end, so that the offsets stay valid
+	cells, _ := file["cells"].([]any)
+	for i, c := range cells {
+		c, _ := c.(map[string]any)
+		if c["cell_type"] != "code" {
+			continue
+		}
+		code := n.cells[i].text
+		for _, b := range inserts {
+			if b.cell == i {
+				code = code[:b.end] + "; " + b.name + " = " + b.value + code[b.end:]
+			}
+		}
+		c["source"], c["outputs"], c["execution_count"] = code, []any{}, nil
+	}
+	return json.MarshalIndent(file, "", " ")
+}
