@@ -61,12 +61,22 @@ func TestTrialsWithoutAValue(t *testing.T) {
 // just failed.
 func TestRefusedArgumentsAreGivenAnotherForm(t *testing.T) {
 	p := sweeps.Params{"batch_size": int64(3), "l": 0.1, "cuts": true}
+	const noOption = "arguments. It has no option l: add it to the program. Or remove the parameter from the sweep file"
 	for _, c := range []struct{ printed, want string }{
 		{"unknown option", `[x, "${args_no_equals}", data]`},
 		{"usage: x [-batchSize N] [--l L]", `[x, -batchSize, "${batch_size}", "${args_rest}", data]`},
 		{"No such option --batch_size (Possible options: --batch-size)", `[x, --batch-size, "${batch_size}", "${args_rest}", data]`},
 		{"No such option: --batch_size\nUsage: x [OPTIONS] BATCH_SIZE", `[x, "${batch_size}", "${args_rest}", data]`},
-		{"x: option '--cuts' doesn't allow an argument\nUsage: x\n  -l <int>\n  --cuts   with cuts\nCommand: x --cuts=True", `[x, "${cuts:+--cuts}", "${args_rest}", data]`},
+		{"x: option '--cuts' doesn't allow an argument\nUsage: x\n  -l <int>\n  --cuts   with cuts\nCommand: x --cuts=True",
+			`[x, -l, "${l}", "${cuts:+--cuts}", "${args_rest}", data]`},
+		{"usage: x [-h] [--batch-size N] [-l L] [-cuts CUTS]\nx: error: unrecognized arguments: --batch_size --cuts --l",
+			`[x, --batch-size, "${batch_size}", -cuts, "${cuts}", -l, "${l}", data]`},
+		{"usage: x [-h] l batch_size\nx: error: the following arguments are required: l, batch_size", `[x, "${l}", "${batch_size}", "${args_rest}", data]`},
+		{"ValueError: Some keys are not used by the HfArgumentParser: ['--batch_size', '--l']", `[x, "${args_no_hyphens}", data]`},
+		{"usage: x [--help] [--hydra-help]\n  [overrides ...]\nx: error: unrecognized arguments: --l", `[x, "${args_no_hyphens}", data]`},
+		{"ValueError: Some specified arguments are not used by the HfArgumentParser: ['--l=0.1']", noOption},
+		{"usage: x [-h] [--set KEY=VALUE [KEY=VALUE ...]]\nx: error: unrecognized arguments: --l", noOption},
+		{"FATAL Flags parsing error: Unknown command line flag 'cuts'", strings.Replace(noOption, "option l", "option cuts", 1)},
 		{"Error: Option '-l' does not take a value.", `[x, "${l:+-l}", "${args_rest}", data]`},
 		{"usage: t.py [-h] [--lr LR]\n            l\nt.py: error: the following arguments are required: l", `[x, "${l}", "${args_rest}", data]`},
 		{"usage: t.py [-h] source\nt.py: error: the following arguments are required: source", "It needs source: add this to the parameters in the sweep file"},
@@ -175,8 +185,10 @@ func TestAdviceDiffersFromTheCallThatFailed(t *testing.T) {
 				trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(printed)}
 				_, list, advised := strings.Cut(advice.About(trial).Text, "command: ")
 				if !advised {
-					t.Errorf("%q: no command", printed)
-					continue
+					continue // the complaint supports no other form
+				}
+				if strings.Contains(list, "${args_no_hyphens}") || strings.Contains(list, `"`+name+"=") {
+					t.Errorf("%q: the program may ignore %s", printed, list)
 				}
 				file, err := spec.Parse([]byte("method: grid\nprogram: t.py\nparameters: {"+name+": {value: 1}}\ncommand: "+list), "a.yaml")
 				if err != nil {
@@ -190,9 +202,6 @@ func TestAdviceDiffersFromTheCallThatFailed(t *testing.T) {
 				other, err := command.Line(&sweeps.Task{Program: "t.py", Command: file.Command}, p, values)
 				if err != nil || slices.Equal(sorted(failed), sorted(other)) {
 					t.Errorf("%v %q: %s passes the same: %q, %v", p, printed, list, other, err)
-				}
-				if named := strings.Count(list, "${") - strings.Count(list, "${args"); named > 1 {
-					t.Errorf("%q: the advice names %d parameters: %s", printed, named, list)
 				}
 			}
 		}
@@ -266,5 +275,21 @@ func TestAnEnvironmentOnOtherMachinesIsNamed(t *testing.T) {
 	}
 	if got := advice.About(trial); got.Text != "" {
 		t.Errorf("the environment is there: %s", got.Text)
+	}
+}
+
+// absl names only the first flag that it does not know, but all keys of ml_collections need the prefix.
+func TestKeysOfMLCollectionsGetTheirPrefix(t *testing.T) {
+	const source = "flags.DEFINE_string('workdir', '.', '')\nconfig_flags.DEFINE_config_file('cfg', 'default.py')\n"
+	trial := printing(t, "")
+	if err := os.WriteFile(filepath.Join(trial.Dir, "t.py"), []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	trial.Task.Command = []string{"python", "t.py", "${args}"}
+	trial.Params = sweeps.Params{"batch": int64(8), "optim": map[string]any{"lr": 0.1}, "workdir": "w"}
+	trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: FATAL Flags parsing error: Unknown command line flag 'batch'"}
+	const want = `[python, t.py, "--cfg.batch=${batch}", "--cfg.optim.lr=${optim.lr}", "--workdir=${workdir}"]`
+	if got := advice.About(trial).Text; !strings.HasSuffix(got, want) {
+		t.Errorf("%s\nwant %s", got, want)
 	}
 }
