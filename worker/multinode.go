@@ -42,7 +42,8 @@ func portTaken(g *sweeps.Rendezvous) bool {
 //	PET_MASTER_PORT          The same as `MASTER_PORT`.
 //	PET_NNODES               The same as `NNODES`.
 //	PET_NODE_RANK            The same as `NODE_RANK`.
-//	PET_NPROC_PER_NODE       The number of processes on each machine: one per GPU, and at least one.
+//	PET_NPROC_PER_NODE       The number of processes on each machine: one per GPU, and at least one. A trial with several GPUs
+//	                         on one machine gets it as well.
 //	JAX_COORDINATOR_ADDRESS  The address and port of the first machine. JAX reads it.
 //	JAX_NUM_PROCESSES        The number of machines. Pass it to `jax.distributed.initialize`.
 //	JAX_PROCESS_ID           The index of this machine. Pass it to `jax.distributed.initialize`.
@@ -57,6 +58,9 @@ func portTaken(g *sweeps.Rendezvous) bool {
 //	LOCAL_WORLD_SIZE  Always 1.
 func groupEnv(g *sweeps.Rendezvous, gpus int, address string) []string {
 	if g == nil {
+		if _, set := os.LookupEnv("PET_NPROC_PER_NODE"); gpus > 1 && !set { // torchrun's default of one process would leave GPUs idle
+			return []string{"PET_NPROC_PER_NODE=" + strconv.Itoa(gpus)}
+		}
 		return nil
 	}
 	processes := max(1, gpus) // on each machine: one for each GPU

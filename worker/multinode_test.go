@@ -12,6 +12,9 @@ func TestGroupEnv(t *testing.T) {
 	if env := groupEnv(nil, 1, "127.0.0.1"); env != nil {
 		t.Errorf("an attempt on one machine gets %q", env)
 	}
+	if env := groupEnv(nil, 2, ""); !slices.Equal(env, []string{"PET_NPROC_PER_NODE=2"}) {
+		t.Errorf("an attempt with two GPUs on one machine gets %q", env)
+	}
 	t.Setenv("GLOO_SOCKET_IFNAME", "ib0")
 	g := &sweeps.Rendezvous{Rank: 1, Machines: 2, Address: "fd00::7", Port: 21007}
 	large, small := groupEnv(g, 8, ""), groupEnv(g, 1, "127.0.0.1")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,6 +26,7 @@ import (
 type mistake struct {
 	*spec.FileError
 	grave bool
+	hint  string // the fix, if the message does not have it
 }
 
 // maxCompared is how many trials are compared with the program's options.
@@ -49,7 +51,7 @@ func (f *File) mistakes() (all []mistake) {
 	program := code.Values(f.WorkDir, task).Program
 	runs := cmp.Or(f.Spec.Program, "the program")
 	warn := func(grave bool, name, format string, args ...any) {
-		all = append(all, mistake{f.Spec.ErrorAt(name, format, args...), grave})
+		all = append(all, mistake{FileError: f.Spec.ErrorAt(name, format, args...), grave: grave})
 	}
 	if unread, advice := program.Unread(names); unread != nil && command.Passes(task) {
 		warn(f.varies(unread), unread[0], "%s seems not to read %s: %s", runs, strings.Join(unread, ", "), advice)
@@ -91,6 +93,45 @@ func (f *File) mistakes() (all []mistake) {
 		}
 	}
 	return all
+}
+
+// resumeMistakes warns if a program saves into its checkpoint directory, but does not get the option without which it starts over.
+func (f *File) resumeMistakes() []mistake {
+	task := f.Spec.Task()
+	if task.Trainer != "" {
+		return nil
+	}
+	first, err := f.first()
+	if err != nil || command.Resumes(task, first.Params) {
+		return nil
+	}
+	passed := strings.Join(task.Command, " ") + string(first.Params.JSON())
+	if !strings.Contains(passed, "${checkpoints}") {
+		return nil
+	}
+	program, script := code.Values(f.WorkDir, task).Program, task.Program
+	if i := slices.IndexFunc(task.Command, func(word string) bool { return strings.HasSuffix(word, ".py") }); script == "" && i >= 0 {
+		script = task.Command[i]
+	}
+	options := append(program.Declared(), program.Configured(script, nil, func(file string) ([]byte, error) {
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(f.WorkDir, file)
+		}
+		return os.ReadFile(file)
+	})...)
+	i := slices.IndexFunc(options, command.Declared.Resumes)
+	if i < 0 {
+		return nil
+	}
+	name := options[i].Parameter
+	if strings.Contains(strings.ReplaceAll(passed, "-", "_"), name[strings.LastIndexByte(name, '.')+1:]) ||
+		strings.Contains(f.Program().Text(), "get_last_checkpoint(") { // older Trainer scripts search their output directory
+		return nil
+	}
+	return []mistake{{
+		FileError: f.Spec.ErrorAt("parameters", "an interrupted trial may start over, because the option `%s` is not set", name),
+		hint:      fmt.Sprintf("add the parameter `%s: {value: \"${resume}\"}`", name),
+	}}
 }
 
 // varies reports whether the sweep varies one of the parameters.

@@ -161,12 +161,18 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	f.chooseWorkDir()
 	var grave spec.FileErrors
-	for _, m := range append(f.mistakes(), f.sharedOutputs()...) {
+	for _, m := range slices.Concat(f.mistakes(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes()) {
 		if opt.strict && m.grave {
+			if m.hint != "" {
+				m.Message += ": " + m.hint
+			}
 			grave = append(grave, m.FileError)
 			continue
 		}
 		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
+		if m.hint != "" {
+			a.Note("hint: %s", m.hint)
+		}
 	}
 	if grave != nil {
 		return nil, grave

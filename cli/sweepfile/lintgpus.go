@@ -1,0 +1,72 @@
+package sweepfile
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"strings"
+
+	"swath/sweeps/command"
+	"swath/worker/gpu"
+)
+
+// hasGPUs reports whether this machine offers a GPU to trials.
+func (a *Loader) hasGPUs() bool {
+	set, err := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv)
+	return err == nil && len(set.Devices) > 0
+}
+
+// gpuMistakes compares what the command and the program say about GPUs with the sweep's resources. hasGPUs is slow, and is called only if
+// there is a finding.
+func (f *File) gpuMistakes(hasGPUs func() bool) (all []mistake) {
+	needs, task := f.Spec.Needs(), f.Spec.Task()
+	if task.Trainer != "" || needs.NoGPU {
+		return nil
+	}
+	if m := f.launcherMistake(hasGPUs); m.FileError != nil {
+		all = append(all, m)
+	}
+	s := command.SelectsGPUs(task.Command, f.Program().Sources())
+	// Without resources, hiding all GPUs or choosing one by slot is deliberate.
+	deliberate := s.Value == "" || s.Value == "-1" || strings.Contains(strings.ToLower(s.Value), "slot")
+	if s.Variable != "" && (needs.WantsGPU() || !deliberate && hasGPUs()) {
+		all = append(all, mistake{
+			FileError: f.Spec.ErrorAt("resources", "%s sets %s, so trials ignore the GPUs that swath assigns, and may all use the same one", s.Where, s.Variable),
+			hint:      "remove the assignment; each trial sees only its own GPUs, numbered from 0",
+		})
+	}
+	return all
+}
+
+// launcherMistake compares the number of processes that a launcher starts with the number of GPUs of a trial.
+func (f *File) launcherMistake(hasGPUs func() bool) mistake {
+	needs := f.Spec.Needs()
+	gpus := max(1, int(math.Ceil(needs.GPUs)))
+	for i, n := f.Plan.Skip(0), 0; i < f.Plan.Size() && n < maxCompared; i, n = f.Plan.Skip(i+1), n+1 { // the number may be a parameter
+		planned, err := f.Plan.At(i)
+		if err != nil {
+			continue
+		}
+		argv, _ := f.Argv(planned) // Check reports the error
+		launch := command.Launched(argv)
+		processes := launch.Processes
+		if launch.Total && needs.Machines > 1 {
+			processes = (processes + needs.Machines - 1) / needs.Machines
+		}
+		if processes <= 0 || processes == gpus {
+			continue
+		}
+		m := mistake{hint: fmt.Sprintf("set `resources: {gpus: %d}`, or start one process per GPU", processes)}
+		if needs.WantsGPU() {
+			m.grave = processes > gpus
+			m.FileError = f.Spec.ErrorAt("command", "`%s` does not match `resources`, which gives a trial %d GPU(s) per machine", launch.Flag, gpus)
+		} else {
+			m.grave = hasGPUs()
+			m.FileError = f.Spec.ErrorAt("command", "`%s` starts %d processes, but the sweep file reserves no GPUs for them", launch.Flag, processes)
+			m.hint = fmt.Sprintf("set `resources: {gpus: %d}`, or `gpus: 0` if they train on CPUs", processes)
+		}
+		return m
+	}
+	return mistake{}
+}
