@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 )
 
 // WholeFolder is the name with which the worker announces the whole checkpoint folder, for a program that names no checkpoint.
@@ -115,7 +116,7 @@ func parseWorkers(fields map[string]json.RawMessage, key string) (metrics map[st
 
 // LastValue returns the last value of a metric in a report's lines; false if they have none.
 func LastValue(lines []byte, metric string) (value float64, ok bool) {
-	quoted := appendString(nil, metric)
+	quoted := appendString(nil, metric[strings.LastIndexByte(metric, '.')+1:])[1:] // the metric may be in a nested object
 	count := counter{}
 	for len(lines) > 0 {
 		line, rest, _ := bytes.Cut(lines, []byte{'\n'})

@@ -58,7 +58,8 @@
 //
 //	metrics     Maps each metric's name to a number, or to a string that contains one. Write NaN and infinities as
 //	            Python's `json.dumps` does (`NaN`, `Infinity`, `-Infinity`) or as strings (`"NaN"`, `"inf"`). `null` is
-//	            ignored, and any other value is skipped with a warning.
+//	            ignored. The names of a nested object are joined with dots: `{"val": {"loss": 0.2}}` is `val.loss`.
+//	            Any other value is skipped with a warning.
 //	result      If `true`, the line's `metrics` are the final result. They rank the trial, whatever it reported
 //	            before. The curves keep the earlier values.
 //	step        An integer. If it is missing, an integer `epoch` is used, unless epochs are fractional. Without
@@ -73,11 +74,11 @@
 //	checkpoint  The name of a complete checkpoint in `SWATH_CHECKPOINT_DIR`. A number is a metric named `checkpoint`.
 //	printed     Like `metrics`, but written only by the worker: values that were printed before a checkpoint.
 //	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
-//	            used for metrics that the script neither reports nor prints.
+//	            used for metrics that the script does not report, unless it prints better values.
 //
 // A line without `metrics`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
-// `timestamp`, `progress` and keys that begin with an underscore. Other values are ignored. In a line that is not flat, unknown
-// keys are ignored. An `end` or `error` of `null` or `false` counts as absent.
+// `timestamp`, `progress` and keys that begin with an underscore. Nested objects are read as in `metrics`. Other values are ignored.
+// In a line that is not flat, unknown keys are ignored. An `end` or `error` of `null` or `false` counts as absent.
 //
 // The `class` of an `end` is one of:
 //
@@ -87,9 +88,9 @@
 //	spec      The parameters are invalid. The trial is not retried.
 //	exit      Any other failure.
 //
-// Any other line, and any line longer than [MaxLine] bytes, is skipped, counted and reported in a warning. Of the file's
-// contents, only an `end` can make an attempt fail. A last line without a line feed is read when it is complete, or when the
-// process has exited.
+// Any other line, and any line longer than [MaxLine] bytes, is skipped, counted and reported in a warning. An overlong
+// `end` or `error` is kept, with its message truncated. Of the file's contents, only an `end` can make an attempt fail. A last line
+// without a line feed is read when it is complete, or when the process has exited.
 //
 // # Checkpoints
 //

@@ -36,6 +36,7 @@ type Lines struct {
 	offset   int64
 	pos      int64 // where the next read begins
 	skipping bool
+	head     []byte // the beginning of the last line that was too long
 
 	final bool  // return the last line even if it has no line ending
 	limit int64 // offset at which reading stops; negative for no limit
@@ -79,6 +80,7 @@ func (l *Lines) Next() (line []byte, restarted bool, err error) {
 		}
 		l.seen = len(l.buf)
 		if len(l.buf) > MaxLine {
+			l.keepHead(l.buf)
 			l.skipping = true
 			l.buf, l.seen = l.buf[:0], 0
 		}
@@ -109,10 +111,18 @@ func (l *Lines) take(n, end int) ([]byte, error) {
 	l.buf, l.seen = l.buf[n+end:], 0
 	l.offset = l.pos - int64(len(l.buf))
 	if l.skipping || n > MaxLine {
+		l.keepHead(line)
 		l.skipping = false
 		return nil, errLineTooLong
 	}
 	return plainBytes(line), nil
+}
+
+// keepHead keeps the beginning of a line that is too long, unless part is a later part of that line.
+func (l *Lines) keepHead(part []byte) {
+	if !l.skipping {
+		l.head = bytes.Clone(part[:min(len(part), 4<<10)])
+	}
 }
 
 // fill reads more into buf. It returns io.EOF at the end of the file. It returns true if it

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // Reader follows a report file while a trainer appends to it. It reads only when its
@@ -51,12 +52,29 @@ func (r *Reader) Next() (Record, error) {
 			r.skipped++
 			rec = Record{Warning: fmt.Sprintf("skipped: %v", err)}
 		}
+		if errors.Is(err, errLineTooLong) {
+			if rec.End, rec.Error = truncatedEnd(r.lines.head); rec.End != nil || rec.Error != "" {
+				rec.Warning = fmt.Sprintf("truncated: %v", err)
+			}
+		}
 		if rec.Warning != "" {
 			rec.Warning = fmt.Sprintf("report line %d: %s", r.line, rec.Warning)
 		}
 		rec.Line, rec.Restarted = r.line, restarted
 		return rec, nil
 	}
+}
+
+// truncatedEnd returns the end and the error in the beginning of a line that is cut off within their message.
+func truncatedEnd(head []byte) (end *End, errText string) {
+	for cut := range min(len(head), len(`\u0000`)) { // the cut may be within an escape sequence
+		for _, closing := range []string{`"}`, `"}}`} {
+			if rec, err := parseRecord(slices.Concat(head[:len(head)-cut], []byte(closing)), new(counter)); err == nil {
+				return rec.End, rec.Error
+			}
+		}
+	}
+	return nil, ""
 }
 
 // Finish says that the trainer writes no more. Next then returns a last line without a

@@ -111,6 +111,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		warnings = append(warnings, "step is not an integer")
 	}
 	at := timeOf(fields)
+	values = flatten(values, flat)
 	names := make([]string, 0, len(values))
 	for name := range values {
 		if !flat || !reserved(name) && !(checkpoint && name == "checkpoint") {
@@ -140,6 +141,39 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	}
 	r.Warning = strings.Join(warnings, "; ")
 	return r, nil
+}
+
+// maxNesting is how deep in nested objects metrics are found.
+const maxNesting = 8
+
+// flatten replaces nested objects with their members, whose names are joined with dots: val.loss for {"val": {"loss": 0.2}}. A name that
+// is written out wins over a joined one. flat says that the values are the keys of a line, some of which are reserved.
+func flatten(values map[string]json.RawMessage, flat bool) map[string]json.RawMessage {
+	for range maxNesting {
+		var objects []string
+		for name, raw := range values {
+			if len(raw) > 0 && raw[0] == '{' && (!flat || !reserved(name)) {
+				objects = append(objects, name)
+			}
+		}
+		if len(objects) == 0 {
+			break
+		}
+		slices.Sort(objects) // map iteration has no fixed order
+		for _, name := range objects {
+			var members map[string]json.RawMessage
+			if json.Unmarshal(values[name], &members) != nil || len(members) == 0 || members["_type"] != nil { // an image or a table of W&B
+				continue
+			}
+			delete(values, name)
+			for member, raw := range members {
+				if joined := name + "." + member; values[joined] == nil {
+					values[joined] = raw
+				}
+			}
+		}
+	}
+	return values
 }
 
 func reserved(name string) bool {
