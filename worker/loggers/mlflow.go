@@ -3,6 +3,7 @@ package loggers
 import (
 	"bytes"
 	"io/fs"
+	"math"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -76,21 +77,18 @@ func (f *file) readMetric(opened *os.File) (values []value, next int64, err erro
 		return nil, f.Offset, err
 	}
 	piece = piece[:bytes.LastIndexByte(piece, '\n')+1]
-	for line := range strings.Lines(string(piece)) {
-		words := strings.Fields(line)
-		if len(words) < 2 || len(f.Metric) > protocol.MaxName {
-			continue
+	if f.seen == nil { // an earlier agent may have read a part of the file
+		f.seen = map[entry]int64{}
+		before := make([]byte, min(f.Offset, maxRemembered))
+		if _, err := opened.ReadAt(before, 0); err != nil {
+			return nil, f.Offset, err
 		}
-		number, ok := protocol.ParseNumber(words[1])
-		if !ok {
-			continue
-		}
-		p := protocol.Point{Metric: f.Metric, Value: number}
-		if at, err := strconv.ParseInt(words[0], 10, 64); err == nil {
-			p.Time = time.UnixMilli(at)
-		}
-		if len(words) > 2 {
-			p.Step, _ = strconv.ParseInt(words[2], 10, 64)
+		f.entries(before[:bytes.LastIndexByte(before, '\n')+1], 0)
+	}
+	for _, e := range f.entries(piece, f.Offset) {
+		p := protocol.Point{Metric: f.Metric, Step: e.step, Value: math.Float64frombits(e.bits)}
+		if e.millis != 0 {
+			p.Time = time.UnixMilli(e.millis)
 		}
 		if p.Step == 0 { // log_metric without a step
 			p.Step = f.Next
@@ -99,4 +97,42 @@ func (f *file) readMetric(opened *os.File) (values []value, next int64, err erro
 		values = append(values, value{p, f.Run})
 	}
 	return values, f.Offset + int64(len(piece)), nil
+}
+
+// entry is a line in the file of a metric. MLflow identifies a value by these three fields.
+type entry struct {
+	millis, step int64
+	bits         uint64 // of the number
+}
+
+// maxRemembered is how many bytes at the beginning of a metric's file are remembered in order to recognize repetitions.
+const maxRemembered = 256 << 10
+
+// entries parses the lines that begin at an offset of the file. It leaves out repetitions of earlier lines: autologging writes values
+// again when it links them to a model.
+func (f *file) entries(lines []byte, offset int64) (list []entry) {
+	for line := range strings.Lines(string(lines)) {
+		offset += int64(len(line))
+		words := strings.Fields(line)
+		if len(words) < 2 || len(f.Metric) > protocol.MaxName {
+			continue
+		}
+		number, ok := protocol.ParseNumber(words[1])
+		if !ok {
+			continue
+		}
+		e := entry{bits: math.Float64bits(number)}
+		e.millis, _ = strconv.ParseInt(words[0], 10, 64) // the time may be missing
+		if len(words) > 2 {
+			e.step, _ = strconv.ParseInt(words[2], 10, 64)
+		}
+		if first, seen := f.seen[e]; seen && first != offset { // after a failure, a line is read again
+			continue
+		}
+		if offset <= maxRemembered {
+			f.seen[e] = offset
+		}
+		list = append(list, e)
+	}
+	return list
 }

@@ -16,6 +16,8 @@ type names struct {
 	Folders []string `json:"folders,omitempty"`
 	// Owner has the folder from which the metric with the name of a tag comes.
 	Owner map[string]string `json:"owner,omitempty"`
+
+	oneRun bool // numbered directories continue each other
 }
 
 // metric returns the name of the metric for a tag in a folder's files. It is the tag, with three exceptions:
@@ -48,6 +50,9 @@ func (n *names) metric(folder, tag string) string {
 	case !taken:
 		n.Owner[tag] = folder
 	case owner != folder && strings.ContainsAny(base, "0123456789"):
+		if n.oneRun {
+			return tag
+		}
 		return "run" + strconv.Itoa(slices.Index(n.Folders, folder)+1) + "/" + tag
 	case owner != folder:
 		return base + "/" + tag

@@ -189,6 +189,7 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	t.takeOwn()
 	t.search()
 	t.read()
+	t.addMissing()
 	if err := t.keepLogged(); err != nil {
 		w.Log.Warn("files that the trial gave to a logger are lost", "attempt", t.Key, "err", err)
 	}

@@ -1,0 +1,111 @@
+package loggers
+
+import (
+	"maps"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/trainer/protocol"
+	"swath/worker/exec"
+)
+
+// A resumed attempt finds the event files of earlier attempts in its checkpoint directory, and often writes its own to a new directory
+// beside them, as Lightning does with version_1. All of them are one run. The report begins with the earlier values up to the
+// checkpoint, so the inherited files only fill the gap between these and the attempt's first value.
+
+// isInherited reports whether an event file in the checkpoint directory was written before the attempt began.
+func (t *trial) isInherited(path string) bool {
+	if from, ok := originOf(path); ok && from.made.Before(t.Began.Truncate(time.Second)) {
+		return true
+	}
+	return !changed(path, t.Began)
+}
+
+// inheritedCurves returns the curves in the inherited files. Where an attempt repeated steps of an earlier one, its values count.
+func (t *trial) inheritedCurves() map[string][]protocol.Point {
+	paths := slices.DeleteFunc(search(exec.CheckpointDir(t.Dir), "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.has(path) })
+	slices.SortFunc(paths, byCreation)
+	curves, named := map[string][]protocol.Point{}, names{oneRun: true}
+	for _, path := range paths {
+		f, begun := &file{Path: path}, map[string]bool{}
+		for {
+			values, next, err := tensorBoardClient.read(f)
+			for _, v := range values {
+				v.Metric = named.metric(v.run, v.Metric)
+				if !begun[v.Metric] {
+					begun[v.Metric] = true
+					curves[v.Metric] = slices.DeleteFunc(curves[v.Metric], func(p protocol.Point) bool { return p.Step >= v.Step })
+				}
+				curves[v.Metric] = append(curves[v.Metric], v.Point)
+			}
+			if err != nil || next == f.Offset { // the file of a killed program may be damaged at its end
+				break
+			}
+			f.Offset = next
+		}
+	}
+	return curves
+}
+
+// byCreation orders event files by the time in their names.
+func byCreation(a, b string) int {
+	if order := strings.Compare(filepath.Base(a), filepath.Base(b)); order != 0 {
+		return order
+	}
+	return strings.Compare(a, b)
+}
+
+// findMissing finds the inherited values that follow the last one of their metric in the report.
+func (t *trial) findMissing() {
+	if t.missing != nil {
+		return
+	}
+	if t.missing = t.inheritedCurves(); len(t.missing) == 0 {
+		return
+	}
+	last := map[string]int64{}
+	r := protocol.NewReader(exec.ReportFile(t.Dir), protocol.Position{})
+	defer func() { _ = r.Close() }() // opened for reading
+	for rec, err := r.Next(); err == nil; rec, err = r.Next() {
+		for _, p := range rec.Points {
+			if rec.Logged {
+				last[p.Metric] = p.Step
+			}
+		}
+	}
+	for metric, step := range last {
+		t.missing[metric] = slices.DeleteFunc(t.missing[metric], func(p protocol.Point) bool { return p.Step <= step })
+	}
+}
+
+// appendMissing appends report lines for the missing values of a metric below a step.
+func (t *trial) appendMissing(lines []byte, metric string, below int64) []byte {
+	t.findMissing()
+	for _, p := range t.missing[metric] {
+		if p.Step < below {
+			lines = protocol.AppendLogged(lines, p)
+		}
+	}
+	return lines
+}
+
+// addMissing adds the missing values of the metrics that the ended attempt did not log, because it resumed after their last value.
+func (t *trial) addMissing() {
+	t.findMissing()
+	var lines []byte
+	for _, metric := range slices.Sorted(maps.Keys(t.missing)) {
+		if t.state.By[metric] == "" && len(t.missing[metric]) > 0 {
+			lines = t.appendMissing(lines, metric, math.MaxInt64)
+			t.state.recordedBy(metric, tensorBoardClient.tool)
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	if err := t.add(lines); err != nil {
+		t.watcher.Log.Warn("metrics that an earlier attempt logged are not recorded", "attempt", t.Key, "err", err)
+	}
+}
