@@ -30,6 +30,9 @@ func (c *Coordinator) objectiveCandidates(sw *sweeps.Sweep) []sweeps.Reading {
 	if err != nil || l.spec.Trainer != "" || l.spec.Objective.Name == "" || l.spec.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
 		return nil
 	}
+	if sw.MetricSource.Logger != "" { // printed numbers are no alternative to a logger's curve
+		return nil
+	}
 	metric := l.spec.Objective
 	if slices.ContainsFunc(append(l.spec.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
 		return (r.Name == metric.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean)

@@ -107,3 +107,35 @@ func (s *Scanner) settle(line []byte, values []Value) (before, now []Value) {
 	s.held = slices.Clone(values)
 	return before, nil
 }
+
+// sanityCheck matches the label of an evaluation that only tests the code before the training, and laterEpoch an epoch after epoch 0.
+var (
+	sanityCheck = regexp.MustCompile(`(?i)\bsanity[ _-]?(?:check|val)`)
+	laterEpoch  = regexp.MustCompile(`(?i)\bepoch\W{0,3}0*[1-9]`)
+)
+
+// inSanityCheck reports whether a line belongs to a sanity check: the line says so, or the last progress bar did.
+func (p *page) inSanityCheck(line []byte) bool {
+	says := (bytes.Contains(line, []byte("anity")) || bytes.Contains(line, []byte("ANITY"))) && sanityCheck.Match(line)
+	if !says && !p.Sanity {
+		return false
+	}
+	if kind, _ := barOn(string(line)); kind != barNone {
+		p.Sanity = says
+	} else if laterEpoch.Match(line) {
+		p.Sanity = false
+	}
+	return says || p.Sanity
+}
+
+// WithoutSanityCheck returns a program's output without the lines of a sanity check, whose values are those of the untrained model.
+func WithoutSanityCheck(text string) string {
+	var p page
+	var kept strings.Builder
+	for line := range strings.Lines(text) {
+		if !p.inSanityCheck([]byte(line)) {
+			kept.WriteString(line)
+		}
+	}
+	return kept.String()
+}

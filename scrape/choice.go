@@ -19,6 +19,8 @@ import (
 //   - Values with different labels are not of one series. The first label counts. If the label is no
 //     more than a guess, both count.
 //   - All values have the unit of the first one.
+//   - A line that only announces the previous value again, such as "saving the best model", adds no point.
+//   - A logger's curve wins over prints that are a part of it: see [loggerCurve.prevails].
 //
 // Choice also numbers the points that have no step. The zero value is ready for use. It is not safe
 // for concurrent use.
@@ -50,6 +52,38 @@ type Source struct {
 	Continued bool `json:"continued,omitempty"`
 	// Parts are the values whose mean counts: see [Rule].
 	Parts []part `json:"parts,omitempty"`
+	// Guess says that some of the values are probably of something else, so that the first better value replaces them.
+	Guess bool `json:"guess,omitempty"`
+	// Replaced is the rank of the values that this series replaced.
+	Replaced Rank `json:"replaced,omitempty"`
+	// Shown describes the printed values, and Logger those that a logger recorded, regardless of which are the points.
+	Shown  printedCurve `json:"shown,omitzero"`
+	Logger loggerCurve  `json:"logger,omitzero"`
+	// Hidden is the source of the printed values while a logger's curve takes their place. It is replaced and never changed,
+	// because positions share it.
+	Hidden *Source `json:"hidden,omitempty"`
+}
+
+// Rank orders readings of a metric by their kind, and within a kind by their form.
+type Rank int
+
+func rankOf(kind Kind, form Form) Rank { return Rank(kind)<<8 + Rank(form) }
+
+// Superseded returns the rank of the values that the source's curve replaced; 0 if it replaced none. A single final value is no curve.
+func (s Source) Superseded() Rank {
+	if !s.Shown.Varies {
+		return 0
+	}
+	return s.Replaced
+}
+
+// Provisional reports whether the source's values are likely to be replaced, given the rank of those that were replaced in another trial.
+func (s Source) Provisional(replaced Rank) bool {
+	rank := rankOf(s.Kind, s.Form)
+	if s.Kind == Logged { // it may win over any print
+		return s.Hidden == nil && rank == replaced
+	}
+	return s.Values > 0 && !s.Continued && rank <= replaced
 }
 
 // Place is where a number was printed.
@@ -141,8 +175,9 @@ func (c *Choice) Restore(metric string, form uint8) {
 func (c *Choice) Count(earlier protocol.Point) (anew bool) {
 	s := c.source(earlier.Metric)
 	if anew = s.Kind == Logged; anew {
-		*s = Source{}
+		*s = Source{Logger: s.Logger}
 	}
+	s.Shown.add(earlier)
 	c.steps.Take(earlier.Metric, earlier.Step, true)
 	s.Continued = true
 	return anew
@@ -158,29 +193,37 @@ func (c *Choice) Take(line []Value) []protocol.Point {
 		if b := top[slices.IndexFunc(top, func(b *Value) bool { return b.Metric == v.Metric })]; v.order(b.Kind, b.Form) != 0 || differ(b.Label, v.Label) || plainer(b, v) {
 			continue
 		}
-		s := c.source(v.Metric)
-		if v.mean {
-			s.average(v)
+		if s := c.source(v.Metric); s.Kind == Logged && v.Kind > Logged {
+			points = append(points, c.besideLogger(s, v)...)
+		} else {
+			points = c.appendPoints(points, s, v)
 		}
-		before := s.Summary
-		counts, anew := s.take(v)
-		if !counts {
-			continue
-		}
-		if points == nil {
-			points = make([]protocol.Point, 0, len(line)-i+1)
-		}
-		if anew {
-			delete(c.steps, v.Metric)
-		}
-		if anew && before != nil && s.First == before.Place { // the series begins anew with what seemed to be a summary
-			first := &Value{Metric: v.Metric, Number: math.Float64frombits(before.Bits), Unit: before.Unit, Step: before.Step, Form: before.Form}
-			points = append(points, c.point(s, first, anew))
-			anew = false
-		}
-		points = append(points, c.point(s, v, anew))
 	}
 	return points
+}
+
+// appendPoints appends the points that a value adds to the series of a source.
+func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []protocol.Point {
+	if s.isAnnouncement(v) {
+		return points
+	}
+	if v.mean {
+		s.average(v)
+	}
+	before := s.Summary
+	counts, anew := s.take(v)
+	if !counts {
+		return points
+	}
+	if anew {
+		delete(c.steps, v.Metric)
+	}
+	if anew && before != nil && s.First == before.Place { // the series begins anew with what seemed to be a summary
+		first := &Value{Metric: v.Metric, Number: math.Float64frombits(before.Bits), Unit: before.Unit, Step: before.Step, Form: before.Form}
+		points = append(points, c.point(s, first, anew))
+		anew = false
+	}
+	return append(points, c.point(s, v, anew))
 }
 
 // point records a value in the series of its metric.
@@ -189,13 +232,43 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 		s.Unit = cmp.Or(c.units[v.Metric], v.Unit)
 	}
 	s.Values++
-	s.Step = v.Step.N
-	return protocol.Point{Metric: v.Metric, Step: c.next(v.Metric, v.Step, v.Form), Value: inUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial}
+	s.Step, s.Guess = v.Step.N, s.Guess || v.guess
+	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: inUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial || v.guess}
+	if s.Kind == Logged { // a logger has steps of its own
+		return p
+	}
+	p.Step = c.next(v.Metric, v.Step, v.Form)
+	s.Shown.add(p)
+	s.Shown.OnBar = s.Shown.OnBar || v.onBar
+	s.Shown.Chosen = s.Shown.Chosen || v.last || v.matched
+	return p
+}
+
+// announcing are the words of lines that repeat a value to say what follows from it.
+var announcing = map[string]bool{"best": true, "improved": true, "improvement": true, "save": true, "saved": true, "saving": true, "checkpoint": true}
+
+func announces(line string) bool {
+	for word := range wordsIn(line) {
+		if announcing[strings.ToLower(word)] {
+			return true
+		}
+	}
+	return false
+}
+
+// isAnnouncement reports whether a value only repeats the previous one: test loss 0.84 is the best so far. Such words mean nothing
+// if the ordinary lines of the series have them as well.
+func (s *Source) isAnnouncement(v *Value) bool {
+	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.matched || v.Step.Says != nothing && v.Step.N != s.Step {
+		return false
+	}
+	last, number := math.Float64frombits(s.Shown.Last), inUnit(v.Number, v.Unit, s.Unit)
+	return (roundsTo(last, number) || roundsTo(number, last)) && announces(v.Line) && !announces(s.First.Line)
 }
 
 // order compares how much a value is worth with a kind and a form. The form matters only between values of one kind.
 func (v *Value) order(kind Kind, form Form) int {
-	return (int(v.Kind)-int(kind))<<8 + int(v.Form) - int(form)
+	return int(rankOf(v.Kind, v.Form) - rankOf(kind, form))
 }
 
 // take reports whether a value counts, and whether the series begins anew with it. It compares how values rank, and knows no text: what a
@@ -212,7 +285,7 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 		return true, anew
 	case order < 0: // something worse
 		return false, false
-	case v.last, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
+	case v.last, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
 		return true, s.begin(v, v.place())
 	case order > 0 && s.Summary == nil: // a single better value is no curve
 		s.Summary = &summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number)}
@@ -232,7 +305,17 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 // begin begins the series with a value of another kind. It reports whether the points so far do not count.
 func (s *Source) begin(v *Value, first Place) (anew bool) {
 	anew = s.Kind > 0 && !s.Continued
-	*s = Source{Kind: v.Kind, Form: v.Form, Label: v.Label, First: first, Stepped: v.Step.Says != nothing, Continued: s.Continued, Parts: s.Parts}
+	before := *s
+	*s = Source{
+		Kind: v.Kind, Form: v.Form, Label: v.Label, First: first, Stepped: v.Step.Says != nothing,
+		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, Hidden: s.Hidden, Replaced: s.Replaced,
+	}
+	if before.Continued {
+		s.Shown = before.Shown
+	}
+	if anew && v.order(before.Kind, before.Form) > 0 {
+		s.Replaced = rankOf(before.Kind, before.Form)
+	}
 	return anew
 }
 

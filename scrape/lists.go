@@ -176,3 +176,47 @@ func (s *Scanner) phasesBeside(line string, p place) []besidePhase {
 
 // beside are words that may stand between a number and its phase.
 var beside = map[string]bool{"on": true, "the": true, "set": true, "data": true, "split": true, "for": true, "and": true, "in": true}
+
+// element matches a number in a list, perhaps as np.float64(0.3).
+const element = `(?:[\w.]+\()?(?:[-+]?\.?\d[\d.]*(?:[eE][-+]?\d+)?|nan|NaN|-?inf)\)?`
+
+var (
+	// listBehind matches the beginning of a list or an array of several numbers behind a name.
+	listBehind = regexp.MustCompile(`^['"]?(?: ?[:=,])? *(?:[\w.]+\()?\[ *` + element + `(?:, *| +)` + element + `[ ,\]]`)
+	// listOfKey matches a whole list behind the key of a dictionary.
+	listOfKey = regexp.MustCompile(`^['"][:,] ?\[(` + element + `(?:, ?` + element + `)+)\]`)
+	// ofTraining matches what shows that the lists of a dictionary have a value for each epoch: a list of losses or epochs, or a
+	// dictionary for each data split. ofParts matches what shows that they do not.
+	ofTraining = regexp.MustCompile(`(?i)history|(?:loss|epoch)\w*['"][:,] ?\[|['"](?:train|val|eval)\w*['"]: ?(?:OrderedDict|\{)`)
+	ofParts    = regexp.MustCompile(`(?i)fold|class(?:es)?(?:\b|_)|\bcv|seed`)
+)
+
+// IsList reports whether the text behind a name begins with a list of several numbers. No single one of them is the name's value.
+func IsList(behind string) bool { return listBehind.MatchString(behind) }
+
+// history adds the curve of a metric if its name is a key in the printed history of a training, and reports whether it is:
+// {'loss': [1.5, 1.2], 'val_loss': [1.4, 1.3]}. Any other list may have a value for each class or fold, and is not read.
+func (s *Scanner) history(n *name, line *printedLine, p place) bool {
+	rest := line.text[p.end:]
+	if line.step.Says > told || !strings.Contains(rest[:min(len(rest), len("': ["))], "[") {
+		return false
+	}
+	m := listOfKey.FindStringSubmatchIndex(rest)
+	if m == nil || !ofTraining.MatchString(line.text) || ofParts.MatchString(line.text) {
+		return false
+	}
+	kind, label := phrase(line.text, p, Named)
+	if kind == 0 {
+		return true
+	}
+	form, at := Named, p.end+m[2]
+	if p.similar {
+		form = Similar
+	}
+	for i, number := range strings.Split(rest[m[2]:m[3]], ",") {
+		v := Value{Metric: n.text, Line: line.text, At: at, Step: StepAt(int64(i + 1)), Form: form | s.out, Label: label, restarts: i == 0}
+		s.judge(n, line, p, &v, s.phaseAt(p.start), kind, strings.TrimSpace(number))
+		at += len(number) + len(",")
+	}
+	return true
+}

@@ -64,6 +64,10 @@ type page struct {
 	Section string `json:"section,omitempty"`
 	// Phase is of which data the current block is, as its title says.
 	Phase Kind `json:"phase,omitempty"`
+	// Titled are the metrics that got a value under that title only because of it.
+	Titled []string `json:"titled,omitempty"`
+	// Sanity says that a sanity check is running, which evaluates the untrained model on a few batches.
+	Sanity bool `json:"sanity,omitempty"`
 	// Block is the title of the current block if it says whose values follow, such as Fold 1.
 	Block string `json:"block,omitempty"`
 	// Text says that a line was printed that is more than a number.
@@ -145,6 +149,7 @@ func (s *Scanner) byRules(line []byte) []Value {
 	if !s.state.Text && s.bare(line) {
 		return s.found
 	}
+	sanity := s.state.inSanityCheck(line)
 	named := false
 	for i := range s.names {
 		named = named || s.names[i].mayMatch(line)
@@ -174,6 +179,12 @@ func (s *Scanner) byRules(line []byte) []Value {
 	}
 	for i := range s.patterns {
 		s.byPattern(&s.patterns[i], text, step)
+	}
+	for i := range s.found {
+		v := &s.found[i]
+		if v.onBar = s.bar == barLive || s.bar == barOpen; sanity {
+			v.Kind, v.Form, v.Label, v.guess = Running, Column, "", true
+		}
 	}
 	if len(s.found) > 0 && !s.whole && s.partial(text) {
 		for i := range s.found {
@@ -250,7 +261,7 @@ func (s *Scanner) byMatch(m unclear) {
 	_, unit := factor(m.unit)
 	s.found = append(s.found, Value{
 		Metric: m.metric, Number: inUnit(number, m.unit, unit), Unit: unit, Step: m.step, Line: m.line, At: m.at, Kind: Validation, Form: Assigned | s.out,
-		last: slices.Contains(s.last, m.metric), mean: slices.Contains(s.mean, m.metric),
+		last: slices.Contains(s.last, m.metric), mean: slices.Contains(s.mean, m.metric), matched: true,
 	})
 }
 

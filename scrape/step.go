@@ -43,8 +43,8 @@ var labels = []string{"step", "epoch", "global_step", "global step", "iteration"
 func (s *Scanner) contextOn(line string) Step {
 	p := &s.state
 	s.phases, s.parts = s.phases[:0], s.parts[:0]
-	best, rank := Step{}, len(labels) // rank is the index in labels of the label of best
-	epoch := int64(-1)
+	best, rank := Step{}, len(labels)   // rank is the index in labels of the label of best
+	epoch, hasEpoch := int64(-1), false // an epoch with a fraction or in quotes is no step
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
 		kind := phaseWord(line, start, end)
 		if kind == 0 && len(s.phases) > 0 {
@@ -62,6 +62,7 @@ func (s *Scanner) contextOn(line string) Step {
 		}
 		n, how, ok := stepAfter(line[start+len(labels[i]):])
 		if labels[i] == "epoch" {
+			hasEpoch = hasEpoch || how > nothing || quotedNumber.MatchString(line[start+len("epoch"):])
 			// If some epochs have fractions, the integral ones are not steps either.
 			if p.Fractions = p.Fractions || !ok && how > nothing; p.Fractions {
 				continue
@@ -86,7 +87,7 @@ func (s *Scanner) contextOn(line string) Step {
 	if n, is := roundOf(line); is && best.Says == nothing {
 		best = Step{n, told}
 	}
-	if best.Says != nothing {
+	if best.Says != nothing || hasEpoch {
 		p.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
 	if best.Says > told || best.Says == told && epoch < 0 {
@@ -97,6 +98,9 @@ func (s *Scanner) contextOn(line string) Step {
 	}
 	return Step{}
 }
+
+// quotedNumber matches what follows the key of a number that is printed as a string: {'epoch': '0.25'}.
+var quotedNumber = regexp.MustCompile(`^['"]: ?['"]\d`)
 
 // labelAt returns the index in labels of the label that begins at a word; -1 for none.
 func labelAt(line string, start int) int {

@@ -155,17 +155,51 @@ func (s *Scanner) fromRow(n *name, row string, cells []Cell, v Value) {
 			add(i, kind, label)
 		}
 	}
+	if mean, at := meanOfFolds(headings, cells); at >= 0 && under == "" && n.matchesRow(row) {
+		v.At, v.Kind, v.Label = at, Whole, "" // a printed mean is better
+		s.add(v, strconv.FormatFloat(mean, 'g', 12, 64))
+	}
+}
+
+// isFold reports whether a heading names one of several folds.
+func isFold(heading string) bool {
+	label, _ := single(heading)
+	return strings.HasPrefix(label, "fold") || strings.HasPrefix(label, "cv")
+}
+
+// meanOfFolds returns the mean of a row that has a column for each fold, and where the first of these cells begins; -1 for any other row.
+func meanOfFolds(headings, cells []Cell) (mean float64, at int) {
+	folds := 0
+	for i, h := range slices.Backward(headings) {
+		if isFold(h.Text) {
+			number, _, r := readValue(cells[i].Text, new(decimalMark))
+			if r != whole {
+				return 0, -1
+			}
+			mean, at, folds = mean+number, cells[i].at, folds+1
+		}
+	}
+	if folds < 2 {
+		return 0, -1
+	}
+	return mean / float64(folds), at
+}
+
+// matchesRow reports whether the label of a row is the metric's name, with or without a remark in brackets: RMSE (testset).
+func (n *name) matchesRow(label string) bool {
+	short, _, _ := strings.Cut(label, " (")
+	return n.matchesHeading(short) || n.matchesHeading(label) || strings.EqualFold(label, n.text)
 }
 
 // kindAt returns the kind of the metric's value where a row crosses a column, and the column if it tells the value apart.
 // The row and the column have the name between them, as macro avg and f1-score have macro_f1. If the row has the whole name,
 // the column may say of which data the value is. kindAt returns 0 if the metric is not there.
 func (n *name) kindAt(row, column string) (kind Kind, label string) {
-	name, _, _ := strings.Cut(row, " (") // RMSE (testset)
+	named := n.matchesRow(row)
 	switch kind = kindIn(column); {
-	case !n.matchesHeading(name) && !n.madeOf(row, column):
+	case !named && !n.madeOf(row, column):
 		return 0, ""
-	case !n.matchesHeading(name), strings.EqualFold(column, "value"):
+	case !named, strings.EqualFold(column, "value"):
 		return Whole, ""
 	}
 	return kind, ""
@@ -235,7 +269,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 		}
 		known = known || named
 		texts++
-		if !hasDigit(h.Text) && kindIn(h.Text) != 0 || strings.EqualFold(h.Text, "value") {
+		if !hasDigit(h.Text) && kindIn(h.Text) != 0 || strings.EqualFold(h.Text, "value") || isFold(h.Text) {
 			phases++
 		}
 		t.Steps = t.Steps || isStep(h.Text) || texts == 1 && strings.EqualFold(h.Text, "time") // the progress of a solver

@@ -42,7 +42,15 @@ func (s *Scanner) byName(text string, step Step) {
 
 // valueAt adds the value of a metric whose name stands at a place of the line, if there is one.
 func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
+	if s.history(n, line, p) {
+		return
+	}
 	v := Value{Metric: n.text, Line: line.text, Step: line.step}
+	if at := NumberBefore(line.text, p.start, p.end); at >= 0 && !n.unit && !p.half && s.bar == barNone {
+		v.At, v.Kind, v.Form = at, Other, Spaced|s.out
+		s.add(v, line.text[at:])
+		return
+	}
 	from, form, between := valueAfter(line.text, p)
 	if from > 0 && followed(line.text[from:]) || strings.HasPrefix(line.text[p.end:], ",") {
 		if at := inLists(line.text, p); at > 0 {
@@ -106,6 +114,9 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	}
 	if phase == 0 {
 		phase = s.phaseAt(p.start)
+		if p.half && phase == n.phase && (len(s.phases) == 0 || s.phases[0].at >= p.start) && s.bar == barNone {
+			v.guess = s.state.titledAgain(n.text)
+		}
 		v.Label = cmp.Or(strings.TrimSpace(label+" "+between), s.batches)
 		if v.Label == "" && phase == 0 && line.step.Says <= told && len(s.found) < manyValues {
 			if over := meanOver.FindStringSubmatch(text[:min(len(text), maxQuoted/2)]); over != nil {
@@ -333,6 +344,29 @@ func unitOf(line string, n *name, p place) (from int) {
 	from = max(0, p.start-reach)
 	if m := beforeUnit.FindStringSubmatchIndex(line[from:p.start]); m != nil && (m[4] < 0 || n.unit || means[strings.TrimSpace(line[from:][m[4]:m[5]])]) {
 		return from + m[2]
+	}
+	return -1
+}
+
+var (
+	// unnamedFraction matches the end of a text with a fraction or a percentage that no name claims.
+	unnamedFraction = regexp.MustCompile(`(?i)(?:^|[,;]|\b(?:achieve[sd]|reache[sd]|got|has|with|and) ) *(-?\d*\.\d+%?|\d+%) $`)
+	// otherQuantity matches the text behind a name if its numbers belong to something else: a deviation, a sentence without
+	// a colon or an equals sign, or further numbers with their names behind them.
+	otherQuantity = regexp.MustCompile(`(?i)^ (?:[^\d:=]*\b(?:std|stdev|sd|deviation|variance)\b|(?:with|and|after|in|over)\b[^:=]*$|(?:\d*\.\d+%? \pL\S* ?)+$)`)
+)
+
+// NumberBefore returns where the value begins if it stands before the name from start to end, although numbers may follow: 0.98 accuracy
+// with a standard deviation of 0.02. It returns -1 otherwise.
+func NumberBefore(line string, start, end int) int {
+	if start < 2 || line[start-1] != ' ' || !isDigit(line[start-2]) && line[start-2] != '%' || !strings.HasPrefix(line[end:], " ") || len(line) > maxRow {
+		return -1
+	}
+	if !otherQuantity.MatchString(line[end:]) {
+		return -1
+	}
+	if m := unnamedFraction.FindStringSubmatchIndex(line[:start]); m != nil {
+		return m[2]
 	}
 	return -1
 }

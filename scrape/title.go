@@ -27,7 +27,7 @@ func (s *Scanner) title(line string) bool {
 			return false
 		}
 		s.contextOn(line) // the title may have an epoch
-		s.state.Phase = phaseIn(on[1])
+		s.state.Phase, s.state.Titled = phaseIn(on[1]), nil
 		return true
 	}
 	trimmed := strings.TrimSpace(line)
@@ -43,9 +43,27 @@ func (s *Scanner) title(line string) bool {
 	case phase == 0 && objectKey.MatchString(trimmed):
 		s.state.Block = text
 	case phase != 0 && title:
-		s.state.Phase = phase
+		if inputs[strings.ToLower(lastName(text))] {
+			phase = 0
+		}
+		s.state.Phase, s.state.Titled = phase, nil
 		return true
 	}
+	return false
+}
+
+// inputs are the last words of titles above what a program works on. No results follow "eval example:".
+var inputs = map[string]bool{
+	"example": true, "sample": true, "prompt": true, "config": true, "configuration": true, "args": true, "arguments": true, "parameters": true,
+}
+
+// titledAgain notes that only the current title makes a value the metric's, as "Validation:" makes loss val_loss. It reports whether
+// the title did so before. An evaluation prints its title each time, so further values are probably those of the training.
+func (p *page) titledAgain(metric string) bool {
+	if slices.Contains(p.Titled, metric) {
+		return true
+	}
+	p.Titled = append(slices.Clip(p.Titled), metric) // positions share the list
 	return false
 }
 

@@ -277,7 +277,7 @@ func TestNumbersAreReadWholeOrNotAtAll(t *testing.T) {
 		{"2026-03-01", nil},
 		{"03/01/2026", nil},
 		{"0.31-0.35", nil},
-		{"[0.3, 0.4]", nil},
+		{"[0.3 0.4]", nil},
 		{"tensor([0.3, 0.4])", nil},
 		{"-", nil},
 		{"None", nil},

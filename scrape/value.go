@@ -21,6 +21,11 @@ type Value struct {
 	last  bool // an earlier value of the same kind does not count
 	mean  bool // the mean of all values of the same kind counts
 	named bool // the word before the metric's name says the kind: Val Loss for loss
+
+	matched  bool // a pattern of the user found it
+	onBar    bool // it stands on a progress bar that is redrawn
+	guess    bool // it is probably of something else: it stops no trial, and any better value replaces it
+	restarts bool // it is the first of a whole curve that is printed at once
 }
 
 // isPair reports whether the value was printed as name=value on standard output. Every such value is recorded.

@@ -137,6 +137,18 @@ func TestDoubts(t *testing.T) {
 		{"reduction", sweeps.Maximize, []string{"(44.8% size reduction)\nCPU time 0.5 s", "(1.8% size reduction)\nCPU time 0.7 s"}, "metrics: [{name: reduction, read: '{} size reduction'}]", 0},
 		{"accuracy", sweeps.Maximize, []string{"\t0.8732\t = Validation score   (accuracy)\n\t1.5s\t = Training   runtime", "\t0.8932\t = Validation score   (accuracy)\n\t1.9s\t = Training   runtime"}, "metrics: [{name: accuracy, read: '{} = Validation score (accuracy'}]", 1},
 		{"fid", sweeps.Minimize, []string{"{\"results\": {\"fid\": 32.5}, \"metric\": \"fid\", \"seconds\": 11.5}", "{\"results\": {\"fid\": 28.5}, \"metric\": \"fid\", \"seconds\": 12.5}"}, "", 0},
+		{"CPU time", sweeps.Minimize, []string{"CPU time = 0.4 s\nCPU time = 2 s\nCPU time = 5 s", "CPU time = 0.1 s\nCPU time = 0.3 s\nCPU time = 0.6 s"},
+			"metrics: [{name: 'CPU time', read: 'CPU time = {}', last: true}]", 1},
+		{"time", sweeps.Minimize, []string{"time: 2.1\ntime: 2.2\ntime: 2.3", "time: 1.1\ntime: 1.2\ntime: 1.3"}, "", 0},
+		{"f1", sweeps.Maximize, []string{"{'auc': [0.1, 0.2], 'f1': [0.9, 0.2]}", "{'auc': [0.1, 0.3], 'f1': [0.8, 0.7]}"}, "", 0},
+		{"loss", sweeps.Minimize, []string{"{'loss': [0.9, 0.7, 0.6, 0.5]}", "{'loss': [1.9, 0.8, 0.7, 0.2]}"}, "", 0},
+		{"accuracy", sweeps.Maximize, []string{"0.9 accuracy with a standard deviation of 0.05", "0.98 accuracy with a standard deviation of 0.02"}, "", 0},
+		{"acc", sweeps.Maximize, []string{
+			"Sanity Checking: 100%|#| 2/2\nacc=1.0\nEpoch 0: 100%|#| 9/9\nacc=0.6", "Sanity Checking: 100%|#| 2/2\nacc=0.5\nEpoch 0: 100%|#| 9/9\nacc=0.8",
+		}, "", 0},
+		{"eval_loss", sweeps.Minimize, []string{
+			"eval example:\n{'loss': 0.1}\n{'eval_loss': 0.9}", "eval example:\n{'loss': 0.3}\n{'eval_loss': 0.5}",
+		}, "", 0},
 		{"score", sweeps.Maximize, []string{"Points: 3"}, "", 0},
 		{"score", sweeps.Maximize, nil, "", 0},
 		{"score", sweeps.Maximize, []string{""}, "", 0},

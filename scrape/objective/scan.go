@@ -171,7 +171,9 @@ next:
 		if from > 0 && ts[from-1].end == ts[from].start-1 && !ts[from-1].number && strings.IndexByte("_-/.@", text[ts[from].start-1]) >= 0 {
 			how = longer
 		}
-		if how == same && strings.HasSuffix(text[:ts[to-1].end], s.exact) {
+		// The data split is a part of the exact name: eval_loss is not a longer name than the one that was asked for.
+		before, isExact := strings.CutSuffix(text[:ts[to-1].end], s.exact)
+		if isExact && (how == same || s.data != 0 && (before == "" || strings.IndexByte(" \t'\"([{|,", before[len(before)-1]) >= 0)) {
 			how = exact
 		}
 		return from, to, how
@@ -249,6 +251,10 @@ func (s *scanner) read(line string) {
 func (s *scanner) around(from, to int, how spelling) (found bool) {
 	const most = 3 // numbers behind the name
 	ts := s.ts
+	behindValue := from > 0 && ts[from-1].number && s.text[ts[from-1].end:ts[from].start] == " " // 75 MP/s [74, 76]
+	if !behindValue && scrape.IsList(s.text[ts[to-1].end:]) {
+		return true // no single element is the result
+	}
 	words := ""
 	for i, n := from-1, 0; i >= 0 && n < 2 && !ts[i].number; i-- {
 		if dataIn(ts[i:i+1]) == 0 {
@@ -276,7 +282,8 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 	between, own, near := "", false, false
 	listed, _ := scrape.InSlashes(s.text, ts[from].start, ts[to-1].end)
 	behind := s.text[ts[to-1].end:]
-	ends := from > 0 && ts[from-1].number && strings.HasPrefix(behind, ",") || // 78.07% saved, 102400 in
+	ends := scrape.NumberBefore(s.text, ts[from].start, ts[to-1].end) >= 0 ||
+		from > 0 && ts[from-1].number && strings.HasPrefix(behind, ",") || // 78.07% saved, 102400 in
 		strings.HasPrefix(behind, `",`) || strings.HasPrefix(behind, "',") // {"metric": "fid", "seconds": 101}
 	for i, slot := to, int8(0); i < len(ts) && slot < most; i++ {
 		t := ts[i]

@@ -31,6 +31,7 @@ type reading struct {
 	key
 	last   bool // the last value counts, not the best one
 	mean   bool // the mean of the values counts
+	grows  bool // in each trial, every value is worse than the previous one or equal to it
 	values []float64
 	winner string // the trials with the best value; empty if all are equal
 	from   *series
@@ -145,6 +146,7 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 	if have < len(of) && (have < 2 || 3*have < 2*len(of)) {
 		return nil
 	}
+	r.grows = counts && r.from.min < r.from.max
 	for r.last = counts; ; r.last = true {
 		r.values = r.values[:0]
 		for _, s := range of {
@@ -225,7 +227,7 @@ type Trial struct {
 }
 
 // Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
-// best trial. It returns nil if the most likely reading and the recorded values agree on the best trial.
+// best trial. It returns nil if the most likely reading and the recorded values agree on the best trial, unless that reading is a running total.
 func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.Reading) {
 	const most = 3
 	if len(trials) == 0 {
@@ -235,6 +237,7 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.
 	for i := range trials {
 		t := &trials[i]
 		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.Recorded
+		t.Text = scrape.WithoutSanityCheck(t.Text)
 	}
 	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
 	now := winners(recorded, goal)
@@ -261,7 +264,11 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.
 	}
 	outcomes := decide(all, asked)
 	isEven := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
-	if len(outcomes) == 0 || has && len(trials) < 2 || now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1]) || len(outcomes) == 1 && outcomes[0].winner == "" {
+	if len(outcomes) == 0 || len(outcomes) == 1 && outcomes[0].winner == "" {
+		return nil
+	}
+	agrees := has && len(trials) < 2 || now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1])
+	if agrees && !outcomes[0].best.isTotal(metric, goal, recorded) {
 		return nil
 	}
 	for _, o := range outcomes {
@@ -287,6 +294,16 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.
 		return nil
 	}
 	return list
+}
+
+// spent are words in the names of what a program uses up.
+var spent = []string{"time", "elapsed", "duration", "runtime", "walltime", "wall", "clock", "seconds", "secs", "cumulative", "evaluations", "evals", "energy"}
+
+// isTotal reports whether the reading is a running total, such as the elapsed time, of which other values than the last ones are recorded.
+// The recorded result is then wrong even if it belongs to the right trial.
+func (r *reading) isTotal(metric string, goal sweeps.Goal, recorded []float64) bool {
+	return r.grows && goal != sweeps.Maximize && r.from.min >= 0 && r.from.max >= 2*r.from.min && !proportional(r.values, recorded) &&
+		slices.ContainsFunc(tokens(metric, nil), func(t token) bool { return slices.Contains(spent, t.text) })
 }
 
 // parts returns the parts of a name, the longest first: people may say number of conflicts where a program prints conflicts.

@@ -92,6 +92,9 @@ func (t *Trial) objective() string {
 	if skipped != "" {
 		return none + ": " + skipped
 	}
+	if slices.ContainsFunc(strings.Split(string(t.printed(exec.Stdout)), objective)[1:], scrape.IsList) {
+		return none + ": the script prints a list, which may have a value for each epoch, fold or class. Print the last value or the mean as well"
+	}
 	reported := slices.Sorted(maps.Keys(t.Read.Report.Steps))
 	for _, metric := range slices.Sorted(maps.Keys(t.Read.Sources)) {
 		if t.Read.Sources[metric].Kind == scrape.Logged {

@@ -33,6 +33,8 @@ func TestTrialsWithoutAValue(t *testing.T) {
 	for _, c := range []struct{ printed, reported, want string }{
 		{"accuracy: 0.9\n", "", ""},
 		{"nothing\n", "", "it ended without a value of the objective accuracy: neither its output nor a file that it wrote has a number with exactly this name. `swath results s` shows the numbers that it may be"},
+		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy: " +
+			"the script prints a list, which may have a value for each epoch, fold or class. Print the last value or the mean as well"},
 		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234": print numbers with a decimal point and without thousands separators`},
 		{"", `{"loss": 1, "test_accuracy": 2}` + "\n", "it ended without a value of the objective accuracy. It reported test_accuracy, loss: name one of these under metric in the sweep file, or report accuracy, too"},
 	} {

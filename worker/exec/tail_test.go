@@ -252,13 +252,18 @@ func TestLoggedPoints(t *testing.T) {
 		t.Errorf("afterwards (-want +got):\n%s", diff)
 	}
 
-	// A resumed attempt begins with both kinds of lines.
+	// A resumed attempt begins with both kinds of lines. The logger has only a part of the curve.
 	dir = t.TempDir()
 	appendTo(t, exec.ReportFile(dir), `{"logged":{"val_loss":0.5},"step":1}
 {"printed":{"val_loss":0.5},"step":1}
-{"logged":{"val_loss":0.4},"step":2}
+{"printed":{"val_loss":0.45},"step":2}
+{"printed":{"val_loss":0.4},"step":3}
+{"logged":{"val_loss":0.4},"step":3}
 `)
-	want = []sweeps.Point{{Metric: "val_loss", Step: 1, Value: 0.5}, {Metric: "val_loss", Step: 1, Value: 0.5, Anew: true}}
+	want = []sweeps.Point{
+		{Metric: "val_loss", Step: 1, Value: 0.5}, {Metric: "val_loss", Step: 1, Value: 0.5, Anew: true},
+		{Metric: "val_loss", Step: 2, Value: 0.45}, {Metric: "val_loss", Step: 3, Value: 0.4},
+	}
 	if diff := cmp.Diff(want, mustRead(t, openTail(t, dir, rules, exec.Position{}), 10).Points, ignoreTime); diff != "" {
 		t.Errorf("of an earlier attempt (-want +got):\n%s", diff)
 	}
