@@ -67,6 +67,7 @@ type owned struct {
 	pinned  bool // the blobs are never evicted
 	done    bool // the owner is a finished trial
 	saved   time.Time
+	resumes string // the digest that an unfinished trial resumes from; its other checkpoints are only fallbacks
 }
 
 // load rebuilds the account from the records, and removes files that no record names.
@@ -288,7 +289,7 @@ func (k *blobs) enforce(but string) (evicted []string, err error) {
 	return evicted, k.remove(evicted)
 }
 
-// victims chooses checkpoints to evict that have at least so many bytes together. It takes those of ended trials first,
+// victims chooses checkpoints to evict that have at least so many bytes together. It takes fallbacks first, then those of ended trials,
 // of which the outputs of best trials come last, then the oldest. enough is false if all that may be evicted are too few. The caller holds mu.
 func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []string, enough bool) {
 	if bytes <= 0 {
@@ -298,6 +299,7 @@ func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []st
 		live, pinned bool
 		output       standing
 		saved        time.Time
+		needed       bool // it is more than a fallback
 	}
 	all := map[string]victim{}
 	for by, o := range k.owners {
@@ -306,7 +308,7 @@ func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []st
 			if i == 0 {
 				v.output = max(v.output, k.outputs[by.Sweep][by.Index])
 			}
-			all[d] = victim{v.live || o.live, v.pinned || o.pinned, v.output, later(v.saved, o.saved)}
+			all[d] = victim{v.live || o.live, v.pinned || o.pinned, v.output, later(v.saved, o.saved), v.needed || o.resumes == "" || o.resumes == d}
 		}
 	}
 	for d, v := range all {
@@ -319,6 +321,12 @@ func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []st
 	}
 	slices.SortFunc(list, func(a, b string) int {
 		x, y := all[a], all[b]
+		if x.needed != y.needed {
+			if y.needed {
+				return -1
+			}
+			return 1
+		}
 		if x.live != y.live {
 			if y.live {
 				return -1

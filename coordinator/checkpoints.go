@@ -19,6 +19,9 @@ func ownedByTrial(t *sweeps.Trial) owned {
 		o.digests = append(o.digests, c.Digest)
 		o.saved = later(o.saved, c.Saved)
 	}
+	if i := t.ResumePoint(); i >= 0 && !o.done {
+		o.resumes = t.Checkpoints[i].Digest
+	}
 	return o
 }
 

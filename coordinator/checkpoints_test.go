@@ -87,12 +87,12 @@ func TestCheckpointIsHandedToTheNextAttempt(t *testing.T) {
 		must(t, w.save("a", at("s", 0, 1), 5, content("five", 100), 1))
 		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), 1))
 		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), 1)) // repeated
-		w.wantKept("s", "0 at 10")
-		w.wantFiles(1)
+		w.wantKept("s", "0 at 10, 0 at 5")
+		w.wantFiles(2)
 		m.exit(at("s", 0, 1), sweeps.ClassExit)
 		synctest.Wait()
 		w.restart()
-		w.wantKept("s", "0 at 10")
+		w.wantKept("s", "0 at 10, 0 at 5")
 		n := w.connect("b", 1)
 		time.Sleep(2 * time.Second) // the back-off
 		n.wantSaid("start s/0#2 from step 10")
@@ -123,7 +123,7 @@ func TestWhatHasArrivedIsRecordedThoughTheWorkerIsGone(t *testing.T) {
 			must(t, u.Write(0, data))
 			must(t, u.Finish(gone))
 			u.Close()
-			w.wantKept("s", fmt.Sprintf("0 at %d", step))
+			w.wantKept("s", strings.TrimSuffix(fmt.Sprintf("0 at %d, 0 at %d", step, step-1), ", 0 at -1"))
 		}
 	})
 }
@@ -174,7 +174,7 @@ func TestUploadGoesOnWhereItStopped(t *testing.T) {
 			t.Errorf("damaged: %v", err)
 		}
 		u.Close()
-		w.wantKept("s", "0 at 3")
+		w.wantKept("s", "0 at 3, 0 at 1")
 	})
 }
 
@@ -189,7 +189,7 @@ func TestLastAndBestAreKept(t *testing.T) {
 				must(t, w.save("a", ref, int64(step+1), content(fmt.Sprint(i, step), 10), v))
 			}
 		}
-		w.wantKept("s", "0 at 3, 0 at 2 best, 1 at 3, 2 at 3, 2 at 2 best")
+		w.wantKept("s", "0 at 3, 0 at 2 best, 1 at 3, 1 at 2, 2 at 3, 2 at 2 best")
 		for i := range int64(3) {
 			m.exit(at("s", i, 1), sweeps.ClassOK)
 		}

@@ -52,6 +52,8 @@ type page struct {
 	Epoch int64 `json:"epoch,omitempty"`
 	// Fractions says that epochs have fractions.
 	Fractions bool `json:"fractions,omitempty"`
+	// Reached is the last epoch that was printed, with its fraction, plus one; 0 for none.
+	Reached float64 `json:"reached,omitempty"`
 	// Marks is the decimal separator.
 	Marks decimalMark `json:"marks,omitempty"`
 	// Table is the table that is being printed.

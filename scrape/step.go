@@ -63,6 +63,7 @@ func (s *Scanner) contextOn(line string) Step {
 		n, how, ok := stepAfter(line[start+len(labels[i]):])
 		if labels[i] == "epoch" {
 			hasEpoch = hasEpoch || how > nothing || quotedNumber.MatchString(line[start+len("epoch"):])
+			p.reach(line[start+len(labels[i]):])
 			// If some epochs have fractions, the integral ones are not steps either.
 			if p.Fractions = p.Fractions || !ok && how > nothing; p.Fractions {
 				continue
@@ -127,6 +128,13 @@ func labelAt(line string, start int) int {
 // stepAfter returns the step behind a label, and how it is given. For a number that is not a
 // step, ok is false and how is not nothing.
 func stepAfter(rest string) (n int64, how says, ok bool) {
+	v, how := numberAfter(rest)
+	n, ok = protocol.Integral(v)
+	return n, how, ok && how > nothing
+}
+
+// numberAfter returns the number behind a label, and how it is given; nothing if there is none.
+func numberAfter(rest string) (v float64, how says) {
 	how = told
 	rest = strings.TrimLeft(rest, " \t'\"")
 	switch {
@@ -142,10 +150,9 @@ func stepAfter(rest string) (n int64, how says, ok bool) {
 	tail := rest[end:]
 	unit, _, _ := strings.Cut(tail, " ")
 	if r != whole || !endsNumber(tail) && !strings.HasPrefix(tail, "/") || isTime(unit) { // Step: 19ms
-		return 0, nothing, false
+		return 0, nothing
 	}
-	n, ok = protocol.Integral(v)
-	return n, how, ok
+	return v, how
 }
 
 // timeAlone reports whether a line is the heading of a simulation's time step, such as Time = 0.005.

@@ -22,6 +22,8 @@ type Rerun struct {
 	Finished bool
 	// Unbegun includes the points that had not begun when the sweep was cancelled.
 	Unbegun bool
+	// Fresh discards the trials' checkpoints, so that they start over.
+	Fresh bool
 }
 
 // SweepStatus is a sweep as the coordinator has committed it.

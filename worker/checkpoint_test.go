@@ -345,7 +345,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, r := d.setup(t, t.TempDir())
-	const waits = "step; save; step; save; while [ ! -e $dir/../end ]; do sleep 0.01; done; "
+	const waits = "step; save; step; save; while [ ! -e ${SWATH_REPORT%/*}/end ]; do sleep 0.01; done; "
 	m := shell(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
 	c.start(m)
 	testutil.Until(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") && cached(t, r.Agent) != "" })

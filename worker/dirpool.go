@@ -35,10 +35,10 @@ type dirPool struct {
 type pooledDir struct {
 	dir   string
 	freed time.Time // when it became free; zero once it has a name of its own
-	// was has the directory and its two folders as inspect found them. sure is false if
+	// was has the directory and its artifact directory as inspect found them. sure is false if
 	// one of them had changed just before, because then its time may not show a later
 	// change.
-	was  [3]fs.FileInfo
+	was  [2]fs.FileInfo
 	sure bool
 }
 
@@ -136,9 +136,9 @@ func (d *pooledDir) unchanged() bool {
 	return true
 }
 
-func (d *pooledDir) dirs() [3]string {
+func (d *pooledDir) dirs() [2]string {
 	const sep = string(os.PathSeparator)
-	return [3]string{d.dir, d.dir + sep + "checkpoint", d.dir + sep + "artifacts"}
+	return [2]string{d.dir, d.dir + sep + "artifacts"}
 }
 
 // inspect prepares a directory for reuse. It returns nil if the directory cannot be reused.
@@ -155,7 +155,7 @@ func (p *dirPool) inspect(dir string) *pooledDir {
 			if !exec.Reusable(dir, name) && os.Remove(path) != nil {
 				return nil
 			}
-		case name != "checkpoint" && name != "artifacts", !empty(path):
+		case name != "artifacts", !empty(path):
 			return nil
 		}
 	}

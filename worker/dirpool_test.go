@@ -15,7 +15,8 @@ import (
 
 // tour is a trial that shows what it finds in its directory.
 func tour(index int64) wire.Start {
-	return shell(index, `cd $(dirname $SWATH_PARAMS); find . -mindepth 1 | sort | tr '\n' ' '; cat $SWATH_PARAMS stdout; stat -c %a checkpoint artifacts`)
+	return shell(index, `cd $(dirname $SWATH_PARAMS); find . -mindepth 1 | sort | tr '\n' ' '; cat $SWATH_PARAMS stdout; `+
+		`stat -c %a $SWATH_CHECKPOINT_DIR artifacts; ls -A $SWATH_CHECKPOINT_DIR`)
 }
 
 func TestEveryAttemptFindsAnUntouchedDirectory(t *testing.T) {
@@ -39,7 +40,7 @@ func TestEveryAttemptFindsAnUntouchedDirectory(t *testing.T) {
 		got := c.log(tour(2).Ref, wire.Stdout)
 		if i == 0 {
 			want = got
-			if !strings.Contains(want, "./artifacts ./checkpoint ./config.yaml ./params.json ./stderr ./stdout ") || !strings.Contains(want, `{"lr":0.1}`) {
+			if !strings.Contains(want, "./artifacts ./config.yaml ./params.json ./stderr ./stdout ") || !strings.Contains(want, `{"lr":0.1}`) {
 				t.Fatalf("it found %q", want)
 			}
 		}

@@ -30,11 +30,13 @@
 //	                      ended.json           how it ended; written if the coordinator is away
 //	                      batches.jsonl        in which order points were read; see pointreader.go
 //	                      checkpoint.json      the checkpoint announced last; see package upload
+//	                      restored.json        the checkpoint that it resumed from; see package upload
 //	                      loggers.json         how far the files of loggers were read; see package loggers
 //	                      data                 which copies of data it uses; see data.go
 //	                      place.json           from where on points can be read; see logs.go
 //	                      …                    what package exec keeps: report, output, process
 //	                  checkpoints/<digest>.<sweep>-<index>  uploaded or fetched lately; see package upload
+//	<home>/worker/trials/<sweep>-<index>/      the checkpoint directory of the trial's current attempt; see trialdir.go
 //	<home>/code/                               copies of programs' folders and of data; see cache.go and data.go
 //	<home>/artifacts/<sweep name>/<index>/     what trials left in their artifact directory
 //

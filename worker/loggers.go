@@ -25,7 +25,7 @@ func (at *attempt) loggersTrial(began time.Time) loggers.Trial {
 	if err != nil {
 		dir = at.dir
 	}
-	return loggers.Trial{Key: at.key(), Began: began, Dir: dir}
+	return loggers.Trial{Key: at.key(), Began: began, Dir: dir, CheckpointDir: at.uploads.CheckpointDir}
 }
 
 // endLoggers reads the rest of what the program has given to loggers, and reports whether the report has metrics

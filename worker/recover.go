@@ -45,6 +45,7 @@ func (a *Agent) recover() error {
 		}
 		a.launcher.drop(key)
 	}
+	a.home.removeAbandonedTrials()
 	return nil
 }
 
@@ -73,6 +74,10 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	}
 	at := newAttempt(a, start, was.Task, dir)
 	at.ran, at.secret, at.tempDir = was.Run, was.Secret, was.TempDir
+	at.uploads.CheckpointDir = was.CheckpointDir
+	if private := exec.PrivateCheckpointDir(dir); was.CheckpointDir == "" || isDir(private) { // it may have released the trial's directory
+		at.uploads.CheckpointDir = private
+	}
 	if recorded {
 		at.saved.Do(func() {}) // it is written
 	}

@@ -174,7 +174,10 @@ type logView struct {
 func (v *logView) waits(p *sweeps.Progress, why []string) { tellWaits(v.a, v.out, p, why, &v.told) }
 
 // told is what was printed last about a sweep.
-type told struct{ hint, source, others, mayBe, waits string }
+type told struct {
+	hint, source, others, mayBe, waits string
+	warnings                           []sweeps.Warning
+}
 
 // tellWaits prints what the next trial waits for, when it is new.
 func tellWaits(a *Follower, w io.Writer, p *sweeps.Progress, why []string, told *told) {
@@ -208,6 +211,12 @@ func tell(w io.Writer, p *sweeps.Progress, objective string, told *told) {
 		told.mayBe = p.MayBe[0].Note(objective)
 		fmt.Fprintf(w, "%s: %s\n%s: after that change, read the recorded output again with:  swath reread %s --metrics FILE\n", p.Name,
 			tabular.Clean(told.mayBe), p.Name, command.Quoted(p.Name))
+	}
+	for _, warning := range p.Warnings {
+		if !slices.Contains(told.warnings, warning) {
+			told.warnings = append(told.warnings, warning)
+			fmt.Fprintln(w, console.Sanitize(warning.String()))
+		}
 	}
 	if p.Hint.Text == told.hint || p.Hint.Text == "" {
 		return

@@ -20,6 +20,7 @@ import (
 // rerunOptions are the flags of `swath rerun`.
 type rerunOptions struct {
 	failed bool
+	fresh  bool
 	where  string
 }
 
@@ -32,7 +33,8 @@ func (a *commands) rerunCommand() *cobra.Command {
 		Long: `Rerun runs trials again, with all their retries; the numbers of their attempts go on. --failed selects
 the trials that failed. --where selects the trials that match and that failed or were cancelled. In a
 cancelled sweep, trials that had not begun count as cancelled trials without metrics. A trial that is
-named as SWEEP/INDEX runs again even if it finished.
+named as SWEEP/INDEX runs again even if it finished. An unfinished trial resumes from its latest
+checkpoint, unless you pass --fresh.
 
 If no coordinator runs on the home, this process works on the sweep to its end, as swath run does.
 The flags for slots, resources, disk and dashboard have an effect only then.`,
@@ -44,6 +46,7 @@ The flags for slots, resources, disk and dashboard have an effect only then.`,
 	}
 	cmd.Flags().BoolVar(&opt.failed, "failed", false, "run the failed trials again")
 	cmd.Flags().StringVar(&opt.where, "where", "", "run the trials again that match this expression (as for swath results) and failed or were cancelled")
+	cmd.Flags().BoolVar(&opt.fresh, "fresh", false, "discard the trials' checkpoints, and train from the beginning")
 	a.local.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
 	return cmd
@@ -59,7 +62,7 @@ func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOpti
 		return errors.New("rerun: select trials with either --failed or --where EXPR, or name them as SWEEP/INDEX")
 	}
 	return a.local.OnSweep(ctx, sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
-		return a.rerun(ctx, cl, sweep, opt.where, sweeps.Rerun{Failed: opt.failed, Indices: indices, Finished: len(indices) > 0})
+		return a.rerun(ctx, cl, sweep, opt.where, sweeps.Rerun{Failed: opt.failed, Indices: indices, Finished: len(indices) > 0, Fresh: opt.fresh})
 	})
 }
 
@@ -115,6 +118,10 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	if err := a.files.RenewCode(ctx, cl, before); err != nil {
 		return nil, err
 	}
+	resuming, err := resumingTrials(ctx, cl, before, which)
+	if err != nil {
+		return nil, err
+	}
 	st, n, err := cl.Rerun(ctx, sweep, which)
 	if err != nil {
 		return nil, err
@@ -124,6 +131,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		rest = ", and the trials that had not begun when it was cancelled start, too"
 	}
 	fmt.Fprintf(a.Stdout, "%s of %s will run again%s\n", console.TrialCount(n), st.Name, rest)
+	a.printResumePoints(before, resuming)
 	if before.Closed && !which.Unbegun && len(unbegun(before, 1)) > 0 {
 		a.Note("trials of %s that had not begun when it was cancelled do not start: `swath resume %s` starts them, too", st.Name, st.Name)
 	}

@@ -73,6 +73,15 @@ func (f *File) codeVersion() string {
 	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.Spec.Space.Inputs(), ""))
 }
 
+// CurrentCode returns the version of the program that the next attempts of a sweep run; empty if it is not known.
+func CurrentCode(st *sweeps.SweepStatus) string {
+	f, err := ParseRecorded(st)
+	if err != nil || f.Spec.Snapshot || !exists(f.WorkDir) {
+		return st.Code.Version
+	}
+	return f.codeVersion()
+}
+
 // RenewCode uploads a sweep's program again if it has changed, so that new trials run the new version. Workers that use
 // no copy run what is in the directory.
 func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {

@@ -36,8 +36,8 @@ func (s *State) continueChain(now time.Time, sw *sweep, t *sweeps.Trial) {
 			continue
 		}
 		next := &sweeps.Trial{TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: i}, ID: p.ID, Params: p.Params}
-		if len(t.Checkpoints) > 0 {
-			from := t.Checkpoints[0]
+		if at := t.ResumePoint(); at >= 0 {
+			from := t.Checkpoints[at]
 			from.Attempt = 0
 			next.Checkpoints = []sweeps.Checkpoint{from}
 		}

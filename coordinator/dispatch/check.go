@@ -220,7 +220,7 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	}
 	for _, list := range [][]*sweeps.Trial{slices.Collect(maps.Values(sw.running)), sw.waiting.all()} {
 		for _, t := range list {
-			if n := len(t.Checkpoints); n > max(sw.policy.Retention.Last, 1) {
+			if n := len(t.Checkpoints); n > max(sw.policy.Retention.Last, minCheckpoints)+1 {
 				bad("I12: %s has %d checkpoints", t.TrialKey, n)
 			}
 			for _, c := range t.Checkpoints {

@@ -17,15 +17,15 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 		return fmt.Errorf("%w: a checkpoint of %s", sweeps.ErrFenced, e.Ref)
 	}
 	c := e.Checkpoint
-	c.Attempt, c.Saved = e.Ref.Attempt, now
-	if len(t.Checkpoints) > 0 {
-		last := t.Checkpoints[0]
+	c.Attempt, c.Saved, c.Failed = e.Ref.Attempt, now, false
+	if i := t.ResumePoint(); i >= 0 {
+		last := t.Checkpoints[i]
 		if last.Digest == c.Digest || last.Attempt == c.Attempt && last.Step > c.Step {
 			return nil // repeated, or late, or the one that the attempt began with
 		}
 	}
 	// A record that is being written may share the slice.
-	t.Checkpoints = slices.Insert(slices.Clone(t.Checkpoints), 0, c)
+	t.Checkpoints = slices.Insert(usable(t.Checkpoints), 0, c)
 	sw.trimCheckpoints(t)
 	s.dirtyTrials[t.TrialKey] = t
 	if !e.Barred && !t.Assigned.Before(sw.policy.Measured) {
@@ -61,15 +61,19 @@ func rank(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 	sw.Best = best[:min(len(best), p.Retention.Best)]
 }
 
-// trimCheckpoints drops the checkpoints of a running or pending trial beyond the number that the
-// sweep keeps. It reports whether there were any.
+// trimCheckpoints drops the checkpoints of an unfinished trial that the sweep does not keep and that no attempt may fall back to.
+// It reports whether there were any.
 func (sw *sweep) trimCheckpoints(t *sweeps.Trial) bool {
-	keep := max(sw.policy.Retention.Last, 1)
+	keep := max(sw.policy.Retention.Last, minCheckpoints)
 	if len(t.Checkpoints) <= keep {
 		return false
 	}
-	t.Checkpoints = slices.Clone(t.Checkpoints[:keep])
-	return true
+	before, kept := len(t.Checkpoints), slices.Clone(t.Checkpoints[:keep])
+	if i := slices.IndexFunc(t.Checkpoints, isConfirmed); i >= keep { // one slow save may yield several tentative checkpoints
+		kept = append(kept, t.Checkpoints[i])
+	}
+	t.Checkpoints = kept
+	return len(kept) < before
 }
 
 // retain drops the checkpoints of an ended trial that nothing will resume from, unless
@@ -83,7 +87,8 @@ func (s *State) retain(sw *sweep, t *sweeps.Trial) {
 		keep = max(keep, 1) // another trial may continue from it, or it may be the sweep's result
 	}
 	if t.State != sweeps.TrialFinished && t.Outcome.Class.Resumable() {
-		keep = max(keep, 1) // it may be rerun
+		sw.trimCheckpoints(t) // it may be rerun
+		return
 	}
 	if len(t.Checkpoints) > keep {
 		t.Checkpoints = slices.Clone(t.Checkpoints[:keep])

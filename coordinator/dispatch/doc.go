@@ -69,7 +69,8 @@
 //	I11 A trial has as many GPUs as it asked for, unless it started before GPUs were
 //	    counted. The shares of a GPU add up to no more than 1 and its memory.
 //	I12 A trial's checkpoints are of no later attempt than its own, and no more than the
-//	    sweep keeps. The sweep's best checkpoints are in order, at most one of each trial.
+//	    sweep keeps, apart from those to fall back to. The sweep's best checkpoints are in order,
+//	    at most one of each trial.
 //	I13 A trial that continues from another one has a record only if the other one has
 //	    ended, or is being rerun.
 //	I14 A queued trial is recalled if its worker is cordoned or refuses trials, or if its

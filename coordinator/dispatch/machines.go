@@ -96,7 +96,8 @@ func (s *State) over(now, ended time.Time, sw *sweep, w *worker, t *sweeps.Trial
 	stopped := breaksOff(t)
 	rank := t.Machine(w.ID)
 	s.noteSource(sw, t, out, metrics)
-	out.Device, out.Source = false, nil // as in end
+	s.recordWarnings(sw, t, out)
+	out.Device, out.Source, out.Resumption = false, nil, nil // as in end
 	t.Machines = slices.Clone(t.Machines)
 	t.Machines[rank].Ended, t.Machines[rank].Outcome = ended, out
 	if rank == 0 {

@@ -163,7 +163,7 @@ func (s *sim) send(e Effect) {
 	id, session := target(e)
 	s.witness.said(e)
 	if x, is := e.(Start); is {
-		want := s.disk.trials[x.Ref.TrialKey].Checkpoints
+		want := usable(s.disk.trials[x.Ref.TrialKey].Checkpoints)
 		if (x.From.Digest == "") != (len(want) == 0) || len(want) > 0 && x.From.Digest != want[0].Digest {
 			s.failf("%v is to go on from %v, and the disk has %v", x.Ref, x.From, want)
 		}
@@ -304,7 +304,8 @@ func (s *sim) outcome(w *simWorker) sweeps.Outcome {
 	if w.flaw != "" {
 		return sweeps.Outcome{Class: w.flaw, ExitCode: 1, Message: "simulated"}
 	}
-	return sweeps.Outcome{Class: classes[s.rng.IntN(len(classes))], ExitCode: 1, Message: "simulated"}
+	class := classes[s.rng.IntN(len(classes))]
+	return sweeps.Outcome{Class: class, ExitCode: 1, Message: "simulated", Resumption: &sweeps.Resumption{Stalled: class == sweeps.ClassExit}}
 }
 
 // live is a worker's own doing: connect, beat, notice ends, report and repeat.
@@ -332,7 +333,7 @@ func (s *sim) live(w *simWorker) {
 		if !a.ended && !a.ends.IsZero() && s.rng.IntN(10) == 0 {
 			a.done += 1 + s.rng.Int64N(5)
 			s.post(w, Checkpointed{w.ID, ref, sweeps.Checkpoint{
-				Step: a.done, Digest: fmt.Sprintf("%v at %d", ref, a.done), Value: float64(s.rng.IntN(10)),
+				Step: a.done, Digest: fmt.Sprintf("%v at %d", ref, a.done), Value: float64(s.rng.IntN(10)), Tentative: a.done%3 > 0,
 			}, false})
 		}
 		if a.ended && !a.repeat.After(s.now) {

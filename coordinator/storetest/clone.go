@@ -12,6 +12,7 @@ func cloneSweep(s *sweeps.Sweep) *sweeps.Sweep {
 	c := *s
 	c.Source = slices.Clone(s.Source)
 	c.Best = slices.Clone(s.Best)
+	c.Warnings = slices.Clone(s.Warnings)
 	c.Codes = slices.Clone(s.Codes)
 	c.Versions = slices.Clone(s.Versions)
 	for i := range c.Versions {

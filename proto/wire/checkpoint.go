@@ -15,6 +15,7 @@ import (
 func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 	return &pb.Checkpoint{
 		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: stamp(c.Saved),
+		Tentative: c.Tentative, Failed: c.Failed,
 	}
 }
 
@@ -22,8 +23,16 @@ func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 func CheckpointFromProto(p *pb.Checkpoint) sweeps.Checkpoint {
 	return sweeps.Checkpoint{
 		Attempt: int(p.GetAttempt()), Step: p.GetStep(), Digest: p.GetDigest(), Size: p.GetSize(),
-		Value: p.GetValue(), Saved: unstamp(p.GetSaved()),
+		Value: p.GetValue(), Saved: unstamp(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(),
 	}
+}
+
+func warningToProto(w sweeps.Warning) *pb.Warning {
+	return &pb.Warning{Kind: string(w.Kind), Index: w.Trial, Problem: w.Problem, Fix: w.Fix}
+}
+
+func warningFromProto(p *pb.Warning) sweeps.Warning {
+	return sweeps.Warning{Kind: sweeps.WarningKind(p.GetKind()), Trial: p.GetIndex(), Problem: p.GetProblem(), Fix: p.GetFix()}
 }
 
 // KeptToProto converts a checkpoint with its trial's index.

@@ -86,7 +86,7 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 // it is cordoned, and what it spoilt runs elsewhere, uncharged.
 func TestBrokenWorkerIsSetAside(t *testing.T) {
 	t.Parallel()
-	file, dir := shellSweep(t, "one-broken", `if [ -e "$SWATH_CHECKPOINT_DIR/../../../../../broken" ]; then echo "CUDA error: no device" >&2; exit 1; fi
+	file, dir := shellSweep(t, "one-broken", `if [ -e "$SWATH_ARTIFACT_DIR/../../../../../broken" ]; then echo "CUDA error: no device" >&2; exit 1; fi
 while [ ! -e "$dir/go" ]; do sleep 0.02; done
 echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, min: 1, max: 30}}")
 	_, addr := harness.Coordinator(t, t.TempDir())

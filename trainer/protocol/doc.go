@@ -113,6 +113,10 @@
 // If a script writes to the directory without naming a checkpoint, the worker names the whole directory, as `"."`. The next
 // attempt then finds all of its entries.
 //
+// The checkpoint directory has the same path in all attempts of a trial on a machine. If the steps or epochs of a resumed attempt go
+// back, its values replace the earlier ones from that point on. If it fails before it reports a value, the next attempt gets the
+// previous checkpoint.
+//
 // # Printed metrics
 //
 // A script does not have to use the report file. The worker scans its standard output and standard error for the metrics that the

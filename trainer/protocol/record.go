@@ -21,6 +21,10 @@ type Record struct {
 	Printed bool
 	// Logged says that a logger recorded the points, and the program did not report them.
 	Logged bool
+	// Place is where the training was when the points were printed. It is set only with Printed.
+	Place Place
+	// Resumed says that an attempt resumed from the checkpoint that this line names.
+	Resumed bool
 	// Progress is the fraction done, 0 to 1; nil where the line has none.
 	Progress *float64
 	// End is how the trainer says that it ends; nil where it does not.
@@ -89,6 +93,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	}
 	_, checkpoint := parseCheckpoint(fields)
 	understood = understood || checkpoint
+	r.Resumed = checkpoint && string(fields[resumedKey]) == "true"
 	if !flat {
 		values = nil
 	}
@@ -100,6 +105,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		}
 	} else if printed := parseWorkers(fields, "printed"); printed != nil {
 		flat, understood, r.Printed = false, true, true
+		r.Place = parsePlace(fields)
 		values, count = printed, new(counter) // reported points have a counter of their own
 	} else if logged := parseWorkers(fields, "logged"); logged != nil {
 		flat, understood, r.Logged = false, true, true

@@ -37,11 +37,11 @@ func TestPackAndUnpack(t *testing.T) {
 		}
 		return info
 	}
-	first := pack()
 	long := time.Now().Add(-time.Hour)
 	if err := os.Chtimes(filepath.Join(dir, "m", "a"), long, long); err != nil {
 		t.Fatal(err)
 	}
+	first := pack()
 	if again := pack(); again != first {
 		t.Errorf("the same files give %v and %v", first, again)
 	}
@@ -61,6 +61,13 @@ func TestPackAndUnpack(t *testing.T) {
 		if got, err := os.ReadFile(filepath.Join(to, name)); err != nil || string(got) != want {
 			t.Errorf("%s holds %q, %v, want %q", name, got, err, want)
 		}
+	}
+	older, err := os.Stat(filepath.Join(to, "m", "a"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if newer, err := os.Stat(filepath.Join(to, "m", "z")); err != nil || newer.ModTime().Sub(older.ModTime()) < 59*time.Minute {
+		t.Errorf("the files have lost their modification times: %v, %v", older.ModTime(), err)
 	}
 	if _, err := os.Stat(filepath.Join(to, "other")); err == nil {
 		t.Error("more was packed than the checkpoint")

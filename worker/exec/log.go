@@ -71,13 +71,23 @@ func LogSize(attemptDir string, s Stream) (int64, error) {
 }
 
 // LastWritten returns when the trainer last printed or reported something; zero if it never did.
-func LastWritten(attemptDir string) (last time.Time) {
-	for _, path := range []string{logFile(attemptDir, Stdout), logFile(attemptDir, Stderr), ReportFile(attemptDir)} {
+func LastWritten(attemptDir string) time.Time {
+	return lastModified(logFile(attemptDir, Stdout), logFile(attemptDir, Stderr), ReportFile(attemptDir))
+}
+
+// lastModified returns the latest modification time of the files that are not empty.
+func lastModified(paths ...string) (last time.Time) {
+	for _, path := range paths {
 		if st, err := os.Stat(path); err == nil && st.Size() > 0 && st.ModTime().After(last) {
 			last = st.ModTime()
 		}
 	}
 	return last
+}
+
+// LastPrinted returns when the trainer last printed something; zero if it never did.
+func LastPrinted(attemptDir string) time.Time {
+	return lastModified(logFile(attemptDir, Stdout), logFile(attemptDir, Stderr))
 }
 
 // sizeOf returns the length of a file; 0 if there is none.

@@ -8,7 +8,6 @@ import (
 
 	"swath/scrape"
 	"swath/sweeps"
-	"swath/trainer/protocol"
 )
 
 // Moment is when a trainer announced a checkpoint, as offsets in its report and its standard
@@ -29,7 +28,7 @@ type Moment struct {
 // the points that it inherited from earlier attempts. The result is that of a [Tail], with one
 // exception: a metric that was reported before the moment has no printed points, even if it was
 // printed first.
-func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (points []protocol.Point, err error) {
+func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (points []Placed, err error) {
 	t, err := OpenTail(attemptDir, rules, Position{})
 	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.printed[0].Idle() {
 		return nil, err
@@ -58,15 +57,17 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (point
 			}
 			for _, p := range line {
 				if p.Anew {
-					points = slices.DeleteFunc(points, func(earlier protocol.Point) bool { return earlier.Metric == p.Metric })
+					points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
 				}
-				if at <= offsets[0] || p.Step <= before.Step {
-					points = append(points, p)
+				own := Placed{p, t.printed[i].Place(p)}
+				t.join(&own) // for the step; the next attempt repeats the cut when it reads the report
+				if at <= offsets[0] || own.Step <= before.Step {
+					points = append(points, own)
 				}
 			}
 		}
 	}
-	return points, nil
+	return points, t.curves.err
 }
 
 // ReadOutput reads the metrics from the printed output of an attempt. lines has the line of each

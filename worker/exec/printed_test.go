@@ -20,9 +20,13 @@ func TestPrintedIsCarriedOn(t *testing.T) {
 	appendTo(t, exec.ReportFile(dir), lines+"{\"loss\": 5}\n") // that after the checkpoint
 	before, around, after := "acc=1 both=2\n 10%|#  | loss=9 step=90\n", "loss=3 step=3\nloss=4 step=4\n", "loss=2 step=2\nlos"
 	appendTo(t, filepath.Join(dir, "stdout"), before+around+after)
-	got, err := exec.Printed(dir, rules, exec.Moment{
+	placed, err := exec.Printed(dir, rules, exec.Moment{
 		Report: int64(len(lines)), PrintedBefore: int64(len(before)), PrintedBy: int64(len(before + around)), Step: 3,
 	})
+	var got []protocol.Point
+	for _, p := range placed {
+		got = append(got, p.Point)
+	}
 	want := []protocol.Point{{Metric: "acc", Step: 8, Value: 1}, {Metric: "loss", Step: 90, Value: 9, Partial: true}, {Metric: "loss", Step: 3, Value: 3}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v, printed (-want +got):\n%s", err, diff)

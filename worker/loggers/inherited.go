@@ -26,7 +26,7 @@ func (t *trial) isInherited(path string) bool {
 
 // inheritedCurves returns the curves in the inherited files. Where an attempt repeated steps of an earlier one, its values count.
 func (t *trial) inheritedCurves() map[string][]protocol.Point {
-	paths := slices.DeleteFunc(search(exec.CheckpointDir(t.Dir), "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.has(path) })
+	paths := slices.DeleteFunc(search(t.CheckpointDir, "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.has(path) })
 	slices.SortFunc(paths, byCreation)
 	curves, named := map[string][]protocol.Point{}, names{oneRun: true}
 	for _, path := range paths {

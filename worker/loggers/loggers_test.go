@@ -23,12 +23,15 @@ import (
 func newTrial(t *testing.T, key string) Trial {
 	t.Helper()
 	dir := t.TempDir()
-	for _, folder := range []string{exec.ArtifactDir(dir), exec.CheckpointDir(dir)} {
+	for _, folder := range []string{exec.ArtifactDir(dir), exec.PrivateCheckpointDir(dir)} {
 		if err := os.Mkdir(folder, 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return Trial{Key: key, PID: os.Getpid(), Began: time.Now().Add(-time.Second), Dir: dir, WorkDir: t.TempDir()}
+	return Trial{
+		Key: key, PID: os.Getpid(), Began: time.Now().Add(-time.Second),
+		Dir: dir, CheckpointDir: exec.PrivateCheckpointDir(dir), WorkDir: t.TempDir(),
+	}
 }
 
 func newWatcher(t *testing.T) *Watcher {

@@ -66,7 +66,7 @@ func TestResumedAttemptContinuesTheMetric(t *testing.T) {
 		writeFile(t, exec.ReportFile(of.Dir), []byte(`{"logged":{"acc":1},"step":1}`+"\n"))
 		for i, steps := range [][]uint64{{1, 2, 3}, {3, 4}, tc.steps} {
 			made := time.Now().Add(time.Duration(i-2) * time.Hour).Unix()
-			path := filepath.Join(exec.CheckpointDir(of.Dir), fmt.Sprint("version_", i), fmt.Sprintf("events.out.tfevents.%d.host.7.0", made))
+			path := filepath.Join(exec.PrivateCheckpointDir(of.Dir), fmt.Sprint("version_", i), fmt.Sprintf("events.out.tfevents.%d.host.7.0", made))
 			writeFile(t, path, events(float32(i+1), steps...))
 		}
 		w.End(of, false)

@@ -21,6 +21,8 @@ type Trial struct {
 	Began   time.Time
 	Dir     string // the attempt's directory, absolute
 	WorkDir string // empty for that of the process
+	// CheckpointDir may hold the event files of earlier attempts, whose values the report already has.
+	CheckpointDir string
 	// Others is a folder that may be below the working directory, with the files of other trials.
 	Others string
 }

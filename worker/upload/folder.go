@@ -1,11 +1,15 @@
 package upload
 
 import (
+	"bytes"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
+	"swath/sweeps"
 	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
@@ -20,7 +24,7 @@ const folderLine = `{"checkpoint": "` + protocol.WholeFolder + `"}` + "\n"
 // announceFolder announces the checkpoint folder if the program has written there, and has paused since or has ended. Whether the checkpoint is
 // complete is asked before it is packed. The line is written at once, because it says which metrics came before the checkpoint.
 func (at *Attempt) announceFolder(ended bool) error {
-	dir := exec.CheckpointDir(at.Dir)
+	dir := at.CheckpointDir
 	if at.saving.reader.Named || at.Task.Trainer != "" {
 		return nil
 	}
@@ -44,10 +48,10 @@ func (at *Attempt) announceFolder(ended bool) error {
 	return err
 }
 
-// isComplete reports whether the checkpoint that was announced last is complete. If that is the whole folder, the program must have printed or
-// reported something long after it wrote there: a library may write a checkpoint in several files, with pauses in between. All files of a program that
-// ended well are complete.
-func (at *Attempt) isComplete() bool {
+// isComplete reports whether the checkpoint that was announced last may be uploaded. A script that names a checkpoint vouches for it.
+// For the whole directory there is only evidence, because a library may save several files with pauses in between. written is the
+// time of the last write to the directory.
+func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	s := &at.saving
 	if s.announced == nil || s.reader.Named || at.finished() {
 		return true
@@ -56,26 +60,119 @@ func (at *Attempt) isComplete() bool {
 		s.busy = time.Now()
 	}
 	pause := at.up.Every
-	if time.Since(s.busy) > 3*pause { // it writes all the time, and so in a moment
+	if time.Since(s.busy) > 3*pause { // it saves all the time, and so in a moment
 		pause /= 10
 	}
-	if exec.LastWritten(at.Dir).Sub(newestIn(exec.CheckpointDir(at.Dir))) < pause {
+	complete := at.lastActive().Sub(written) >= pause
+	if final {
+		complete = at.savedBeforeExit(written) || complete || at.isCurrent(written) && at.pointsAfter(s.announced.At, announcedFile)
+	} else {
+		complete = complete || time.Since(written) > 3*at.up.Every // a script may train without printing
+	}
+	if !complete || !at.advanced() {
 		return false
 	}
 	s.busy = time.Time{}
 	return true
 }
 
-// newestIn returns when a file in a folder was last written; zero if there is none.
-func newestIn(dir string) (newest time.Time) {
-	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // a file that cannot be read is gone
+// isCurrent reports whether the last announcement followed the last write to the checkpoint directory.
+func (at *Attempt) isCurrent(written time.Time) bool {
+	st, err := os.Stat(filepath.Join(at.Dir, announcedFile))
+	return err == nil && !written.After(st.ModTime())
+}
+
+// lastActive returns when the script last printed or reported something. The worker's own announcement does not count.
+func (at *Attempt) lastActive() time.Time {
+	f, err := os.Open(exec.ReportFile(at.Dir))
+	if err != nil {
+		return exec.LastPrinted(at.Dir)
+	}
+	defer func() { _ = f.Close() }() // opened for reading
+	end := make([]byte, len(folderLine))
+	if st, err := f.Stat(); err == nil {
+		_, _ = f.ReadAt(end, st.Size()-int64(len(end))) // a shorter report has no announcement
+	}
+	if bytes.Equal(end, []byte(folderLine)) {
+		return exec.LastPrinted(at.Dir)
+	}
+	return exec.LastWritten(at.Dir)
+}
+
+// savedBeforeExit reports whether the script of an ended attempt was stopped, and did not die in the middle of a save. It warns if the grace
+// period cut a save short. The exit code alone is no evidence, because the process that gets it may be a shell or a launcher.
+func (at *Attempt) savedBeforeExit(written time.Time) bool {
+	const (
+		clockTick = 10 * time.Millisecond  // file times lag by up to this much
+		dying     = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
+	)
+	at.up.mu.Lock()
+	out, signaled, ended := *at.outcome, at.signaled, at.ended
+	at.up.mu.Unlock()
+	if signaled.IsZero() {
+		return out.ExitCode == 0
+	}
+	since := written.Sub(signaled)
+	switch killed := ended.Sub(signaled) >= at.Grace; {
+	case since < -at.up.Every && !killed: // it was not saving
+		return true
+	case killed && since > -clockTick && out.ExitCode != 0:
+		at.warn(sweeps.WarnUnsaved, fmt.Sprintf("was killed %s after SIGTERM, perhaps in the middle of saving a checkpoint", at.Grace),
+			"allow more time in the sweep file, as in `grace: 5m`")
+		return false
+	case out.ExitCode == 0:
+		return true
+	}
+	handled := out.ExitCode > 0 && out.ExitCode < 128 || !at.lastActive().Before(written)
+	return since > dying || since > -clockTick && handled
+}
+
+// pointsAfter reports whether the script has reported or printed a metric after a moment, at which a file of the attempt was written.
+func (at *Attempt) pointsAfter(then exec.Moment, file string) bool {
+	var since time.Time
+	if st, err := os.Stat(filepath.Join(at.Dir, file)); err == nil {
+		since = st.ModTime()
+	}
+	has, err := exec.PointsAfter(at.Dir, at.Task.Metrics, then, since)
+	if err != nil {
+		at.Log.Warn("cannot read the attempt's metrics", "err", err)
+	}
+	return has
+}
+
+// newestIn returns when a file in a directory was last written; zero if there is none. Logs count only if there is nothing else, because
+// they keep growing between saves.
+func newestIn(dir string) time.Time {
+	var newest, newestLog time.Time
+	eachFile(dir, func(info fs.FileInfo) {
+		of := &newest
+		if isLog(info.Name()) {
+			of = &newestLog
+		}
+		if info.ModTime().After(*of) {
+			*of = info.ModTime()
+		}
+	})
+	if newest.IsZero() {
+		return newestLog
+	}
+	return newest
+}
+
+// isLog reports whether a file name is that of a log, which frameworks write into the same directory as their checkpoints.
+func isLog(name string) bool {
+	return strings.HasSuffix(name, ".log") || strings.Contains(name, ".tfevents.") || name == "metrics.csv"
+}
+
+// eachFile calls do for the regular files below a directory. A file that cannot be read is gone.
+func eachFile(dir string, do func(fs.FileInfo)) {
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return nil //nolint:nilerr // see above
 		}
-		if st, err := d.Info(); err == nil && st.ModTime().After(newest) {
-			newest = st.ModTime()
+		if info, err := d.Info(); err == nil {
+			do(info)
 		}
 		return nil
 	})
-	return newest
 }

@@ -8,7 +8,6 @@ import (
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/trainer/protocol"
-	"swath/worker/exec"
 )
 
 // The last checkpoint of a finished trial is its output, which the coordinator keeps if the trial is the best.
@@ -43,7 +42,7 @@ func (at *Attempt) includeFinalFiles() {
 	}
 	s.widened = true
 	var last announced
-	if fileio.ReadJSON(filepath.Join(at.Dir, announcedFile), &last) == nil && last.Name != "" && savedAfter(exec.CheckpointDir(at.Dir), last.Name) {
+	if fileio.ReadJSON(filepath.Join(at.Dir, announcedFile), &last) == nil && last.Name != "" && savedAfter(at.CheckpointDir, last.Name) {
 		last.Name = protocol.WholeFolder
 		s.announced = &last
 	}

@@ -54,6 +54,7 @@ type Uploader struct {
 	saving    chan struct{} // nudged when the end of an attempt waits for its last checkpoint
 	gathering chan struct{} // nudged when the end of an attempt waits for its artifacts
 	moved     atomic.Int64  // when an upload last made progress, in nanoseconds since 1970
+	packing   atomic.Bool   // a checkpoint is being packed, which may take minutes
 
 	mu       sync.Mutex
 	attempts map[*Attempt]bool // those that need something uploaded
@@ -79,7 +80,12 @@ func (u *Uploader) Run(ctx context.Context) {
 }
 
 // Since is how long ago an upload last made progress.
-func (u *Uploader) Since() time.Duration { return time.Since(time.Unix(0, u.moved.Load())) }
+func (u *Uploader) Since() time.Duration {
+	if u.packing.Load() {
+		return 0
+	}
+	return time.Since(time.Unix(0, u.moved.Load()))
+}
 
 // progressed stores that an upload makes progress.
 func (u *Uploader) progressed() { u.moved.Store(time.Now().UnixNano()) }
@@ -89,13 +95,16 @@ func (u *Uploader) EmptyCache() bool { return u.cache.empty() }
 
 // Info is what the uploader has to know of an attempt.
 type Info struct {
-	Ref     sweeps.AttemptRef
-	Trial   string // begins the names of the trial's files
-	Dir     string // the attempt's directory; empty if it never has one
-	Task    *sweeps.Task
-	Log     *slog.Logger
-	Changed chan struct{} // nudged when the end may have become reportable
-	Stays   bool          // nothing of it is uploaded
+	Ref   sweeps.AttemptRef
+	Trial string // begins the names of the trial's files
+	Dir   string // the attempt's directory; empty if it never has one
+	// CheckpointDir is the script's checkpoint directory. It must be set before Resume and Begin are called.
+	CheckpointDir string
+	Grace         time.Duration // between SIGTERM and SIGKILL
+	Task          *sweeps.Task
+	Log           *slog.Logger
+	Changed       chan struct{} // nudged when the end may have become reportable
+	Stays         bool          // nothing of it is uploaded
 }
 
 // Attempt is what the uploader knows of an attempt.
@@ -109,9 +118,10 @@ type Attempt struct {
 	forgotten             bool            // nobody needs anything of it
 	outcome               *sweeps.Outcome // nil until it has ended
 	lost                  string          // why the latest checkpoint did not reach the coordinator; empty if it did
+	signaled, ended       time.Time       // when SIGTERM was sent, if that is known, and when the last process had ended
+	warnings              []sweeps.Warning
 
 	cached    atomic.Bool // a bundle of the trial may be in the cache
-	resumed   int64       // the length of the report that came with the checkpoint it resumed from
 	saving    saving      // see checkpoint.go
 	gathering gathering   // see artifacts.go
 }
@@ -135,6 +145,15 @@ func (at *Attempt) Begin() {
 	}
 }
 
+// Signal says that the attempt's processes were sent SIGTERM at a time. Only the first signal counts.
+func (at *Attempt) Signal(sent time.Time) {
+	at.up.mu.Lock()
+	defer at.up.mu.Unlock()
+	if at.signaled.IsZero() && at.outcome == nil {
+		at.signaled = sent
+	}
+}
+
 // End says how the attempt ended. It must be called before anybody asks whether the end may be
 // reported. untouched says that the attempt left no files.
 func (at *Attempt) End(out sweeps.Outcome, untouched bool) {
@@ -146,7 +165,7 @@ func (at *Attempt) End(out sweeps.Outcome, untouched bool) {
 	if !untouched && at.leftArtifacts() {
 		artifacts = last
 	}
-	at.set(func() { at.outcome, at.checkpoint, at.artifacts = &out, checkpoint, artifacts })
+	at.set(func() { at.outcome, at.ended, at.checkpoint, at.artifacts = &out, time.Now(), checkpoint, artifacts })
 	if checkpoint == last {
 		nudge(at.up.saving)
 	}

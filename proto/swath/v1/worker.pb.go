@@ -1056,6 +1056,7 @@ type Task struct {
 	Silence       *durationpb.Duration `protobuf:"bytes,21,opt,name=silence,proto3" json:"silence,omitempty"`      // how long an attempt may print and report nothing; 0 is for ever
 	Data          []*Data              `protobuf:"bytes,22,rep,name=data,proto3" json:"data,omitempty"`            // what trials find in their working directory; only for workers that say data in Hello
 	Warm          bool                 `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`           // trials are forked from a process that has done the program's imports, where that is safe
+	Grace         *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1256,6 +1257,13 @@ func (x *Task) GetWarm() bool {
 		return x.Warm
 	}
 	return false
+}
+
+func (x *Task) GetGrace() *durationpb.Duration {
+	if x != nil {
+		return x.Grace
+	}
+	return nil
 }
 
 // Start tells the worker to run an attempt. The worker writes the attempt and its task to disk, or
@@ -2460,7 +2468,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xb5\x06\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xe6\x06\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2488,7 +2496,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\badjusted\x18\x14 \x01(\bR\badjusted\x123\n" +
 	"\asilence\x18\x15 \x01(\v2\x19.google.protobuf.DurationR\asilence\x12\"\n" +
 	"\x04data\x18\x16 \x03(\v2\x0e.swath.v1.DataR\x04data\x12\x12\n" +
-	"\x04warm\x18\x17 \x01(\bR\x04warm\x1a6\n" +
+	"\x04warm\x18\x17 \x01(\bR\x04warm\x12/\n" +
+	"\x05grace\x18\x1e \x01(\v2\x19.google.protobuf.DurationR\x05grace\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x97\x04\n" +
@@ -2674,42 +2683,43 @@ var file_swath_v1_worker_proto_depIdxs = []int32{
 	35, // 37: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
 	32, // 38: swath.v1.Task.silence:type_name -> google.protobuf.Duration
 	36, // 39: swath.v1.Task.data:type_name -> swath.v1.Data
-	29, // 40: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
-	34, // 41: swath.v1.Start.code:type_name -> swath.v1.Code
-	31, // 42: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
-	11, // 43: swath.v1.Start.group:type_name -> swath.v1.Group
-	32, // 44: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
-	32, // 45: swath.v1.Start.longest:type_name -> google.protobuf.Duration
-	37, // 46: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
-	29, // 47: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	32, // 48: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	29, // 49: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	29, // 50: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	29, // 51: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	29, // 52: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	32, // 53: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	17, // 54: swath.v1.Started.run:type_name -> swath.v1.Run
-	29, // 55: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	33, // 56: swath.v1.Points.points:type_name -> swath.v1.Point
-	38, // 57: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	29, // 58: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	29, // 59: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	39, // 60: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	29, // 61: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	39, // 62: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	29, // 63: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	40, // 64: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	32, // 65: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	32, // 66: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	17, // 67: swath.v1.Exited.run:type_name -> swath.v1.Run
-	29, // 68: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 69: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 70: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	70, // [70:71] is the sub-list for method output_type
-	69, // [69:70] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	32, // 40: swath.v1.Task.grace:type_name -> google.protobuf.Duration
+	29, // 41: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
+	34, // 42: swath.v1.Start.code:type_name -> swath.v1.Code
+	31, // 43: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
+	11, // 44: swath.v1.Start.group:type_name -> swath.v1.Group
+	32, // 45: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
+	32, // 46: swath.v1.Start.longest:type_name -> google.protobuf.Duration
+	37, // 47: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
+	29, // 48: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	32, // 49: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	29, // 50: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	29, // 51: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	29, // 52: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	29, // 53: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	32, // 54: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	17, // 55: swath.v1.Started.run:type_name -> swath.v1.Run
+	29, // 56: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	33, // 57: swath.v1.Points.points:type_name -> swath.v1.Point
+	38, // 58: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	29, // 59: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	29, // 60: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	39, // 61: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	29, // 62: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	39, // 63: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	29, // 64: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	40, // 65: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	32, // 66: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	32, // 67: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	17, // 68: swath.v1.Exited.run:type_name -> swath.v1.Run
+	29, // 69: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 70: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 71: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	71, // [71:72] is the sub-list for method output_type
+	70, // [70:71] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }

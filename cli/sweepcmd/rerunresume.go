@@ -1,0 +1,65 @@
+package sweepcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+)
+
+// resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
+func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) ([]*sweeps.Trial, error) {
+	if which.Fresh {
+		return nil, nil
+	}
+	kept, err := cl.Checkpoints(ctx, string(st.ID), "")
+	if err != nil || len(kept) == 0 {
+		return nil, err
+	}
+	stored := map[string]bool{}
+	for _, k := range kept {
+		stored[k.Digest] = true
+	}
+	var resuming []*sweeps.Trial
+	err = cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool {
+		i := t.ResumePoint()
+		if i < 0 || !stored[t.Checkpoints[i].Digest] || t.Checkpoints[i].Attempt == 0 || !t.State.Terminal() || t.Outcome.Class.Finishes() {
+			return true
+		}
+		if which.Failed && t.State == sweeps.TrialFailed || slices.Contains(which.Indices, t.Index) {
+			resuming = append(resuming, t)
+		}
+		return true
+	})
+	return resuming, err
+}
+
+// printResumePoints prints where trials resume, and warns if the code has changed since they ran.
+func (a *commands) printResumePoints(st *sweeps.SweepStatus, resuming []*sweeps.Trial) {
+	const maxListed = 10
+	if len(resuming) == 0 {
+		return
+	}
+	code := sweepfile.CurrentCode(st)
+	var outdated []*sweeps.Trial
+	for i, t := range resuming {
+		if c := t.Checkpoints[t.ResumePoint()]; i < maxListed {
+			a.Note("trial %d resumes from checkpoint %d of attempt %d", t.Index, c.Step, c.Attempt)
+		}
+		if code != "" && t.Code() != "" && !sweeps.SameCode(code, t.Code()) {
+			outdated = append(outdated, t)
+		}
+	}
+	if rest := len(resuming) - maxListed; rest > 0 {
+		a.Note("the checkpoints of the remaining %s are listed by `swath checkpoints %s`", console.TrialCount(int64(rest)), st.Name)
+	}
+	if len(outdated) > 0 {
+		example := fmt.Sprintf("%s/%d", st.Name, outdated[0].Index)
+		a.Note("warning: the code has changed since the checkpoints of %s were saved", console.TrialCount(int64(len(outdated))))
+		a.Note("hint: to train from the beginning, add --fresh, as in `swath rerun %s --fresh`", example)
+	}
+}

@@ -1,0 +1,118 @@
+package dispatch
+
+import (
+	"fmt"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// A checkpoint may be unusable, for example because it was copied in the middle of a save. If an attempt resumes from it and fails
+// without making progress, the checkpoint is marked as failed, and the next attempt falls back to the previous one, free of charge.
+// The failure may have another cause, such as a missing module, so a failed checkpoint is dropped only when an attempt has done
+// better without it. If every fallback fails, the marks are removed and the failure is charged.
+
+// minCheckpoints is how many of its latest checkpoints an unfinished trial keeps: one to resume from, and one to fall back to.
+const minCheckpoints = 2
+
+func isConfirmed(c sweeps.Checkpoint) bool { return !c.Tentative }
+
+// usable returns a copy of a list of checkpoints without the failed ones.
+func usable(list []sweeps.Checkpoint) []sweeps.Checkpoint {
+	return slices.DeleteFunc(slices.Clone(list), func(c sweeps.Checkpoint) bool { return c.Failed })
+}
+
+// noteResumption applies what the worker observed about the checkpoints of an attempt that has ended. It reports whether the next
+// attempt falls back to an earlier checkpoint, or to the beginning.
+func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (fallsBack bool) {
+	s.recordWarnings(sw, t, out)
+	if len(t.Checkpoints) == 0 {
+		return false
+	}
+	if out.Class.Finishes() {
+		t.Checkpoints = usable(t.Checkpoints)
+		return false
+	}
+	crashed := out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal
+	if !crashed || out.Resumption == nil || !out.Resumption.Stalled || t.Checkpoints[0].Attempt == t.Attempt {
+		return false
+	}
+	t.Checkpoints = slices.Clone(t.Checkpoints) // a record that is being written may share the slice
+	from := t.ResumePoint()
+	next := fallbackOf(t.Checkpoints, from)
+	if next == "" {
+		for i := range t.Checkpoints {
+			t.Checkpoints[i].Failed = false
+		}
+		s.dropWarnings(sw, func(w sweeps.Warning) bool { return w.Trial == t.Index && w.Kind == sweeps.WarnFallback })
+		return false
+	}
+	t.Checkpoints[from].Failed = true
+	s.warn(sw, t, sweeps.Warning{
+		Kind:    sweeps.WarnFallback,
+		Problem: fmt.Sprintf("failed to resume from its checkpoint (%s), and falls back to %s", out.Describe(), next),
+		Fix:     "the checkpoint may be incomplete; save each checkpoint under a temporary name, and then rename it",
+	})
+	return true
+}
+
+// fallbackOf describes where a trial resumes if the checkpoint at an index is unusable; empty if it has no fallback. A trial does
+// not start over if it has a confirmed checkpoint, because an unrelated failure would then cost all its work.
+func fallbackOf(list []sweeps.Checkpoint, from int) string {
+	switch {
+	case from < 0, list[from].Attempt == 0: // an inherited checkpoint defines the trial
+		return ""
+	case from+1 < len(list):
+		return "the previous one"
+	case slices.ContainsFunc(list, isConfirmed):
+		return ""
+	}
+	return "the beginning"
+}
+
+// checkCode warns if a trial's live attempt resumes from a checkpoint that another version of the script wrote.
+func (s *State) checkCode(sw *sweep, t *sweeps.Trial) {
+	// A short attempt may upload a checkpoint before it reports its code.
+	from := slices.IndexFunc(t.Checkpoints, func(c sweeps.Checkpoint) bool { return !c.Failed && c.Attempt < t.Attempt })
+	if from < 0 || t.Code() == "" {
+		return
+	}
+	i := slices.IndexFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Attempt == t.Checkpoints[from].Attempt })
+	if i < 0 || t.Past[i].Run == nil || t.Past[i].Run.Code == "" || sweeps.SameCode(t.Past[i].Run.Code, t.Code()) {
+		return
+	}
+	s.warn(sw, t, sweeps.Warning{
+		Kind:    sweeps.WarnOldCode,
+		Problem: "resumed from a checkpoint that another version of the code wrote",
+		Fix:     fmt.Sprintf("to train it from the beginning, run `swath rerun %s/%d --fresh` when it has ended", sw.Name, t.Index),
+	})
+}
+
+// startOver discards what the earlier attempts of an ended trial have left.
+func (s *State) startOver(sw *sweep, t *sweeps.Trial) {
+	dropOwnCheckpoints(t)
+	t.Trained = 0
+	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == t.Index })
+	s.dropWarnings(sw, func(w sweeps.Warning) bool { return w.Trial == t.Index })
+}
+
+// recordWarnings records the warnings that a worker sent with an outcome.
+func (s *State) recordWarnings(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
+	if out.Resumption == nil {
+		return
+	}
+	for _, w := range out.Resumption.Warnings {
+		s.warn(sw, t, w)
+	}
+}
+
+func (s *State) warn(sw *sweep, t *sweeps.Trial, w sweeps.Warning) {
+	if w.Trial = t.Index; sw.Warn(w) {
+		s.markDirty(sw)
+	}
+}
+
+func (s *State) dropWarnings(sw *sweep, which func(sweeps.Warning) bool) {
+	sw.Warnings = slices.DeleteFunc(slices.Clone(sw.Warnings), which)
+	s.markDirty(sw)
+}

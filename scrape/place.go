@@ -1,0 +1,32 @@
+package scrape
+
+import (
+	"math"
+	"strings"
+
+	"swath/trainer/protocol"
+)
+
+// reach records the epoch behind its label. Unlike a step, it may have a fraction, or be quoted as in 'epoch': '0.5'.
+func (p *page) reach(rest string) {
+	for _, quote := range []string{`'`, `"`} {
+		if quoted, is := strings.CutPrefix(rest, quote+": "+quote); is {
+			rest, _, _ = strings.Cut(quoted, quote)
+		}
+	}
+	if epoch, how := numberAfter(rest); how > nothing && epoch >= 0 && epoch < math.MaxInt64 {
+		p.Reached = epoch + 1
+	}
+}
+
+// Place returns how far the training had come when it printed one of the points that Next returned last.
+func (r *Reader) Place(p protocol.Point) protocol.Place {
+	place := protocol.Place{Epoch: r.scanner.state.Reached - 1, Step: -1}
+	if s := r.choice.sources[p.Metric]; s != nil && (s.Stepped || s.Step != 0) {
+		place.Step = float64(s.Step)
+	}
+	return place
+}
+
+// Rewind makes the steps of a metric continue from an earlier one.
+func (c *Choice) Rewind(metric string, step int64) { c.steps.Take(metric, step, true) }

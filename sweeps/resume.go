@@ -1,0 +1,62 @@
+package sweeps
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Resumption is what a worker observed about the checkpoints of an attempt.
+type Resumption struct {
+	// Stalled says that the attempt failed before it reported a metric or saved a checkpoint.
+	Stalled  bool      `json:"stalled,omitempty"`
+	Warnings []Warning `json:"warnings,omitempty"`
+}
+
+// Warning says that an interruption may have changed the result of a trial, or has cost it work.
+type Warning struct {
+	Kind    WarningKind `json:"kind"`
+	Trial   int64       `json:"trial"` // the index
+	Problem string      `json:"problem"`
+	Fix     string      `json:"fix"`
+}
+
+// WarningKind says what a warning is about.
+type WarningKind string
+
+// The kinds of warnings.
+const (
+	WarnRestarted WarningKind = "restarted" // the script ignored its checkpoint
+	WarnMoved     WarningKind = "moved"     // the checkpoint directory has another path
+	WarnFallback  WarningKind = "fallback"  // the script failed to load its checkpoint
+	WarnMissing   WarningKind = "missing"   // the worker could not restore the checkpoint
+	WarnUnsaved   WarningKind = "unsaved"   // the script was killed while it saved a checkpoint
+	WarnOldCode   WarningKind = "old-code"  // another version of the script wrote the checkpoint
+)
+
+// String returns the problem and its fix on two lines.
+func (w Warning) String() string {
+	return fmt.Sprintf("warning: trial %d %s\nhint: %s", w.Trial, w.Problem, w.Fix)
+}
+
+// maxWarnings is how many warnings of each kind a sweep keeps. A common cause affects every trial.
+const maxWarnings = 3
+
+// Warn records a warning, and reports whether the sweep's record has changed. A trial has at most one warning of each kind.
+func (s *Sweep) Warn(w Warning) bool {
+	alike := 0
+	for _, other := range s.Warnings {
+		if other.Kind != w.Kind {
+			continue
+		}
+		if alike++; other.Trial == w.Trial || alike == maxWarnings {
+			return false
+		}
+	}
+	s.Warnings = append(slices.Clip(s.Warnings), w) // a record that is being written may share the slice
+	return true
+}
+
+// ResumePoint returns the index in Checkpoints of the checkpoint that the trial's next attempt resumes from; -1 if it starts from the beginning.
+func (t *Trial) ResumePoint() int {
+	return slices.IndexFunc(t.Checkpoints, func(c Checkpoint) bool { return !c.Failed })
+}

@@ -1,0 +1,89 @@
+package protocol
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strconv"
+)
+
+// Keys that the worker adds to lines of the report. Readers ignore keys with an underscore unless they know them.
+const (
+	directoryKey = "_directory" // on the last line of a packed report: the path of the checkpoint directory
+	resumedKey   = "_resumed"   // on the last line of a restored report
+	placeKey     = "_place"     // on a line with printed points: [epoch, step]
+)
+
+// Place is how far a training has come, in the script's own numbers. A point's step may be a mere count of values, which continues
+// even if the training starts over. A negative number is unknown.
+type Place struct{ Epoch, Step float64 }
+
+// Nowhere is the place of a value without an epoch and a step.
+var Nowhere = Place{-1, -1}
+
+// Compare orders two places by epoch, and then by step, because steps may be counted within each epoch. ok is false if the places
+// have no number in common.
+func (p Place) Compare(other Place) (order int, ok bool) {
+	for _, pair := range [][2]float64{{p.Epoch, other.Epoch}, {p.Step, other.Step}} {
+		if pair[0] >= 0 && pair[1] >= 0 {
+			order, ok = cmp.Or(order, cmp.Compare(pair[0], pair[1])), true
+		}
+	}
+	return order, ok
+}
+
+func parsePlace(fields map[string]json.RawMessage) Place {
+	var numbers [2]float64
+	if json.Unmarshal(fields[placeKey], &numbers) != nil {
+		return Nowhere
+	}
+	return Place{numbers[0], numbers[1]}
+}
+
+// WithPlace adds a place to the last of a report's lines, which [AppendPrinted] wrote.
+func WithPlace(lines []byte, p Place) []byte {
+	if p == Nowhere {
+		return lines
+	}
+	value := strconv.AppendFloat([]byte{'['}, p.Epoch, 'g', -1, 64)
+	value = strconv.AppendFloat(append(value, ','), p.Step, 'g', -1, 64)
+	return withKey(lines, placeKey, append(value, ']'))
+}
+
+// WithDirectory adds the path of the checkpoint directory to the last of a report's lines, which names a checkpoint.
+func WithDirectory(lines []byte, dir string) []byte {
+	return withKey(lines, directoryKey, appendString(nil, dir))
+}
+
+// WithResumed marks the last of a report's lines as the end of what an attempt inherits; see [Record.Resumed].
+func WithResumed(lines []byte) []byte { return withKey(lines, resumedKey, []byte("true")) }
+
+// Directory returns the path that [WithDirectory] added to the last of a report's lines; empty for none.
+func Directory(lines []byte) (dir string) {
+	lines = bytes.TrimSpace(lines)
+	fields, err := DecodeObject(lines[bytes.LastIndexByte(lines, '\n')+1:])
+	if err != nil || json.Unmarshal(fields[directoryKey], &dir) != nil {
+		return ""
+	}
+	return dir
+}
+
+// withKey adds a key to the object on the last line. It reuses the memory of lines.
+func withKey(lines []byte, key string, value []byte) []byte {
+	open, is := bytes.CutSuffix(bytes.TrimRight(lines, " \r\n"), []byte("}"))
+	if !is {
+		return lines // a report in UTF-16
+	}
+	return append(open, slices.Concat([]byte(`,"`+key+`":`), value, []byte("}\n"))...)
+}
+
+// LoggedLines returns those of a report's lines that [AppendLogged] wrote.
+func LoggedLines(lines []byte) (logged []byte) {
+	for line := range bytes.Lines(lines) {
+		if bytes.HasPrefix(line, []byte(`{"logged":{`)) && bytes.HasSuffix(line, []byte("\n")) {
+			logged = append(logged, line...)
+		}
+	}
+	return logged
+}

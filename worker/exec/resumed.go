@@ -1,0 +1,239 @@
+package exec
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"swath/sweeps"
+	"swath/trainer/protocol"
+)
+
+// A resumed attempt inherits the curves up to its checkpoint, but only the script knows where it continues. It may ignore the
+// checkpoint, or load an older state than the worker assumed. So the first new value of each metric is compared with the inherited
+// curve, and replaces the part that the script repeats. The report marks every line at which an attempt resumed, so the next attempt
+// arrives at the same curves by reading it.
+
+// Resumed is how an attempt has continued the curves that it inherited.
+type Resumed struct {
+	Line   int64           `json:"line,omitempty"`   // the last line of the report at which an attempt resumed; 0 for none
+	Joined map[string]bool `json:"joined,omitempty"` // the metrics that have had a value since
+	// Restarted has the metrics whose whole curve was replaced, each with the number of values that it had.
+	Restarted map[string]int `json:"restarted,omitempty"`
+}
+
+func (r Resumed) clone() Resumed {
+	return Resumed{r.Line, maps.Clone(r.Joined), maps.Clone(r.Restarted)}
+}
+
+// StartedOver reports whether the script trained from the beginning although it had a checkpoint. A single value of another metric than
+// the objective proves nothing, because scripts log constants at every start.
+func (r Resumed) StartedOver(objective string) bool {
+	for metric, values := range r.Restarted {
+		if metric == objective || values > 1 {
+			return true
+		}
+	}
+	return false
+}
+
+// Placed is a point, and where the training was when the script printed it.
+type Placed struct {
+	protocol.Point
+	Place protocol.Place
+}
+
+// curves is the state with which a Tail joins new values to inherited curves.
+type curves struct {
+	Resumed
+	dir   string
+	rules []sweeps.MetricRule
+	// A Tail may begin anywhere, so it has the inherited curves read by another Tail, whose history is not nil.
+	replay  *Tail
+	history map[string][]Placed
+	err     error // of replay
+}
+
+// spliceRecord is splice for the points of a line of the report.
+func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []protocol.Point {
+	if t.curves.Line > 0 || t.curves.history != nil {
+		points = t.splice(points, func(p protocol.Point) protocol.Place {
+			if rec.Printed {
+				return rec.Place
+			}
+			return protocol.Place{Epoch: -1, Step: float64(p.Step)}
+		})
+	}
+	if rec.Resumed {
+		t.curves.Resumed = Resumed{Line: rec.Line}
+	}
+	return points
+}
+
+// splice returns the points to record for the values of a line. Where a value cuts an inherited curve, the rest of the curve is sent again.
+func (t *Tail) splice(points []protocol.Point, placeOf func(protocol.Point) protocol.Place) []protocol.Point {
+	if t.curves.Line == 0 && t.curves.history == nil {
+		return points
+	}
+	var spliced []protocol.Point
+	for _, p := range points {
+		own := Placed{p, placeOf(p)}
+		kept, cut := t.join(&own)
+		for i, next := range append(slices.Clip(kept), own) {
+			next.Anew = cut && i == 0 || !cut && p.Anew
+			spliced = append(spliced, next.Point)
+			if history := t.curves.history; history != nil {
+				if next.Anew {
+					history[p.Metric] = nil
+				}
+				history[p.Metric] = append(history[p.Metric], next)
+			}
+		}
+	}
+	return spliced
+}
+
+// join compares the first new value of a metric with the inherited curve. If the value repeats a part of the curve, join corrects
+// its step and returns the points before that part.
+func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
+	c := &t.curves
+	if c.Line == 0 || c.Joined[p.Metric] {
+		return nil, false
+	}
+	if c.Joined == nil {
+		c.Joined = map[string]bool{}
+	}
+	c.Joined[p.Metric] = true
+	if p.Anew || p.Result {
+		return nil, false
+	}
+	curve := c.inherited()[p.Metric]
+	n := repeatsFrom(curve, *p)
+	if n == len(curve) {
+		return nil, false
+	}
+	if order, _ := curve[n].Place.Compare(p.Place); order == 0 || float64(p.Step) != p.Place.Step {
+		p.Step = curve[n].Step
+	}
+	t.choice.Rewind(p.Metric, p.Step)
+	if n == 0 {
+		if c.Restarted == nil {
+			c.Restarted = map[string]int{}
+		}
+		c.Restarted[p.Metric] = len(curve)
+	}
+	return curve[:n], true
+}
+
+// repeatsFrom returns the index of the first point of a curve that a training repeats if it continues with p; the curve's length for none.
+func repeatsFrom(curve []Placed, p Placed) int {
+	if len(curve) > 1 && p.Place == protocol.Nowhere {
+		// Without steps, the only evidence is that a seeded training reproduces its first value.
+		same := func(other Placed) bool { return other.Value == p.Value }
+		if same(curve[0]) && !slices.ContainsFunc(curve[1:], same) {
+			return 0
+		}
+		return len(curve)
+	}
+	first, ahead := len(curve), false
+	for i, earlier := range curve {
+		if back, _ := earlier.Place.Compare(curve[max(i-1, 0)].Place); back < 0 {
+			return len(curve) // the numbers go back within a training, as with folds
+		}
+		if order, ok := earlier.Place.Compare(p.Place); ok && order >= 0 {
+			first, ahead = min(first, i), ahead || order > 0
+		}
+	}
+	if !ahead && first < len(curve)-1 {
+		return len(curve) // an epoch has several values, and the training may have resumed in the middle of it
+	}
+	return first
+}
+
+// inherited returns the curves up to the line at which the attempt resumed.
+func (c *curves) inherited() map[string][]Placed {
+	if c.history != nil {
+		return c.history
+	}
+	if c.replay == nil {
+		replay, err := OpenTail(c.dir, c.rules, Position{})
+		if err != nil {
+			c.err = err
+			return nil
+		}
+		c.replay, replay.curves.history = replay, map[string][]Placed{}
+	}
+	for c.replay.curves.Line < c.Line {
+		rec, err := c.replay.report.Next()
+		if errors.Is(err, io.EOF) {
+			return nil // the script has truncated the report
+		}
+		if err != nil {
+			c.err = err
+			return nil
+		}
+		c.replay.register(rec)
+	}
+	return c.replay.curves.history
+}
+
+// release frees the inherited curves once all have been joined. It returns the error of reading them.
+func (c *curves) release() error {
+	if c.replay == nil {
+		return c.err
+	}
+	for metric := range c.replay.curves.history {
+		if !c.Joined[metric] {
+			return c.err
+		}
+	}
+	return cmp.Or(c.err, c.close())
+}
+
+func (c *curves) close() error {
+	replay := c.replay
+	if c.replay = nil; replay == nil {
+		return nil
+	}
+	return replay.Close()
+}
+
+// PointsAfter reports whether the attempt in a directory has reported or printed a metric after a moment. The values of
+// loggers reach the report late, so they count only if they were logged after the given time.
+func PointsAfter(attemptDir string, rules []sweeps.MetricRule, after Moment, since time.Time) (bool, error) {
+	const batch = 1000
+	before, err := OpenTail(attemptDir, rules, Position{})
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = before.Close() }() // opened for reading
+	before.report.Until(after.Report)
+	before.printed[0].Until(after.PrintedBy)
+	before.printed[1].Until(after.ErrorsBy)
+	for more := true; more; {
+		b, err := before.Read(batch)
+		if err != nil {
+			return false, err
+		}
+		more = len(b.Points) > 0
+	}
+	rest, err := OpenTail(attemptDir, rules, before.at)
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = rest.Close() }() // opened for reading
+	for {
+		b, err := rest.Read(batch)
+		if err != nil || len(b.Points) == 0 {
+			return false, err
+		}
+		for _, p := range b.Points {
+			if logged, _ := b.Next.Unprinted(p.Metric); logged == "" || p.Time.After(since) {
+				return true, nil
+			}
+		}
+	}
+}
