@@ -10,7 +10,7 @@ import (
 )
 
 // formatError formats an error for the user. Each mistake in a sweep file has a line that begins with file:line:column,
-// so that editors find the place. The line of the file follows. Any other error is one line.
+// so that editors find the place. The line of the file follows. Any other error is one line, and a hint is another.
 func (a *invocation) formatError(err error) string {
 	var all spec.FileErrors
 	var one *spec.FileError
@@ -19,7 +19,7 @@ func (a *invocation) formatError(err error) string {
 	case errors.As(err, &one):
 		all = spec.FileErrors{one}
 	default:
-		return a.WithConnFlags("swath: " + tabular.Clean(console.OneLine(err)))
+		return a.WithConnFlags("swath: " + strings.ReplaceAll(tabular.Clean(console.OneLine(err)), "; hint: ", "\nhint: "))
 	}
 	var out []string
 	for i, e := range all {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -74,7 +75,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		return false, hint
 	case beside && !own:
 		return false, sweeps.Hintf(sweeps.HintShared, "it ended without a value of the objective %s. The file %s has one, but trials that run at the same time write this file: the value may be another trial's. "+
-			"To keep the trials apart, add to the sweep file: max_concurrent_trials: 1. Or let each trial write to a folder of its own, such as ${artifacts}", objective, file)
+			"To keep the trials apart, add to the sweep file: max_concurrent_trials: 1. Or let each trial write to a folder of its own, such as ${artifacts}%s", objective, file, isolatedCommand(at.task.Command, file))
 	}
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {
@@ -85,6 +86,23 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		at.log.Warn("cannot add a file with results to the output", "file", file, "err", err)
 	}
 	return err == nil, hint
+}
+
+// isolatedCommand suggests a command that runs the script in the trial's artifact directory, with links to the project's files except the
+// result file. That separates the trials without a change to the script. It is empty if the command has a shell script, or if the file is
+// in a subdirectory, which may contain inputs.
+func isolatedCommand(items []string, file string) string {
+	if command.Quoted(file) != file || filepath.Base(file) != file {
+		return ""
+	}
+	words := []string{"sh", "-c", `'ln -s "$PWD"/* "$SWATH_ARTIFACT_DIR"; cd "$SWATH_ARTIFACT_DIR" && rm -f ./` + file + ` && exec "$@"'`, "sh"}
+	for i, item := range items {
+		if command.IsScript(items, i) {
+			return ""
+		}
+		words = append(words, strconv.Quote(item))
+	}
+	return ". This line does so: command: [" + strings.Join(words, ", ") + "]"
 }
 
 // written returns the parameters as paths may have them: with the trial's id in place of ${trial}.

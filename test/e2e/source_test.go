@@ -5,6 +5,8 @@ package e2e_test
 import (
 	"io"
 	"net/http"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -92,6 +94,17 @@ func TestResultsInFiles(t *testing.T) {
 	harness.Swath(t, "results", "files", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")
 	harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
 		Stderr(t, "trials that run at the same time write this file", "max_concurrent_trials: 1")
+
+	// The suggested command keeps the trials apart, and the script still finds its inputs.
+	script := harness.Write(t, "fit.sh", `test -e input || exit 1; sleep 0.3; echo "{\"score\": $1}" > fit.json; sleep 0.3`)
+	if err := os.WriteFile("input", nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	head := "name: fit\nmethod: grid\nmetric: {name: score}\nparameters: {x: {values: [1, 2]}}\n"
+	advice := harness.Swath(t, "run", harness.Write(t, "fit.yaml", head+"command: [sh, "+script+", '${x}']\n"), "--home", t.TempDir(), "--slots", "2").Want(t, 0).Err
+	line := regexp.MustCompile(`command: \[.*\]`).FindString(advice)
+	harness.Swath(t, "run", harness.Write(t, "fit.yaml", head+line+"\n"), "--home", home, "--slots", "2").Want(t, 0)
+	harness.Swath(t, "results", "fit", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")
 
 	// A file that has the trial's parameters in its name is its own, unless another trial that runs has them, too.
 	// So is any file among its artifacts.
