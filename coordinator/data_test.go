@@ -99,7 +99,7 @@ func TestDataStaysWithItsSweeps(t *testing.T) {
 		w.wantFiles(6)
 		m.run(at("a", 0, 1), sweeps.ClassOK)
 		synctest.Wait()
-		w.wantFiles(5)
+		w.wantFiles(6) // with the output of the best trial
 		_, err := w.Remove(w.Context(), "a")
 		must(t, err)
 		w.wantFiles(3)

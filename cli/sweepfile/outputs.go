@@ -47,9 +47,8 @@ func (f *File) sharedOutputs() (all []mistake) {
 		default:
 			from = " in " + o.Source
 		}
-		all = append(all, mistake{FileError: f.Spec.ErrorAt(at,
-			"all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s\nhint: %s, which is separate for each trial",
-			o.Name, o.Path, from, fix)})
+		problem := f.Spec.ErrorAt(at, "all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s", o.Name, o.Path, from)
+		all = append(all, mistake{FileError: problem, hint: fix + ", which is separate for each trial"})
 	}
 	return all
 }
