@@ -75,7 +75,8 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		return false, hint
 	case beside && !own:
 		return false, sweeps.Hintf(sweeps.HintShared, "it ended without a value of the objective %s. The file %s has one, but trials that run at the same time write this file: the value may be another trial's. "+
-			"To keep the trials apart, add to the sweep file: max_concurrent_trials: 1. Or let each trial write to a folder of its own, such as ${artifacts}%s", objective, file, isolatedCommand(at.task.Command, file))
+			"To keep the trials apart, add to the sweep file: max_concurrent_trials: 1. Or let each trial write to a folder of its own, such as ${artifacts}%s",
+			objective, file, isolatedCommand(at.task.Command, file))
 	}
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {

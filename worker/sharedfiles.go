@@ -96,7 +96,8 @@ func (s *sharedFiles) lookBelow(dir, root string, began, ended time.Time, params
 		}
 		below, _ := filepath.Rel(dir, path)
 		if entry.IsDir() {
-			if strings.ContainsAny(entry.Name()[:1], "._") || strings.Count(strings.TrimPrefix(path, root+"/"), string(filepath.Separator)) >= deepest || code.OwnedBySwath(path) {
+			depth := strings.Count(strings.TrimPrefix(path, root+string(filepath.Separator)), string(filepath.Separator))
+			if strings.ContainsAny(entry.Name()[:1], "._") || depth >= deepest || code.OwnedBySwath(path) {
 				return filepath.SkipDir
 			}
 			return nil

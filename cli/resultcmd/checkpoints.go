@@ -63,7 +63,8 @@ func (a *commands) checkpoints(ctx context.Context, sweep string, opt checkpoint
 		return app.PrintJSONLines(a.App, list, checkpointJSON)
 	}
 	if len(list) == 0 {
-		a.Note("no checkpoints of %s are kept: swath keeps what the best trial saves in ${checkpoints}, and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
+		a.Note("no checkpoints of %s are kept: swath keeps what the best trial saves in ${checkpoints}, "+
+			"and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
 		return nil
 	}
 	var rows [][]string
@@ -226,7 +227,8 @@ func errNoCheckpoint(name string, t *sweeps.Trial, hasLast bool) error {
 	case t.Outcome.Hint.Kind == sweeps.HintOutput:
 		hint = t.Outcome.Hint.Text
 	case len(t.Checkpoints) > 0:
-		hint = "it was deleted for a better trial's output or for the quota. `swath rerun` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs"
+		hint = "it was deleted for a better trial's output or for the quota. " +
+			"`swath rerun` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs"
 	}
 	return fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)
 }

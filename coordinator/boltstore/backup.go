@@ -62,7 +62,8 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 	if err := addShort(add, home, known); err != nil {
 		return err
 	}
-	if err := addTree(add, home, artifactFolder, func(path string) bool { return filepath.Ext(path) != partSuffix && filepath.Ext(path) != linkSuffix }); err != nil {
+	isCopy := func(path string) bool { return filepath.Ext(path) != partSuffix && filepath.Ext(path) != linkSuffix }
+	if err := addTree(add, home, artifactFolder, isCopy); err != nil {
 		return err
 	}
 	// With the access folder, workers and people can connect to the restored coordinator as before.
