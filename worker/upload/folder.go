@@ -21,6 +21,9 @@ import (
 // folderLine is the line of a report that announces the whole checkpoint folder.
 const folderLine = `{"checkpoint": "` + protocol.WholeFolder + `"}` + "\n"
 
+// minSilence is the shortest time without a write after which the directory counts as complete even if the script prints nothing.
+const minSilence = 3 * time.Second
+
 // announceFolder announces the checkpoint folder if the program has written there, and has paused since or has ended. Whether the checkpoint is
 // complete is asked before it is packed. The line is written at once, because it says which metrics came before the checkpoint.
 func (at *Attempt) announceFolder(ended bool) error {
@@ -67,7 +70,7 @@ func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	if final {
 		complete = at.savedBeforeExit(written) || complete || at.isCurrent(written) && at.pointsAfter(s.announced.At, announcedFile)
 	} else {
-		complete = complete || time.Since(written) > 3*at.up.Every // a script may train without printing
+		complete = complete || time.Since(written) > max(3*at.up.Every, minSilence) // a script may train without printing
 	}
 	if !complete || !at.advanced() {
 		return false
