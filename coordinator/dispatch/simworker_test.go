@@ -304,9 +304,15 @@ func (s *sim) outcome(w *simWorker) sweeps.Outcome {
 	if w.flaw != "" {
 		return sweeps.Outcome{Class: w.flaw, ExitCode: 1, Message: "simulated"}
 	}
-	class := classes[s.rng.IntN(len(classes))]
-	return sweeps.Outcome{Class: class, ExitCode: 1, Message: "simulated", Resumption: &sweeps.Resumption{Stalled: class == sweeps.ClassExit}}
+	out := sweeps.Outcome{Class: classes[s.rng.IntN(len(classes))], ExitCode: 1, Message: "simulated"}
+	if out.Class == sweeps.ClassExit {
+		out.Resumption = stalledAttempt
+	}
+	return out
 }
+
+// stalledAttempt is shared, because the log of a simulation has its address and must be the same in every run.
+var stalledAttempt = &sweeps.Resumption{Stalled: true}
 
 // live is a worker's own doing: connect, beat, notice ends, report and repeat.
 func (s *sim) live(w *simWorker) {
