@@ -131,3 +131,28 @@ func TestWorkerChecksThatTheScriptResumed(t *testing.T) {
 		}
 	}
 }
+
+// The script dies between saving its last epoch and announcing it, so the next attempt has nothing left to train.
+func TestCheckpointThatIsAheadOfItsAnnouncement(t *testing.T) {
+	t.Parallel()
+	for name, report := range map[string]string{"reported": `say "{\"loss\": $i, \"step\": $i}"`, "printed": "echo epoch=$i loss=$i"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			script := saves + `for i in $(seq $((n + 1)) 3); do
+` + report + `; sleep 0.05; echo $i > $dir/last
+[ $i = 3 ] && exit 1
+say "{\"checkpoint\": \"last\", \"step\": $i}"
+done`
+			d, c := &depot{}, newCoordinator(t)
+			run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer, cfg.CheckpointEvery = d, time.Hour }))
+			first := shell(0, script)
+			c.start(first)
+			c.ended(first.Ref)
+			second := d.resumed(first, script)
+			c.start(second)
+			if out, losses := c.ended(second.Ref), c.values(second.Ref, "loss"); !out.OK() || fmt.Sprint(losses) != "[1 2 3]" {
+				t.Errorf("the resumed attempt ended as %+v with the losses %v, want [1 2 3]", out, losses)
+			}
+		})
+	}
+}
