@@ -25,7 +25,7 @@ command: [/bin/sh, -c, 'for i in 8 4 2 1; do echo loss=$i; done']
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code := Run(t.Context(), []string{"run", file, "--home", home}, strings.NewReader(""), io.Discard, io.Discard); code != app.ExitOK {
+	if code := Run(t.Context(), []string{"run", file, "--home", home, "--http", "off"}, strings.NewReader(""), io.Discard, io.Discard); code != app.ExitOK {
 		t.Fatalf("the sweep ended with %d", code)
 	}
 	for _, terminal := range []bool{true, false} {

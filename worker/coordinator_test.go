@@ -434,8 +434,6 @@ func (c *coordinator) check() {
 // rather than hang it.
 const patience = time.Minute
 
-func sleep() { time.Sleep(2 * time.Millisecond) }
-
 // gone waits until a path does not exist.
 func gone(t *testing.T, path string) {
 	t.Helper()

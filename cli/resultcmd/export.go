@@ -164,7 +164,7 @@ func (a *commands) source(ctx context.Context, cl *home.Client, sweep string) (*
 	if err != nil {
 		return nil, err
 	}
-	marks, err := a.marksOf(ctx, cl, &query.SweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}})
+	marks, err := a.marksOf(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	if err != nil {
 		return nil, err
 	}

@@ -152,7 +152,7 @@ func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOpt
 				return errors.Join(err, out.Flush())
 			}
 		}
-		line, err := json.Marshal(sweepfile.PlannedTrial{p.Index, p.ID, p.Params.JSON(), argv})
+		line, err := json.Marshal(sweepfile.PlannedTrial{Index: p.Index, ID: p.ID, Params: p.Params.JSON(), Argv: argv})
 		if err != nil {
 			return fmt.Errorf("%s: trial %d: %w", f.Path, p.Index, err)
 		}

@@ -102,7 +102,7 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 	workers := filepath.Join(filepath.Dir(s.root), "worker")
 	source, err := statBelow(workers, within)
 	if err != nil || !source.Mode().IsRegular() || source.Size() != a.Size || !source.ModTime().Equal(modified) {
-		return false, nil //nolint:nilerr // the file is on another machine
+		return false, nil // the file is on another machine
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return false, storageError("make the directory of", path, err)
@@ -110,11 +110,11 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 	part := path + linkSuffix + partSuffix
 	_ = os.Remove(part) // left by a crash
 	if os.Link(filepath.Join(workers, within), part) != nil {
-		return false, nil //nolint:nilerr // another file system, or one without hard links
+		return false, nil // another file system, or one without hard links
 	}
 	defer func() { _ = os.Remove(part) }() // renaming a link onto the same file leaves both names
 	if link, err := os.Lstat(part); err != nil || !os.SameFile(source, link) {
-		return false, nil //nolint:nilerr // the file was replaced meanwhile
+		return false, nil // the file was replaced meanwhile
 	}
 	if a.Kept = !large; a.Kept {
 		return true, s.install(a, path, part, lineOf(a))
@@ -363,7 +363,7 @@ func (s *artifactStore) Evict(a sweeps.Artifact) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if info, err := os.Stat(path); err != nil || info.Size() != a.Size {
-		return nil //nolint:nilerr // it was removed or replaced
+		return nil // it was removed or replaced
 	}
 	if err := os.Remove(path); err != nil {
 		return storageError("remove", path, err)

@@ -49,7 +49,7 @@ func Query(log *slog.Logger, name string, f func() error) (err error) {
 	return err
 }
 
-// Fatal, when deferred, prints a panic with its stack and exits with the runtime's exit code for panics.
+// Fatal must be deferred. It prints a panic with its stack, and exits with the runtime's exit code for panics.
 //
 // The runtime prints a panic only after all deferred calls have returned, and net/http recovers the panics of its
 // handlers. So defer Fatal after any deferred call that can block, and in handlers that change state.
