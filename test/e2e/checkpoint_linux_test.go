@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,45 +17,6 @@ import (
 	"swath/internal/testutil"
 	"swath/test/harness"
 )
-
-// processesOf are the processes that belong to a worker's home: the agent, its keeper and the trainers.
-func processesOf(t *testing.T, home string) (pids []int) {
-	t.Helper()
-	dirs, err := filepath.Glob("/proc/[0-9]*")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range dirs {
-		pid, _ := strconv.Atoi(filepath.Base(dir))
-		args, _ := os.ReadFile(filepath.Join(dir, "cmdline")) // it may be gone
-		env, _ := os.ReadFile(filepath.Join(dir, "environ"))
-		if len(args) > 0 && pid != os.Getpid() && (bytes.Contains(args, []byte(home)) || bytes.Contains(env, []byte(home))) {
-			pids = append(pids, pid)
-		}
-	}
-	return pids
-}
-
-// killMachine kills every process that belongs to a worker's home at once, as a machine does
-// that loses power. All are stopped first, so that none can tell the coordinator of the end of another.
-func killMachine(t *testing.T, home string) {
-	t.Helper()
-	stopped := map[int]bool{}
-	for again := true; again; { // those that were about to be started, too
-		again = false
-		for _, pid := range processesOf(t, home) {
-			if !stopped[pid] && syscall.Kill(pid, syscall.SIGSTOP) == nil {
-				stopped[pid], again = true, true
-			}
-		}
-	}
-	for pid := range stopped {
-		_ = syscall.Kill(pid, syscall.SIGKILL) // it cannot have ended
-	}
-	if len(stopped) < 2 {
-		t.Errorf("killed %d processes of %s, want an agent and a trainer at least", len(stopped), home)
-	}
-}
 
 // stopTrainer stops the one trainer of a worker's home as soon as it has made a checkpoint: however fast it is, its machine
 // is lost in the middle of the training.
@@ -71,7 +31,7 @@ func stopTrainer(t *testing.T, home string) {
 		}
 		return false
 	})
-	for _, pid := range processesOf(t, home) {
+	for _, pid := range harness.ProcessesOf(t, home) {
 		if args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)); bytes.Contains(args, []byte("\x00trainer\x00")) {
 			_ = syscall.Kill(pid, syscall.SIGSTOP) // it lives, or the results tell
 		}
@@ -150,7 +110,7 @@ done
 	if b, err := os.ReadFile(filepath.Join(out, "state", "n")); err != nil || string(b) != "10\n" {
 		t.Errorf("the checkpoint that was fetched holds %q, %v", b, err)
 	}
-	killMachine(t, home)
+	harness.KillMachine(t, home)
 	harness.Worker(t, addr)
 	harness.Swath(t, "watch", "lost", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 
@@ -207,7 +167,7 @@ func TestLostMachineLeavesNoTraceInTheResults(t *testing.T) {
 		kept, _ := filepath.Glob(filepath.Join(keeping, "checkpoints", strings.Repeat("?", 64)))
 		return len(kept) > 0
 	})
-	killMachine(t, home)
+	harness.KillMachine(t, home)
 	harness.Worker(t, addr)
 	harness.Swath(t, "watch", "interrupted", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
