@@ -84,7 +84,8 @@ func TestGPUs(t *testing.T) {
 func TestAnIdleWorkerGivesItsGPUsBack(t *testing.T) {
 	standInGPUs(t)
 	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--idle-exit", "100ms").Wait().Want(t, 0)
+	// On a busy machine, the worker may be idle for that long before it has connected, so it may never print that it is ready.
+	harness.Start(t, "worker", "--home", harness.WorkerHome(t), "--coordinator", addr, "--idle-exit", "100ms").Wait().Want(t, 0)
 }
 
 func TestRunRefusesWhatTheMachineHasNot(t *testing.T) {
