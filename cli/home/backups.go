@@ -43,13 +43,13 @@ func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, lo
 			s.replaced <- replaced
 			return
 		case err != nil:
-			if s.Coordinator.BackedUp(ctx, dir, err) == 2 && s.news != nil { // the first may fail by chance
-				s.news.Announce("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.Machine(), err))
+			if s.Coordinator.BackedUp(ctx, dir, err) == 2 && s.notifier != nil { // the first may fail by chance
+				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.Machine(), err))
 			}
 			log.Error("cannot write the regular backup; it is tried again", "folder", dir, "in", every, "err", err)
 		default:
-			if s.Coordinator.BackedUp(ctx, dir, nil) > 1 && s.news != nil {
-				s.news.Announce("backup", fmt.Sprintf("the coordinator on %s writes its backups again", fileio.Machine()))
+			if s.Coordinator.BackedUp(ctx, dir, nil) > 1 && s.notifier != nil {
+				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s writes its backups again", fileio.Machine()))
 			}
 			log.Info("backup written", "folder", dir, "home", bytesize.Format(w.Size), "new", bytesize.Format(w.Stored), "took", time.Since(began).Round(time.Millisecond))
 		}
@@ -73,8 +73,8 @@ func TakeOver(dir, from string) (asOf time.Time, err error) {
 	return Restore(dir, from)
 }
 
-// reign is what workers are told about this coordinator.
-func reign(w backup.Writer) sweeps.Generation {
+// generationOf returns what workers are told about this coordinator.
+func generationOf(w backup.Writer) sweeps.Generation {
 	host, port, _ := net.SplitHostPort(w.Address) // it is one
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
 		return sweeps.Generation{Term: w.Restored, Where: net.JoinHostPort(w.Machine, port)}
@@ -86,7 +86,7 @@ func reign(w backup.Writer) sweeps.Generation {
 // has the same members.
 func (s *Server) stepDown(by sweeps.Generation) {
 	own, _, err := identity(s.dir, Address(s.dir), sweeps.RoleUser)
-	if err != nil || own == nil || s.Members == nil || by.Where == reign(s.writer).Where || wire.Whose(by.Where, []*wire.Identity{own}) < 0 {
+	if err != nil || own == nil || s.Members == nil || by.Where == generationOf(s.writer).Where || wire.Whose(by.Where, []*wire.Identity{own}) < 0 {
 		return // the worker is refused in any case
 	}
 	host, _, _ := net.SplitHostPort(by.Where) // it answered

@@ -32,7 +32,7 @@ type Options struct {
 	Dashboard Dashboard     // nil for none
 	Lease     time.Duration // how long a worker may be silent before its trials go to others
 	Log       *slog.Logger
-	Channels  map[string]notify.Channel // for news of sweeps, by name
+	Channels  map[string]notify.Channel // for notifications, by name
 
 	Dormant  func(*sweeps.Sweep) bool // selects the sweeps that a run's coordinator leaves alone; nil for a coordinator that stays
 	DiskFull func() string            // why nothing new should begin; empty if there is room
@@ -67,7 +67,7 @@ type Server struct {
 	Coordinator *coordinator.Coordinator
 	Members     *access.Authority // nil if there are none
 
-	news      *notify.Notifier // nil if there are no channels
+	notifier  *notify.Notifier // nil if there are no channels
 	dir       string
 	grpc      *grpc.Server
 	dashboard Dashboard
@@ -135,7 +135,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	s = &Server{
 		Addr: listener.Addr().String(), Members: ofCalls, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
-			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: reign(writer), Replaced: func(by sweeps.Generation) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
+			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), Replaced: func(by sweeps.Generation) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
 			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
 		}),
 		ended: make(chan error, 2), replaced: make(chan error, 1),
@@ -157,8 +157,8 @@ func Serve(dir string, o Options) (*Server, error) {
 		return nil, errors.Join(err, stores.Close())
 	}
 	if len(o.Channels) > 0 {
-		s.news = notify.New(o.Channels, o.Log)
-		s.news.Follow(s.Coordinator)
+		s.notifier = notify.New(o.Channels, o.Log)
+		s.notifier.Follow(s.Coordinator)
 	}
 	var backing context.Context
 	backing, s.noBackups = context.WithCancel(ctx)
@@ -269,9 +269,9 @@ func (s *Server) Leave() {
 		_ = os.Remove(ownerFile(s.dir))
 	}
 	s.noBackups()
-	s.backups.Wait() // before the news, which tell how they go
-	if s.news != nil {
-		s.news.Close()
+	s.backups.Wait() // before the notifier closes, because backups send notifications
+	if s.notifier != nil {
+		s.notifier.Close()
 	}
 }
 
