@@ -110,6 +110,12 @@ func (s *State) reserveEnds(now time.Time, l level) {
 		short := sw.request.short.list
 		if s.mayReturn(now, sw) {
 			short = slices.Concat(short, sw.request.queue.list)
+			// A worker whose depth has dropped to zero is in neither list, but still starts the trials that it has queued.
+			for _, m := range s.index.queues.list {
+				if w, r := m.w, sw.request; w.depth() == 0 && w.couldRun(r) && w.full(r.needs) && w.canQueue(r) && !w.takesMore(r.priority) {
+					short = append(short, m)
+				}
+			}
 		}
 		if len(short) == 0 || !s.ready(now, sw) || !sw.startsBeside(now) {
 			continue
