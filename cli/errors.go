@@ -2,16 +2,35 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
+	"swath/cli/app"
 	"swath/cli/console"
 	"swath/results/tabular"
 	"swath/sweeps/spec"
 )
 
-// formatError formats an error for the user. Each mistake in a sweep file has a line that begins with file:line:column,
-// so that editors find the place. The line of the file follows. Any other error is one line, and a hint is another.
-func (a *invocation) formatError(err error) string {
+// errorEvent is the last line on standard output of a command that fails with --json.
+type errorEvent struct {
+	Event string `json:"event"`
+	app.Message
+	ExitCode int `json:"exit_code"`
+}
+
+// reportError prints an error on standard error and, with --json, also on standard output.
+func (a *invocation) reportError(err error, code int) {
+	text, message := a.formatError(err)
+	fmt.Fprintln(a.Stderr, text)
+	if a.JSON {
+		_ = a.PrintJSON(errorEvent{"error", message, code}) // standard error has the message
+	}
+}
+
+// formatError formats an error as an "error:" line, followed by "hint:" lines. An error in a sweep file starts with file:line:column,
+// so that editors find the place, and quotes the line of the file.
+func (a *invocation) formatError(err error) (text string, message app.Message) {
 	var all spec.FileErrors
 	var one *spec.FileError
 	switch {
@@ -19,14 +38,33 @@ func (a *invocation) formatError(err error) string {
 	case errors.As(err, &one):
 		all = spec.FileErrors{one}
 	default:
-		return a.WithConnFlags("swath: " + strings.ReplaceAll(tabular.Clean(console.OneLine(err)), "; hint: ", "\nhint: "))
+		text = a.WithConnFlags(strings.ReplaceAll(tabular.Clean(console.OneLine(err)), "; hint: ", "\nhint: "))
+		return "error: " + text, app.ParseMessage(text)
 	}
-	var out []string
+	var lines, problems, hints []string
 	for i, e := range all {
-		out = append(out, a.WithConnFlags(tabular.Clean(a.ErrorPosition(e)+": "+e.Message)))
-		if a.LastFile.Call == "" && (i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column) {
-			out = append(out, a.QuoteLine(e.Line, e.Column)...)
+		m, position := app.ParseMessage(a.WithConnFlags(e.Message)), tabular.Clean(a.ErrorPosition(e))
+		m.Message, m.Hint = tabular.Clean(m.Message), console.Sanitize(m.Hint)
+		problems = append(problems, position+": "+m.Message)
+		if a.LastFile.Call != "" { // the Python module raises the text as an exception
+			lines = append(lines, position+": "+m.Message)
+		} else {
+			lines = append(lines, position+": error: "+m.Message)
+			if m.Hint != "" || i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column {
+				lines = append(lines, a.QuoteLine(e.Line, e.Column)...)
+			}
+		}
+		if m.Hint != "" {
+			lines, hints = append(lines, "hint: "+strings.ReplaceAll(m.Hint, "\n", "\nhint: ")), append(hints, m.Hint)
 		}
 	}
-	return strings.Join(out, "\n")
+	return strings.Join(lines, "\n"), app.Message{Message: strings.Join(problems, "\n"), Hint: strings.Join(hints, "\n")}
+}
+
+// asksForJSON reports whether a command line has --json. It works even if the command line cannot be parsed.
+func asksForJSON(args []string) bool {
+	if end := slices.Index(args, "--"); end >= 0 {
+		args = args[:end]
+	}
+	return slices.Contains(args, "--json") || slices.Contains(args, "--json=true")
 }

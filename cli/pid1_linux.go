@@ -28,7 +28,7 @@ func runAsInit() (code int, is bool) {
 	}
 	child, err := os.StartProcess(path, os.Args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}})
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "swath: start as the first process of a container:", err)
+		fmt.Fprintln(os.Stderr, "error: cannot start as the first process of a container:", err)
 		return app.ExitFailed, true
 	}
 	clustercmd.HideSecrets(os.Args)

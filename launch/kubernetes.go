@@ -272,5 +272,5 @@ func (k Kubernetes) Output(id string) string {
 	if err != nil {
 		return "kubectl could not read its output"
 	}
-	return strings.TrimPrefix(last(strings.Split(string(out), "\n")), "swath: ")
+	return lastError(string(out))
 }

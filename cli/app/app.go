@@ -1,7 +1,6 @@
 package app
 
 import (
-	"fmt"
 	"io"
 	"log/slog"
 	"time"
@@ -17,10 +16,13 @@ type App struct {
 	Command        string    // the last word of the command's name
 	Began          time.Time // when the command started
 	Yes            bool      // --yes was given, or the user has confirmed the command
+	JSON           bool      // --json was given
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	ConnFlags      string      // the flags that hints need in order to reach the same coordinator or home
 	LastFile       SweepSource // the sweep file that was read last
+
+	warnings warnings
 }
 
 // ServingAnnotation marks the commands whose process is long-lived and wakes up often.
@@ -29,11 +31,6 @@ var ServingAnnotation = map[string]string{"serving": "yes"}
 // New starts an invocation. Its configuration is read once the command is known.
 func New(version string, stdin io.Reader, stdout, stderr io.Writer) *App {
 	return &App{Version: version, Began: console.Now(), Stdin: stdin, Stdout: console.NewOutput(stdout), Stderr: console.NewOutput(stderr)}
-}
-
-// Note prints a message for the user on standard error.
-func (a *App) Note(format string, args ...any) {
-	fmt.Fprintln(a.Stderr, console.Sanitize(a.WithConnFlags(fmt.Sprintf(format, args...))))
 }
 
 // Logger returns a logger to w, at the level, or at debug level with --verbose.

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -33,15 +32,4 @@ func Cells(values ...any) []string {
 		row[i] = fmt.Sprint(v)
 	}
 	return row
-}
-
-// PrintJSONLines prints a line of JSON for each item of a list. forPrograms converts an item.
-func PrintJSONLines[T, J any](a *App, list []T, forPrograms func(T) J) error {
-	enc := json.NewEncoder(a.Stdout)
-	for _, x := range list {
-		if err := enc.Encode(forPrograms(x)); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -169,10 +169,10 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 			grave = append(grave, m.FileError)
 			continue
 		}
-		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
 		if m.hint != "" {
-			a.Note("hint: %s", m.hint)
+			m.Message += "\nhint: " + m.hint
 		}
+		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
 	}
 	if grave != nil {
 		return nil, grave

@@ -57,4 +57,4 @@ def environment() -> dict[str, str]:
 
 def complaint(notes: str, code: int) -> str:
     """Return what the program said before it ended with an error."""
-    return notes.strip().removeprefix("swath: ") or f"swath ended with exit code {code}"
+    return notes.strip().removeprefix("swath: ").removeprefix("error: ") or f"swath ended with exit code {code}"

@@ -39,6 +39,8 @@ class Progress:
 
     def update(self, event: dict[str, Any]) -> None:
         """Take an event, and show it."""
+        if event["event"] in ("warning", "error"):
+            return  # standard error has the same text
         self.last = event
         self._page = event.get("page") or self._page
         self._best = event.get("best") or self._best

@@ -37,9 +37,9 @@ func TestImageFolderIsLookedInto(t *testing.T) {
 	}
 	for _, c := range []struct{ parameters, want string }{
 		{"{dataset: {value: folder:pets}, image_class: {values: [cat, dogs]}, batch_size: {values: [8, 16]}}",
-			`sweep.yaml:4:45: image_class: folder:pets has no class "dogs"; did you mean "dog"? It has cat and dog (in trial 1; 2 of the 4 trials cannot run)`},
+			`sweep.yaml:4:45: error: image_class: folder:pets has no class "dogs"; did you mean "dog"? It has cat and dog (in trial 1; 2 of the 4 trials cannot run)`},
 		{"{dataset: {value: folder:pets}, image_class: {values: [cat, dog]}, batch_size: {values: [8, 24]}}",
-			"sweep.yaml:4:80: batch_size: 24 is more than the 20 training images (use at most 20) (in trial 3)"},
+			"sweep.yaml:4:80: error: batch_size: 24 is more than the 20 training images (use at most 20) (in trial 3)"},
 		{"{dataset: {values: [folder:pets, folder:stray]}, batch_size: {value: 8}}",
 			"stray/train holds both images (0.png) and class folders (dog); move the images"},
 	} {

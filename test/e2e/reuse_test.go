@@ -66,7 +66,7 @@ func TestReuse(t *testing.T) {
 	chain := harness.FakeSweep(t, "chain", "method: grid\ncontinue: steps\nparameters: {steps: {values: [1, 2]}}")
 	for _, verb := range []string{"plan", "submit", "run"} {
 		o := harness.Swath(t, verb, chain, "--home", home, "--reuse").Want(t, 2)
-		if want := "chain.yaml:5:1: reuse and continue cannot be combined"; !strings.Contains(o.Err, want) || strings.Contains(o.Err, "swath:") {
+		if want := "chain.yaml:5:1: error: reuse and continue cannot be combined"; !strings.Contains(o.Err, want) || strings.HasPrefix(o.Err, "error:") {
 			t.Errorf("%s says %q, want %q", verb, o.Err, want)
 		}
 		if o.Out != "" {

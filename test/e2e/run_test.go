@@ -101,7 +101,7 @@ parameters:
 retries: 1`)
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).
 		Stdout(t, "2 finished, 2 failed").Stderr(t, "2 trials failed:  swath results failures --home ", "what one printed:  swath logs failures/")
-	if strings.Contains(o.Err, "swath: ") {
+	if strings.Contains("\n"+o.Err, "\nerror: ") {
 		t.Errorf("failed trials are told as an error of the command:\n%s", o.Err)
 	}
 	o = harness.Swath(t, "results", "failures", "--home", home, "--format", "csv", "--columns", "nested.how,state,class,attempts", "--sort", "index").Want(t, 0)

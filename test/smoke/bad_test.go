@@ -116,11 +116,11 @@ func TestBadInput(t *testing.T) {
 			o.Args = c.args
 			for line := range strings.Lines(o.Err) {
 				isFile := strings.Contains(line, ".yaml:") || quoted.MatchString(line)
-				if !strings.HasPrefix(line, "swath: ") && !isFile && !strings.HasSuffix(c.name, "-plan") {
-					t.Errorf("neither swath: nor a place in a file begins the line %q", line)
+				if !strings.HasPrefix(line, "error: ") && !strings.HasPrefix(line, "hint: ") && !isFile && !strings.HasSuffix(c.name, "-plan") {
+					t.Errorf("the line %q starts with neither error:, hint: nor a position in a file", line)
 				}
 			}
-			if n := strings.Count(o.Err, "swath: "); n > 1 {
+			if n := strings.Count("\n"+o.Err, "\nerror: "); n > 1 {
 				t.Errorf("%d complaints:\n%s", n, o.Err)
 			}
 			golden(t, "bad-"+c.name, harness.Scrub(o.Transcript(), home, "$HOME", cwd, "$PWD", methods, "METHODS"))

@@ -78,7 +78,7 @@ func TestHelpfulRefusals(t *testing.T) {
 		{"results helped --top 3", "--limit"},
 		{"results helped -n 3", "--limit"},
 		{"results helped --colums lr", "--columns"},
-		{"results helped --columns lrate", "swath: --columns: unknown name"},
+		{"results helped --columns lrate", "error: --columns: unknown name"},
 		{"series helped/0 --trial 1", "name one of them"},
 	} {
 		harness.Swath(t, append(strings.Fields(c.args), "--home", home)...).Want(t, 2).Stderr(t, c.want)

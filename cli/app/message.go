@@ -1,0 +1,112 @@
+package app
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+
+	"github.com/spf13/pflag"
+
+	"swath/cli/console"
+)
+
+// Message is a warning or an error in JSON output.
+type Message struct {
+	Message string `json:"message"`
+	Hint    string `json:"hint,omitempty"`
+}
+
+// ParseMessage splits a text of the form "problem\nhint: fix".
+func ParseMessage(text string) Message {
+	problem, hint, _ := strings.Cut(text, "\nhint: ")
+	return Message{problem, strings.ReplaceAll(hint, "\nhint: ", "\n")}
+}
+
+// warnings are the warnings that are not in the JSON output yet.
+type warnings struct {
+	mu      sync.Mutex
+	pending []Message
+	stream  func(Message)
+}
+
+// warningLabel matches the start of a warning, which may follow a position in a file.
+var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
+
+// Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
+func (a *App) Note(format string, args ...any) {
+	text := console.Sanitize(a.WithConnFlags(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(a.Stderr, text)
+	if !a.JSON || !warningLabel.MatchString(text) {
+		return
+	}
+	m := ParseMessage(warningLabel.ReplaceAllString(text, "$1"))
+	a.warnings.mu.Lock()
+	defer a.warnings.mu.Unlock()
+	if a.warnings.stream != nil {
+		a.warnings.stream(m)
+	} else {
+		a.warnings.pending = append(a.warnings.pending, m)
+	}
+}
+
+// Warn prints a warning on standard error. The text has the form "problem\nhint: fix", like the text of an error. With --json, the
+// warning is also added to the next object that [App.PrintJSON] prints.
+func (a *App) Warn(format string, args ...any) { a.Note("warning: "+format, args...) }
+
+// StreamWarnings passes the warnings so far, and all later ones, to emit. It is for commands that print events with --json.
+// emit must not print a warning.
+func (a *App) StreamWarnings(emit func(Message)) {
+	a.warnings.mu.Lock()
+	defer a.warnings.mu.Unlock()
+	for _, m := range a.warnings.pending {
+		emit(m)
+	}
+	a.warnings.pending, a.warnings.stream = nil, emit
+}
+
+// AddJSONFlag adds --json, which sets a.JSON.
+func (a *App) AddJSONFlag(f *pflag.FlagSet, usage string) { f.BoolVar(&a.JSON, "json", false, usage) }
+
+// PrintJSON prints a value as one line of JSON. An object also gets the key "warnings" if there were any since the last object. A
+// line of their own would break scripts that expect one object, or one line per item.
+func (a *App) PrintJSON(v any) error {
+	line, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if body, isObject := bytes.CutSuffix(line, []byte("}")); isObject {
+		if pending := a.takeWarnings(); len(pending) > 0 {
+			list, err := json.Marshal(pending)
+			if err != nil {
+				return err
+			}
+			if len(body) > 1 {
+				body = append(body, ',')
+			}
+			line = fmt.Appendf(body, `"warnings":%s}`, list)
+		}
+	}
+	_, err = a.Stdout.Write(append(line, '\n'))
+	return err
+}
+
+func (a *App) takeWarnings() []Message {
+	a.warnings.mu.Lock()
+	defer a.warnings.mu.Unlock()
+	pending := a.warnings.pending
+	a.warnings.pending = nil
+	return pending
+}
+
+// PrintJSONLines prints a line of JSON for each item of a list.
+func PrintJSONLines[T, J any](a *App, list []T, convert func(T) J) error {
+	for _, x := range list {
+		if err := a.PrintJSON(convert(x)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
