@@ -43,6 +43,7 @@ type param struct {
 	path []string // the names of its groups, then its own
 	at   place
 	dist Distribution
+	role Role // as stated in the file; empty if it is not. See Spec.RoleOf.
 
 	values []any // one for a constant; for a categorical parameter as in the file, with duplicates
 	// distinct are a categorical parameter's values without duplicates: one for each group of equal values, at the
