@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -32,6 +33,8 @@ type lifecycle struct {
 	stopped   *sweeps.Outcome    // what to report if it is stopped before it runs; set by the first stop
 	end       *exec.End          // how it ended; nil before, and never changed afterwards
 	ran       *sweeps.Provenance // what its process runs; nil before the start, and if it is not known
+	launchDir string             // the working directory, from the moment the process is requested
+	launchAt  time.Time          // that moment
 }
 
 // phase is the state of an attempt.
@@ -125,6 +128,29 @@ func (l *lifecycle) ages() (ran, ago time.Duration) {
 		ran = max(1, until.Sub(began)) // the clock may have been set back
 	}
 	return ran, ago
+}
+
+// launching records that the attempt's process is about to start in dir.
+func (l *lifecycle) launching(dir string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.launchDir, l.launchAt = dir, time.Now()
+}
+
+// span returns where and when the attempt's process ran; dir is empty if it has not. If it still runs, the end is now. A process may write
+// files before the agent learns that it has started, so until then it counts from the moment it was requested.
+func (l *lifecycle) span() (dir string, began, ended time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.ran != nil && l.end != nil:
+		return l.ran.Dir, cmp.Or(l.end.Began, l.end.Ended), l.end.Ended
+	case l.ran != nil && l.phase == phaseRunning:
+		return l.ran.Dir, cmp.Or(l.proc.Started(), time.Now()), time.Now()
+	case l.phase <= phaseRunning:
+		return l.launchDir, l.launchAt, time.Now()
+	}
+	return "", time.Time{}, time.Time{}
 }
 
 // runInfo returns what the attempt's process runs, or ran; nil if it is not known.

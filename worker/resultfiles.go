@@ -35,6 +35,10 @@ type resultFolder struct {
 	ended time.Time           // when the last trial ended
 	files map[string]seenFile // as they were then
 	file  string              // that had the last result, with # for numbers
+
+	// The last result file that concurrent trials wrote, and their sweep. Only the first trial to end sees that the file has changed.
+	contested      string
+	contestedSweep sweeps.SweepID
 }
 
 type seenFile struct {
@@ -49,7 +53,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	if run == nil || run.Dir == "" || objective == "" || at.task.Trainer != "" || at.isSecondary() || read.Has(objective) {
 		return false, hint
 	}
-	began, ended := at.span()
+	_, began, ended := at.span()
 	all := &at.agent.results
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -59,7 +63,9 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	}
 	others := at.beside(run.Dir)
 	beside := folder.ended.After(began) || len(others) > 0
-	folder.ended = ended
+	if ended.After(folder.ended) { // trials are not examined in the order in which they ended
+		folder.ended = ended
+	}
 	hasResult := func(text string) bool {
 		_, lines, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(text), strings.NewReader(""))
 		return err == nil && lines[objective] != ""
@@ -70,10 +76,14 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	if folder.file = artifacts.file; file == "" {
 		file, text, own = folder.find(run.Dir, began, ended, at.written(), others, hasResult)
 	}
+	if file == "" && beside && folder.contestedSweep == at.start.Ref.Sweep {
+		file, own = folder.contested, false
+	}
 	switch {
 	case file == "":
 		return false, hint
 	case beside && !own:
+		folder.contested, folder.contestedSweep = file, at.start.Ref.Sweep
 		return false, sweeps.Hintf(sweeps.HintShared, "it ended without a value of the objective %s. The file %s has one, but trials that run at the same time write this file: the value may be another trial's. "+
 			"To keep the trials apart, add to the sweep file: max_concurrent_trials: 1. Or let each trial write to a folder of its own, such as ${artifacts}%s",
 			objective, file, isolatedCommand(at.task.Command, file))
@@ -113,21 +123,13 @@ func (at *attempt) written() sweeps.Params {
 
 // beside returns the parameters of the other attempts that ran in a folder while this one did.
 func (at *attempt) beside(dir string) (others []sweeps.Params) {
-	began, ended := at.span()
+	_, began, ended := at.span()
 	for _, other := range at.agent.held() {
-		from, to := other.span()
-		if run := other.runInfo(); other != at && run != nil && run.Dir == dir && from.Before(ended) && to.After(began) {
+		if where, from, to := other.span(); other != at && where == dir && from.Before(ended) && to.After(began) {
 			others = append(others, other.written())
 		}
 	}
 	return others
-}
-
-// span returns when the attempt's process began and ended. For one that runs, the end is now.
-func (at *attempt) span() (began, ended time.Time) {
-	ran, ago := at.ages()
-	ended = time.Now().Add(-ago)
-	return ended.Add(-ran), ended
 }
 
 // inUse matches the message of a program that needs something that another process has.

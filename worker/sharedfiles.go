@@ -192,9 +192,8 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 	if run == nil || at.start.Ref.Index >= firstTrials || at.task.Trainer != "" {
 		return hint
 	}
-	ran, ago := at.ages()
-	now := time.Now()
-	s := at.agent.shared.look(run.Dir, now.Add(-ran-ago), now.Add(-ago), at.start.Params, sync.OnceValue(openProgram(run.Dir, at.task).Text))
+	_, began, ended := at.span()
+	s := at.agent.shared.look(run.Dir, began, ended, at.start.Params, sync.OnceValue(openProgram(run.Dir, at.task).Text))
 	if s.file == "" {
 		return hint
 	}

@@ -3,6 +3,7 @@
 package e2e_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -92,17 +93,21 @@ func TestResultsInFiles(t *testing.T) {
 	home := t.TempDir()
 	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
 	harness.Swath(t, "results", "files", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
-		Stderr(t, "trials that run at the same time write this file", "max_concurrent_trials: 1")
+
+	// Each trial ends only when both have written their result, so that they overlap on any machine.
+	meet := func(x string) string {
+		return fmt.Sprintf("touch %[1]s/%[2]s; until test -e %[1]s/1 -a -e %[1]s/2; do sleep 0.02; done", t.TempDir(), x)
+	}
 
 	// The suggested command keeps the trials apart, and the script still finds its inputs.
-	script := harness.Write(t, "fit.sh", `test -e input || exit 1; sleep 0.3; echo "{\"score\": $1}" > fit.json; sleep 0.3`)
+	script := harness.Write(t, "fit.sh", `test -e input || exit 1; echo "{\"score\": $1}" > fit.json; `+meet("$1"))
 	if err := os.WriteFile("input", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	head := "name: fit\nmethod: grid\nmetric: {name: score}\nparameters: {x: {values: [1, 2]}}\n"
 	file = harness.Write(t, "fit.yaml", head+"command: [sh, "+script+", '${x}']\n")
-	advice := harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).Err
+	advice := harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
+		Stderr(t, "trials that run at the same time write this file", "max_concurrent_trials: 1", "command: [").Err
 	line := regexp.MustCompile(`command: \[.*\]`).FindString(advice)
 	harness.Swath(t, "run", harness.Write(t, "fit.yaml", head+line+"\n"), "--home", home, "--slots", "2").Want(t, 0)
 	harness.Swath(t, "results", "fit", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")
@@ -111,7 +116,7 @@ func TestResultsInFiles(t *testing.T) {
 	// So is any file among its artifacts.
 	for name, want := range map[string]string{"run-x$x": "x,score\n1,1\n2,2\n", "run-y$y": "x,score\n1,\n2,\n", "$SWATH_ARTIFACT_DIR/run": "x,score\n1,1\n2,2\n", "$out/run": "x,score\n1,1\n2,2\n"} {
 		file := harness.Write(t, "own.yaml", "name: own\nmethod: grid\nmetric: {name: score}\n"+
-			`command: [sh, -c, 'mkdir -p $out; echo "score: $x" > `+name+`.txt; sleep 0.5']`+"\nparameters: {x: {values: [1, 2]}, y: {value: 7}, out: {value: 'out/${trial}'}}\n")
+			`command: [sh, -c, 'mkdir -p $out; echo "score: $x" > `+name+`.txt; `+meet("$x")+`']`+"\nparameters: {x: {values: [1, 2]}, y: {value: 7}, out: {value: 'out/${trial}'}}\n")
 		home := t.TempDir()
 		harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
 		harness.Swath(t, "results", "own", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, want)
