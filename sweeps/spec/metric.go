@@ -154,7 +154,7 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 			}
 			rule.Pattern = decode(e.value)
 		case "last":
-			rule.Last = d.boolean(e.value, "last")
+			d.last(e.value, &rule)
 		case "mean":
 			rule.Mean = d.boolean(e.value, "mean")
 		case "goal":
@@ -167,7 +167,7 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 			d.unknownKey(e, "a metric", []string{"name", "read", "pattern", "last", "mean", "goal"})
 		}
 	}
-	if rule.Last && rule.Mean {
+	if (rule.Last || rule.Window > 0) && rule.Mean {
 		d.errorf(n, "metric %q has both last and mean: keep one", rule.Name)
 	}
 	if !named {

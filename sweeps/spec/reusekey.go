@@ -34,6 +34,8 @@ func (s *Spec) patterns() map[string]any {
 		switch {
 		case rule.Mean:
 			patterns[rule.Name] = []any{rule.Pattern, "mean"}
+		case rule.Window > 0:
+			patterns[rule.Name] = []any{rule.Pattern, "last", int64(rule.Window)}
 		case rule.Last:
 			patterns[rule.Name] = []any{rule.Pattern, "last"}
 		case rule.Pattern != "":

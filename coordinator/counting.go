@@ -1,0 +1,100 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"swath/coordinator/dispatch"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// The sweep file may say that the last value of a metric counts, or a mean, instead of the best value. The rule is applied here, to
+// the recorded series of an attempt that has ended, so it holds for every source of metrics and for workers of every version.
+
+// currentSpec returns the file of a sweep. It returns nil if the sweep was removed, or if this version cannot read the file.
+func (c *Coordinator) currentSpec(id sweeps.SweepID) (*spec.Spec, error) {
+	sw, err := c.store.Sweep(string(id))
+	if err != nil {
+		return nil, unlessNotFound(err)
+	}
+	if l, unread := c.specs.get(sw); unread == nil {
+		return l.spec, nil
+	}
+	return nil, nil
+}
+
+// finalSummaries returns the summaries for the record of an ended attempt, by the rules of a sweep.
+func (c *Coordinator) finalSummaries(id sweeps.SweepID, ref sweeps.AttemptRef) (map[string]sweeps.Summary, error) {
+	metrics, err := c.metrics.Summaries(ref)
+	if err != nil {
+		return nil, err
+	}
+	return metrics, c.applyCounting(id, ref, metrics)
+}
+
+// applyCounting changes the summaries of an ended attempt as the file of a sweep says.
+func (c *Coordinator) applyCounting(id sweeps.SweepID, ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) error {
+	if len(metrics) == 0 {
+		return nil
+	}
+	file, err := c.currentSpec(id)
+	if file == nil {
+		return err
+	}
+	for name, rule := range file.Countings() {
+		summary, has := metrics[name]
+		if !has {
+			continue
+		}
+		var points []sweeps.Point
+		if rule.Last != 1 && summary.Count > 1 && (rule.Last != sweeps.AllValues || !c.printsMean(file, ref, name, summary)) {
+			if err := c.metrics.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
+				return fmt.Errorf("read %q of %s: %w", name, ref, err)
+			}
+		}
+		metrics[name] = rule.Apply(summary, points)
+	}
+	return nil
+}
+
+// printsMean reports whether the last value of a series is the mean already. Workers average printed values themselves, because only
+// the text shows which lines belong to which fold, and after a resume the series has each running mean.
+func (c *Coordinator) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric string, recorded sweeps.Summary) bool {
+	if c.cfg.ReadOutput == nil {
+		return false
+	}
+	series, err := c.readOutput(ref, file.MetricRules())
+	points := series[metric]
+	return err == nil && len(points) > 0 && points[len(points)-1].Value == recorded.Last
+}
+
+// recount computes the results of a sweep's ended trials again, after an edit changed which values count. The caller holds c.reruns.
+func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID) error {
+	sw, err := c.find(string(id))
+	if err != nil {
+		return err
+	}
+	const batch = 200
+	change := dispatch.Remeasure{Rules: sw.Reread, Hint: sw.Hint}
+	var failed error
+	err = c.Trials(string(id), func(t *sweeps.Trial) bool {
+		if !t.State.Terminal() || len(t.Metrics) == 0 || t.Reused() {
+			return true
+		}
+		var metrics map[string]sweeps.Summary
+		if metrics, failed = c.finalSummaries(id, t.Latest()); failed == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
+			change.Of = append(change.Of, dispatch.Remeasured{Ref: t.Latest(), Metrics: metrics})
+		}
+		if failed == nil && len(change.Of) == batch {
+			failed, change.Of = c.remeasure(ctx, id, change), nil
+		}
+		return failed == nil
+	})
+	if err := errors.Join(err, failed); err != nil || len(change.Of) == 0 {
+		return err
+	}
+	return c.remeasure(ctx, id, change)
+}
