@@ -134,6 +134,9 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 
 func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOptions) error {
 	a.Note("%s", f.Summary(f.Spec.Name))
+	for _, note := range f.Spec.RoleNotes() {
+		a.Note("%s", note)
+	}
 	out := bufio.NewWriter(a.Stdout)
 	var trials []*sweeps.Trial
 	listed := int64(0)

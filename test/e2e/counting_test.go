@@ -24,7 +24,9 @@ command:
     for v in 8 1 4 7; do echo "printed=$v"; echo "{\"reported\": $v}" >> "$SWATH_REPORT"; done
 `
 	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...).Want(t, 0) }
+	do := func(args ...string) harness.Outcome {
+		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+	}
 	write := func(reported, printed string) string {
 		return harness.Write(t, "s.yaml", fmt.Sprintf(file, reported, printed))
 	}

@@ -1,0 +1,231 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// A method that draws or proposes configurations does not choose the parameters whose role the file states as average or separate.
+// It runs one search for each combination of separate values (a problem), and each configuration that it chooses runs with every
+// combination of averaged values. The search of a problem is an ordinary plan in which all these parameters are constants.
+//
+// The indices come in blocks of Plan.repeat trials, one block for each configuration. Problems take turns.
+
+// maxCrossed limits the combinations of averaged values, and those of separate values.
+const maxCrossed = 1000
+
+// crossing has the parameters that a method must not choose, as indices into Space.params.
+type crossing struct {
+	averaged, separate []int
+	runs, problems     int64 // the numbers of their combinations
+}
+
+// crossing returns nil if the method chooses all parameters. A grid has every combination anyway.
+func (s *Spec) crossing() *crossing {
+	if s.Method == Grid || s.Method == Random && s.Unique && s.Space.countable(int64(max(s.Repeat, 1))) {
+		return nil
+	}
+	c := &crossing{runs: 1, problems: 1}
+	for i, p := range s.Space.params {
+		if p.dist == Constant || p.dist == Derived {
+			continue
+		}
+		size := min(p.gridSize(), maxCrossed+1)
+		switch r := s.Space.roleOf(p); {
+		case r.Stated && r.Role == Average:
+			c.averaged, c.runs = append(c.averaged, i), min(c.runs*size, maxCrossed+1)
+		case r.Stated && r.Role == Separate:
+			c.separate, c.problems = append(c.separate, i), min(c.problems*size, maxCrossed+1)
+		}
+	}
+	if len(c.averaged)+len(c.separate) == 0 {
+		return nil
+	}
+	return c
+}
+
+// trialsPerConfiguration is the size of a block of indices for a method other than grid.
+func (s *Spec) trialsPerConfiguration() int64 {
+	n := int64(max(s.Repeat, 1))
+	if c := s.crossing(); c != nil {
+		n *= c.runs
+	}
+	return n
+}
+
+// cross adapts the plan of a method that draws to the file's stated roles.
+func (p *Plan) cross() {
+	if p.crossed = p.spec.crossing(); p.crossed == nil {
+		return
+	}
+	p.repeat = p.spec.trialsPerConfiguration()
+	if b := p.spec.Budget; b != nil {
+		size := min(b.size(p.spec.Method), math.MaxInt64/p.crossed.problems)
+		if size < math.MaxInt64/p.crossed.problems {
+			p.size = min(size*p.crossed.problems, cmp.Or(p.spec.RunCap, math.MaxInt64))
+		}
+	}
+}
+
+// combination returns the n-th combination of the values of some parameters, by name. The last parameter changes fastest.
+func (s *Space) combination(params []int, n int64) map[string]any {
+	values := map[string]any{}
+	for _, i := range slices.Backward(params) {
+		p := s.params[i]
+		at := n % p.gridSize()
+		n /= p.gridSize()
+		values[p.name()] = p.gridValue(at)
+		for _, member := range p.couples {
+			values[member.name()] = member.distinct[at]
+		}
+	}
+	return values
+}
+
+// pinned returns a copy of the spec in which some parameters are constants.
+func (s *Spec) pinned(values map[string]any) *Spec {
+	out, space := *s, *s.Space
+	out.Space, out.Include, space.params = &space, nil, slices.Clone(space.params)
+	for i, p := range space.params {
+		if v, is := values[p.name()]; is && p.row == nil {
+			space.params[i] = &param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, couples: p.couples}
+		}
+	}
+	return &out
+}
+
+// problem returns the search of one combination of separate values, and these values.
+func (p *Plan) problem(n int64) (*Plan, map[string]any, error) {
+	separate := p.spec.Space.combination(p.crossed.separate, n)
+	values := p.spec.Space.combination(p.crossed.averaged, 0)
+	maps.Copy(values, separate)
+	s := p.spec.pinned(values)
+	for _, start := range p.spec.Include {
+		elsewhere := slices.ContainsFunc(start.Space.params, func(q *param) bool {
+			v, is := separate[q.name()]
+			return is && q.dist == Constant && !same(sweeps.Whole(v), sweeps.Whole(q.values[0]))
+		})
+		if !elsewhere {
+			s.Include = append(s.Include, start.pinned(values))
+		}
+	}
+	if s.RunCap > 0 { // a Latin hypercube has a layer for each configuration of the problem
+		s.RunCap = ((s.RunCap-1)/p.repeat/p.crossed.problems + 1) * int64(max(s.Repeat, 1))
+	}
+	search, err := s.plan()
+	return search, separate, err
+}
+
+// crossedAt computes a trial that does not depend on results.
+func (p *Plan) crossedAt(index int64) (sweeps.Planned, error) {
+	block := index / p.repeat
+	search, _, err := p.problem(block % p.crossed.problems)
+	if err != nil {
+		return sweeps.Planned{}, err
+	}
+	planned, err := search.own(block / p.crossed.problems * search.repeat)
+	if err != nil {
+		return sweeps.Planned{}, err
+	}
+	return p.inBlock(index, planned)
+}
+
+// inBlock gives a planned trial its index, and the averaged values and the seed of its place in the block.
+func (p *Plan) inBlock(index int64, t sweeps.Planned) (sweeps.Planned, error) {
+	place := index % p.repeat
+	values := p.spec.Space.combination(p.crossed.averaged, place%p.crossed.runs)
+	if p.spec.Repeat > 0 {
+		values[seedParameter] = int64(p.spec.Seed) + place/p.crossed.runs
+	}
+	params, err := p.spec.Space.vary(t.Params, values)
+	if err != nil {
+		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+	}
+	t.Index, t.Params, t.ID = index, params, p.id(params, index/p.repeat)
+	return t, nil
+}
+
+// vary returns the parameters of a trial with some other values, by dotted name. Expressions are computed again.
+func (s *Space) vary(from sweeps.Params, values map[string]any) (sweeps.Params, error) {
+	e := newEvaluator(s)
+	for i, p := range s.params {
+		if p.dist == Derived && p.row == nil {
+			continue
+		}
+		if v, is := values[p.name()]; is {
+			e.set(i, v)
+		} else if v, had := from.Get(p.name()); had {
+			e.set(i, v)
+		}
+	}
+	if err := e.deriveAll(); err != nil {
+		return nil, err
+	}
+	params := s.assemble(e.values, e.known)
+	for name, v := range from {
+		if s.lacks(name) {
+			params[name] = v
+		}
+	}
+	if seed, is := values[seedParameter]; is && s.lacks(seedParameter) {
+		params[seedParameter] = seed
+	}
+	return params, nil
+}
+
+// proposeCrossed is Propose for a plan with stated roles. A new configuration goes to the problem that has had the fewest trials,
+// and whose search has something to propose.
+func (p *Plan) proposeCrossed(index int64, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+	block := index / p.repeat
+	if i := slices.IndexFunc(trials, func(t *sweeps.Trial) bool { return t.Index/p.repeat == block }); i >= 0 {
+		return p.inBlock(index, sweeps.Planned{Params: trials[i].Params, Why: fmt.Sprintf("a repetition of trial %d", trials[i].Index)})
+	}
+	type turn struct {
+		problem int64
+		trials  []*sweeps.Trial
+	}
+	turns := make([]turn, p.crossed.problems)
+	for n := range p.crossed.problems {
+		turns[n] = turn{n, having(trials, p.spec.Space.combination(p.crossed.separate, n))}
+	}
+	slices.SortStableFunc(turns, func(a, b turn) int { return len(a.trials) - len(b.trials) })
+	none := ErrSearched
+	for _, next := range turns {
+		search, values, err := p.problem(next.problem)
+		if err != nil {
+			return sweeps.Planned{}, err
+		}
+		for i, t := range next.trials { // the search averages the trials of one of its own blocks
+			renumbered := *t
+			renumbered.Index = t.Index / p.repeat * search.repeat
+			next.trials[i] = &renumbered
+		}
+		switch planned, err := search.Propose(block*search.repeat, next.trials, having(earlier, values)); {
+		case err == nil:
+			return p.inBlock(index, planned)
+		case errors.Is(err, sweeps.ErrNotYet):
+			none = err
+		case !errors.Is(err, sweeps.ErrExcluded):
+			return sweeps.Planned{}, err
+		}
+	}
+	return sweeps.Planned{}, none
+}
+
+// having returns the trials that have no other values than the given ones.
+func having(trials []*sweeps.Trial, values map[string]any) []*sweeps.Trial {
+	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool {
+		for name, want := range values {
+			if v, has := t.Params.Get(name); has && !same(sweeps.Whole(v), sweeps.Whole(want)) {
+				return true
+			}
+		}
+		return false
+	})
+}

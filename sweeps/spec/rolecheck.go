@@ -1,0 +1,131 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// checkRoles reports the roles that the method cannot honor, and warns of a search that tunes a seed, a fold or a dataset.
+func (d *decoder) checkRoles(s *Spec) {
+	if len(d.errs) > 0 || d.fixed != nil {
+		return
+	}
+	warn := func(at place, format string, args ...any) {
+		d.warned = append(d.warned, s.errorAt(at, format, args...))
+	}
+	space, crossed := s.Space, s.crossing()
+	for _, p := range space.params {
+		if p.dist == Constant || p.dist == Derived && p.row == nil {
+			continue
+		}
+		r := space.roleOf(p)
+		if r.Role == Tune || r.Follows != "" || p.row == nil && p.gridSize() == 1 {
+			continue
+		}
+		if _, compares := s.places.keys["early_terminate"]; compares && s.EarlyStop != nil && r.Role == Separate {
+			warn(s.places.keys["early_terminate"], "early_terminate judges the trials of all values of %q alike, so it may stop those of a harder one: run a sweep for each value", r.Name)
+		}
+		switch {
+		case s.Method == Grid:
+		case !r.Stated && s.Method.Searches():
+			warn(p.at, "%s", tunesRole(s, p, r))
+		case !r.Stated:
+		case crossed == nil && s.Unique && s.RunCap > 0:
+			d.errorAt(p.at, "role: %s of %q cannot be combined with unique and run_cap, which run arbitrary combinations: remove unique", r.Role, r.Name)
+		case crossed == nil && s.Unique:
+		case p.row != nil && space.roleOf(p.row).Role != r.Role:
+			d.errorAt(p.at, "role: %s needs a different value of %q in each row of zip: take the parameter out of zip, or use method: grid", r.Role, r.Name)
+		case r.Role == Average && s.Method.Promotes():
+			d.errorAt(p.at, "role: average cannot be combined with method %s: use method: bayes, or fix %q to one value", s.Method, r.Name)
+		case p.when != nil:
+			d.errorAt(p.at, "role: %s cannot be combined with when: remove the condition of %q, or use method: grid", r.Role, r.Name)
+		case p.gridSize() == 0 || crossed.runs > maxCrossed || crossed.problems > maxCrossed:
+			d.errorAt(p.at, "role: %s runs every value of %q, which allows at most %d combinations: list a few values", r.Role, r.Name, maxCrossed)
+		}
+	}
+	if crossed == nil || len(d.errs) > 0 {
+		return
+	}
+	conditions := slices.Clone(space.constraints)
+	for _, i := range space.conditional {
+		conditions = append(conditions, space.params[i].when)
+	}
+	for _, x := range conditions {
+		for _, i := range x.refers {
+			if r := space.roleOf(space.params[i]); r.Stated && r.Role == Average && space.params[i].dist != Constant {
+				d.errorAt(x.at, "%s reads %q, but each configuration runs with all of its values: remove the condition, or use method: grid", x.owner, r.Name)
+			}
+		}
+	}
+	if each := s.trialsPerConfiguration(); crossed.runs > 1 && s.RunCap%each != 0 {
+		warn(s.places.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete: write run_cap: %d", each, (s.RunCap/each+1)*each)
+	}
+}
+
+// tunesRole describes the harm of searching over a parameter whose name suggests another role.
+func tunesRole(s *Spec, p *param, r ParameterRole) string {
+	const keep = "role: tune keeps the search as it is"
+	if r.Role == Separate {
+		return fmt.Sprintf("method %s tunes %q, so it favors the easiest value: add role: separate to the parameter to find the best configuration for each value; %s", s.Method, r.Name, keep)
+	}
+	fix := "add role: average to the parameter to run each configuration with all of its values"
+	switch listed := p.row != nil || p.gridSize() > 0 && p.gridSize() <= 20; {
+	case s.Method.Promotes():
+		fix = "give it one value"
+	case r.Name == seedParameter && listed:
+		fix += ", or replace it with repeat: 3"
+	case r.Name == seedParameter:
+		fix = "replace it with repeat: 3"
+	case !listed:
+		fix = "list a few values, and " + fix
+	}
+	return fmt.Sprintf("method %s tunes %q, so it favors lucky values: %s; %s", s.Method, r.Name, fix, keep)
+}
+
+// RoleNotes describes the parameters that are not tuned, one sentence for each. It omits seed, which is always a repetition.
+func (s *Spec) RoleNotes() (notes []string) {
+	for _, r := range s.Roles() {
+		if r.Role == Tune || r.Follows != "" || r.Name == seedParameter {
+			continue
+		}
+		note := fmt.Sprintf("results are averaged over %q", r.Name)
+		if r.Role == Separate {
+			note = fmt.Sprintf("each value of %q has its own best configuration", r.Name)
+		}
+		if !r.Stated {
+			note += fmt.Sprintf(" (role: %s, inferred from the name; to look for its best value, add role: tune)", r.Role)
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// withoutRoles returns a copy of the parameters key without the roles, which do not change the trials of a grid.
+func withoutRoles(parameters *yaml.Node) *yaml.Node {
+	if parameters == nil || resolve(parameters).Kind != yaml.MappingNode {
+		return parameters
+	}
+	out := *resolve(parameters)
+	out.Content = slices.Clone(out.Content)
+	for i := 1; i < len(out.Content); i += 2 {
+		from := resolve(out.Content[i])
+		if from.Kind != yaml.MappingNode {
+			continue
+		}
+		p := *from
+		p.Content = nil
+		for k := 0; k+1 < len(from.Content); k += 2 {
+			switch key, value := from.Content[k], from.Content[k+1]; key.Value {
+			case "role":
+			case "parameters":
+				p.Content = append(p.Content, key, withoutRoles(value))
+			default:
+				p.Content = append(p.Content, key, value)
+			}
+		}
+		out.Content[i] = &p
+	}
+	return &out
+}
