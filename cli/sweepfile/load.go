@@ -96,7 +96,8 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 	}
 	a.LastFile = app.SweepSource{Lines: spec.Lines(source), Call: opt.call}
-	if source, err = spec.Expand(source, file, includeResolver(file).list, includeResolver(file).read); err != nil {
+	source, warnings, err := spec.Expand(source, file, includeResolver(file).list, includeResolver(file).read)
+	if err != nil {
 		return nil, err
 	}
 	for _, change := range opt.set {
@@ -126,7 +127,6 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 			}
 		}
 	}
-	var warnings spec.FileErrors
 	if s != nil {
 		for _, w := range s.Warnings {
 			if w.Line <= len(a.LastFile.Lines) { // lines beyond the file's own come from flags

@@ -15,7 +15,7 @@ import (
 	"swath/sweeps"
 )
 
-var errNoFolder = errors.New("the folder was not written by MLflow (mlruns), W&B (wandb) or `swath export`: name a file")
+var errNoFolder = errors.New("the directory was not written by MLflow (mlruns), W&B (wandb) or swath's export\nhint: import a CSV, JSON or Parquet file instead")
 
 // fromFolder reads the folders in which tools keep runs.
 func fromFolder(dir string) (*table, error) {
@@ -98,7 +98,7 @@ func fromMLflow(files []string) (*table, error) {
 			list = append(list, fmt.Sprintf("%s (%s, %d runs)", dir, metaOf(filepath.Join(dir, "meta.yaml"))["name"], n))
 		}
 		slices.Sort(list)
-		return nil, fmt.Errorf("name the folder of one experiment: %s", strings.Join(list, ", "))
+		return nil, fmt.Errorf("the directory has several experiments\nhint: import one of %s", strings.Join(list, ", "))
 	}
 	var runs []map[string]any
 	var curves []map[string][]sweeps.Point

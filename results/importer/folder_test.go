@@ -91,7 +91,7 @@ func TestFolders(t *testing.T) {
 		{"of MLflow", experiments(map[string]map[string]string{"1/a": run("a", "3", "0.5"), "1/b": run("b", "4", "1e-3")}),
 			"t: maximize val/acc\nfinished {\"lr\":0.5} val/acc[0]=0.5 val/acc[10]=0.75\nfailed {\"lr\":0.001} val/acc[0]=0.5 val/acc[10]=0.75\n"},
 		{"of two experiments", experiments(map[string]map[string]string{"1/a": run("a", "3", "1"), "0/b": run("b", "3", "2")}),
-			"invalid: t: name the folder of one experiment: t/0 (Default, 1 runs), t/1 (digits, 1 runs)"},
+			"invalid: t: the directory has several experiments\nhint: import one of t/0 (Default, 1 runs), t/1 (digits, 1 runs)"},
 		{"of an export", export, "t: minimize loss\nfinished {\"loss\":\"hinge\",\"lr\":0.5} loss[1]=0.25 loss[2]=1\nfailed {\"loss\":\"mse\",\"lr\":1}\n"},
 		{"of the trials of an export", map[string]string{"trials.csv": export["trials.csv"]},
 			"t: minimize loss\nfinished {\"loss\":\"hinge\",\"lr\":0.5} loss[0]=0.25 loss[0]=1\nfailed {\"loss\":\"mse\",\"lr\":1}\n"},

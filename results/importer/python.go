@@ -7,6 +7,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 )
 
 // pythonValue parses a dict as Python prints it, or JSON, which is nearly the same. The values have the types
@@ -120,6 +121,11 @@ func (p *pythonReader) text(quote byte) (string, error) {
 			p.rest = rest[1:]
 			return b.String(), nil
 		}
+		if c, ok := surrogatePair(rest); ok {
+			b.WriteRune(c)
+			rest = rest[len(`\ud83d\ude00`):]
+			continue
+		}
 		c, _, tail, err := strconv.UnquoteChar(rest, quote)
 		switch {
 		case err != nil && rest[0] == '\\' && len(rest) > 1: // an escaped quote of the other kind, or JSON's \/
@@ -131,4 +137,15 @@ func (p *pythonReader) text(quote byte) (string, error) {
 		rest = tail
 	}
 	return "", errors.New("a string has no closing quote")
+}
+
+// surrogatePair decodes the two escapes with which JSON writes a character such as an emoji, if text starts with them.
+func surrogatePair(text string) (c rune, ok bool) {
+	var high, low rune
+	if !strings.HasPrefix(text, `\u`) {
+		return 0, false
+	}
+	_, err := fmt.Sscanf(text, `\u%4x\u%4x`, &high, &low)
+	c = utf16.DecodeRune(high, low)
+	return c, err == nil && c > 0xffff
 }

@@ -209,12 +209,12 @@ func (o Options) choose(t *table, columns []column) (metrics []string, err error
 				}
 			}
 			if i < 0 {
-				return nil, fmt.Errorf("%s %s: there is no such column%s (columns: %s)", choice.flag, said, suggest.DidYouMean(said, t.names), strings.Join(t.names, ", "))
+				return nil, fmt.Errorf("%s %s: no such column%s\nhint: the columns are %s", choice.flag, said, suggest.DidYouMean(said, t.names), strings.Join(t.names, ", "))
 			}
 			columns[i].role = choice.role
 			if choice.role == metric {
 				if t.percentages(i); !t.any(i, isNumber) {
-					return nil, fmt.Errorf("%s %s: the column has no number", choice.flag, said)
+					return nil, fmt.Errorf("%s %s: the column has no numbers", choice.flag, said)
 				}
 				metrics = append(metrics, columns[i].name)
 			}
@@ -256,7 +256,7 @@ func (o Options) settle(t *table, columns []column) error {
 		}
 	}
 	if !params && !metrics && len(unclear) > 0 {
-		return fmt.Errorf("name the metrics, the objective first, as in --metric %s: the other columns become parameters (columns: %s)", t.example(columns), strings.Join(unclear, ", "))
+		return fmt.Errorf("cannot tell which columns are metrics (columns: %s)\nhint: list the metrics, objective first, as in --metric %s; the other columns become parameters", strings.Join(unclear, ", "), t.example(columns))
 	}
 	for i := range columns {
 		c := &columns[i]
@@ -272,9 +272,9 @@ func (o Options) settle(t *table, columns []column) error {
 	}
 	switch {
 	case !slices.ContainsFunc(columns, is(param)):
-		return fmt.Errorf("none of the columns is a parameter: say which are, as --param NAME (columns: %s)", strings.Join(t.names, ", "))
+		return fmt.Errorf("no column is a parameter (columns: %s)\nhint: list the parameters with --param", strings.Join(t.names, ", "))
 	case !slices.ContainsFunc(columns, is(metric)):
-		return fmt.Errorf("none of the columns is a metric: say which are, as --metric NAME (columns: %s)", strings.Join(t.names, ", "))
+		return fmt.Errorf("no column is a metric (columns: %s)\nhint: list the metrics with --metric", strings.Join(t.names, ", "))
 	}
 	return nil
 }

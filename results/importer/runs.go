@@ -29,12 +29,12 @@ type Found struct {
 	Objective       sweeps.Objective
 	Params, Metrics []string // their names
 	Left            []string // the names of the columns that are left out
-	Notes           []string // other facts about the import that the user should know
+	Notes           []string // warnings; each may end in a "hint:" line
 }
 
 // Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
 func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
-	t, err := read(path, stdin)
+	t, err := read(path, stdin, o.Metrics...)
 	var f *Found
 	if err == nil {
 		f, err = o.runs(t)
@@ -50,11 +50,14 @@ func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
 
 // runs converts the rows of a table to runs.
 func (o Options) runs(t *table) (*Found, error) {
+	if err := t.checkNotCurve(); err != nil {
+		return nil, err
+	}
 	columns, objective, err := o.columns(t)
 	if err != nil {
 		return nil, err
 	}
-	f, states, open := &Found{}, slices.IndexFunc(columns, func(c column) bool { return c.role == state }), 0
+	f, states, open := &Found{Notes: t.warnings}, slices.IndexFunc(columns, func(c column) bool { return c.role == state }), 0
 	words := t.words()
 	for i, row := range t.rows {
 		trial, ending := t.trial(columns, i)
@@ -62,11 +65,11 @@ func (o Options) runs(t *table) (*Found, error) {
 			continue
 		}
 		if states >= 0 && row[states] == nil && t.lines != nil { // a line of sums or units, as spreadsheets have
-			f.Notes = append(f.Notes, fmt.Sprintf("%s has no %s, and is left out", t.where(i), t.names[states]))
+			f.Notes = append(f.Notes, fmt.Sprintf("%s is skipped, because it has no %s", t.where(i), t.names[states]))
 			continue
 		}
 		if i == words {
-			f.Notes = append(f.Notes, t.where(i)+" has words where all other lines have numbers, and is left out")
+			f.Notes = append(f.Notes, t.where(i)+" is skipped, because it has text where the other rows have numbers")
 			continue
 		}
 		if ending.open {
@@ -99,7 +102,7 @@ func (o Options) runs(t *table) (*Found, error) {
 		f.Objective = sweeps.Objective{Goal: sweeps.Minimize} // as the file of a sweep without an objective has it
 	}
 	if f.Objective.Name != objective {
-		f.Notes = append(f.Notes, fmt.Sprintf("no trial is the best, because the file does not say whether small or large values of %s are good: import it with --goal minimize or --goal maximize", objective))
+		f.Notes = append(f.Notes, fmt.Sprintf("there is no best trial, because the goal of %q is unknown\nhint: import the file with --goal minimize or --goal maximize", objective))
 	}
 	return f, nil
 }
@@ -196,7 +199,7 @@ func (t *table) strange(columns []column) (notes []string) {
 		started: func(cell any) bool { _, ok := timeOf(cell); return ok },
 	}
 	readable[ended] = readable[started]
-	what := map[role]string{metric: "number", state: "state of a run", started: "time", ended: "time"}
+	what := map[role]string{metric: "number", state: "run state", started: "time", ended: "time"}
 	for _, c := range columns {
 		for i, row := range t.rows {
 			if ok := readable[c.role]; ok != nil && row[c.at] != nil && !ok(row[c.at]) {

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"swath/internal/csvtable"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -22,18 +22,16 @@ type table struct {
 	rows  [][]any // values as in sweeps.Params; nil where a run has none
 	lines []int   // the line number of each row in the file; nil if the format has none
 	// curves has the points of each run, by metric; nil if only the last values are known.
-	curves []map[string][]sweeps.Point
+	curves   []map[string][]sweeps.Point
+	warnings []string
 }
 
-var (
-	errNoTable = errors.New("it is not a table with column names in the first line and a run in each other line")
-	errNoRuns  = errors.New("there are no runs in it")
-)
+var errNoRuns = errors.New("the file has no runs")
 
 // foreign has the first bytes of files that are not tables, and says what to do instead.
 var foreign = []struct{ magic, what string }{
-	{"PK\x03\x04", "an Excel workbook or another archive: save the table as csv"},
-	{"\x1f\x8b", "compressed: unpack it first"},
+	{"PK\x03\x04", "an Excel workbook or another ZIP archive\nhint: save the table as CSV"},
+	{"\x1f\x8b", "compressed\nhint: decompress it first"},
 }
 
 // errDatabase says how to export a table from a database. Reading databases would need a library as large as
@@ -46,15 +44,15 @@ func errDatabase(path string, source []byte) error {
 	}
 	switch {
 	case has("studies"):
-		return fmt.Errorf(`it is a database of Optuna. This writes a csv file that can be imported:  python -c "import optuna; optuna.load_study(study_name=None, storage='sqlite:///%s').trials_dataframe().to_csv('%s')"`, path, csv)
+		return fmt.Errorf("the file is an Optuna database\nhint: convert it to CSV with: "+`python -c "import optuna; optuna.load_study(study_name=None, storage='sqlite:///%s').trials_dataframe().to_csv('%s')"`, path, csv)
 	case has("experiments"):
-		return fmt.Errorf("it is a database of MLflow. This writes a csv file that can be imported:  MLFLOW_TRACKING_URI=sqlite:///%s mlflow experiments csv -x 1 -o %s", path, csv)
+		return fmt.Errorf("the file is an MLflow database\nhint: convert it to CSV with: MLFLOW_TRACKING_URI=sqlite:///%s mlflow experiments csv -x 1 -o %s", path, csv)
 	}
-	return errors.New("it is a database: save the table as csv")
+	return errors.New("the file is a database\nhint: save the table as CSV")
 }
 
-// read reads a table from a file or a folder; "-" is stdin.
-func read(path string, stdin io.Reader) (*table, error) {
+// read reads a table from a file or a directory; "-" is stdin. metrics are the columns that the user named with --metric.
+func read(path string, stdin io.Reader, metrics ...string) (*table, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return fromFolder(path)
 	}
@@ -72,7 +70,7 @@ func read(path string, stdin io.Reader) (*table, error) {
 	}
 	for _, f := range foreign {
 		if bytes.HasPrefix(source, []byte(f.magic)) {
-			return nil, fmt.Errorf("it is %s", f.what)
+			return nil, fmt.Errorf("the file is %s", f.what)
 		}
 	}
 	if bytes.HasPrefix(source, []byte("SQLite format 3\x00")) {
@@ -85,15 +83,13 @@ func read(path string, stdin io.Reader) (*table, error) {
 	if strings.HasPrefix(text, ":W&B") {
 		return fromWandb([]string{path})
 	}
-	for i, line := range strings.Split(text, "\n") {
-		if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
-			return nil, fmt.Errorf("line %d is not in UTF-8: save the file as UTF-8", i+1)
-		}
+	if err := csvtable.CheckEncoding(text); err != nil {
+		return nil, err
 	}
 	if begin := strings.TrimSpace(text); strings.HasPrefix(begin, "{") || strings.HasPrefix(begin, "[") || strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".json") {
 		return fromJSON(begin)
 	}
-	return fromCSV(text)
+	return fromCSV(text, metrics)
 }
 
 // tooMany returns an error if a table has more runs than a sweep can have. It is asked before the rest of the work.
@@ -101,7 +97,7 @@ func tooMany(runs int64) error {
 	if runs <= sweeps.MaxImported {
 		return nil
 	}
-	return fmt.Errorf("%d trials are more than the %d that can be imported at once: import them as several sweeps", runs, sweeps.MaxImported)
+	return fmt.Errorf("the file has %d runs, but the limit is %d\nhint: split the file, and import the parts as separate sweeps", runs, sweeps.MaxImported)
 }
 
 // tableOf makes a table from runs, which map names of columns to values.

@@ -24,6 +24,9 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		if err != nil {
 			return s, nil, err
 		}
+		if sw.Name != "" { // --name, a rename or an edit with another file makes it differ from the file's name
+			s.Name = sw.Name
+		}
 		if plan.ownSeed = sw.Code.Seed; i > 0 {
 			plan.Follow(before, sw.Versions[i-1].Next, sw.Versions[i-1].Begun)
 		}

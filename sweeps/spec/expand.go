@@ -1,52 +1,61 @@
 package spec
 
 import (
-	"bytes"
-	"encoding/csv"
+	"errors"
 	"path"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/csvtable"
 	"swath/sweeps"
 )
 
-// This file writes into a sweep file what it takes from other files: points from a table, and the names of files as values. So the sweep's
-// record has all values, and whoever plans it needs no disk.
+// This file inlines what a sweep file takes from other files: configurations from a table, and file names as values. The sweep's record
+// then has all values, so planning needs no disk.
 
 // Expand returns a sweep file with the values that it takes from other files. list returns the files that match a pattern, and read returns the
 // text of a file.
-func Expand(source []byte, file string, list func(pattern string) ([]string, error), read func(file string) ([]byte, error)) ([]byte, error) {
+func Expand(source []byte, file string, list func(pattern string) ([]string, error), read func(file string) ([]byte, error)) (
+	expanded []byte, warnings FileErrors, err error,
+) {
 	text := Decoded(source)
 	if !strings.Contains(text, "glob:") && !strings.Contains(text, ".csv") && !strings.Contains(text, ".tsv") {
-		return source, nil
+		return source, warnings, nil
 	}
 	keys := topLevel(source)
 	given := keys["parameters"]
 	if given == nil {
-		return source, nil
+		return source, warnings, nil
 	}
-	fail := func(format string, args ...any) ([]byte, error) {
-		return nil, FileErrors{newFileError(file, placeOf(given), format, args...)}
+	fail := func(format string, args ...any) ([]byte, FileErrors, error) {
+		return nil, nil, FileErrors{newFileError(file, placeOf(given), format, args...)}
 	}
 	if given.Kind == yaml.ScalarNode && slices.Contains([]string{".csv", ".tsv"}, strings.ToLower(path.Ext(given.Value))) {
 		if keys["zip"] != nil {
-			return fail("the rows of a table are points: remove zip")
+			return fail("zip cannot be combined with a table, whose rows are already configurations\nhint: remove zip")
 		}
 		b, err := read(given.Value)
 		if err != nil {
 			return fail("parameters: %v", err)
 		}
-		columns, names, problem := table(b)
-		if problem != "" {
-			return fail("parameters: %s: %s", given.Value, problem)
+		t, err := csvtable.Read(Decoded(b), csvtable.Options{})
+		if err != nil {
+			return fail("parameters: %s: %v", given.Value, err)
+		}
+		columns, names, err := tableParameters(t)
+		if err != nil {
+			return fail("parameters: %s: %v", given.Value, err)
+		}
+		for _, w := range t.Warnings {
+			warnings = append(warnings, newFileError(file, placeOf(given), "%s: %s", given.Value, w))
 		}
 		source = withKey(source, "parameters", onLine(columns))
 		if len(names.Content) > 1 {
 			source = withKey(source, "zip", onLine(names))
 		}
-		return source, nil
+		return source, warnings, nil
 	}
 	all := inFlow(given)
 	found, err := globs(all, list)
@@ -56,7 +65,7 @@ func Expand(source []byte, file string, list func(pattern string) ([]string, err
 	if found {
 		source = withKey(source, "parameters", onLine(all))
 	}
-	return source, nil
+	return source, warnings, nil
 }
 
 // globs replaces the patterns in a group of parameters by lists of files. It reports whether there were any.
@@ -84,43 +93,34 @@ func globs(group *yaml.Node, list func(string) ([]string, error)) (found bool, e
 	return found, err
 }
 
-// table reads points, one in each row. It returns the columns as parameters, and their names. problem says what is wrong.
-func table(text []byte) (columns, names *yaml.Node, problem string) {
-	decoded := Decoded(text)
-	header, _, _ := strings.Cut(decoded, "\n")
-	r := csv.NewReader(bytes.NewReader([]byte(decoded)))
-	for _, c := range "\t;" {
-		if strings.Count(header, string(c)) > strings.Count(header, string(r.Comma)) {
-			r.Comma = c
-		}
-	}
-	rows, err := r.ReadAll()
-	if err != nil {
-		return nil, nil, err.Error()
-	}
-	if len(rows) < 2 {
-		return nil, nil, "want a line with the names of the parameters, and a line for each point"
-	}
+// tableParameters converts the columns of a table to parameters, and also returns their names. A parameter is absent from the trials
+// of the rows in which its cell is empty.
+func tableParameters(t *csvtable.Table) (columns, names *yaml.Node, err error) {
 	columns, names = inFlow(nil), &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
-	for i, name := range rows[0] {
-		if name = sweeps.ColumnName(strings.TrimSpace(name)); name == "" { // the numbers of the rows
+	for i, name := range t.Names {
+		if name == "" || !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "" }) { // a column without a name numbers the rows
 			continue
 		}
+		name = sweeps.ColumnName(name)
 		values := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
-		for _, row := range rows[1:] {
-			cell := strings.TrimSpace(row[i])
-			if r.Comma == ';' && decimalComma().MatchString(cell) {
-				cell = strings.Replace(cell, ",", ".", 1)
+		for _, row := range t.Rows {
+			value := &yaml.Node{Kind: yaml.ScalarNode, Tag: absentTag, Style: yaml.TaggedStyle | yaml.DoubleQuotedStyle}
+			if row[i] != "" {
+				value = inFlow(nodeOf(row[i]))
 			}
-			if cell == "" {
-				return nil, nil, "a point has no value for " + name
-			}
-			values.Content = append(values.Content, inFlow(nodeOf(cell)))
+			values.Content = append(values.Content, value)
 		}
 		setEntry(columns, name, &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle, Content: []*yaml.Node{textNode("values"), values}})
 		names.Content = append(names.Content, textNode(name))
 	}
-	return columns, names, ""
+	switch len(names.Content) {
+	case 0:
+		return nil, nil, errors.New("the table has no configurations\nhint: write the parameter names in the first line, and one configuration in each other line")
+	case 1: // there is no zip, and a row without its only value is blank
+		values := columns.Content[1].Content[1]
+		values.Content = slices.DeleteFunc(values.Content, func(n *yaml.Node) bool { return n.Tag == absentTag })
+	}
+	return columns, names, nil
 }
 
 func textNode(text string) *yaml.Node {

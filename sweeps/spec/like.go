@@ -19,7 +19,7 @@ func (s *Spec) Like(trial sweeps.Params) bool {
 		if has {
 			names++
 		}
-		if has && (p.dist != Derived || p.row != nil) && !p.near(v) || !has && p.when == nil {
+		if has && (p.dist != Derived || p.row != nil) && !p.near(v) || !has && p.when == nil && p.absent == nil {
 			return false
 		}
 	}

@@ -50,6 +50,7 @@ type param struct {
 	// position of the first. A coupled parameter has a value for each row.
 	distinct []any
 	row      *param   // for a coupled parameter: the hidden parameter that has the number of the row
+	absent   []int    // for a coupled parameter: the rows in which it does not exist, in ascending order
 	couples  []*param // for a hidden parameter: the parameters that follow it, see zip.go
 
 	included []any // values that include adds
@@ -200,7 +201,7 @@ func (s *Space) Parameters() []ParameterInfo {
 		}
 		switch {
 		case p.row != nil && p.boundsInFile == "":
-			info.Text = textOf(p.distinct)
+			info.Text = textOf(slices.DeleteFunc(slices.Clone(p.distinct), func(v any) bool { return v == nil && p.absent != nil }))
 		case p.boundsInFile != "":
 			info.Text = p.boundsInFile
 		case p.dist == Derived:

@@ -94,6 +94,13 @@ func (d *decoder) document(source []byte) *yaml.Node {
 	dec := yaml.NewDecoder(strings.NewReader(text))
 	var doc yaml.Node
 	err := decodeYAML(dec, &doc)
+	if err != nil && strings.Contains(err.Error(), "invalid Unicode character escape") {
+		if text, ok = d.joinSurrogates(text); !ok {
+			return nil
+		}
+		dec = yaml.NewDecoder(strings.NewReader(text))
+		err = decodeYAML(dec, &doc)
+	}
 	if errors.Is(err, io.EOF) {
 		d.errorAt(place{1, 1}, "the file is empty: a sweep has at least method, parameters, and trainer or program")
 		return nil

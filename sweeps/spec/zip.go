@@ -14,6 +14,15 @@ import (
 // zip couples lists: the first value of one list goes with the first value of the others. The sweep varies one hidden
 // parameter, the number of the row. The coupled parameters are computed from it.
 
+// absentTag marks the place of an empty cell in a list that [Expand] made from a table's column.
+const absentTag = "!absent"
+
+// absentIn reports whether a coupled parameter does not exist in a row.
+func (p *param) absentIn(row int) bool {
+	_, found := slices.BinarySearch(p.absent, row)
+	return found
+}
+
 // coupling is one group of the file's zip.
 type coupling struct {
 	at    *yaml.Node
@@ -88,7 +97,7 @@ func (d *decoder) couple(s *Spec, g coupling) {
 		members = append(members, p)
 	}
 	seen := map[string]bool{}
-	rows := make([][]any, len(members))
+	rows, absent := make([][]any, len(members)), make([][]int, len(members))
 	for i := range members[0].values {
 		row := make([]any, len(members))
 		for k, p := range members {
@@ -100,13 +109,16 @@ func (d *decoder) couple(s *Spec, g coupling) {
 			continue
 		}
 		seen[key] = true
-		for k := range members {
+		for k, p := range members {
+			if p.absentIn(i) {
+				absent[k] = append(absent[k], len(rows[k]))
+			}
 			rows[k] = append(rows[k], row[k])
 		}
 	}
 	hidden := &param{path: []string{strings.Join(g.names, "\x00")}, at: placeOf(g.at), dist: IntUniform, ihi: int64(len(seen)) - 1, kind: kindInt, couples: members}
 	for k, p := range members {
-		p.dist, p.distinct, p.row = Derived, rows[k], hidden
+		p.dist, p.distinct, p.absent, p.row = Derived, rows[k], absent[k], hidden
 		p.expr = &expression{owner: fmt.Sprintf("parameter %q", p.name()), at: p.at}
 	}
 	first := slices.IndexFunc(space.params, func(p *param) bool { return p.row == hidden })
