@@ -58,8 +58,12 @@ const (
 //
 // For ToEnd and ToWork, sweep is the sweep that the command works on.
 func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+	return r.connectPatiently(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
+}
+
+func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client, error) {
 	if r.Coordinator != "" && !r.HomeFirst {
-		return r.Dial(r.Coordinator)
+		return r.dialPatiently(r.Coordinator)
 	}
 	if c, err := r.insteadOfHome(ctx, to); c != nil || err != nil {
 		return c, err
@@ -71,7 +75,7 @@ func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Clien
 		return alone(r.Home, true, nil)
 	}
 	if r.Coordinator != "" {
-		return r.Dial(r.Coordinator)
+		return r.dialPatiently(r.Coordinator)
 	}
 	login := r.Login()
 	addr := login
@@ -83,11 +87,11 @@ func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Clien
 			return nil, err
 		}
 	}
-	c, err := r.Dial(addr)
+	c, err := r.dialPatiently(addr)
 	if err != nil {
 		return nil, err
 	}
-	if answers, _ := c.Answers(ctx); !answers {
+	if answers, _ := c.Answers(WithoutRetry(ctx)); !answers {
 		c.Close()
 		if to == ToAdd {
 			return alone(r.Home, true, nil)
@@ -95,8 +99,8 @@ func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Clien
 		if login != "" {
 			return nil, silent(login)
 		}
-		return nil, fmt.Errorf("%w: no coordinator runs on the home %s or at %s: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
-			sweeps.ErrUnavailable, r.Home, addr)
+		return nil, silentError{fmt.Errorf("%w: no coordinator runs on the home %s or at %s: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
+			sweeps.ErrUnavailable, r.Home, addr)}
 	}
 	return c, nil
 }

@@ -56,7 +56,7 @@ func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, erro
 }
 
 func silent(login string) error {
-	return fmt.Errorf("%w: the coordinator of the last swath login, %s, does not answer: it may be off, or at another address (swath login HOST:PORT)", sweeps.ErrUnavailable, login)
+	return silentError{fmt.Errorf("%w: the coordinator of the last swath login, %s, does not answer: it may be off, or at another address (swath login HOST:PORT)", sweeps.ErrUnavailable, login)}
 }
 
 // insteadOfHome returns a client of the coordinator of the last login if the command means that one, although there is a home. If both

@@ -11,7 +11,7 @@ import (
 
 // planMachines says how many of the present workers could run a trial together.
 func (a *commands) planMachines(ctx context.Context, f *sweepfile.File) error {
-	cl, err := a.Config.Connect(ctx, home.ToRead)
+	cl, err := a.Config.Connect(home.WithoutRetry(ctx), home.ToRead)
 	if errors.Is(err, sweeps.ErrUnavailable) {
 		a.Note("%s", f.MultiNodeNote(nil))
 		return nil

@@ -31,6 +31,7 @@ var scratch string
 // needs its own. env has NAME=VALUE settings for all of its tests.
 func Main(m *testing.M, address string, env ...string) {
 	home.DefaultAddress = address
+	home.RestartWait = 0 // many tests expect an unreachable coordinator; package home tests the retries
 	switch {
 	case protocol.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
 		os.Exit(runFake())

@@ -1,0 +1,105 @@
+package home
+
+import (
+	"context"
+	"errors"
+	"path"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"swath/sweeps"
+)
+
+// This file lets commands survive a restart of the coordinator.
+
+// RestartWait is how long a command retries while its coordinator is unreachable. Only tests change it.
+var RestartWait = 10 * time.Second
+
+const retryInterval = 200 * time.Millisecond
+
+type noRetryKey struct{}
+
+// WithoutRetry returns a context whose calls fail immediately if the coordinator is unreachable. It is for callers that have an
+// alternative, or their own loop.
+func WithoutRetry(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noRetryKey{}, true)
+}
+
+// Retry calls try until it returns false, for at most RestartWait. It tells the user if that takes more than a second.
+func (r Route) Retry(ctx context.Context, try func() (again bool)) {
+	began, announced := time.Now(), false
+	for try() && ctx.Value(noRetryKey{}) == nil && time.Since(began) < RestartWait {
+		if !announced && time.Since(began) > time.Second {
+			announced = true
+			r.say("the coordinator does not answer; retrying for up to %s in case it is restarting", RestartWait)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(retryInterval):
+		}
+	}
+}
+
+// Crashed reports whether the home's coordinator left its address behind. If it is not running, it was killed, and its service
+// manager may be restarting it. A `swath run` is never restarted.
+func (r Route) Crashed() bool {
+	addr := Address(r.Home)
+	return addr != "" && readLine(runFile(r.Home)) != addr
+}
+
+// silentError marks the errors that mean that no coordinator answered, as opposed to one that refused.
+type silentError struct{ error }
+
+func (e silentError) Unwrap() error { return e.error }
+
+// connectPatiently repeats connect while a coordinator that is known to exist does not answer.
+func (r Route) connectPatiently(ctx context.Context, connect func() (*Client, error)) (c *Client, err error) {
+	r.Retry(ctx, func() bool {
+		c, err = connect()
+		return errors.As(err, new(silentError)) && (r.Login() != "" || r.Crashed())
+	})
+	return c, err
+}
+
+// dialPatiently is Dial for commands: the client repeats calls that fail because the coordinator is unreachable.
+func (r Route) dialPatiently(addr string) (*Client, error) {
+	return r.dial(addr, sweeps.RoleUser, append(r.dialOptions(), grpc.WithChainUnaryInterceptor(r.retryCall), grpc.WithChainStreamInterceptor(r.retryStream))...)
+}
+
+func (r Route) retryCall(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
+	r.Retry(ctx, func() bool {
+		err = call(ctx, method, req, reply, conn, opts...)
+		return mayRepeat(method, err)
+	})
+	return err
+}
+
+// retryStream retries only the start of a stream, because its caller may already have used earlier messages.
+func (r Route) retryStream(
+	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption,
+) (stream grpc.ClientStream, err error) {
+	r.Retry(ctx, func() bool {
+		stream, err = open(ctx, desc, conn, method, opts...)
+		return mayRepeat(method, err)
+	})
+	return stream, err
+}
+
+// mayRepeat reports whether a failed call can safely be sent again: it was never sent, or it only reads. A change that was sent may
+// have been applied. gRPC distinguishes the causes only in the text.
+func mayRepeat(method string, err error) bool {
+	if status.Code(err) != codes.Unavailable {
+		return false
+	}
+	text, name := err.Error(), path.Base(method)
+	if strings.Contains(text, "Error while dialing") {
+		return true
+	}
+	reads := strings.HasPrefix(name, "Get") || strings.HasPrefix(name, "List") || strings.HasPrefix(name, "Find") || strings.HasPrefix(name, "Explain")
+	return reads && !strings.Contains(text, "handshake") // waiting does not fix a wrong certificate
+}
