@@ -2,7 +2,6 @@ package results
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -313,33 +312,4 @@ func (d *Dataset) fieldsOfFile() Fields {
 		f.worth.add(m.Name)
 	}
 	return f
-}
-
-// Params returns the names of the parameters: those of the sweep file in its order, then any others that the trials have.
-func (d *Dataset) Params() []string { return d.fieldsOfFile().params.list }
-
-// WriteLeaderboard prints a table of the trials, best first. For a multi-objective sweep, it prints only the Pareto front.
-// limit bounds the rows and maxWidth the width; 0 means no limit. total includes the trials that limit omits.
-func (d *Dataset) WriteLeaderboard(w io.Writer, limit, maxWidth int) (total int, err error) {
-	fields := d.fieldsOfFile()
-	q := query{order: d.bestFirst()}
-	if goals := d.sweep.File.Front(); len(goals) > 0 {
-		if q.where, err = Compile(`state != "failed"`, fields); err != nil {
-			return 0, err
-		}
-		q.front = frontOf(goals)
-	}
-	s := d.Selection
-	if err := s.run(q); err != nil {
-		return 0, err
-	}
-	total = s.Count()
-	if limit > 0 {
-		s.picks = s.picks[:min(total, limit)]
-	}
-	err = s.Write(w, Table, Layout{Columns: DefaultColumns(fields, d.Objective), MaxWidth: maxWidth, Empty: "no trial was started"})
-	if omitted := total - s.Count(); omitted > 0 && err == nil {
-		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
-	}
-	return total, err
 }

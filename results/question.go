@@ -2,9 +2,6 @@ package results
 
 import (
 	"fmt"
-	"math"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -115,53 +112,6 @@ func Varying(file *spec.Spec) []string {
 		names = append(names, SeedParam)
 	}
 	return names
-}
-
-// Example returns a question about the trials, to show users how questions are written. rows are the trials.
-func (d *Dataset) Example(rows []Row) Question {
-	file := d.sweep.File
-	q := Question{Where: `state == "finished"`, Sort: "index"}
-	for _, name := range Varying(file) {
-		where := exampleOf(name, rows)
-		if where == "" || len(where) > 40 {
-			continue
-		}
-		if _, err := Compile(where, d.Fields); err == nil {
-			q.Where = where
-			break
-		}
-	}
-	if o := file.Objective; o.Name != "" {
-		q.Sort = d.Fields.metricColumn(o.Name).Name()
-		if o.Goal == sweeps.Maximize {
-			q.Sort = "-" + q.Sort
-		}
-	}
-	return q
-}
-
-// exampleOf returns a condition on a parameter: that it has the first row's value. A search over a range gives
-// numbers of many digits, which no other row has. For such a number, the condition is that the parameter is not
-// above it.
-func exampleOf(name string, rows []Row) string {
-	if len(rows) == 0 {
-		return ""
-	}
-	of := func(r Row) value {
-		v, _ := r.Params.Get(name)
-		return valueOf(v)
-	}
-	first := of(rows[0])
-	shared := func(r Row) bool { return equal(of(r), first) }
-	listed := func(f float64) bool { // a person wrote it
-		short, err := strconv.ParseFloat(fmt.Sprintf("%.2g", f), 64)
-		return err == nil && short == f
-	}
-	if first.kind == float && len(rows) > 1 && !listed(first.float()) && !slices.ContainsFunc(rows[1:], shared) {
-		above := first.float() + math.Abs(first.float())/20 // so that rounding to two digits does not leave out the row itself
-		return fmt.Sprintf("%s <= %.2g", name, above)
-	}
-	return name + " == " + string(first.appendJSON(nil))
 }
 
 // Metric returns a metric that the rows have: the objective if they have it, else the first by name; empty if

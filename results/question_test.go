@@ -77,28 +77,11 @@ func TestQuestion(t *testing.T) {
 	}
 }
 
-// The question that is shown as an example can be asked, and its first row is the best one.
-func TestExample(t *testing.T) {
+func TestExampleMetric(t *testing.T) {
 	file, trials := askable(t)
 	all, err := Question{}.Ask(file, TrialsOf(trials), start0)
 	if err != nil {
 		t.Fatal(err)
-	}
-	batches, err := TrialsOf(trials).ByColumn()
-	if err != nil {
-		t.Fatal(err)
-	}
-	d := NewDataset(Source{File: file, Batches: batches}, start0)
-	q := d.Example(all.Rows)
-	if want := (Question{Where: `loss == "mse"`, Sort: "metrics.loss"}); !cmp.Equal(q, want) {
-		t.Errorf("the example is %+v, want %+v", q, want)
-	}
-	a, err := q.Ask(file, TrialsOf(trials), start0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if a.Rows[0].Index != 3 || len(a.Hints) > 0 {
-		t.Errorf("the example finds %v, with hints %q", indices(a.Rows), a.Hints)
 	}
 	if m := Metric(file.Objective, all.Rows); m != "loss" {
 		t.Errorf("an example of a metric is %q", m)
@@ -106,30 +89,8 @@ func TestExample(t *testing.T) {
 	if m := Metric(sweeps.Objective{Name: "other"}, all.Rows); m != "f1" {
 		t.Errorf("without the objective an example of a metric is %q", m)
 	}
-	if q, m := d.Example(nil), Metric(file.Objective, nil); q.Where != `state == "finished"` || m != "" {
-		t.Errorf("without rows the example is %+v, and of a metric %q", q, m)
-	}
-}
-
-// Of a search over a range the example asks for a part of the range, not for one number to its last digit.
-func TestExampleOfARange(t *testing.T) {
-	for _, c := range []struct {
-		values []float64
-		want   string
-	}{
-		{[]float64{0.11384326436896848, 0.5}, "lr <= 0.12"},
-		{[]float64{-0.0104, 0.5}, "lr <= -0.0099"},
-		{[]float64{0.25, 0.5, 0.25}, "lr == 0.25"},
-		{[]float64{0.9, 0.5}, "lr == 0.9"},
-		{[]float64{0.11384326436896848}, "lr == 0.11384326436896848"},
-	} {
-		var rows []Row
-		for i, v := range c.values {
-			rows = append(rows, Row{Index: int64(i), Params: map[string]any{"lr": v}})
-		}
-		if got := exampleOf("lr", rows); got != c.want {
-			t.Errorf("the example for %v is %q, want %q", c.values, got, c.want)
-		}
+	if m := Metric(file.Objective, nil); m != "" {
+		t.Errorf("without rows an example of a metric is %q", m)
 	}
 }
 

@@ -8,16 +8,20 @@ import (
 // Exit codes. Scripts depend on these values. The comments are the table in docs/reference/exit-codes.md.
 const (
 	ExitOK          = 0   // Success.
-	ExitFailed      = 1   // Trials failed, a run gave up on a full disk, or `swath doctor` found a problem.
+	ExitFailed      = 1   // Trials failed, or the sweep was cancelled without any result. With `--strict`, the objective has no value; with `--exit-on-pause`, the sweep is paused. Also if a run gave up on a full disk, or `swath doctor` found a problem.
 	ExitUsage       = 2   // Invalid usage, an invalid file, or another error, such as a home directory that is not writable.
 	ExitUnavailable = 3   // The coordinator is unreachable.
+	ExitTimeout     = 4   // `swath watch --timeout` expired before the sweep ended. The sweep keeps running.
 	ExitInterrupted = 130 // The command was interrupted, for example by Ctrl-C. Shells report SIGINT with this code.
 	ExitPipe        = 141 // The reader closed the output pipe, as `head` does. Shells report SIGPIPE with this code.
 )
 
-// ErrTrialsFailed means that the sweep ended with failed trials. It is not printed, because the results already show
-// them.
+// ErrTrialsFailed means that the sweep ended with failed trials, or without a result. It is not printed, because the results
+// already show that.
 var ErrTrialsFailed = errors.New("trials failed")
+
+// ErrTimeout means that the time limit for waiting has expired.
+var ErrTimeout = errors.New("timed out")
 
 // ErrInterrupted means that the user interrupted the command. It is not printed, because the command already reported
 // it.

@@ -13,7 +13,7 @@ import (
 
 // ErrGaveUp means that a run ended before its sweep did, because the disk is full or the machine's allocation is
 // ending. It is not printed, because the user has already been told.
-var ErrGaveUp = errors.New("the run cannot go on here")
+var ErrGaveUp = errors.New("the run cannot continue on this machine")
 
 // watchMachine watches the disk during a run of a coordinator in this process. It tells the user when the disk stops the
 // run, and when there is space again. If nothing progresses for DiskWait, it cancels the context that it returned. It also does that if the
@@ -26,7 +26,7 @@ func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target,
 		defer close(ended)
 		tick := time.NewTicker(time.Second)
 		defer tick.Stop()
-		said := ""
+		reported := ""
 		var stuckSince time.Time
 		for {
 			select {
@@ -39,19 +39,19 @@ func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target,
 			}
 			if why := agent.TooLate(); why != "" {
 				if sw, err := s.Coordinator.Record(sweep.ID); err == nil && sw.State == sweeps.SweepRunning {
-					a.Note("the run ends, because %s; the same command goes on with %s", why, sweep.Name)
+					a.Warn("stopping, because %s\nhint: repeat the command to resume %s", why, sweep.Name)
 					cancel(ErrGaveUp)
 					return
 				}
 			}
 			what, stuck := s.Coordinator.HealthProblem()
 			switch {
-			case what != "" && said == "":
-				a.Note("waiting: %s (the sweep goes on when there is room)", console.OneLine(errors.New(what)))
-			case what == "" && said != "":
-				a.Note("there is room again: going on")
+			case what != "" && reported == "":
+				a.Warn("waiting for free disk space: %s", console.OneLine(errors.New(what)))
+			case what == "" && reported != "":
+				a.Note("disk space is available again; resuming")
 			}
-			said = what
+			reported = what
 			if !stuck {
 				stuckSince = time.Time{}
 				continue
@@ -60,7 +60,7 @@ func (a *Runner) watchMachine(ctx context.Context, s *home.Server, sweep Target,
 				stuckSince = time.Now()
 			}
 			if a.Config.DiskWait > 0 && time.Since(stuckSince) >= a.Config.DiskWait {
-				a.Note("swath: giving up after %s: %s; nothing that was recorded is lost: free some space, and the same command goes on with %s",
+				a.Warn("giving up after %s: %s\nhint: the results so far are saved; free some space, and repeat the command to resume %s",
 					a.Config.DiskWait, console.OneLine(errors.New(what)), sweep.Name)
 				cancel(ErrGaveUp)
 				return

@@ -27,12 +27,13 @@ type Job struct {
 	File *sweepfile.File
 	// Choose finds the sweep, or decides on a new one. There is no client if the home does not exist.
 	Choose func(context.Context, *home.Client) (Target, error)
-	// Begin submits the sweep, or makes trials of it run again. gpus says which GPUs trials see if the sweep file does
-	// not. begin reports whether there are trials to wait for.
+	// Begin submits the sweep, or makes trials of it run again. gpus is a note on the GPUs that trials use.
+	// Begin reports whether there are trials to wait for.
 	Begin  func(ctx context.Context, cl *home.Client, t Target, gpus string) (bool, error)
 	AsJSON bool
+	Strict bool    // see progress.Options
 	target *Target // set once the job has begun
-	page   string  // for programs, the address of the sweep's page
+	page   string  // the address of the sweep's dashboard page, for JSON events
 }
 
 // AddFlags adds the flags of commands that may run trials on this machine.
@@ -71,11 +72,11 @@ func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 			}
 			continue
 		}
-		a.Note("the swath process that worked on %s has ended: going on with it here", j.target.Name)
+		a.Note("the swath process that ran %s has ended; continuing in this one", j.target.Name)
 	}
 }
 
-// errTaken says that another process locked the home first.
+// errTaken means that another process locked the home first.
 var errTaken = errors.New("another swath process took the home")
 
 // running returns a client of the coordinator that runs on the home; nil if none runs. If the job has begun on a
@@ -99,20 +100,20 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 		if err != nil {
 			return err
 		}
-		a.Note("another swath process works on this home: it runs %s, too, in its slots", t.Name)
+		a.Note("another swath process uses this home directory, so %s shares its slots", t.Name)
 		if a.Config.GPUs != "" && a.Config.GPUs != "all" {
-			a.Note("warning: --gpus %s has no effect, because the other process decides which GPUs trials use\n"+
+			a.Warn("--gpus %s has no effect, because the other process decides which GPUs trials use\n"+
 				"hint: use a separate --home, or set resources: {gpus: 0} in the sweep file to use no GPU", a.Config.GPUs)
 		}
 		if err := a.renew(ctx, cl, j.File, t); err != nil {
 			return err
 		}
 		if err := worker.SaveEnviron(a.Config.Home, t.ID); err != nil {
-			return fmt.Errorf("note the environment of %s: %w", t.Name, err)
+			return fmt.Errorf("save the environment of %s: %w", t.Name, err)
 		}
-		goesOn, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
+		runs, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
 		j.target = &t
-		if err != nil || !goesOn {
+		if err != nil || !runs {
 			return err
 		}
 	} else if _, err := cl.Resume(ctx, string(j.target.ID)); err != nil { // the other process left it alone so far
@@ -182,11 +183,7 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	if err != nil {
 		return err
 	}
-	if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
-		j.page = page.Address(path)
-	} else {
-		page.PrintAddress(path)
-	}
+	target.Slots = a.Config.Slots
 	cl, err := s.Client()
 	if err != nil {
 		return errors.Join(err, s.Stop())
@@ -206,18 +203,23 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	end := func() error { return errors.Join(stopWorker(), s.Stop()) }
 	ctx, done := a.watchMachine(ctx, s, *target, agent)
 	err = a.noteOthers(ctx, cl, target.ID, ready)
-	goesOn := true
+	runs := true
 	switch {
 	case err != nil:
 	case begun:
 		_, err = cl.Resume(ctx, string(target.ID))
 		if errors.Is(err, sweeps.ErrNotFound) { // the other process ended before it recorded the sweep
-			goesOn, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
+			runs, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 		}
 	default:
-		goesOn, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
+		runs, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 	}
-	if j.target = target; err == nil && goesOn {
+	if j.target = target; err == nil && runs {
+		if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
+			j.page = page.Address(path)
+		} else {
+			page.PrintAddress(path)
+		}
 		err = a.finish(ctx, cl, j)
 	}
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
@@ -254,15 +256,15 @@ func (a *Runner) chooseAlone(ctx context.Context, j *Job) (Target, error) {
 // finish follows the job's sweep to its end.
 func (a *Runner) finish(ctx context.Context, cl *home.Client, j *Job) error {
 	name := j.target.Name
-	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{AsJSON: j.AsJSON, Page: j.page, LeavePaused: true})
+	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{AsJSON: j.AsJSON, Strict: j.Strict, Page: j.page, LeavePaused: true})
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
 		return errors.Join(err, a.chooseReading(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
 	case errors.Is(err, app.ErrInterrupted):
-		a.Note("\ninterrupted: what ran is recorded; the same command goes on with %s", name)
+		a.Note("\ninterrupted; the results so far are saved\nhint: repeat the command to resume %s", name)
 	case console.IsBrokenPipe(err):
-		a.Note("nobody reads the output any more: stopping; the same command goes on with %s", name)
+		a.Note("stopping, because the output pipe was closed\nhint: repeat the command to resume %s", name)
 	}
 	return err
 }
@@ -278,8 +280,8 @@ func others(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.Swee
 	return list, err
 }
 
-// errHandedOver says that another process goes on with the sweep that is left.
-var errHandedOver = errors.New("another swath process goes on")
+// errHandedOver means that another process continues the remaining sweep.
+var errHandedOver = errors.New("another swath process took over")
 
 // waitForOthers waits until the sweeps that were submitted to this process are done, or paused.
 func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID, agent *worker.Agent) error {
@@ -290,7 +292,7 @@ func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Ser
 			return app.ErrInterrupted
 		}
 		if len(list) == 1 && agent.HandsOver(list[0].ID) {
-			a.Note("%s goes on in the process that submitted it", list[0].Name)
+			a.Note("%s continues in the process that submitted it", list[0].Name)
 			return errHandedOver
 		}
 		list = slices.DeleteFunc(list, func(sw *sweeps.SweepStatus) bool {
@@ -302,7 +304,7 @@ func (a *Runner) waitForOthers(ctx context.Context, cl *home.Client, s *home.Ser
 		for _, sw := range list {
 			if !said[sw.ID] {
 				said[sw.ID] = true
-				a.Note("waiting for %s, which was submitted to this process, too (%s trials ended):  swath status %s", sw.Name, console.EndedOfTotal(sw), sw.Name)
+				a.Note("waiting for %s, which also runs in this process (%s trials ended); see `swath status %s`", sw.Name, console.EndedOfTotal(sw), sw.Name)
 			}
 		}
 		select {
@@ -318,10 +320,10 @@ func (a *Runner) noteUnfinished(cl *home.Client, s *home.Server, id sweeps.Sweep
 	defer cancel()
 	list, err := others(ctx, cl, s, id)
 	if err != nil {
-		a.Note("cannot list the other sweeps of this process: %s: see `swath ls`", console.OneLine(err))
+		a.Warn("cannot list the other sweeps of this process: %s\nhint: see `swath ls`", console.OneLine(err))
 	}
 	for _, sw := range list {
-		a.Note("%s has not ended (%s trials ended): `swath resume %s` goes on with it", sw.Name, console.EndedOfTotal(sw), sw.Name)
+		a.Note("%s has not ended (%s trials ended)\nhint: resume it with `swath resume %s`", sw.Name, console.EndedOfTotal(sw), sw.Name)
 	}
 }
 
@@ -383,7 +385,7 @@ func (a *Runner) noteOthers(ctx context.Context, cl *home.Client, id sweeps.Swee
 		return err
 	}
 	for _, sw := range list {
-		a.Note("%s was interrupted, but some of its trials still run (%d), and use slots until they or this run end. To continue the sweep, repeat its command",
+		a.Note("%s was interrupted, but some of its trials are still running (%d), and use slots until they or this run end\nhint: to resume that sweep, repeat its command",
 			sw.Name, sw.Counts.Running)
 	}
 	return nil

@@ -24,7 +24,7 @@ func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.S
 	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || !seen || !a.CanAsk() {
 		return err
 	}
-	a.Note("To choose now, press 1 to %d. Any other key leaves it open", len(st.MayBe))
+	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))
 	in := int(a.Stdin.(*os.File).Fd())
 	before, err := term.MakeRaw(in)
 	if err != nil {
@@ -59,12 +59,12 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	var err error
 	if _, unread := spec.Parse(more, f.Path); unread == nil && len(f.Spec.Metrics) == 0 && f.IsUnchanged() {
 		err = fileio.Replace(f.Path, more)
-		a.Note("%s has the line: %s", f.DisplayName(), entry)
+		a.Note("added to %s: %s", f.DisplayName(), entry)
 	} else {
-		a.Note("add to the sweep file: %s", entry)
+		a.Note("hint: add to the sweep file: %s", entry)
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
-	fmt.Fprintf(a.Stdout, "best trial: %s:%s\n", &best, best.Parameters())
+	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.Result())
 	for _, line := range a.progress.DescribeOutput(ctx, cl, st.Sweep, f.Spec) {
 		fmt.Fprintln(a.Stdout, a.WithConnFlags(line))
 	}

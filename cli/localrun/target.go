@@ -17,6 +17,7 @@ import (
 type Request struct {
 	Name  string
 	Named bool  // the name was given with --name
+	Set   bool  // --set overrides parameters of the file
 	Reuse *bool // nil for the sweep file's own setting
 }
 
@@ -25,6 +26,7 @@ type Target struct {
 	ID      sweeps.SweepID
 	Name    string
 	Resumed bool
+	Slots   int  // of this process's worker; 0 if another process runs the trials
 	ended   bool // it is resumed although it had ended
 	// Of a sweep that is there: its file, the number of the file's version, and what the user's file changes.
 	source  []byte
@@ -40,20 +42,20 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 		return err
 	}
 	failed, more := st.Counts.Failed, st.Total-st.Counts.Ended()
-	left := "had not ended: going on with it"
+	left := "was interrupted; resuming it"
 	if t.ended {
 		var parts []string
 		if failed > 0 {
 			parts = append(parts, strings.Replace(console.TrialCount(failed), " ", " failed ", 1))
 		}
 		if more > 0 && !st.State.Terminal() {
-			parts = append(parts, strings.Replace(console.TrialCount(more), " ", " further ", 1))
+			parts = append(parts, strings.Replace(console.TrialCount(more), " ", " additional ", 1))
 		}
-		if left = "goes on: " + strings.Join(parts, ", "); parts == nil {
-			left = "has all trials of this file: none runs again"
+		if left = "continues with " + strings.Join(parts, " and "); parts == nil {
+			left = "already has all trials of this file, so none runs again"
 		}
 	}
-	a.Note("%s %s (to start a new sweep instead, choose another name with --name)", t.Name, left)
+	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, left)
 	if err := a.files.RenewCode(ctx, cl, st); err != nil {
 		return err
 	}
@@ -88,7 +90,7 @@ func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request,
 		}
 		if !f.OwnsSweep(sw.Sweep) {
 			if why.text == "" {
-				why.text = fmt.Sprintf("%s is a sweep of %s", sw.Name, sw.WorkDir)
+				why.text = fmt.Sprintf("the name %s belongs to a sweep in %s", sw.Name, sw.WorkDir)
 			}
 			continue
 		}
@@ -105,19 +107,20 @@ func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request,
 		}
 	}
 	if req.Named && taken[name] {
-		return Target{}, fmt.Errorf("%w: a sweep named %q is there already: choose another name with --name", sweeps.ErrExists, name)
+		return Target{}, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
 	}
 	t := Target{ID: sweepfile.NewSweepID(), Name: name}
 	for n := 2; taken[t.Name]; n++ {
 		t.Name = fmt.Sprintf("%s-%d", name, n)
 	}
 	if why.text != "" {
-		a.Note("%s: starting a new sweep, %s%s", why.text, t.Name, why.ways)
+		a.Note("starting a new sweep, %s, because %s%s", t.Name, why.text, why.ways)
 	}
 	return t, nil
 }
 
-// reason says why a run does not go on with a sweep, and the commands for the other ways. It is done if no earlier sweep can be a better reason.
+// reason explains why a run does not resume a sweep; ways has the alternatives, as hint lines. It is done if no earlier sweep can be a
+// better reason.
 type reason struct {
 	text, ways string
 	done       bool
@@ -131,37 +134,40 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 		return t, why, nil
 	}
 	if err != nil {
-		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: choose another name with --name: %w", sw.Name, err)
+		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: %w\nhint: choose another name with --name", sw.Name, err)
 	}
 	now := f.WithGoalOf(before)
 	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
-	state, ways := "has not ended", fmt.Sprintf(". `swath resume %s` resumes the earlier sweep", sw.Name)
-	if ended {
-		state, ways = "has ended", ""
+	ways := ""
+	if !ended {
+		ways = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
 	}
 	if ended && sw.Counts.Failed > 0 {
-		ways = fmt.Sprintf(". `swath rerun %s --failed` runs only its %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
+		ways = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
 	changed := f.ChangedSince(sw)
 	switch {
 	case t.change.Another != "":
 		if changed == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
-			ways = " (--reuse reuses the results of trials that both sweeps have)" + ways
+			ways = "\nhint: --reuse reuses the results of trials that both sweeps have" + ways
 		}
-		if changed == "" && t.change.Impossible == nil && f.Path != "-" {
-			ways += fmt.Sprintf(". `swath edit %s %s` adds the new points to it", sw.Name, command.Quoted(f.Path))
+		source := f.DisplayName()
+		if req.Set { // the file alone may have nothing to add
+			source += " with --set"
+		} else if changed == "" && t.change.Impossible == nil && f.Path != "-" {
+			ways += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.Quoted(f.Path))
 		}
-		why = reason{fmt.Sprintf("%s %s, but %s differs from its file in %s", sw.Name, state, f.DisplayName(), t.change.Another), ways, false}
+		why = reason{fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), ways, false}
 	case changed != "" && sw.Counts.Finished > 0:
-		why = reason{fmt.Sprintf("%s %s, but its %s %s", sw.Name, state, console.TrialCount(sw.Counts.Finished), changed), ways, false}
+		why = reason{fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways, false}
 	case sw.State == sweeps.SweepCancelled:
-		why = reason{sw.Name + " was cancelled", fmt.Sprintf(". `swath resume %s` goes on with it", sw.Name), true}
+		why = reason{sw.Name + " was cancelled", fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), true}
 	case ended && (sw.Counts.Failed == 0 || sw.Enough) && len(t.change.Keys) == 0:
 		draws := ""
-		if f.Spec.Method != spec.Grid { // random points are the same in every sweep of the file
-			draws = "; `run_cap` adds points, and `seed` draws others"
+		if f.Spec.Method != spec.Grid { // random configurations are the same in every sweep of the file
+			draws = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"
 		}
-		why = reason{fmt.Sprintf("%s has all trials of this file, by this program (`swath results %s`%s)", sw.Name, sw.Name, draws), "", true}
+		why = reason{fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), draws, true}
 	default:
 		t.Resumed = true
 		*f = *now

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -20,7 +21,7 @@ type BestTrial struct {
 	row       results.Row      // of the trial
 	Value     float64
 	differ    bool // in their values
-	varied    bool // in their parameters, beside the seed
+	varied    bool // in their parameters, apart from the seed
 }
 
 // NewBestTrial returns a tracker that has seen no trials.
@@ -79,12 +80,21 @@ func (l *BestTrial) String() string {
 		return ""
 	}
 	if l.alike() {
-		return fmt.Sprintf("none, as all trials have the same %s, %s", l.Objective.Name, results.Short(l.Value, 4))
+		return fmt.Sprintf("none, because all trials have the same %s, %s", l.Objective.Name, results.Short(l.Value, 4))
 	}
 	if len(l.row.Breaks) > 0 {
-		return fmt.Sprintf("none, as no trial keeps the limits; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.Short(l.Value, 4), l.row.Broken())
+		return fmt.Sprintf("none, because no trial meets the constraints; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.Short(l.Value, 4), l.row.Broken())
 	}
 	return fmt.Sprintf("%s %s, trial %d", l.Objective.Name, results.Short(l.Value, 4), l.Trial.Index)
+}
+
+// Result returns the best trial in the form of the final report: its index, its parameters and its value.
+func (l *BestTrial) Result() string {
+	if l.Trial == nil || l.alike() || len(l.row.Breaks) > 0 {
+		return cmp.Or(l.String(), "none")
+	}
+	params := results.InlineParams(l.Trial.Params, l.names)
+	return fmt.Sprintf("%d%s, %s %s", l.Trial.Index, params, l.Objective.Name, results.FormatNumber(l.Value))
 }
 
 // Parameters formats the parameters of the best trial, each preceded by a space.

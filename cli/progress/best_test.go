@@ -44,7 +44,7 @@ func TestLeader(t *testing.T) {
 		}
 		same.Add(trial)
 	}
-	if got := same.String() + ":" + same.Parameters(); got != "none, as all trials have the same accuracy, 0.5: the parameters had no effect" {
+	if got := same.String() + ":" + same.Parameters(); got != "none, because all trials have the same accuracy, 0.5: the parameters had no effect" {
 		t.Errorf("%q leads, though the trials do not differ", got)
 	}
 	var out bytes.Buffer

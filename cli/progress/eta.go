@@ -3,6 +3,9 @@ package progress
 import (
 	"context"
 	"fmt"
+	"maps"
+	"math"
+	"slices"
 	"time"
 
 	"swath/cli/console"
@@ -18,6 +21,9 @@ import (
 type TrialTimes struct {
 	Trials int64
 	time   time.Duration // of all of them
+	// values is, by metric, how many values a complete trial reports; 0 if the trials differ. It turns the values of a running
+	// trial into a fraction of its work.
+	values map[string]int64
 }
 
 // add adds a trial that has ended.
@@ -25,7 +31,45 @@ func (p *TrialTimes) add(t *sweeps.Trial) {
 	if t.State == sweeps.TrialFinished && !t.Reused() && t.Attempts() == 1 {
 		p.Trials++
 		p.time += t.Duration(t.Ended)
+		p.addValues(t)
 	}
+}
+
+func (p *TrialTimes) addValues(t *sweeps.Trial) {
+	if t.Outcome.Class == sweeps.ClassStopped {
+		return
+	}
+	if p.values == nil {
+		p.values = map[string]int64{}
+	}
+	for name, s := range t.Metrics {
+		if n, seen := p.values[name]; !seen {
+			p.values[name] = s.Count
+		} else if n != s.Count {
+			p.values[name] = 0
+		}
+	}
+}
+
+// expected estimates the total duration of a running trial from its own progress. It returns 0 if the progress is unknown.
+func (p *TrialTimes) expected(t *sweeps.Trial, f *sweepfile.File, at time.Time) time.Duration {
+	if d := f.ExpectedDuration(t, at); d > 0 || t.Attempts() > 1 {
+		return d
+	}
+	// The objective is preferred, because the number of values per step of other metrics may depend on the batch size.
+	metric := f.Spec.Objective.Name
+	if p.values[metric] < 2 {
+		for _, name := range slices.Sorted(maps.Keys(p.values)) {
+			if p.values[name] > p.values[metric] {
+				metric = name
+			}
+		}
+	}
+	done, all := t.Metrics[metric].Count, p.values[metric]
+	if done == 0 || all < 2 || done > all {
+		return 0
+	}
+	return sweepfile.SecondsToDuration(t.Duration(at).Seconds() * float64(all) / float64(done))
 }
 
 // MeanTrial returns the mean time of a trial; 0 if none has finished.
@@ -39,9 +83,8 @@ func (p *TrialTimes) MeanTrial() time.Duration {
 // TrialTimesOf asks the coordinator for the durations of a sweep's trials. Errors are ignored, because the result is
 // only used for an estimate.
 func TrialTimesOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) TrialTimes {
-	found, _, err := cl.QueryGroups(ctx, wire.Question{
-		Sweeps: []string{string(id)}, Where: `state == "finished" && attempts == 1`, Agg: "count(), mean(duration_s)",
-	})
+	const where, sample = `state == "finished" && attempts == 1`, 20
+	found, _, err := cl.QueryGroups(ctx, wire.Question{Sweeps: []string{string(id)}, Where: where, Agg: "count(), mean(duration_s)"})
 	if err != nil || len(found.Groups) != 1 || len(found.Groups[0].Aggregates) != 2 {
 		return TrialTimes{}
 	}
@@ -49,39 +92,63 @@ func TrialTimesOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) Trial
 	if !(count > 0 && mean >= 0) { // NaN if no trial has finished
 		return TrialTimes{}
 	}
-	return TrialTimes{Trials: int64(count), time: sweepfile.SecondsToDuration(count * mean)}
+	times := TrialTimes{Trials: int64(count), time: sweepfile.SecondsToDuration(count * mean)}
+	_, _, _ = cl.QueryTrials(ctx, string(id), where, "-index", sample, func(t *sweeps.Trial) bool {
+		times.addValues(t)
+		return true
+	})
+	return times
 }
 
 // ETA is an estimate of a sweep's remaining time and GPU hours.
 type ETA struct {
 	left     time.Duration
 	gpuHours float64 // 0 if no GPU is used, or the number is unknown
-	guess    bool    // it rests on one trial
+	guess    bool    // it rests on at most one finished trial
 }
 
-// ETA extrapolates from the ended trials, or else from the running ones. It returns false if no estimate is possible.
+// ETA estimates the remaining time. Each running trial is extrapolated from its own progress, and counts toward the mean time of the
+// trials to come: the trials that finish first are the short ones. It returns false if no estimate is possible.
 func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) (ETA, bool) {
-	guess := p.Trials == 0
-	for _, t := range st.Running {
-		if takes := f.ExpectedDuration(t, at); guess && takes > 0 {
-			p.Trials++
-			p.time += takes
-		}
-	}
-	trial := p.MeanTrial().Seconds()
-	if trial == 0 || st.Total < 0 || st.State != sweeps.SweepRunning {
+	if st.Total < 0 || st.State != sweeps.SweepRunning {
 		return ETA{}, false
 	}
-	work := trial * float64(st.Total-st.Counts.Ended()-st.Begun)
+	finished := p.MeanTrial()
+	known, sum := float64(p.Trials), p.time.Seconds()
+	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
 	for _, t := range st.Running {
-		if !t.Started.IsZero() {
-			work += max(0, trial-t.Duration(at).Seconds())
+		if t.Started.IsZero() {
+			continue
 		}
+		age := t.Duration(at)
+		takes := p.expected(t, f, at)
+		if takes == 0 && p.Trials > 0 && age > finished {
+			takes = age // at least
+		}
+		if takes == 0 {
+			unknown = append(unknown, age.Seconds())
+			continue
+		}
+		known, sum = known+1, sum+takes.Seconds()
+		remaining = append(remaining, max(0, (takes-age).Seconds()))
 	}
-	if more := st.Begun - int64(len(st.Running)); more > 0 { // half done, on the average
-		work += trial * float64(more) / 2
+	if sum == 0 {
+		return ETA{}, false
 	}
-	o := ETA{left: sweepfile.SecondsToDuration(work / float64(max(st.Begun, 1))), gpuHours: work / 3600 * gpusOf(f.Spec, st.Running), guess: guess || p.Trials == 1}
+	trial := sum / known
+	for _, age := range unknown {
+		remaining = append(remaining, max(0, trial-age))
+	}
+	slots, pending := float64(max(st.Begun, 1)), float64(max(0, st.Total-st.Counts.Ended()-st.Begun))
+	work := trial * (pending + float64(max(0, st.Begun-int64(len(remaining))))/2) // unlisted running trials are half done on average
+	for _, r := range remaining {
+		work += r
+	}
+	left := work / slots
+	if len(remaining) > 0 { // a trial cannot be split between slots
+		left = max(left, slices.Max(remaining), slices.Min(remaining)+trial*math.Ceil(pending/slots))
+	}
+	o := ETA{left: sweepfile.SecondsToDuration(left), gpuHours: work / 3600 * gpusOf(f.Spec, st.Running), guess: p.Trials < 2}
 	return o, o.left >= time.Second
 }
 
@@ -92,7 +159,7 @@ func (o ETA) String() string {
 		s += fmt.Sprintf(", %.1f GPU hours", o.gpuHours)
 	}
 	if o.guess {
-		s += ", if the others are like this trial"
+		s += " (rough estimate)"
 	}
 	return s
 }
@@ -110,7 +177,7 @@ func gpusOf(file *spec.Spec, running []*sweeps.Trial) float64 {
 	return 0
 }
 
-// maxAsked is how many trials of an earlier sweep tell how long a trial takes.
+// maxAsked is how many trials of an earlier sweep are used to estimate the trial time.
 const maxAsked = 1000
 
 // EarlierTrialTimes returns the trial durations and the name of this file's last sweep in the home directory, if any.

@@ -13,86 +13,111 @@ import (
 	"swath/cli/sweepfile"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // Options control how a sweep is followed.
 type Options struct {
 	AsJSON bool
-	Page   string // for programs, the address of the sweep's page
-	// LeavePaused ends the command when the sweep is paused and none of its trials runs. It is for a command whose own
-	// process has the coordinator: nobody else could resume the sweep.
+	Page   string // the address of the sweep's dashboard page, for the first JSON event
+	// Strict makes it a failure if the sweep ends without any value of its objective.
+	Strict bool
+	// LeavePaused ends the command when the sweep is paused and none of its trials is running.
 	LeavePaused bool
-	// Waits makes the command wait for a coordinator that has gone. It is for a coordinator in another process, which
-	// may be started again.
+	// FailPaused makes such a pause a failure, even if no trial has failed.
+	FailPaused bool
+	// Waits makes the command wait for a coordinator that has stopped. It is for a coordinator in another process, which may be restarted.
 	Waits bool
+	// Deadline ends the command with [app.ErrTimeout] if the sweep has not ended by then. The zero value means no limit.
+	Deadline time.Time
 }
 
 // ErrStopped means that the progress stream ended before the sweep did.
-var ErrStopped = errors.New("the coordinator stopped sending the sweep's progress: see `swath status`")
+var ErrStopped = errors.New("the coordinator stopped sending the sweep's progress\nhint: see `swath status`")
 
-// Follow shows a sweep's progress until the sweep has ended, and then its results. The error is ErrTrialsFailed if
-// trials failed.
+// Follow shows a sweep's progress until the sweep has ended, and then its results. The error is [app.ErrTrialsFailed] if the
+// results are a failure.
 func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sweepfile.File, opt Options) error {
 	view := a.newView(f, opt, TrialTimesOf(ctx, cl, sweeps.SweepID(id)))
-	last, err := a.showProgress(ctx, cl, id, f, view, opt.leaves)
-	for opt.Waits && ctx.Err() == nil && (errors.Is(err, sweeps.ErrUnavailable) || err == nil && (last == nil || !last.State.Terminal())) {
-		again, lost := a.Reconnect(ctx, cl, id, cmp.Or(err, ErrStopped))
+	defer a.StreamWarnings(nil)
+	waiting := ctx // the deadline does not apply to the results
+	if !opt.Deadline.IsZero() {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithDeadline(ctx, opt.Deadline)
+		defer cancel()
+	}
+	last, err := a.showProgress(waiting, cl, id, f, view, opt.leaves)
+	done := func() bool { return last != nil && (last.State.Terminal() || opt.leaves(last)) }
+	for opt.Waits && waiting.Err() == nil && (errors.Is(err, sweeps.ErrUnavailable) || err == nil && !done()) {
+		again, lost := a.Reconnect(waiting, cl, id, cmp.Or(err, ErrStopped))
 		if lost != nil {
 			err = lost
 			break
 		}
-		defer again.Close() // one more client for each time that the coordinator has gone
+		defer again.Close() // one more client for each restart of the coordinator
 		cl = again
-		last, err = a.showProgress(ctx, cl, id, f, view, opt.leaves)
+		last, err = a.showProgress(waiting, cl, id, f, view, opt.leaves)
 	}
 	view.close()
+	late := waiting.Err() != nil || !opt.Deadline.IsZero() && errors.Is(err, context.DeadlineExceeded) // the coordinator may notice first
 	switch {
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
-	case err != nil:
+	case late && !done():
+		return app.ErrTimeout
+	case err != nil && !late:
 		return err
-	case last == nil || !last.State.Terminal() && !opt.leaves(last):
+	case !done():
 		return ErrStopped
 	}
-	if st, err := cl.Sweep(ctx, id); err == nil && st.State == last.State { // the objective may have been chosen after the last message
-		last.SweepStatus = *st
-	}
-	batches, err := query.TrialsOf(ctx, cl, last.ID).ByColumn()
+	end, err := a.readEnding(ctx, cl, last, f)
 	if err != nil {
 		return err
 	}
-	d := results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now())
-	var output []string
-	if !opt.AsJSON {
-		output = a.DescribeOutput(ctx, cl, last.Sweep, f.Spec)
-	}
-	if err := view.report(last, d, a.query.Conclude(ctx, cl, &last.SweepStatus, ""), output); err != nil {
+	if err := view.report(ctx, cl, end); err != nil {
 		return err
 	}
-	if !opt.AsJSON {
-		a.suggestWarm(ctx, cl, last.ID, f.Spec)
-	}
-	if last.Reason != "" {
-		a.Note("%s: %s", last.State, last.Reason)
-	}
-	if last.Counts.Failed > 0 {
+	if end.failed(f.Spec, opt) {
 		return app.ErrTrialsFailed
 	}
 	return nil
 }
 
+// readEnding reads the results of a sweep.
+func (a *Follower) readEnding(ctx context.Context, cl *home.Client, last *sweeps.Progress, f *sweepfile.File) (*ending, error) {
+	if st, err := cl.Sweep(ctx, string(last.ID)); err == nil && st.State == last.State { // the objective may have been chosen after the last message
+		last.SweepStatus = *st
+	}
+	batches, err := query.TrialsOf(ctx, cl, last.ID).ByColumn()
+	if err != nil {
+		return nil, err
+	}
+	end := &ending{
+		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
+		summary: a.query.Conclude(ctx, cl, &last.SweepStatus, ""), noValue: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
+	}
+	end.rows, err = end.data.Rows()
+	return end, err
+}
+
+// failed reports whether the command must exit with code 1.
+func (e *ending) failed(file *spec.Spec, opt Options) bool {
+	noResult := e.noValue || file.Objective.Name == "" && e.Counts.Finished == 0
+	return e.Counts.Failed > 0 || e.noValue && opt.Strict || noResult && e.State == sweeps.SweepCancelled || opt.FailPaused && e.State == sweeps.SweepPaused
+}
+
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or leave
 // returns true. It returns the last progress. If the file is edited meanwhile, f becomes its current version.
 func (a *Follower) showProgress(
-	ctx context.Context, cl *home.Client, id string, f *sweepfile.File, view view, leave func(*sweeps.Progress,
-	) bool) (last *sweeps.Progress, err error) {
+	ctx context.Context, cl *home.Client, id string, f *sweepfile.File, view view, leave func(*sweeps.Progress) bool,
+) (last *sweeps.Progress, err error) {
 	ctx, cancel := context.WithCancel(ctx)
-	told := make(chan *sweeps.Progress)
+	updates := make(chan *sweeps.Progress)
 	watched := make(chan error, 1)
 	go func() {
-		watched <- cl.Watch(ctx, id, func(p *sweeps.Progress) bool {
+		watched <- cl.Watch(home.WithoutRetry(ctx), id, func(p *sweeps.Progress) bool {
 			select {
-			case told <- p:
+			case updates <- p:
 				return true
 			case <-ctx.Done():
 				return false
@@ -101,14 +126,14 @@ func (a *Follower) showProgress(
 	}()
 	defer func() {
 		cancel()
-		<-watched //nolint:errcheck // it ends as it is told to
+		<-watched //nolint:errcheck // the watch was cancelled
 	}()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	var stalled stall
 	for {
 		select {
-		case p := <-told:
+		case p := <-updates:
 			first := last == nil
 			last = p
 			if f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last) || f.Refresh(ctx, cl, last) || first {

@@ -18,8 +18,7 @@ import (
 // running trial.
 type liveView struct {
 	reporter
-	out  *console.Output
-	told told
+	out *console.Output
 }
 
 func (v *liveView) update(p *sweeps.Progress) error {
@@ -49,27 +48,24 @@ func (v *liveView) update(p *sweeps.Progress) error {
 	if more := p.Begun - int64(len(shown)); more > 0 {
 		lines = append(lines, fmt.Sprintf("  … and %d more", more))
 	}
-	tell(v.out, p, v.f.Spec.Objective.Name, &v.told)
+	v.announce(p)
 	v.out.Draw(lines)
 	return nil
 }
-
-func (v *liveView) waits(p *sweeps.Progress, why []string) { tellWaits(v.a, v.out, p, why, &v.told) }
 
 // refresh updates the elapsed times.
 func (v *liveView) refresh(p *sweeps.Progress) error { return v.update(p) }
 
 func (v *liveView) close() { v.out.Draw(nil) }
 
-// trialLines formats running trials, one per line: varying parameters, metric, step, time and speed. Long parameters
+// trialLines formats running trials, one per line: varying parameters, metric, step, time and speed. Long strings
 // are shortened first.
 func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.Time, width int) []string {
 	var rows [][]string
 	for _, t := range list {
 		row := []string{fmt.Sprintf("  #%d", t.Index)}
 		for i, n := range names {
-			v, _ := t.Params.Get(n)
-			cell := n + "=" + sweeps.FormatValue(v)
+			cell := ParamCell(t.Params, n)
 			if i == 0 {
 				row[0] += " " + cell
 			} else {
@@ -81,12 +77,15 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 		}
 		step, metric, speed := "", "", ""
 		if len(t.Metrics) > 0 {
-			step, metric, speed = "step "+LastStep(t), shownMetric(t, file), speedOf(t, at)
+			step, metric, speed = "step "+LastStep(t), "last "+shownMetric(t, file), speedOf(t, at)
 		}
 		rows = append(rows, append(row, metric, step, console.Duration(t.Duration(at)), speed))
 	}
 	params := max(1, len(names))
 	columns := tabular.Columns(make([]string, params+4), rows)
+	for i, n := range names {
+		columns[i].Whole = columns[i].Whole || Numeric(list, n)
+	}
 	for i := params; i < len(columns); i++ {
 		columns[i].Whole, columns[i].Rank = true, i-params // the metric stays
 	}
@@ -94,14 +93,36 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 	return lines
 }
 
-// speedOf returns the speed of a trial's training, in images per second if the trial reports that, else in points per
-// second.
+// ParamCell formats a parameter as name=value for a table, with floats rounded to four digits.
+func ParamCell(params sweeps.Params, name string) string {
+	v, _ := params.Get(name)
+	if f, is := v.(float64); is {
+		if short := results.FormatDigits(f, 4); len(short) < len(sweeps.FormatValue(f)) {
+			return name + "=" + short
+		}
+	}
+	return name + "=" + sweeps.FormatValue(v)
+}
+
+// Numeric reports whether a parameter is a number in some trial. A table must omit such a column instead of shortening it, because the
+// last digits of a number mean nothing.
+func Numeric(list []*sweeps.Trial, name string) bool {
+	return slices.ContainsFunc(list, func(t *sweeps.Trial) bool {
+		switch v, _ := t.Params.Get(name); v.(type) {
+		case float64, int64:
+			return true
+		}
+		return false
+	})
+}
+
+// speedOf returns the training speed: images per second if the trial reports that, and otherwise metric values per second.
 func speedOf(t *sweeps.Trial, at time.Time) string {
 	if speed, ok := t.Metrics["images_per_second"]; ok {
 		return fmt.Sprintf("%.0f images/s", speed.Last)
 	}
 	if d := t.Duration(at).Seconds(); d > 0 {
-		return fmt.Sprintf("%.3g points/s", float64(pointsOf(t))/d)
+		return fmt.Sprintf("%.3g values/s", float64(pointsOf(t))/d)
 	}
 	return ""
 }

@@ -26,7 +26,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	found, err := cl.FindTrials(ctx, string(sw.ID)+"/"+sweeps.BestTrial)
 	if err != nil || len(found) != 1 {
 		if len(checkpoints) > 0 {
-			return []string{"outputs of the trials:  swath checkpoints " + sw.Name}
+			return []string{"checkpoints:  swath checkpoints " + sw.Name}
 		}
 		return nil
 	}
@@ -35,13 +35,16 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	checkpoints, _ = cl.Checkpoints(ctx, "", trial)
 	switch {
 	case best.Outcome.Hint.Kind == sweeps.HintOutput:
-		lines = append(lines, "warning: "+best.Outcome.Hint.About(best.Index).Text)
+		if hint := best.Outcome.Hint.About(best.Index).Text; warningKey(hint) != warningKey(sw.Hint.Text) { // otherwise it has been printed
+			a.Warn("%s", HintOnItsLine(hint))
+		}
+		lines = append(lines, "its checkpoint was not kept; see the warning above")
 	case len(checkpoints) > 0:
-		lines = append(lines, fmt.Sprintf("its output (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))
+		lines = append(lines, fmt.Sprintf("its checkpoint (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))
 	case len(best.Checkpoints) > 0:
-		lines = append(lines, "warning: the output of the best trial is no longer kept", "hint: `swath rerun "+name+"` trains it again")
+		lines = append(lines, "warning: the checkpoint of the best trial has been deleted", "hint: `swath rerun "+name+"` trains it again")
 	case file.DiscardOutput:
-		lines = append(lines, "its output is not kept, because the sweep file has `keep_best: 0`")
+		lines = append(lines, "its checkpoint was not kept, because the sweep file has `keep_best: 0`")
 	}
 	artifacts, _ := cl.Artifacts(ctx, "", trial)
 	if command.CopiedSettings(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {

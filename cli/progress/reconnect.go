@@ -11,13 +11,14 @@ import (
 	"swath/sweeps"
 )
 
-// patience is how long a command that follows a sweep or a trial waits for a coordinator that has gone: long enough for
-// a machine to restart.
+// patience is how long a command that follows a sweep or a trial waits for a coordinator that has stopped: long enough
+// for a machine to reboot.
 const patience = 10 * time.Minute
 
 // Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. was
 // is the lost connection, and lost is its error. It does not wait for a coordinator that rejects the user.
 func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
+	ctx = home.WithoutRetry(ctx) // this loop retries
 	gone, login := false, was.Addr != "" && was.Addr == a.Config.Login()
 	for end := console.Now().Add(patience); console.Now().Before(end); {
 		select {
@@ -30,7 +31,7 @@ func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string
 			var st *sweeps.SweepStatus
 			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {
 				if gone {
-					a.Note("going on")
+					a.Note("reconnected to the coordinator")
 				}
 				return cl, nil
 			}
@@ -40,9 +41,9 @@ func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string
 			}
 		}
 		if !gone {
-			a.Note("the coordinator is gone: waiting until it is back")
+			a.Note("lost the connection to the coordinator; waiting until it is back")
 			gone = true
 		}
 	}
-	return nil, fmt.Errorf("%w (waited for %s)", lost, console.Duration(patience))
+	return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(patience), lost)
 }

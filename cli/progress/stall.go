@@ -11,7 +11,7 @@ import (
 
 // stall finds out why none of a sweep's trials runs.
 type stall struct {
-	since time.Time // when the first message said so; zero while trials run
+	since time.Time // when the sweep was first seen idle; zero while trials run
 	asked time.Time
 }
 
@@ -21,7 +21,7 @@ const (
 )
 
 // why returns what the next trial waits for, one sentence per string. It returns nil while trials run, and between two
-// questions to the coordinator.
+// requests to the coordinator.
 func (s *stall) why(ctx context.Context, cl *home.Client, p *sweeps.Progress) []string {
 	at := console.Now()
 	switch {

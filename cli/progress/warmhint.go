@@ -2,20 +2,43 @@ package progress
 
 import (
 	"context"
+	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
 
 	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/internal/lazyregexp"
 	"swath/proto/wire"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
-// suggestWarm suggests warm starts if the first trials of a Python program needed long before they trained.
-func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) {
-	if runtime.GOOS != "linux" || file.Warm || file.Trainer != "" || !runsPythonScript(file.Task()) {
+// heavyImport matches an import of a package that takes seconds to load.
+var heavyImport = lazyregexp.New(`(?m)^[ \t]*(?:from|import(?:[ \t]+[\w. ]+,)*)[ \t]*\b(torch\w*|tensorflow|keras|jax|flax|transformers|diffusers|datasets|timm|` +
+	`lightning|pytorch_lightning|fastai|sklearn|scipy|pandas|xgboost|lightgbm|catboost|stable_baselines3)\b`)
+
+// importsHeavyPackage reports whether a task's script has a slow import. Without one, a slow start has another cause, such as a busy machine.
+func importsHeavyPackage(dir string, task *sweeps.Task) bool {
+	for _, script := range append([]string{task.Program}, task.Command...) {
+		if !strings.HasSuffix(script, ".py") {
+			continue
+		}
+		if !filepath.IsAbs(script) {
+			script = filepath.Join(dir, script)
+		}
+		if source, err := os.ReadFile(script); err == nil && heavyImport().Match(source) {
+			return true
+		}
+	}
+	return false
+}
+
+// suggestWarm suggests preloaded imports if the first trials of a Python script were slow to start.
+func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) {
+	file := f.Spec
+	if runtime.GOOS != "linux" || file.Warm || file.Trainer != "" || !runsPythonScript(file.Task()) || !importsHeavyPackage(f.WorkDir, file.Task()) {
 		return
 	}
 	const some = 5
@@ -39,8 +62,8 @@ func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, id sweeps.S
 		idle += untilTraining(began[index], series, reported[index])
 	}
 	if n := time.Duration(len(indices)); n > 0 && idle/n >= time.Second && idle >= took/4 {
-		a.Note("slow starts:       a trial takes %.1f s, and the first %.1f s pass before it trains: if it imports packages then, add `warm: true` to the sweep file",
-			(took / n).Seconds(), (idle / n).Seconds())
+		a.Note("hint: trials spend %.1f of their %.1f seconds starting up; to preload imports, add `warm: true` to the sweep file",
+			(idle / n).Seconds(), (took / n).Seconds())
 	}
 }
 
@@ -64,8 +87,8 @@ func runsPythonScript(task *sweeps.Task) bool {
 	return false
 }
 
-// untilTraining returns how long a trial did something else than its steps before it reported the first one. It is 0 if
-// one step is all that there is, as nobody knows how long a step takes. The series has the first and the last of n points.
+// untilTraining returns a trial's startup time: the time until its first value, minus one step. It is 0 if there is only one
+// value, because the duration of a step is then unknown. The series has the first and the last of n values.
 func untilTraining(began time.Time, series []sweeps.Point, n int64) time.Duration {
 	if len(series) < 2 {
 		return 0

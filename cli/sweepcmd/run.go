@@ -3,6 +3,8 @@ package sweepcmd
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +19,8 @@ import (
 type runOptions struct {
 	file    sweepfile.Options
 	reuse   sweepfile.ReuseOptions
-	asJSON  bool
+	strict  bool
+	hasSet  bool // --set was given
 	noCheck bool
 	hasName bool // --name was given
 }
@@ -26,32 +29,29 @@ func (a *commands) runCommand() *cobra.Command {
 	var opt runOptions
 	cmd := &cobra.Command{
 		Use:         "run FILE",
-		Short:       "Run a whole sweep on this machine, and show the results",
+		Short:       "Run a sweep from a sweep file or a training script",
 		Annotations: app.ServingAnnotation,
-		Long: `Run starts a coordinator and a worker in this process, submits the sweep, shows its progress, and
-prints the results: a table sorted by the objective, and the best trial's parameters.
+		Long: `Run a sweep on this machine, show its progress, and print the results. Given a training script
+instead of a sweep file, propose a sweep file for its options, and run it if you agree.
 
-For a program instead of a sweep file, run shows its options, and proposes a sweep file that varies some
-of them. It writes the file and starts the sweep if you agree.
+Repeat the command to resume an interrupted sweep, or to retry failed trials. If all trials have
+finished, or the search space or the script has changed, this starts a new sweep under the next free
+name. While a sweep runs, swath status, results and logs work in other terminals.
 
-Everything is recorded in the home. The same command does what is left to do of the sweep: the trials
-that have not run, and those that failed. If all have finished, or the trials or the program have
-changed, it starts a new sweep under the next free name. Its first line says which. While it runs, swath
-status, results and logs work in other terminals.
-
-If another run works on the same home, this sweep runs in the slots of that run, too. If that run
-ends first, this one goes on with the sweep.`,
+Runs that use the same swath home directory share their slots. If the first run ends, another one
+takes over.`,
 		Example: `  swath run sweep.yaml
-  swath run train.py                                     proposes a sweep of the program
+  swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
-  swath run @quickstart                                  a sweep of the library
+  swath run @quickstart                                  run a built-in sweep
   swath run @vit-patch-size --data ~/datasets --slots 1`,
 		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("coordinator") {
-				return errors.New("run starts its own coordinator: leave --coordinator out, or submit the sweep to the other coordinator with `swath submit FILE`")
+				return errors.New("run starts its own coordinator, so it does not take --coordinator\nhint: omit the flag, or use `swath submit FILE`")
 			}
-			opt.hasName = cmd.Flags().Changed("name")
+			opt.hasName, opt.hasSet = cmd.Flags().Changed("name"), cmd.Flags().Changed("set")
+			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
 			return a.run(cmd.Context(), args[0], opt)
 		},
 	}
@@ -59,8 +59,9 @@ ends first, this one goes on with the sweep.`,
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print events as JSON on standard output, one per line")
-	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not look for the program and the data before starting")
+	cmd.Flags().Lookup("strict").Usage += ", and exit with code 1 if the objective never gets a value"
+	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
+	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program and the data exist")
 	return cmd
 }
 
@@ -69,7 +70,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	if err != nil {
 		return err
 	}
-	a.Yes = true // whoever can write to the home may go on with its sweeps
+	a.Yes = true // whoever can write to the home may resume its sweeps
 	f, err := a.files.Load(file, opt.file)
 	if err != nil {
 		return err
@@ -94,18 +95,18 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		}
 	}
 	return a.local.RunJob(ctx, &localrun.Job{
-		File: f, AsJSON: opt.asJSON,
+		File: f, AsJSON: a.JSON, Strict: opt.strict,
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
-			return a.local.ChooseTarget(ctx, cl, localrun.Request{Name: name, Named: opt.hasName, Reuse: reuse}, f)
+			return a.local.ChooseTarget(ctx, cl, localrun.Request{Name: name, Named: opt.hasName, Set: opt.hasSet, Reuse: reuse}, f)
 		},
 		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpus string) (bool, error) {
-			return true, a.beginRun(ctx, cl, f, t, gpus, reuse, opt)
+			return true, a.beginRun(ctx, cl, f, t, gpus, reuse)
 		},
 	})
 }
 
-// beginRun submits the sweep, or resumes it. gpus says which GPUs trials see if the sweep file does not.
-func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpus string, reuse *bool, opt runOptions) error {
+// beginRun submits the sweep, or resumes it. gpus is a note on the GPUs that trials use, or empty.
+func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpus string, reuse *bool) error {
 	if target.Resumed {
 		if err := a.local.Resume(ctx, cl, target); err != nil {
 			return err
@@ -128,11 +129,18 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		}
 		a.checkChannels(ctx, cl, f, target.ID)
 	}
-	if !opt.asJSON {
-		a.Note("%s", f.Summary(target.Name))
-		if gpus != "" {
-			a.Note("%s", gpus)
+	if !a.JSON {
+		plan, slots := f.Summary(target.Name), target.Slots
+		if limit := f.Spec.MaxConcurrent; limit > 0 {
+			slots = min(slots, limit)
 		}
+		if slots > 0 && f.Count.Trials != 1 {
+			plan += fmt.Sprintf("; %d at a time", slots)
+		}
+		a.Note("%s", plan)
+	}
+	if gpus != "" && (!a.JSON || strings.HasPrefix(gpus, "warning: ")) {
+		a.Note("%s", gpus)
 	}
 	return nil
 }

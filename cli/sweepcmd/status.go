@@ -25,28 +25,51 @@ import (
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
-// statusOptions are the flags of `swath status`.
-type statusOptions struct {
-	asJSON bool
+// statusJSON is the output of `swath status --json` and `swath submit --json`.
+type statusJSON struct {
+	apijson.Sweep
+	Waiting  []string      `json:"waiting,omitempty"` // why no trial can start
+	Warnings []app.Message `json:"warnings,omitempty"`
+	Notes    []string      `json:"notes,omitempty"` // all remarks of the text form, such as on silent workers or backups
 }
 
 func (a *commands) statusCommand() *cobra.Command {
-	var opt statusOptions
 	cmd := &cobra.Command{
 		Use:     "status SWEEP",
-		Short:   "Show the progress of a sweep, and its running trials",
+		Short:   "Show a sweep's progress and its running trials",
 		Example: `  swath status quickstart`,
 		Args:    app.ExactArgs(1, "one sweep, by name or id"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.status(cmd.Context(), args[0], opt) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.status(cmd.Context(), args[0]) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
+	a.AddJSONFlag(cmd.Flags(), "print one JSON object")
 	return cmd
 }
 
-func (a *commands) status(ctx context.Context, sweep string, opt statusOptions) error {
+// whyIdle explains why no trial of a sweep is running, one sentence per string. It returns nil if one is, or if the sweep has ended.
+func whyIdle(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
+	switch {
+	case st.State.Terminal():
+	case cl.Offline:
+		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
+			command.Quoted(st.Name))}, nil
+	case st.Counts.Running == 0:
+		return cl.Explain(ctx, string(st.ID)+"/next")
+	}
+	return nil, nil
+}
+
+func (a *commands) withConnFlags(texts []string) (list []string) {
+	for _, text := range texts {
+		list = append(list, a.WithConnFlags(text))
+	}
+	return list
+}
+
+func (a *commands) status(ctx context.Context, sweep string) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -57,33 +80,41 @@ func (a *commands) status(ctx context.Context, sweep string, opt statusOptions) 
 		return err
 	}
 	answer := a.query.Conclude(ctx, cl, st, "")
-	if opt.asJSON {
-		told := apijson.FromSweep(st)
-		told.Interrupted = cl.Offline && !st.State.Terminal()
-		if file, err := spec.Parse(st.Source, st.File); err == nil {
-			told.Objective = file.Objective.Name
+	why, err := whyIdle(ctx, cl, st)
+	if err != nil {
+		return err
+	}
+	file, unreadable := spec.Parse(st.Source, st.File) // another version of swath may have written it
+	var warnings []string
+	if unreadable == nil {
+		warnings = progress.Warnings(st, file)
+		if progress.LacksObjective(ctx, cl, st, file) {
+			text := progress.NoObjectiveWarning(st, file)
+			if warnings = append(warnings, text); !a.JSON { // the other warnings are among the notes
+				defer a.Warn("%s", text)
+			}
+		}
+	}
+	if a.JSON {
+		status := statusJSON{Sweep: apijson.FromSweep(st), Waiting: a.withConnFlags(why), Notes: a.withConnFlags(st.Notes)}
+		status.Interrupted = cl.Offline && !st.State.Terminal()
+		if unreadable == nil {
+			status.Objective = file.Objective.Name
 		}
 		if answer != nil {
-			told.Answer = answer.Listed()
+			status.Answer = answer.Listed()
 		}
-		return json.NewEncoder(a.Stdout).Encode(told)
+		for _, text := range a.withConnFlags(warnings) {
+			status.Warnings = append(status.Warnings, app.ParseMessage(text))
+		}
+		return json.NewEncoder(a.Stdout).Encode(status)
 	}
 	workers, err := cl.Workers(ctx)
 	if err != nil {
 		return err
 	}
-	var why []string
-	switch {
-	case st.State.Terminal():
-	case cl.Offline:
-		why = []string{fmt.Sprintf("no coordinator runs on this home: continue the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`", st.Name)}
-	case st.Counts.Running == 0:
-		if why, err = cl.Explain(ctx, string(st.ID)+"/next"); err != nil {
-			return err
-		}
-	}
 	left, over, best := "", "", progress.BestTrial{}
-	if file, err := spec.Parse(st.Source, st.File); err == nil {
+	if unreadable == nil {
 		best, over = progress.BestTrialOf(ctx, cl, st.ID, file), overLimits(ctx, cl, st, file)
 	}
 	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
@@ -91,7 +122,7 @@ func (a *commands) status(ctx context.Context, sweep string, opt statusOptions) 
 		if o, ok := so.ETA(st, f, console.Now()); ok {
 			left = o.String()
 		} else if st.Total < 0 && st.State == sweeps.SweepRunning && so.Trials > 0 {
-			left = fmt.Sprintf("no end without run_cap; a trial takes %s", console.ExactDuration(so.MeanTrial()))
+			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.ExactDuration(so.MeanTrial()))
 		}
 	}
 	if st.By == cl.User() {
@@ -102,7 +133,7 @@ func (a *commands) status(ctx context.Context, sweep string, opt statusOptions) 
 	return a.printRunning(st, a.sparks(ctx, cl, st))
 }
 
-// overLimits says how many trials break the limits on results.
+// overLimits describes how many trials violate metric constraints.
 func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) string {
 	if len(file.Limits) == 0 {
 		return ""
@@ -120,14 +151,17 @@ func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fi
 	return d.Limited()
 }
 
-// printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer what the trials say, and over how many
-// of them break a limit on results. act is the latest act of a person. why explains what the next trial waits for, if no trial runs.
+// printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer is the summary, and over counts the
+// trials that violate metric constraints. act is the latest audit log entry. why explains what the next trial waits for, if no trial runs.
 func (a *commands) printStatus(
 	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string, why []string,
 ) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	row := func(key, format string, args ...any) {
-		fmt.Fprintf(w, "%s\t%s\n", key, tabular.Clean(fmt.Sprintf(format, args...)))
+		for line := range strings.SplitSeq(a.WithConnFlags(progress.HintOnItsLine(fmt.Sprintf(format, args...))), "\n") { // a hint has its own line
+			fmt.Fprintf(w, "%s\t%s\n", key, tabular.Clean(line))
+			key = ""
+		}
 	}
 	row("sweep", "%s (%s)", st.Name, st.ID)
 	state := string(st.State)
@@ -139,17 +173,17 @@ func (a *commands) printStatus(
 	if answer != nil && answer.Stopped > 0 {
 		stopped = fmt.Sprintf(" (%d stopped early)", answer.Stopped)
 	}
-	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d waiting for another attempt",
+	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
 		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
 	if st.Reused > 0 {
-		row("reused", "%s reused the result of an equal trial of another sweep", console.TrialCount(st.Reused))
+		row("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.Reused))
 	}
 	if st.Excluded > 0 {
 		by := "by constraints or when"
 		if len(st.Versions) > 0 {
-			by = "by constraints or when, or because they had begun before an edit"
+			by = "by constraints or when, or because they had started before an edit"
 		}
-		row("excluded", "%d points, %s", st.Excluded, by)
+		row("excluded", "%d configurations, %s", st.Excluded, by)
 	}
 	row("created", "%s", st.Created.Local().Format(time.DateTime))
 	if st.By != "" {
@@ -162,7 +196,7 @@ func (a *commands) printStatus(
 		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), console.Duration(st.Ended.Sub(st.Created)))
 	}
 	if act != "" {
-		row("last act", "%s", act)
+		row("last action", "%s", act)
 	}
 	if left != "" {
 		row("time", "%s", left)
@@ -171,13 +205,13 @@ func (a *commands) printStatus(
 		row("best", "%s:%s", best, best.Parameters())
 	}
 	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {
-		row("answer", "%s", answer.Answer)
+		row("summary", "%s", answer.Answer)
 		for _, effect := range answer.Told() {
 			row("", "%s", effect)
 		}
 	}
 	if over != "" {
-		row("limits", "%s", over)
+		row("constraints", "%s", over)
 	}
 	if st.ReadFrom != nil {
 		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom))
@@ -196,7 +230,6 @@ func (a *commands) printStatus(
 		row("note", "%s", note)
 	}
 	for _, sentence := range why {
-		sentence = a.WithConnFlags(sentence)
 		if !slices.Contains(st.Notes, sentence) {
 			row("next trial", "%s", sentence)
 		}
@@ -216,12 +249,13 @@ func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string)
 	}
 	heads := []string{"INDEX", "TRIAL", "ATTEMPT", "WORKER", "STEP"}
 	for _, metric := range metrics {
-		heads = append(heads, cmp.Or(metric, "METRIC"))
+		heads = append(heads, "LAST "+cmp.Or(metric, "METRIC"))
 	}
 	if len(sparks) > 0 {
 		heads = append(heads, "CURVE")
 	}
-	heads = append(heads, "FOR", "PARAMETERS")
+	heads = append(heads, "DURATION", "PARAMETERS")
+	firstParam := len(heads) - 1
 	heads = append(heads, make([]string, max(0, len(names)-1))...)
 	var rows [][]string
 	at := console.Now()
@@ -242,8 +276,7 @@ func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string)
 		}
 		row = append(row, console.Duration(t.Duration(at)))
 		for _, name := range names {
-			v, _ := t.Params.Get(name)
-			row = append(row, name+"="+sweeps.FormatValue(v))
+			row = append(row, progress.ParamCell(t.Params, name))
 		}
 		if len(names) == 0 {
 			row = append(row, paramsLine(t.Params))
@@ -254,7 +287,14 @@ func (a *commands) printRunning(st *sweeps.SweepStatus, sparks map[int64]string)
 		return nil
 	}
 	fmt.Fprintln(a.Stdout)
-	return a.PrintTable(heads, rows)
+	table := tabular.Columns(heads, rows)
+	table[1].Rank, table[2].Rank, table[3].Rank = 4, 3, 2 // the id, the attempt and the worker are omitted before the parameters
+	for i, name := range names {
+		c := &table[firstParam+i]
+		c.Whole = c.Whole || progress.Numeric(st.Running, name)
+	}
+	width, _ := console.TerminalWidth(a.Stdout)
+	return tabular.Write(a.Stdout, table, width)
 }
 
 // sparks draws the objective of running trials for a terminal, one line each. Errors are ignored, because the curves

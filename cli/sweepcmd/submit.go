@@ -9,7 +9,9 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/progress"
 	"swath/cli/sweepfile"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -37,21 +39,22 @@ func (a *commands) submitCommand() *cobra.Command {
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not look for the program on this machine")
+	a.AddJSONFlag(cmd.Flags(), "print the sweep's status and any warnings as one JSON object, instead of its name")
+	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program exists on this machine")
 	return cmd
 }
 
-// checkChannels says if the coordinator lacks a channel that the sweep's news should go through.
+// checkChannels warns if the coordinator is missing a notification channel that the sweep uses.
 func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepfile.File, id sweeps.SweepID) {
 	if len(f.Spec.Notify) == 0 {
 		return
 	}
 	st, err := cl.Sweep(ctx, string(id))
 	if err != nil {
-		return // the sweep is accepted, and its status says the same
+		return // the sweep is accepted, and its status has the same note
 	}
 	for _, note := range st.Notes {
-		a.Note("%s: %s", st.Name, note)
+		a.Warn("%s", progress.HintOnItsLine(note))
 	}
 }
 
@@ -104,7 +107,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	if name == "" && st.Name != f.Spec.Name {
-		a.Note("another person has a sweep named %s: this one is %s", f.Spec.Name, st.Name)
+		a.Note("another user has a sweep named %q, so this one is named %q", f.Spec.Name, st.Name)
 	}
 	a.Note("%s", f.Summary(st.Name))
 	a.checkChannels(ctx, cl, f, st.ID)
@@ -114,6 +117,15 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	if idle := f.IdleClusterGPUsNote(ctx, cl); idle != "" {
 		a.Note("%s", idle)
 	}
-	fmt.Fprintln(a.Stdout, st.Name)
-	return nil
+	if !a.JSON {
+		fmt.Fprintln(a.Stdout, st.Name)
+		return nil
+	}
+	status := statusJSON{Sweep: apijson.FromSweep(st)}
+	status.Objective = f.Spec.Objective.Name
+	if now, err := cl.Sweep(ctx, string(st.ID)); err == nil { // the sweep is accepted, so errors no longer matter
+		why, _ := whyIdle(ctx, cl, now)
+		status.Waiting = a.withConnFlags(why)
+	}
+	return a.PrintJSON(status)
 }

@@ -2,56 +2,108 @@ package sweepcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
+	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // watchOptions are the flags of `swath watch`.
 type watchOptions struct {
-	asJSON bool
+	strict      bool
+	exitOnPause bool
+	timeout     time.Duration
 }
 
 func (a *commands) watchCommand() *cobra.Command {
 	var opt watchOptions
 	cmd := &cobra.Command{
 		Use:   "watch SWEEP",
-		Short: "Follow a sweep to its end, and show the results",
-		Long: `Watch shows a sweep's progress as run does, and its results when it has ended. Ctrl-C ends watch, and
-does nothing to the sweep.`,
+		Short: "Wait for a sweep to end, and show its progress and results",
+		Long: `Show a sweep's progress, and its results when it has ended. Neither Ctrl-C nor --timeout affects
+the sweep. If the coordinator stops, watch waits up to ten minutes for it to come back.
+
+The exit code is 1 if trials failed or the sweep was cancelled without any result, and 4 if --timeout
+expired. A paused sweep may be resumed, so watch keeps waiting unless you pass --exit-on-pause.`,
 		Example: `  swath watch quickstart
+  swath watch quickstart --timeout 2h --exit-on-pause --strict
   swath watch quickstart --json | jq 'select(.event=="trial")'`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.watch(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print events as JSON, one per line")
+	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
+	cmd.Flags().DurationVar(&opt.timeout, "timeout", 0, "stop waiting after this time, such as 30m, and exit with code 4 (default: no limit)")
+	cmd.Flags().BoolVar(&opt.exitOnPause, "exit-on-pause", false, "exit with code 1 when the sweep is paused, for example by max_failures, and no trial is running")
+	cmd.Flags().BoolVar(&opt.strict, "strict", false, "exit with code 1 if the sweep ends without any value of its objective")
 	return cmd
 }
 
 func (a *commands) watch(ctx context.Context, sweep string, opt watchOptions) error {
-	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if opt.timeout < 0 {
+		return fmt.Errorf("--timeout must not be negative, got %s", opt.timeout)
+	}
+	cl, st, err := a.connectToWatch(ctx, sweep)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	st, err := cl.Sweep(ctx, sweep)
-	if err != nil {
-		return err
-	}
-	if cl.Offline && !st.State.Terminal() {
-		return fmt.Errorf("%w: sweep %s has not ended, and no coordinator runs on the home %s: "+
-			"continue the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
-			sweeps.ErrUnavailable, st.Name, a.Config.Home, st.Name)
-	}
 	f, err := sweepfile.ParseRecorded(st)
 	if err != nil {
 		return err
 	}
-	return a.progress.Follow(ctx, cl, string(st.ID), f, progress.Options{AsJSON: opt.asJSON, Waits: true})
+	follow := progress.Options{AsJSON: a.JSON, Waits: true, Strict: opt.strict, LeavePaused: opt.exitOnPause, FailPaused: opt.exitOnPause}
+	if opt.timeout > 0 && !st.State.Terminal() { // however short the limit, the results of an ended sweep are printed
+		follow.Deadline = a.Began.Add(opt.timeout)
+	}
+	err = a.progress.Follow(ctx, cl, string(st.ID), f, follow)
+	if errors.Is(err, app.ErrTimeout) {
+		return a.timeoutError(ctx, cl, st, opt.timeout)
+	}
+	return err
+}
+
+// connectToWatch returns a client that can follow the sweep, and the sweep's status.
+func (a *commands) connectToWatch(ctx context.Context, sweep string) (cl *home.Client, st *sweeps.SweepStatus, err error) {
+	a.Config.Retry(ctx, func() (again bool) {
+		if cl, err = a.Config.Connect(ctx, home.ToRead); err != nil {
+			return false
+		}
+		if st, err = cl.Sweep(ctx, sweep); err != nil {
+			cl.Close()
+			return false
+		}
+		if !cl.Offline || st.State.Terminal() {
+			return false
+		}
+		cl.Close() // a coordinator that restarts needs the files
+		err = fmt.Errorf("%w: sweep %q has not ended, and no coordinator runs in %s\n"+
+			"hint: resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
+			sweeps.ErrUnavailable, st.Name, a.Config.Home, command.Quoted(st.Name))
+		return a.Config.Crashed()
+	})
+	return cl, st, err
+}
+
+// timeoutError describes how far a sweep is, and why it is idle if it is.
+func (a *commands) timeoutError(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(home.WithoutRetry(ctx), home.ShortWait)
+	defer cancel()
+	state := "has not ended"
+	if now, err := cl.Sweep(ctx, string(st.ID)); err == nil {
+		state = fmt.Sprintf("is %s, and %s trials have ended", now.State, console.EndedOfTotal(now))
+		if why, err := whyIdle(ctx, cl, now); err == nil && len(why) > 0 {
+			state += "; " + strings.Join(why, "; ")
+		}
+	}
+	return fmt.Errorf("%w after %s: sweep %q %s\nhint: to keep waiting, run `swath watch %s`", app.ErrTimeout, timeout, st.Name, state, command.Quoted(st.Name))
 }

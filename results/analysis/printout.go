@@ -24,6 +24,8 @@ type ReportOptions struct {
 	Answer *Conclusion
 	// Output are lines that say where the best trial's output is. They follow the best trial.
 	Output []string
+	// Took is the sweep's formatted duration; empty to omit it.
+	Took string
 }
 
 // Report prints the final summary of a sweep: the leaderboard, the failures, the means over seeds if the sweep has repeats,
@@ -43,12 +45,16 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		}
 	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s: %s\n\n", tabular.Clean(name), summary.Sentence())
-	shown, err := d.WriteLeaderboard(&b, opt.Limit, opt.MaxWidth)
+	fmt.Fprintf(&b, "%s: %s", tabular.Clean(name), summary.Sentence())
+	if opt.Took != "" {
+		b.WriteString(" in " + opt.Took)
+	}
+	b.WriteString("\n\n")
+	shown, err := d.WriteLeaderboard(&b, rows, opt.Limit, opt.MaxWidth)
 	if err != nil {
 		return err
 	}
-	reportFailures(&b, rows)
+	results.WriteFailures(&b, rows)
 	if err := found.reportRepeats(&b, opt.MaxWidth); err != nil {
 		return err
 	}
@@ -59,7 +65,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		reportFront(&b, summary, goals, shown)
 	} else {
 		if len(opt.MayBe) == 0 || summary.Alike {
-			reportBest(&b, d.Params(), d.Objective, summary, found)
+			reportBest(&b, d.VaryingParams(), d.Objective, summary, found)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
 	}
@@ -75,32 +81,6 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		return fmt.Errorf("writing the report of sweep %s: %w", name, err)
 	}
 	return nil
-}
-
-// reportFailures prints the errors of the first failed trials.
-func reportFailures(b *bytes.Buffer, rows []results.Row) {
-	const most = 5
-	n := 0
-	for i := range rows {
-		r := &rows[i]
-		if r.State != sweeps.TrialFailed {
-			continue
-		}
-		if n++; n > most {
-			continue
-		}
-		if n == 1 {
-			b.WriteString("\nfailed:\n")
-		}
-		message := r.Error
-		if message == "" {
-			message = string(r.Class)
-		}
-		fmt.Fprintf(b, "  trial %d (%s): %s\n", r.Index, r.Trial, tabular.Clean(message))
-	}
-	if n > most {
-		fmt.Fprintf(b, "  ... and %d more\n", n-most)
-	}
 }
 
 // reportRepeats prints a table of the means over the seeds, if a setting has several trials.
@@ -186,8 +166,7 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 	if r.State == sweeps.TrialFailed {
 		called = "no trial has finished. The best so far"
 	}
-	fmt.Fprintf(b, "\n%s: %d (%s), %s %s at step %d", called, r.Index, r.Trial,
-		tabular.Clean(objective.Name), results.FormatNumber(r.Best[objective.Name]), r.BestStep[objective.Name])
+	fmt.Fprintf(b, "\n%s: %s", called, r.Headline(objective.Name, names))
 	switch {
 	case r.State != sweeps.TrialFinished:
 		fmt.Fprintf(b, ", %s", r.State)
@@ -204,28 +183,11 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 		fmt.Fprintf(b, ". Trial %d has the same best value, and a better last value: %s, not %s",
 			tied.Index, results.FormatNumber(tied.Metrics[objective.Name]), results.FormatNumber(r.Metrics[objective.Name]))
 	}
-	params := r.Params
 	if summary.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 {
 		best := found.compared[0]
-		seed := "the program's own seed"
-		if v, has := params[results.SeedParam]; has {
-			seed = "seed " + sweeps.FormatValue(v)
-		}
-		fmt.Fprintf(b, ", with %s\nbest over seeds: %s %s (%s)", seed, tabular.Clean(objective.Name), best.reached(), best.counted())
-		params = best.Params
+		fmt.Fprintf(b, "\nbest over seeds: %s %s%s, %s", tabular.Clean(objective.Name), best.reached(), results.InlineParams(best.Params, names), best.counted())
 	}
 	b.WriteString("\n")
-	for _, name := range names {
-		param, has := params.Get(name)
-		if !has {
-			continue
-		}
-		said := results.PlainText(param)
-		if param == nil {
-			said = "null"
-		}
-		fmt.Fprintf(b, "  %s = %s\n", tabular.Clean(name), tabular.Clean(strings.TrimSpace(said)))
-	}
 	if len(found.remarks) > 0 {
 		fmt.Fprintln(b, tabular.Clean(strings.Join(found.remarks, " ")))
 	}

@@ -120,7 +120,7 @@ func TestDivergedTrialsDoNotLead(t *testing.T) {
 	if err := reportOf(&b, &spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows, ReportOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, last, _ := strings.Cut(b.String(), "best trial: "); !strings.HasPrefix(last, "1 (00000000000000a1), test_accuracy 0.61 at step 5. Trial 0 reached 0.999, but diverged later\n") {
+	if _, last, _ := strings.Cut(b.String(), "best trial: "); !strings.HasPrefix(last, "1 (") || !strings.Contains(last, "best test_accuracy 0.61 at step 5, last 0.6. Trial 0 reached 0.999, but diverged later\n") {
 		t.Errorf("the report is\n%s", &b)
 	}
 	d := datasetFor(&spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows)
@@ -159,7 +159,7 @@ func TestReportNamesTheBestMean(t *testing.T) {
 	if err := reportOf(&b, &spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows, ReportOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, last, _ := strings.Cut(b.String(), "best trial: 0 "); !strings.Contains(last, "best over seeds: ") || !strings.Contains(last, "heads = 4\n") {
+	if _, last, _ := strings.Cut(b.String(), "best trial: 0 "); !strings.Contains(last, "best over seeds: ") || !strings.Contains(last, "(heads=4), ") {
 		t.Errorf("the best trial has 2 heads, the best mean 4:\n%s", &b)
 	}
 }

@@ -28,9 +28,9 @@ func TestChangedFile(t *testing.T) {
 		{"setup", setup, setup, "setup: 'echo mended'",
 			[]string{"- setup: 'true'\n+ setup: 'echo mended'\n", "the new setup applies to attempts that begin from now on"}, "", ""},
 		{"stopped", stops, goal, "metric: {name: loss, goal: maximize}", nil,
-			"metric cannot change, because early_terminate has judged trials by it", "differs from its file in metric, which cannot change, because early_terminate has judged trials by it: starting a new sweep, "},
+			"metric cannot change, because early_terminate has judged trials by it", "differs from the file of changed in metric, which cannot change, because early_terminate has judged trials by it"},
 		{"program", "", "command: [sh,", "command: [bash,", nil,
-			"command cannot change in a sweep that was submitted", "differs from its file in command, which changes the trials: starting a new sweep, "},
+			"command cannot change in a sweep that was submitted", "differs from the file of changed in command, which changes the trials"},
 	} {
 		for _, verb := range []string{"edit", "run", "beside"} {
 			t.Run(c.name+"/"+verb, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestChangedFile(t *testing.T) {
 					o := harness.Swath(t, again...).Want(t, 0).Stderr(t, c.said...)
 					if c.other != "" {
 						name = "changed-2"
-						o.Stderr(t, c.other+name)
+						o.Stderr(t, c.other, "starting a new sweep, "+name)
 					}
 				}
 				best := "best trial: 0 "

@@ -21,7 +21,7 @@ func TestAKeyChoosesTheObjective(t *testing.T) {
 	harness.Swath(t, "status", "speed", "--home", home, "--json").Want(t, 0).Stdout(t, `"in_doubt":true,"may_be":[{"trial":0,"value":100.5,"read":"read : {}"`)
 
 	terminal, out := answering(t, "2"), bytes.Buffer{}
-	if code := cli.Run(t.Context(), []string{"run", file, "--name", "again", "--home", home, "--http", "off"}, terminal, &out, terminal); code != 0 || !strings.Contains(out.String(), "best trial: read 400, trial 1: x=4") {
+	if code := cli.Run(t.Context(), []string{"run", file, "--name", "again", "--home", home, "--http", "off"}, terminal, &out, terminal); code != 0 || !strings.Contains(out.String(), "best trial: 1 (x=4), read 400") {
 		t.Errorf("exit code %d, %s", code, &out)
 	}
 	harness.Swath(t, "results", "again", "--home", home, "--columns", "x,read", "--format", "csv").Want(t, 0).Stdout(t, "x,read\n4,400\n1,100\n")

@@ -32,7 +32,7 @@ func TestTwoWorkersShareAPythonSweep(t *testing.T) {
 		t.Errorf("submit printed %q, want the name alone", o.Out)
 	}
 	harness.Worker(t, addr, "--name", "second", "--slots", "1")
-	harness.Swath(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).Stdout(t, "12 trials: 12 finished", "best trial:", "learning_rate = ")
+	harness.Swath(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).Stdout(t, "12 trials: 12 finished", "best trial:", "learning_rate=")
 
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "python-logistic", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	by := map[string]int{}
@@ -204,12 +204,12 @@ func TestInterruptedRunGoesOn(t *testing.T) {
 	// Told twice at once, as timeout(1) and other wrappers do: the end is in order.
 	run.Signal(os.Interrupt)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).Stderr(t, "interrupted", "the same command goes on")
+	run.Wait().Want(t, 130).Stderr(t, "interrupted", "repeat the command to resume")
 	g.Gone()
 	harness.Swath(t, "status", "interrupted", "--home", home).Want(t, 0).Stdout(t, "0/4 ended", "0 running", "no coordinator runs")
 	harness.Swath(t, "watch", "interrupted", "--home", home).Want(t, 3).Stderr(t, "has not ended")
 	g.Open()
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "4 trials: 4 finished").Stderr(t, "going on with it")
+	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "4 trials: 4 finished").Stderr(t, "resuming it")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--home", home, "--format", "jsonl").Want(t, 0))
 	harness.Attempts(t, rows)
 	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {
@@ -375,7 +375,7 @@ func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 	b.Await(2)
 	b.Open()
 	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
-	if said := second.Stderr(); !strings.Contains(said, "left was interrupted, but some of its trials still run (2)") {
+	if said := second.Stderr(); !strings.Contains(said, "left was interrupted, but some of its trials are still running (2)") {
 		t.Errorf("the second run says\n%s", said)
 	}
 	if n := len(a.Began()); n != 2 {

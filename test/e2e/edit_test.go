@@ -52,7 +52,7 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 	run.Kill()
 	put("go", "")
 	put("g.yaml", second)
-	harness.Start(t, args...).Wait().Want(t, 0).Stderr(t, "had not ended: going on with it")
+	harness.Start(t, args...).Wait().Want(t, 0).Stderr(t, "was interrupted; resuming it")
 	rows := func(columns string) string {
 		o := harness.Swath(t, "results", "g", "--home", home, "--format", "csv", "--sort", "a,b", "--columns", columns).Want(t, 0)
 		return strings.ReplaceAll(o.Out, "\r", "")

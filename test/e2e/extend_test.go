@@ -166,7 +166,7 @@ print(f"loss={a.x + getattr(a, 'seed', 0) / 100 - a.epochs / 1000:g}")
 	put("s.yaml", "name: s\nprogram: seedless.py\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}}\n")
 	do("run", file).Want(t, 0)
 	put("s.yaml", "name: s\nprogram: seedless.py\nrepeat: 2\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}}\n")
-	do("run", file).Want(t, 0).Stdout(t, "4 finished").Stderr(t, "s goes on: 2 further trials")
+	do("run", file).Want(t, 0).Stdout(t, "4 finished").Stderr(t, "s continues with 2 additional trials")
 	if got, want := rows("x,seed", "index"), "x,seed\n1,\n2,\n1,1\n2,1\n"; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}
@@ -177,7 +177,7 @@ print(f"loss={a.x + getattr(a, 'seed', 0) / 100 - a.epochs / 1000:g}")
 	put("s.yaml", "name: s\nprogram: one.py\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1]}}\n")
 	do("run", file).Want(t, 0)
 	put("s.yaml", "name: s\nprogram: one.py\nrepeat: 3\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1]}}\n")
-	do("run", file).Want(t, 0).Stderr(t, "s goes on: 2 further trials")
+	do("run", file).Want(t, 0).Stderr(t, "s continues with 2 additional trials")
 	if got, want := rows("seed,loss", "index"), "seed,loss\n,1.009\n0,0.999\n2,1.019\n"; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}

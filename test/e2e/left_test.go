@@ -35,10 +35,10 @@ func TestTwoRunsOnOneHome(t *testing.T) {
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
 	b.Await(1)
 	a.Open()
-	first.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "second goes on in the process that submitted it")
+	first.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "second continues in the process that submitted it")
 	b.Await(3)
 	b.Open()
-	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished").Stderr(t, "another swath process works on this home", "has ended: going on with it here")
+	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished").Stderr(t, "another swath process uses this home", "has ended; continuing in this one")
 	if n := len(a.Began()) + len(b.Began()); n != 5 {
 		t.Errorf("%d attempts began for 5 trials", n)
 	}
@@ -77,10 +77,10 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 	b.Await(2)
 	harness.Swath(t, "submit", c.File, "--home", home).Want(t, 0)
 	first.Signal(os.Interrupt)
-	said := first.Wait().Want(t, 130).Stderr(t, "the same command goes on with first", "third has not ended (0/2 trials ended)")
+	said := first.Wait().Want(t, 130).Stderr(t, "repeat the command to resume first", "third has not ended (0/2 trials ended)")
 	b.Await(4)
 	b.Open()
-	second.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "has ended: going on with it here")
+	second.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "has ended; continuing in this one")
 	c.Open()
 	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 	for _, verb := range []string{"ls", "status"} {
@@ -89,7 +89,7 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 		}
 	}
 	a.Open()
-	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "going on with it")
+	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "resuming it")
 }
 
 // Where no coordinator runs on the home, what has to run runs there.
@@ -149,11 +149,11 @@ func TestEditedFileGoesOn(t *testing.T) {
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
 	g.Await(2)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).Stderr(t, "edited had not ended: going on with it", "the file's changes to description, retries apply")
+	run.Wait().Want(t, 130).Stderr(t, "edited was interrupted; resuming it", "the file's changes to description, retries apply")
 	g.Open()
 	g.Rewrite("[0, 1, 2]", "[0, 1, 2, 3]")
 	other := harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
-		Stdout(t, "4 trials: 4 finished").Stderr(t, "edited has not ended", "differs from its file in parameters", "starting a new sweep, edited-2", "--reuse")
+		Stdout(t, "4 trials: 4 finished").Stderr(t, "edited has not ended", "differs from the file of edited in parameters", "starting a new sweep, edited-2", "--reuse")
 	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Stdout(t, "3 trials: 3 finished")
 }
 
@@ -174,7 +174,7 @@ func TestReorderedFileGoesOn(t *testing.T) {
 	interrupted(1, "--slots", "1")
 	g.Rewrite(inOrder, reordered)
 	harness.Swath(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).Stdout(t, "nothing to change")
-	interrupted(2, "--slots", "1").Stderr(t, "reordered had not ended: going on with it")
+	interrupted(2, "--slots", "1").Stderr(t, "reordered was interrupted; resuming it")
 	g.Rewrite("retries: 0", "retries: 1")
 	harness.Swath(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).Stdout(t, "+ retries: 1")
 	interrupted(10, "--slots", "8")
@@ -191,7 +191,7 @@ func TestHomeOnTheCommandLineIsAsked(t *testing.T) {
 	home := filepath.Join(t.TempDir(), "with space")
 	g := harness.NewGated(t, "here", 1, "")
 	g.Open()
-	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stderr(t, fmt.Sprintf("swath series here --home '%s' --metric loss", home))
+	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stderr(t, fmt.Sprintf("`swath plot here --home '%s'`", home))
 	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "here")
 	harness.Swath(t, "status", "nobody", "--home", home).Want(t, 2).Stderr(t, fmt.Sprintf("`swath ls --home '%s'`", home))
 	if o := harness.Swath(t, "ls").Want(t, 0); strings.Contains(o.Out, "here") {

@@ -20,7 +20,7 @@ func TestTimeLimitCountsWhileTrialsRun(t *testing.T) {
 	do("status", "brief").Want(t, 0).Stdout(t, "running")
 	harness.Worker(t, addr, "--slots", "1")
 	const why = "it reached its time limit of 300ms"
-	do("watch", "brief").Want(t, 0).Stderr(t, "cancelled: "+why)
+	do("watch", "brief").Want(t, 1).Stderr(t, "cancelled: "+why)
 	do("status", "brief").Want(t, 0).Stdout(t, "cancelled: "+why)
 	do("explain", "brief/0").Want(t, 0).Stdout(t, "the sweep ended, because "+why)
 	do("explain", "brief/8").Want(t, 0).Stdout(t, why)

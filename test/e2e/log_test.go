@@ -34,7 +34,7 @@ func TestLog(t *testing.T) {
 	testutil.Until(t, "the end of the sweep", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "a", "--coordinator", addr).Out, "\nended")
 	})
-	harness.Swath(t, "status", "a", "--coordinator", addr).Want(t, 0).Stdout(t, "last act", "cancel by "+home.UserName())
+	harness.Swath(t, "status", "a", "--coordinator", addr).Want(t, 0).Stdout(t, "last action", "cancel by "+home.UserName())
 	do("rm", "a", "--yes")
 	w.Stop()
 	c.Stop()

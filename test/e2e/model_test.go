@@ -80,7 +80,7 @@ func TestBestModelComesFromAnotherMachine(t *testing.T) {
 func TestOutputBeyondTheQuotaIsReported(t *testing.T) {
 	t.Setenv("SWATH_CHECKPOINT_QUOTA", "1KB")
 	harness.Swath(t, "run", harness.Write(t, "s.yaml", modelSweep), "--home", t.TempDir()).Want(t, 0).
-		Stdout(t, "warning: trial 1: the trial's final output was not kept", "checkpoint-quota")
+		Stdout(t, "its checkpoint was not kept").Stderr(t, "the trial's final output was not kept", "checkpoint-quota")
 }
 
 // A script that announces its checkpoints may save the final model beside them.

@@ -50,7 +50,7 @@ func TestNews(t *testing.T) {
 		t.Errorf("the run says\n%s", o.Err)
 	}
 	mu.Lock()
-	if len(heard) != 1 || !strings.HasPrefix(heard[0], "ended good\n") || !strings.Contains(heard[0], "2 trials: 2 finished\nbest trial: 1 (") || !strings.Contains(heard[0], "x = 1") {
+	if len(heard) != 1 || !strings.HasPrefix(heard[0], "ended good\n") || !strings.Contains(heard[0], "2 trials: 2 finished\nbest trial: 1 (") || !strings.Contains(heard[0], "x=1") {
 		t.Errorf("heard %q", heard)
 	}
 	mu.Unlock()

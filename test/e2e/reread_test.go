@@ -130,7 +130,8 @@ func TestEveryMetric(t *testing.T) {
 	}
 	at := []string{"--home", home}
 	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).
-		Stderr(t, "the program also prints train_loss. To record them", "swath reread later", "--metrics all")
+		Stderr(t, "to record train_loss too, set `metrics: all`")
+	harness.Swath(t, append(at, "status", "later")...).Want(t, 0).Stdout(t, "the program also prints train_loss. To record them", "swath reread later", "--metrics all")
 	harness.Swath(t, append(at, "status", "later", "--json")...).Want(t, 0).Stdout(t, `"others":["train_loss"]`)
 	harness.Swath(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).Stdout(t, "train_loss: the values changed in 2 trials")
 	if err := os.WriteFile(file, []byte(text+"metrics: all\n"), 0o644); err != nil {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -100,7 +101,7 @@ parameters:
   diverge_at: {expr: 'nested.how == "diverge" ? 3 : 0'}
 retries: 1`)
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).
-		Stdout(t, "2 finished, 2 failed").Stderr(t, "2 trials failed:  swath results failures --home ", "what one printed:  swath logs failures/")
+		Stdout(t, "2 finished, 2 failed").Stderr(t, "next: `swath logs failures/1 --home ", "`swath rerun failures --home ")
 	if strings.Contains("\n"+o.Err, "\nerror: ") {
 		t.Errorf("failed trials are told as an error of the command:\n%s", o.Err)
 	}
@@ -333,15 +334,15 @@ parameters:
 	}
 	file, home := filepath.Join(dir, "größe.yaml"), filepath.Join(dir, "home")
 	o := harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, ":1:7: warning: the sweep is called größe-more")
-	// What is offered to ask next can be asked.
-	for line := range strings.Lines(o.Err) {
-		if _, command, ok := strings.Cut(line, "  swath "); ok {
-			cmd := exec.Command("sh", "-c", `exec "$0" `+strings.TrimSpace(command)+` --home "$1"`, harness.Self(t), home)
-			cmd.Env = append(os.Environ(), harness.AsProgram+"=1")
-			if b, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(b), "0.25") {
-				t.Errorf("%s: %v\n%s", command, err, b)
-			}
-		}
+	// The suggested commands work.
+	plot := regexp.MustCompile("`swath (plot [^`]*)`").FindStringSubmatch(o.Err)
+	if plot == nil {
+		t.Fatalf("no plot is suggested:\n%s", o.Err)
+	}
+	cmd := exec.Command("sh", "-c", `exec "$0" `+plot[1], harness.Self(t))
+	cmd.Env = append(os.Environ(), harness.AsProgram+"=1")
+	if b, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(b), "0.25") {
+		t.Errorf("%s: %v\n%s", plot[1], err, b)
 	}
 	harness.Swath(t, "logs", "größe-more/1", "--home", home).Want(t, 0).
 		Stdout(t, `<--empty=><--größe=ü漢字 🎉><--learning rate=it's "quoted"><--lines=one`+"\ntwo><--list=[1, {'a': None}]>")
@@ -354,7 +355,7 @@ func TestNameOfARun(t *testing.T) {
 	home := t.TempDir()
 	file := harness.FakeSweep(t, "named", "method: grid\nparameters: {x: {value: 0.5}}")
 	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "named: 1 trial: 1 finished")
-	harness.Swath(t, "run", file, "--home", home, "--name", "named").Want(t, 2).Stderr(t, `a sweep named "named" is there already`, "--name")
+	harness.Swath(t, "run", file, "--home", home, "--name", "named").Want(t, 2).Stderr(t, `a sweep named "named" already exists`, "--name")
 	harness.Swath(t, "run", file, "--home", home, "--name", "other").Want(t, 0).Stdout(t, "other: 1 trial: 1 finished")
 	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "named-2: 1 trial: 1 finished")
 	o := harness.Swath(t, "ls", "--home", home, "--json").Want(t, 0)

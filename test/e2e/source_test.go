@@ -24,10 +24,10 @@ func TestTheLineOfTheObjective(t *testing.T) {
 	g.Await(1)
 	status := func() harness.Outcome { return harness.Swath(t, "status", "lines", "--home", home).Want(t, 0) }
 	testutil.Until(t, "the running trial's line", func() bool {
-		return strings.Contains(status().Out, `loss is read from lines such as "step=1 loss=0.1" (1 value in trial 0)`)
+		return strings.Contains(status().Out, `loss is read from "step=1 loss=0.1" (1 value in trial 0)`)
 	})
 	g.Open()
-	run.Wait().Want(t, 0).Stderr(t, `lines: loss is read from lines such as "step=1 loss=0.1"`)
+	run.Wait().Want(t, 0).Stderr(t, `reading loss from "step=1 loss=0.1"`)
 	if o := status(); !strings.Contains(o.Out, `"step=1 loss=0.1" (2 values in trial 0)`) {
 		t.Errorf("the status is\n%s", o.Out)
 	}
@@ -64,7 +64,7 @@ func TestReportedObjectivesHaveNoLine(t *testing.T) {
 		`command: [sh, -c, 'echo "{\"loss\": 0.25}" >> "$SWATH_REPORT"; echo "loss: 9"']`+"\nparameters: {x: {values: [1]}}\n")
 	home := t.TempDir()
 	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "0.25")
-	if o := harness.Swath(t, "status", "reports", "--home", home).Want(t, 0); strings.Contains(o.Out, "is read from") {
+	if o := harness.Swath(t, "status", "reports", "--home", home).Want(t, 0); !strings.Contains(o.Out, "is read from the report file") {
 		t.Errorf("the status is\n%s", o.Out)
 	}
 }
@@ -79,7 +79,7 @@ command: [sh, -c, 'echo "{\"metrics\":{\"loss\":$1}}" >> $SWATH_REPORT; echo "ac
 parameters: {x: {values: [1, 2]}}
 `)
 	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).
-		Stderr(t, "loss comes from the report file, not from what the program prints (1 value in trial 0)", "the program also prints accuracy")
+		Stderr(t, "reading loss from the report file, not from printed output", "to record accuracy too")
 	harness.Swath(t, "status", "reports", "--home", home, "--json").Want(t, 0).
 		Stdout(t, `"read_from":{"metric":"loss","index":0,"line":"","values":1,"others":["accuracy"],"logger":"the report file"}`)
 }

@@ -40,23 +40,26 @@ func TestRun(t *testing.T) {
 	file := harness.FakeSweep(t, "bowl", "method: grid\nparameters: {x: {values: [0.9, 0.5, 0.1]}, depth: {value: 0.5}}")
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
 
-	for _, line := range []string{"bowl: 3 trials: 3 finished", "best trial: 1 (", "  x = 0.5", "  depth = 0.5"} {
+	for _, line := range []string{"bowl: 3 trials: 3 finished in ", "\nbest trial: 1 (x=0.5), loss 0 at step "} {
 		if !strings.Contains(o.Out, line) {
 			t.Errorf("standard output lacks %q:\n%s", line, o.Out)
 		}
 	}
 	// The table begins with the best.
-	_, table, _ := strings.Cut(o.Out, "\nindex")
+	_, table, _ := strings.Cut(o.Out, "\ntrial ")
 	if _, rows, _ := strings.Cut(table, "\n"); !strings.HasPrefix(strings.TrimSpace(rows), "1 ") {
 		t.Errorf("the best trial is not the first:\n%s", o.Out)
 	}
 	for _, line := range []string{
-		"bowl: 3 trials, grid over x (0.9, 0.5, 0.1); minimize loss\n", " bowl: 3/3 trials",
-		"swath results bowl --home " + home + " --where 'x == 0.9' --sort loss\n", "swath series bowl --home " + home + " --metric loss\n",
+		"bowl: 3 trials, grid over x (0.9, 0.5, 0.1); minimize loss; 2 at a time\ndashboard: ",
+		"`swath extend bowl --home " + home + " --best 3 --seeds 5`\nnext: `swath ui bowl --home " + home + "`, ",
 	} {
 		if !strings.Contains(o.Err, line) {
 			t.Errorf("standard error lacks %q:\n%s", line, o.Err)
 		}
+	}
+	if last := o.Err[strings.LastIndex(strings.TrimSpace(o.Err), "\n")+1:]; !strings.HasPrefix(last, "next: ") {
+		t.Errorf("the last line is %q", last)
 	}
 	// The home answers when nothing runs.
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "bowl", "--home", home, "--format", "jsonl").Want(t, 0))

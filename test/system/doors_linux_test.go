@@ -181,6 +181,7 @@ func TestDoorsOfARun(t *testing.T) {
 	testutil.Until(t, "Anna's trial to run", func() bool {
 		return strings.Contains(anna.swath("status", "hers", "--home", "h", "--json").Out, `"running":1`)
 	})
+	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
 	_, page, _ := strings.Cut(run.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "/sweep/")
 	address, err := os.ReadFile(filepath.Join(anna.dir, "h", "coordinator.addr"))
@@ -305,6 +306,7 @@ func TestDoorsWithoutAccounts(t *testing.T) {
 	if o := harness.Swath(t, "ls", "--coordinator", strings.TrimSpace(string(address)), "--home", t.TempDir()); o.Code == 0 {
 		t.Errorf("without the key, the coordinator answers\n%s", o.Out)
 	}
+	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
 	_, page, _ := strings.Cut(run.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "\n")
 	page, key, _ := strings.Cut(page, "/sweep/hers#key=")

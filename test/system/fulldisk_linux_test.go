@@ -51,13 +51,13 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 				return strings.Contains(harness.Swath(t, "ls", "--home", filepath.Join(disk, "home")).Out, "/60")
 			})
 			empty := fill(t, disk)
-			first.Wait().Want(t, 1).Stderr(t, "waiting: ", "giving up after 2s", "the same command goes on with filling")
+			first.Wait().Want(t, 1).Stderr(t, "waiting for free disk space: ", "giving up after 2s", "repeat the command to resume filling")
 
 			empty()
 			again := harness.Start(t, args...)
-			testutil.Until(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "going on with it") })
+			testutil.Until(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "resuming it") })
 			empty = fill(t, disk)
-			testutil.Until(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting: ") })
+			testutil.Until(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting for free disk space: ") })
 			// Until the worker has seen the full disk, it blames a failure on the trial.
 			testutil.Until(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
 			empty()

@@ -190,7 +190,7 @@ func TestSlurmArray(t *testing.T) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
 	testutil.Until(t, "the time limit to end the jobs", func() bool { return s.Run("squeue", "--noheader") == "" })
-	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Stdout(t, "4 waiting for another attempt")
+	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Stdout(t, "4 to retry")
 	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -229,5 +229,5 @@ func TestRunEndsWithItsAllocation(t *testing.T) {
 	home := t.TempDir()
 	args := []string{"SWATH_TIME_LEFT=3s", harness.Self(t), "run", harness.Write(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
 	harness.Launch(t, exec.Command("env", args...), args).Wait().Want(t, 1).
-		Stderr(t, "the run ends, because its allocation ends at", "the same command goes on with cut")
+		Stderr(t, "stopping, because its allocation ends at", "repeat the command to resume cut")
 }

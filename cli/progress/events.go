@@ -1,0 +1,148 @@
+package progress
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/results"
+	"swath/results/apijson"
+	"swath/sweeps"
+)
+
+// event is a line of JSON output. Every event has the sweep's status, so that a script needs only the last one.
+type event struct {
+	apijson.Event
+	*app.Message               // of a warning event
+	Waiting      []string      `json:"waiting,omitempty"`  // why no trial can start
+	Warnings     []app.Message `json:"warnings,omitempty"` // in the last event: all warnings so far
+}
+
+// jsonView prints one event per line.
+type jsonView struct {
+	reporter
+	page           string
+	started        bool
+	printedAttempt map[int64]int // by index, the last attempt whose end was printed
+	printed        time.Time
+	why            []string // why no trial can start
+	err            error
+
+	mu     sync.Mutex    // any goroutine may warn
+	queued []app.Message // warnings that have no event yet
+	all    []app.Message
+}
+
+func (v *jsonView) emit(e event) {
+	if v.err == nil {
+		v.err = json.NewEncoder(v.a.Stdout).Encode(e)
+	}
+}
+
+func (v *jsonView) update(p *sweeps.Progress) error {
+	sweep := apijson.FromSweep(&p.SweepStatus)
+	if !v.started {
+		v.started = true
+		v.emit(event{Event: apijson.Event{Event: "sweep", Sweep: sweep, Workers: p.Workers, Slots: p.Slots, Page: v.page}})
+		v.a.StreamWarnings(func(m app.Message) {
+			v.mu.Lock()
+			defer v.mu.Unlock()
+			v.queued = append(v.queued, m)
+		})
+	}
+	for _, t := range p.Ended {
+		v.ended(sweep, t)
+	}
+	v.learn(p)
+	v.warn(Warnings(&p.SweepStatus, v.f.Spec))
+	return v.progress(p, time.Second)
+}
+
+// emitWarnings prints an event for each new warning.
+func (v *jsonView) emitWarnings(p *sweeps.Progress) {
+	v.mu.Lock()
+	queued := v.queued
+	v.queued = nil
+	v.mu.Unlock()
+	for _, m := range queued {
+		v.emit(event{Event: apijson.Event{Event: "warning", Sweep: apijson.FromSweep(&p.SweepStatus)}, Message: &m})
+	}
+	v.all = append(v.all, queued...)
+}
+
+// progress prints new warnings, and a progress event at most once per interval.
+func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
+	v.emitWarnings(p)
+	if p.State != sweeps.SweepRunning || p.Begun > 0 {
+		v.why = nil
+	}
+	at := console.Now()
+	if at.Sub(v.printed) < interval {
+		return v.err
+	}
+	v.printed = at
+	e := apijson.Event{Event: "progress", Sweep: apijson.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots}
+	if v.best.Trial != nil && len(v.best.row.Breaks) == 0 {
+		e.Best = &v.best.row
+	}
+	if o, ok := v.pace.ETA(&p.SweepStatus, v.f, at); ok {
+		e.Left = o.left.Seconds()
+	}
+	v.emit(event{Event: e, Waiting: v.why})
+	return v.err
+}
+
+// ended prints the end of a trial, once per attempt.
+func (v *jsonView) ended(sweep apijson.Sweep, t *sweeps.Trial) {
+	if last, printed := v.printedAttempt[t.Index]; printed && last == t.Attempt {
+		return
+	}
+	v.printedAttempt[t.Index] = t.Attempt
+	row := results.FromTrial(t, results.ObjectivesOf(v.f.Spec), console.Now())
+	v.emit(event{Event: apijson.Event{Event: "trial", Sweep: sweep, Trial: &row, Class: row.Class, Error: row.Error}})
+}
+
+// catchUp prints the trials that ended after the command started, but while it was not connected.
+func (v *jsonView) catchUp(ctx context.Context, cl *home.Client, id sweeps.SweepID) error {
+	st, err := cl.Sweep(ctx, string(id))
+	if err != nil {
+		return err
+	}
+	return cl.Trials(ctx, string(id), func(t *sweeps.Trial) bool {
+		if t.State.Terminal() && t.Ended.After(v.a.Began) {
+			v.ended(apijson.FromSweep(st), t)
+		}
+		return v.err == nil
+	})
+}
+
+// refresh shows at intervals that the command is alive.
+func (v *jsonView) refresh(p *sweeps.Progress) error { return v.progress(p, console.LogInterval) }
+
+func (v *jsonView) waits(_ *sweeps.Progress, why []string) {
+	if len(why) == 0 {
+		return
+	}
+	v.why, v.printed = nil, time.Time{} // the refresh that follows prints it
+	for _, sentence := range why {
+		v.why = append(v.why, v.a.WithConnFlags(sentence))
+	}
+}
+
+func (v *jsonView) close() {}
+
+func (v *jsonView) report(_ context.Context, _ *home.Client, end *ending) error {
+	v.warn(end.warnings(v.f.Spec))
+	v.emitWarnings(end.Progress)
+	best := results.Summarise(end.rows, v.f.Spec.Objective)
+	sweep := apijson.FromSweep(&end.SweepStatus)
+	if end.summary != nil {
+		sweep.Answer = end.summary.Listed()
+	}
+	v.emit(event{Event: apijson.Event{Event: "end", Sweep: sweep, Best: best.Best, Nearest: best.Nearest}, Warnings: v.all})
+	return v.err
+}

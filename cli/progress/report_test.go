@@ -1,0 +1,100 @@
+package progress
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/cli/app"
+	"swath/results"
+	"swath/sweeps"
+)
+
+func TestEachWarningIsPrintedOnce(t *testing.T) {
+	var stderr bytes.Buffer
+	r := reporter{a: NewFollower(app.New("", nil, nil, &stderr)), f: testFile(t, "")}
+	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s"}}}
+	for _, trial := range []int64{0, 0, 1} {
+		p.Hint = sweeps.Remark("it failed; hint: fix it").About(trial)
+		r.announce(p)
+	}
+	if want := "warning: trial 0: it failed\nhint: fix it\n"; stderr.String() != want {
+		t.Errorf("printed %q, want %q", &stderr, want)
+	}
+}
+
+func TestExitCodeOfAnEnding(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		state   sweeps.SweepState
+		counts  sweeps.Counts
+		noValue bool
+		opt     Options
+		want    bool
+	}{
+		{"finished", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, false, Options{Strict: true}, false},
+		{"a failed trial", sweeps.SweepFinished, sweeps.Counts{Finished: 1, Failed: 1}, false, Options{}, true},
+		{"no value", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, true, Options{}, false},
+		{"no value, strict", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, true, Options{Strict: true}, true},
+		{"cancelled with a result", sweeps.SweepCancelled, sweeps.Counts{Finished: 1}, false, Options{}, false},
+		{"cancelled without a result", sweeps.SweepCancelled, sweeps.Counts{}, true, Options{}, true},
+		{"a paused run", sweeps.SweepPaused, sweeps.Counts{}, false, Options{LeavePaused: true}, false},
+		{"a paused watch", sweeps.SweepPaused, sweeps.Counts{}, false, Options{LeavePaused: true, FailPaused: true}, true},
+	} {
+		e := ending{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}, noValue: c.noValue}
+		if got := e.failed(testFile(t, "").Spec, c.opt); got != c.want {
+			t.Errorf("%s: failed is %t", c.name, got)
+		}
+	}
+}
+
+func TestNextSteps(t *testing.T) {
+	good := results.Row{State: sweeps.TrialFinished, Metrics: map[string]float64{"loss": 1}}
+	bad := results.Row{Index: 7, State: sweeps.TrialFailed}
+	for _, c := range []struct {
+		state sweeps.SweepState
+		rows  []results.Row
+		want  string
+	}{
+		{sweeps.SweepFinished, []results.Row{good}, "ui s, plot s, report s -o report.html"},
+		{sweeps.SweepFinished, []results.Row{good, bad}, "logs s/7, rerun s --failed, ui s"},
+		{sweeps.SweepPaused, []results.Row{bad}, "logs s/7, resume s, ui s"},
+		{sweeps.SweepCancelled, nil, ""},
+	} {
+		e := ending{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: c.state}}}, rows: c.rows, noValue: c.rows == nil}
+		if got := strings.Join(e.nextSteps(testFile(t, "").Spec), ", "); got != c.want {
+			t.Errorf("the next steps are %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestRunningParametersAreRoundedOrOmitted(t *testing.T) {
+	now := time.Now()
+	trial := &sweeps.Trial{Started: now, Params: sweeps.Params{"learning_rate": 0.0259254348, "encoder_weight_decay": 1.23456789e-5}}
+	for width := 30; width < 100; width++ {
+		line := trialLines([]*sweeps.Trial{trial}, testFile(t, "").Spec, []string{"learning_rate", "encoder_weight_decay"}, now, width)[0]
+		if !strings.Contains(line, "learning_rate=0.02593") || strings.Contains(line, "decay") != strings.Contains(line, "encoder_weight_decay=1.235e-5") {
+			t.Errorf("at width %d: %s", width, line)
+		}
+	}
+}
+
+func TestHeavyImports(t *testing.T) {
+	dir := t.TempDir()
+	for source, want := range map[string]bool{
+		"import argparse, json\n# import torch\n": false,
+		"import os, torch\n":                      true,
+		"def f():\n    from jax import numpy\n":   true,
+		"import jaxtools\n":                       false,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, "t.py"), []byte(source), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := importsHeavyPackage(dir, &sweeps.Task{Program: "t.py"}); got != want {
+			t.Errorf("%q: got %t", source, got)
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package results
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"swath/results/tabular"
+	"swath/sweeps"
+)
+
+// WriteLeaderboard prints a compact table of the trials, best first. For a multi-objective sweep, it prints only the Pareto front.
+// rows are the dataset's trials. limit bounds the rows and maxWidth the width; 0 means no limit. total includes the trials that
+// limit omits.
+func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, limit, maxWidth int) (total int, err error) {
+	fields := d.fieldsOfFile()
+	q := query{order: d.bestFirst()}
+	if goals := d.sweep.File.Front(); len(goals) > 0 {
+		if q.where, err = Compile(`state != "failed"`, fields); err != nil {
+			return 0, err
+		}
+		q.front = frontOf(goals)
+	}
+	s := d.Selection
+	if err := s.run(q); err != nil {
+		return 0, err
+	}
+	total = s.Count()
+	if limit > 0 {
+		s.picks = s.picks[:min(total, limit)]
+	}
+	err = s.Write(w, Table, Layout{Columns: d.leaderboardColumns(fields, rows), MaxWidth: maxWidth, Empty: "no trial was started"})
+	if omitted := total - s.Count(); omitted > 0 && err == nil {
+		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
+	}
+	return total, err
+}
+
+// leaderboardColumns returns the default columns without the trial's id, without the state if all trials ran to their end, and
+// without the metrics that the sweep file does not name. If the best and last values of the objective differ, both are labeled.
+func (d *Dataset) leaderboardColumns(fields Fields, rows []Row) (list []Column) {
+	objective := d.Objective.Name
+	var named []string
+	for _, m := range d.sweep.File.MetricRules() {
+		named = append(named, m.Name)
+	}
+	omitted := []string{"trial"}
+	if !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.Stopped() }) {
+		omitted = append(omitted, "state")
+	}
+	if slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has }) { // otherwise the other metrics are all there is
+		for _, name := range fields.metrics.list {
+			if !slices.Contains(named, name) {
+				omitted = append(omitted, fields.metricColumn(name).Name())
+			}
+		}
+	}
+	for _, c := range DefaultColumns(fields, d.Objective) {
+		switch name := c.Name(); {
+		case slices.Contains(omitted, name):
+		case name == "index":
+			c.field.name = "trial"
+			list = append(list, c)
+		case fields.peaked[objective] && name == fields.metricColumn(objective).Name():
+			c.field.name = "last " + objective
+			list = append(list, c)
+		case fields.peaked[objective] && name == bestField(objective).name:
+			c.field.name = "best " + objective
+			list = slices.Insert(list, len(list)-1, c) // before the last value, because it decides the order
+		default:
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// Headline formats a trial's result as "3 (lr=0.01), acc 0.92 at step 5", followed by the last value if that differs. Scripts rely on
+// the index at the start.
+func (r *Row) Headline(metric string, params []string) string {
+	best, last := FormatNumber(r.Best[metric]), FormatNumber(r.Metrics[metric])
+	text := fmt.Sprintf("%s %s at step %d", tabular.Clean(metric), best, r.BestStep[metric])
+	if best != last {
+		text = "best " + text + ", last " + last
+	}
+	return fmt.Sprintf("%d%s, %s", r.Index, cmp.Or(InlineParams(r.Params, params), " (no parameters)"), text)
+}
+
+// InlineParams formats the named parameters as " (lr=0.01, width=128)", with exact values. It returns "" if there are none.
+func InlineParams(params sweeps.Params, names []string) string {
+	var parts []string
+	for _, name := range names {
+		if v, has := params.Get(name); has {
+			parts = append(parts, name+"="+strings.TrimSpace(sweeps.FormatValue(v)))
+		}
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return " (" + tabular.Clean(strings.Join(parts, ", ")) + ")"
+}
+
+// VaryingParams returns the parameters that differ between the trials, or all parameters if none does.
+func (d *Dataset) VaryingParams() []string {
+	fields := d.fieldsOfFile()
+	if names := fields.Varying(); len(names) > 0 {
+		return names
+	}
+	return fields.params.list
+}
