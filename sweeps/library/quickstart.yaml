@@ -1,41 +1,47 @@
-# Which patch size, how many heads and which learning rate tell ten shapes apart?
+# Which model width and learning rate best tell ten shapes apart?
 # Takes half a minute on two cores.
 #
 #   swath run @quickstart
 #
-# A first sweep of twelve small Vision Transformers. The trainer draws the images itself (data set
-# "shapes"), so nothing is downloaded. The ten shapes have the same area and random colours, so only
-# their form tells them apart. Guessing has an accuracy of 0.1.
+# A first sweep of twelve small Vision Transformers: four configurations with three seeds each, so that
+# swath can tell a better configuration from a lucky one. The trainer generates the images (dataset
+# "shapes"), so nothing is downloaded. All shapes have the same area and random colors, so only their
+# form distinguishes them. Guessing has an accuracy of 0.1.
 name: quickstart
 trainer: vit
 method: grid
+repeat: 3
 metric:
   name: test_accuracy
   goal: maximize
 parameters:
-  patch_size:
-    values: [4, 8]
-  heads:
-    values: [2, 4]
+  embed_dim:
+    values: [16, 64]
   learning_rate:
-    values: [0.0003, 0.001, 0.003]
+    values: [0.0003, 0.003]
   dataset:
     value: shapes
   train_images:
-    value: 2000
+    value: 16000
   test_images:
-    value: 500
+    value: 1000
   image_size:
     value: 16
-  embed_dim:
-    value: 48
+  patch_size:
+    value: 8
+  heads:
+    value: 8
   encoder_layers:
     value: 2
   mlp_dim:
-    value: 96
-  batch_size:
-    value: 25
+    value: 64
   dropout:
     value: 0.0
+  batch_size:
+    value: 100
   epochs:
-    value: 12
+    value: 5
+  schedule:
+    value: cosine
+  warmup_epochs:
+    value: 0.5
