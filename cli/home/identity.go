@@ -16,8 +16,8 @@ import (
 	"swath/sweeps"
 )
 
-// This file stores the identities of a home: its certificates as a member of coordinators. The folder "identities" has
-// two files for each coordinator, named after its address: one for workers and one for people.
+// This file stores the identities of a home: its certificates as a member of coordinators. The directory "identities" has
+// two files for each coordinator, named after its address: one for workers and one for users.
 
 func identityFile(dir, addr string, role sweeps.Role) string {
 	name := fileio.Name(addr)
@@ -58,7 +58,7 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 		}
 		i, err := wire.ParseIdentity(text)
 		if err != nil {
-			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %s: %w: remove the file and join again", addr, file, err)
+			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %s: %w\nhint: remove the file and join again", addr, file, err)
 		}
 		return i, file, nil
 	}
@@ -107,24 +107,6 @@ func moved(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error
 	return nil, "", nil
 }
 
-// splitJoin splits the text with which machines and people join a coordinator: HOST:PORT/TOKEN.
-func splitJoin(text string) (addr, token string, err error) {
-	slash := max(0, strings.LastIndex(text, "/"))
-	addr, token = text[:slash], strings.TrimPrefix(text[slash:], "/")
-	if !isAddress(addr) || !strings.Contains(token, ".") {
-		return "", "", fmt.Errorf("%q is not an address with a token: want HOST:PORT/TOKEN, as `swath token create` prints it", shorten(text))
-	}
-	return addr, token, nil
-}
-
-// shorten keeps a secret out of messages.
-func shorten(text string) string {
-	if len(text) > 24 {
-		return text[:24] + "…"
-	}
-	return text
-}
-
 // JoinWith makes the home a member of a coordinator, as a user or a worker, with the text HOST:PORT/TOKEN. A name in the
 // token has precedence over name. A worker that is already a member keeps its certificate. So a service needs the token
 // only at its first start, and can be restarted with the same command line.
@@ -152,7 +134,7 @@ func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name
 	}
 	i, err = wire.Join(ctx, addr, token, name, r.dialOptions()...)
 	if err != nil {
-		return "", nil, fmt.Errorf("join the coordinator at %s: %w", addr, err)
+		return "", nil, err
 	}
 	return addr, i, saveIdentity(file, i)
 }

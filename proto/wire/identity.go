@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -210,14 +211,16 @@ func DialAs(i *Identity, addr string, opts ...grpc.DialOption) (*Client, error) 
 func Join(ctx context.Context, addr, secret, name string, opts ...grpc.DialOption) (*Identity, error) {
 	_, fingerprint, ok := strings.Cut(secret, ".")
 	if !ok {
-		return nil, fmt.Errorf("%w: the token is incomplete: copy the whole line that `swath token create` printed", sweeps.ErrInvalid)
+		return nil, fmt.Errorf("%w: the token is incomplete\nhint: copy the whole HOST:PORT/TOKEN that `swath token create` prints", sweeps.ErrInvalid)
 	}
 	var authority []byte
+	var mismatch atomic.Bool
 	transport := credentials.NewTLS(&tls.Config{
 		MinVersion: tls.VersionTLS13, ServerName: sweeps.CoordinatorName,
 		InsecureSkipVerify: true, //nolint:gosec // the token says which authority is the right one, and VerifyConnection asks for it
 		VerifyConnection: func(s tls.ConnectionState) (err error) {
 			authority, err = verify(s.PeerCertificates, fingerprint)
+			mismatch.Store(errors.Is(err, errOtherCoordinator))
 			return err
 		},
 	})
@@ -231,16 +234,22 @@ func Join(ctx context.Context, addr, secret, name string, opts ...grpc.DialOptio
 		return nil, err
 	}
 	r, err := c.access.Join(ctx, &pb.JoinRequest{Secret: secret, Name: name, Request: request})
+	if err != nil && mismatch.Load() {
+		return nil, fmt.Errorf("%w: the token is mistyped, or %w\nhint: copy the whole HOST:PORT/TOKEN that `swath token create` prints",
+			sweeps.ErrUnavailable, errOtherCoordinator)
+	}
 	if err != nil {
 		return nil, c.explain(err)
 	}
 	return NewIdentity(key, r.GetCertificate(), authority)
 }
 
+var errOtherCoordinator = errors.New("the coordinator at this address is not the one that created the token")
+
 // verify returns the certificate of the authority, if it has the fingerprint and signed the coordinator's certificate.
 func verify(chain []*x509.Certificate, fingerprint string) ([]byte, error) {
 	if len(chain) < 2 || sweeps.Fingerprint(chain[1].Raw) != fingerprint {
-		return nil, errors.New("the coordinator at this address is not the one that created the token")
+		return nil, errOtherCoordinator
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(chain[1])

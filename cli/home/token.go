@@ -1,0 +1,43 @@
+package home
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+
+	"swath/internal/lazyregexp"
+)
+
+// wholeToken matches a secret and the fingerprint of the coordinator that created it.
+var wholeToken = lazyregexp.New(`^[a-z2-7]{32}\.[a-z2-7]{32}$`)
+
+// splitJoin splits HOST:PORT/TOKEN. Users copy that text from terminals, chats and files, so it may come with the command that
+// `swath token create` printed, with quotes or punctuation around it, and with spaces, line breaks or invisible characters.
+func splitJoin(text string) (addr, token string, err error) {
+	text = strings.TrimFunc(text, func(r rune) bool { return isBlank(r) || strings.ContainsRune("\"'`“”‘’<>().,;", r) })
+	for _, command := range []string{"swath login ", "swath worker --join "} {
+		text = strings.TrimPrefix(text, command)
+	}
+	slash := max(0, strings.LastIndex(text, "/"))
+	addr = strings.TrimSpace(text[:slash])
+	token = strings.Join(strings.FieldsFunc(strings.TrimPrefix(text[slash:], "/"), isBlank), "")
+	const hint = "hint: copy the whole HOST:PORT/TOKEN that `swath token create` prints"
+	switch {
+	case !isAddress(addr):
+		return "", "", fmt.Errorf("%q is not an address with a token\n%s", shorten(text), hint)
+	case !wholeToken().MatchString(token):
+		return "", "", fmt.Errorf("the token is incomplete or mistyped: expected two parts of 32 letters and digits, separated by a dot\n%s", hint)
+	}
+	return addr, token, nil
+}
+
+// isBlank reports whether r is white space or an invisible character, such as a byte order mark.
+func isBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+
+// shorten keeps a secret out of messages.
+func shorten(text string) string {
+	if len(text) > 24 {
+		return text[:24] + "…"
+	}
+	return text
+}
