@@ -20,12 +20,12 @@ import (
 // readers are the commands that only read a sweep.
 var readers = []string{"results", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
 
-// defaultSweepArg lets a command that only reads a sweep do without its name: then it is the last sweep that was run in this folder.
+// defaultSweepArg lets a command that only reads a sweep omit its name, which then defaults to the latest sweep of this directory.
 func (a *invocation) defaultSweepArg(command *cobra.Command) {
 	if !slices.Contains(readers, command.Name()) {
 		return
 	}
-	command.Long = cmp.Or(command.Long, command.Short+".") + "\n\nWithout a name, it is the last sweep of this folder, here or at the coordinator of the last login."
+	command.Long = cmp.Or(command.Long, command.Short+".") + "\n\nSWEEP defaults to the latest sweep of the current directory, on this machine or on the coordinator of the last login."
 	check, run := command.Args, command.RunE
 	command.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -54,7 +54,7 @@ func subjectIn(cmd *cobra.Command, args []string) string {
 	return ""
 }
 
-// lastHere returns the name of the last sweep that was run in this folder, and says so. After a login, the sweep may be at that
+// lastHere returns the name of the last sweep that was run in this directory, and prints it. After a login, the sweep may be at that
 // coordinator. From then on, the command asks only the place that has the sweep.
 func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	dir, err := os.Getwd()
@@ -75,7 +75,7 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	if !atLogin {
 		lab, err := a.Config.AtLogin(ctx, home.ShortWait)
 		if err != nil {
-			a.Note("%s", console.OneLine(err))
+			a.Warn("%s", console.OneLine(err))
 		}
 		if lab != nil {
 			defer lab.Close()
@@ -98,17 +98,17 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 		case place != "":
 			a.ConnFlags = " --home " + command.Quoted(a.Config.Home)
 		}
-		a.Note("%s, the last sweep of this folder%s:", last.Name, place)
+		a.Note("%s, the latest sweep of this directory%s:", last.Name, place)
 		return last.Name, nil
 	}
 	if len(all) == 0 {
-		return "", fmt.Errorf("%w: no sweep was run yet: `swath run FILE` runs one", sweeps.ErrNotFound)
+		return "", fmt.Errorf("%w: there are no sweeps yet\nhint: start one with `swath run FILE`", sweeps.ErrNotFound)
 	}
-	return "", fmt.Errorf("%w: no sweep was run in %s. The last one is %s, of %s: `swath ls` lists all", sweeps.ErrNotFound, dir, all[0].Name, all[0].WorkDir)
+	return "", fmt.Errorf("%w: no sweep was run in %s; the latest one is %s, from %s\nhint: `swath ls` lists the sweeps", sweeps.ErrNotFound, dir, all[0].Name, all[0].WorkDir)
 }
 
-// lastOf returns the last sweep of a folder; nil if there is none. If by is not empty, only that person's sweeps count: others may have a
-// folder of the same name on their machines.
+// lastOf returns the last sweep of a directory; nil if there is none. If by is not empty, only that user's sweeps count: others may have a
+// directory of the same name on their machines.
 func lastOf(all []*sweeps.SweepStatus, dir, by string) *sweeps.SweepStatus {
 	for _, sw := range all { // the latest first
 		if (by == "" || sw.By == "" || sw.By == by) && sweepfile.SameDirectory(sw.WorkDir, dir) {

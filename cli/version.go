@@ -36,13 +36,19 @@ func versionLine() string {
 }
 
 func (a *invocation) versionCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",
 		Example: `  swath version`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		Run: func(*cobra.Command, []string) {
-			fmt.Fprintln(a.Stdout, versionLine())
+		RunE: func(*cobra.Command, []string) error {
+			if a.JSON {
+				return a.PrintJSON(map[string]string{"version": version(), "go": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH})
+			}
+			_, err := fmt.Fprintln(a.Stdout, versionLine())
+			return err
 		},
 	}
+	a.AddJSONFlag(cmd.Flags(), "print JSON, one object")
+	return cmd
 }

@@ -39,8 +39,8 @@ func TestAnotherMachinesProcess(t *testing.T) {
 		record Process
 		want   string
 	}{
-		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "gpu7"}, "it runs on the machine gpu7"},
-		{Process{stranger.Process.Pid, []string{"swath", "worker"}, ""}, "it runs on another machine"}, // of an earlier version
+		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "gpu7"}, "it is running on the machine gpu7"},
+		{Process{stranger.Process.Pid, []string{"swath", "worker"}, ""}, "it is running on another machine"}, // of an earlier version
 		{Process{stranger.Process.Pid, []string{"sleep", "100"}, ""}, ""},
 		{Process{stranger.Process.Pid, []string{"sleep", "100"}, fileio.Machine()}, ""},
 	} {

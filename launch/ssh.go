@@ -57,7 +57,7 @@ func (s SSH) run(ctx context.Context, host string, stdin io.Reader, line string)
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
 	case errors.As(err, &exit):
-		text := last(strings.Split(complaints.String(), "\n"))
+		text := lastError(complaints.String())
 		if exit.ExitCode() == unreachable {
 			return "", fmt.Errorf("%w: %s", ErrUnreachable, text)
 		}
@@ -115,7 +115,7 @@ func (s SSH) Look(ctx context.Context, host string, p Program) (Machine, error) 
 		}
 	}
 	if m.Home == "" {
-		return Machine{}, errors.New("the host did not report its system: does `ssh " + host + " uname -s` work?")
+		return Machine{}, errors.New("the host did not report its operating system\nhint: check that `ssh " + host + " uname -s` works")
 	}
 	return m, nil
 }
@@ -198,7 +198,7 @@ func (s SSH) Tunnel(ctx context.Context, host, socket, address string, up func()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if text := last(strings.Split(complaints.String(), "\n")); text != "" {
+	if text := lastError(complaints.String()); text != "" {
 		return fmt.Errorf("%w: %s", ErrUnreachable, text)
 	}
 	return fmt.Errorf("%w: the connection ended (%s)", ErrUnreachable, cmd.ProcessState)

@@ -10,7 +10,7 @@ import (
 // SweepArgs returns an error unless the arguments name at least one sweep.
 func SweepArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("%s needs the name of a sweep, or several names and patterns: `swath ls` lists them", cmd.CommandPath())
+		return fmt.Errorf("%s needs the name of a sweep, or several names or patterns\nhint: `swath ls` lists the sweeps", cmd.CommandPath())
 	}
 	return nil
 }
@@ -19,10 +19,10 @@ func SweepArgs(cmd *cobra.Command, args []string) error {
 func ExactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if strings.HasPrefix(what, "one sweep, by") && len(args) == 0 {
-			return fmt.Errorf("%s needs the name of a sweep: `swath ls` lists them", cmd.CommandPath())
+			return fmt.Errorf("%s needs the name of a sweep\nhint: `swath ls` lists the sweeps", cmd.CommandPath())
 		}
 		if len(args) != n {
-			return fmt.Errorf("%s takes %s, got %d arguments: see `%s --help`", cmd.CommandPath(), what, len(args), cmd.CommandPath())
+			return fmt.Errorf("%s takes %s, but got %s\nhint: see `swath %s`", cmd.CommandPath(), what, argumentCount(len(args)), HelpArgs(cmd))
 		}
 		return nil
 	}
@@ -45,4 +45,16 @@ func SplitList(s string) (names []string) {
 		}
 	}
 	return names
+}
+
+// HelpArgs returns the arguments with which swath prints the help of a command.
+func HelpArgs(cmd *cobra.Command) string {
+	return strings.TrimPrefix(cmd.CommandPath()+" --help", cmd.Root().Name()+" ")
+}
+
+func argumentCount(n int) string {
+	if n == 1 {
+		return "1 argument"
+	}
+	return fmt.Sprintf("%d arguments", n)
 }

@@ -18,7 +18,7 @@ import (
 
 // AddYesFlag adds --yes, which skips confirmation prompts.
 func (a *App) AddYesFlag(f *pflag.FlagSet) {
-	f.BoolVarP(&a.Yes, "yes", "y", false, "do not ask, also if the sweep is another person's")
+	f.BoolVarP(&a.Yes, "yes", "y", false, "do not ask for confirmation, even for another user's sweep")
 }
 
 // ConfirmChange asks for confirmation before a command changes another user's sweep, unless the command is already
@@ -47,7 +47,7 @@ func (a *App) CanAsk() bool {
 // Confirm asks the user to confirm the command, and needs a terminal for that. otherwise is the error if the answer is no.
 func (a *App) Confirm(question, otherwise string) error {
 	if !a.CanAsk() {
-		return fmt.Errorf("%s: %s There is no terminal to ask for confirmation: confirm with --yes", a.Command, question)
+		return fmt.Errorf("%s: %s There is no terminal to ask for confirmation\nhint: confirm with --yes", a.Command, question)
 	}
 	answer, err := a.Prompt(question + " [y/N]")
 	if err != nil {

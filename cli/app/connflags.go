@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,7 +31,7 @@ func (a *App) WithConnFlags(text string) string {
 		command, quote := strings.CutSuffix(hint, "`")
 		words := strings.Fields(strings.Trim(command, "` "))
 		switch {
-		case slices.Contains(standalone, words[1]), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
+		case slices.Contains(standalone, words[1]), strings.HasSuffix(command, " --help"), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
 			return hint
 		case words[1] == "run" && len(words) == 2: // the command is only mentioned, not meant to be run
 			return hint
@@ -49,13 +50,13 @@ func (a *App) WithConnFlags(text string) string {
 	})
 }
 
-// ConnFlags returns the flag with which the command line chose a coordinator or a home.
+// ConnFlags returns the flag with which the command line chose a coordinator or a home. cfg is empty if it could not be read.
 func ConnFlags(flags *pflag.FlagSet, cfg config.Config) string {
 	switch {
 	case flags.Changed("coordinator"):
-		return " --coordinator " + command.Quoted(cfg.Coordinator)
+		return " --coordinator " + command.Quoted(cmp.Or(cfg.Coordinator, flags.Lookup("coordinator").Value.String()))
 	case flags.Changed("home"):
-		return " --home " + command.Quoted(cfg.Home)
+		return " --home " + command.Quoted(cmp.Or(cfg.Home, flags.Lookup("home").Value.String()))
 	}
 	return ""
 }

@@ -37,7 +37,7 @@ var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 
 // Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
 func (a *App) Note(format string, args ...any) {
-	text := console.Sanitize(a.WithConnFlags(fmt.Sprintf(format, args...)))
+	text := console.Sanitize(a.WithConnFlags(strings.ReplaceAll(fmt.Sprintf(format, args...), "; hint: ", "\nhint: "))) // as console.OneLine joins them
 	fmt.Fprintln(a.Stderr, text)
 	if !a.JSON || !warningLabel.MatchString(text) {
 		return

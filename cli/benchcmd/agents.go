@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/bench/load"
+	"swath/cli/app"
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/worker"
@@ -28,8 +29,8 @@ func (a *commands) agentsCommand() *cobra.Command {
 	var opt agentsOptions
 	cmd := &cobra.Command{
 		Use:   "agents",
-		Short: "The process with the agents that run the benchmarks' trials",
-		Args:  takes("no arguments"),
+		Short: "Run the agents of a benchmark",
+		Args:  app.ExactArgs(0, "no arguments"),
 		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runAgents(cmd.Context(), opt) },
 	}
 	cmd.Flags().StringVar(&opt.addr, "addr", "", "address HOST:PORT of the coordinator")
@@ -60,7 +61,7 @@ func startAgents(opt dispatchOptions, addr, home string) (*benchProcess, error) 
 func (a *commands) benchAgents(ctx context.Context, opt dispatchOptions, addr, home string, refills *load.Refills) (stop func() error, err error) {
 	binary, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program's file: %w", err)
+		return nil, fmt.Errorf("find the swath binary: %w", err)
 	}
 	owner, err := readIdentity(opt.identity)
 	if err != nil {

@@ -41,7 +41,7 @@ func (l *bareLoops) run(ctx context.Context) error {
 	l.runs++
 	dir := filepath.Join(l.dir, strconv.Itoa(l.runs))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("make a folder for the output of a bare loop: %w", err)
+		return fmt.Errorf("create a directory for the output of a bare loop: %w", err)
 	}
 	err = l.bare.loop(max(l.n, 1), l.parallel, func(int) error { return exec.CommandContext(ctx, path).Run() })
 	if err == nil {

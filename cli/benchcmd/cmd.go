@@ -3,7 +3,6 @@
 package benchcmd
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,10 +18,10 @@ func Command(a *app.App) *cobra.Command {
 	c := &commands{a}
 	cmd := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure how fast swath is on this machine",
+		Short: "Benchmark swath on this machine",
 		Example: `  swath bench train --model vit --threads 2
   swath bench dispatch --no-spawn`,
-		Args: takes("a verb: train, dispatch, ingest, scale, search or results"),
+		Args: app.ExactArgs(0, "a subcommand (train, dispatch, ingest, scale, search or results)"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(c.trainCommand(), c.dispatchCommand(), c.ingestCommand(), c.scaleCommand(), c.searchCommand(), c.resultsCommand())
@@ -32,16 +31,6 @@ func Command(a *app.App) *cobra.Command {
 		cmd.AddCommand(hidden)
 	}
 	return cmd
-}
-
-// takes refuses arguments and says what there is instead.
-func takes(what string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return fmt.Errorf("%s takes %s, got %d arguments: see `%s --help`", cmd.CommandPath(), what, len(args), cmd.CommandPath())
-		}
-		return nil
-	}
 }
 
 // milliseconds is a time as the benchmarks print it.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
 	"swath/coordinator"
 	"swath/coordinator/access"
 	"swath/coordinator/api"
@@ -39,15 +40,15 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 	var opt coordinatorOptions
 	cmd := &cobra.Command{
 		Use:   "coordinator",
-		Short: "The process that the benchmarks put load on",
-		Args:  takes("no arguments"),
+		Short: "Run the coordinator of a benchmark",
+		Args:  app.ExactArgs(0, "no arguments"),
 		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
 	cmd.Flags().BoolVar(&opt.noSync, "no-sync", false, "do not sync commits to the disk")
-	cmd.Flags().BoolVar(&opt.encrypted, "encrypted", false, "encrypt connections and accept members only")
+	cmd.Flags().BoolVar(&opt.encrypted, "encrypted", false, "enable TLS and authentication")
 	cmd.Flags().StringVar(&opt.listen, "listen", "127.0.0.1:0", "address HOST:PORT to listen on")
 	cmd.Flags().StringVar(&opt.http, "http", "", "address HOST:PORT to serve the dashboard on; none if empty")
-	cmd.Flags().StringVar(&opt.profile, "profile", "", "write a processor profile to this file")
+	cmd.Flags().StringVar(&opt.profile, "profile", "", "write a CPU profile to this file")
 	return cmd
 }
 
@@ -230,11 +231,11 @@ func (a *commands) benchHome() (dir string, remove func() error, err error) {
 	_, err = os.Stat(a.Config.Home)
 	fresh := errors.Is(err, fs.ErrNotExist)
 	if err := os.MkdirAll(a.Config.Home, 0o755); err != nil {
-		return "", nil, fmt.Errorf("%w: make the home: %w", sweeps.ErrStorage, err)
+		return "", nil, fmt.Errorf("%w: create the home: %w", sweeps.ErrStorage, err)
 	}
 	dir, err = os.MkdirTemp(a.Config.Home, "bench-")
 	if err != nil {
-		return "", nil, fmt.Errorf("%w: make a folder for the benchmark's files: %w", sweeps.ErrStorage, err)
+		return "", nil, fmt.Errorf("%w: create a directory for the benchmark's files: %w", sweeps.ErrStorage, err)
 	}
 	return dir, func() error {
 		if err := os.RemoveAll(dir); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/bench/load"
+	"swath/cli/app"
 	"swath/sweeps"
 )
 
@@ -37,7 +38,7 @@ type dispatchResult struct {
 	Workers         int     `json:"workers"`
 	Slots           int     `json:"slots"` // of each worker
 	People          int     `json:"people"`
-	// BarePerSecond is how many processes a second a loop without swath starts and awaits, as
+	// BarePerSecond is how many processes per second a loop without swath starts and awaits, as
 	// many at a time as there are slots. The loop discards their output. Ratio is swath's trials
 	// per second, divided by this figure. LoggedPerSecond and LoggedRatio are the same for a loop
 	// that keeps the output in files, as swath does. All four are missing if the trials started
@@ -70,47 +71,43 @@ func (a *commands) dispatchCommand() *cobra.Command {
 	var opt dispatchOptions
 	cmd := &cobra.Command{
 		Use:   "dispatch",
-		Short: "Measure how many trials a second go through a coordinator",
-		Long: `Dispatch starts a coordinator in a process of its own, on new files beside the home's, gives
-it a sweep of trials that do nothing (the command true), and measures the time from the
-submission to the last result. Every change of state is synced to the disk before the
-coordinator reports it, unless --no-sync is given.
+		Short: "Measure how many trials per second a coordinator dispatches",
+		Long: `Measure dispatch throughput. A coordinator starts in a separate process, with temporary files in the
+swath home, and runs a sweep of no-op trials (the command true). The time runs from submission to the
+last result. Every state change is synced to disk before it is reported, unless --no-sync is given.
 
-Each trial is a process, as in a real sweep. For comparison, bare loops start the same
-processes without swath, as many at a time as there are slots. They run before the sweep and
-again after it. The first loop discards the output of the processes. The second loop writes it
-to files, as a shell script would. The third loop is xargs -P, if it is installed. With
---no-spawn the workers start no processes, which leaves swath's own work. With --simulate in
-addition, the coordinator's work is left.
+Each trial is a process, as in a real sweep. For comparison, three bare loops start the same processes
+without swath, at the same concurrency, before and after the sweep. The first discards the output, the
+second writes it to files, and the third is xargs -P, if it is installed. With --no-spawn, workers start
+no processes, which measures swath's own overhead. Add --simulate to measure only the coordinator.
 
-With --people the trials are of as many people, each with a sweep of their own. Then the coordinator
-gives every free slot to the person who has the fewest. With --output every trial prints something.
+--people divides the trials among that many users, with one sweep each, to exercise fair-share
+scheduling. --output makes every trial print output.
 
-A second, short sweep of trials that take 50 ms measures how long a slot is free between two
-trials. The second of the two trials is prefetched.`,
+A second, short sweep of 50 ms trials measures how long a slot is idle before a prefetched trial starts.`,
 		Example: `  swath bench dispatch
   swath bench dispatch --no-spawn --trials 100000 --json
   swath bench dispatch --no-spawn --trials 1000000 --restart
   swath bench dispatch --no-spawn --simulate --workers 1000 --slots 1 --people 50 --trials 200000 --output 100`,
-		Args: takes("no arguments"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			opt.hasSlots = cmd.Flags().Changed("slots")
 			return a.runDispatch(cmd.Context(), opt)
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&opt.trials, "trials", 20_000, "trials of the sweep")
+	f.IntVar(&opt.trials, "trials", 20_000, "number of trials")
 	f.IntVar(&opt.workers, "workers", 1, "number of workers")
-	f.IntVar(&opt.people, "people", 1, "number of people who share the workers")
+	f.IntVar(&opt.people, "people", 1, "number of users who share the workers")
 	f.IntVar(&opt.output, "output", 0, "with --simulate: bytes that each trial prints")
-	f.IntVar(&opt.slots, "slots", 2*processors(), "slots of each worker (with --no-spawn, default 256 over all workers)")
-	f.IntVar(&opt.prefetch, "prefetch", 0, "trials that a worker holds beyond its slots (default: as swath worker)")
-	f.BoolVar(&opt.noSpawn, "no-spawn", false, "start no processes: every trial succeeds at once")
+	f.IntVar(&opt.slots, "slots", 2*processors(), "slots per worker (with --no-spawn, default 256 in total)")
+	f.IntVar(&opt.prefetch, "prefetch", 0, "trials that a worker prefetches (default the same as swath worker)")
+	f.BoolVar(&opt.noSpawn, "no-spawn", false, "start no processes; every trial succeeds immediately")
 	f.BoolVar(&opt.simulate, "simulate", false, "with --no-spawn: simulate the workers' protocol instead of running agents")
-	f.BoolVar(&opt.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
-	f.BoolVar(&opt.restart, "restart", false, "kill the coordinator after half of the trials, and measure how long until it serves again")
-	f.BoolVar(&opt.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
-	f.StringVar(&opt.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&opt.noSync, "no-sync", false, "do not sync to disk, to measure the cost of syncing")
+	f.BoolVar(&opt.restart, "restart", false, "kill the coordinator after half of the trials, and measure its recovery time")
+	f.BoolVar(&opt.encrypted, "encrypted", false, "enable TLS and authentication, as on a non-loopback address")
+	f.StringVar(&opt.profile, "profile", "", "write a CPU profile of the coordinator to this file")
 	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
@@ -118,13 +115,13 @@ trials. The second of the two trials is prefetched.`,
 // runDispatch runs the benchmark and prints its results.
 func (a *commands) runDispatch(ctx context.Context, opt dispatchOptions) error {
 	if opt.simulate && !opt.noSpawn {
-		return errors.New("--simulate: simulated workers start no processes: add --no-spawn")
+		return errors.New("--simulate: simulated workers start no processes\nhint: add --no-spawn")
 	}
 	if opt.output > 0 && !opt.simulate {
-		return errors.New("--output: only simulated workers print: add --no-spawn --simulate")
+		return errors.New("--output: only simulated workers print output\nhint: add --no-spawn --simulate")
 	}
 	if opt.people > 1 && opt.restart {
-		return errors.New("--restart: it is measured with the sweep of one person")
+		return errors.New("--restart cannot be combined with --people")
 	}
 	if !opt.hasSlots && opt.noSpawn {
 		opt.slots = 256 / max(1, min(opt.workers, 256))
@@ -134,7 +131,7 @@ func (a *commands) runDispatch(ctx context.Context, opt dispatchOptions) error {
 	}
 	for name, n := range map[string]int{"trials": opt.trials, "workers": opt.workers, "slots": opt.slots, "people": opt.people} {
 		if n < 1 {
-			return fmt.Errorf("--%s %d: want at least 1", name, n)
+			return fmt.Errorf("--%s %d: must be at least 1", name, n)
 		}
 	}
 	r, err := a.benchDispatch(ctx, opt)
@@ -271,7 +268,7 @@ func (a *commands) dispatchTrials(ctx context.Context, opt dispatchOptions, home
 	return nil
 }
 
-// countFiles returns how many files and folders are in a folder, which may not exist.
+// countFiles returns how many files and directories are in a folder, which may not exist.
 func countFiles(dir string) (n int, err error) {
 	err = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if path == dir && errors.Is(err, fs.ErrNotExist) {
@@ -391,21 +388,21 @@ func (a *commands) printDispatch(r dispatchResult) {
 		what = "not started"
 	}
 	fmt.Fprintf(a.Stdout, "%d trials (%s), %d workers of %d slots, every change %s\n", r.Trials, what, r.Workers, r.Slots, how)
-	fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials a second, submission %.1f ms\n", r.TrialsPerSecond, r.Submit)
+	fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials per second, submission %.1f ms\n", r.TrialsPerSecond, r.Submit)
 	if r.Spawn {
-		fmt.Fprintf(a.Stdout, "  bare loop    %.0f processes a second: dispatch reaches %.0f %% of it\n", r.BarePerSecond, 100*r.Ratio)
-		fmt.Fprintf(a.Stdout, "  with output  %.0f processes a second, in a loop that keeps it: %.0f %%\n", r.LoggedPerSecond, 100*r.LoggedRatio)
+		fmt.Fprintf(a.Stdout, "  bare loop    %.0f processes per second: dispatch reaches %.0f %% of it\n", r.BarePerSecond, 100*r.Ratio)
+		fmt.Fprintf(a.Stdout, "  with output  %.0f processes per second, in a loop that keeps it: %.0f %%\n", r.LoggedPerSecond, 100*r.LoggedRatio)
 		if r.ShellPerSecond > 0 {
-			fmt.Fprintf(a.Stdout, "  xargs -P     %.0f processes a second, their output thrown away: %.0f %%\n", r.ShellPerSecond, 100*r.ShellRatio)
+			fmt.Fprintf(a.Stdout, "  xargs -P     %.0f processes per second, output discarded: %.0f %%\n", r.ShellPerSecond, 100*r.ShellRatio)
 		}
 	}
 	fmt.Fprintf(a.Stdout, "  refill       %.1f ms at the median, %.1f ms at the 99th percentile of %d\n", r.RefillP50, r.RefillP99, r.Refills)
-	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest (%.0f MB after half of the trials), %.0f ms of processor per 1000 trials, "+
-		"%.0f bytes a trial on disk\n", r.RSS, r.HalfRSS, r.CPUPer1000, r.BytesTrial)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB peak (%.0f MB after half of the trials), %.0f ms of CPU per 1000 trials, "+
+		"%.0f bytes per trial on disk\n", r.RSS, r.HalfRSS, r.CPUPer1000, r.BytesTrial)
 	if r.LogFiles > 0 {
-		fmt.Fprintf(a.Stdout, "  output       %d files and folders\n", r.LogFiles)
+		fmt.Fprintf(a.Stdout, "  output       %d files and directories\n", r.LogFiles)
 	}
 	if r.Restart > 0 {
-		fmt.Fprintf(a.Stdout, "  restart      %.0f ms from killing the coordinator until it answered a submission\n", r.Restart)
+		fmt.Fprintf(a.Stdout, "  restart      %.0f ms from killing the coordinator until it accepted a submission\n", r.Restart)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
 	"swath/coordinator"
 	"swath/coordinator/boltstore"
 	"swath/coordinator/dispatch"
@@ -49,8 +50,8 @@ func (a *commands) finishedCommand() *cobra.Command {
 	var opt finishedOptions
 	cmd := &cobra.Command{
 		Use:   "finished",
-		Short: "The process that creates a home with a finished sweep",
-		Args:  takes("no arguments"),
+		Short: "Create a swath home with a finished sweep",
+		Args:  app.ExactArgs(0, "no arguments"),
 		RunE:  func(cmd *cobra.Command, _ []string) error { return a.runFinished(cmd.Context(), opt) },
 	}
 	cmd.Flags().IntVar(&opt.trials, "trials", 0, "trials of the sweep")
@@ -99,7 +100,7 @@ func (opt finishedOptions) record(ctx context.Context, home string) (err error) 
 		t, points := finishedTrial(int64(i), opt.epochs, began.Add(time.Duration(i)*time.Minute))
 		if changes.Trials = append(changes.Trials, t); len(changes.Trials) == page || i == opt.trials-1 {
 			if err := ctx.Err(); err != nil {
-				return fmt.Errorf("make the home %s: %w", home, err)
+				return fmt.Errorf("create the home %s: %w", home, err)
 			}
 			n := int64(i + 1) // so an unfinished home has the number of trials that it really has
 			sweep.Next, sweep.Dispatched, sweep.Counts.Finished = n, n, n

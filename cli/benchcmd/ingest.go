@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/bench/load"
+	"swath/cli/app"
 	"swath/sweeps"
 )
 
@@ -39,24 +40,23 @@ func (a *commands) ingestCommand() *cobra.Command {
 	var opt ingestOptions
 	cmd := &cobra.Command{
 		Use:   "ingest",
-		Short: "Measure how many metric points a second a coordinator records",
-		Long: `Ingest starts a coordinator in a process of its own, on new files beside the home's, and
-sends it the points of typical training runs (a loss and an accuracy, logged every 50 ms), in
-messages of 1000 points as a worker does. The time runs from the first point sent to the last
-point acknowledged. The coordinator acknowledges a point when it is on the disk. Bytes per point
-are the size of metrics.db up to its last used page. This includes free pages, but not the space
-reserved for growth.`,
+		Short: "Measure how many metric values per second a coordinator records",
+		Long: `Measure metric ingestion. A coordinator starts in a separate process, with temporary files in the swath
+home, and receives the data points of typical training runs (a loss and an accuracy every 50 ms) in
+batches of 1000, as from a worker. The time runs from the first point sent to the last point
+acknowledged. A point is acknowledged once it is on disk. Bytes per point are based on the size of
+metrics.db up to its last used page, including free pages but not space reserved for growth.`,
 		Example: `  swath bench ingest
   swath bench ingest --points 10000000 --attempts 100 --json`,
-		Args: takes("no arguments"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runIngest(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
 	f.IntVar(&opt.points, "points", 5_000_000, "total points to send")
-	f.IntVar(&opt.attempts, "attempts", 20, "attempts that report at the same time")
+	f.IntVar(&opt.attempts, "attempts", 20, "attempts that report concurrently")
 	f.IntVar(&opt.workers, "workers", 2, "workers that run the attempts")
-	f.BoolVar(&opt.noSync, "no-sync", false, "do not sync to the disk, to see how much time syncing takes")
-	f.StringVar(&opt.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.BoolVar(&opt.noSync, "no-sync", false, "do not sync to disk, to measure the cost of syncing")
+	f.StringVar(&opt.profile, "profile", "", "write a CPU profile of the coordinator to this file")
 	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
@@ -65,9 +65,9 @@ reserved for growth.`,
 func (a *commands) runIngest(ctx context.Context, opt ingestOptions) error {
 	switch {
 	case opt.workers < 1 || opt.attempts < opt.workers:
-		return fmt.Errorf("--attempts %d, --workers %d: want at least one worker, and an attempt for each", opt.attempts, opt.workers)
+		return fmt.Errorf("--attempts %d, --workers %d: expected at least one worker, and an attempt for each", opt.attempts, opt.workers)
 	case opt.points < opt.attempts:
-		return fmt.Errorf("--points %d: want at least one for each of %d attempts", opt.points, opt.attempts)
+		return fmt.Errorf("--points %d: expected at least one for each of %d attempts", opt.points, opt.attempts)
 	}
 	r, err := a.benchIngest(ctx, opt)
 	if err != nil {
@@ -81,8 +81,8 @@ func (a *commands) runIngest(ctx context.Context, opt ingestOptions) error {
 		how = "not synced"
 	}
 	fmt.Fprintf(a.Stdout, "%d points of %d attempts on %d workers, every commit %s\n", r.Points, r.Attempts, r.Workers, how)
-	fmt.Fprintf(a.Stdout, "  ingest       %.0f points a second, %.2f bytes a point on disk\n", r.PointsPerSecond, r.BytesPerPoint)
-	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB at its highest, %.0f ms of processor per million points\n", r.RSS, r.CPUPerMillion)
+	fmt.Fprintf(a.Stdout, "  ingest       %.0f points per second, %.2f bytes per point on disk\n", r.PointsPerSecond, r.BytesPerPoint)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.0f MB peak, %.0f ms of CPU per million points\n", r.RSS, r.CPUPerMillion)
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/bench/load"
+	"swath/cli/app"
 	"swath/sweeps"
 )
 
@@ -42,35 +43,34 @@ type resultsResult struct {
 // queryTime is how long a question took.
 type queryTime struct {
 	wall float64 // ms, from the start of the command to its end
-	cpu  float64 // ms of processors, of command and coordinator together
+	cpu  float64 // ms of CPU, of command and coordinator together
 }
 
 func (a queryTime) String() string {
-	return fmt.Sprintf("%6.0f ms, %5.0f ms of processors", a.wall, a.cpu)
+	return fmt.Sprintf("%6.0f ms, %5.0f ms of CPU", a.wall, a.cpu)
 }
 
 func (a *commands) resultsCommand() *cobra.Command {
 	var opt resultsOptions
 	cmd := &cobra.Command{
 		Use:   "results",
-		Short: "Measure how fast questions about finished trials are answered",
-		Long: `Results makes a home with a sweep of finished trials, starts a coordinator on it, and asks what users
-ask, each with the command line in a process of its own: the best 10 trials, right after the start
-and again, a filter with two conditions, and groups by two parameters. A time runs from the start of
-the command to its end, and is the median of several runs. On a busy machine, compare processor
-times. Memory is the sum of the highest memory of coordinator and command, less the coordinator's
-memory before the first question.
+		Short: "Measure the latency of queries over finished trials",
+		Long: `Measure query latency. The benchmark creates a swath home with a finished sweep, starts a coordinator,
+and runs typical queries, each as a separate swath process: the 10 best trials (cold and warm), a filter
+with two conditions, and a grouping by two parameters. Each time covers the whole command and is the
+median of several runs. On a busy machine, compare CPU times. Memory is the peak of the coordinator plus
+that of the command, minus the coordinator's memory before the first query.
 
-Without --json it also measures a csv file of all trials, the series of one trial, and how much
-slower a coordinator records metrics while it is asked questions every second.`,
+Without --json, it also measures a CSV export of all trials, the series of one trial, and how much one
+query per second slows metric ingestion.`,
 		Example: `  swath bench results --trials 100000
   swath bench results --trials 1000000 --json`,
-		Args: takes("no arguments"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runResults(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&opt.trials, "trials", 1_000_000, "finished trials that the questions are about")
-	f.StringVar(&opt.keep, "keep", "", "create the home in this folder and keep it, to try questions or to measure again")
+	f.IntVar(&opt.trials, "trials", 1_000_000, "number of finished trials")
+	f.StringVar(&opt.keep, "keep", "", "create the home in this directory and keep it, for other queries or another measurement")
 	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
@@ -78,7 +78,7 @@ slower a coordinator records metrics while it is asked questions every second.`,
 // runResults runs the benchmark and prints its results.
 func (a *commands) runResults(ctx context.Context, opt resultsOptions) error {
 	if opt.trials < 1 {
-		return fmt.Errorf("--trials %d: want at least 1", opt.trials)
+		return fmt.Errorf("--trials %d: must be at least 1", opt.trials)
 	}
 	r, err := a.benchResults(ctx, opt)
 	if err != nil && r.csv.wall == 0 { // otherwise only the last measurements are missing
@@ -88,14 +88,14 @@ func (a *commands) runResults(ctx context.Context, opt resultsOptions) error {
 		return json.NewEncoder(a.Stdout).Encode(r)
 	}
 	fmt.Fprintf(a.Stdout, "%d finished trials\n", r.Trials)
-	fmt.Fprintf(a.Stdout, "  first question       %s\n", r.cold)
+	fmt.Fprintf(a.Stdout, "  first query          %s\n", r.cold)
 	fmt.Fprintf(a.Stdout, "  the best 10          %s\n", r.top)
 	fmt.Fprintf(a.Stdout, "  two conditions       %s\n", r.filter)
 	fmt.Fprintf(a.Stdout, "  groups by two        %s\n", r.group)
 	fmt.Fprintf(a.Stdout, "  series of a trial    %s\n", r.series)
 	fmt.Fprintf(a.Stdout, "  csv of all           %s\n", r.csv)
 	fmt.Fprintf(a.Stdout, "  memory               %6.0f MB, %.0f MB with the csv\n", r.RSS, r.csvRSS)
-	fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points a second, %.0f without questions\n", r.questioned, r.alone)
+	fmt.Fprintf(a.Stdout, "  recording meanwhile  %.0f points per second, %.0f without queries\n", r.questioned, r.alone)
 	return err
 }
 

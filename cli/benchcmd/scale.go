@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/bench/load"
+	"swath/cli/app"
 )
 
 // scaleOptions are the flags of `swath bench scale`.
@@ -41,24 +42,23 @@ func (a *commands) scaleCommand() *cobra.Command {
 	var opt scaleOptions
 	cmd := &cobra.Command{
 		Use:   "scale",
-		Short: "Measure what many connected workers cost a coordinator",
-		Long: `Scale starts a coordinator in a process of its own and connects simulated workers to it, each
-with a session of its own and heartbeats as often as the coordinator wants them. The sessions
-share some TCP connections. Once the coordinator has accepted all workers, Scale measures for
-some seconds how many processor cores it uses, and how much memory. Workers are idle, unless
---trial gives a length: then each worker runs trials of this length, one after the other.`,
+		Short: "Measure a coordinator's CPU and memory use with many workers",
+		Long: `Measure the cost of many workers. A coordinator starts in a separate process, and simulated workers
+connect to it over shared TCP connections, each with its own session and heartbeats. Once all are
+connected, the benchmark measures the coordinator's CPU and memory use. Workers are idle, unless --trial
+sets a duration: each worker then runs trials of that duration, one after another.`,
 		Example: `  swath bench scale
   swath bench scale --workers 10000 --trial 30s --seconds 30 --json`,
-		Args: takes("no arguments"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runScale(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
 	f.IntVar(&opt.workers, "workers", 10_000, "number of workers")
 	f.IntVar(&opt.connections, "connections", 100, "TCP connections that the workers' sessions share")
 	f.IntVar(&opt.seconds, "seconds", 20, "seconds to measure")
-	f.DurationVar(&opt.trial, "trial", 0, "length of each worker's trials (default: workers are idle)")
-	f.BoolVar(&opt.encrypted, "encrypted", false, "encrypt connections and accept members only, as on an address that other machines can reach")
-	f.StringVar(&opt.profile, "profile", "", "write a processor profile of the coordinator to this file")
+	f.DurationVar(&opt.trial, "trial", 0, "duration of each trial (default workers are idle)")
+	f.BoolVar(&opt.encrypted, "encrypted", false, "enable TLS and authentication, as on a non-loopback address")
+	f.StringVar(&opt.profile, "profile", "", "write a CPU profile of the coordinator to this file")
 	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
@@ -66,10 +66,10 @@ some seconds how many processor cores it uses, and how much memory. Workers are 
 // runScale runs the benchmark and prints its results.
 func (a *commands) runScale(ctx context.Context, opt scaleOptions) error {
 	if opt.workers < 1 || opt.connections < 1 {
-		return fmt.Errorf("--workers %d, --connections %d: want at least 1", opt.workers, opt.connections)
+		return fmt.Errorf("--workers %d, --connections %d: must be at least 1", opt.workers, opt.connections)
 	}
 	if opt.length() < time.Second {
-		return fmt.Errorf("--seconds %s: want at least 1s", opt.length())
+		return fmt.Errorf("--seconds %s: must be at least 1s", opt.length())
 	}
 	r, err := a.benchScale(ctx, opt)
 	if err != nil {
@@ -79,9 +79,9 @@ func (a *commands) runScale(ctx context.Context, opt scaleOptions) error {
 		return json.NewEncoder(a.Stdout).Encode(r)
 	}
 	fmt.Fprintf(a.Stdout, "%d workers on %d connections, for %.0f s\n", r.Workers, r.Connections, r.Seconds)
-	fmt.Fprintf(a.Stdout, "  coordinator  %.2f cores, %.0f MB at its highest\n", r.Cores, r.RSS)
+	fmt.Fprintf(a.Stdout, "  coordinator  %.2f cores, %.0f MB peak\n", r.Cores, r.RSS)
 	fmt.Fprintf(a.Stdout, "  connecting   %.1f s until all were accepted\n", r.Connect)
-	fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials a second\n", r.Trials)
+	fmt.Fprintf(a.Stdout, "  dispatch     %.0f trials per second\n", r.Trials)
 	return nil
 }
 

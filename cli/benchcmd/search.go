@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/bench/search"
+	"swath/cli/app"
 )
 
 // searchOptions are the flags of `swath bench search`.
@@ -25,37 +26,35 @@ func (a *commands) searchCommand() *cobra.Command {
 	var opt searchOptions
 	cmd := &cobra.Command{
 		Use:   "search",
-		Short: "Measure how good the points are that the search methods find",
-		Long: `Search lets each search method tune problems that behave like trainings and take no time:
-learning rates that diverge, an optimizer that decides which other parameters there are,
-parameters that do not matter, plateaus, noise, and recorded trainings of a Vision Transformer.
-It prints the regret after a quarter, a half and all of the trials: the difference between the
-best trial and the best possible value, as the median over the seeds. The last lines are the
-geometric mean over all problems, and how swath's methods compare with the rival's.
+		Short: "Compare the regret of the search methods",
+		Long: `Compare search methods on instant test problems that behave like training runs: diverging learning
+rates, conditional and irrelevant hyperparameters, plateaus, noise, and recorded runs of a Vision
+Transformer. The benchmark prints the median regret over seeds (the gap between the best trial and the
+optimum) after a quarter, half and all of the trials. The last lines show the geometric mean over all
+problems, and how swath's methods compare with the rival's.
 
---models takes the problems from a folder of recorded models instead. bench/search/models has
-models of scikit-learn, LightGBM and XGBoost. Their regret is a share of the regret of a typical
-random trial: 0.1 is a tenth of it. The models in bench/search/models/curves have learning curves.
-There the methods asha and hyperband begin with short trainings, and a rival may stop trainings.
---trials 20 then stands for the epochs of 20 full trainings.
+--models takes the problems from a directory of recorded models instead. bench/search/models has
+scikit-learn, LightGBM and XGBoost models. Their regret is relative to that of a typical random trial.
+The models in bench/search/models/curves have learning curves, so asha and hyperband start with short
+runs, and a rival may prune. --trials 20 then means the epochs of 20 full training runs.
 
---rival names a program that runs another search library; bench/search/optuna_rival.py runs
-Optuna. In --methods, names that swath does not have are methods of the rival.`,
+--rival is a command that runs another search library; bench/search/optuna_rival.py runs Optuna. Names
+in --methods that swath does not know are passed to the rival.`,
 		Example: `  swath bench search
   swath bench search --parallel 1,8 --seeds 20 --rival 'python3 bench/search/optuna_rival.py' --record searches.jsonl
   swath bench search --models bench/search/models --trials 50 --seeds 8
   swath bench search --models bench/search/models/curves --trials 20 --methods random,bayes,asha,hyperband`,
-		Args: takes("no arguments"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runSearch(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&opt.compare.Trials, "trials", 100, "trials of each search")
+	f.IntVar(&opt.compare.Trials, "trials", 100, "trials per search")
 	opt.compare.Parallel = []int{1}
-	f.Var((*counts)(&opt.compare.Parallel), "parallel", "trials at a time; 1,8 compares twice")
-	f.IntVar(&opt.compare.Seeds, "seeds", 5, "searches of each method on each problem")
+	f.Var((*counts)(&opt.compare.Parallel), "parallel", "concurrent trials; 1,8 runs both comparisons")
+	f.IntVar(&opt.compare.Seeds, "seeds", 5, "searches per method and problem")
 	f.StringVar(&opt.methods, "methods", "", "methods to compare; METHOD:2 takes two seeds (default random, tpe, bayes and the rival's)")
 	f.StringVar(&opt.rival, "rival", "", "a `command` that runs another search library, to compare with")
-	f.StringVar(&opt.compare.Models, "models", "", "a `folder` of recorded models to search on")
+	f.StringVar(&opt.compare.Models, "models", "", "a `directory` of recorded models to search on")
 	f.StringVar(&opt.compare.Record, "record", "", "a `file` of finished searches, from which an interrupted comparison resumes")
 	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
@@ -64,7 +63,7 @@ Optuna. In --methods, names that swath does not have are methods of the rival.`,
 // runSearch compares the search methods and prints the results.
 func (a *commands) runSearch(ctx context.Context, opt searchOptions) (err error) {
 	if opt.compare.Trials < 4 || slices.Min(opt.compare.Parallel) < 1 || opt.compare.Seeds < 1 {
-		return fmt.Errorf("--trials %d, --parallel %d, --seeds %d: want at least 4, 1 and 1", opt.compare.Trials, opt.compare.Parallel, opt.compare.Seeds)
+		return fmt.Errorf("--trials %d, --parallel %d, --seeds %d: must be at least 4, 1 and 1", opt.compare.Trials, opt.compare.Parallel, opt.compare.Seeds)
 	}
 	opt.compare.Rival = strings.Fields(opt.rival)
 	if opt.methods != "" {
@@ -111,7 +110,7 @@ func (c *counts) Set(text string) error {
 	for word := range strings.SplitSeq(text, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(word))
 		if err != nil {
-			return fmt.Errorf("%q is no whole number", word)
+			return fmt.Errorf("%q is not an integer", word)
 		}
 		list = append(list, n)
 	}

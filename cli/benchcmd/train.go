@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
 	"swath/trainer"
 	"swath/trainer/bench"
 	"swath/trainer/builtin"
@@ -25,25 +26,24 @@ func (a *commands) trainCommand() *cobra.Command {
 	var opt trainOptions
 	cmd := &cobra.Command{
 		Use:   "train --model NAME",
-		Short: "Measure the training steps of a built-in trainer",
-		Long: `Train builds the model of a built-in trainer with the trainer's own code, and trains it on
-images of noise. It prints the median time of a step (forward, backward, update), the
-floating-point operations a second, their share of the peak of this machine's processors, and
-the highest memory of the process. No data set is needed.
+		Short: "Measure the training speed of a built-in trainer",
+		Long: `Train the model of a built-in trainer on random images, and print the median time per step (forward,
+backward and update), the FLOPS, their share of this machine's peak, and the peak memory. No dataset
+is needed.
 
-Measure on an idle machine. bench/torch has programs that do the same work with PyTorch.`,
+Measure on an idle machine. bench/torch has the equivalent PyTorch scripts.`,
 		Example: `  swath bench train --model vit --threads 2
   swath bench train --model vit --threads 1 --param patch_size=8 --param heads=16 --json`,
-		Args: takes("no arguments"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runTrain(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&opt.bench.Model, "model", "", "model to train: "+strings.Join(bench.Models(), ", "))
-	f.IntVar(&opt.bench.Threads, "threads", 0, "threads to compute with (default all processors)")
+	f.IntVar(&opt.bench.Threads, "threads", 0, "number of threads (default one per CPU)")
 	f.StringVar(&opt.bench.Device, "device", "cpu", "device to compute on: "+strings.Join(trainer.Devices(), ", "))
 	f.IntVar(&opt.bench.Steps, "steps", 10, "steps to measure, after 2 to warm up")
 	f.BoolVar(&opt.bench.AllTokens, "all-tokens", false, "vit: compute the last encoder layer for every token; the trainer computes it only for the class token")
-	f.StringArrayVar(&opt.params, "param", nil, "a parameter of the trainer, as `name=value`; may be repeated (swath trainer NAME lists them)")
+	f.StringArrayVar(&opt.params, "param", nil, "a parameter of the trainer, as `name=value`; repeatable (swath trainer NAME lists them)")
 	f.BoolVar(&opt.asJSON, "json", false, "print one line of JSON")
 	return cmd
 }
@@ -80,5 +80,5 @@ func (a *commands) printBench(r bench.Result) {
 	if r.PeakFraction > 0 {
 		fmt.Fprintf(a.Stdout, ", %.0f %% of this machine's peak", 100*r.PeakFraction)
 	}
-	fmt.Fprintf(a.Stdout, "\n  memory  %.0f MB at its highest\n", r.RSSMB)
+	fmt.Fprintf(a.Stdout, "\n  memory  %.0f MB peak\n", r.RSSMB)
 }

@@ -14,7 +14,7 @@ import (
 func processUsage() (usage, error) {
 	var r syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &r); err != nil {
-		return usage{}, fmt.Errorf("read the processor time: %w", err)
+		return usage{}, fmt.Errorf("read the CPU time: %w", err)
 	}
 	u := usage{CPU: time.Duration(r.Utime.Nano() + r.Stime.Nano())}
 	b, err := os.ReadFile("/proc/self/status")

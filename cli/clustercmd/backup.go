@@ -16,28 +16,31 @@ import (
 	"swath/cli/home"
 	"swath/internal/bytesize"
 	"swath/internal/fileio"
+	"swath/results/apijson"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 func (a *commands) backupCommand() *cobra.Command {
-	return &cobra.Command{
+	return a.withJSON("one object", &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Back up all records of a coordinator into one file, while it runs",
-		Long: `Backup writes the sweeps, trials, series, logs and checkpoints of a coordinator into one tar file,
-as they were at one moment. Sweeps go on meanwhile. If no coordinator runs, it copies the home. The file
-also has the copies of programs and data that came with the sweeps.
-The coordinator's disk needs room for another copy of state.db and metrics.db. To use the backup,
-create a home from it with swath restore.`,
+		Short: "Back up all sweeps to one file, even while they are running",
+		Long: `Write a consistent snapshot of all sweeps to one tar file: trials, metrics, logs, checkpoints, and the
+code and data that were submitted. Sweeps keep running. If no coordinator is running, the swath home is
+read directly.
+
+The coordinator's disk needs room for a copy of state.db and metrics.db. To use the backup, see
+swath restore.`,
 		Example: `  swath backup sweeps.tar
   swath backup /mnt/nas/swath-$(date +%F).tar --coordinator 127.0.0.1:7420`,
 		Args: app.ExactArgs(1, "the file to write"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.backup(cmd.Context(), args[0]) },
-	}
+	})
 }
 
 func (a *commands) backup(ctx context.Context, file string) (err error) {
 	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %s is there already: give the backup another name", sweeps.ErrConflict, file)
+		return fmt.Errorf("%w: %s already exists\nhint: choose another file name", sweeps.ErrConflict, file)
 	}
 	cl, err := a.Config.Connect(ctx, home.ToReadHome)
 	if err != nil {
@@ -59,7 +62,10 @@ func (a *commands) backup(ctx context.Context, file string) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: write the backup %s: %w", sweeps.ErrStorage, file, err)
 	}
-	a.Note("%s has %s; `swath restore %s --home DIR` creates a home from it", file, bytesize.Format(info.Size()), file)
+	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), command.Quoted(file))
+	if a.JSON {
+		return a.PrintJSON(object{"file": file, "bytes": info.Size()})
+	}
 	return nil
 }
 
@@ -73,18 +79,19 @@ func (a *commands) restoreCommand() *cobra.Command {
 	var opt restoreOptions
 	cmd := &cobra.Command{
 		Use:   "restore BACKUP",
-		Short: "Create a home from a backup, or bring one removed sweep back",
-		Long: `Restore unpacks a backup into the home, which must not have sweeps yet. BACKUP is a file that swath backup
-wrote, or a folder with the backups of swath coordinator --backup-to: the latest is used, unless you
-name another file in the folder. A coordinator on the restored home continues the sweeps as they were at the time of the backup. If it
-has the address of the old coordinator, workers reconnect and send what it lacks of their running
-trials. Never run the old coordinator at the same time: it refuses to serve if it finds the restored one in
-the folder of its backups, or hears of it from a worker.
+		Short: "Restore a swath home, or one removed sweep, from a backup",
+		Long: `Unpack a backup into a swath home that has no sweeps yet. BACKUP is a file from swath backup, or the
+directory of swath coordinator --backup-to. From a directory, the latest backup is used unless you
+specify one of its files.
 
-With --sweep, one sweep that was removed comes back to the running coordinator, or to the home if none
-runs, with its trials, series, output, artifacts and checkpoints. The coordinator reads the backup: its
-own latest one that has the sweep, unless you name another. A sweep that had not ended comes back
-cancelled, and starts nothing before swath resume.`,
+A coordinator on the restored home resumes the sweeps as of the backup. If it has the old coordinator's
+address, workers reconnect and resend the missing data of their running trials. Do not run the old
+coordinator at the same time. It shuts down when it learns of its replacement, from the backup directory
+or from a worker.
+
+With --sweep, restore one removed sweep with its trials, metrics, logs, artifacts and checkpoints. The
+coordinator uses its latest backup that contains the sweep, unless you specify BACKUP. An unfinished
+sweep is restored as cancelled; continue it with swath resume.`,
 		Example: `  swath restore sweeps.tar --home /srv/swath
   swath restore /mnt/nas/swath --home /srv/swath
   swath coordinator --home /srv/swath
@@ -98,10 +105,10 @@ cancelled, and starts nothing before swath resume.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return a.restoreBackup(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().StringVar(&opt.sweep, "sweep", "", "bring only this sweep back, which was removed: its name or id")
-	cmd.Flags().StringVar(&opt.name, "name", "", "with --sweep, the sweep's new `name`, if another sweep has its name now")
+	cmd.Flags().StringVar(&opt.sweep, "sweep", "", "restore only this removed `SWEEP`, by name or ID")
+	cmd.Flags().StringVar(&opt.name, "name", "", "with --sweep, a new `NAME` for the sweep, if its old name is taken")
 	a.AddYesFlag(cmd.Flags())
-	return cmd
+	return a.withJSON("one object", cmd)
 }
 
 // restoreBackup restores a whole home directory, or one sweep.
@@ -110,16 +117,19 @@ func (a *commands) restoreBackup(ctx context.Context, args []string, opt restore
 	case opt.sweep != "":
 		return a.restoreSweep(ctx, args, opt.sweep, opt.name)
 	case opt.name != "":
-		return fmt.Errorf("%w: --name is for one sweep: name it with --sweep", sweeps.ErrInvalid)
+		return fmt.Errorf("%w: --name requires --sweep", sweeps.ErrInvalid)
 	}
 	if err := a.restore(home.Restore, args[0]); err != nil {
 		return err
 	}
-	a.Note("the home %s is restored: `swath coordinator --home %s` continues its sweeps", a.Config.Home, a.Config.Home)
+	a.Note("restored the home %s\nhint: to resume its sweeps, run `swath coordinator --home %s`", a.Config.Home, command.Quoted(a.Config.Home))
+	if a.JSON {
+		return a.PrintJSON(object{"home": a.Config.Home})
+	}
 	return nil
 }
 
-// restoreSweep brings a removed sweep back.
+// restoreSweep restores a removed sweep.
 func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name string) error {
 	path := ""
 	if len(from) > 0 {
@@ -137,18 +147,19 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "%s is back from the backup of %s: %s, %s trials ended\n", st.Name, asOf.Local().Format(time.DateTime), st.State, console.EndedOfTotal(st))
+	err = a.printResult(object{"sweep": apijson.FromSweep(st), "backup_time": asOf},
+		"restored %s from the backup of %s: %s, %s trials ended", st.Name, asOf.Local().Format(time.DateTime), st.State, console.EndedOfTotal(st))
 	if st.Reason != "" && st.Closed {
-		a.Note("%s: `swath resume %s` goes on with it", st.Reason, st.Name)
+		a.Note("%s\nhint: to continue the sweep, run `swath resume %s`", st.Reason, st.Name)
 	}
-	return nil
+	return err
 }
 
-// restore makes the home from a backup, and says which revocations the backup cannot know.
+// restore creates the home from a backup, and warns that later revocations are lost.
 func (a *commands) restore(restore func(dir, from string) (asOf time.Time, err error), from string) error {
 	asOf, err := restore(a.Config.Home, from)
 	if err == nil && !asOf.IsZero() {
-		a.Note("who was revoked after %s has access again: `swath token ls` lists the members, and `swath token revoke` revokes them again",
+		a.Warn("users and workers that were revoked after %s have access again\nhint: list them with `swath token ls`, and revoke them again",
 			asOf.Local().Format(time.DateTime))
 	}
 	return err

@@ -1,6 +1,8 @@
 package clustercmd
 
 import (
+	"fmt"
+
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
@@ -21,4 +23,22 @@ func Commands(a *app.App) []*cobra.Command {
 		c.drainCommand(), c.launchCommand(), c.tokenCommand(), c.loginCommand(), c.dataCommand(), c.notifyCommand(),
 		c.doctorCommand(), c.backupCommand(), c.restoreCommand(), c.compactCommand(),
 	}
+}
+
+// withJSON adds --json to a command. what describes the output.
+func (a *commands) withJSON(what string, cmd *cobra.Command) *cobra.Command {
+	a.AddJSONFlag(cmd.Flags(), "print JSON, "+what)
+	return cmd
+}
+
+// object is a small JSON result.
+type object map[string]any
+
+// printResult prints v with --json, and otherwise a line of text.
+func (a *commands) printResult(v any, format string, args ...any) error {
+	if a.JSON {
+		return a.PrintJSON(v)
+	}
+	_, err := fmt.Fprintf(a.Stdout, format+"\n", args...)
+	return err
 }

@@ -28,31 +28,30 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 	var opt coordinatorOptions
 	cmd := &cobra.Command{
 		Use:         "coordinator",
-		Short:       "Dispatch the trials of sweeps to workers, and record the results",
+		Short:       "Run the server that schedules trials and stores results",
 		Annotations: app.ServingAnnotation,
-		Long: `Coordinator serves until it is stopped. When it is ready, it prints a line with its address, and on
-standard error the address of the dashboard. Sweeps that had not ended go on. Workers may connect and
-disconnect at any time. The coordinator may be restarted at any time, too: trainers go on without it,
-and nothing is lost.
+		Long: `Run a coordinator until it is stopped. When it is ready, it prints its address, and the dashboard's
+address on standard error. Unfinished sweeps resume. Workers may connect and disconnect at any time. You
+can also restart the coordinator at any time: running trials continue, and no results are lost.
 
-On loopback, only your account and root are answered. If other machines can reach the address,
-connections are encrypted, and only members are answered. The coordinator then prints the command with
-which workers join; swath token create prints more.`,
+On a loopback address, it accepts only your account and root. On any other address, it requires TLS and
+authentication, and prints the command with which workers join. swath token create prints more such
+commands.`,
 		Example: `  swath coordinator
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
-	cmd.Flags().String("listen", home.DefaultAddress, "address HOST:PORT to listen on (port 0: any free port)")
+	cmd.Flags().String("listen", home.DefaultAddress, "listen on `HOST:PORT`; port 0 picks a free port")
 	a.host.AddInsecureFlag(cmd.Flags())
-	cmd.Flags().String("backup-to", "", "folder for regular backups, on another disk or machine; only changes are written")
-	cmd.Flags().Duration("backup-every", home.DefaultBackupEvery, "time between two regular backups")
-	cmd.Flags().StringVar(&opt.restore, "restore", "", "if the home has no sweeps yet, create it from this backup, as swath restore does")
+	cmd.Flags().String("backup-to", "", "write scheduled incremental backups to `DIR`, ideally on another disk or machine")
+	cmd.Flags().Duration("backup-every", home.DefaultBackupEvery, "interval between scheduled backups")
+	cmd.Flags().StringVar(&opt.restore, "restore", "", "restore this `BACKUP` first, if the swath home has no sweeps yet")
 	server.AddDashboardFlag(cmd.Flags())
 	config.AddServerFlags(cmd.Flags())
 	config.AddDiskFlags(cmd.Flags())
-	return cmd
+	return a.withJSON("one object when the coordinator is ready", cmd)
 }
 
 // runCoordinator restores the home directory if requested, and serves it.
@@ -76,20 +75,29 @@ func (a *commands) coordinate(ctx context.Context, members bool) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "coordinator ready at %s (home %s)\n", s.Addr, a.Config.Home)
-	page.PrintAddress("")
+	ready, join := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}, ""
+	if url := home.PageAddress(a.Config.Home); url != "" {
+		ready["page"] = url
+	}
 	switch {
 	case s.Members != nil && server.InJournal():
-		fmt.Fprintln(a.Stdout, "other machines join with the command that `swath token create` prints")
+		join = "other machines join with the command that `swath token create` prints"
 	case s.Members != nil:
 		t, secret, err := s.Members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, server.TokenLifetime)
 		if err != nil {
 			return errors.Join(err, s.Stop())
 		}
-		fmt.Fprintf(a.Stdout, "other machines join until %s with: %s\n", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, server.ReachableAddress(s.Addr), secret))
+		addr := server.ReachableAddress(s.Addr)
+		ready["join"] = addr + "/" + secret
+		join = fmt.Sprintf("other machines join until %s with: %s", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, addr, secret))
+	}
+	_ = a.printResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output
+	page.PrintAddress("")
+	if join != "" && !a.JSON {
+		fmt.Fprintln(a.Stdout, join)
 	}
 	if err := tellSystemd("READY=1"); err != nil {
-		a.Note("cannot tell systemd that the coordinator is ready: %s", err)
+		a.Warn("cannot notify systemd that the coordinator is ready: %s", err)
 	}
 	return s.Wait(ctx)
 }

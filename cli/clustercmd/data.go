@@ -19,10 +19,10 @@ import (
 func (a *commands) dataCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "data",
-		Short: "List data sets, and download them",
+		Short: "List and download datasets for the built-in trainers",
 		Example: `  swath data ls
   swath data fetch cifar10`,
-		Args: app.ExactArgs(0, "a verb: ls or fetch"),
+		Args: app.ExactArgs(0, "a subcommand (ls or fetch)"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(a.dataLsCommand(), a.dataFetchCommand())
@@ -30,15 +30,23 @@ func (a *commands) dataCommand() *cobra.Command {
 }
 
 func (a *commands) dataLsCommand() *cobra.Command {
-	return &cobra.Command{
+	return a.withJSON("one line per dataset", &cobra.Command{
 		Use:     "ls",
-		Short:   "List the data sets, and whether this machine has them",
+		Short:   "List the datasets, and whether this machine has them",
 		Example: `  swath data ls --data ~/datasets`,
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: func(*cobra.Command, []string) error {
 			list, err := data.List(a.Config.Data)
 			if err != nil {
 				return err
+			}
+			if a.JSON {
+				return app.PrintJSONLines(a.App, list, func(e data.Entry) object {
+					return object{
+						"name": e.Name, "present": e.Present, "train": e.Train, "test": e.Test, "bytes": e.Bytes, "path": e.Path,
+						"description": e.Description, "problem": e.Problem,
+					}
+				})
 			}
 			w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 			fmt.Fprintln(w, "NAME\tPRESENT\tTRAIN\tTEST\tSIZE\tPATH\tDESCRIPTION")
@@ -54,7 +62,7 @@ func (a *commands) dataLsCommand() *cobra.Command {
 			}
 			return w.Flush()
 		},
-	}
+	})
 }
 
 func orDash(n int) string {
@@ -81,17 +89,17 @@ func (a *commands) dataFetchCommand() *cobra.Command {
 	var opt dataFetchOptions
 	cmd := &cobra.Command{
 		Use:   "fetch NAME",
-		Short: "Download a public data set into the data folder",
-		Long: `Fetch downloads a data set, verifies its checksum and unpacks it. An interrupted download continues
-where it stopped. A file that has the right checksum is not downloaded again.`,
+		Short: "Download a public dataset into the data directory",
+		Long: `Download a dataset, verify its checksum and unpack it. An interrupted download resumes. A file with the
+correct checksum is not downloaded again.`,
 		Example: `  swath data fetch cifar10
   swath data fetch cifar10 --url https://mirror.example/cifar-10-binary.tar.gz`,
-		Args: app.ExactArgs(1, "one data set"),
+		Args: app.ExactArgs(1, "one dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.fetch(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().StringVar(&opt.url, "url", "", "download from this address instead of the published source")
-	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "checksum that the file must have instead of the published one")
-	return cmd
+	cmd.Flags().StringVar(&opt.url, "url", "", "download from this `URL` instead of the published source")
+	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "expect this `CHECKSUM` instead of the published one")
+	return a.withJSON("one object", cmd)
 }
 
 func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions) error {
@@ -100,7 +108,7 @@ func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions)
 	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
 	for said := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; said = true {
 		if !said {
-			a.Note("another process is downloading %s: waiting for it", name)
+			a.Note("another process is downloading %s; waiting for it", name)
 		}
 		select {
 		case <-ctx.Done():
@@ -111,21 +119,20 @@ func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions)
 	p.End()
 	if err != nil {
 		if ctx.Err() != nil {
-			a.Note("interrupted: the same command goes on where it stopped")
+			a.Note("interrupted; run the same command to resume the download")
 			return app.ErrInterrupted
 		}
 		return err
 	}
 	if r.Downloaded == 0 {
-		a.Note("%s is there already", name)
+		a.Note("%s is already downloaded", name)
 	}
 	// Opening the set unpacks it, so that no trial has to.
 	if _, err := data.Open(ctx, name, a.Config.Data, data.Options{}); err != nil {
 		if ctx.Err() != nil {
 			return app.ErrInterrupted
 		}
-		a.Note("the files are there, but no trainer can read them: %v", err)
+		a.Warn("the files were downloaded, but the trainers cannot read them: %v", err)
 	}
-	fmt.Fprintln(a.Stdout, r.Path)
-	return nil
+	return a.printResult(object{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
 }

@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -23,50 +22,43 @@ import (
 	"swath/worker/gpu"
 )
 
-// doctorOptions are the flags of `swath doctor`.
-type doctorOptions struct {
-	asJSON bool
-}
-
 func (a *commands) doctorCommand() *cobra.Command {
-	var opt doctorOptions
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check this machine for problems, and say how to fix them",
-		Long: `Doctor checks what sweeps need from this machine: the home and its disk, cores and memory, GPUs,
-Python, limits, the clock, and the coordinator or a port for one. It changes nothing. The exit code
-is 1 if something is wrong.`,
+		Short: "Check this machine for problems, and suggest fixes",
+		Long: `Check what sweeps need from this machine: the swath home and its disk, CPUs and memory, GPUs, Python,
+the open file limit, the clock, and the coordinator or a free port for one. The command changes nothing.
+It exits with code 1 if it finds an error.`,
 		Example: `  swath doctor
   swath doctor --coordinator 127.0.0.1:7420`,
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), opt) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context()) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per check")
-	return cmd
+	return a.withJSON("one line per check", cmd)
 }
 
 // finding is the result of a check.
 type finding struct {
 	Check string `json:"check"`
 	OK    bool   `json:"ok"`
-	Says  string `json:"says"`
-	Mend  string `json:"mend,omitempty"` // how to mend it; also set for a problem that affects only some uses
+	Text  string `json:"says"`
+	Fix   string `json:"mend,omitempty"` // also set for a warning
 }
 
 func fine(format string, args ...any) finding {
-	return finding{OK: true, Says: fmt.Sprintf(format, args...)}
+	return finding{OK: true, Text: fmt.Sprintf(format, args...)}
 }
 
-// unsure is for a problem that affects only some uses.
-func unsure(mend, format string, args ...any) finding {
-	return finding{OK: true, Says: fmt.Sprintf(format, args...), Mend: mend}
+// unsure is a warning: a problem that affects only some uses.
+func unsure(fix, format string, args ...any) finding {
+	return finding{OK: true, Text: fmt.Sprintf(format, args...), Fix: fix}
 }
 
-func wrong(mend, format string, args ...any) finding {
-	return finding{Says: fmt.Sprintf(format, args...), Mend: mend}
+func wrong(fix, format string, args ...any) finding {
+	return finding{Text: fmt.Sprintf(format, args...), Fix: fix}
 }
 
-func (a *commands) doctor(ctx context.Context, opt doctorOptions) error {
+func (a *commands) doctor(ctx context.Context) error {
 	bad := false
 	for _, c := range []struct {
 		name string
@@ -76,22 +68,23 @@ func (a *commands) doctor(ctx context.Context, opt doctorOptions) error {
 		{"open files", checkOpenFiles}, {"clock", checkClock}, {"coordinator", a.checkCoordinator},
 	} {
 		f := c.look(ctx)
-		if f.Says == "" {
+		if f.Text == "" {
 			continue // this system does not support the check
 		}
 		f.Check = c.name
 		bad = bad || !f.OK
-		switch {
-		case opt.asJSON:
-			if err := json.NewEncoder(a.Stdout).Encode(f); err != nil {
-				return err
-			}
-		case f.OK && f.Mend != "":
-			fmt.Fprintf(a.Stdout, "note   %-11s  %s: %s\n", f.Check, f.Says, f.Mend)
-		case f.OK:
-			fmt.Fprintf(a.Stdout, "ok     %-11s  %s\n", f.Check, f.Says)
-		default:
-			fmt.Fprintf(a.Stdout, "WRONG  %-11s  %s: %s\n", f.Check, f.Says, f.Mend)
+		label := "ok"
+		if !f.OK {
+			label = "error"
+		} else if f.Fix != "" {
+			label = "warning"
+		}
+		text := fmt.Sprintf("%-7s  %-11s  %s", label, f.Check, f.Text)
+		if f.Fix != "" {
+			text += fmt.Sprintf("\n%22shint: %s", "", f.Fix)
+		}
+		if err := a.printResult(f, "%s", text); err != nil {
+			return err
 		}
 	}
 	if bad {
@@ -105,19 +98,19 @@ func (a *commands) checkHome(context.Context) finding {
 	dir := fileio.Existing(a.Config.Home)
 	f, err := os.CreateTemp(dir, ".swath-doctor-*")
 	if err != nil {
-		return wrong("choose another home with --home DIR", "%s cannot be written to: %v", dir, console.WithoutPath(err))
+		return wrong("choose another home with --home DIR", "%s is not writable: %v", dir, console.WithoutPath(err))
 	}
 	locks := fileio.TryLock(f)
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
 		return wrong("choose another home with --home DIR", "%s: %v", dir, err)
 	}
 	if locks != nil {
-		return wrong("mount it with locks, on Lustre with -o flock, or choose another home with --home DIR", "the file system of %s has no locks: %v", dir, locks)
+		return wrong("mount it with file locks (on Lustre, -o flock), or choose another home with --home DIR", "the file system of %s does not support locks: %v", dir, locks)
 	}
 	if !home.Exists(a.Config.Home) {
-		return fine("%s can be written to, and has no sweeps yet", a.Config.Home)
+		return fine("%s is writable, and has no sweeps yet", a.Config.Home)
 	}
-	return fine("%s can be written to, and has sweeps", a.Config.Home)
+	return fine("%s is writable", a.Config.Home)
 }
 
 func (a *commands) checkDisk(context.Context) finding {
@@ -126,7 +119,7 @@ func (a *commands) checkDisk(context.Context) finding {
 		return finding{}
 	}
 	if least := a.Config.DiskReserve.Of(total); free < least {
-		return wrong("free some space, or choose a home on another disk with --home DIR", "%s are free for the home, but nothing new starts below %s",
+		return wrong("free some space, or choose a home on another disk with --home DIR", "only %s are free for the home, and no trial starts below %s",
 			bytesize.Format(free), bytesize.Format(least))
 	}
 	return fine("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
@@ -146,7 +139,7 @@ var driverFiles = map[string]string{"/dev/nvidiactl": "nvidia-smi", "/dev/kfd": 
 func (a *commands) checkGPUs(ctx context.Context) finding {
 	set, err := gpu.Find(ctx, a.Config.GPUs, os.LookupEnv)
 	if err != nil {
-		return wrong("correct the setting gpus", "%s", console.OneLine(err))
+		return wrong("correct the gpus setting", "%s", console.OneLine(err))
 	}
 	var list []sweeps.GPU
 	for _, d := range set.Devices {
@@ -158,11 +151,11 @@ func (a *commands) checkGPUs(ctx context.Context) finding {
 	case len(list) > 0:
 		return fine("%s", gpuSummary(list))
 	case set.Note != "":
-		return wrong("see what nvidia-smi or amd-smi says", "%s", set.Note)
+		return wrong("check the output of nvidia-smi or amd-smi", "%s", set.Note)
 	}
 	for file, tool := range driverFiles {
 		if _, err := os.Stat(file); err == nil && set.Vendor == "" {
-			return wrong("install "+tool+", or put it into PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
+			return wrong("install "+tool+", or add it to PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
 		}
 	}
 	return fine("none")
@@ -174,7 +167,7 @@ func (a *commands) checkPython(context.Context) finding {
 			return fine("%s", path)
 		}
 	}
-	return unsure("install Python, or activate an environment that has it, if your programs are in Python", "neither python nor python3 is in PATH")
+	return unsure("if your training scripts need Python, install it or activate its environment", "neither python nor python3 is in PATH")
 }
 
 // checkCoordinator checks the coordinator that the commands would use. If there is none, it checks whether a coordinator
@@ -183,31 +176,31 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 	addr := a.Config.Coordinator
 	if addr == "" && home.InUse(a.Config.Home) {
 		if addr = home.Address(a.Config.Home); addr == "" {
-			return wrong("try again, and look for its process", "another swath process uses the home %s, and its address is unknown", a.Config.Home)
+			return wrong("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
 		}
 	}
 	if addr != "" {
 		cl, err := a.Config.Dial(addr)
 		if err != nil {
-			return wrong("give --coordinator HOST:PORT", "%s", console.OneLine(err))
+			return wrong("use --coordinator HOST:PORT", "%s", console.OneLine(err))
 		}
 		defer cl.Close()
 		if answers, refusal := cl.Answers(ctx); !answers {
-			return wrong("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator answers at %s", addr)
+			return wrong("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator responds at %s", addr)
 		} else if errors.Is(refusal, wire.ErrClock) {
-			return wrong("let both machines get their time from the network", "%s", console.OneLine(refusal))
+			return wrong("synchronize the clocks of both machines with NTP", "%s", console.OneLine(refusal))
 		}
 		if notes, _ := cl.Notes(ctx); len(notes) > 0 {
-			return wrong("mend that on its machine", "a coordinator answers at %s, but %s", addr, strings.Join(notes, "; "))
+			return wrong("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
 		}
-		return fine("a coordinator answers at %s", addr)
+		return fine("a coordinator responds at %s", addr)
 	}
 	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
-		return wrong("choose another address with --listen HOST:PORT, or, if a coordinator listens there, name it with --coordinator",
+		return wrong("choose another address with --listen HOST:PORT, or if a coordinator is listening there, select it with --coordinator",
 			"a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))
 	}
 	_ = l.Close() // nobody was served
-	return fine("no coordinator runs on the home; a new one can listen on %s", listen)
+	return fine("no coordinator is running on the home; a new one can listen on %s", listen)
 }

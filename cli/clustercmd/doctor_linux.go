@@ -17,12 +17,12 @@ func checkOpenFiles(context.Context) finding {
 		return finding{}
 	}
 	if limit.Max < leastFiles {
-		return unsure("raise it with `ulimit -Hn 65536` as root, or LimitNOFILE= of the service", "a process may open %d files, which is too few for many workers or trials", limit.Max)
+		return unsure("raise it with `ulimit -Hn 65536` as root, or with LimitNOFILE= in the systemd unit", "a process may open %d files, which may be too few if you run many workers or trials", limit.Max)
 	}
 	return fine("a process may open %d files", limit.Max)
 }
 
-// checkClock asks the kernel whether the clock is synchronised. Times in results come from the machine that ran the
+// checkClock asks the kernel whether the clock is synchronized. Times in results come from the machine that ran the
 // trial.
 func checkClock(context.Context) finding {
 	var t unix.Timex
@@ -30,7 +30,7 @@ func checkClock(context.Context) finding {
 		return finding{} // some containers do not allow the call
 	}
 	if t.Status&unix.STA_UNSYNC != 0 {
-		return unsure("start a time service, as with `timedatectl set-ntp true`", "the clock is not synchronised, but the results have times from several machines")
+		return unsure("enable NTP, for example with `timedatectl set-ntp true`", "the clock is not synchronized; if you use several machines, their timestamps may disagree")
 	}
-	return fine("the clock is synchronised")
+	return fine("the clock is synchronized")
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
-	"swath/cli/console"
 	"swath/launch"
 	"swath/sweeps"
 )
@@ -28,16 +27,16 @@ func (a *commands) downCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "down [HOST...]",
 		Short: "Stop the workers that swath up started",
-		Long: `Down stops the workers on the machines, or all workers that swath up started. Their trials return to
-the coordinator, and keep their retries. If swath up started the coordinator, it ends with the last
-worker; its sweeps go on with the next swath up.`,
+		Long: `Stop the workers on the given hosts, or all workers that swath up started. Their trials are requeued,
+which does not count as a retry. If swath up started the coordinator, it stops with the last worker, and
+its sweeps resume at the next swath up.`,
 		Example: `  swath down
   swath down gpu3`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.down(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&opt.forget, "forget", false, "forget machines that ssh cannot reach any more")
-	return cmd
+	cmd.Flags().BoolVar(&opt.forget, "forget", false, "remove hosts from the list even if they are unreachable")
+	return a.withJSON("one line per host, and one for the coordinator", cmd)
 }
 
 func (a *commands) down(ctx context.Context, names []string, opt downOptions) error {
@@ -47,7 +46,7 @@ func (a *commands) down(ctx context.Context, names []string, opt downOptions) er
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(h upHost) bool { return h.Host == name }) {
-			return fmt.Errorf("%w: no worker on %s was started from the home %s: `swath up --status` lists them", sweeps.ErrNotFound, name, a.Config.Home)
+			return fmt.Errorf("%w: no worker on %s was started from the home %s\nhint: `swath up --status` lists the hosts", sweeps.ErrNotFound, name, a.Config.Home)
 		}
 	}
 	repaired, err := a.repairer().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
@@ -64,10 +63,10 @@ func (a *commands) down(ctx context.Context, names []string, opt downOptions) er
 		wg.Go(func() {
 			if err := a.stopHost(ctx, h, opt.forget); err != nil {
 				left.Store(h.Host, true)
-				a.Note("%s: %s", h.Host, console.OneLine(err))
+				a.hostFailed(h.Host, "cannot stop the worker", err)
 				return
 			}
-			fmt.Fprintf(a.Stdout, "%s: stopped\n", h.Host)
+			_ = a.printResult(object{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
 		})
 	}
 	wg.Wait()
@@ -84,9 +83,9 @@ func (a *commands) down(ctx context.Context, names []string, opt downOptions) er
 	case remain == 0:
 		stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
 		if stopped {
-			fmt.Fprintln(a.Stdout, "coordinator: stopped; its sweeps go on with the next swath up")
+			err = errors.Join(err, a.printResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next swath up"))
 		} else if len(list) == 0 && err == nil {
-			a.Note("nothing runs that swath up started")
+			a.Note("nothing that swath up started is running")
 		}
 		return err
 	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := left.Load(n); return ok }):
@@ -106,7 +105,7 @@ func (a *commands) stopHost(ctx context.Context, h upHost, forget bool) error {
 	}
 	if _, err = (launch.SSH{}).Run(ctx, h.Host, h.Program, text, "launch", "here"); err != nil && (!forget || !errors.Is(err, launch.ErrUnreachable)) {
 		if errors.Is(err, launch.ErrUnreachable) {
-			return fmt.Errorf("%w: its worker may still run; --forget removes the machine from the list", err)
+			return fmt.Errorf("%w; its worker may still be running\nhint: add --forget to remove the host from the list", err)
 		}
 		return err
 	}

@@ -54,7 +54,7 @@ func (a *commands) hosts() (list []upHost, err error) {
 			err = json.Unmarshal(text, &h)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the list of machines with workers: %s: %w", name, console.WithoutPath(err))
+			return nil, fmt.Errorf("read the list of hosts: %s: %w", name, console.WithoutPath(err))
 		}
 		list = append(list, h)
 	}
@@ -86,6 +86,14 @@ func nameOfHome(file string) (string, error) {
 	return name, nil
 }
 
+// hostFailed reports an error on one host. The command continues with the other hosts.
+func (a *commands) hostFailed(host, what string, err error) {
+	a.Note("error: %s: %s: %s", host, what, console.OneLine(err))
+	if a.JSON {
+		_ = a.PrintJSON(object{"host": host, "state": "failed", "problem": console.OneLine(err)}) // standard error has the message
+	}
+}
+
 // hostStatus is the output of up --status about a machine.
 type hostStatus struct {
 	upHost
@@ -96,7 +104,7 @@ type hostStatus struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-func (a *commands) upStatus(ctx context.Context, names []string, opt upOptions) error {
+func (a *commands) upStatus(ctx context.Context, names []string) error {
 	list, err := a.hosts()
 	if err != nil {
 		return err
@@ -105,7 +113,7 @@ func (a *commands) upStatus(ctx context.Context, names []string, opt upOptions) 
 		list = slices.DeleteFunc(list, func(h upHost) bool { return !slices.Contains(names, h.Host) })
 	}
 	if len(list) == 0 {
-		a.Note("no machine has a worker from swath up: `swath up HOST...` starts workers")
+		a.Note("no host has a worker from swath up\nhint: start workers with `swath up HOST...`")
 		return nil
 	}
 	var workers []sweeps.WorkerStatus
@@ -117,7 +125,7 @@ func (a *commands) upStatus(ctx context.Context, names []string, opt upOptions) 
 		}
 	}
 	status := func(h upHost) hostStatus { return a.hostStatus(h, workers, unreached) }
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, list, status)
 	}
 	var rows [][]string
@@ -138,13 +146,13 @@ func (a *commands) hostStatus(h upHost, workers []sweeps.WorkerStatus, unreached
 	_, linked, notHere := a.link(h.Host).Running()
 	switch {
 	case unreached != nil:
-		s.Problem = "no coordinator runs: `swath up` starts it"
+		s.Problem = "no coordinator is running; `swath up` starts it"
 	case notHere != nil:
-		s.Problem = "the ssh connection to the machine: " + notHere.Error()
+		s.Problem = "SSH connection: " + notHere.Error()
 	case h.Through == throughSSH && !linked:
-		s.Problem = "the ssh connection is lost, as after a restart of this machine: `swath up " + h.Host + "` connects again"
+		s.Problem = "the SSH connection was lost; `swath up " + h.Host + "` reconnects"
 	case s.State == "away":
-		s.Problem = "the worker does not answer: `swath up " + h.Host + "` repairs it"
+		s.Problem = "the worker does not respond; `swath up " + h.Host + "` restarts it"
 	}
 	return s
 }

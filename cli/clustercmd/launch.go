@@ -38,14 +38,14 @@ func (a *commands) slurmCommand() *cobra.Command {
 	var opt queueOptions
 	cmd := &cobra.Command{
 		Use:   "slurm [-- SBATCH-ARGS...]",
-		Short: "Start workers as Slurm jobs, for waiting trials",
-		Long: `Slurm submits a job for each worker that waiting trials need, until it is stopped. A job asks for the
-cores, memory, GPUs and time in the sweep file. Jobs that no machine could run are not submitted. A
-worker without trials ends, and releases its allocation. Preempted trials go on elsewhere, and keep
-their retries. With --once, for cron, slurm submits the jobs that are missing now, and ends.
+		Short: "Start workers as Slurm jobs while trials are waiting",
+		Long: `Submit a Slurm job for each worker that waiting trials need, until the command is stopped. Each job
+requests the CPUs, memory, GPUs and time in the sweep file. Jobs that no node could run are not
+submitted. An idle worker exits and releases its allocation. Preempted trials resume elsewhere, which
+does not count as a retry. With --once, submit the missing jobs and exit, for example from cron.
 
-The machines of the cluster must reach the coordinator, and share a file system that has this program
-and the home. Arguments after -- go to sbatch.`,
+The nodes must be able to reach the coordinator, and share a file system with the swath binary and the
+swath home. Arguments after -- are passed to sbatch.`,
 		Example: `  swath coordinator --listen 0.0.0.0:7420 &
   swath launch slurm --max 20 -- --partition=gpu --time=4:00:00
   swath launch slurm --dry-run
@@ -57,23 +57,23 @@ and the home. Arguments after -- go to sbatch.`,
 		},
 	}
 	opt.addFlags(cmd.Flags())
-	return cmd
+	return a.withJSON("one line per kind of job with --dry-run", cmd)
 }
 
 func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
-	f.IntVar(&opt.limit, "max", 10, "maximum number of jobs at a time")
-	f.IntVar(&opt.slots, "slots", 1, "trials that a worker runs at a time")
-	f.DurationVar(&opt.idle, "idle-exit", time.Minute, "time without a trial after which a worker ends")
-	f.StringArray("label", nil, "label NAME=VALUE of the workers, that sweeps may ask for with requires; may be repeated")
-	f.BoolVar(&opt.once, "once", false, "submit what is missing now, and end: for cron")
-	f.BoolVar(&opt.dryRun, "dry-run", false, "print what would be submitted, and submit nothing")
+	f.IntVar(&opt.limit, "max", 10, "maximum number of concurrent jobs")
+	f.IntVar(&opt.slots, "slots", 1, "concurrent trials per worker")
+	f.DurationVar(&opt.idle, "idle-exit", time.Minute, "idle time after which a worker exits")
+	f.StringArray("label", nil, "add the label `NAME=VALUE` to the workers, which a sweep file can select with requires; repeatable")
+	f.BoolVar(&opt.once, "once", false, "submit the missing jobs and exit, for example from cron")
+	f.BoolVar(&opt.dryRun, "dry-run", false, "print the jobs without submitting them")
 }
 
 // onlyAfterDashes accepts arguments only after --.
 func onlyAfterDashes(program string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if n := cmd.ArgsLenAtDash(); len(args) > 0 && n != 0 {
-			return fmt.Errorf("unexpected argument %q: write the arguments for %s after --", args[0], program)
+			return fmt.Errorf("unexpected argument %q\nhint: put the arguments for %s after --", args[0], program)
 		}
 		return nil
 	}
@@ -92,28 +92,28 @@ func (a *commands) kubernetesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "kubernetes --image IMAGE [-- KUBECTL-ARGS...]",
 		Aliases: []string{"k8s"},
-		Short:   "Start workers as Kubernetes jobs, for waiting trials",
-		Long: `Kubernetes creates a job for each worker that waiting trials need, until it is stopped. A job asks for
-the cores, memory and GPUs in the sweep file. A worker without trials ends. The pods must reach the
-coordinator, and the image must have swath and what the trials need. Arguments after -- go to kubectl,
-whose settings choose the cluster.`,
+		Short:   "Start workers as Kubernetes jobs while trials are waiting",
+		Long: `Create a Kubernetes job for each worker that waiting trials need, until the command is stopped. Each job
+requests the CPUs, memory and GPUs in the sweep file. An idle worker exits. The pods must be able to
+reach the coordinator, and the image must contain swath and the trials' dependencies. Arguments after --
+are passed to kubectl, whose configuration selects the cluster.`,
 		Example: `  swath launch kubernetes --image registry.lab/train:7 --max 20 -- --namespace=lab
   swath launch kubernetes --image registry.lab/train:7 --pod volumes.json --dry-run`,
 		Args: onlyAfterDashes("kubectl"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.kubernetes(cmd.Context(), args, opt) },
 	}
 	opt.addFlags(cmd.Flags())
-	cmd.Flags().StringVar(&opt.image, "image", "", "container image with swath and what the trials need")
-	cmd.Flags().StringVar(&opt.gpuResource, "gpu-resource", "nvidia.com/gpu", "name of the cluster's resource for a GPU")
-	cmd.Flags().StringVar(&opt.pod, "pod", "", "file with more of the pods' specification as JSON: volumes, tolerations, nodeSelector")
-	return cmd
+	cmd.Flags().StringVar(&opt.image, "image", "", "container `IMAGE` with swath and the trials' dependencies")
+	cmd.Flags().StringVar(&opt.gpuResource, "gpu-resource", "nvidia.com/gpu", "`NAME` of the cluster's GPU resource")
+	cmd.Flags().StringVar(&opt.pod, "pod", "", "JSON `FILE` with additional pod spec fields, such as volumes, tolerations and nodeSelector")
+	return a.withJSON("one line per kind of job with --dry-run", cmd)
 }
 
 // kubernetes starts workers as Kubernetes jobs. args are passed to kubectl.
 func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetesOptions) error {
 	opt.args = args
 	if opt.image == "" {
-		return errors.New("name a container image with --image: it must have swath and what the trials need (packaging/Containerfile shows how to add swath)")
+		return errors.New("--image is required\nhint: use a container image with swath and the trials' dependencies (packaging/Containerfile shows how to add swath)")
 	}
 	queue := launch.Kubernetes{Image: opt.image, GPU: opt.gpuResource, Args: args}
 	if opt.pod != "" {
@@ -122,7 +122,7 @@ func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetes
 			err = json.Unmarshal([]byte(spec.Decoded(text)), &queue.Pod)
 		}
 		if err != nil {
-			return fmt.Errorf("--pod %s: want a file with a JSON object of the pod's specification: %w", opt.pod, console.WithoutPath(err))
+			return fmt.Errorf("--pod %s: expected a JSON object with pod spec fields: %w", opt.pod, console.WithoutPath(err))
 		}
 	}
 	return a.launchKubernetes(ctx, queue, opt.queueOptions)
@@ -160,17 +160,17 @@ type cluster struct {
 	join   string   // address and token with which workers join; empty if none is needed
 }
 
-// cluster makes ready for jobs of a kind.
+// cluster prepares the directory, the command line and the token for jobs of a kind.
 func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (*cluster, error) {
 	if opt.limit < 1 || opt.slots < 1 {
-		return nil, errors.New("--max and --slots have to be 1 or more")
+		return nil, errors.New("--max and --slots must be at least 1")
 	}
 	dir, err := filepath.Abs(filepath.Join(a.Config.Home, kind))
 	if err == nil {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: create the folder for the cluster's files: %w", sweeps.ErrStorage, err)
+		return nil, fmt.Errorf("%w: create the directory for the cluster's files: %w", sweeps.ErrStorage, err)
 	}
 	name, err := nameOfHome(filepath.Join(dir, "name"))
 	if err != nil {
@@ -182,7 +182,7 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	}
 	addr := server.ReachableAddress(cl.Addr)
 	if server.IsLoopbackAddress(addr) {
-		a.Note("other machines cannot reach the coordinator at %s: start it with --listen 0.0.0.0:7420", addr)
+		a.Warn("other machines cannot reach the coordinator at %s\nhint: start it with --listen 0.0.0.0:7420", addr)
 	}
 	c := &cluster{cl: cl, name: name, dir: dir, worker: []string{
 		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idle.String(),
@@ -230,7 +230,7 @@ func (c *cluster) makeToken(ctx context.Context, addr string) error {
 func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("find the swath binary: %w", err)
 	}
 	c, err := a.cluster(ctx, "slurm", opt)
 	if err != nil {
@@ -263,7 +263,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 		a.Note("%s", text)
 	}
 	if len(demands) == 0 {
-		a.Note("no trials wait for a worker")
+		a.Note("no trials are waiting for a worker")
 	}
 	counts := map[launch.Need]int{}
 	missing := launch.Missing(demands, nil, opt.slots, opt.limit)
@@ -276,7 +276,10 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.Stdout, "# jobs for %s: %d\n%s", d.Sweep, n, job)
+			result := object{"sweep": d.Sweep, "count": n, "job": job, "note": d.Note}
+			if err := a.printResult(result, "# jobs for %s: %d\n%s", d.Sweep, n, strings.TrimSuffix(job, "\n")); err != nil {
+				return err
+			}
 			if d.Note != "" {
 				a.Note("%s: %s", d.Sweep, d.Note)
 			}

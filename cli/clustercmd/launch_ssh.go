@@ -26,13 +26,13 @@ import (
 // connection.
 func (a *commands) launchCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "launch", Short: "Start workers on a cluster, for waiting trials",
+		Use: "launch", Short: "Start workers on Slurm or Kubernetes while trials are waiting",
 		Example: `  swath launch slurm --max 20 -- --partition=gpu`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-		Args:    app.ExactArgs(0, "slurm or kubernetes"),
+		Args:    app.ExactArgs(0, "a subcommand (slurm or kubernetes)"),
 	}
 	cmd.AddCommand(a.slurmCommand(), a.kubernetesCommand(), &cobra.Command{
-		Use: "here", Short: "Start or stop a worker in the background, as standard input says", Hidden: true, Args: cobra.NoArgs,
+		Use: "here", Short: "Start or stop a worker in the background, as requested on standard input", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.launchHere(cmd.Context()) },
 	}, &cobra.Command{
 		Use: "link HOST SOCKET", Short: "Keep an ssh connection through which a worker reaches the coordinator", Hidden: true, Args: cobra.ExactArgs(2),
@@ -49,10 +49,10 @@ type repairOptions struct {
 func (a *commands) repairCommand() *cobra.Command {
 	var opt repairOptions
 	cmd := &cobra.Command{
-		Use: "repair", Short: "Start lost workers of swath up again", Hidden: true, Args: cobra.NoArgs,
+		Use: "repair", Short: "Restart lost workers of swath up", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.repair(cmd.Context(), opt) },
 	}
-	cmd.Flags().DurationVar(&opt.every, "every", 15*time.Second, "time between two looks")
+	cmd.Flags().DurationVar(&opt.every, "every", 15*time.Second, "interval between checks")
 	return cmd
 }
 
@@ -76,11 +76,11 @@ func (a *commands) launchHere(ctx context.Context) error {
 	}
 	user, err := os.UserHomeDir()
 	if err != nil {
-		return fmt.Errorf("find the folder for the worker: %w", err)
+		return fmt.Errorf("find the directory for the worker: %w", err)
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("find the swath binary: %w", err)
 	}
 	b, err := workerHere(filepath.Join(user, ".swath", "up", filepath.Base(r.Name)))
 	if err != nil {
@@ -103,7 +103,7 @@ func (a *commands) launchHere(ctx context.Context) error {
 			fmt.Fprintln(a.Stdout, said)
 			return nil
 		}
-		// Its trainers go on, and the next worker takes them over.
+		// Its trials keep running, and the next worker takes them over.
 		if _, err := b.Stop(ctx, syscall.SIGKILL); err != nil {
 			return err
 		}
@@ -124,8 +124,8 @@ func (a *commands) launchHere(ctx context.Context) error {
 	return nil
 }
 
-// workerHere returns the worker of this machine. Machines may share the user's folder, so each has a home of its own there. A
-// worker of an earlier version that runs on this machine keeps the folder that it has.
+// workerHere returns the worker of this machine. Machines may share the user's home directory, so each has a home of its own there. A
+// worker of an earlier version that runs on this machine keeps the directory that it has.
 func workerHere(dir string) (launch.Background, error) {
 	earlier := launch.Background{Dir: dir, Name: "worker"}
 	_, ok, err := earlier.Running()
@@ -174,7 +174,7 @@ func (a *commands) keepLink(ctx context.Context, host, socket string) error {
 			case !connected:
 				return err
 			}
-			log.Warn("the ssh connection ended: connecting again", "host", host, "err", err)
+			log.Warn("the SSH connection closed; reconnecting", "host", host, "err", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -193,7 +193,7 @@ func (a *commands) tunnel(ctx context.Context, host, socket, addr string, up fun
 		go func() {
 			for ctx.Err() == nil {
 				if now := home.Address(a.Config.Home); now != "" && now != addr {
-					cancel(fmt.Errorf("%w: the coordinator is at another address now, %s", sweeps.ErrUnavailable, now))
+					cancel(fmt.Errorf("%w: the coordinator has moved to %s", sweeps.ErrUnavailable, now))
 				}
 				select {
 				case <-ctx.Done():

@@ -18,9 +18,10 @@ import (
 func (a *commands) notifyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "notify [CHANNEL]",
-		Short: "Try a channel for news of sweeps, or list the channels",
-		Long: `Notify sends a test message through a channel of this machine's settings. A sweep whose file has
-notify: CHANNEL sends its news there when it ends, is paused, or has a first failed trial.`,
+		Short: "List notification channels, or send a test notification",
+		Long: `Send a test notification through a channel that is configured on this machine, or list the channels. A
+sweep whose file has notify: CHANNEL sends a notification when it ends, when it is paused, and when its
+first trial fails.`,
 		Example: `  swath notify
   swath notify lab-chat
   swath notify phone --channel phone=https://ntfy.sh/my-secret-topic`,
@@ -29,10 +30,12 @@ notify: CHANNEL sends its news there when it ends, is paused, or has a first fai
 			names := slices.Sorted(maps.Keys(a.Config.Channels))
 			if len(args) == 0 {
 				if len(names) == 0 {
-					a.Note("there is no channel: add one to the settings file swath.yaml, as in channel: {lab-chat: https://…}")
+					a.Note("no notification channel is configured\nhint: add one to the config file swath.yaml, as in channel: {lab-chat: https://…}")
 				}
 				for _, name := range names {
-					fmt.Fprintln(a.Stdout, name)
+					if err := a.printResult(object{"channel": name}, "%s", name); err != nil {
+						return err
+					}
 				}
 				return nil
 			}
@@ -40,21 +43,20 @@ notify: CHANNEL sends its news there when it ends, is paused, or has a first fai
 		},
 	}
 	config.AddChannelFlag(cmd.Flags())
-	return cmd
+	return a.withJSON("one line per channel", cmd)
 }
 
 func (a *commands) notify(ctx context.Context, name string, known []string) error {
 	channel, is := a.Config.Channels[name]
 	if !is {
 		if len(known) == 0 {
-			return errors.New("notify: the settings have no channel: add one to the settings file swath.yaml, as in channel: {lab-chat: https://…}, or use --channel NAME=TARGET")
+			return errors.New("no notification channel is configured\nhint: add one to the config file swath.yaml, as in channel: {lab-chat: https://…}, or use --channel NAME=TARGET")
 		}
-		return fmt.Errorf("notify: the settings have no channel %s: they have %s", name, strings.Join(known, ", "))
+		return fmt.Errorf("there is no channel %q\nhint: the configured channels are %s", name, strings.Join(known, ", "))
 	}
-	m := notify.Message{Event: "test", By: home.UserName(), Text: "this is a test of swath\nNews of your sweeps arrive here."}
+	m := notify.Message{Event: "test", By: home.UserName(), Text: "this is a test of swath\nNotifications about your sweeps will arrive here."}
 	if err := channel.Send(ctx, m); err != nil {
-		return fmt.Errorf("notify: channel %s: %w", name, err)
+		return fmt.Errorf("cannot send through channel %s: %w", name, err)
 	}
-	fmt.Fprintf(a.Stdout, "sent through %s\n", name)
-	return nil
+	return a.printResult(object{"channel": name, "sent": true}, "sent through %s", name)
 }

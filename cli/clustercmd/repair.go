@@ -42,7 +42,7 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 	fmt.Fprintf(a.Stdout, "%s every %s\n", repairLater, opt.every)
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("find the swath binary: %w", err)
 	}
 	name, err := nameOfHome(a.nameFile())
 	if err != nil {
@@ -74,10 +74,10 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 				s, began := &upSession{a, launch.SSH{}, cl, name, program}, time.Now()
 				if said, err := s.start(ctx, h); err != nil {
 					p = patience{0, min(2*p.wait+1, 20)}
-					log.Warn("cannot start a lost worker again", "host", h.Host, "err", console.OneLine(err))
+					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.OneLine(err))
 				} else {
 					p = patience{}
-					log.Info("started a lost worker again", "host", h.Host, "worker", said, "took", time.Since(began).Round(time.Millisecond))
+					log.Info("restarted a lost worker", "host", h.Host, "worker", said, "took", time.Since(began).Round(time.Millisecond))
 				}
 			}
 			away[h.Host] = p

@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -21,34 +22,35 @@ import (
 )
 
 func (a *commands) loginCommand() *cobra.Command {
-	return &cobra.Command{
+	return a.withJSON("one object", &cobra.Command{
 		Use:   "login HOST:PORT/TOKEN",
-		Short: "Join a coordinator on another machine, as a person",
-		Long: `Login exchanges a token from swath token create for a certificate, which renews itself. From then on,
-commands mean this coordinator, and for a sweep that it lacks, the home. Three things still decide
-otherwise: a swath coordinator that runs on the home, --coordinator, and --home. If the coordinator gets
-a new address, login needs no token again.`,
+		Short: "Log in to a coordinator on another machine",
+		Long: `Exchange a token from swath token create for a client certificate, which is renewed automatically.
+Commands then use this coordinator. If a sweep is not found there, they look in your local swath home.
+--coordinator, --home, and a coordinator that is running on your swath home take precedence.
+
+If the coordinator's address changes, log in with the new address and no token.`,
 		Example: `  swath login gpu-box:7420/` + exampleToken + `
   swath login new-box:7420`,
-		Args: app.ExactArgs(1, "what `swath token create` printed"),
+		Args: app.ExactArgs(1, "one HOST:PORT/TOKEN"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !strings.Contains(args[0], "/") {
-				return a.moveLogin(cmd.Context(), args[0])
+				return a.moveLogin(cmd.Context(), strings.TrimSpace(args[0]))
 			}
 			addr, i, err := a.Config.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
 			if err != nil {
 				return err
 			}
 			if i.Role() == sweeps.RoleWorker {
-				return fmt.Errorf("%w: the token is for workers: use it with `swath worker --join`, or make one with `swath token create --role user`", sweeps.ErrInvalid)
+				return fmt.Errorf("%w: the token is for workers\nhint: pass it to a worker's --join flag, or create a user token with `swath token create --role user`", sweeps.ErrInvalid)
 			}
 			if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 				return err
 			}
-			fmt.Fprintf(a.Stdout, "%s is %s of the coordinator at %s\n", i.Name(), article(i.Role()), addr)
-			return nil
+			return a.printResult(object{"user": i.Name(), "role": i.Role(), "coordinator": addr},
+				"%s is %s of the coordinator at %s", i.Name(), article(i.Role()), addr)
 		},
-	}
+	})
 }
 
 // moveLogin changes the address of the last login: the coordinator that the home has joined has a new one.
@@ -59,16 +61,15 @@ func (a *commands) moveLogin(ctx context.Context, addr string) error {
 	}
 	defer cl.Close()
 	if answers, refusal := cl.Answers(ctx); !answers || refusal != nil {
-		return cmp.Or(refusal, fmt.Errorf("%w: no coordinator answers at %s", sweeps.ErrUnavailable, addr))
+		return cmp.Or(refusal, fmt.Errorf("%w: no coordinator responds at %s", sweeps.ErrUnavailable, addr))
 	}
 	if !cl.Member {
-		return fmt.Errorf("%w: this home has not joined the coordinator at %s: add a token, as in HOST:PORT/TOKEN, from `swath token create`", sweeps.ErrInvalid, addr)
+		return fmt.Errorf("%w: you have not logged in to the coordinator at %s before\nhint: use HOST:PORT/TOKEN, which `swath token create --role user` prints on its machine", sweeps.ErrInvalid, addr)
 	}
 	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "%s is logged in to the coordinator at %s\n", cl.User(), addr)
-	return nil
+	return a.printResult(object{"user": cl.User(), "coordinator": addr}, "%s is logged in to the coordinator at %s", cl.User(), addr)
 }
 
 const exampleToken = "k3v…q7.5ul…x2"
@@ -98,15 +99,15 @@ func article(r sweeps.Role) string {
 func (a *commands) tokenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "token",
-		Short: "Let machines and people join a coordinator, or revoke their access",
-		Long: `A coordinator that other machines can reach answers members only. A token lets machines or people
-join: each exchanges it once for a certificate of its own, which can be revoked alone.`,
+		Short: "Create, list and revoke access tokens for workers and users",
+		Long: `Manage access to a coordinator. A coordinator that other machines can reach requires authentication. A
+worker or user exchanges a token for its own client certificate, which you can revoke individually.`,
 		Example: `  swath token create
   swath token create --role user --name anna
   swath token ls
   swath token revoke gpu-box-3`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-		Args: app.ExactArgs(0, "create, ls or revoke"),
+		Args: app.ExactArgs(0, "a subcommand (create, ls or revoke)"),
 	}
 	cmd.AddCommand(a.tokenCreateCommand(), a.tokenListCommand(), a.tokenRevokeCommand())
 	return cmd
@@ -124,25 +125,25 @@ func (a *commands) tokenCreateCommand() *cobra.Command {
 	var opt tokenCreateOptions
 	cmd := &cobra.Command{
 		Use:   "create",
-		Short: "Print the command with which a machine or a person joins",
-		Long: `Create makes a token and prints the command to run on the other machine. The roles:
+		Short: "Create a token, and print the command that uses it",
+		Long: `Create a token, and print the command to run on the other machine. The roles are:
 
   worker  runs trials
   viewer  reads sweeps, results and logs
-  user    does that, and submits and changes sweeps
-  admin   does all of that, and manages workers and tokens`,
-		Example: `  swath token create                                    # for machines
+  user    also submits and changes sweeps
+  admin   also manages workers and tokens`,
+		Example: `  swath token create                                    # for workers
   swath token create --role viewer --name anna --uses 1`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.createToken(cmd.Context(), opt) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.role, "role", string(sweeps.RoleWorker), "worker, viewer, user or admin")
-	f.String("name", "", "name of the new member (default the name of the machine or the user)")
-	f.DurationVar(&opt.expires, "expires", server.TokenLifetime, "how long the token can be used; members that joined with it stay")
-	f.IntVar(&opt.uses, "uses", 0, "how many machines or people may join with it (default any number)")
-	f.StringVar(&opt.address, "address", "", "HOST:PORT at which the other machine reaches the coordinator (default a guess)")
-	return cmd
+	f.StringVar(&opt.role, "role", string(sweeps.RoleWorker), "`ROLE` to grant: worker, viewer, user or admin")
+	f.String("name", "", "`NAME` of the worker or user (default its host name or user name)")
+	f.DurationVar(&opt.expires, "expires", server.TokenLifetime, "lifetime of the token; clients that have joined keep their access")
+	f.IntVar(&opt.uses, "uses", 0, "number of workers or users that may join with it (default unlimited)")
+	f.StringVar(&opt.address, "address", "", "`HOST:PORT` at which the other machine reaches the coordinator (default detected)")
+	return a.withJSON("one object", cmd)
 }
 
 // createToken creates a join token and prints the command that uses it.
@@ -156,7 +157,11 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(a.Stdout, joinLine(t.Role, cmp.Or(opt.address, server.ReachableAddress(cl.Addr)), secret))
+	addr := cmp.Or(opt.address, server.ReachableAddress(cl.Addr))
+	line := joinLine(t.Role, addr, secret)
+	if err := a.printResult(object{"id": t.ID, "role": t.Role, "expires": t.Expires, "join": addr + "/" + secret, "command": line}, "%s", line); err != nil {
+		return err
+	}
 	a.Note("for %s, until %s", a.forWhom(t), t.Expires.Local().Format(time.DateTime))
 	if page := home.PageAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
 		where := ""
@@ -171,15 +176,15 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 func (a *commands) forWhom(t sweeps.JoinToken) string {
 	switch {
 	case t.Uses == 1 && t.Role == sweeps.RoleWorker:
-		return "one machine"
+		return "one worker"
 	case t.Uses == 1:
-		return "one person"
+		return "one user"
 	case t.Uses > 0:
 		return fmt.Sprintf("%d uses", t.Uses)
 	case t.Role == sweeps.RoleWorker:
-		return "any number of machines"
+		return "any number of workers"
 	}
-	return "any number of people"
+	return "any number of users"
 }
 
 // joinLine is the command with which another machine joins.
@@ -190,25 +195,18 @@ func joinLine(role sweeps.Role, addr, secret string) string {
 	return "swath login " + addr + "/" + secret
 }
 
-// tokenListOptions are the flags of `swath token ls`.
-type tokenListOptions struct {
-	asJSON bool
-}
-
 func (a *commands) tokenListCommand() *cobra.Command {
-	var opt tokenListOptions
 	cmd := &cobra.Command{
 		Use:     "ls",
-		Short:   "List tokens and members",
+		Short:   "List tokens, and the users and workers that have joined",
 		Example: `  swath token ls`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listAccess(cmd.Context(), opt) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listAccess(cmd.Context()) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per token or member")
-	return cmd
+	return a.withJSON("one line per token, user or worker", cmd)
 }
 
-func (a *commands) listAccess(ctx context.Context, opt tokenListOptions) error {
+func (a *commands) listAccess(ctx context.Context) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
@@ -218,7 +216,7 @@ func (a *commands) listAccess(ctx context.Context, opt tokenListOptions) error {
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
+	if a.JSON {
 		if err := app.PrintJSONLines(a.App, tokens, func(t sweeps.JoinToken) any { return t }); err != nil {
 			return err
 		}
@@ -249,16 +247,17 @@ func (a *commands) listAccess(ctx context.Context, opt tokenListOptions) error {
 }
 
 func (a *commands) tokenRevokeCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "revoke TOKEN|MEMBER",
-		Short: "Revoke a token, or the access of a machine or a person, at once",
-		Long: `Revoke ends a token by its id, or members by id or name. It closes the connections of revoked members.
-With a person, it also ends the token that she joined with, the tokens for her name, and those that she
-made. The trials of a revoked worker go to other workers when its lease expires. Members that joined with
-a revoked token stay.`,
+	return a.withJSON("one line per revoked token, user or worker", &cobra.Command{
+		Use:   "revoke TOKEN|NAME",
+		Short: "Revoke a token, a user or a worker immediately",
+		Long: `Revoke a token by its ID, or a user or worker by ID or name. Revoked clients are disconnected, and a
+revoked worker's trials are rescheduled when its lease expires.
+
+Revoking a user also invalidates the token they joined with, tokens for their name, and tokens they
+created. Revoking a token does not affect clients that have already joined with it.`,
 		Example: `  swath token revoke gpu-box-3
   swath token revoke t-5f1c20aa`,
-		Args: app.ExactArgs(1, "one token or member, by id or name"),
+		Args: app.ExactArgs(1, "one token, user or worker"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
 			if err != nil {
@@ -269,21 +268,21 @@ a revoked token stay.`,
 			if err != nil {
 				return err
 			}
-			for _, t := range tokens {
-				fmt.Fprintf(a.Stdout, "token %s is revoked\n", t.ID)
-			}
-			for _, m := range members {
-				fmt.Fprintf(a.Stdout, "%s %s (%s) is revoked\n", m.Role, m.Name, m.ID)
-			}
 			valid, _, err := cl.Access(cmd.Context())
 			for _, t := range valid {
 				if slices.ContainsFunc(members, func(m sweeps.Member) bool { return m.Token == t.ID }) {
-					a.Note("the token %s still lets machines join, also this one: `swath token revoke %[1]s` ends it", t.ID)
+					a.Warn("the revoked worker can join again with the token %s\nhint: revoke it with `swath token revoke %[1]s`", t.ID)
 				}
+			}
+			for _, t := range tokens {
+				err = errors.Join(err, a.printResult(t, "token %s is revoked", t.ID))
+			}
+			for _, m := range members {
+				err = errors.Join(err, a.printResult(m, "%s %s (%s) is revoked", m.Role, m.Name, m.ID))
 			}
 			return err
 		},
-	}
+	})
 }
 
 // memberName is the name of this machine or its user as a member. A name in the token has precedence.

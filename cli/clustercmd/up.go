@@ -29,12 +29,11 @@ import (
 )
 
 // This file starts workers on machines that the user reaches with ssh. The commands that run on those machines are in
-// remote.go, and the list of machines is in hosts.go.
+// launch_ssh.go, and the list of machines is in hosts.go.
 
 // upOptions are the flags of `swath up`.
 type upOptions struct {
 	status      bool
-	asJSON      bool
 	binary      string
 	workerFlags []string // the flags that are passed on to the workers
 }
@@ -43,15 +42,15 @@ func (a *commands) upCommand() *cobra.Command {
 	var opt upOptions
 	cmd := &cobra.Command{
 		Use:   "up [HOST...]",
-		Short: "Start workers on other machines through ssh",
-		Long: `Up starts a worker on each machine, with your own ssh and its settings. It copies this program there,
-and starts a coordinator on this machine if none runs. The workers go on when up has ended. They reach
-the coordinator directly if its address allows that, else through an ssh connection that is kept in
-the background.
+		Short: "Start workers on other machines over SSH",
+		Long: `Start a worker on each host, using your ssh command and its configuration. swath copies its binary to
+the hosts, and starts a coordinator on this machine if none is running. The workers keep running after
+the command exits. They connect to the coordinator directly if they can, or else through an SSH tunnel
+in the background.
 
-The same command again repairs what is missing, and replaces workers of another version; their trials
-go on meanwhile. Without HOST it does so for all machines that had a worker. While this machine runs,
-workers on machines that were restarted begin again by themselves.`,
+Run the command again to restart missing workers and to upgrade those of another version; their trials
+keep running. Without HOST, it does this for all known hosts. While this machine is up, workers on
+rebooted hosts are restarted automatically.`,
 		Example: `  swath up gpu1 gpu2 gpu3 gpu4
   swath up anna@gpu5 --slots 2 --gpus device=0,1
   swath up --status
@@ -63,16 +62,15 @@ workers on machines that were restarted begin again by themselves.`,
 		},
 	}
 	config.AddWorkerFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.status, "status", false, "show the state of the workers, and start none")
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "with --status, print JSON, one line per machine")
-	cmd.Flags().StringVar(&opt.binary, "binary", "", "swath program for machines with another system or processor (default swath-SYSTEM-PROCESSOR beside this program)")
-	return cmd
+	cmd.Flags().BoolVar(&opt.status, "status", false, "show the state of the workers instead of starting them")
+	cmd.Flags().StringVar(&opt.binary, "binary", "", "`FILE` with the swath binary for hosts of another OS or architecture (default swath-OS-ARCH next to this binary)")
+	return a.withJSON("one line per host", cmd)
 }
 
 // upHosts starts workers on the hosts in args, or on the recorded hosts, or prints their status.
 func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) error {
 	if opt.status {
-		return a.upStatus(ctx, args, opt)
+		return a.upStatus(ctx, args)
 	}
 	var hosts []upHost
 	for _, host := range args {
@@ -84,7 +82,7 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 			return err
 		}
 		if len(hosts) == 0 {
-			return errors.New("swath up needs the names of machines, as for ssh: see `swath up --help`")
+			return errors.New("swath up needs at least one SSH host\nhint: see `swath up --help`")
 		}
 	}
 	return a.up(ctx, hosts)
@@ -127,10 +125,10 @@ type upSession struct {
 func (a *commands) up(ctx context.Context, hosts []upHost) error {
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("find the swath binary: %w", err)
 	}
 	if err := os.MkdirAll(a.upDir(), 0o700); err != nil {
-		return fmt.Errorf("%w: create the folder for the list of machines with workers: %w", sweeps.ErrStorage, err)
+		return fmt.Errorf("%w: create the directory for the list of hosts: %w", sweeps.ErrStorage, err)
 	}
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" {
@@ -155,10 +153,11 @@ func (a *commands) up(ctx context.Context, hosts []upHost) error {
 			began := console.Now()
 			said, err := s.start(ctx, host)
 			if failed[i] = err; err != nil {
-				a.Note("%s: no worker: %s", host.Host, console.OneLine(err))
+				a.hostFailed(host.Host, "cannot start a worker", err)
 				return
 			}
-			fmt.Fprintf(a.Stdout, "%s: %s (%s)\n", host.Host, said, console.Now().Sub(began).Round(100*time.Millisecond))
+			_ = a.printResult(object{"host": host.Host, "worker": workerID(said), "state": "ready"}, // the exit code is about the workers
+				"%s: %s (%s)", host.Host, said, console.Now().Sub(began).Round(100*time.Millisecond))
 		})
 	}
 	wg.Wait()
@@ -213,9 +212,9 @@ func (s *upSession) start(ctx context.Context, h upHost) (string, error) {
 	}
 	if !m.Has {
 		if err := s.ssh.Copy(ctx, host, p); err != nil {
-			return "", fmt.Errorf("copy swath there: %w", err)
+			return "", fmt.Errorf("copy swath to the host: %w", err)
 		}
-		s.Note("%s: copied swath there", host)
+		s.Note("%s: copied the swath binary", host)
 	}
 	r := hereRequest{Name: s.name, Worker: append([]string{"--name", host}, h.Args...)}
 	through := throughSSH
@@ -230,7 +229,7 @@ func (s *upSession) start(ctx context.Context, h upHost) (string, error) {
 	if through == throughSSH {
 		socket := strings.Join([]string{m.Home, ".swath", "up", socketName(s.name, host)}, "/")
 		if err := s.connectBack(ctx, host, socket); err != nil {
-			return "", fmt.Errorf("let the worker reach the coordinator through ssh: %w", err)
+			return "", fmt.Errorf("open an SSH tunnel to the coordinator: %w", err)
 		}
 		if said, err = s.ask(ctx, host, p, r, "unix:"+socket); err != nil {
 			return "", err
@@ -238,8 +237,7 @@ func (s *upSession) start(ctx context.Context, h upHost) (string, error) {
 	} else if _, err := s.link(host).Stop(ctx, syscall.SIGTERM); err != nil {
 		return "", err
 	}
-	id, _, _ := strings.Cut(strings.TrimPrefix(said, "worker "), " ")
-	h.Worker, h.Through, h.Program = id, through, p.Remote()
+	h.Worker, h.Through, h.Program = workerID(said), through, p.Remote()
 	if err := s.keepHost(h); err != nil {
 		return "", err
 	}
@@ -250,7 +248,13 @@ func (s *upSession) start(ctx context.Context, h upHost) (string, error) {
 	return said, nil
 }
 
-// socketName names the socket through which the worker on a host reaches the coordinator. Machines may share the folder, so each
+// workerID returns the ID in the line that a worker prints when it is ready.
+func workerID(line string) string {
+	id, _, _ := strings.Cut(strings.TrimPrefix(line, "worker "), " ")
+	return id
+}
+
+// socketName names the socket through which the worker on a host reaches the coordinator. Machines may share the directory, so each
 // host has its own. The path of a socket must be short, so the name has no host in it.
 func socketName(home, host string) string {
 	sum := sha256.Sum256([]byte(host))
@@ -262,7 +266,7 @@ func (s *upSession) other(binary, system, here string) (launch.Program, error) {
 	file := cmp.Or(binary, filepath.Join(filepath.Dir(s.program), "swath-"+strings.ReplaceAll(system, "/", "-")))
 	p, err := launch.ReadProgram(file)
 	if err != nil {
-		return p, fmt.Errorf("the machine is %s, but this program is for %s: put a swath for that machine at %s, or name its file with --binary FILE: %w",
+		return p, fmt.Errorf("the host is %s, but this binary is for %s (%[4]w)\nhint: put a swath binary for the host at %[3]s, or specify one with --binary FILE",
 			system, here, file, console.WithoutPath(err))
 	}
 	return p, nil

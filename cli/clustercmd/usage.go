@@ -14,28 +14,25 @@ import (
 
 // usageOptions are the flags of `swath usage`.
 type usageOptions struct {
-	since  string
-	asJSON bool
+	since string
 }
 
 func (a *commands) usageCommand() *cobra.Command {
 	var opt usageOptions
 	cmd := &cobra.Command{
 		Use:   "usage",
-		Short: "Show what each person uses of the workers, and the limits",
-		Long: `Usage shows the slots and GPUs of each person's running trials, and what the person's trials used this
-month: how many ended, the slot hours and the GPU hours. A trial uses one slot, or one for each of its
-GPUs and machines. If the settings of the coordinator limit what a person may use, the limit follows
-after a slash.`,
+		Short: "Show each user's resource usage and quotas",
+		Long: `Show the slots and GPUs that each user's trials occupy now, and their totals for this month: ended
+trials, slot hours and GPU hours. A trial counts as one slot, or as one per GPU and machine. A quota
+follows its value after a slash.`,
 		Example: `  swath usage
   swath usage --since 7d
   swath usage --since all --json`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.usage(cmd.Context(), opt) },
 	}
-	cmd.Flags().StringVar(&opt.since, "since", "month", "which days count: today, month, all, a number of days such as 7d, or a first day such as 2026-12-01")
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per person")
-	return cmd
+	cmd.Flags().StringVar(&opt.since, "since", "month", "`PERIOD` to total: today, month, all, a number of days such as 7d, or a start date such as 2026-12-01")
+	return a.withJSON("one line per user", cmd)
 }
 
 func (a *commands) usage(ctx context.Context, opt usageOptions) error {
@@ -48,11 +45,11 @@ func (a *commands) usage(ctx context.Context, opt usageOptions) error {
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, people, apijson.FromPerson)
 	}
 	if len(people) == 0 {
-		a.Note("nobody used a worker in this time")
+		a.Note("no trials ran in this period")
 		return nil
 	}
 	var rows [][]string

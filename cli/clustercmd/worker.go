@@ -26,22 +26,18 @@ func (a *commands) workerCommand() *cobra.Command {
 		Use:         "worker",
 		Short:       "Run trials on this machine for a coordinator",
 		Annotations: app.ServingAnnotation,
-		Long: `Worker runs the trials that a coordinator gives it, --slots at a time, until it is stopped. It prints
-one line when the coordinator has accepted it. If the coordinator goes away, trials go on, their
-reports wait on disk, and the worker keeps trying to reconnect. A worker that was killed continues its
-trials when it is started again on the same home. SIGTERM or Ctrl-C stops the trials and returns them
-to the coordinator; they keep their retries. With --idle-exit the worker ends after that time without
-a trial, and releases a cluster's allocation.
+		Long: `Run a coordinator's trials, --slots at a time, until the worker is stopped. It prints one line when the
+coordinator has accepted it. If the connection is lost, trials keep running, their metrics are buffered
+on disk, and the worker reconnects. A worker that was killed adopts its trials when it is restarted with
+the same swath home. SIGTERM or Ctrl-C stops and requeues the trials, which does not count as a retry.
 
-On a machine that never joined the coordinator, --join does that with a token, and encrypts the
-connection. The token is needed once, and may stay in the command line of a service. The list of
-processes does not show it.
+To authenticate a new machine, pass a token with --join. The token is needed only once, but may stay in
+a service's command line. It is hidden from the process list.
 
-The worker offers the cores and the memory that it may use (limits of containers, Slurm and systemd
-count; --cpus and --memory override them). It offers the GPUs that nvidia-smi, rocm-smi or amd-smi
-lists and that its own CUDA_VISIBLE_DEVICES (ROCR_VISIBLE_DEVICES) allows; --gpus narrows the choice.
-A GPU that a program outside swath uses gets no trials until that program has ended. Each trial
-sees only the GPUs that it was given.`,
+The worker offers the CPUs and memory that it may use, within container, Slurm and systemd limits;
+--cpus and --memory override them. It offers the GPUs that nvidia-smi, rocm-smi or amd-smi lists and
+that CUDA_VISIBLE_DEVICES or ROCR_VISIBLE_DEVICES allows; --gpus narrows the choice. A GPU gets no trials
+while a process outside swath is using it. Each trial sees only its assigned GPUs.`,
 		Example: `  swath worker --coordinator 127.0.0.1:7420 --slots 2
   swath worker --coordinator 127.0.0.1:7420 --gpus device=0,2 --label zone=lab
   SWATH_DATA=~/datasets swath worker --coordinator 127.0.0.1:7420
@@ -51,11 +47,11 @@ sees only the GPUs that it was given.`,
 	}
 	config.AddWorkerFlags(cmd.Flags())
 	config.AddDiskFlags(cmd.Flags())
-	cmd.Flags().String("join", "", "HOST:PORT/TOKEN as the coordinator or swath token create prints it, needed once (SWATH_JOIN)")
-	cmd.Flags().String("name", "", "name of the worker (default the host's name)")
-	cmd.Flags().Duration("time-left", 0, "time until this machine is taken away, such as 8h: begin no trial that takes longer (default what Slurm says, else unlimited)")
-	cmd.Flags().Duration("idle-exit", 0, "end, with exit code 0, after this time without a trial, such as 10m (default never)")
-	return cmd
+	cmd.Flags().String("join", "", "authenticate with the `HOST:PORT/TOKEN` from swath token create; needed once (SWATH_JOIN)")
+	cmd.Flags().String("name", "", "`NAME` of the worker (default the host name)")
+	cmd.Flags().Duration("time-left", 0, "time until this machine's allocation ends, such as 8h; longer trials are not started (default from Slurm, else unlimited)")
+	cmd.Flags().Duration("idle-exit", 0, "exit with code 0 after this time without a trial, such as 10m (default never)")
+	return a.withJSON("one object when the worker is ready", cmd)
 }
 
 func (a *commands) work(ctx context.Context) error {
@@ -100,9 +96,9 @@ func (a *commands) work(ctx context.Context) error {
 		return refusal
 	case answers:
 	case left > 0:
-		a.Note("cannot reach the coordinator at %s: the worker takes over %s of an earlier worker, and keeps trying to connect", addr, console.TrialCount(int64(left)))
+		a.Warn("cannot reach the coordinator at %s; the worker adopts %s of an earlier worker, and keeps trying to connect", addr, console.TrialCount(int64(left)))
 	default:
-		return fmt.Errorf("%w: cannot reach the coordinator at %s: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
+		return fmt.Errorf("%w: cannot reach the coordinator at %s\nhint: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
 			sweeps.ErrUnavailable, addr)
 	}
 	if err := home.CheckSpace(a.Config.Home); err != nil {
@@ -125,7 +121,8 @@ func (a *commands) work(ctx context.Context) error {
 	ends.Refused = 2 * a.Config.Lease
 	run := func() error {
 		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), ends, func(id sweeps.WorkerID) {
-			fmt.Fprintf(a.Stdout, "worker %s ready: %d slots for the coordinator at %s\n", id, a.Config.Slots, addr)
+			_ = a.printResult(object{"event": "ready", "worker": id, "slots": a.Config.Slots, "coordinator": addr}, // keep working if nobody reads it
+				"worker %s ready: %d slots for the coordinator at %s", id, a.Config.Slots, addr)
 		})
 		if err != nil {
 			return err
@@ -141,7 +138,7 @@ func (a *commands) work(ctx context.Context) error {
 	return err
 }
 
-// warnOfAdmins warns if trials run as an account that manages the coordinator's members, and people submit sweeps who may not do that.
+// warnOfAdmins warns if trials run as an account that manages the coordinator's members, and other users may submit sweeps.
 func (a *commands) warnOfAdmins(ctx context.Context, addr string) {
 	cl, err := a.Config.Dial(addr)
 	if err != nil {
@@ -150,7 +147,7 @@ func (a *commands) warnOfAdmins(ctx context.Context, addr string) {
 	defer cl.Close()
 	_, members, err := cl.Access(ctx) // fails if this account is no admin
 	if err == nil && slices.ContainsFunc(members, func(m sweeps.Member) bool { return m.Role == sweeps.RoleUser && m.Revoked.IsZero() }) {
-		a.Note("warning: trials run as your account, which is an admin of the coordinator. So everybody who may submit sweeps can become admin: start the worker as another account")
+		a.Warn("trials run as your account, which is an admin of the coordinator, so anyone who can submit sweeps can become admin\nhint: start the worker as another account")
 	}
 }
 
@@ -163,7 +160,7 @@ func (a *commands) keepRenewed(ctx context.Context, cl *home.Client) {
 		case <-time.After(time.Hour):
 		}
 		if err := cl.KeepMember(ctx); err != nil {
-			a.Logger(a.Stderr, slog.LevelInfo).Warn("cannot renew the certificate of this worker: trying again every hour", "err", err)
+			a.Logger(a.Stderr, slog.LevelInfo).Warn("cannot renew the certificate of this worker; retrying every hour", "err", err)
 		}
 	}
 }

@@ -17,25 +17,18 @@ import (
 	"swath/sweeps"
 )
 
-// workersOptions are the flags of `swath workers`.
-type workersOptions struct {
-	asJSON bool
-}
-
 func (a *commands) workersCommand() *cobra.Command {
-	var opt workersOptions
 	cmd := &cobra.Command{
 		Use:     "workers",
-		Short:   "List the workers that are connected or hold trials",
+		Short:   "List the workers that are connected or have trials",
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context(), opt) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context()) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per worker")
-	return cmd
+	return a.withJSON("one line per worker", cmd)
 }
 
-func (a *commands) workers(ctx context.Context, opt workersOptions) error {
+func (a *commands) workers(ctx context.Context) error {
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
 		return err
@@ -45,11 +38,11 @@ func (a *commands) workers(ctx context.Context, opt workersOptions) error {
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, list, apijson.FromWorker)
 	}
 	if len(list) == 0 {
-		a.Note("no workers: start one with `swath worker`")
+		a.Note("no workers are connected\nhint: start one with `swath worker`")
 		return nil
 	}
 	var rows [][]string
@@ -77,14 +70,14 @@ func (a *commands) workers(ctx context.Context, opt workersOptions) error {
 		}
 		for _, g := range x.GPUs {
 			if g.Busy != "" {
-				fmt.Fprintf(a.Stdout, "%s: GPU %d is left alone: %s\n", x.Name, g.Index, g.Busy)
+				fmt.Fprintf(a.Stdout, "%s: GPU %d is unavailable: %s\n", x.Name, g.Index, g.Busy)
 			}
 		}
 	}
 	return nil
 }
 
-// gpuSummary describes a worker's devices briefly, as in "8 x NVIDIA H200 (139.8 GiB), 1 left alone".
+// gpuSummary describes a worker's devices briefly, as in "8 x NVIDIA H200 (139.8 GiB), 1 unavailable".
 func gpuSummary(list []sweeps.GPU) string {
 	if len(list) == 0 {
 		return "-"
@@ -111,7 +104,7 @@ func gpuSummary(list []sweeps.GPU) string {
 		parts = append(parts, fmt.Sprintf("%d x %s", count[kind], kind))
 	}
 	if busy > 0 {
-		parts = append(parts, fmt.Sprintf("%d left alone", busy))
+		parts = append(parts, fmt.Sprintf("%d unavailable", busy))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -128,7 +121,7 @@ func labelLine(labels map[string]string) string {
 	return strings.Join(parts, ",")
 }
 
-// drainOptions are the flags of `swath workers drain`.
+// drainOptions are the flags of `swath drain`.
 type drainOptions struct {
 	undo bool
 }
@@ -137,17 +130,16 @@ func (a *commands) drainCommand() *cobra.Command {
 	var opt drainOptions
 	cmd := &cobra.Command{
 		Use:   "drain WORKER",
-		Short: "Give a worker no more trials; its running trials go on",
-		Long: `Drain gives a worker no more trials; its running trials go on. Use it before the machine is needed for
-something else. The coordinator drains a worker by itself if trial after trial fails on it while
-others finish elsewhere. --undo gives the worker trials again.`,
+		Short: "Stop scheduling trials on a worker; running trials continue",
+		Long: `Stop scheduling trials on a worker, for example before maintenance. Its running trials continue. The
+coordinator drains a worker automatically if trials keep failing on it while others succeed elsewhere.`,
 		Example: `  swath drain gpu-box-3
   swath drain gpu-box-3 --undo`,
-		Args: app.ExactArgs(1, "one worker, by name or id"),
+		Args: app.ExactArgs(1, "one worker, by name or ID"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.drain(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&opt.undo, "undo", false, "give it trials again")
-	return cmd
+	cmd.Flags().BoolVar(&opt.undo, "undo", false, "resume scheduling trials on the worker")
+	return a.withJSON("one object", cmd)
 }
 
 // drain stops giving trials to a worker, or resumes doing so.
@@ -161,6 +153,6 @@ func (a *commands) drain(ctx context.Context, args []string, opt drainOptions) e
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "worker %s is %s: %s running\n", w.Name, apijson.FromWorker(w).State, console.TrialCount(int64(w.Running)))
-	return nil
+	status := apijson.FromWorker(w)
+	return a.printResult(status, "worker %s is %s: %s running", w.Name, status.State, console.TrialCount(int64(w.Running)))
 }

@@ -22,6 +22,7 @@ import (
 	"swath/coordinator/notify"
 	"swath/internal/bytesize"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -30,7 +31,7 @@ import (
 type Config struct {
 	home.Route // the home, and the coordinator that the user named
 
-	Data        string   // the folder of data sets; may be empty
+	Data        string   // the dataset directory; may be empty
 	Join        string   // HOST:PORT/TOKEN with which a worker joins
 	Listen      string   // HOST:PORT that the coordinator listens on
 	Slots       int      // of a worker
@@ -47,9 +48,9 @@ type Config struct {
 	DiskWait    time.Duration // how long a run waits for room on a full disk
 	Verbose     bool
 
-	Channels map[string]notify.Channel // of a coordinator, for news of sweeps, by name
+	Channels map[string]notify.Channel // of a coordinator, for notifications, by name
 
-	Quotas           map[string]sweeps.Quota // of a coordinator, for what people may use, by name
+	Quotas           map[string]sweeps.Quota // of a coordinator, by user name
 	Doubts           []string                // about settings that are probably not meant as they are
 	SharedPriorities bool                    // of a coordinator: see dispatch.Config
 
@@ -59,7 +60,7 @@ type Config struct {
 	Address  string        // by which other machines reach this worker's trials; empty to find it out
 	IdleExit time.Duration // how long a worker may have no trial before it exits; 0 for no limit
 
-	BackupTo    string        // folder for a coordinator's regular backups; empty for none
+	BackupTo    string        // directory for a coordinator's regular backups; empty for none
 	BackupEvery time.Duration // between two of them; 0 for the default
 
 	DataQuota       int64         // bytes of all copies of data on a worker's machine; 0 for the default
@@ -83,48 +84,48 @@ var KeysWithoutEnv = []string{"name", "cpus", "memory"}
 
 // AddGlobalFlags adds the flags that every command accepts.
 func AddGlobalFlags(f *pflag.FlagSet) {
-	f.String("home", "", "folder in which swath keeps sweeps, results and logs (SWATH_HOME; default ~/.swath)")
-	f.String("data", "", "folder of data sets (SWATH_DATA; default HOME/data)")
-	f.String("coordinator", "", "address HOST:PORT of the coordinator (SWATH_COORDINATOR; "+
-		"default the coordinator on this home, else that of the last swath login, else "+home.DefaultAddress+")")
-	f.Bool("proxy", false, "reach the coordinator through the proxy that HTTPS_PROXY names (SWATH_PROXY)")
-	f.String("config", "", "settings file (default swath.yaml in the working directory, if there is one)")
-	f.BoolP("verbose", "v", false, "print more log messages")
+	f.String("home", "", "store sweeps, results and logs in `DIR`, the swath home directory (SWATH_HOME; default ~/.swath)")
+	f.String("data", "", "look for datasets in `DIR` (SWATH_DATA; default data/ in the swath home)")
+	f.String("coordinator", "", "use the coordinator at `HOST:PORT` (SWATH_COORDINATOR; "+
+		"default the one on this swath home, then the one of the last swath login, then "+home.DefaultAddress+")")
+	f.Bool("proxy", false, "connect to the coordinator through the proxy in HTTPS_PROXY (SWATH_PROXY)")
+	f.String("config", "", "read the config `FILE` (default swath.yaml in the working directory, if it exists)")
+	f.BoolP("verbose", "v", false, "print debug log messages")
 }
 
 // AddServerFlags adds the flags of commands that run a coordinator.
 func AddServerFlags(f *pflag.FlagSet) {
-	f.Duration("lease", coordinator.DefaultDispatch().Lease, "how long a worker may be silent before its trials go to others")
+	f.Duration("lease", coordinator.DefaultDispatch().Lease, "time without a heartbeat after which a worker's trials are rescheduled")
 	AddChannelFlag(f)
-	f.StringArray("quota", nil, "what a person may use, as PERSON=slots=16,gpus=2,gpu-hours=500; the name everybody stands for each other person; may be repeated")
-	f.Bool("shared-priorities", false, "let the priorities of sweeps count among all people, not only among the sweeps of each person")
-	f.String("checkpoint-quota", "", "space for checkpoints, such as 20GiB (default a tenth of the disk, 50GiB at most)")
-	f.String("log-quota", "", "space for the output of trials, such as 20GiB; beyond it, long output of earlier trials that finished loses its middle (default a quarter of the disk)")
-	f.String("artifact-quota", "", "space for the trials' artifacts, such as 20GiB, or 0 to leave them on the workers (default a twentieth of the disk, 10GiB at most)")
+	f.StringArray("quota", nil, "set a quota as `USER=LIMITS`, such as anna=slots=16,gpus=2,gpu-hours=500; the name everybody sets the default; repeatable")
+	f.Bool("shared-priorities", false, "compare sweep priorities across users, not only within each user's sweeps")
+	f.String("checkpoint-quota", "", "maximum `SIZE` of all checkpoints, such as 20GiB (default 10% of the disk, at most 50GiB)")
+	f.String("log-quota", "", "maximum `SIZE` of all trial logs, such as 20GiB; above it, long logs of older finished trials are truncated in the middle (default 25% of the disk)")
+	f.String("artifact-quota", "", "maximum `SIZE` of all artifacts, such as 20GiB; 0 leaves them on the workers (default 5% of the disk, at most 10GiB)")
 }
 
 // AddWorkerFlags adds the flags of commands that run a worker.
 func AddWorkerFlags(f *pflag.FlagSet) {
-	f.Int("slots", DefaultSlots(), "trials to run at a time; without this flag at least one for each GPU")
-	f.String("cpus", "", "cores to offer (default all that this process may use)")
-	f.String("memory", "", "memory to offer, such as 64GiB (default all that this process may use)")
-	f.String("gpus", "all", "GPUs to offer: all, none, a number of GPUs, or device=0,2 with indices or UUIDs")
-	f.StringArray("label", nil, "label NAME=VALUE that sweeps may ask for with requires; may be repeated")
+	f.Int("slots", DefaultSlots(), "run `N` trials concurrently; without this flag, at least one per GPU")
+	f.String("cpus", "", "use at most `N` CPU cores (default all available)")
+	f.String("memory", "", "use at most this `SIZE` of memory, such as 64GiB (default all available)")
+	f.String("gpus", "all", "`GPUS` to use: all, none, a count, or device=0,2 with indices or UUIDs")
+	f.StringArray("label", nil, "add the label `NAME=VALUE`, which a sweep file can select with requires; repeatable")
 	f.Duration("grace", 10*time.Second, "time between SIGTERM and SIGKILL when a trial is stopped")
-	f.Duration("checkpoint-every", 10*time.Second, "least time between two uploads of a trial's checkpoint to the coordinator")
-	f.String("address", "", "host name or IP address by which other machines reach this one, for trials on several machines (default that of the connection to the coordinator)")
-	f.String("data-quota", "", "space for copies of sweeps' data, such as 200GiB; data that was not used for the longest time is removed first (default half of the disk)")
-	f.String("workdir", "", "working directory of trials whose submitter's directory is not on this machine (default the current one)")
+	f.Duration("checkpoint-every", 10*time.Second, "minimum interval between uploads of a trial's checkpoint")
+	f.String("address", "", "`HOST` name or IP address at which other nodes of a multi-node trial reach this machine (default the address that connects to the coordinator)")
+	f.String("data-quota", "", "maximum `SIZE` of cached sweep data, such as 200GiB; the least recently used data is removed first (default 50% of the disk)")
+	f.String("workdir", "", "run trials in `DIR` if the submitter's directory does not exist on this machine (default the current directory)")
 }
 
 // AddChannelFlag adds --channel, which defines notification channels.
 func AddChannelFlag(f *pflag.FlagSet) {
-	f.StringArray("channel", nil, "channel NAME=TARGET for news of sweeps: the URL of a web hook, or a shell command; may be repeated")
+	f.StringArray("channel", nil, "define a notification channel as `NAME=TARGET`, where TARGET is a webhook URL or a shell command; repeatable")
 }
 
 // AddDiskFlags adds the flags that control the behavior on a full disk.
 func AddDiskFlags(f *pflag.FlagSet) {
-	f.String("disk-reserve", "", "start nothing new while the home's disk has less free space than this: 2GiB, 5%, or 0 (default 1% of the disk, 500MiB at most)")
+	f.String("disk-reserve", "", "start no trials while the swath home's disk has less than `SIZE` free, such as 2GiB, 5% or 0 (default 1% of the disk, at most 500MiB)")
 }
 
 // DefaultSlots returns the default number of slots of a machine without a GPU: a few concurrent trials that share the
@@ -159,7 +160,7 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 	r := &settingsReader{v: v, flags: flags}
 	cfg := Config{
 		Route: home.Route{
-			Home: r.text("home"), Coordinator: r.text("coordinator"), Proxy: r.yes("proxy"),
+			Home: r.text("home"), Coordinator: strings.TrimSpace(r.text("coordinator")), Proxy: r.yes("proxy"),
 			HomeFirst: flags.Changed("home") && !flags.Changed("coordinator"),
 		},
 		Data: r.text("data"), Join: r.text("join"),
@@ -178,7 +179,7 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 		cfg.ArtifactQuota = r.bytes("artifact-quota")
 	}
 	if r.text("disk-reserve") != "" {
-		cfg.DiskReserve = convert(r, "disk-reserve", "an amount such as 2GiB, a part of the disk such as 5%, or 0", parseReserve)
+		cfg.DiskReserve = convert(r, "disk-reserve", "a size such as 2GiB, a percentage of the disk such as 5%, or 0", parseReserve)
 	}
 	if r.err != nil {
 		return Config{}, r.err
@@ -210,7 +211,7 @@ func (r *settingsReader) text(key string) string {
 	}
 }
 
-// given reports whether a flag, the environment or the settings file sets the key.
+// given reports whether a flag, the environment or the config file sets the key.
 func (r *settingsReader) given(key string) bool {
 	f := r.flags.Lookup(key)
 	return f != nil && f.Changed || os.Getenv(EnvName(key)) != "" || r.v.InConfig(key)
@@ -229,13 +230,13 @@ func (r *settingsReader) list(key string) (list []string) {
 	return list
 }
 
-// channels returns the channels for news, by name.
+// channels returns the notification channels, by name.
 func (r *settingsReader) channels() map[string]notify.Channel {
 	channels := map[string]notify.Channel{}
 	for _, l := range r.pairs("channel") {
 		name, target, ok := strings.Cut(l, "=")
 		if !ok || name == "" {
-			r.bad("channel", "NAME=TARGET, where the target is the URL of a web hook or a shell command")
+			r.bad("channel", "NAME=TARGET, where TARGET is a webhook URL or a shell command")
 			return nil
 		}
 		c, err := notify.ParseChannel(target)
@@ -247,14 +248,14 @@ func (r *settingsReader) channels() map[string]notify.Channel {
 	return channels
 }
 
-// limits returns what people may use, by name.
+// quotas returns the quotas, by user name.
 func (r *settingsReader) quotas() map[string]sweeps.Quota {
 	limits := map[string]sweeps.Quota{}
 	for _, l := range r.pairs("quota") {
 		name, text, _ := strings.Cut(l, "=")
 		q, err := sweeps.ParseQuota(text)
 		if name == "" || err != nil {
-			r.bad("quota", "PERSON=LIMITS, with limits such as slots=16,gpus=2,gpu-hours=500")
+			r.bad("quota", "USER=LIMITS, with limits such as slots=16,gpus=2,gpu-hours=500")
 			return nil
 		}
 		limits[name] = q
@@ -291,17 +292,17 @@ func isLabel(name string) bool {
 }
 
 func (r *settingsReader) whole(key string) int {
-	return convert(r, key, "a whole number", strconv.Atoi)
+	return convert(r, key, "an integer", strconv.Atoi)
 }
 
 func (r *settingsReader) duration(key string) time.Duration {
-	return convert(r, key, "a length of time such as 30s or 5m", time.ParseDuration)
+	return convert(r, key, "a duration such as 30s or 5m", time.ParseDuration)
 }
 
 func (r *settingsReader) bytes(key string) int64 {
-	n := convert(r, key, "an amount such as 20GiB or 500MB", bytesize.Parse)
+	n := convert(r, key, "a size such as 20GiB or 500MB", bytesize.Parse)
 	if n > 0 && n < 1<<20 {
-		r.doubts = append(r.doubts, fmt.Sprintf("warning: %s: %s is less than 1MiB: write the unit, as in %[2]sGiB", key, r.text(key)))
+		r.doubts = append(r.doubts, fmt.Sprintf("warning: %s: %s is less than 1MiB\nhint: add a unit, as in %[2]sGiB", key, r.text(key)))
 	}
 	return n
 }
@@ -341,15 +342,15 @@ func (r *settingsReader) bad(key, want string) {
 	env := EnvName(key)
 	switch f := r.flags.Lookup(key); {
 	case f != nil && f.Changed:
-		r.err = fmt.Errorf("--%s %s: want %s", f.Name, f.Value, want)
+		r.err = fmt.Errorf("--%s %s: expected %s", f.Name, f.Value, want)
 	case os.Getenv(env) != "" && !slices.Contains(KeysWithoutEnv, key):
-		r.err = fmt.Errorf("environment variable %s=%s: want %s", env, os.Getenv(env), want)
+		r.err = fmt.Errorf("environment variable %s=%s: expected %s", env, os.Getenv(env), want)
 	default:
-		r.err = fmt.Errorf("settings file %s: %s: want %s, not %v", r.v.ConfigFileUsed(), key, want, r.v.Get(key))
+		r.err = fmt.Errorf("config file %s: %s: expected %s, not %v", r.v.ConfigFileUsed(), key, want, r.v.Get(key))
 	}
 }
 
-// asWritten decodes a settings file for viper. It keeps each value as the text that the user wrote.
+// asWritten decodes a config file for viper. It keeps each value as the text that the user wrote.
 type asWritten struct{}
 
 // Decoder returns the decoder of every format: there is one.
@@ -406,23 +407,23 @@ func readSettingsFile(v *viper.Viper, flags *pflag.FlagSet) error {
 	case errors.Is(err, fs.ErrNotExist) && !named:
 		return nil
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("settings file %s: no such file", file)
+		return fmt.Errorf("config file %s does not exist", file)
 	case err != nil:
 		var parse viper.ConfigParseError
 		if errors.As(err, &parse) {
 			err = parse.Unwrap()
 		}
-		return fmt.Errorf("settings file %s: want YAML with a line `key: value` for each setting: %s", file, strings.Join(strings.Fields(console.WithoutPath(err).Error()), " "))
+		return fmt.Errorf("config file %s is invalid: %s\nhint: write one `key: value` line per setting", file, strings.Join(strings.Fields(console.WithoutPath(err).Error()), " "))
 	}
 	if v.InConfig("method") || v.InConfig("parameters") {
 		if named {
-			return fmt.Errorf("settings file %s: it is a sweep file: run it with `swath run %s`, without --config", file, file)
+			return fmt.Errorf("--config %s is a sweep file, not a config file\nhint: run it with `swath run %s`", file, command.Quoted(file))
 		}
-		return v.ReadConfig(strings.NewReader("")) // a sweep file may be named swath.yaml, too: it is no settings file
+		return v.ReadConfig(strings.NewReader("")) // a sweep file may be named swath.yaml
 	}
 	for _, key := range v.AllKeys() {
 		if v.InConfig(key) && !slices.Contains(Keys, key) {
-			return fmt.Errorf("settings file %s: unknown key %q: known are %s", file, key, strings.Join(Keys, ", "))
+			return fmt.Errorf("config file %s has the unknown key %q\nhint: the keys are %s", file, key, strings.Join(Keys, ", "))
 		}
 	}
 	return nil
@@ -433,7 +434,7 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	if c.Home == "" {
 		user, err := os.UserHomeDir()
 		if err != nil {
-			return c, fmt.Errorf("there is no home directory (%w): choose a folder for the files of swath with --home DIR", err)
+			return c, fmt.Errorf("cannot find your home directory (%w)\nhint: choose a directory for swath's files with --home DIR", err)
 		}
 		c.Home = filepath.Join(user, ".swath")
 	}
@@ -444,22 +445,22 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	if c.Data == "" {
 		c.Data = filepath.Join(c.Home, "data")
 	} else if c.Data, err = absolute(c.Data); err != nil {
-		return c, fmt.Errorf("data folder %s: %w", c.Data, err)
+		return c, fmt.Errorf("data directory %s: %w", c.Data, err)
 	}
 	if flags.Lookup("slots") != nil && c.Slots < 1 {
 		return c, fmt.Errorf("--slots %d: a worker needs at least one slot", c.Slots)
 	}
 	if flags.Lookup("lease") != nil && c.Lease < time.Second {
-		return c, fmt.Errorf("--lease %s: want at least 1s", c.Lease)
+		return c, fmt.Errorf("--lease %s: must be at least 1s", c.Lease)
 	}
 	if flags.Lookup("checkpoint-every") != nil && c.CheckpointEvery <= 0 {
-		return c, fmt.Errorf("--checkpoint-every %s: want more than 0", c.CheckpointEvery)
+		return c, fmt.Errorf("--checkpoint-every %s: must be more than 0", c.CheckpointEvery)
 	}
 	if c.IdleExit < 0 {
-		return c, fmt.Errorf("--idle-exit %s: want a time such as 10m, or 0 for never", c.IdleExit)
+		return c, fmt.Errorf("--idle-exit %s: expected a duration such as 10m, or 0 for never", c.IdleExit)
 	}
 	if c.Grace < 0 {
-		return c, fmt.Errorf("--grace %s: want 0 or more", c.Grace)
+		return c, fmt.Errorf("--grace %s: must be 0 or more", c.Grace)
 	}
 	if c.WorkDir == "" {
 		c.WorkDir, err = os.Getwd()
@@ -472,7 +473,7 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	return c, nil
 }
 
-// absolute makes a path absolute. It also expands ~, because no shell does that for settings files and environment
+// absolute makes a path absolute. It also expands ~, because no shell does that for config files and environment
 // variables.
 func absolute(path string) (string, error) {
 	if rest, ok := strings.CutPrefix(path, "~/"); ok || path == "~" {

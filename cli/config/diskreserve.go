@@ -24,7 +24,7 @@ func parseReserve(text string) (reserve, error) {
 	if number, is := strings.CutSuffix(text, "%"); is {
 		p, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 		if err != nil || !(p >= 0 && p < 100) {
-			return reserve{}, fmt.Errorf("%q is no part of a disk", text)
+			return reserve{}, fmt.Errorf("%q is not a percentage below 100", text)
 		}
 		return reserve{percent: p}, nil
 	}

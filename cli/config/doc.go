@@ -16,5 +16,6 @@
 //	MLFLOW_TRACKING_USERNAME  The user name for this server.
 //	MLFLOW_TRACKING_PASSWORD  The password for this server.
 //	MLFLOW_TRACKING_TOKEN     A bearer token for this server.
+//	COLUMNS                   The width of help texts if the output is not a terminal. Default and maximum: 100.
 //	NO_COLOR                  Any value disables colors in the terminal.
 package config

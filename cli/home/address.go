@@ -42,7 +42,7 @@ func reach(addr, machine string) (string, error) {
 	case ip.IsUnspecified():
 		return net.JoinHostPort(machine, port), nil
 	case ip.IsLoopback():
-		return "", fmt.Errorf("runs on the machine %s, and answers only there: use swath on %s, or start the coordinator with --listen 0.0.0.0:7420", machine, machine)
+		return "", fmt.Errorf("runs on the machine %s and accepts only local connections\nhint: use swath on %s, or start the coordinator with --listen 0.0.0.0:7420", machine, machine)
 	}
 	return addr, nil
 }

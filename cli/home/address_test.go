@@ -10,7 +10,7 @@ import (
 // TestACoordinatorOnAnotherMachine: its loopback address means another program here.
 func TestACoordinatorOnAnotherMachine(t *testing.T) {
 	for _, c := range []struct{ machine, addr, want, problem string }{
-		{"gpu7", "127.0.0.1:7420", "", "runs on the machine gpu7, and answers only there"},
+		{"gpu7", "127.0.0.1:7420", "", "runs on the machine gpu7 and accepts only local connections"},
 		{"gpu7", "0.0.0.0:7420", "gpu7:7420", ""},
 		{"gpu7", "[::]:7420", "gpu7:7420", ""},
 		{"gpu7", "10.0.0.7:7420", "10.0.0.7:7420", ""},

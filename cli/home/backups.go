@@ -46,12 +46,12 @@ func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, lo
 			if s.Coordinator.BackedUp(ctx, dir, err) == 2 && s.notifier != nil { // the first may fail by chance
 				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.Machine(), err))
 			}
-			log.Error("cannot write the regular backup; it is tried again", "folder", dir, "in", every, "err", err)
+			log.Error("cannot write the scheduled backup; will retry", "directory", dir, "in", every, "err", err)
 		default:
 			if s.Coordinator.BackedUp(ctx, dir, nil) > 1 && s.notifier != nil {
-				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s writes its backups again", fileio.Machine()))
+				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s is writing backups again", fileio.Machine()))
 			}
-			log.Info("backup written", "folder", dir, "home", bytesize.Format(w.Size), "new", bytesize.Format(w.Stored), "took", time.Since(began).Round(time.Millisecond))
+			log.Info("backup written", "directory", dir, "home", bytesize.Format(w.Size), "new", bytesize.Format(w.Stored), "took", time.Since(began).Round(time.Millisecond))
 		}
 		select {
 		case <-ctx.Done():
@@ -67,7 +67,7 @@ func TakeOver(dir, from string) (asOf time.Time, err error) {
 	if addr, err := reach(old.Address, old.Machine); err == nil && addr != "" {
 		if c, err := net.DialTimeout("tcp", addr, 2*time.Second); err == nil {
 			_ = c.Close() // nothing was said
-			return asOf, fmt.Errorf("%w: the coordinator at %s, whose backup this is, still runs: stop it first. To look at the backup, use `swath restore` with another --home", sweeps.ErrConflict, addr)
+			return asOf, fmt.Errorf("%w: the coordinator that wrote this backup is still running at %s\nhint: stop it first; to inspect the backup, restore it into another --home", sweeps.ErrConflict, addr)
 		}
 	}
 	return Restore(dir, from)
@@ -104,7 +104,7 @@ func (s *Server) claimFolders(o Options) error {
 			return replaced
 		}
 		if err != nil {
-			o.Log.Warn("cannot name this coordinator in the folder of the backups: the one that it replaces would not notice that", "folder", folder, "err", err)
+			o.Log.Warn("cannot record this coordinator in the backup directory; the previous coordinator will not notice that it was replaced", "directory", folder, "err", err)
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func (c *Client) User() string {
 
 func dial(addr string, opts ...grpc.DialOption) (*Client, error) {
 	if !isAddress(addr) {
-		return nil, fmt.Errorf("address %q of the coordinator: want HOST:PORT", addr)
+		return nil, fmt.Errorf("invalid coordinator address %q: expected HOST:PORT", addr)
 	}
 	c, err := wire.Dial(addr, append(opts, wire.By(UserName()))...)
 	if err != nil {

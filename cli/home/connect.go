@@ -21,7 +21,7 @@ var DefaultAddress = "127.0.0.1:7420"
 
 // Route says where a command looks for a coordinator.
 type Route struct {
-	Home        string // the folder; absolute
+	Home        string // the swath home directory; absolute
 	Coordinator string // HOST:PORT that the user named; may be empty
 	HomeFirst   bool   // the command line names the home, and no coordinator
 	Proxy       bool   // whether the coordinator is reached through the proxy of the environment
@@ -99,23 +99,23 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 		if login != "" {
 			return nil, silent(login)
 		}
-		return nil, silentError{fmt.Errorf("%w: no coordinator runs on the home %s or at %s: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
+		return nil, silentError{fmt.Errorf("%w: no coordinator is running on the home %s or at %s\nhint: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
 			sweeps.ErrUnavailable, r.Home, addr)}
 	}
 	return c, nil
 }
 
-// systemAccounts is the first number of a person's account. Lower ones belong to services, which are meant to be shared.
+// systemAccounts is the first number of a user's account. Lower ones belong to services, which are meant to be shared.
 const systemAccounts = 1000
 
-// Default returns the default address. The error says that the coordinator there belongs to another person: on a machine with
+// Default returns the default address. The error says that the coordinator there belongs to another user: on a machine with
 // several users, nobody should run programs in another account by accident.
 func (r Route) Default() (string, error) {
 	who := access.Listening(DefaultAddress)
 	if !who.Known || who.Own() || who.ID < systemAccounts {
 		return DefaultAddress, nil
 	}
-	return "", fmt.Errorf("%w: no coordinator runs on the home %s, and the one at %s belongs to %s: start your own with `swath coordinator --listen 127.0.0.1:0`, or use that one with --coordinator %s",
+	return "", fmt.Errorf("%w: no coordinator is running on the home %s, and the one at %s belongs to %s\nhint: start your own with `swath coordinator --listen 127.0.0.1:0`, or use that one with --coordinator %s",
 		sweeps.ErrUnavailable, r.Home, DefaultAddress, who, DefaultAddress)
 }
 
@@ -155,7 +155,7 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 			}
 		}
 		if over {
-			return nil, fmt.Errorf("%w: another swath process uses the home %s, but no coordinator answers there: try again, or give its address with --coordinator HOST:PORT",
+			return nil, fmt.Errorf("%w: another swath process is using the home %s, but no coordinator responds there\nhint: try again, or give its address with --coordinator HOST:PORT",
 				sweeps.ErrUnavailable, r.Home)
 		}
 		select { // the coordinator may be starting or ending

@@ -49,7 +49,7 @@ func alone(dir string, write bool, end []string) (*Client, error) {
 		case <-c.Ready():
 			stop = func() {
 				if err := <-ended; err != nil {
-					log.Error("the coordinator in this process ended", "err", err)
+					log.Error("the embedded coordinator stopped", "err", err)
 				}
 			}
 		case err := <-ended:

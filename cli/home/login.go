@@ -56,7 +56,7 @@ func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, erro
 }
 
 func silent(login string) error {
-	return silentError{fmt.Errorf("%w: the coordinator of the last swath login, %s, does not answer: it may be off, or at another address (swath login HOST:PORT)", sweeps.ErrUnavailable, login)}
+	return silentError{fmt.Errorf("%w: the coordinator of the last swath login, %s, does not respond\nhint: start it, or if its address has changed, run `swath login HOST:PORT`", sweeps.ErrUnavailable, login)}
 }
 
 // insteadOfHome returns a client of the coordinator of the last login if the command means that one, although there is a home. If both
@@ -77,7 +77,7 @@ func (r Route) insteadOfHome(ctx context.Context, to Purpose) (*Client, error) {
 	case own.Addr == login, own.Offline && to == ToChange:
 		return nil, nil // there is no choice
 	case stays && r.Subject == "":
-		r.say("this is about the home %s, where a coordinator runs. For the coordinator of the last login, add --coordinator %s", r.Home, login)
+		r.say("using the home %s, where a coordinator is running. For the coordinator of the last login, add --coordinator %s", r.Home, login)
 		return nil, nil
 	}
 	only, wait := here == "" && (r.Subject != "" || to == ToChange), ShortWait // whether the home cannot stand in
@@ -89,21 +89,21 @@ func (r Route) insteadOfHome(ctx context.Context, to Purpose) (*Client, error) {
 		return nil, err
 	}
 	if err != nil {
-		r.say("%s. This is about the home %s", strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "), r.Home)
+		r.say("warning: using the home %s, because %s", r.Home, strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "))
 		return nil, nil
 	}
 	there := lab.find(ctx, r.Subject)
 	switch {
 	case r.Subject == "":
-		r.say("this is about the coordinator of the last login, %s. For the home, add --home %s", login, r.Home)
+		r.say("using the coordinator of the last login, %s. For the home, add --home %s", login, r.Home)
 	case here == "":
 	case there == "", here == there: // only the home has it, or it is the home's own coordinator
 		lab.Close()
 		return nil, nil
 	case !stays:
-		r.say("this is about %s at the coordinator of the last login, %s. For the one in the home, add --home %s", r.Subject, login, r.Home)
+		r.say("using %s at the coordinator of the last login, %s. For the one in the home, add --home %s", r.Subject, login, r.Home)
 	default:
-		r.say("this is about %s in the home %s. For the one at the coordinator of the last login, add --coordinator %s", r.Subject, r.Home, login)
+		r.say("using %s in the home %s. For the one at the coordinator of the last login, add --coordinator %s", r.Subject, r.Home, login)
 		lab.Close()
 		return nil, nil
 	}

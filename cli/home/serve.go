@@ -96,7 +96,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		if errors.As(err, &op) {
 			err = op.Err
 		}
-		return nil, fmt.Errorf("cannot listen on %s: %w: choose another address with --listen HOST:PORT", o.Listen, err)
+		return nil, fmt.Errorf("cannot listen on %s: %w\nhint: choose another address with --listen HOST:PORT", o.Listen, err)
 	}
 	if !o.Members && !o.Everybody && !access.KnowsAccounts(listener) {
 		o.Members = true // whoever can read the owner's key is the owner
@@ -238,7 +238,7 @@ func (s *Server) Wait(ctx context.Context) error {
 		if err == nil {
 			err = stopErr
 		}
-		return fmt.Errorf("the coordinator ended unexpectedly: %w", err)
+		return fmt.Errorf("the coordinator stopped unexpectedly: %w", err)
 	case <-s.Lost():
 		return errors.Join(s.LostError(), s.Stop())
 	case err := <-s.replaced:
@@ -251,7 +251,7 @@ func (s *Server) Lost() <-chan struct{} { return s.stores.Lost() }
 
 // LostError says who has the home after Lost.
 func (s *Server) LostError() error {
-	err := fmt.Errorf("%w: this process gave no sign of life for %s, so another one took the home %s, and goes on there", sweeps.ErrConflict, fileio.LeaseTimeout(), s.dir)
+	err := fmt.Errorf("%w: this process sent no heartbeat for %s, so another process took over the home %s", sweeps.ErrConflict, fileio.LeaseTimeout(), s.dir)
 	return errors.Join(err, fileio.Held(s.dir))
 }
 

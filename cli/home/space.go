@@ -14,7 +14,7 @@ const LeastSpace = 1 << 20
 // CheckSpace refuses a home on a nearly full disk, where every trial would fail because its output cannot be written.
 func CheckSpace(dir string) error {
 	if free, _, known := fileio.Space(fileio.Existing(dir)); known && free < LeastSpace {
-		return fmt.Errorf("%w: no space left for the home %s (%d KiB are free): free some space on that disk, or choose a home on another disk with --home DIR",
+		return fmt.Errorf("%w: no space left for the home %s (%d KiB are free)\nhint: free some space on that disk, or choose a home on another disk with --home DIR",
 			sweeps.ErrStorage, dir, free>>10)
 	}
 	return nil

@@ -33,14 +33,14 @@ func open(dir string, o opening) (*stores, error) {
 	opts := boltstore.Options{ReadOnly: o.readOnly, LockTimeout: o.wait}
 	if o.log != nil {
 		opts.Waits = func(h fileio.Holder) {
-			o.log.Warn("the process that worked on the home did not end in order: waiting for a sign of life", "machine", h.Machine, "for", fileio.LeaseTimeout())
+			o.log.Warn("the previous swath process did not shut down cleanly; waiting for its lock to expire", "machine", h.Machine, "for", fileio.LeaseTimeout())
 		}
 		opts.Reclaim = func(c boltstore.Compaction, err error) {
 			if err != nil {
-				o.log.Warn("cannot compact a file of the home", "file", c.File, "err", err)
+				o.log.Warn("cannot compact a database file", "file", c.File, "err", err)
 				return
 			}
-			o.log.Info("compacted a file of the home", "file", c.File,
+			o.log.Info("compacted a database file", "file", c.File,
 				"before", bytesize.Format(c.Before), "after", bytesize.Format(c.After))
 		}
 	}
@@ -58,7 +58,7 @@ func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordina
 // findSaved finds a removed sweep in a backup. In a folder, it takes the latest backup that has the sweep.
 func findSaved(s *stores, from, sweep string) (coordinator.Saved, error) {
 	if from == "" {
-		return nil, fmt.Errorf("%w: this coordinator makes no regular backups: name the backup that has the sweep", sweeps.ErrInvalid)
+		return nil, fmt.Errorf("%w: this coordinator has no scheduled backups\nhint: specify the backup that contains the sweep", sweeps.ErrInvalid)
 	}
 	list, err := backup.Latest(from)
 	if err != nil {
@@ -130,8 +130,8 @@ func InUseError(dir string) error {
 	}
 	if held := (*fileio.HeldError)(nil); errors.As(fileio.Held(dir), &held) && held.Machine != fileio.Machine() {
 		where += " on the machine " + held.Machine
-		dead = fmt.Sprintf(". If that machine is off, try again after %s", fileio.LeaseTimeout())
+		dead = fmt.Sprintf("\nhint: if that machine is down, try again after %s", fileio.LeaseTimeout())
 	}
-	return fmt.Errorf("%w: the home %s is in use by another swath process%s: submit sweeps to it with `swath submit FILE`, stop it, or choose another home with --home DIR%s",
+	return fmt.Errorf("%w: the home %s is in use by another swath process%s\nhint: submit sweeps to it with `swath submit FILE`, stop it, or choose another home with --home DIR%s",
 		sweeps.ErrConflict, dir, where, dead)
 }

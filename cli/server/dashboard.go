@@ -29,12 +29,12 @@ const NoDashboard = "off"
 
 // AddDashboardFlag adds --http, the address of the dashboard.
 func AddDashboardFlag(f *pflag.FlagSet) {
-	f.String("http", "", "address HOST:PORT of the dashboard, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
+	f.String("http", "", "serve the dashboard at `HOST:PORT`, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
 }
 
 // AddInsecureFlag adds --insecure, which disables TLS and authentication.
 func (a *Host) AddInsecureFlag(f *pflag.FlagSet) {
-	f.BoolVar(&a.Insecure, "insecure", false, "do not encrypt connections, and answer everybody who can reach the address, also other accounts of this machine")
+	f.BoolVar(&a.Insecure, "insecure", false, "disable TLS and authentication; anyone who can reach the address can connect, including other local users")
 }
 
 // Dashboard is the HTTP server of the dashboard.
@@ -56,10 +56,10 @@ func (p *Dashboard) Listen() error {
 	wanted := cmp.Or(p.Config.HTTP, DefaultDashboardAddress)
 	host, port, err := net.SplitHostPort(wanted)
 	if err != nil {
-		return fmt.Errorf("--http %s: want HOST:PORT, or off", wanted)
+		return fmt.Errorf("--http %s: expected HOST:PORT or off", wanted)
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return fmt.Errorf("--http %s: the port is a number up to 65535", wanted)
+		return fmt.Errorf("--http %s: the port must be a number up to 65535", wanted)
 	}
 	if p.listener, err = net.Listen("tcp", wanted); err == nil {
 		return nil
@@ -70,10 +70,10 @@ func (p *Dashboard) Listen() error {
 	}
 	var anyErr error
 	if p.listener, anyErr = net.Listen("tcp", net.JoinHostPort(host, "0")); anyErr != nil {
-		return fmt.Errorf("cannot serve the dashboard on %s: %w: choose another address with --http HOST:PORT, or turn the dashboard off with --http off", wanted, err)
+		return fmt.Errorf("cannot serve the dashboard on %s: %w\nhint: choose another address with --http HOST:PORT, or turn the dashboard off with --http off", wanted, err)
 	}
 	if p.Config.HTTP != "" {
-		p.Note("cannot serve the dashboard on %s: %v: using another port instead", wanted, err)
+		p.Warn("cannot serve the dashboard on %s (%v); using another port", wanted, err)
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func (p *Dashboard) start() {
 	}
 	go func() {
 		if err := serve(p.listener); !errors.Is(err, http.ErrServerClosed) {
-			p.log.Warn("the dashboard ended", "err", err)
+			p.log.Warn("the dashboard server stopped", "err", err)
 		}
 	}()
 }
@@ -138,7 +138,7 @@ func (p *Dashboard) Address(path string) string {
 	}
 	key, err := p.key()
 	if err != nil {
-		p.Note("cannot create a token for the dashboard, so only browsers that joined before can open it: %v", err)
+		p.Warn("cannot create a token for the dashboard, so only browsers that are already authenticated can open it: %v", err)
 		return ""
 	}
 	if strings.HasPrefix(key, TokenFragment) {
@@ -185,7 +185,7 @@ func prepare(sub *sweeps.Submission) (notes []string, err error) {
 		return nil, s.Refused
 	}
 	if s.Snapshot {
-		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the program's folder: submit the file with `swath submit`")
+		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the script's directory\nhint: use `swath submit FILE`")
 	}
 	f := &sweepfile.File{Path: sub.File, Source: sub.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: sub.WorkDir}
 	if err := f.Check(); err != nil {
@@ -196,7 +196,7 @@ func prepare(sub *sweeps.Submission) (notes []string, err error) {
 		return nil, err
 	}
 	if s.Trainer == "" && f.Program().Local() || len(s.Data) > 0 {
-		notes = append(notes, fmt.Sprintf("Only machines that have the folder %s can run the sweep: the dashboard does not copy the folder. `swath submit` does.", sub.WorkDir))
+		notes = append(notes, fmt.Sprintf("Only machines that have the directory %s can run the sweep. Unlike `swath submit`, the dashboard does not copy it.", sub.WorkDir))
 	}
 	return notes, nil
 }

@@ -104,22 +104,22 @@ func (m Machine) CheckFits(f *sweepfile.File, slots int) error {
 	file := cmp.Or(f.Call, f.Path)
 	const otherwise = "or submit the sweep to a coordinator whose workers have it"
 	if n := f.Spec.Resources.Machines; n > 1 {
-		return fmt.Errorf("%w: %s: a trial runs on %d machines at once, and swath run uses this machine only: "+
-			"submit the sweep to a coordinator that has as many workers", sweeps.ErrInvalid, file, n)
+		return fmt.Errorf("%w: %s: each trial needs %d machines, but swath run uses only this one\nhint: "+
+			"submit the sweep to a coordinator that has enough workers", sweeps.ErrInvalid, file, n)
 	}
 	w := m.worker(slots)
 	for _, r := range f.Spec.Requirements() {
 		if !r.Met(w) {
-			return fmt.Errorf("%w: %s: its trials require %s, and this machine does not meet that: %s, %s", sweeps.ErrInvalid, file, r,
-				cmp.Or(r.Remedy(), "give it a label with --label NAME=VALUE"), otherwise)
+			return fmt.Errorf("%w: %s: its trials require %s, which this machine does not satisfy\nhint: %s, %s", sweeps.ErrInvalid, file, r,
+				cmp.Or(r.Remedy(), "add a label with --label NAME=VALUE"), otherwise)
 		}
 	}
 	asked, has := w.Lacks(f.Spec.Resources)
 	switch {
 	case asked != "" && m.GPUs.Note != "" && f.Spec.Resources.WantsGPU():
-		return fmt.Errorf("%w: %s: a trial asks for %s, and this machine has %s (%s): ask for less, %s", sweeps.ErrInvalid, file, asked, has, m.GPUs.Note, otherwise)
+		return fmt.Errorf("%w: %s: a trial needs %s, but this machine has %s (%s)\nhint: request less in `resources`, %s", sweeps.ErrInvalid, file, asked, has, m.GPUs.Note, otherwise)
 	case asked != "":
-		return fmt.Errorf("%w: %s: a trial asks for %s, and this machine has %s: ask for less, %s", sweeps.ErrInvalid, file, asked, has, otherwise)
+		return fmt.Errorf("%w: %s: a trial needs %s, but this machine has %s\nhint: request less in `resources`, %s", sweeps.ErrInvalid, file, asked, has, otherwise)
 	}
 	return nil
 }

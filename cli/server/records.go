@@ -21,8 +21,8 @@ import (
 func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) error {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
 	if p.HasMembers() {
-		return fmt.Errorf("--http %s: swath ui serves only this machine: "+
-			"for other machines, `swath coordinator --http %s` serves a dashboard that answers members", a.Config.HTTP, a.Config.HTTP)
+		return fmt.Errorf("--http %s: swath ui serves only this machine\nhint: "+
+			"for other machines, `swath coordinator --http %s` serves a dashboard with authentication", a.Config.HTTP, a.Config.HTTP)
 	}
 	records := home.NewRecords(a.Config.Home)
 	defer records.Close()
@@ -44,7 +44,7 @@ func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) err
 	}
 	p.http.Handler = orRunning(a.Config.Home, p.server)
 	p.start()
-	a.Note("no coordinator runs on the home %s: the dashboard shows its records until you press Ctrl-C", a.Config.Home)
+	a.Note("no coordinator is running on the home %s; the dashboard shows its stored sweeps until you press Ctrl-C", a.Config.Home)
 	show(p.url, key)
 	<-ctx.Done()
 	return nil

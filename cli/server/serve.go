@@ -35,9 +35,9 @@ func (a *Host) closeHome() {
 	wasOpen, err := fileio.ClosePrivate(a.Config.Home)
 	switch {
 	case wasOpen && err == nil:
-		a.Note("other accounts of this machine could read the home %[1]s: it is closed to them, once (`chmod 755 %[1]s` opens it again)", a.Config.Home)
+		a.Note("other local users could read the home %[1]s, so it is now private (to undo this permanently, run `chmod 755 %[1]s`)", a.Config.Home)
 	case wasOpen:
-		a.Note("other accounts of this machine can read the home %s, and it cannot be closed to them: %v", a.Config.Home, err)
+		a.Warn("other local users can read the home %s, and swath cannot make it private: %v", a.Config.Home, err)
 	}
 }
 

@@ -51,7 +51,7 @@ type WorkerLimits struct {
 func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends WorkerLimits, ready func(sweeps.WorkerID)) (*worker.Agent, error) {
 	binary, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program's file, to run built-in trainers with: %w", err)
+		return nil, fmt.Errorf("find the swath binary, which runs the built-in trainers: %w", err)
 	}
 	defer a.closeHome()
 	return worker.New(worker.Config{

@@ -31,15 +31,15 @@ func (a Account) Name() string {
 	return ""
 }
 
-func (a Account) String() string { return cmp.Or(a.Name(), "the user with the id "+strconv.Itoa(a.ID)) }
+func (a Account) String() string { return cmp.Or(a.Name(), "the user with ID "+strconv.Itoa(a.ID)) }
 
 // Refusal tells another account whose coordinator it has reached; nil for the own account.
 func (a Account) Refusal() error {
 	if a.Own() {
 		return nil
 	}
-	return fmt.Errorf("%w: this coordinator belongs to %s, and answers no other account of the machine: its owner can let you join, with `swath coordinator --listen 0.0.0.0:7420`, "+
-		"or answer every account, with --insecure", sweeps.ErrForbidden, own())
+	return fmt.Errorf("%w: this coordinator belongs to %s, and rejects other local users\nhint: its owner can enable authentication with `swath coordinator --listen 0.0.0.0:7420`, "+
+		"or accept all users with --insecure", sweeps.ErrForbidden, own())
 }
 
 // KnowsAccounts reports whether the system tells whose connections a listener gets.

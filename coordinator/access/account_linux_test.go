@@ -113,7 +113,7 @@ func TestAnotherAccountIsRefused(t *testing.T) {
 	var server net.Conn
 	as(t, 54321, func() { client, server = connect(t, "tcp", l) })
 	a := behind(t, server)
-	if a != (Account{54321, true}) || a.String() != "the user with the id 54321" {
+	if a != (Account{54321, true}) || a.String() != "the user with ID 54321" {
 		t.Errorf("the connection belongs to %+v, %s", a, a)
 	}
 	if err := a.Refusal(); !errors.Is(err, sweeps.ErrForbidden) || !strings.Contains(err.Error(), "belongs to "+own().String()) {

@@ -75,7 +75,7 @@ func Open(dir string, now func() time.Time) (*Authority, error) {
 }
 
 func failed(what, path string, err error) error {
-	return fmt.Errorf("%w: %s %s, which has the coordinator's tokens and members: %w", sweeps.ErrStorage, what, path, err)
+	return fmt.Errorf("%w: %s %s, which stores the coordinator's tokens and certificates: %w", sweeps.ErrStorage, what, path, err)
 }
 
 // readKey reads the file with the authority's certificate and key. It creates the file if there is none.
@@ -92,7 +92,7 @@ func (a *Authority) readKey(file string) error {
 	certBlock, rest := pem.Decode(text)
 	keyBlock, _ := pem.Decode(rest)
 	if certBlock == nil || keyBlock == nil {
-		return failed("read", file, errors.New("want a certificate and a key in PEM"))
+		return failed("read", file, errors.New("expected a PEM certificate and key"))
 	}
 	if a.cert, err = x509.ParseCertificate(certBlock.Bytes); err != nil {
 		return failed("read", file, err)

@@ -28,7 +28,7 @@ func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 		return sweeps.Member{}, "", err
 	}
 	if t.Role == sweeps.RoleWorker {
-		return sweeps.Member{}, "", fmt.Errorf("%w: the token is for workers: make one for people with `swath token create --role user`", sweeps.ErrForbidden)
+		return sweeps.Member{}, "", fmt.Errorf("%w: the token is for workers\nhint: create a user token with `swath token create --role user`", sweeps.ErrForbidden)
 	}
 	m, err := a.newMember(t, name)
 	if err != nil {
@@ -69,7 +69,7 @@ func (a *Authority) Visitor(shown string) (sweeps.Member, error) {
 	id, key, _ := strings.Cut(shown, ".")
 	m := a.members.all[id]
 	if m == nil || m.Browser == "" || subtle.ConstantTimeCompare([]byte(m.Browser), []byte(digest(key))) != 1 {
-		return sweeps.Member{}, fmt.Errorf("%w: the dashboard answers members only: open the address that `swath ui` prints on the coordinator's machine", sweeps.ErrUnknown)
+		return sweeps.Member{}, fmt.Errorf("%w: the dashboard requires authentication\nhint: open the address that `swath ui` prints on the coordinator's machine", sweeps.ErrUnknown)
 	}
 	return m.Member, a.refused(m)
 }

@@ -49,7 +49,7 @@ func (a *Authority) newMember(t token, name string) (member, error) {
 		name = t.Name
 	}
 	if name = strings.TrimSpace(name); name == "" || len(name) > 200 {
-		return member{}, fmt.Errorf("%w: a member needs a name of up to 200 bytes", sweeps.ErrInvalid)
+		return member{}, fmt.Errorf("%w: a client needs a name of at most 200 bytes", sweeps.ErrInvalid)
 	}
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // it never fails: it ends the program itself
@@ -90,7 +90,7 @@ func readRequest(request []byte) (*x509.CertificateRequest, error) {
 		err = csr.CheckSignature()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: request for a certificate: %w", sweeps.ErrInvalid, err)
+		return nil, fmt.Errorf("%w: certificate request: %w", sweeps.ErrInvalid, err)
 	}
 	return csr, nil
 }
@@ -114,7 +114,7 @@ func (a *Authority) certify(m member, csr *x509.CertificateRequest, life time.Du
 // accepted.
 func (a *Authority) Caller(shown []*x509.Certificate) (sweeps.Member, error) {
 	if len(shown) == 0 {
-		return sweeps.Member{}, fmt.Errorf("%w: the coordinator answers members only: run swath token create on its machine, then run the printed command here", sweeps.ErrUnknown)
+		return sweeps.Member{}, fmt.Errorf("%w: the coordinator requires authentication\nhint: %s", sweeps.ErrUnknown, rejoin)
 	}
 	cert := shown[0]
 	name := cert.Subject.CommonName
@@ -126,7 +126,7 @@ func (a *Authority) Caller(shown []*x509.Certificate) (sweeps.Member, error) {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return sweeps.Member{}, expired(name, cert.NotAfter)
 	case err != nil:
-		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator: %s", sweeps.ErrUnknown, name, rejoin)
+		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator\nhint: %s", sweeps.ErrUnknown, name, rejoin)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -166,7 +166,7 @@ func (a *Authority) Attach(id string, conn io.Closer) (detach func()) {
 func (a *Authority) restore(cert *x509.Certificate) (*member, error) {
 	s := cert.Subject
 	if !validID(s.SerialNumber) || len(s.OrganizationalUnit) != 1 {
-		return nil, fmt.Errorf("%w: the certificate of %q names no member", sweeps.ErrUnknown, s.CommonName)
+		return nil, fmt.Errorf("%w: the certificate of %q does not identify a client", sweeps.ErrUnknown, s.CommonName)
 	}
 	m := &member{Member: sweeps.Member{ID: s.SerialNumber, Name: s.CommonName, Role: sweeps.Role(s.OrganizationalUnit[0]), Joined: cert.NotBefore.Add(clockSkew), Expires: cert.NotAfter}}
 	return m, a.members.put(m.ID, m)
@@ -191,7 +191,7 @@ func (a *Authority) SpeakFor(id string, worker sweeps.WorkerID) error {
 		return nil
 	}
 	if other := a.members.all[a.speakers[worker]]; other != nil && a.refused(other) == nil {
-		return fmt.Errorf("%w: %s cannot act for the worker %s, which joined as %s: if the machine joined again, revoke %s first",
+		return fmt.Errorf("%w: %s cannot act for the worker %s, which joined as %s\nhint: if the machine joined again, revoke %s first",
 			sweeps.ErrForbidden, m.Name, worker, other.Name, other.ID)
 	}
 	changed := *m
@@ -210,7 +210,7 @@ func (a *Authority) Check(c sweeps.Member) error {
 	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnknown, c.Name, rejoin)
 }
 
-const rejoin = "run swath token create on the coordinator's machine, then run the printed command here"
+const rejoin = "run `swath token create` on the coordinator's machine, then run the printed command here"
 
 // refused says why the record of a member no longer gives access; nil if it does.
 func (a *Authority) refused(m *member) error {
@@ -224,7 +224,7 @@ func (a *Authority) refused(m *member) error {
 }
 
 func expired(name string, end time.Time) error {
-	return fmt.Errorf("%w: the certificate of %s expired on %s: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoin)
+	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoin)
 }
 
 // Revoke revokes a token by its id, or members by id or name. Their connections are closed at once. With a person, these
@@ -252,7 +252,7 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 		tokens = append(tokens, t.JoinToken)
 	}
 	if len(tokens)+len(members) == 0 {
-		return nil, nil, fmt.Errorf("%w: there is no token and no member %q: `swath token ls` lists them", sweeps.ErrNotFound, name)
+		return nil, nil, fmt.Errorf("%w: there is no token, user or worker %q\nhint: `swath token ls` lists them", sweeps.ErrNotFound, name)
 	}
 	return tokens, members, nil
 }

@@ -25,11 +25,11 @@ type token struct {
 func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.JoinToken, string, error) {
 	switch {
 	case !slices.Contains(sweeps.JoinRoles, t.Role):
-		return t, "", fmt.Errorf("%w: role %q: want worker, viewer, user or admin", sweeps.ErrInvalid, t.Role)
+		return t, "", fmt.Errorf("%w: unknown role %q: expected worker, viewer, user or admin", sweeps.ErrInvalid, t.Role)
 	case life <= 0:
-		return t, "", fmt.Errorf("%w: a token that lasts for %v: want more than 0", sweeps.ErrInvalid, life)
+		return t, "", fmt.Errorf("%w: the lifetime of a token must be more than 0, not %v", sweeps.ErrInvalid, life)
 	case t.Uses < 0:
-		return t, "", fmt.Errorf("%w: a token for %d uses: want 0 (any number) or more", sweeps.ErrInvalid, t.Uses)
+		return t, "", fmt.Errorf("%w: the number of uses must be 0 (unlimited) or more, not %d", sweeps.ErrInvalid, t.Uses)
 	}
 	var secret [20]byte
 	_, _ = rand.Read(secret[:]) // it never fails: it ends the program itself
@@ -48,21 +48,21 @@ func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.
 
 // find returns the token with this secret, if the token is still valid.
 func (a *Authority) find(secret string) (token, error) {
-	secret, _, _ = strings.Cut(secret, ".")
+	secret, _, _ = strings.Cut(strings.TrimSpace(secret), ".")
 	sum := sha256.Sum256([]byte(secret))
 	digest := hex.EncodeToString(sum[:])
 	var t token
 	if known := a.tokens.all["t-"+digest[:8]]; known != nil && subtle.ConstantTimeCompare([]byte(known.Digest), []byte(digest)) == 1 {
 		t = *known
 	}
-	const remedy = "run swath token create on the coordinator's machine for a new token"
+	const remedy = "for a new token, run `swath token create` on the coordinator's machine"
 	switch {
 	case t.ID == "":
-		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked: %s", sweeps.ErrUnknown, remedy)
+		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: %s", sweeps.ErrUnknown, remedy)
 	case !a.now().Before(t.Expires):
-		return t, fmt.Errorf("%w: the token %s expired on %s: %s", sweeps.ErrUnknown, t.ID, t.Expires.Format(time.DateTime+" MST"), remedy)
+		return t, fmt.Errorf("%w: the token %s expired on %s\nhint: %s", sweeps.ErrUnknown, t.ID, t.Expires.Format(time.DateTime+" MST"), remedy)
 	case t.Uses > 0 && t.Used >= t.Uses:
-		return t, fmt.Errorf("%w: the token %s was for %d uses, and they are used up: %s", sweeps.ErrUnknown, t.ID, t.Uses, remedy)
+		return t, fmt.Errorf("%w: the token %s is used up (its limit was %d)\nhint: %s", sweeps.ErrUnknown, t.ID, t.Uses, remedy)
 	}
 	return t, nil
 }

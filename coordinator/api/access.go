@@ -24,7 +24,7 @@ type accessService struct {
 // members returns the authority, or an error if the coordinator has no members.
 func (s *accessService) members() (*access.Authority, error) {
 	if s.access == nil {
-		return nil, fmt.Errorf("%w: this coordinator serves its own machine, and has no members: start it with --listen 0.0.0.0:7420 to let other machines join", sweeps.ErrConflict)
+		return nil, fmt.Errorf("%w: this coordinator accepts only local connections, so it has no tokens\nhint: to let other machines join, start it with --listen 0.0.0.0:7420", sweeps.ErrConflict)
 	}
 	return s.access, nil
 }
@@ -53,7 +53,7 @@ func (s *accessService) CreateToken(ctx context.Context, r *pb.CreateTokenReques
 		return nil, err
 	}
 	if r.GetSeconds() > int64(math.MaxInt64/time.Second) || r.GetUses() > math.MaxInt32 {
-		return nil, fmt.Errorf("%w: a token for %d seconds and %d uses: want less", sweeps.ErrInvalid, r.GetSeconds(), r.GetUses())
+		return nil, fmt.Errorf("%w: the token's lifetime (%d seconds) or number of uses (%d) is too large", sweeps.ErrInvalid, r.GetSeconds(), r.GetUses())
 	}
 	t, secret, err := a.CreateToken(sweeps.JoinToken{Role: sweeps.Role(r.GetRole()), Name: r.GetName(), Uses: int(r.GetUses()), By: callerOf(ctx).ID}, time.Duration(r.GetSeconds())*time.Second)
 	if err == nil {

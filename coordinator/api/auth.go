@@ -132,7 +132,7 @@ func (o Options) allow(ctx context.Context, method string) error {
 		who.err = o.Access.Check(who.Member)
 	}
 	if who.err == nil && rolesOf(who.Role)&may == 0 {
-		who.err = fmt.Errorf("%w: %s joined as %s, which may not call %s: join with a token for another role",
+		who.err = fmt.Errorf("%w: %s joined as %s, which may not call %s\nhint: join with a token for another role",
 			sweeps.ErrForbidden, who.Name, who.Role, path.Base(method))
 	}
 	return who.err

@@ -37,7 +37,7 @@ func (s *codeService) LocateData(ctx context.Context, r *pb.LocateDataRequest) (
 
 func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.FindDataResponse, error) {
 	if r.GetSweepId() == "" {
-		return nil, fmt.Errorf("%w: the question for data must name the sweep that needs it", sweeps.ErrInvalid)
+		return nil, fmt.Errorf("%w: a data request must specify the sweep that needs it", sweeps.ErrInvalid)
 	}
 	found, err := s.c.FindData(sweeps.SweepID(r.GetSweepId()), sweeps.Data{Digest: r.GetDigest(), Source: r.GetSource(), Stamp: r.GetStamp()})
 	return &pb.FindDataResponse{Known: found.Known, Missing: found.Missing, HasSource: found.HasSource, Programs: true}, err
@@ -50,7 +50,7 @@ func (s *codeService) upload(stream grpc.BidiStreamingServer[pb.UploadCodeReques
 	}
 	begin := first.GetBegin()
 	if begin.GetSweepId() == "" {
-		return fmt.Errorf("%w: the first message of an upload must name the sweep and describe the folder", sweeps.ErrInvalid)
+		return fmt.Errorf("%w: the first message of an upload must specify the sweep and describe the directory", sweeps.ErrInvalid)
 	}
 	u, err := s.c.UploadData(stream.Context(), sweeps.SweepID(begin.GetSweepId()), begin.GetCode().GetDigest(), begin.GetCode().GetSize())
 	if err != nil {

@@ -31,7 +31,7 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 		q.Limit = int(n)
 	}
 	if len(ids) > 1 && !q.Grouped() && !byColumn {
-		return fmt.Errorf("%w: a question about several sweeps can only be answered by column", sweeps.ErrInvalid)
+		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)
 	}
 	answer, err := q.SelectFrom(sources, time.Now())
 	if err != nil {

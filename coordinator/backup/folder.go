@@ -59,7 +59,7 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 	}
 	defer func() { _ = lock.Close() }()                                // which unlocks it
 	if err := fileio.TryLock(lock); errors.Is(err, fileio.ErrLocked) { // some file systems have no locks
-		return w, fmt.Errorf("another coordinator writes its backups there: choose another folder (%w)", err)
+		return w, fmt.Errorf("another coordinator writes its backups there (%w)\nhint: choose another directory", err)
 	}
 	if err := by.Claim(dir); err != nil {
 		return w, err
@@ -150,7 +150,7 @@ func read(path string) (l list, err error) {
 	}
 	text, ok := strings.CutPrefix(string(b), firstLine)
 	if !ok {
-		return l, fmt.Errorf("%s is no backup, or one of a later version", path)
+		return l, fmt.Errorf("%s is not a backup, or was written by a newer version", path)
 	}
 	l.large = map[string]largeFile{}
 	var one largeFile

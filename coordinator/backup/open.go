@@ -25,7 +25,7 @@ func Latest(path string) ([]string, error) {
 	}
 	names, err := backups(path)
 	if err == nil && len(names) == 0 {
-		err = errors.New("the folder has no backup")
+		err = errors.New("the directory has no backup")
 	}
 	if err != nil {
 		return nil, unreadable(path, err)
@@ -117,7 +117,7 @@ func (r *reader) Read(p []byte) (int, error) {
 			return 0, err
 		}
 		if sum := sha256.Sum256(chunk); hex.EncodeToString(sum[:]) != digest {
-			return 0, fmt.Errorf("%s is damaged, as its chunk %.12s has changed: restore from another list in the folder", r.path, digest)
+			return 0, fmt.Errorf("%s is damaged, because its chunk %.12s has changed\nhint: restore another backup from the same directory", r.path, digest)
 		}
 		r.chunk, r.loaded = chunk, i
 	}

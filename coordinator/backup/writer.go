@@ -19,11 +19,11 @@ type Writer struct {
 	Address  string `json:"address"`
 }
 
-// ReplacedError says that the records were restored elsewhere, and another coordinator goes on with them.
+// ReplacedError says that the records were restored elsewhere, and another coordinator now serves them.
 type ReplacedError struct{ By Writer }
 
 func (e *ReplacedError) Error() string {
-	return fmt.Sprintf("%v: this coordinator was replaced by the one on %s (%s), which goes on with its sweeps from a backup: use that one. To go back to this machine, stop that one and restore its latest backup here, into a new home",
+	return fmt.Sprintf("%v: this coordinator was replaced by the one on %s (%s), which restored its sweeps from a backup\nhint: use that coordinator; to move back, stop it and restore its latest backup into a new home on this machine",
 		sweeps.ErrUnavailable, e.By.Machine, e.By.Address)
 }
 

@@ -38,12 +38,12 @@ const (
 	ntfy    = "ntfy"
 )
 
-// ParseChannel reads the target of a channel: the URL of a web hook, or a shell command. The service is known by its host.
+// ParseChannel reads the target of a channel: the URL of a webhook, or a shell command. The service is known by its host.
 // For a server of one's own it stands before the URL, as in ntfy+https://news.lab/sweeps.
 func ParseChannel(target string) (Channel, error) {
 	target = strings.TrimSpace(target)
 	if target == "" {
-		return Channel{}, errors.New("want the URL of a web hook, or a shell command")
+		return Channel{}, errors.New("expected a webhook URL or a shell command")
 	}
 	scheme, rest, isURL := strings.Cut(target, "://")
 	kind, plain, named := strings.Cut(scheme, "+")
@@ -62,7 +62,7 @@ func ParseChannel(target string) (Channel, error) {
 		kind = serviceAt(u.Hostname())
 	case slack, discord, teams, ntfy:
 	default:
-		return Channel{}, fmt.Errorf("unknown service %q before the URL: want %s, %s, %s or %s", kind, slack, discord, teams, ntfy)
+		return Channel{}, fmt.Errorf("unknown service %q before the URL: expected %s, %s, %s or %s", kind, slack, discord, teams, ntfy)
 	}
 	return Channel{kind: kind, target: u.String()}, nil
 }
@@ -79,7 +79,7 @@ func serviceAt(host string) string {
 	return slack
 }
 
-// The longest time that a web hook and a command may take.
+// The longest time that a webhook and a command may take.
 const (
 	hookTime    = 15 * time.Second
 	commandTime = time.Minute
@@ -88,10 +88,10 @@ const (
 // client follows only redirects that keep the message. After most of them a client has to ask for a page instead, which answers 200.
 var client = &http.Client{CheckRedirect: func(r *http.Request, via []*http.Request) error {
 	if r.Method != http.MethodPost {
-		return fmt.Errorf("it redirects to %s://%s, where the message would be lost: write the URL with this beginning", r.URL.Scheme, r.URL.Host)
+		return fmt.Errorf("it redirects to %s://%s, where the message would be lost\nhint: use that scheme and host in the URL", r.URL.Scheme, r.URL.Host)
 	}
 	if len(via) >= 10 {
-		return errors.New("it redirects without end")
+		return errors.New("too many redirects")
 	}
 	return nil
 }}
@@ -115,12 +115,12 @@ func (c Channel) Send(ctx context.Context, m Message) error {
 		if errors.As(err, &at) {
 			err = at.Err // the URL may be a secret
 		}
-		return fmt.Errorf("cannot reach the web hook: %w", err)
+		return fmt.Errorf("cannot reach the webhook: %w", err)
 	}
 	defer func() { _ = answer.Body.Close() }() // it was read as far as needed
 	if answer.StatusCode/100 != 2 {
 		said, _ := io.ReadAll(io.LimitReader(answer.Body, 300)) // the status counts, too
-		return fmt.Errorf("the web hook answered %s: %s", answer.Status, strings.TrimSpace(string(said)))
+		return fmt.Errorf("the webhook returned %s: %s", answer.Status, strings.TrimSpace(string(said)))
 	}
 	return nil
 }

@@ -59,8 +59,8 @@ func TestFailuresAreTold(t *testing.T) {
 	defer proxy.Close()
 	for target, want := range map[string]string{
 		proxy.URL + "/secret":      "it redirects to " + page.URL + ", where the message would be lost",
-		hook.URL + "/secret":       "the web hook answered 404 Not Found: no such hook",
-		gone.URL + "/secret":       "cannot reach the web hook: ",
+		hook.URL + "/secret":       "the webhook returned 404 Not Found: no such hook",
+		gone.URL + "/secret":       "cannot reach the webhook: ",
 		"echo no mail >&2; exit 3": "the command failed: exit status 3: no mail",
 	} {
 		c, err := ParseChannel(target)

@@ -117,7 +117,7 @@ func (n *Notifier) notifyChanges(before, now *sweeps.Sweep) {
 	case paused:
 		m.Event, m.Text = "paused", fmt.Sprintf("sweep %s is paused: %s", now.Name, now.Reason)
 	default:
-		m.Event, m.Text = "failed", fmt.Sprintf("a trial of sweep %s has failed%s\nTold once: see swath status %s", now.Name, n.failure(now), now.Name)
+		m.Event, m.Text = "failed", fmt.Sprintf("a trial of sweep %s has failed%s\nFurther failures are not reported. See `swath status %s`", now.Name, n.failure(now), now.Name)
 	}
 	n.notify(file.Notify, m)
 }
@@ -222,7 +222,7 @@ func (n *Notifier) notify(names []string, m Message) {
 				if err == nil {
 					return
 				}
-				n.log.Warn("cannot send news", "sweep", m.Sweep, "channel", name, "attempt", i+1, "err", err)
+				n.log.Warn("cannot send a notification", "sweep", m.Sweep, "channel", name, "attempt", i+1, "err", err)
 				if i == len(pauses) {
 					return
 				}

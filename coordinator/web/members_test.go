@@ -96,5 +96,5 @@ func TestMembers(t *testing.T) {
 	}
 	guest("GET", "/api/home", "", 401, "revoked")
 	person("DELETE", "/api/login", "", 200, "ben")
-	person("GET", "/api/home", "", 401, "members only")
+	person("GET", "/api/home", "", 401, "requires authentication")
 }

@@ -57,7 +57,7 @@ func New(cl *wire.Client, queue launch.Queue, options Options) *Autoscaler {
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
 func (k *Autoscaler) Run(ctx context.Context) error {
-	k.say("workers start when trials wait for them (Ctrl-C ends this; running workers go on)")
+	k.say("starting workers as trials need them (Ctrl-C stops this; started workers keep running)")
 	wait := lookEvery
 	for {
 		err := k.reconcile(ctx)
@@ -65,7 +65,7 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // it was stopped, which is how it ends
 		case k.failed >= tooManyJobs:
-			return fmt.Errorf("%d jobs in a row were of no use, the last one: %w", k.failed, err)
+			return fmt.Errorf("%d jobs in a row ran no trial; the last error: %w", k.failed, err)
 		case err != nil:
 			k.say("%s", k.options.Message(err))
 			wait = min(2*wait, 5*time.Minute)
@@ -94,7 +94,7 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 	err := k.reconcile(ctx)
 	kept.Jobs, kept.RanOut, kept.Failed = k.jobs, k.ranOut, k.failed
 	if saved := fileio.ReplaceJSON(file, kept); saved != nil {
-		err = errors.Join(err, fmt.Errorf("%w: save what is known of the jobs: %w", sweeps.ErrStorage, saved))
+		err = errors.Join(err, fmt.Errorf("%w: save the job list: %w", sweeps.ErrStorage, saved))
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func (k *Autoscaler) say(format string, args ...any) {
 func (k *Autoscaler) reconcile(ctx context.Context) error {
 	jobs, err := k.queue.Jobs(ctx)
 	if err != nil {
-		return fmt.Errorf("ask the queue for its jobs: %w", err)
+		return fmt.Errorf("list the queue's jobs: %w", err)
 	}
 	workers, err := k.cl.Workers(ctx)
 	if err != nil {
@@ -136,7 +136,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) error {
 		}
 	}
 	if waits != "" {
-		k.say("jobs wait: %s", k.options.Message(errors.New(waits)))
+		k.say("jobs are waiting: %s", k.options.Message(errors.New(waits)))
 	}
 	if err := k.reap(ctx, there); err != nil {
 		return err
@@ -155,11 +155,11 @@ func (k *Autoscaler) reconcile(ctx context.Context) error {
 	for _, d := range launch.Missing(demands, jobs, k.options.Slots, k.options.Limit) {
 		id, err := k.queue.Submit(ctx, d.Need)
 		if err != nil {
-			refused = fmt.Errorf("%s gets no worker: %w", d.Sweep, err)
+			refused = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
 		}
 		k.jobs[id] = &jobState{Sweep: d.Sweep}
-		if k.say("job %s is queued, for %s", id, d.Sweep); d.Note != "" {
+		if k.say("job %s is queued for %s", id, d.Sweep); d.Note != "" {
 			k.say("%s: %s", d.Sweep, d.Note)
 		}
 	}
@@ -190,7 +190,7 @@ func (k *Autoscaler) reap(ctx context.Context, there map[string]bool) error {
 			k.say("job %s has failed: %s", id, k.queue.Output(id))
 		case job.Met && !job.Busy && k.waitsIn(ctx, job.Sweep):
 			k.failed++ // or there would be another such job for ever
-			last = fmt.Errorf("the worker of job %s got no trial of %s: `swath explain %[2]s/0` says why. Options after -- ask for another machine, as in -- --gres=gpu:h100:1", id, job.Sweep)
+			last = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
 		case err == nil && !failed || job.Met:
 			k.say("job %s has ended", id)
 		default:

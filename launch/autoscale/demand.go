@@ -57,7 +57,7 @@ func Demands(
 			continue
 		}
 		if never := s.NeverMet(labels); never != "" {
-			unmet = append(unmet, fmt.Sprintf("%s gets no jobs, because it requires %s: give the workers of jobs a label with --label NAME=VALUE", full.Name, never))
+			unmet = append(unmet, fmt.Sprintf("warning: %s gets no jobs, because it requires %s\nhint: label the workers with --label NAME=VALUE", full.Name, never))
 			continue
 		}
 		d := launch.Demand{Need: needOf(s, slots), Waiting: left, Sweep: full.Name}
@@ -91,10 +91,10 @@ func outgrown(ctx context.Context, cl *wire.Client, queue launch.Queue, all laun
 		need := all.Outgrown(t.WorkerName, largest())
 		i := slices.IndexFunc(list, func(d launch.Demand) bool { return d.Need == need })
 		if i < 0 {
-			note := "its job asks for " + bytesize.Format(need.Memory)
+			note := "its job requests " + bytesize.Format(need.Memory)
 			switch {
 			case need.Memory == 0:
-				note = "say in the sweep file how much it needs, as in resources: {memory: 16GiB}"
+				note = "specify how much it needs in the sweep file, as in resources: {memory: 16GiB}"
 			case !need.More:
 				note = "no machine has more"
 			}

@@ -49,7 +49,7 @@ func TestJoin(t *testing.T) {
 	harness.Swath(t, "token", "ls", "--home", person).Want(t, 2).Stderr(t, "joined as user")
 
 	harness.Swath(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
-	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Stdout(t, "worker spare").Stderr(t, tokenID(t, home)+" still lets machines join")
+	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Stdout(t, "worker spare").Stderr(t, "can join again with the token "+tokenID(t, home))
 
 	harness.Swath(t, "worker", "--home", home, "--idle-exit", "1ms").Want(t, 0).Stderr(t, "can become admin")
 
@@ -113,7 +113,7 @@ func TestRestoredMembers(t *testing.T) {
 	harness.Swath(t, "backup", file, "--home", person).Want(t, 0)
 	harness.Swath(t, "log", "--home", home).Want(t, 0).Stdout(t, "backup")
 	c.Stop().Want(t, 0)
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Stderr(t, "who was revoked after 20", "swath token ls")
+	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Stderr(t, "that were revoked after 20", "swath token ls")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).Printed("coordinator ready")
 	harness.Swath(t, "ls", "--home", person).Want(t, 0).Stderr(t, "no sweeps")
 }

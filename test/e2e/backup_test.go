@@ -25,7 +25,7 @@ func TestBackup(t *testing.T) {
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.Await(1)
 	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Stderr(t, "saved.tar has ")
-	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Stderr(t, "is there already")
+	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Stderr(t, "already exists")
 	first.Kill()
 
 	restored := filepath.Join(t.TempDir(), "restored")
@@ -123,7 +123,7 @@ func TestFailingBackupsAreSeen(t *testing.T) {
 	if err := os.Remove(nas); err != nil {
 		t.Fatal(err)
 	}
-	says("writes its backups again")
+	says("is writing backups again")
 	if o := harness.Swath(t, "status", "s", "--coordinator", addr).Want(t, 0); strings.Contains(o.Out+o.Err, "no backup") {
 		t.Errorf("the backups work, and status says\n%s", o.Out)
 	}
@@ -188,7 +188,7 @@ command:
 		}
 	}
 	do("rm", "whole", "--yes").Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 0).Stdout(t, "whole is back from the backup of 20", "finished, 3/3")
+	do("restore", file, "--sweep", "whole").Want(t, 0).Stdout(t, "restored whole from the backup of 20", "finished, 3/3")
 	same("whole")
 	do("log", "whole").Want(t, 0).Stdout(t, "restore", "from the backup of 20")
 
@@ -228,11 +228,11 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 		return len(written) > 0 && filepath.Base(written[len(written)-1]) > ended
 	})
 	as("anna", "rm", "hers", "--yes").Want(t, 0)
-	as("anna", "restore", backups, "--sweep", "hers").Want(t, 2).Stderr(t, "only admins say which backup")
+	as("anna", "restore", backups, "--sweep", "hers").Want(t, 2).Stderr(t, "only admins may choose a backup")
 	if o := as("ben", "restore", "--sweep", "hers"); o.Code == 0 || !strings.Contains(o.Err, "belongs to anna") {
 		t.Errorf("ben restores the sweep of anna with code %d: %s", o.Code, o.Err)
 	}
-	as("anna", "restore", "--sweep", "hers").Want(t, 0).Stdout(t, "hers is back from the backup of 20")
+	as("anna", "restore", "--sweep", "hers").Want(t, 0).Stdout(t, "restored hers from the backup of 20")
 }
 
 // A sweep that ran when the backup was made comes back cancelled, and its trials run after resume.

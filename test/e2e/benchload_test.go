@@ -80,12 +80,12 @@ func TestBenchSaysWhatIsWrong(t *testing.T) {
 		args []string
 		says string
 	}{
-		{[]string{"dispatch", "--trials", "0"}, "--trials 0: want at least 1"},
-		{[]string{"dispatch", "--simulate"}, "start no processes: add --no-spawn"},
+		{[]string{"dispatch", "--trials", "0"}, "--trials 0: must be at least 1"},
+		{[]string{"dispatch", "--simulate"}, "start no processes\nhint: add --no-spawn"},
 		{[]string{"ingest", "--points", "3"}, "at least one for each of 20 attempts"},
 		{[]string{"ingest", "--workers", "30"}, "an attempt for each"},
-		{[]string{"scale", "--workers", "0"}, "want at least 1"},
-		{[]string{"scale", "--seconds", "0"}, "want at least 1s"},
+		{[]string{"scale", "--workers", "0"}, "must be at least 1"},
+		{[]string{"scale", "--seconds", "0"}, "must be at least 1s"},
 	} {
 		harness.Swath(t, append([]string{"bench", "--home", t.TempDir()}, c.args...)...).Want(t, 2).Stderr(t, c.says)
 	}

@@ -28,11 +28,11 @@ func TestDoctor(t *testing.T) {
 	file := harness.Write(t, "file", "")
 	o := harness.Swath(t, "doctor", "--config", harness.Write(t, "settings.yaml", "gpus: none\nlisten: "+taken+"\n"), "--home", filepath.Join(file, "home")).
 		Want(t, 1)
-	o.Stdout(t, "WRONG  home ", "choose another home with --home DIR", "WRONG  coordinator ", "address already in use", "ok     machine ")
+	o.Stdout(t, "error    home ", "choose another home with --home DIR", "error    coordinator ", "address already in use", "ok       machine ")
 
 	_, addr := harness.Coordinator(t, t.TempDir())
-	o = harness.Swath(t, "doctor", "--config", settings, "--home", home, "--coordinator", addr).Want(t, 0).Stdout(t, "a coordinator answers at "+addr)
-	if strings.Contains(o.Out, "WRONG") {
+	o = harness.Swath(t, "doctor", "--config", settings, "--home", home, "--coordinator", addr).Want(t, 0).Stdout(t, "a coordinator responds at "+addr)
+	if strings.Contains("\n"+o.Out, "\nerror ") {
 		t.Error(o.Out)
 	}
 }

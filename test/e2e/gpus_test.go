@@ -49,7 +49,7 @@ func TestGPUs(t *testing.T) {
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, at...)...) }
 
 	do("workers").Want(t, 0).
-		Stdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 left alone", "zone=lab", fmt.Sprintf("box: GPU 1 is left alone: used by pid %d (python), 29.3 GiB", os.Getpid()))
+		Stdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 unavailable", "zone=lab", fmt.Sprintf("box: GPU 1 is unavailable: used by pid %d (python), 29.3 GiB", os.Getpid()))
 	var w struct {
 		GPUs   []struct{ ID, Busy string }
 		Labels map[string]string
@@ -91,9 +91,9 @@ func TestAnIdleWorkerGivesItsGPUsBack(t *testing.T) {
 func TestRunRefusesWhatTheMachineHasNot(t *testing.T) {
 	standInGPUs(t)
 	for ask, want := range map[string]string{
-		"resources: {gpus: 3}":               "a trial asks for gpus 3, and this machine has 2",
-		"resources: {gpu_memory: 200GiB}":    "a trial asks for gpu_memory 200 GiB, and this machine has 140.4 GiB on a GPU",
-		"requires: 'labels.zone == \"lab\"'": `its trials require labels.zone == "lab", and this machine does not meet that`,
+		"resources: {gpus: 3}":               "a trial needs gpus 3, but this machine has 2",
+		"resources: {gpu_memory: 200GiB}":    "a trial needs gpu_memory 200 GiB, but this machine has 140.4 GiB on a GPU",
+		"requires: 'labels.zone == \"lab\"'": `its trials require labels.zone == "lab", which this machine does not satisfy`,
 	} {
 		file := harness.Write(t, "a.yaml", showGPUs+ask+"\n")
 		o := harness.Swath(t, "run", file, "--home", t.TempDir())

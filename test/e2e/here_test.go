@@ -30,7 +30,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	}
 	file := harness.FakeSweep(t, "both", "method: grid\nparameters: {steps: {value: 1}}")
 	as("run", file, "--name", "here").Want(t, 0)
-	if o := as("results").Want(t, 0).Stderr(t, "here, the last sweep of this folder:"); strings.Contains(o.Err, "coordinator") {
+	if o := as("results").Want(t, 0).Stderr(t, "here, the latest sweep of this directory:"); strings.Contains(o.Err, "coordinator") {
 		t.Errorf("nobody logged in, but the answer mentions a coordinator:\n%s", o.Err)
 	}
 
@@ -39,7 +39,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("run", file).Want(t, 0)
 	as("submit", file, "--name", "there").Want(t, 0)
 	as("status", "there").Want(t, 0).Stdout(t, "there")
-	as("status").Want(t, 0).Stderr(t, "there, the last sweep of this folder, at the coordinator "+addr)
+	as("status").Want(t, 0).Stderr(t, "there, the latest sweep of this directory, at the coordinator "+addr)
 	if o := as("ls").Want(t, 0).Stderr(t, addr, "--home "+person); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
 		t.Errorf("ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
 	}
@@ -56,7 +56,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("cancel", "both").Want(t, 0).Stdout(t, "both is cancelled").Stderr(t, addr)
 	as("status", "both", "--home", person).Want(t, 0).Stdout(t, "finished")
 	as("run", file, "--name", "later").Want(t, 0)
-	as("results").Want(t, 0).Stderr(t, "later, the last sweep of this folder, in the home "+person)
+	as("results").Want(t, 0).Stderr(t, "later, the latest sweep of this directory, in the home "+person)
 	as("rm", "both", "--yes").Want(t, 0).Stdout(t, "both is removed")
 	as("status", "both").Want(t, 0).Stdout(t, "finished")
 
@@ -74,9 +74,9 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 
 	// The coordinator is off: the home still answers, and says so.
 	c.Stop()
-	as("results", "both").Want(t, 0).Stderr(t, addr+", does not answer", "about the home "+person)
-	as("results").Want(t, 0).Stderr(t, "does not answer", "later, the last sweep")
-	as("status", "there").Want(t, 3).Stderr(t, "does not answer")
+	as("results", "both").Want(t, 0).Stderr(t, addr+", does not respond", "using the home "+person)
+	as("results").Want(t, 0).Stderr(t, "does not respond", "later, the latest sweep")
+	as("status", "there").Want(t, 3).Stderr(t, "does not respond")
 
 	// A machine that accepts connections and is silent does not hold up the home for long.
 	l, err := net.Listen("tcp", addr)
@@ -85,7 +85,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	began := time.Now()
-	as("results", "both").Want(t, 0).Stderr(t, "does not answer")
+	as("results", "both").Want(t, 0).Stderr(t, "does not respond")
 	t.Log("with a silent coordinator, the home answered after", time.Since(began))
 	if _, err := os.Stat(filepath.Join(person, "state.db")); err != nil {
 		t.Error(err)

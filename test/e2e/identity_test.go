@@ -113,7 +113,7 @@ func TestNameOfASweep(t *testing.T) {
 	for _, name := range []string{"first", "second"} {
 		harness.Swath(t, "run", harness.FakeSweep(t, name, "method: grid\nparameters: {steps: {value: 1}}"), "--home", home).Want(t, 0)
 	}
-	harness.Swath(t, "results", "--home", home).Want(t, 0).Stderr(t, "second, the last sweep of this folder")
+	harness.Swath(t, "results", "--home", home).Want(t, 0).Stderr(t, "second, the latest sweep of this directory")
 	harness.Swath(t, "edit", "first", "--name", "second", "--home", home).Want(t, 2).Stderr(t, "choose another name")
 	harness.Swath(t, "edit", "first", "--name", "lr study", "--home", home).Want(t, 2)
 	harness.Swath(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).Stdout(t, "first is called study")

@@ -87,7 +87,7 @@ func TestMoreMemoryForATrialThatRanOut(t *testing.T) {
 	}
 	failOn("box")
 	plan().Want(t, 0).Stdout(t, "--mem=200M", "--mem=100M", `--name "slurm-200MiB-$SLURM_JOB_ID"`).
-		Stderr(t, "host: a trial ran out of memory: its job asks for 200 MiB")
+		Stderr(t, "host: a trial ran out of memory: its job requests 200 MiB")
 	failOn("slurm-200MiB-7")
 	plan().Want(t, 0).Stdout(t, "--mem=400M", "--mem=100M")
 }
@@ -107,7 +107,7 @@ func TestMoreMemoryForALostTrial(t *testing.T) {
 	}
 	harness.Output(t, "sh", "-c", `kill -9 "$(cat "$0")"`, jobs[0])
 	testutil.Until(t, "a larger job", func() bool {
-		return strings.Contains(l.Stderr(), "lost: a trial ran out of memory: its job asks for 200 MiB")
+		return strings.Contains(l.Stderr(), "lost: a trial ran out of memory: its job requests 200 MiB")
 	})
 	g.Open()
 	harness.Swath(t, "watch", "lost", "--home", home).Want(t, 0).Stdout(t, "1 finished")

@@ -78,7 +78,7 @@ parameters: {x: {values: [1]}}
 			return strings.Contains(string(b), what)
 		})
 	}
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 2).Stderr(t, "runs on 2 machines at once, and swath run uses this machine only")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 2).Stderr(t, "needs 2 machines, but swath run uses only this one")
 
 	c, addr := harness.Coordinator(t, home)
 	ask := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }

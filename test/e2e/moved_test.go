@@ -28,7 +28,7 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	c.Stop()
 
 	// While it is away, nobody reads that there are no sweeps.
-	harness.Swath(t, "ls", "--home", person).Want(t, 3).Stderr(t, old, "does not answer")
+	harness.Swath(t, "ls", "--home", person).Want(t, 3).Stderr(t, old, "does not respond")
 
 	c, addr, _ := harness.Encrypted(t, home)
 	if addr == old {
@@ -71,7 +71,7 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	}
 	harness.Swath(t, "ls", "--home", person, "--coordinator", other).Want(t, 2).Stderr(t, "swath token create")
 	harness.Swath(t, "ls", "--home", person, "--coordinator", open).Want(t, 0)
-	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Stderr(t, "has not joined")
+	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Stderr(t, "have not logged in")
 	c.Stop()
 }
 
@@ -96,7 +96,7 @@ func TestLsWhereTheCoordinatorDoesNotAnswer(t *testing.T) {
 	if err := os.Remove(filepath.Join(home, "coordinator.addr")); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 3).Stderr(t, "no coordinator answers there")
+	harness.Swath(t, "ls", "--home", home).Want(t, 3).Stderr(t, "no coordinator responds there")
 	harness.Swath(t, "ls", "--home", t.TempDir()).Stderr(t, "no sweeps yet")
 }
 

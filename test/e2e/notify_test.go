@@ -42,7 +42,7 @@ func TestNews(t *testing.T) {
 	}
 
 	do("notify").Want(t, 0).Stdout(t, "lab-chat\nmail\n")
-	if o := do("notify", "phone"); o.Code == 0 || !strings.Contains(o.Err, "no channel phone: they have lab-chat, mail") {
+	if o := do("notify", "phone"); o.Code == 0 || !strings.Contains(o.Err, "no channel \"phone\"\nhint: the configured channels are lab-chat, mail") {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)
 	}
 	good := harness.Write(t, "good.yaml", "method: grid\nmetric: {name: loss}\nnotify: [lab-chat, nobody]\nparameters: {x: {values: [2, 1]}}\ncommand: [sh, -c, 'echo loss=$0', '${x}']\n")

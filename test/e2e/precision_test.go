@@ -12,7 +12,7 @@ import (
 // TestRunRefusesAPrecision that this machine does not compute in, before a trial begins.
 func TestRunRefusesAPrecision(t *testing.T) {
 	for precision, want := range map[string]string{
-		"bf16":    "its trials require a processor with AMX, for precision: bf16, and this machine does not meet that: train with precision: float32, or submit",
+		"bf16":    "its trials require a processor with AMX, for precision: bf16, which this machine does not satisfy\nhint: train with precision: float32, or submit",
 		"tf32":    "precision: tf32 needs a GPU: add resources: {gpus: 1} (in the sweep's only trial)",
 		"float16": `precision: "float16"`,
 	} {

@@ -124,7 +124,7 @@ func TestPageTellsOfTheFolder(t *testing.T) {
 	for _, x := range []struct{ source, note, mistake string }{
 		{`command: [sh, train.sh]`, "Only machines that have the folder " + dir, ""},
 		{`command: [sh, -c, "true"]`, "", ""},
-		{"command: [sh, train.sh]\ncode: snapshot", "", "submit the file with `swath submit`"},
+		{"command: [sh, train.sh]\ncode: snapshot", "", "use `swath submit FILE`"},
 	} {
 		in, err := json.Marshal(map[string]string{"source": x.source + "\nmethod: grid\nparameters: {a: {values: [1, 2]}}", "work_dir": dir})
 		if err != nil {
@@ -152,7 +152,7 @@ func TestPageAddress(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	for address, says := range map[string]string{
-		"7421": "want HOST:PORT, or off", "127.0.0.1:99999": "a number up to 65535",
+		"7421": "expected HOST:PORT or off", "127.0.0.1:99999": "a number up to 65535",
 	} {
 		harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", address).Want(t, 2).Stderr(t, says)
 	}

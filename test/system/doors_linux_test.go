@@ -197,7 +197,7 @@ func TestDoorsOfARun(t *testing.T) {
 		if o := ben.swath(append(line, "--coordinator", addr)...); o.Code == 0 {
 			t.Errorf("Ben may: swath %s\n%s", strings.Join(line, " "), o.Out)
 		} else {
-			o.Stderr(t, "belongs to the user with the id 54321", "--listen", "--insecure")
+			o.Stderr(t, "belongs to the user with ID 54321", "--listen", "--insecure")
 		}
 	}
 	if o := ben.swath("ls", "--home", filepath.Join(anna.dir, "h")); o.Code == 0 {
@@ -252,7 +252,7 @@ func TestDoorsOfALab(t *testing.T) {
 	_, page, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "\n")
 
-	ben.swath("submit", ben.writes("b.yaml", curious), "--coordinator", addr).Stderr(t, "answers members only")
+	ben.swath("submit", ben.writes("b.yaml", curious), "--coordinator", addr).Stderr(t, "requires authentication")
 	if code, answer, _ := ben.asks(page+"/api/sweeps", "", ""); code != 401 {
 		t.Errorf("Ben is told %d %s", code, answer)
 	}

@@ -82,7 +82,7 @@ until "$0" ls --coordinator ` + defaultAddress + ` --home "$2"; do sleep 0.1; do
 "$0" submit "$3" --home "$2"; code=$?
 kill $coordinator; wait; exit $code`
 	harness.Launch(t, exec.Command("unshare", "--net", "sh", "-c", node, harness.Self(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).Wait().
-		Want(t, 3).Stderr(t, "the one at "+defaultAddress+" belongs to the user with the id 54321")
+		Want(t, 3).Stderr(t, "the one at "+defaultAddress+" belongs to the user with ID 54321")
 
 	// Dan and Eve start workers on the same machines, each for a coordinator of their own. Dan stops his.
 	for _, person := range []string{"dan", "eve"} {

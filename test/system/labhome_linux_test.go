@@ -95,7 +95,7 @@ func TestLabHome(t *testing.T) {
 	if !signalWithin(first, syscall.SIGCONT) {
 		t.Fatal("the laptop does not wake up")
 	}
-	if o := first.Wait(); o.Code == 0 || !strings.Contains(o.Err, "another one took the home") {
+	if o := first.Wait(); o.Code == 0 || !strings.Contains(o.Err, "another process took over the home") {
 		t.Errorf("the laptop ends with code %d:\n%s", o.Code, o.Err)
 	}
 	submit("wednesday", addr)
@@ -126,7 +126,7 @@ func TestLabTakeover(t *testing.T) {
 		list, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		return len(list) > 0 && filepath.Base(list[len(list)-1]) > ended+".backup"
 	})
-	harness.Swath(t, "coordinator", "--home", t.TempDir(), "--restore", backups).Want(t, 2).Stderr(t, "still runs")
+	harness.Swath(t, "coordinator", "--home", t.TempDir(), "--restore", backups).Want(t, 2).Stderr(t, "is still running")
 	first.Kill()
 
 	_, addr = serve(next, "--restore", backups)

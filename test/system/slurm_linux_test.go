@@ -145,7 +145,7 @@ func TestLaunchSlurm(t *testing.T) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
 	testutil.Until(t, "the sweep that fits nowhere to be told of", func() bool {
-		return strings.Contains(l.Stderr(), "huge gets no worker: no machine of the cluster could run it")
+		return strings.Contains(l.Stderr(), "cannot start a worker for huge: no machine of the cluster could run it")
 	})
 
 	// A trial of a job that is told early that it must end goes on in another.

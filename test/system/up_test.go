@@ -163,7 +163,7 @@ func TestUp(t *testing.T) {
 	b.swath("down", "--home", home).Want(t, 0).Stderr(t, "nothing runs")
 
 	o := b.swath("up", "box", "nowhere.invalid", "--slots", "1", "--label", "kind=a b", "--home", home).Want(t, 1)
-	o.Stdout(t, "box: worker ", "1 slots, through ssh").Stderr(t, "coordinator ready", "nowhere.invalid: no worker: no ssh connection to the host")
+	o.Stdout(t, "box: worker ", "1 slots, through ssh").Stderr(t, "coordinator ready", "nowhere.invalid: cannot start a worker: no ssh connection to the host")
 
 	// A trial goes on while its worker is replaced by one with other flags, and while the connection breaks.
 	free, began := filepath.Join(b.home, "free"), filepath.Join(b.home, "began")
@@ -264,7 +264,7 @@ func TestUpRepairs(t *testing.T) {
 	kill()
 	b.swath("up", "--home", home).Want(t, 0).Stdout(t, "box: worker ", "3 slots")
 	b.swath("down", "--home", home).Want(t, 0)
-	b.swath("up", "--home", home).Want(t, 2).Stderr(t, "needs the names of machines")
+	b.swath("up", "--home", home).Want(t, 2).Stderr(t, "needs at least one SSH host")
 }
 
 // The machine of the coordinator is lost. From a restored home, up takes over the workers that the lost one had started.

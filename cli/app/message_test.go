@@ -1,0 +1,43 @@
+package app
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"testing"
+)
+
+func TestWarningsInJSON(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	a := New("", nil, &out, io.Discard)
+	a.JSON = true
+	a.Note("not a warning")
+	a.Warn("first\nhint: fix it")
+	a.Note("sweep.yaml:1:2: warning: second")
+	for _, v := range []any{[]int{1}, map[string]int{"n": 1}, map[string]int{"n": 2}} {
+		if err := a.PrintJSON(v); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a.Warn("third")
+	if err := a.PrintJSON(struct{}{}); err != nil {
+		t.Fatal(err)
+	}
+	want := `[1]
+{"n":1,"warnings":[{"message":"first","hint":"fix it"},{"message":"sweep.yaml:1:2: second"}]}
+{"n":2}
+{"warnings":[{"message":"third"}]}
+`
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+
+	var events []Message
+	a.Warn("before")
+	a.StreamWarnings(func(m Message) { events = append(events, m) })
+	a.Warn("after")
+	if !slices.Equal(events, []Message{{Message: "before"}, {Message: "after"}}) {
+		t.Errorf("the events are %v", events)
+	}
+}
