@@ -89,6 +89,7 @@ nav:
       - troubleshooting.md
   - Reference:
       - reference/commands.md
+      - reference/scripting.md
       - reference/sweep-file.md
       - reference/expressions.md
       - reference/configuration.md

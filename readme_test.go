@@ -447,7 +447,7 @@ func testManualFlags(t *testing.T, blocks []block) {
 			}
 			ours, _, _ := strings.Cut(line, " -- ") // the rest are arguments of another program
 			for _, m := range flagOfLine.FindAllStringSubmatch(ours, -1) {
-				if !strings.Contains(text, m[2]+" ") {
+				if !slices.Contains(strings.Fields(text), m[2]) {
 					t.Errorf("%s: swath %s has no flag %s", b.at(i), strings.Join(verb, " "), m[2])
 				}
 			}

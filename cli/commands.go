@@ -1,18 +1,14 @@
 package cli
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"swath/cli/benchcmd"
 	"swath/cli/clustercmd"
-	"swath/cli/console"
 	"swath/cli/resultcmd"
 	"swath/cli/sweepcmd"
-	"swath/results/tabular"
 )
 
 // groups are the headings of `swath --help` with their commands, in the order in which a new user needs them. The command
@@ -21,18 +17,18 @@ var groups = []struct {
 	title    string
 	commands []string
 }{
-	{"First steps", []string{"run", "results", "ui", "plan", "library", "trainer", "schema"}},
-	{"Follow and change sweeps", []string{
-		"submit", "ls", "status", "watch", "logs", "explain", "log", "pause", "resume", "cancel",
-		"stop", "edit", "rerun", "extend", "discard", "reread", "tag", "rm",
-	}},
-	{"Answers", []string{"series", "compare", "importance", "plot", "report", "artifacts", "checkpoints", "replay", "export", "import"}},
-	{"Machines", []string{
-		"up", "down", "coordinator", "worker", "workers", "usage", "drain", "launch", "token", "login",
-		"data", "notify", "doctor", "bench",
-	}},
-	{"The home and the program", []string{"backup", "restore", "compact", "version"}},
+	{"Run a sweep", []string{"run", "plan", "resume"}},
+	{"Monitor", []string{"ls", "status", "logs", "ui"}},
+	{"Analyze", []string{"results", "plot", "report"}},
+	{"Manage", []string{"submit", "watch", "pause", "cancel", "stop", "edit", "rerun", "extend", "tag", "discard", "reread", "rm"}},
+	{"Inspect", []string{"explain", "series", "compare", "importance", "artifacts", "checkpoints", "replay", "export", "import"}},
+	{"Cluster", []string{"up", "down", "launch", "coordinator", "worker", "workers", "drain", "login"}},
+	{"Admin", []string{"token", "usage", "log", "notify", "backup", "restore", "compact", "doctor"}},
+	{"Other", []string{"library", "trainer", "data", "schema", "bench", "version"}},
 }
+
+// describedGroups is the number of groups whose commands `swath --help` describes. It only names the others.
+const describedGroups = 3
 
 // Without this, cobra sorts the commands of a group alphabetically.
 func init() { cobra.EnableCommandSorting = false }
@@ -47,7 +43,7 @@ func (a *invocation) addCommands(root *cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
 		for _, name := range g.commands {
 			cmd := commands[name]
-			cmd.GroupID = g.title
+			cmd.GroupID, cmd.Aliases = g.title, append(cmd.Aliases, commandAliases[name]...)
 			a.defaultSweepArg(cmd)
 			root.AddCommand(cmd)
 		}
@@ -61,64 +57,4 @@ func (a *invocation) commands() []*cobra.Command {
 		sweepcmd.Commands(a.App), resultcmd.Commands(a.App), clustercmd.Commands(a.App),
 		[]*cobra.Command{benchcmd.Command(a.App), a.versionCommand()},
 	)
-}
-
-func helpCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:     "help [VERB]",
-		Short:   "Help about a verb",
-		Example: `  swath help run`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			target, rest, err := cmd.Root().Find(args)
-			if err != nil || len(rest) > 0 {
-				return unknownCommand(cmd.Root(), strings.Join(args, " "))
-			}
-			target.InitDefaultHelpFlag()
-			return target.Help()
-		},
-	}
-}
-
-// fitHelp wraps the texts of `--help` on a terminal. Elsewhere each line is whole, for programs that search in it.
-func (a *invocation) fitHelp(root *cobra.Command) {
-	show := root.HelpFunc()
-	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		if width, is := console.TerminalWidth(a.Stdout); is {
-			width = min(width, 100) // longer lines are hard to read
-			cmd.Long = wrapped(cmd.Long, width)
-			cmd.SetUsageTemplate(strings.ReplaceAll(cmd.UsageTemplate(), ".FlagUsages", fmt.Sprintf(".FlagUsagesWrapped %d", width)))
-		}
-		show(cmd, args)
-	})
-}
-
-// wrapped fills the paragraphs of a text to a width. Indented lines stay as they are.
-func wrapped(text string, width int) string {
-	var b strings.Builder
-	at := 0 // the width of the line so far, 0 if no paragraph is open
-	for _, line := range strings.Split(text, "\n") {
-		if line == "" || line[0] == ' ' {
-			if at > 0 {
-				b.WriteByte('\n')
-			}
-			b.WriteString(line + "\n")
-			at = 0
-			continue
-		}
-		for _, word := range strings.Fields(line) {
-			w := tabular.Width(word)
-			switch {
-			case at == 0:
-			case at+1+w > width:
-				b.WriteByte('\n')
-				at = 0
-			default:
-				b.WriteByte(' ')
-				at++
-			}
-			b.WriteString(word)
-			at += w
-		}
-	}
-	return b.String()
 }

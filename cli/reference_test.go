@@ -36,6 +36,7 @@ func TestReference(t *testing.T) {
 		{"sweep-file", "Sweep file", "sweeps/spec/schema.go", (*page).sweepFile},
 		{"configuration", "Configuration", "the settings and flags in cli/", (*page).configuration},
 		{"environment", "Environment variables", "the comments that cli/reference_test.go names", (*page).environment},
+		{"scripting", "Scripts and coding agents", "cli/topics/scripting.txt", (*page).scripting},
 		{"exit-codes", "Exit codes", "cli/app/exit.go and trainer/protocol/doc.go", (*page).exitCodes},
 		{"python", "Python API", "the docstrings in python/swath/", (*page).python},
 		{"trainers", "Built-in trainers", "the parameters and metrics in trainer/", (*page).trainers},
@@ -124,7 +125,7 @@ func (p *page) commands() {
 		"- The sweep name is optional for read-only commands such as `results`, `status` and `plot`. They default to the latest sweep of the\n" +
 		"  current directory, on this machine or on the coordinator of the last `swath login`, and print its name.\n" +
 		"- `ls`, `pause`, `resume`, `cancel` and `rm` accept several names, and patterns such as `'vit-*'`.\n" +
-		"- Results go to standard output, and everything else to standard error. Most commands print JSON with `--json` or `--format json`.\n" +
+		"- Results go to standard output, and everything else to standard error. For JSON output, see [Scripts and coding agents](scripting.md).\n" +
 		"- If no coordinator is running, commands read and change the swath home directory directly. `rerun` and `resume` then run the\n" +
 		"  sweep to its end, as `run` does.")
 	var index [][]string
@@ -139,7 +140,7 @@ func (p *page) commands() {
 	}
 	p.table(index, "Group", "Commands")
 	p.add("## Global flags")
-	p.flags(root)
+	p.flags(root, root.PersistentFlags())
 	for _, group := range root.Groups() {
 		p.add("## " + group.ID)
 		for _, cmd := range root.Commands() {
@@ -171,7 +172,13 @@ func (p *page) command(cmd *cobra.Command) {
 			p.add(plain(block))
 		}
 	}
-	p.flags(cmd)
+	groups := flagGroups(cmd)
+	for _, g := range groups {
+		if len(groups) > 1 {
+			p.add(g.title + ":")
+		}
+		p.flags(cmd, g.flags)
+	}
 	if cmd.Example != "" {
 		p.add("Examples:")
 		p.fence("text", dedent(cmd.Example, "  "))
@@ -181,12 +188,28 @@ func (p *page) command(cmd *cobra.Command) {
 	}
 }
 
-func (p *page) flags(cmd *cobra.Command) {
-	var rows [][]string
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			return
+func (p *page) scripting() {
+	p.add("`swath help scripting` prints this page.")
+	t, _ := findTopic("scripting")
+	for _, block := range indentedLines.FindAllString(t.text(), -1) {
+		switch block = strings.TrimRight(block, "\n"); {
+		case block[0] != ' ':
+			p.add(stepNumber.ReplaceAllString(plain(block), "**$1.** ")) // a code block would restart a numbered list
+		case strings.Contains(block, "swath "):
+			p.fence("sh slow", dedent(block, "  "))
+		case strings.HasPrefix(block, "  {"):
+			p.fence("json", dedent(block, "  "))
+		default:
+			p.fence("yaml", dedent(block, "  "))
 		}
+	}
+}
+
+var stepNumber = regexp.MustCompile(`^(\d)\. `)
+
+func (p *page) flags(cmd *cobra.Command, flags *pflag.FlagSet) {
+	var rows [][]string
+	flags.VisitAll(func(f *pflag.Flag) {
 		value, usage := pflag.UnquoteUsage(f)
 		name := code(strings.TrimSpace("--" + f.Name + " " + value))
 		if f.Shorthand != "" {

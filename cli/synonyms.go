@@ -9,8 +9,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"swath/cli/app"
 	"swath/internal/suggest"
 )
+
+// commandAliases are additional names of commands.
+var commandAliases = map[string][]string{"ui": {"dashboard"}}
 
 // commandSynonyms maps the words that other programs use to the commands of this program.
 var commandSynonyms = map[string][]string{
@@ -26,19 +30,50 @@ var commandSynonyms = map[string][]string{
 	"best": {"results"}, "table": {"results"}, "query": {"results"}, "trials": {"results"},
 	"metrics": {"series", "results"}, "history": {"series"}, "curves": {"plot", "series"}, "figure": {"plot"},
 	"validate": {"plan"}, "check": {"plan"}, "preview": {"plan"}, "dry-run": {"plan"}, "expand": {"plan"},
-	"download": {"data"}, "dataset": {"data"}, "datasets": {"data"}, "train": {"trainer", "run"}, "trainers": {"trainer"}, "benchmark": {"bench"},
+	"download": {"data"}, "dataset": {"data"}, "datasets": {"data"}, "web": {"ui"}, "gui": {"ui"}, "board": {"ui"}, "browser": {"ui"}, "tensorboard": {"ui", "export"}, "studies": {"ls"}, "runs": {"results", "ls"},
+	"tune": {"run"}, "optimize": {"run"}, "search": {"run"}, "init": {"run", "library"}, "wait": {"watch"}, "summary": {"status"},
+	"train": {"trainer", "run"}, "trainers": {"trainer"}, "benchmark": {"bench"},
 }
 
-// suggestCommands describes the commands that a user may mean by another word.
-func suggestCommands(root *cobra.Command, word string) string {
-	var list []string
+// unknownCommand returns the error for a word that is not a command, with the commands or the help topic that the user may mean.
+func unknownCommand(root *cobra.Command, word string) error {
+	meant := commandSynonyms[strings.ToLower(word)]
+	if _, isTopic := findTopic(word); isTopic && meant == nil {
+		return fmt.Errorf("unknown command %q\nhint: it is a help topic; see `swath help %s`", word, word)
+	}
+	if meant == nil {
+		names := topicNames()
+		for _, c := range visible(root, "") {
+			names = append(append(names, c.Name()), c.Aliases...)
+		}
+		near := suggest.Nearest(word, names)
+		if near == "" {
+			return fmt.Errorf("unknown command %q\nhint: `swath help all` lists the commands", word)
+		}
+		return fmt.Errorf("unknown command %q\nhint: did you mean %q? See `swath help %s`", word, near, near)
+	}
+	var hints strings.Builder
 	for _, c := range root.Commands() {
-		if slices.Contains(commandSynonyms[strings.ToLower(word)], c.Name()) {
-			list = append(list, fmt.Sprintf("`swath %s` (%s)", c.Use, strings.ToLower(c.Short[:1])+c.Short[1:]))
+		if slices.Contains(meant, c.Name()) {
+			fmt.Fprintf(&hints, "\nhint: use %q (%s); see `swath help %s`", c.Name(), strings.ToLower(c.Short[:1])+c.Short[1:], c.Name())
 		}
 	}
-	return strings.Join(list, ", or ")
+	return fmt.Errorf("unknown command %q%s", word, hints.String())
 }
+
+// flagError adds a hint to an error of the flag library.
+func flagError(cmd *cobra.Command, err error) error {
+	if args := cmd.Flags().Args(); !cmd.HasParent() && len(args) > 0 {
+		return unknownCommand(cmd, args[0]) // the flag belongs to the command that the user meant
+	}
+	if flag := suggestFlag(cmd, err.Error()); flag != "" {
+		return fmt.Errorf("%w\nhint: %s has %s", err, cmd.CommandPath(), flag)
+	}
+	return fmt.Errorf("%s\nhint: see `swath %s`", flagProblem.ReplaceAllString(err.Error(), ""), app.HelpArgs(cmd))
+}
+
+// flagProblem matches the part of the flag library's message that is of no use to users.
+var flagProblem = regexp.MustCompile(`: strconv\.[A-Za-z]+: parsing ".*": (invalid syntax|value out of range)$`)
 
 // flagSynonyms maps the flags of other programs to the flags of this program.
 var flagSynonyms = map[string]string{

@@ -28,7 +28,7 @@ METADATA = """\
 Metadata-Version: 2.1
 Name: swath
 Version: {version}
-Summary: Run hyperparameter sweeps on any number of machines, and query the results
+Summary: Run hyperparameter sweeps on one machine or many
 License: Apache-2.0
 Requires-Python: >=3.9
 Requires-Dist: cloudpickle>=3.1,<4

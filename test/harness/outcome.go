@@ -107,7 +107,7 @@ func Scrub(text string, pairs ...string) string {
 		{regexp.MustCompile(`"by":"[^"]*"`), `"by":"USER"`},
 		{regexp.MustCompile(`after [0-9.hms]+`), "after TIME"},
 		{regexp.MustCompile(`trainers are [a-z, ]+`), "trainers are TRAINERS"},
-		{regexp.MustCompile(`known are [a-z, -]+`), "known are SETTINGS"},
+		{regexp.MustCompile(`the keys are home, [a-z, -]+`), "the keys are SETTINGS"},
 		{regexp.MustCompile(`127\.0\.0\.1:\d{2,5}`), "127.0.0.1:PORT"},
 	} {
 		text = s.what.ReplaceAllString(text, s.with)

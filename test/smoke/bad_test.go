@@ -157,7 +157,7 @@ func TestBadEnvironment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)
-			harness.Swath(t, "ls", "--home", t.TempDir()).Want(t, 2).Stderr(t, value, "want ")
+			harness.Swath(t, "ls", "--home", t.TempDir()).Want(t, 2).Stderr(t, value, "expected ")
 			harness.Swath(t, "version").Want(t, 0)
 		})
 	}

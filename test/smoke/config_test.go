@@ -33,7 +33,7 @@ func TestASweepCalledSwath(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Swath(t, "plan", "swath.yaml", "--home", home).Want(t, 0).Stderr(t, "1 trial")
-	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Stderr(t, "it is a sweep file", "swath run swath.yaml")
+	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Stderr(t, "is a sweep file, not a config file", "swath run swath.yaml")
 	settings := harness.Write(t, "my.yaml", "slots: 2\nhome: "+home+"\n")
 	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Stderr(t, "is a settings file")
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,7 +41,7 @@ func TestHelp(t *testing.T) {
 		}
 		flags := regexp.MustCompile(`--[a-z-]+`)
 		for _, flag := range flags.FindAllString(m[1], -1) {
-			if !strings.Contains(o.Out, "      "+flag+" ") && !strings.Contains(o.Out, ", "+flag+" ") && !strings.Contains(m[1], "swath submit") {
+			if _, listed, _ := strings.Cut(o.Out, m[0]); !slices.Contains(strings.Fields(listed), flag) && !strings.Contains(m[1], "swath submit") {
 				t.Errorf("an example of %s has %s, which it does not have", verb, flag)
 			}
 		}
@@ -49,7 +50,7 @@ func TestHelp(t *testing.T) {
 			t.Errorf("swath help %s and swath %s --help differ", verb, verb)
 		}
 	}
-	root := harness.Swath(t).Want(t, 0)
+	root := harness.Swath(t, "help", "all").Want(t, 0)
 	for _, verb := range verbs {
 		if name := strings.Fields(verb)[0]; !strings.Contains(root.Out, "\n  "+name+" ") {
 			t.Errorf("the help lacks %s", name)

@@ -47,10 +47,11 @@ func TestCompletion(t *testing.T) {
 func TestOtherWords(t *testing.T) {
 	t.Parallel()
 	for word, verb := range map[string]string{
-		"list": "ls [SWEEP...]", "stop": "cancel SWEEP", "kill": "cancel SWEEP...", "delete": "rm SWEEP...", "show": "status SWEEP", "agent": "worker", "Tail": "logs TRIAL",
+		"list": "ls", "kill": "cancel", "delete": "rm", "show": "status", "agent": "worker", "Tail": "logs",
 	} {
-		harness.Swath(t, word).Want(t, 2).Stderr(t, "`swath "+verb+"`")
+		harness.Swath(t, word).Want(t, 2).Stderr(t, "`swath help "+verb+"`")
 	}
+	harness.Swath(t, "stop").Want(t, 2).Stderr(t, "`swath cancel SWEEP`")
 	if a, b := harness.Swath(t, "--version").Want(t, 0).Out, harness.Swath(t, "version").Want(t, 0).Out; a != b {
 		t.Errorf("--version prints %q, and version %q", a, b)
 	}
@@ -66,7 +67,7 @@ func TestHelpfulRefusals(t *testing.T) {
 		args string
 		want string
 	}{
-		{"cancel", "`swath ls` lists them"},
+		{"cancel", "`swath ls` lists the sweeps"},
 		{"results helped/0", "is a trial of sweep helped"},
 		{"logs helped", "helped/0"},
 		{"logs helped/9", "helped/0 to helped/1"},

@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"swath/cli/console"
+	"swath/results/tabular"
+)
+
+// Help has three tiers. `swath --help` describes the commands that a new user needs and names the others, `swath help all` describes
+// every command, and `swath help NAME` shows one command or topic.
+
+func (a *invocation) helpCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "help [COMMAND|TOPIC|all]",
+		Short: "Show help for a command or a topic",
+		Example: `  swath help run
+  swath help scripting
+  swath help all`,
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
+			if parent, rest, err := cmd.Root().Find(args); err == nil && len(rest) == 0 {
+				names = namesOf(visible(parent, ""))
+			}
+			if len(args) == 0 {
+				names = slices.Concat(names, topicNames(), []string{"all"})
+			}
+			return names, cobra.ShellCompDirectiveNoFileComp
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			root, name := cmd.Root(), strings.Join(args, "-") // "help exit codes" works, too
+			target, rest, err := root.Find(args)
+			t, isTopic := findTopic(name)
+			switch {
+			case err == nil && len(rest) == 0:
+				target.InitDefaultHelpFlag() // as for --help, so that both print the same
+				return target.Help()
+			case name == "all":
+				return a.printHelp(func(h helpPage) { h.all(root) })
+			case isTopic:
+				return a.printHelp(func(h helpPage) { h.topic(root, t) })
+			}
+			return unknownCommand(root, strings.Join(args, " "))
+		},
+	}
+}
+
+// showHelp is the help function of all commands.
+func (a *invocation) showHelp(cmd *cobra.Command, _ []string) {
+	_ = a.printHelp(func(h helpPage) { // cobra's help functions cannot fail
+		if cmd.HasParent() {
+			h.command(cmd)
+		} else {
+			h.overview(cmd)
+		}
+	})
+}
+
+func (a *invocation) printHelp(write func(helpPage)) error {
+	const minWidth, maxWidth = 40, 100 // longer lines are hard to read
+	width, isTerminal := console.TerminalWidth(a.Stdout)
+	if !isTerminal {
+		width, _ = strconv.Atoi(os.Getenv("COLUMNS")) // 0 if it is not set
+	}
+	h := helpPage{&strings.Builder{}, max(minWidth, min(cmp.Or(width, maxWidth), maxWidth))}
+	write(h)
+	_, err := io.WriteString(a.Stdout, h.String())
+	return err
+}
+
+// helpPage is a help text under construction.
+type helpPage struct {
+	*strings.Builder
+	width int
+}
+
+func (h helpPage) text(text string) { h.WriteString(wrapped(text, h.width)) }
+
+// section starts a section with a blank line and a title.
+func (h helpPage) section(title string) { h.WriteString("\n" + wrapped(title+":", h.width)) }
+
+// row writes a name in a column of the given width, and a text that wraps next to it.
+func (h helpPage) row(column int, name, text string) {
+	for line := range strings.Lines(wrapped(text, h.width-column-2)) {
+		fmt.Fprintf(h, "  %-*s%s", column, name, line)
+		name = ""
+	}
+}
+
+func (h helpPage) describe(column int, commands []*cobra.Command) {
+	for _, cmd := range commands {
+		h.row(column, cmd.Name(), cmd.Short)
+	}
+}
+
+func (h helpPage) flags(title string, flags *pflag.FlagSet) {
+	h.section(title)
+	h.WriteString(flags.FlagUsagesWrapped(h.width))
+}
+
+func (h helpPage) intro(root *cobra.Command) {
+	h.text(root.Short + ".")
+	h.WriteString("\nUsage: swath COMMAND [flags]\n")
+}
+
+func (h helpPage) overview(root *cobra.Command) {
+	const column = 10
+	h.intro(root)
+	for _, g := range groups[:describedGroups] {
+		h.section(g.title)
+		h.describe(column, visible(root, g.title))
+	}
+	h.section("More commands (described in `swath help all`)")
+	for _, g := range groups[describedGroups:] {
+		h.row(column, g.title, strings.Join(namesOf(visible(root, g.title)), " "))
+	}
+	h.section("Help topics (`swath help TOPIC`)")
+	h.row(0, "", strings.Join(topicNames(), " "))
+	h.WriteString("\nTry it: swath run @quickstart\n")
+}
+
+func (h helpPage) all(root *cobra.Command) {
+	const column = 13
+	h.intro(root)
+	for _, g := range groups {
+		h.section(g.title)
+		h.describe(column, visible(root, g.title))
+	}
+	h.section("Help topics")
+	for _, t := range topics {
+		h.row(column+3, t.name, t.summary)
+	}
+	h.flags("Global flags", root.PersistentFlags())
+}
+
+func (h helpPage) topic(root *cobra.Command, t topic) {
+	h.text(t.text())
+	if t.name == "environment" {
+		h.flags("Global flags", root.PersistentFlags())
+	}
+}
+
+func (h helpPage) command(cmd *cobra.Command) {
+	h.text(cmp.Or(cmd.Long, cmd.Short+"."))
+	h.text("\nUsage: " + cmd.UseLine())
+	if len(cmd.Aliases) > 0 {
+		h.WriteString("Aliases: " + strings.Join(cmd.Aliases, ", ") + "\n")
+	}
+	if sub := visible(cmd, ""); len(sub) > 0 {
+		h.section("Commands")
+		h.describe(13, sub)
+	}
+	if cmd.Example != "" {
+		h.section("Examples")
+		h.WriteString(cmd.Example + "\n") // not wrapped, so that each can be pasted
+	}
+	for _, g := range flagGroups(cmd) {
+		h.flags(g.title, g.flags)
+	}
+	var global []string
+	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) { global = append(global, "--"+f.Name) })
+	h.text("\nGlobal flags: " + strings.Join(global, " ") + " (see `swath help environment`)")
+}
+
+// visible returns the subcommands that are not hidden. A group that is not empty selects those of that group.
+func visible(cmd *cobra.Command, group string) []*cobra.Command {
+	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden || group != "" && c.GroupID != group })
+}
+
+func namesOf(commands []*cobra.Command) (names []string) {
+	for _, cmd := range commands {
+		names = append(names, cmd.Name())
+	}
+	return names
+}
+
+// wrapped fills the paragraphs of a text to a width, and ends it with one newline. Indented lines are unchanged.
+func wrapped(text string, width int) string {
+	var b strings.Builder
+	at := 0 // the width of the line so far, 0 if no paragraph is open
+	for _, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {
+		if line == "" || line[0] == ' ' {
+			if at > 0 {
+				b.WriteByte('\n')
+			}
+			b.WriteString(line + "\n")
+			at = 0
+			continue
+		}
+		for _, word := range strings.Fields(line) {
+			w := tabular.Width(word)
+			switch {
+			case at == 0:
+			case at+1+w > width:
+				b.WriteByte('\n')
+				at = 0
+			default:
+				b.WriteByte(' ')
+				at++
+			}
+			b.WriteString(word)
+			at += w
+		}
+	}
+	return strings.TrimSuffix(b.String(), "\n") + "\n"
+}
