@@ -25,7 +25,7 @@ func (r *Row) AppendJSON(b []byte) []byte {
 	b = append(b, `,"state":`...)
 	b = sweeps.AppendText(b, string(r.State))
 	b = append(b, `,"params":`...)
-	b = AppendJSON(b, r.Params)
+	b = sweeps.AppendValue(b, r.Params, appendTypedFloat)
 	b = append(b, `,"metrics":`...)
 	b = sweeps.AppendMap(b, r.Metrics, appendFloat)
 	b = append(b, `,"best":`...)
@@ -68,6 +68,14 @@ func appendFloat(b []byte, f float64) []byte {
 		return append(b, '"')
 	}
 	return sweeps.AppendFloat(b, f)
+}
+
+// appendTypedFloat keeps the decimal point of an integral float, because libraries such as scikit-learn treat 1 and 1.0 differently.
+func appendTypedFloat(b []byte, f float64) []byte {
+	if !finite(f) {
+		return appendFloat(b, f)
+	}
+	return sweeps.AppendJSON(b, f)
 }
 
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }

@@ -179,6 +179,8 @@ func (a *commands) noteMore(f *sweepfile.File, listed int64) {
 	more := f.Count.Trials - listed
 	known := f.Plan.Known()
 	switch {
+	case f.Spec.DefineByRun:
+		a.Note("the trials define their parameters while they run, so their values are not known in advance")
 	case known == 0 && listed == 0 && f.Plan.Size() > 0 && len(f.Spec.WarmStart) > 0:
 		a.Note("the trials depend on the results of %s, from the first one on: --limit N lists examples", strings.Join(f.Spec.WarmStart, ", "))
 	case known < f.Plan.Size() && listed > known:

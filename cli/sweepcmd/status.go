@@ -38,15 +38,38 @@ type statusJSON struct {
 }
 
 func (a *commands) statusCommand() *cobra.Command {
+	var source bool
 	cmd := &cobra.Command{
 		Use:     "status SWEEP",
 		Short:   "Show a sweep's progress and its running trials",
 		Example: `  swath status quickstart`,
 		Args:    app.ExactArgs(1, "one sweep, by name or id"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.status(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if source {
+				return a.printSource(cmd.Context(), args[0])
+			}
+			return a.status(cmd.Context(), args[0])
+		},
 	}
 	a.AddJSONFlag(cmd.Flags(), "print one JSON object")
+	cmd.Flags().BoolVar(&source, "source", false, "print the sweep file instead, without the secrets in env")
+	cmd.MarkFlagsMutuallyExclusive("json", "source")
 	return cmd
+}
+
+func (a *commands) printSource(ctx context.Context, sweep string) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return err
+	}
+	source, _ := spec.WithoutKeys(st.Source)
+	_, err = a.Stdout.Write(source)
+	return err
 }
 
 // whyIdle explains why no trial of a sweep is running, one sentence per string. It returns nil if one is, or if the sweep has ended.

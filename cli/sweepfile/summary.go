@@ -114,6 +114,8 @@ func (f *File) Summary(name string) string {
 		about = "about "
 	}
 	switch {
+	case !f.Count.Bounded && f.Spec.DefineByRun && f.Spec.Method == spec.Grid:
+		b.WriteString("all combinations")
 	case !f.Count.Bounded:
 		b.WriteString("trials without end")
 	case f.Count.Trials == 1:
@@ -129,6 +131,9 @@ func (f *File) Summary(name string) string {
 			continue
 		}
 		over = append(over, fmt.Sprintf("%s (%s)", p.Name, brief(p.Text, p.Size)))
+	}
+	if f.Spec.DefineByRun {
+		over = append(over, "the parameters that the trials define")
 	}
 	fmt.Fprintf(&b, ", %s", f.Spec.Method)
 	if len(over) > 0 {

@@ -23,7 +23,7 @@ func (s *State) proposed(sw *sweep) (candidate, bool) {
 		sw.proposal = proposal{}
 		return *a, true
 	}
-	if sw.proposal.question == 0 && !s.waitsForResults(sw) {
+	if sw.proposal.question == 0 && (sw.proposesAhead(2) || !s.waitsForResults(sw)) {
 		s.questions++
 		sw.proposal.question = s.questions
 		s.send(Propose{Sweep: sw.ID, Index: sw.Next, Question: s.questions})
@@ -35,6 +35,15 @@ func (s *State) proposed(sw *sweep) (candidate, bool) {
 // no slot is free, and no other sweep would take the slot that falls free next.
 func (s *State) waitsForResults(sw *sweep) bool {
 	return len(s.order) == 1 && sw.request.free.first(func(w *worker) bool { return s.mayTake(w, sw) }) == nil
+}
+
+// briefTrial is the longest trial for which a proposal's delay matters more than one additional result.
+const briefTrial = 2 * time.Second
+
+// proposesAhead reports whether the next proposal is computed while trials run, and is used even though one of them has ended since.
+// A search with one slot never does that, so its trials do not depend on timing. running is how many trials must be running.
+func (sw *sweep) proposesAhead(running int) bool {
+	return sw.policy.ProposesAhead && len(sw.running) >= running && sw.longest > 0 && sw.longest <= briefTrial
 }
 
 // dropProposal drops a proposal that does not consider the trial that has just ended.

@@ -151,6 +151,19 @@ func parametersOf(file *spec.Spec) []parameter {
 	return list
 }
 
+// suggestedParameters returns what the first trials of a define-by-run sweep have defined. The page needs it only to choose scales.
+func suggestedParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *spec.Spec) (list []parameter) {
+	const sample = 200
+	var trials []*sweeps.Trial
+	if !file.DefineByRun || c.Trials(string(id), func(t *sweeps.Trial) bool { trials = append(trials, t); return len(trials) < sample }) != nil {
+		return nil
+	}
+	for _, p := range file.SuggestedParameters(trials) {
+		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Size != 1})
+	}
+	return list
+}
+
 func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	st, err := c.Sweep(r.PathValue("sweep"))
 	if err != nil {
@@ -163,6 +176,7 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file), results.GoalsOf(file)
+		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
 	}
 	if !st.State.Terminal() {
 		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {

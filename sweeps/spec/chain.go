@@ -45,7 +45,7 @@ func (s *Spec) CheckReuse() error {
 	if s.Continue != "" {
 		return s.ErrorAt("continue", "%s", noReuse)
 	}
-	if s.Method.Searches() {
+	if s.Method.Searches() || s.DefineByRun {
 		return s.ErrorAt("method", "%s", noReuseInSearch)
 	}
 	return nil

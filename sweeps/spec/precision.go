@@ -14,6 +14,9 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	if len(s.Data) > 0 {
 		list = append(list, data{})
 	}
+	if s.DefineByRun {
+		list = append(list, suggestions{})
+	}
 	asks := func(p *param) bool {
 		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.included, any("bf16")))
 	}

@@ -77,6 +77,9 @@ func (p *Plan) reached(t *sweeps.Trial) (value float64, ended bool) {
 // entry computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearched]
 // if no new point is left.
 func (p *Plan) entry(index int64, rung int, number int64, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+	if p.spec.DefineByRun {
+		return p.proposeByRun(index, number, rung, trials, earlier)
+	}
 	if q := p.nextStart(trials); q != nil {
 		planned, err := p.begin(q, index, rung)
 		planned.Why = ": " + planned.Why
@@ -205,6 +208,7 @@ func (p *Plan) continueTrial(index int64, turn search.Turn, of, from *sweeps.Tri
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	params := p.params(e, index)
+	p.inherit(params, from, turn.Explore, index)
 	planned := sweeps.Planned{
 		Index: index, ID: p.id(params, index), Params: params,
 		Lineage: &sweeps.Lineage{First: of.Lineage.First, Parent: from.Index},

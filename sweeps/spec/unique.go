@@ -58,7 +58,7 @@ const lookedForRepeats = 1000
 
 // Repeats warns of a random sweep over so few points that it draws some of them again; nil for none.
 func (p *Plan) Repeats() *FileError {
-	if p.spec.Method != Random || !p.draws || p.crossed != nil || !p.spec.Space.countable(1) {
+	if p.spec.Method != Random || !p.draws || p.crossed != nil || p.spec.DefineByRun || !p.spec.Space.countable(1) {
 		return nil
 	}
 	draws := min(p.size/p.repeat, lookedForRepeats)

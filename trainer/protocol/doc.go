@@ -72,17 +72,22 @@
 //	error       A message that explains a nonzero exit code. The last `error` in the file counts. A number is a
 //	            metric named `error`.
 //	checkpoint  The name of a complete checkpoint in `SWATH_CHECKPOINT_DIR`. A number is a metric named `checkpoint`.
+//	suggest     Defines a parameter in a sweep with `define_by_run`: an object with its `name`, the `value` that the
+//	            trial uses, and either `choices`, or `min` and `max` with the optional `step`, `log` and `integer`.
+//	            Use the value in `SWATH_PARAMS` if there is one, and otherwise draw one. If you must change that
+//	            value to fit the range, report the original as `proposed`.
 //	printed     Like `metrics`, but written only by the worker: values that were printed before a checkpoint.
 //	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
 //	            used for metrics that the script does not report, unless it prints better values.
 //
-// A line without `metrics`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
+// A line without `metrics`, `suggest`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
 // `timestamp`, `progress` and keys that begin with an underscore. Nested objects are read as in `metrics`. Other values are ignored.
 // In a line that is not flat, unknown keys are ignored. An `end` or `error` of `null` or `false` counts as absent.
 //
 // The `class` of an `end` is one of:
 //
 //	ok        Success.
+//	stopped   The trial pruned itself. It counts as stopped early if the exit code is 0.
 //	diverged  The loss became NaN or infinite. The trial is not retried.
 //	oom       Out of host or device memory.
 //	spec      The parameters are invalid. The trial is not retried.

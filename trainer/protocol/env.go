@@ -44,6 +44,7 @@ const (
 	ClassOOM      = "oom"
 	ClassSpec     = "spec"
 	ClassExit     = "exit"
+	ClassStopped  = "stopped"
 )
 
 // Errors that a trainer wraps to say how it ends; [Session.Finish] maps them to an end
@@ -57,7 +58,7 @@ var (
 
 func knownClass(c string) bool {
 	switch c {
-	case ClassOK, ClassDiverged, ClassOOM, ClassSpec, ClassExit:
+	case ClassOK, ClassDiverged, ClassOOM, ClassSpec, ClassExit, ClassStopped:
 		return true
 	}
 	return false

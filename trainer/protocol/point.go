@@ -30,6 +30,8 @@ type Position struct {
 	Skipped int64 `json:"skipped,omitempty"`
 	// Steps holds the last step of each metric. A point without a step gets the next one.
 	Steps map[string]int64 `json:"steps,omitempty"`
+	// Suggested has the objects of the key suggest so far, one per line.
+	Suggested string `json:"suggested,omitempty"`
 	// Page is the state that earlier lines leave for later ones.
 	Page page `json:"page,omitzero"`
 }

@@ -11,20 +11,25 @@ import (
 // Reader follows a report file while a trainer appends to it. It reads only when its
 // methods are called, and starts no goroutine. It is not safe for concurrent use.
 type Reader struct {
-	lines   *Lines
-	line    int64
-	skipped int64
-	count   counter
+	lines     *Lines
+	line      int64
+	skipped   int64
+	count     counter
+	suggested string
 }
+
+// maxSuggested bounds the suggestions of an attempt, which are sent in one message.
+const maxSuggested = 1 << 20
 
 // NewReader returns a reader of the file at path that continues at a position. The file
 // need not exist yet.
 func NewReader(path string, from Position) *Reader {
 	return &Reader{
-		lines:   newLines(path, "\n", from.Offset),
-		line:    from.Line,
-		skipped: from.Skipped,
-		count:   counter{maps.Clone(from.Steps), from.Page.Fractions},
+		lines:     newLines(path, "\n", from.Offset),
+		line:      from.Line,
+		skipped:   from.Skipped,
+		suggested: from.Suggested,
+		count:     counter{maps.Clone(from.Steps), from.Page.Fractions},
 	}
 }
 
@@ -56,6 +61,11 @@ func (r *Reader) Next() (Record, error) {
 			if rec.End, rec.Error = truncatedEnd(r.lines.head); rec.End != nil || rec.Error != "" {
 				rec.Warning = fmt.Sprintf("truncated: %v", err)
 			}
+		}
+		if rec.Suggest != "" && len(r.suggested)+len(rec.Suggest) >= maxSuggested {
+			rec.Warning = fmt.Sprintf("the parameter is not recorded, because the trial's suggestions exceed %d bytes", maxSuggested)
+		} else if rec.Suggest != "" {
+			r.suggested += rec.Suggest + "\n"
 		}
 		if rec.Warning != "" {
 			rec.Warning = fmt.Sprintf("report line %d: %s", r.line, rec.Warning)
@@ -89,7 +99,7 @@ func (r *Reader) Until(offset int64) { r.lines.Until(offset) }
 func (r *Reader) Position() Position {
 	return Position{
 		Offset: r.lines.offset, Line: r.line, Skipped: r.skipped, Steps: maps.Clone(r.count.Steps),
-		Page: page{Fractions: r.count.fractions},
+		Page: page{Fractions: r.count.fractions}, Suggested: r.suggested,
 	}
 }
 

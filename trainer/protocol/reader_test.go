@@ -111,6 +111,8 @@ func TestReaderUnderstandsEveryForm(t *testing.T) {
 		{name: "progress out of range", line: `{"progress":7}`, want: protocol.Record{Progress: ptr(1.0)}},
 		{name: "end", line: `{"end":{"class":"diverged","message":"NaN at 3"},"code":7}`,
 			want: protocol.Record{End: &protocol.End{Class: protocol.ClassDiverged, Message: "NaN at 3"}}},
+		{name: "suggestion", line: `{"suggest":{"name":"a","value":null}}`, want: protocol.Record{Suggest: `{"name":"a","value":null}`}},
+		{name: "metrics under suggest", line: `{"suggest":{"ms":2}}`, want: protocol.Record{Points: []protocol.Point{point("suggest.ms", 1, 2)}}},
 		{name: "end as a word", line: `{"end":"oom"}`, want: protocol.Record{End: &protocol.End{Class: protocol.ClassOOM}}},
 		{name: "end of unknown class", line: `{"end":{"class":"bored"}}`, warning: "unknown end class",
 			want: protocol.Record{End: &protocol.End{Class: protocol.ClassExit}}},

@@ -31,6 +31,8 @@ type Record struct {
 	End *End
 	// Error is the trainer's explanation of its failure; empty where it gives none.
 	Error string
+	// Suggest is the JSON object that defines a parameter, or empty.
+	Suggest string
 	// Warning says which parts of the line were skipped and why, with the line's number.
 	// It is empty for a good line.
 	Warning string
@@ -81,6 +83,9 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	if raw, ok := fields["error"]; ok {
 		flat, understood = false, true
 		r.Error = rawText(raw)
+	}
+	if raw := fields["suggest"]; isSuggestion(raw) {
+		flat, understood, r.Suggest = false, true, strings.ToValidUTF8(string(raw), "\uFFFD")
 	}
 	if raw, ok := fields["progress"]; ok {
 		understood = true
@@ -147,6 +152,15 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	}
 	r.Warning = strings.Join(warnings, "; ")
 	return r, nil
+}
+
+// isSuggestion reports whether raw is an object with a name and a value. Any other object has nested metrics.
+func isSuggestion(raw json.RawMessage) bool {
+	var s struct {
+		Name  string
+		Value json.RawMessage
+	}
+	return raw != nil && json.Unmarshal(raw, &s) == nil && s.Name != "" && s.Value != nil
 }
 
 // maxNesting is how deep in nested objects metrics are found.

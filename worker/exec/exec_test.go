@@ -174,6 +174,8 @@ func TestEndsAreClassified(t *testing.T) {
 		{"says diverged", `echo '{"end":{"class":"diverged","message":"NaN at 7"}}' >> $SWATH_REPORT; exit 1`, sweeps.ClassDiverged, 1, "NaN at 7"},
 		{"says diverged and exits 0", `printf '{"end":"diverged"}' >> $SWATH_REPORT`, sweeps.ClassDiverged, 0, "diverged"},
 		{"says oom", `echo '{"end":"oom"}' >> $SWATH_REPORT; echo '{"error":"too big"}' >> $SWATH_REPORT; exit 9`, sweeps.ClassOOM, 9, "too big"},
+		{"says stopped", `echo '{"end":{"class":"stopped","message":"pruned"}}' >> $SWATH_REPORT`, sweeps.ClassStopped, 0, "pruned"},
+		{"says stopped but fails", `echo '{"end":"stopped"}' >> $SWATH_REPORT; exit 9`, sweeps.ClassExit, 9, "exit code 9"},
 		{"says ok but fails", `echo '{"end":"ok"}' >> $SWATH_REPORT; exit 9`, sweeps.ClassExit, 9, "exit code 9"},
 		{"explains", `echo '{"error":"no shard 3"}' >> $SWATH_REPORT; echo other >&2; exit 5`, sweeps.ClassExit, 5, "exit code 5: no shard 3"},
 		{"end after much", `i=0; while [ $i -lt 3000 ]; do echo '{"end":"oom","pad":"0123456789012345678901234567890123456789"}'; i=$((i+1)); done >> $SWATH_REPORT; echo '{"end":"spec"}' >> $SWATH_REPORT`, sweeps.ClassSpec, 0, "spec"},
@@ -489,7 +491,7 @@ func TestAnOrphanIsKilledAndNobodyElse(t *testing.T) {
 func TestClassesOfTheProtocol(t *testing.T) {
 	for word, class := range map[string]sweeps.Class{
 		protocol.ClassOK: sweeps.ClassOK, protocol.ClassDiverged: sweeps.ClassDiverged, protocol.ClassOOM: sweeps.ClassOOM,
-		protocol.ClassSpec: sweeps.ClassSpec, protocol.ClassExit: sweeps.ClassExit,
+		protocol.ClassSpec: sweeps.ClassSpec, protocol.ClassExit: sweeps.ClassExit, protocol.ClassStopped: sweeps.ClassStopped,
 	} {
 		if got, err := sweeps.ParseClass(word); err != nil || got != class {
 			t.Errorf("%q is class %q, %v; want %q", word, got, err, class)

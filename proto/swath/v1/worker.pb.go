@@ -468,7 +468,8 @@ type Hello struct {
 	// term and coordinator are those of the Welcome with the highest term that the worker got from the coordinator of this home.
 	Term          int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
 	Coordinator   string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
-	GpusUnknown   bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"` // the driver does not answer, so gpus may lack devices of the machine
+	GpusUnknown   bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"`   // the driver does not answer, so gpus may lack devices of the machine
+	DefineByRun   bool   `protobuf:"varint,23,opt,name=define_by_run,json=defineByRun,proto3" json:"define_by_run,omitempty"` // the worker sets Outcome.suggested; earlier versions get no trials of sweeps with define_by_run
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -653,6 +654,13 @@ func (x *Hello) GetCoordinator() string {
 func (x *Hello) GetGpusUnknown() bool {
 	if x != nil {
 		return x.GpusUnknown
+	}
+	return false
+}
+
+func (x *Hello) GetDefineByRun() bool {
+	if x != nil {
+		return x.DefineByRun
 	}
 	return false
 }
@@ -2419,7 +2427,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\alog_ack\x18\x06 \x01(\v2\x10.swath.v1.LogAckH\x00R\x06logAck\x12*\n" +
 	"\x06recall\x18\a \x01(\v2\x10.swath.v1.RecallH\x00R\x06recall\x12$\n" +
 	"\x04task\x18\b \x01(\v2\x0e.swath.v1.TaskH\x00R\x04taskB\t\n" +
-	"\amessage\"\xce\x05\n" +
+	"\amessage\"\xf2\x05\n" +
 	"\x05Hello\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2443,7 +2451,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04data\x18\x13 \x01(\bR\x04data\x12\x12\n" +
 	"\x04term\x18\x14 \x01(\x03R\x04term\x12 \n" +
 	"\vcoordinator\x18\x15 \x01(\tR\vcoordinator\x12!\n" +
-	"\fgpus_unknown\x18\x16 \x01(\bR\vgpusUnknown\x1a9\n" +
+	"\fgpus_unknown\x18\x16 \x01(\bR\vgpusUnknown\x12\"\n" +
+	"\rdefine_by_run\x18\x17 \x01(\bR\vdefineByRun\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"W\n" +

@@ -1,0 +1,46 @@
+package dispatch
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// takeSuggestions moves what an attempt suggested from its outcome to its trial. Of several machines, only the first one counts.
+func (p *Policy) takeSuggestions(t *sweeps.Trial, e *Exited) {
+	if p.DefineByRun && t.Worker == e.Worker && (e.Outcome.Suggested != "" || e.Outcome.OK()) {
+		t.Suggested = e.Outcome.Suggested
+	}
+	e.Outcome.Suggested = ""
+}
+
+// completeRecord adds what is known only when a trial has ended. Until then its parameters stay as proposed, so that all attempts get
+// the same values.
+func (s *State) completeRecord(sw *sweep, t *sweeps.Trial) {
+	p := &sw.policy
+	if p.DefineByRun {
+		t.ApplySuggestions(p.Declared)
+	}
+	objective, has := t.Metrics[p.Objective]
+	if !has || t.State != sweeps.TrialFinished {
+		return
+	}
+	if p.DefineByRun && t.Outcome.Class == sweeps.ClassStopped {
+		// As in Optuna, a pruned trial is never the best. It keeps its last value, but has no best one.
+		objective.Min, objective.Max = math.NaN(), math.NaN()
+		t.Metrics = maps.Clone(t.Metrics)
+		t.Metrics[p.Objective] = objective
+		return
+	}
+	// A script that saves its model and then reports its score leaves a checkpoint without a value.
+	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt && math.IsNaN(t.Checkpoints[0].Value) && !t.Assigned.Before(p.Measured) {
+		t.Checkpoints = slices.Clone(t.Checkpoints)
+		t.Checkpoints[0].Value = objective.Last
+		if p.Limits.Violation(t.LastValue) == 0 {
+			rank(sw.Sweep, *p, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: t.Checkpoints[0]})
+			s.markDirty(sw)
+		}
+	}
+}

@@ -1,0 +1,318 @@
+package spec
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps"
+	"swath/sweeps/search"
+)
+
+// In a define-by-run sweep, trials define parameters while they run, as Optuna objectives do. A trial uses the proposed value of a
+// parameter if there is one, and otherwise draws a value itself. It reports both the value and the range (see [sweeps.Suggestion]).
+// The search space is learned from those records, so a proposal still depends only on the stored trials, and needs no round trip.
+
+// suggestions requires a worker that forwards what trials suggest. Released workers would record the proposal instead.
+type suggestions struct{}
+
+func (suggestions) Met(w sweeps.Worker) bool { return w.DefineByRun }
+
+func (suggestions) String() string { return "a worker that supports define_by_run" }
+
+func (suggestions) Remedy() string { return "update swath on the workers" }
+
+// Declared returns the top-level names of the parameters that come from the sweep file, and the seed.
+func (s *Spec) Declared() []string {
+	names := []string{seedParameter}
+	for _, p := range s.Space.params {
+		names = append(names, p.path[0])
+	}
+	return names
+}
+
+// defineByRun rejects the keys that need all trials in advance, and decodes include, whose names cannot be checked yet.
+func (d *decoder) defineByRun(s *Spec, given func(string) (*yaml.Node, bool)) {
+	for _, key := range []string{"continue", "first", "reuse"} {
+		if n, ok := given(key); ok && (key != "reuse" || s.Reuse) {
+			d.errorf(n, "%s cannot be combined with define_by_run, because the trials are not known in advance", key)
+		}
+	}
+	n, ok := given("include")
+	if !ok {
+		return
+	}
+	for _, item := range itemsOf(n) {
+		v, ok := d.value(item)
+		if point, isMapping := v.(map[string]any); isMapping {
+			s.Enqueued = append(s.Enqueued, point)
+		} else if ok {
+			d.errorf(item, "include must be a list of configurations, such as [{lr: 0.1}], not %s", describe(item))
+		}
+	}
+}
+
+// proposeByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
+func (p *Plan) proposeByRun(index, number int64, rung int, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+	e, method := newEvaluator(p.spec.Space), p.spec.Method
+	if b := p.spec.Budget; b != nil {
+		e.set(b.param, b.Rungs[rung])
+		method = b.Sampler
+	}
+	propose := searches[method]
+	if method == Random && p.spec.Unique {
+		propose = search.Random
+	}
+	var values sweeps.Params // of the parameters that trials define
+	var why string
+	var err error
+	switch {
+	case number < int64(len(p.spec.Enqueued)):
+		values, err = p.enqueued(e, number)
+		why = "a configuration of include"
+	case method == Grid:
+		e, values, err = p.nextCombination(trials)
+		why = "the next combination of the values that trials have defined"
+	case propose != nil:
+		values, why, err = p.searchByRun(e, propose, trials, earlier)
+	default:
+		values, err = p.spreadByRun(number, trials), p.drawTo(e, number)
+		why = "drawn by method " + string(method)
+	}
+	if err == nil {
+		err = e.deriveAll()
+	}
+	if err != nil {
+		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+	}
+	params := p.params(e, index)
+	maps.Copy(params, values)
+	if p.spec.Budget != nil {
+		why = ": " + why // it follows the promoter's reason
+	}
+	return sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: why}, nil
+}
+
+// enqueued sets an evaluator to a configuration of include, and returns the values that the sweep file does not declare.
+func (p *Plan) enqueued(e *evaluator, number int64) (sweeps.Params, error) {
+	if err := p.drawTo(e, number); err != nil {
+		return nil, err
+	}
+	e.invalidate()
+	point := p.spec.Enqueued[number]
+	values := maps.Clone(point)
+	for i, q := range p.spec.Space.params {
+		if v, has := point.Get(q.name()); has {
+			e.set(i, v)
+			delete(values, q.name())
+			delete(values, q.path[0])
+		}
+	}
+	return values, nil
+}
+
+// searchByRun proposes a point of the declared and the learned dimensions. It sets the evaluator to the declared part.
+func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.History, uint64) search.Proposal, trials, earlier []*sweeps.Trial) (sweeps.Params, string, error) {
+	axes, declared := p.spec.Space.axes()
+	if p.spec.Budget != nil {
+		axes, declared = p.lengths(trials)
+	}
+	own, others := p.observe(axes, declared, trials), p.observe(axes, declared, earlier)
+	l := learn(declared, own)
+	if len(l.params) == 0 { // only until the first trial has ended, because the ranges may have changed since
+		l = learn(declared, others)
+	}
+	if len(l.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
+		return nil, "drawn by the trial, because no trial has defined the search space yet", nil
+	}
+	h := p.historyByRun(l, own, others)
+	h.Excluded = p.history(axes, declared, nil, -1).Excluded
+	proposal := propose(l.space, h, p.spec.Seed)
+	if proposal.Point == nil && p.spec.Budget != nil {
+		return nil, "", ErrSearched
+	}
+	if proposal.Point == nil {
+		return nil, "", sweeps.ErrNotYet // a running trial may define more parameters
+	}
+	p.place(e, axes, proposal.Point)
+	why := proposal.Why + p.expected(proposal)
+	if h.Earlier < len(earlier) {
+		why += fmt.Sprintf("; %d of the %d trials of warm_start have a result inside the search space", h.Earlier, len(earlier))
+	}
+	return l.values(proposal.Point), why, nil
+}
+
+// historyByRun returns what the search knows. The repetitions of a configuration count once, with the mean of their results.
+func (p *Plan) historyByRun(l *learned, own, earlier []observation) (h search.History) {
+	for _, o := range earlier {
+		value, ended := p.result(o.Trial)
+		if point, complete := l.locate(o, false); complete && ended && !math.IsNaN(value) {
+			h.Finished = append(h.Finished, search.Result{Point: point, Value: value, Costs: p.costs(o.Trial), Over: p.over(o.Trial)})
+		}
+	}
+	h.Earlier = len(h.Finished)
+	var completed []float64
+	for _, o := range own {
+		if value, _ := p.result(o.Trial); o.completed() && !math.IsNaN(value) {
+			completed = append(completed, value)
+		}
+	}
+	slices.Sort(completed)
+	for len(own) > 0 {
+		first := own[0]
+		var results []search.Result
+		running := false
+		for ; len(own) > 0 && own[0].Index/p.repeat == first.Index/p.repeat; own = own[1:] {
+			t := own[0].Trial
+			value, ended := p.result(t)
+			running = running || !ended
+			if last, has := t.Metrics[p.spec.Objective.Name]; has && t.Outcome.Class == sweeps.ClassStopped && len(completed) > 0 {
+				// An intermediate value may be lucky, or another quantity, so it only ranks the trial within the worse half.
+				value = min(max(p.spec.Objective.Goal.Cost(last.Last), completed[len(completed)/2]), completed[len(completed)-1])
+			}
+			if ended && !t.Discarded() {
+				results = append(results, search.Result{Value: value, Costs: p.costs(t), Over: p.over(t)})
+			}
+		}
+		point, _ := l.locate(first, true)
+		if running || len(results) == 0 {
+			h.Running = append(h.Running, point)
+		} else {
+			h.Finished = append(h.Finished, mean(point, results))
+		}
+	}
+	return h
+}
+
+// spreadByRun returns the values of a draw of sobol or lhs. For other methods the trial draws them, because it knows its exact ranges.
+func (p *Plan) spreadByRun(number int64, trials []*sweeps.Trial) sweeps.Params {
+	if p.spec.Method != Sobol && p.spec.Method != LatinHypercube {
+		return nil
+	}
+	l := learn(nil, p.observe(nil, nil, trials))
+	draws := &Plan{spec: p.spec, size: p.size, repeat: p.repeat}
+	point := make(search.Point, len(l.space))
+	for i, d := range l.space {
+		draws.keys, draws.axis = append(draws.keys, drawKey(p.spec.Seed, []string{d.Name})), append(draws.axis, len(p.keys)+i)
+		if point[i] = math.NaN(); l.exists(point, i) {
+			point[i] = coordinateAt(d, draws.spread(i, number, 0))
+		}
+	}
+	return l.values(point)
+}
+
+// inherit copies the suggested parameters of a trial to the one that continues it. Population-based training perturbs them.
+func (p *Plan) inherit(params sweeps.Params, from *sweeps.Trial, explore bool, index int64) {
+	if !p.spec.DefineByRun {
+		return
+	}
+	observed := p.observe(nil, nil, []*sweeps.Trial{from})
+	for _, s := range observed[0].suggested {
+		params[s.Name] = s.Value
+	}
+	if explore {
+		l := learn(nil, observed)
+		point, _ := l.locate(observed[0], false)
+		maps.Copy(params, l.values(l.space.Perturb(point, mix(p.spec.Seed), int(index))))
+	}
+}
+
+// extendSuggested moves the changes of suggested parameters from changed to params, and reports whether any of them differs. It
+// rejects a value outside the range, because the trial would replace that value.
+func extendSuggested(from *sweeps.Trial, changed map[string]any, params sweeps.Params) (differs bool, err error) {
+	for _, s := range sweeps.ParseSuggestions(from.Suggested) {
+		v, has := changed[s.Name]
+		if !has {
+			continue
+		}
+		if r := rangeOf(s); math.IsNaN(r.coordinate(v)) {
+			return false, fmt.Errorf("%s=%s is outside the range that the trial defines (%s)\nhint: declare %[1]s in the parameters of the sweep",
+				s.Name, sweeps.FormatValue(v), r.describe().Text)
+		}
+		differs = differs || !same(sweeps.Whole(v), sweeps.Whole(s.Value))
+		params[s.Name] = v
+		delete(changed, s.Name)
+	}
+	return differs, nil
+}
+
+// nextCombination returns the first combination of a grid that no trial has. It fails with [sweeps.ErrNotYet] if there is none,
+// because a running trial may define more parameters.
+func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Params, error) {
+	if slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return t.State == sweeps.TrialFailed && t.Attempt == 0 }) {
+		return nil, nil, ErrSearched // one trial has the error below already
+	}
+	file := *p.spec
+	file.DefineByRun, file.Repeat = false, 0
+	grid, err := file.plan()
+	if err != nil {
+		return nil, nil, err
+	}
+	key := func(params sweeps.Params) string {
+		var b []byte
+		for _, name := range p.spec.Space.names() {
+			v, _ := params.Get(name)
+			b = append(sweeps.AppendPoint(b, v), 0)
+		}
+		return string(b)
+	}
+	groups := map[string][]observation{}
+	for _, o := range p.observe(nil, nil, trials) {
+		groups[key(o.Params)] = append(groups[key(o.Params)], o)
+	}
+	for i := grid.skip(0); i < grid.size; i = grid.skip(i + 1) {
+		e, err := grid.combine(i)
+		if errors.Is(err, sweeps.ErrExcluded) {
+			continue
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		values := sweeps.Params{}
+		if found, err := untried(groups[key(grid.params(e, i))], values); found || err != nil {
+			return e, values, err
+		}
+	}
+	return nil, nil, sweeps.ErrNotYet
+}
+
+// untried extends values to a branch that none of the trials has taken. All trials have the values so far. Each branch uses the range
+// that its own trials defined, so conditional parameters and dependent ranges are enumerated exactly.
+func untried(trials []observation, values sweeps.Params) (found bool, err error) {
+	if len(trials) == 0 {
+		return true, nil
+	}
+	var next *sweeps.Suggestion
+	for _, o := range trials {
+		if i := slices.IndexFunc(o.suggested, func(s sweeps.Suggestion) bool { _, has := values[s.Name]; return !has }); i >= 0 {
+			next = &o.suggested[i]
+			break
+		}
+	}
+	if next == nil {
+		return false, nil
+	}
+	r := rangeOf(*next)
+	if r.count() == 0 {
+		return false, fmt.Errorf("%w: grid search cannot enumerate the continuous range of %s", sweeps.ErrInvalid, next.Name)
+	}
+	branches := map[string][]observation{}
+	for _, o := range trials {
+		if v, has := o.value(next.Name, true); has {
+			key := string(sweeps.AppendPoint(nil, v))
+			branches[key] = append(branches[key], o)
+		}
+	}
+	for i := range r.count() {
+		values[next.Name] = r.nth(i)
+		if found, err := untried(branches[string(sweeps.AppendPoint(nil, values[next.Name]))], values); found || err != nil {
+			return found, err
+		}
+	}
+	delete(values, next.Name)
+	return false, nil
+}
