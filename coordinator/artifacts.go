@@ -91,7 +91,7 @@ func (c *Coordinator) admitArtifact(worker sweeps.WorkerID, a *sweeps.Artifact) 
 		return false, nil
 	}
 	if a.Name == "" || len(a.Name) > maxArtifactName {
-		return false, fmt.Errorf("%w: the name of an artifact has %d bytes: it may have 1 to %d", sweeps.ErrInvalid, len(a.Name), maxArtifactName)
+		return false, fmt.Errorf("%w: an artifact name must have 1 to %[3]d bytes, not %[2]d", sweeps.ErrInvalid, len(a.Name), maxArtifactName)
 	}
 	if a.Size < 0 {
 		return false, fmt.Errorf("%w: an artifact cannot have %d bytes", sweeps.ErrInvalid, a.Size)
@@ -179,7 +179,7 @@ func (c *Coordinator) TrimArtifacts() {
 		c.cfg.Log.Warn("cannot remove artifacts beyond the quota", "err", err)
 	}
 	if dropped > 0 {
-		c.cfg.Log.Info("removed the oldest artifacts to make room for new ones: the workers still have them", "files", dropped, "quota", bytesize.Format(quota))
+		c.cfg.Log.Info("evicted the oldest artifacts to make room for new ones; the workers still have them", "files", dropped, "quota", bytesize.Format(quota))
 	}
 }
 
@@ -348,7 +348,7 @@ func (c *Coordinator) artifactsOf(id sweeps.SweepID, shownBy map[int64][]int64) 
 // OpenArtifact opens the content of a kept artifact, by the trial and the name in its record.
 func (c *Coordinator) OpenArtifact(trial sweeps.TrialKey, name string) (io.ReadSeekCloser, error) {
 	if c.artifacts == nil {
-		return nil, fmt.Errorf("%w: no artifacts are kept here", sweeps.ErrNotFound)
+		return nil, fmt.Errorf("%w: this coordinator stores no artifacts", sweeps.ErrNotFound)
 	}
 	return c.artifacts.Open(trial, name)
 }

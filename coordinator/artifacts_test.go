@@ -103,7 +103,7 @@ func TestQuotaOfArtifacts(t *testing.T) {
 		if _, err := w.OpenArtifact(ref.TrialKey, "small"); !errors.Is(err, sweeps.ErrNotFound) {
 			t.Errorf("the oldest is still there: %v", err)
 		}
-		if !strings.Contains(w.log.String(), "removed the oldest artifacts") {
+		if !strings.Contains(w.log.String(), "evicted the oldest artifacts") {
 			t.Error("the log does not say that artifacts were dropped")
 		}
 

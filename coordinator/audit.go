@@ -139,7 +139,7 @@ func (c *Coordinator) auditEntryOf(state *dispatch.State, ev dispatch.Event) *sw
 	case dispatch.Rerun:
 		detail := fmt.Sprintf("%d trials", len(e.Trials))
 		if n := len(e.Further); n > 0 {
-			detail = fmt.Sprintf("%d trials trained on", n)
+			detail = fmt.Sprintf("%d trials extended", n)
 		}
 		return &sweeps.AuditEntry{Verb: "rerun", Sweep: e.Submit.Sweep.ID, Detail: detail}
 	case dispatch.Remeasure:
@@ -176,7 +176,7 @@ func describeEdit(before, after []byte) string {
 		case d.After == "":
 			parts = append(parts, "without "+d.Key)
 		default:
-			parts = append(parts, fmt.Sprintf("%s: %s, before that %s", d.Key, d.After, d.Before))
+			parts = append(parts, fmt.Sprintf("%s: %s (was %s)", d.Key, d.After, d.Before))
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -243,7 +243,7 @@ func (k *blobs) freeSpace(key sweeps.TrialKey, digest string, size, have int64) 
 		return k.freeSpaceForData(digest, size, have)
 	}
 	if k.quota.Total > 0 && size > k.quota.Total {
-		return nil, fmt.Sprintf("it has %s, and all checkpoints together may have %s: raise the coordinator's setting checkpoint-quota", bytesize.Format(size), bytesize.Format(k.quota.Total)), nil
+		return nil, fmt.Sprintf("it has %s, but the quota for all checkpoints is %s; hint: raise the coordinator's checkpoint-quota", bytesize.Format(size), bytesize.Format(k.quota.Total)), nil
 	}
 	coming, left := int64(0), int64(0)
 	for _, a := range k.busy {
@@ -253,14 +253,14 @@ func (k *blobs) freeSpace(key sweeps.TrialKey, digest string, size, have int64) 
 		left += a.left
 	}
 	if k.quota.Total > 0 && coming+size > k.quota.Total {
-		return nil, "", fmt.Errorf("%w: checkpoints of %s are being uploaded, and all checkpoints together may have %s (the coordinator's setting checkpoint-quota)", sweeps.ErrUnavailable, bytesize.Format(coming), bytesize.Format(k.quota.Total))
+		return nil, "", fmt.Errorf("%w: %s of checkpoints are being uploaded, and the coordinator's checkpoint-quota is %s", sweeps.ErrUnavailable, bytesize.Format(coming), bytesize.Format(k.quota.Total))
 	}
 	if free, disk := k.store.Space(); disk > 0 {
 		spared := func(d string) bool { return slices.Contains(k.owners[key].digests, d) }
 		over := left + size - have + k.quota.Reserve - free
 		victims, enough := k.victims(over, spared)
 		if !enough {
-			return nil, fmt.Sprintf("it has %s, and the coordinator's disk has %s left, of which %s are reserved: free some space there", bytesize.Format(size), bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
+			return nil, fmt.Sprintf("it has %s, and the coordinator's disk has %s left, of which %s are reserved; hint: free some space on that disk", bytesize.Format(size), bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
 		}
 		evicted = victims
 	}
@@ -362,7 +362,7 @@ func (c *Coordinator) collect(ctx context.Context) {
 		c.dropped = nil
 		c.dropMu.Unlock()
 		if err := c.blobs.discard(dropped); err != nil {
-			c.cfg.Log.Warn("cannot remove checkpoints: the next coordinator on this home tries again", "err", err)
+			c.cfg.Log.Warn("cannot remove checkpoints; retrying at the next start", "err", err)
 		}
 	}
 }

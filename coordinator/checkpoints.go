@@ -117,7 +117,7 @@ func (r *refusals) in(id sweeps.SweepID) (n int, last Refusal) {
 func (c *Coordinator) OpenBlob(digest string) (read func(offset int64, limit int) ([]byte, error), err error) {
 	k := &c.blobs
 	if k.store == nil {
-		return nil, fmt.Errorf("%w: no checkpoints are kept here", sweeps.ErrNotFound)
+		return nil, fmt.Errorf("%w: this coordinator stores no checkpoints", sweeps.ErrNotFound)
 	}
 	parts := []chunk.Piece{{Digest: digest, Size: math.MaxInt64}}
 	if !k.kept(digest) {

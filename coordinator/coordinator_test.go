@@ -688,7 +688,7 @@ func TestTwoSessionsOfOneWorker(t *testing.T) {
 		first := w.connect("a", 1)
 		first.wantSaid("start s/0#1")
 		second := w.connect("a", 1, at("s", 0, 1))
-		if said := first.said(); !strings.Contains(said, "another connection presented itself as this worker") {
+		if said := first.said(); !strings.Contains(said, "another connection identified itself as this worker") {
 			t.Errorf("the first is told %q", said)
 		}
 		first.Close() // late: it must not count as the second's
@@ -741,7 +741,7 @@ func TestASecondAgentOfAWorkerIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if said := first.said(); !strings.Contains(said, "another connection presented itself as this worker") {
+		if said := first.said(); !strings.Contains(said, "another connection identified itself as this worker") {
 			t.Errorf("the first is told %q", said)
 		}
 		heir.wantSaid("")

@@ -19,7 +19,7 @@ import (
 
 // withProgram adds the copy of a program's folder to the data of a sweep. The copy is an archive in pieces, or from released versions one blob.
 func withProgram(data []sweeps.Data, code sweeps.Code) []sweeps.Data {
-	return append(slices.Clip(data), sweeps.Data{Path: "of the program's folder", Digest: cmp.Or(code.Pieces, code.Digest)})
+	return append(slices.Clip(data), sweeps.Data{Path: "of the code snapshot", Digest: cmp.Or(code.Pieces, code.Digest)})
 }
 
 // UploadData begins or resumes the upload of a manifest or another blob for a sweep that will be submitted with this id. Sweeps may need the same
@@ -94,7 +94,8 @@ func (c *Coordinator) FindData(id sweeps.SweepID, d sweeps.Data) (found FoundDat
 		}
 	}
 	if free, disk := k.store.Space(); disk > 0 && need+k.quota.Reserve > free+k.evictableData() {
-		return found, fmt.Errorf("%w: %s of it have to be copied, and the coordinator's disk has %s left, of which %s are reserved: free some space there, or remove sweeps with their data (swath rm)",
+		return found, fmt.Errorf("%w: %s of it must be copied, and the coordinator's disk has %s left, of which %s are reserved; "+
+			"hint: free some space on that disk, or remove sweeps and their data with `swath rm`",
 			sweeps.ErrStorage, bytesize.Format(need), bytesize.Format(free), bytesize.Format(k.quota.Reserve))
 	}
 	return found, nil
@@ -155,7 +156,8 @@ func (k *blobs) readSource(digest string) (piece []byte, there bool, err error) 
 		return nil, false, nil
 	}
 	if piece, err = from.manifest.Read(from.folder, number, nil); err != nil {
-		err = fmt.Errorf("%w: the data in %s on the coordinator's machine has changed since the sweep was submitted, and there is no copy of it: submit the sweep again (%w)", sweeps.ErrNotFound, from.folder, err)
+		err = fmt.Errorf("%w: the data in %s on the coordinator's machine has changed since the sweep was submitted, and there is no copy of it (%w); "+
+			"hint: submit the sweep again", sweeps.ErrNotFound, from.folder, err)
 	}
 	return piece, true, err
 }
@@ -175,7 +177,7 @@ func (c *Coordinator) checkData(id sweeps.SweepID, data []sweeps.Data, code swee
 			continue
 		}
 		if found, err := c.FindData(id, d); err != nil || !found.Known || len(found.Missing) > 0 {
-			return errors.Join(fmt.Errorf("%w: the data %s has not arrived: submit the sweep again", sweeps.ErrUnavailable, d.Path), err)
+			return errors.Join(fmt.Errorf("%w: the data %s was not uploaded; hint: submit the sweep again", sweeps.ErrUnavailable, d.Path), err)
 		}
 	}
 	return nil
@@ -269,7 +271,7 @@ func (k *blobs) freeSpaceForData(digest string, size, have int64) (evicted []str
 	if free, disk := k.store.Space(); disk > 0 {
 		victims, enough := k.victims(left+size-have+k.quota.Reserve-free, func(d string) bool { return k.data[d] == 0 })
 		if !enough {
-			return nil, fmt.Sprintf("the coordinator's disk has %s left, of which %s are reserved: free some space there", bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
+			return nil, fmt.Sprintf("the coordinator's disk has %s left, of which %s are reserved; hint: free some space on that disk", bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
 		}
 		evicted = victims
 	}

@@ -29,7 +29,7 @@ func (c *Coordinator) Discard(ctx context.Context, nameOrID string, indices []in
 		switch has := t.State == sweeps.TrialFinished && len(t.Metrics) > 0; {
 		case t.Discarded() && undo:
 			if m.Metrics, err = c.finalSummaries(sw.ID, t.Latest()); err != nil {
-				return nil, 0, fmt.Errorf("summarise the metrics of trial %d of sweep %q: %w", i, sw.Name, err)
+				return nil, 0, fmt.Errorf("summarize the metrics of trial %d of sweep %q: %w", i, sw.Name, err)
 			}
 		case t.Discarded(), has && undo:
 			continue

@@ -25,9 +25,9 @@ func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
 	}
 	switch {
 	case was == "":
-		c.cfg.Log.Warn("the disk is almost full: no sweeps are accepted and no trials start until there is room; running trials go on", "why", c.full)
+		c.cfg.Log.Warn("the disk is almost full; running trials continue, but no sweeps are accepted and no trials start until space is freed", "why", c.full)
 	case c.full == "":
-		c.cfg.Log.Warn("there is room again: sweeps are accepted and trials start")
+		c.cfg.Log.Warn("the disk has free space again; accepting sweeps and starting trials")
 	}
 	_ = state.Step(now, dispatch.Halt{Reason: c.full}) // no caller waits for an answer
 }

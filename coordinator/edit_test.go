@@ -28,7 +28,7 @@ func TestEdit(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 2, "")
 		m.run(at("s", 0, 1), sweeps.ClassOK, 0.5)
-		w.edit("s", 3, "timeout: 1h", "trials that have begun, or wait on a worker, stay as they are: 2; trials that follow: 1, for a total of 3; the new timeout applies to attempts that begin from now on")
+		w.edit("s", 3, "timeout: 1h", "trials that have started or are queued on a worker are unchanged: 2; trials that follow: 1, for a total of 3; the new timeout applies to attempts that start from now on")
 		w.restart() // the versions are on the disk
 		m = w.connect("a", 1, at("s", 1, 1))
 		m.run(at("s", 1, 1), sweeps.ClassOK, 0.4)
@@ -36,7 +36,7 @@ func TestEdit(t *testing.T) {
 
 		// A stop rule that comes later knows the values before it.
 		m.said()
-		w.edit("s", 3, "timeout: 1h\nearly_terminate: {type: threshold, value: 0.6}", "the new early-stopping rule applies from the next value on that a trial reports")
+		w.edit("s", 3, "timeout: 1h\nearly_terminate: {type: threshold, value: 0.6}", "the new early-stopping rule applies from each trial's next reported value")
 		m.points(at("s", 4, 1), 0, 0.7, 0.7) // more values than the complete trials have
 		m.wantSaid("points of s/4#1 below 2, stop s/4#1")
 		m.exit(at("s", 4, 1), sweeps.ClassOK)
@@ -48,7 +48,7 @@ func TestEdit(t *testing.T) {
 			return []byte(strings.Replace(string(submission("s", n, target(value)).Source), "metric: {name: loss}\n", "", 1))
 		}
 		_, effects, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.45"), File: "s.yaml", Of: 3})
-		if got := strings.Join(effects, "; "); err != nil || !strings.HasSuffix(got, "no more trials start: trial 1 reached loss 0.4, the target is 0.45; no trial is stopped early any more") {
+		if got := strings.Join(effects, "; "); err != nil || !strings.HasSuffix(got, "no more trials start: trial 1 reached loss 0.4, the target is 0.45; trials are no longer stopped early") {
 			t.Errorf("with a target that was reached: %s, %v", got, err)
 		}
 		w.want("s", sweeps.SweepFinished, "0 finished 1 loss 0.5, 1 finished 1 loss 0.4, 4 finished 1 loss 0.7")
@@ -73,7 +73,7 @@ func TestEditOfAnotherPriority(t *testing.T) {
 		w.edit("s", 3, "priority: 1", "")
 		m.run(at("s", 0, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/0#1, start s/1#1")
-		w.edit("s", 3, "priority: -1\nrun_cap: 2", "trials that have begun, or wait on a worker, stay as they are: 2; no more trials start")
+		w.edit("s", 3, "priority: -1\nrun_cap: 2", "trials that have started or are queued on a worker are unchanged: 2; no more trials start")
 		m.run(at("s", 1, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/1#1, start other/0#1")
 		w.want("s", sweeps.SweepFinished, "0 finished 1, 1 finished 1")
@@ -81,9 +81,9 @@ func TestEditOfAnotherPriority(t *testing.T) {
 		if _, err := w.Cancel(w.Context(), "other"); err != nil {
 			t.Fatal(err)
 		}
-		w.edit("other", 3, "priority: 1", "conflict: sweep \"name-other\" is being cancelled: wait until its last trial has stopped")
+		w.edit("other", 3, "priority: 1", "conflict: sweep \"name-other\" is being cancelled; hint: wait until its last trial has stopped")
 		m.exit(at("other", 0, 1), sweeps.ClassCancelled)
-		w.edit("other", 4, "priority: 1", "trials that have begun stay as they are: 1; trials that follow: 3, for a total of 4; the sweep stays cancelled until `swath resume name-other`")
+		w.edit("other", 4, "priority: 1", "trials that have started are unchanged: 1; trials that follow: 3, for a total of 4; the sweep stays cancelled until `swath resume name-other`")
 		w.want("other", sweeps.SweepCancelled, "0 cancelled 1")
 	})
 }
@@ -95,15 +95,15 @@ func TestEditOfWhatTrialsNeed(t *testing.T) {
 		w.submit("s", 3, "")
 		m.wantSaid("start s/0#1")
 		const more = "resources: {gpus: 0}"
-		w.edit("s", 3, more, "conflict: resources cannot change while trials of the sweep are on workers (now 1): run `swath pause name-s`, and edit the sweep when these trials have ended")
+		w.edit("s", 3, more, "conflict: resources cannot change while trials of the sweep are on workers (now 1); hint: run `swath pause name-s`, and edit the sweep when these trials have ended")
 		w.edit("s", 3, "requires: cpus >= 1000\ncheckpoints: {keep_last: 2}\nmetrics: [fid]",
-			"trials that begin from now on ask for cpus >= 1000; checkpoints are kept by the new rule from now on: checkpoints that were removed before are gone; "+
-				"the new list of metrics applies to attempts that begin from now on: `swath reread name-s` reads the output of earlier attempts again")
+			"trials that start from now on request cpus >= 1000; the new checkpoint retention applies from now on; checkpoints that were already removed are not restored; "+
+				"the new list of metrics applies to attempts that start from now on: `swath reread name-s` reads the output of earlier attempts again")
 		m.run(at("s", 0, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/0#1")
 		w.want("s", sweeps.SweepRunning, "0 finished 1")
-		w.edit("s", 3, more, "trials that begin from now on ask for nothing but a slot; checkpoints are kept by the new rule from now on: checkpoints that were removed before are gone; "+
-			"the new list of metrics applies to attempts that begin from now on: `swath reread name-s` reads the output of earlier attempts again")
+		w.edit("s", 3, more, "trials that start from now on request only a slot; the new checkpoint retention applies from now on; checkpoints that were already removed are not restored; "+
+			"the new list of metrics applies to attempts that start from now on: `swath reread name-s` reads the output of earlier attempts again")
 		m.wantSaid("start s/1#1")
 	})
 }

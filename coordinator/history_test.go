@@ -45,12 +45,12 @@ attempt 3 on worker host-a, ran for 5s, ended TIME: ok
   command: true 0
   program: /bin/true, in /w on host box
   code: bbbb edited
-  warning: the program was edited while this attempt ran, so its result may come from either version
+  warning: the code was edited while this attempt ran, so its result may come from either version
   hint: to run the trial again, use ` + "`swath rerun name-s/0`" + `
 attempt 2 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
   command: python3 train.py --x=0 --out=0
   program: /usr/bin/python3, in /w on host box
-  code: aaaa, git commit 0123456789ab with changes that were not committed
+  code: aaaa, git commit 0123456789ab with uncommitted changes
   GPUs: H100 (GPU-a)
 attempt 1 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
   ran the same`
@@ -62,7 +62,7 @@ attempt 1 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
 		if diff := cmp.Diff(want, strings.Join(why, "\n")); diff != "" {
 			t.Errorf("(-want +got)\n%s", diff)
 		}
-		if st := w.sweep("s"); len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "2 versions of the program") {
+		if st := w.sweep("s"); len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "2 versions of the code") {
 			t.Errorf("notes %q", st.Notes)
 		}
 	})

@@ -21,14 +21,14 @@ func (c *Coordinator) Remove(ctx context.Context, nameOrID string) (*sweeps.Swee
 		return nil, err
 	}
 	if !sw.State.Terminal() {
-		return nil, fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, sw.Name, sw.State)
+		return nil, fmt.Errorf("%w: sweep %q is %s, and has not ended; hint: cancel it first", sweeps.ErrConflict, sw.Name, sw.State)
 	}
 	if err := c.apply(ctx, dispatch.Remove{Sweep: sw.ID}); err != nil {
 		return nil, err
 	}
 	c.cfg.Log.Info("sweep removed", "sweep", sw.Name, "id", sw.ID)
 	if err := c.purge(sw.ID); err != nil {
-		return nil, fmt.Errorf("sweep %q is removed, but not all of its disk space is freed (the next coordinator on this home tries again): %w", sw.Name, err)
+		return nil, fmt.Errorf("sweep %q was removed, but some of its disk space is freed only at the coordinator's next start: %w", sw.Name, err)
 	}
 	return &sweeps.SweepStatus{Sweep: sw, Total: c.total(sw)}, nil
 }
@@ -61,7 +61,7 @@ func (c *Coordinator) checkNotReused(id sweeps.SweepID) error {
 		}
 		names = append(names, fmt.Sprintf("%q", c.reuseKeys[other].name))
 	}
-	return fmt.Errorf("%w: sweep %q has the series and logs of results that %s reused: remove the sweeps that reused them first",
+	return fmt.Errorf("%w: sweep %q has the metrics and logs of results that %s reused; hint: remove the sweeps that reused them first",
 		sweeps.ErrConflict, c.reuseKeys[id].name, strings.Join(names, ", "))
 }
 
@@ -98,6 +98,6 @@ func (c *Coordinator) purgeAll(ctx context.Context) {
 		err = errors.Join(err, c.purge(id))
 	}
 	if err != nil {
-		c.cfg.Log.Warn("cannot free the disk space of removed sweeps: the next coordinator on this home tries again", "err", err)
+		c.cfg.Log.Warn("cannot free the disk space of removed sweeps; retrying at the next start", "err", err)
 	}
 }

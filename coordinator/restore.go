@@ -33,7 +33,7 @@ func (c *Coordinator) Restore(ctx context.Context, backup, nameOrID, name string
 	}
 	if c.cfg.DiskFull != nil {
 		if why := c.cfg.DiskFull(); why != "" {
-			return nil, asOf, fmt.Errorf("%w: sweep %q cannot come back: %s: free some space on that disk", sweeps.ErrStorage, nameOrID, why)
+			return nil, asOf, fmt.Errorf("%w: sweep %q cannot be restored: %s; hint: free some space on that disk", sweeps.ErrStorage, nameOrID, why)
 		}
 	}
 	c.purges.Lock()
@@ -51,7 +51,7 @@ func (c *Coordinator) Restore(ctx context.Context, backup, nameOrID, name string
 		return nil, asOf, err
 	}
 	if _, err := c.store.Sweep(sw.Name); err == nil {
-		return nil, asOf, fmt.Errorf("%w: a sweep named %q is there already: give the one from the backup another name with --name", sweeps.ErrExists, sw.Name)
+		return nil, asOf, fmt.Errorf("%w: a sweep named %q already exists; hint: restore it under another name with --name", sweeps.ErrExists, sw.Name)
 	}
 	if by := personOf(ctx); ctx.Value(ownKey{}) != nil && sw.By != "" && sw.By != by {
 		return nil, asOf, fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sw.Name, sw.By)
@@ -81,7 +81,7 @@ func (c *Coordinator) restoreSweep(saved Saved) error {
 	sw := saved.Sweep()
 	ended := sw.State.Terminal()
 	if !ended {
-		sw.Reason = fmt.Sprintf("it was %s when the backup was made from which it came back", sw.State)
+		sw.Reason = fmt.Sprintf("it was restored from a backup in which it was %s", sw.State)
 		sw.State, sw.Ended, sw.Closed, sw.Yielding, sw.Stopping = sweeps.SweepCancelled, saved.At(), true, false, nil
 	}
 	owners := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}
@@ -90,7 +90,7 @@ func (c *Coordinator) restoreSweep(saved Saved) error {
 			sw.Counts.Add(t.State, t.Attempts(), -1)
 			sw.Counts.Add(sweeps.TrialCancelled, t.Attempts(), 1)
 			if t.State == sweeps.TrialRunning {
-				t.Outcome = sweeps.Outcome{Class: sweeps.ClassCancelled, ExitCode: -1, Message: "it ran when the backup was made"}
+				t.Outcome = sweeps.Outcome{Class: sweeps.ClassCancelled, ExitCode: -1, Message: "it was running when the backup was made"}
 			}
 			t.State, t.Ended, t.Silent = sweeps.TrialCancelled, saved.At(), false
 		}

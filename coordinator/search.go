@@ -29,7 +29,7 @@ func (c *Coordinator) propose(ctx context.Context, q dispatch.Propose) {
 			c.enqueue(dispatch.Proposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question, Trial: planned, Err: err})
 			return
 		}
-		c.cfg.Log.Error("cannot read the trials of a search: trying again", "sweep", q.Sweep, "err", err)
+		c.cfg.Log.Error("cannot read the trials of a search; retrying", "sweep", q.Sweep, "err", err)
 		if !pause(ctx, retryLookup) {
 			return
 		}

@@ -68,7 +68,7 @@ func (c *Coordinator) lastOutput(t *sweeps.Trial) (last lastOutput, err error) {
 	for _, stream := range []string{"stdout", "stderr"} {
 		size, at, err := c.logs.Written(t.Latest(), stream)
 		if err != nil {
-			return last, fmt.Errorf("look at the output of trial %s: %w", t.ID, err)
+			return last, fmt.Errorf("inspect the output of trial %s: %w", t.ID, err)
 		}
 		if at.After(last.at) {
 			last = lastOutput{stream, size, at}

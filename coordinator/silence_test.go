@@ -31,7 +31,7 @@ func TestSilentTrials(t *testing.T) {
 			synctest.Wait()
 		}
 		pass(time.Minute)
-		if !says("it has printed nothing since its start 1m0s ago") {
+		if !says("it has printed nothing since it started 1m0s ago") {
 			t.Error("explain does not say that the trial has printed nothing")
 		}
 		const line = "10%\r20%\rloss 0.5\n"
@@ -39,7 +39,7 @@ func TestSilentTrials(t *testing.T) {
 			must(t, a.Log(w.Context(), at("s", 0, 1), "stdout", int64(i*len(line)), []byte(line)))
 			pass(time.Minute)
 		}
-		if !says(`its last output came 1m0s ago: "loss 0.5"`) {
+		if !says(`its last output was 1m0s ago: "loss 0.5"`) {
 			t.Error("explain does not say the last output")
 		}
 		if notes := w.sweep("s").Notes; len(notes) > 0 {

@@ -75,7 +75,8 @@ func unread(err error, live []*sweeps.Trial) (dispatch.Plan, dispatch.Policy) {
 }
 
 func describeUnread(err error) string {
-	return fmt.Sprintf("no new trials start, because this version of swath cannot read the sweep file: %v. Running trials go on. Start a coordinator of a version that can read the file, or cancel the sweep", err)
+	return fmt.Sprintf("running trials continue, but no new trials start, because this version of swath cannot read the sweep file: %v; "+
+		"hint: start a coordinator of a version that can read the file, or cancel the sweep", err)
 }
 
 // noPlan is the plan of a sweep whose file is not understood: it computes no trial and has no end.

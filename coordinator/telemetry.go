@@ -34,7 +34,7 @@ func (s *Session) Usage(ctx context.Context, ref sweeps.AttemptRef, points []swe
 func (c *Coordinator) UsageOf(t *sweeps.Trial) (map[string]sweeps.Summary, error) {
 	m, err := c.metrics.Summaries(usageOf(t.Latest()))
 	if err != nil {
-		return nil, fmt.Errorf("summarise what trial %s used of its machine: %w", t.ID, err)
+		return nil, fmt.Errorf("summarize the resource usage of trial %s: %w", t.ID, err)
 	}
 	return m, nil
 }
@@ -88,7 +88,7 @@ func (c *Coordinator) advise(sw *sweeps.Sweep) []string {
 		used = append(used, sweeps.UsedBy(points))
 	}
 	if err != nil {
-		c.cfg.Log.Warn("cannot say how the trials of a sweep use their machines", "sweep", sw.Name, "err", err)
+		c.cfg.Log.Warn("cannot compute the resource usage of a sweep's trials", "sweep", sw.Name, "err", err)
 	}
 	known.list = sweeps.Advise(used)
 	c.advice.Put(sw.ID, known)

@@ -178,7 +178,7 @@ func (u *Upload) Finish(ctx context.Context) error {
 	evicted, err := k.enforce(u.digest)
 	u.logEvicted(evicted)
 	if err != nil {
-		u.c.cfg.Log.Warn("cannot remove checkpoints beyond the quota: the next coordinator on this home tries again", "err", err)
+		u.c.cfg.Log.Warn("cannot remove checkpoints beyond the quota; retrying at the next start", "err", err)
 	}
 	return nil
 }

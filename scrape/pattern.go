@@ -57,13 +57,13 @@ func compile(r Rule) (pattern, error) {
 	}
 	if r.Name == "" && p.name == 0 {
 		if len(unnamed) == 0 {
-			return pattern{}, errors.New("it has no group for the name: give the metric a name, or write (?P<name>…)")
+			return pattern{}, errors.New("it has no group for the name; hint: give the metric a name, or add a group (?P<name>…)")
 		}
 		p.name, unnamed = unnamed[0], unnamed[1:]
 	}
 	if p.value == 0 {
 		if len(unnamed) == 0 {
-			return pattern{}, errors.New("it has no group for the value: put the number in parentheses, or write (?P<value>…)")
+			return pattern{}, errors.New("it has no group for the value; hint: put the number in parentheses, or add a group (?P<value>…)")
 		}
 		p.value = unnamed[0]
 	}

@@ -60,11 +60,12 @@ func Advise(trials []ResourceUsage) (advice []string) {
 	}
 	// A tenth of the memory stays free: trials differ.
 	if fit := int(min(most, 0.9*size/memory, 100/max(busiest, 1))); memory > 0 && size > 0 && fit > 1 {
-		advice = append(advice, fmt.Sprintf("trials use %s of the %.0f GiB of a GPU, and compute on it %.0f %% of the time: %d would fit on one, with `resources: {gpus: %s}` in the sweep file and as many slots",
+		advice = append(advice, fmt.Sprintf("trials use %s of a GPU's %.0f GiB, at %.0f %% utilization, so %d would fit on one GPU; "+
+			"hint: set `resources: {gpus: %s}` in the sweep file, and give the workers enough slots",
 			gibibytes(memory), size, busiest, fit, share(fit)))
 	}
 	if cores >= 0.9 {
-		advice = append(advice, fmt.Sprintf("the GPUs wait %.0f %% of the time while the processor works: more processes that load data, or less work before each step, would make trials faster", 100-busiest))
+		advice = append(advice, fmt.Sprintf("the GPUs are idle %.0f %% of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step", 100-busiest))
 	}
 	return advice
 }

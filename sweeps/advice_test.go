@@ -17,9 +17,9 @@ func usedBy(cores, gpus, busy, memory float64) ResourceUsage {
 }
 
 func TestAdvise(t *testing.T) {
-	const loads = "the GPUs wait 80 % of the time while the processor works: more processes that load data, or less work before each step, would make trials faster"
+	const loads = "the GPUs are idle 80 % of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step"
 	fits := func(n, share string) string {
-		return "trials use 3.0 of the 24 GiB of a GPU, and compute on it 20 % of the time: " + n + " would fit on one, with `resources: {gpus: " + share + "}` in the sweep file and as many slots"
+		return "trials use 3.0 of a GPU's 24 GiB, at 20 % utilization, so " + n + " would fit on one GPU; hint: set `resources: {gpus: " + share + "}` in the sweep file, and give the workers enough slots"
 	}
 	for name, c := range map[string]struct {
 		trials []ResourceUsage
@@ -28,7 +28,7 @@ func TestAdvise(t *testing.T) {
 		"nothing is known":                  {nil, nil},
 		"no GPU":                            {[]ResourceUsage{UsedBy([]Point{{Metric: UsageCPU, Value: 2}})}, nil},
 		"small trials":                      {[]ResourceUsage{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 10, 2)}, []string{fits("5", "0.2")}},
-		"a third":                           {[]ResourceUsage{usedBy(0.3, 1, 20, 7)}, []string{"trials use 7.0 of the 24 GiB of a GPU, and compute on it 20 % of the time: 3 would fit on one, with `resources: {gpus: 0.33}` in the sweep file and as many slots"}},
+		"a third":                           {[]ResourceUsage{usedBy(0.3, 1, 20, 7)}, []string{"trials use 7.0 of a GPU's 24 GiB, at 20 % utilization, so 3 would fit on one GPU; hint: set `resources: {gpus: 0.33}` in the sweep file, and give the workers enough slots"}},
 		"one of them is large":              {[]ResourceUsage{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 20, 20)}, nil},
 		"the GPU is busy":                   {[]ResourceUsage{usedBy(2, 1, 90, 3)}, nil},
 		"it waits for data":                 {[]ResourceUsage{usedBy(2, 1, 20, 20)}, []string{loads}},

@@ -42,14 +42,14 @@ func (c AnnotationChange) Check() error {
 			return r == utf8.RuneError || !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("-_.:", r)
 		}
 		if tag == "" || strings.ContainsFunc(tag, odd) || utf8.RuneCountInString(tag) > mostTag {
-			return fmt.Errorf("%w: tag %q: want a word of at most %d letters, digits and -_.:", ErrInvalid, tag, mostTag)
+			return fmt.Errorf("%w: invalid tag %q; hint: use at most %d letters, digits and the characters -_.:", ErrInvalid, tag, mostTag)
 		}
 	}
 	if c.Note != nil && (len(*c.Note) > mostNote || !utf8.ValidString(*c.Note)) {
-		return fmt.Errorf("%w: the note has %d bytes: want a text in UTF-8 of at most %d bytes", ErrInvalid, len(*c.Note), mostNote)
+		return fmt.Errorf("%w: the note has %d bytes, but must be UTF-8 text of at most %d bytes", ErrInvalid, len(*c.Note), mostNote)
 	}
 	if len(c.Indices) == 0 || len(c.Add)+len(c.Remove) == 0 && c.Note == nil {
-		return fmt.Errorf("%w: name trials, and tags or a note for them", ErrInvalid)
+		return fmt.Errorf("%w: specify trials, and tags or a note for them", ErrInvalid)
 	}
 	return nil
 }

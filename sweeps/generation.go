@@ -17,5 +17,5 @@ func (g Generation) Check(known Generation) error {
 	if known.Term <= g.Term {
 		return nil
 	}
-	return fmt.Errorf("%w: the coordinator at %s was replaced by the one at %s, which goes on with its sweeps from a backup: stop the first one, and use the second one", ErrConflict, cmp.Or(g.Where, "this address"), known.Where)
+	return fmt.Errorf("%w: the coordinator at %s was replaced by the one at %s, which was restored from its backup; hint: stop the first coordinator, and use the second", ErrConflict, cmp.Or(g.Where, "this address"), known.Where)
 }

@@ -5,7 +5,13 @@ import (
 	"strings"
 )
 
-// Hint is what a worker tells people about a trial that has ended, and what they can do. Programs decide by its kind, never by its words.
+// MessageLines formats a message for a terminal. Messages are stored, sent and logged as one line, "problem; hint: fix", which may
+// have more hints and, after "; warning: ", another problem. Each of these parts gets its own line.
+func MessageLines(message string) string { return messageBreaks.Replace(message) }
+
+var messageBreaks = strings.NewReplacer("; hint: ", "\nhint: ", "; warning: ", "\nwarning: ")
+
+// Hint is a worker's message about a trial that has ended: a problem and its fix. Code must check the kind, never the text.
 type Hint struct {
 	Kind HintKind // empty if there is no hint
 	Text string

@@ -22,7 +22,7 @@ func CheckName(name string) error {
 	first, _ := utf8.DecodeRuneInString(name)
 	ok := len(name) <= maxName && utf8.ValidString(name) && (unicode.IsLetter(first) || unicode.IsDigit(first))
 	if !ok || notInNames().MatchString(name) {
-		return fmt.Errorf("%w: name %q of a sweep: want at most %d letters, digits, dots, hyphens and underscores, beginning with a letter or digit", ErrInvalid, name, maxName)
+		return fmt.Errorf("%w: invalid sweep name %q; hint: use at most %d letters, digits, dots, hyphens and underscores, and start with a letter or digit", ErrInvalid, name, maxName)
 	}
 	return nil
 }

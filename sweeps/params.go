@@ -39,10 +39,10 @@ func ParamsFromJSON(b []byte) (Params, error) {
 		return nil, fmt.Errorf("%w: parameters: %w", ErrInvalid, err)
 	}
 	if m == nil {
-		return nil, fmt.Errorf("%w: parameters: want a JSON object, not null", ErrInvalid)
+		return nil, fmt.Errorf("%w: parameters must be a JSON object, not null", ErrInvalid)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: parameters: something follows the JSON object", ErrInvalid)
+		return nil, fmt.Errorf("%w: parameters: unexpected data after the JSON object", ErrInvalid)
 	}
 	v, err := Canonical(m)
 	if err != nil {

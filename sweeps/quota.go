@@ -42,7 +42,7 @@ func ParseQuota(text string) (l Quota, err error) {
 		whole := n == float64(int(n))
 		switch {
 		case err != nil || !(n > 0 && n < 1e9):
-			return l, fmt.Errorf("%w: limit %q: want a number above 0, as in slots=16", ErrInvalid, part)
+			return l, fmt.Errorf("%w: invalid quota %q; hint: use a positive number, as in slots=16", ErrInvalid, part)
 		case key == "slots" && whole:
 			l.Slots = int(n)
 		case key == "gpus":
@@ -50,7 +50,7 @@ func ParseQuota(text string) (l Quota, err error) {
 		case key == "gpu-hours":
 			l.GPUHours = n
 		default:
-			return l, fmt.Errorf("%w: limit %q: there are slots=16, gpus=2 and gpu-hours=500", ErrInvalid, part)
+			return l, fmt.Errorf("%w: unknown quota %q; hint: use slots=16, gpus=2 or gpu-hours=500", ErrInvalid, part)
 		}
 	}
 	return l, nil
@@ -92,5 +92,5 @@ func FirstDay(span string, now time.Time) (string, error) {
 	if day, err := time.Parse(time.DateOnly, span); err == nil {
 		return DayOf(day), nil
 	}
-	return "", fmt.Errorf("%w: %q is no span of days: want today, month, all, a number of days such as 7d, or a date such as 2026-12-01", ErrInvalid, span)
+	return "", fmt.Errorf("%w: invalid period %q; hint: use today, month, all, a number of days such as 7d, or a date such as 2026-12-01", ErrInvalid, span)
 }

@@ -39,7 +39,7 @@ func (r Reading) Entry(metric string) string {
 
 // Note says how to record the reading.
 func (r Reading) Note(metric string) string {
-	return fmt.Sprintf("%s may be the number on the line %q. Add to the sweep file: %s", metric, r.Read, r.Entry(metric))
+	return fmt.Sprintf("%s may be the number on the line %q; hint: add to the sweep file: %s", metric, r.Read, r.Entry(metric))
 }
 
 // Quoted returns a text as a word of a sweep file, with quotes where it needs them.

@@ -70,7 +70,7 @@ func (s TrialState) CanMove(to TrialState) bool { return slices.Contains(trialMo
 // ParseTrialState returns the state that s names.
 func ParseTrialState(s string) (TrialState, error) {
 	if _, ok := trialMoves[TrialState(s)]; !ok {
-		return "", fmt.Errorf("unknown trial state %q: want one of %v", s, TrialStates())
+		return "", fmt.Errorf("unknown trial state %q; hint: use one of %v", s, TrialStates())
 	}
 	return TrialState(s), nil
 }
@@ -118,7 +118,7 @@ func (s SweepState) CanMove(to SweepState) bool { return slices.Contains(sweepMo
 // ParseSweepState returns the state that s names.
 func ParseSweepState(s string) (SweepState, error) {
 	if _, ok := sweepMoves[SweepState(s)]; !ok {
-		return "", fmt.Errorf("unknown sweep state %q: want one of %v", s, SweepStates())
+		return "", fmt.Errorf("unknown sweep state %q; hint: use one of %v", s, SweepStates())
 	}
 	return SweepState(s), nil
 }

@@ -5,15 +5,15 @@ import "strings"
 // Usage names the series of what a trial's machine did, with their units. They are recorded beside the trial's metrics, and are no
 // metrics: they take part in no objective, default table or export.
 var Usage = []struct{ Name, Unit, About string }{
-	{UsageCPU, "cores", "cores that the trial's processes keep busy"},
-	{UsageMemory, "GiB", "memory of the trial's processes"},
-	{UsageGPU, "%", "how much of the time the trial's GPUs compute, whoever uses them"},
-	{UsageGPUMemory, "GiB", "memory that the trial uses of a GPU"},
-	{UsagePower, "W", "power that the trial's GPUs draw, whoever uses them"},
-	{UsageDisk, "MiB/s", "what the trial reads from disks and writes to them"},
-	{UsageNetwork, "MiB/s", "what the whole machine receives and sends"},
-	{UsageGPUs, "GPUs", "how many GPUs the trial was given: 0.5 is a half of one"},
-	{UsageGPUSize, "GiB", "memory of a GPU that the trial was given"},
+	{UsageCPU, "cores", "CPU cores used by the trial's processes"},
+	{UsageMemory, "GiB", "memory used by the trial's processes"},
+	{UsageGPU, "%", "utilization of the trial's GPUs, by all processes"},
+	{UsageGPUMemory, "GiB", "GPU memory used by the trial"},
+	{UsagePower, "W", "power draw of the trial's GPUs, by all processes"},
+	{UsageDisk, "MiB/s", "disk reads and writes of the trial"},
+	{UsageNetwork, "MiB/s", "network traffic of the whole machine"},
+	{UsageGPUs, "GPUs", "number of GPUs assigned to the trial; 0.5 is half a GPU"},
+	{UsageGPUSize, "GiB", "total memory of a GPU assigned to the trial"},
 }
 
 // The names of the series in Usage.

@@ -32,11 +32,11 @@ func DeviceParam() Param {
 func CheckDevice(params map[string]any, gpu bool) error {
 	switch {
 	case params["device"] == deviceGPU && !gpu:
-		return errors.New("device: gpu needs a GPU: add resources: {gpus: 1}")
+		return errors.New("device: gpu needs a GPU; hint: add resources: {gpus: 1}")
 	case params["precision"] == tf32 && params["device"] == deviceCPU:
-		return errors.New("precision: tf32 is for GPUs: use device: auto, or precision: float32")
+		return errors.New("precision: tf32 is for GPUs; hint: use device: auto, or precision: float32")
 	case params["precision"] == tf32 && !gpu:
-		return errors.New("precision: tf32 needs a GPU: add resources: {gpus: 1}")
+		return errors.New("precision: tf32 needs a GPU; hint: add resources: {gpus: 1}")
 	}
 	return nil
 }
@@ -51,11 +51,11 @@ func (o *Options) OpenDevice(choice, precision string) error {
 	api, gpu := givenGPU(), (*device.Device)(nil)
 	if choice != deviceCPU && (choice != deviceAuto || api != "") {
 		if api == "" && protocol.Attempted() {
-			return fmt.Errorf("%w: device gpu: the trial was given no GPU (add resources: {gpus: 1} to the sweep file, or use device auto)", protocol.ErrSpec)
+			return fmt.Errorf("%w: device gpu: the trial was assigned no GPU; hint: add resources: {gpus: 1} to the sweep file, or use device auto", protocol.ErrSpec)
 		}
 		var err error
 		if gpu, err = openGPU(api); err != nil {
-			return fmt.Errorf("device %s: %w (device cpu trains on the processor)", choice, err)
+			return fmt.Errorf("device %s: %w; hint: device cpu trains on the CPU", choice, err)
 		}
 		o.Log.Info("training on a GPU", "gpu", gpu.Name, "api", gpu.API)
 		o.Device = gpu
@@ -113,7 +113,7 @@ func openGPU(api string) (*device.Device, error) {
 		case err != nil:
 			errs = append(errs, err)
 		case !d.GPU && os.Getenv(EnvStandIn) == "":
-			errs = append(errs, fmt.Errorf("%w: OpenCL has drivers for processors only, none for a GPU", device.ErrUnusable), d.Close())
+			errs = append(errs, fmt.Errorf("%w: OpenCL has only CPU drivers, and none for a GPU", device.ErrUnusable), d.Close())
 		default:
 			return d, nil
 		}
@@ -137,5 +137,5 @@ func deviceWarning(from, now checkpoint.Identity) string {
 	if from.Params[deviceKey] == now.Params[deviceKey] {
 		return ""
 	}
-	return "the training resumes on another kind of device: from here on its results differ slightly from a run on one device"
+	return "training resumes on another kind of device, so its results will differ slightly from those of a run on one device"
 }

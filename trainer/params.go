@@ -103,26 +103,26 @@ func (p *Param) convert(x any) (any, error) {
 		if b, ok := x.(bool); ok {
 			return b, nil
 		}
-		return nil, fmt.Errorf("want true or false, not %s", show(x))
+		return nil, fmt.Errorf("expected true or false, not %s", show(x))
 	case string:
 		s, ok := x.(string)
 		if !ok {
-			return nil, fmt.Errorf("want text, not %s", show(x))
+			return nil, fmt.Errorf("expected a string, not %s", show(x))
 		}
 		if len(p.Choices) > 0 && !slices.Contains(p.Choices, s) {
-			return nil, fmt.Errorf("%q is none of %s%s", s, strings.Join(p.Choices, ", "), hint(s, p.Choices))
+			return nil, fmt.Errorf("%q is not one of %s%s", s, strings.Join(p.Choices, ", "), hint(s, p.Choices))
 		}
 		return s, nil
 	case int:
 		f, ok := number(x)
 		if !ok || f != math.Trunc(f) || math.Abs(f) > 1<<53 {
-			return nil, fmt.Errorf("want an integer, not %s", show(x))
+			return nil, fmt.Errorf("expected an integer, not %s", show(x))
 		}
 		return int(f), p.check(f)
 	default:
 		f, ok := number(x)
 		if !ok || math.IsNaN(f) || math.IsInf(f, 0) {
-			return nil, fmt.Errorf("want a number, not %s", show(x))
+			return nil, fmt.Errorf("expected a number, not %s", show(x))
 		}
 		return f, p.check(f)
 	}
@@ -144,9 +144,9 @@ func (p *Param) check(f float64) error {
 		to = "less than"
 	}
 	if !bounded {
-		return fmt.Errorf("%s is out of range: want %s %s", show(f), from, show(p.Min))
+		return fmt.Errorf("%s is out of range: expected %s %s", show(f), from, show(p.Min))
 	}
-	return fmt.Errorf("%s is out of range: want %s %s and %s %s", show(f), from, show(p.Min), to, show(p.Max))
+	return fmt.Errorf("%s is out of range: expected %s %s and %s %s", show(f), from, show(p.Min), to, show(p.Max))
 }
 
 // number converts x to a float64 if it is a number of any type.

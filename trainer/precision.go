@@ -35,7 +35,7 @@ func setPrecision(p string, gpu *device.Device) error {
 		return nil
 	}
 	if p == tf32 {
-		return fmt.Errorf("%w: precision: tf32 is for GPUs, and the trial was given none (use float32, or add resources: {gpus: 1} to the sweep file)", protocol.ErrSpec)
+		return fmt.Errorf("%w: precision: tf32 requires a GPU, and the trial was assigned none; hint: use float32, or add resources: {gpus: 1} to the sweep file", protocol.ErrSpec)
 	}
 	if err := kernel.SetPrecision(kernel.Precision(p)); err != nil {
 		return fmt.Errorf("precision: %w (use float32, or a machine that has it)", err)

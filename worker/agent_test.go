@@ -337,7 +337,7 @@ func TestWhatCannotStartIsReported(t *testing.T) {
 		start wire.Start
 		want  []string
 	}{
-		{"program", missing, []string{"no-such-program", "/no/such/directory", "start the worker in the program's directory"}},
+		{"program", missing, []string{"no-such-program", "/no/such/directory", "start the worker in the script's directory"}},
 		{"file", unknown, []string{"sweep file", "nonsense"}},
 		{"trainer", builtin, []string{"vit"}},
 	} {
@@ -440,7 +440,7 @@ func TestTrainerOfAKilledAgentIsLost(t *testing.T) {
 	}
 	c.starts[m.Ref] = m
 	run(t, a)
-	if out := c.ended(m.Ref); out.Class != sweeps.ClassLost || !strings.Contains(out.Message, "the trainer was killed when the worker restarted") {
+	if out := c.ended(m.Ref); out.Class != sweeps.ClassLost || !strings.Contains(out.Message, "the script was killed when the worker restarted") {
 		t.Errorf("outcome is %+v", out)
 	}
 	<-orphan.Done()

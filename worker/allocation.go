@@ -36,7 +36,7 @@ func (d *trialDurations) tooLate(now, until time.Time, lent time.Duration) strin
 	if until.IsZero() || now.Add(d.longest).Before(until) || lent > 0 && d.longest > lent/10*9 {
 		return ""
 	}
-	return fmt.Sprintf("its allocation ends at %s, too soon for another trial (they take up to %s)", until.UTC().Format("15:04 UTC"), d.longest.Round(time.Second))
+	return fmt.Sprintf("its allocation ends at %s, too soon for another trial (trials take up to %s)", until.UTC().Format("15:04 UTC"), d.longest.Round(time.Second))
 }
 
 // TooLate says why the agent, which holds no attempt, will begin none before its machine is taken away; empty if it may.

@@ -16,7 +16,7 @@ func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 	}
 	l.record("a", 40*time.Minute)
 	l.record("a", 20*time.Minute)
-	const want = "its allocation ends at 12:30 UTC, too soon for another trial (they take up to 40m0s)"
+	const want = "its allocation ends at 12:30 UTC, too soon for another trial (trials take up to 40m0s)"
 	if why := l.tooLate(now, in(30*time.Minute), 0); why != want {
 		t.Errorf("half an hour is left, and %q, want %q", why, want)
 	}

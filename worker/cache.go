@@ -84,7 +84,7 @@ func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool
 		select {
 		case <-m.done:
 		case <-at.halted.Done():
-			return dir, waited, errors.New("the attempt was stopped while this worker prepared its program")
+			return dir, waited, errors.New("the attempt was stopped while this worker was preparing its code")
 		case <-tick.C:
 		}
 		if m.begun.Load() {
@@ -189,7 +189,7 @@ func (dc *dirCache) removeUnused() {
 // the places. The copy is fetched if necessary. Without a copy the folder has the links only.
 func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir string, err error) {
 	if c.Digest != "" && !bundle.IsDigest(c.Digest) || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
-		return "", fmt.Errorf("%w: the copy of the program's folder has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
+		return "", fmt.Errorf("%w: the code snapshot has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
 	}
 	original := originalOf(at.task.WorkDir, c)
 	name := chunk.Digest(fmt.Appendf(nil, "%s %q %q", c.Digest, places, original))[:16] // clones with the same program have data of their own
@@ -201,9 +201,9 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir strin
 	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) }
 	archive := ""
 	if c.Pieces != "" && !there(filepath.Join(dc.dir, name)) {
-		archive, err = dc.bringData(at, sweeps.Data{Path: "of the program's folder", File: bundle.Archive, Digest: c.Pieces}, "")
+		archive, err = dc.bringData(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
 		if at.prepares(""); err != nil {
-			return "", fmt.Errorf("worker %s cannot get a copy of the folder %s: %w", a.cfg.Name, at.task.WorkDir, err)
+			return "", fmt.Errorf("worker %s cannot get a copy of the directory %s: %w", a.cfg.Name, at.task.WorkDir, err)
 		}
 	}
 	dir, _, err = dc.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
@@ -229,7 +229,7 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir strin
 					return err
 				}
 			}
-			at.log.Info("this machine has a copy of the program's folder", "folder", at.task.WorkDir, "copy", dir, "bytes", c.Size)
+			at.log.Info("using a cached code snapshot", "folder", at.task.WorkDir, "copy", dir, "bytes", c.Size)
 		}
 		if err := link(fresh, in, places); err != nil {
 			return err
@@ -237,7 +237,7 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir strin
 		return os.Rename(fresh, filepath.Join(dir, "tree"))
 	})
 	if err != nil {
-		return "", fmt.Errorf("worker %s does not have the folder %s, and cannot get a copy of it: %w", a.cfg.Name, at.task.WorkDir, err)
+		return "", fmt.Errorf("worker %s does not have the directory %s, and cannot get a copy of it: %w", a.cfg.Name, at.task.WorkDir, err)
 	}
 	return filepath.Join(dir, "tree", in), nil
 }

@@ -50,9 +50,9 @@ func (a *Agent) checkDiskSpace() (lastFull time.Time) {
 	a.slots.Pause(full != "")
 	switch {
 	case was == "" && full != "":
-		a.log.Warn("the disk is almost full: no new trials start until there is room; running ones go on", "why", full)
+		a.log.Warn("the disk is almost full; running trials continue, but no new trials start until space is freed", "why", full)
 	case was != "" && full == "":
-		a.log.Warn("the disk has room again: new trials start")
+		a.log.Warn("the disk has free space again; starting new trials")
 	}
 	return lastFull
 }

@@ -100,7 +100,7 @@ func (g *gpus) refresh(ctx context.Context, trials func() []gpu.Trial) (before, 
 	if err != nil {
 		found, note = map[string]string{}, err.Error()
 		for _, d := range g.set.Devices {
-			found[d.ID] = "the driver does not say who uses it: " + err.Error()
+			found[d.ID] = "the driver does not report which processes use it: " + err.Error()
 		}
 	}
 	g.mu.Lock()
@@ -138,9 +138,9 @@ func (a *Agent) checkGPUs(ctx context.Context) {
 	for _, d := range a.gpus.set.Devices {
 		switch was, is := before[d.ID], now[d.ID]; {
 		case is != "" && was == "":
-			a.log.Warn("a GPU gets no trials for now", "gpu", d.Index, "id", d.ID, "why", is)
+			a.log.Warn("a GPU is temporarily unavailable for trials", "gpu", d.Index, "id", d.ID, "why", is)
 		case is == "" && was != "":
-			a.log.Info("a GPU gets trials again", "gpu", d.Index, "id", d.ID)
+			a.log.Info("a GPU is available again", "gpu", d.Index, "id", d.ID)
 		}
 	}
 }

@@ -195,7 +195,7 @@ func TestTheirOwnTrialsAreNoStrangers(t *testing.T) {
 		t.Errorf("its own trial is a stranger: %v", busy)
 	}
 	d.used(t, "GPU-b, %d, python3, 2000\n", pid)
-	if busy := look(); !strings.Contains(busy["GPU-b"], "which was not given this GPU") {
+	if busy := look(); !strings.Contains(busy["GPU-b"], "which was not assigned this GPU") {
 		t.Errorf("its own trial uses another device, and that is given away: %v", busy)
 	}
 	g.open()

@@ -89,7 +89,7 @@ func claimHome(root string) (*home, error) {
 		}
 		return h, nil
 	}
-	return nil, fmt.Errorf("%w: %d workers use the home %s, and it has no place for another: give this worker another --home", sweeps.ErrConflict, maxWorkers, root)
+	return nil, fmt.Errorf("%w: %d workers already use the home directory %s, which is the maximum; hint: give this worker a different --home", sweeps.ErrConflict, maxWorkers, root)
 }
 
 // ownedHere reports whether a directory belongs to this machine, as its file says. A directory without the file belongs to
@@ -109,7 +109,7 @@ func ownedHere(file string) (bool, error) {
 }
 
 func homeError(root string, err error) error {
-	return fmt.Errorf("%w: the worker cannot use the home %s: free disk space or repair the folder, or give another home with --home: %w",
+	return fmt.Errorf("%w: the worker cannot use the home directory %s: %w; hint: free disk space, repair the directory, or pass a different --home",
 		sweeps.ErrStorage, root, err)
 }
 

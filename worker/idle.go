@@ -16,7 +16,7 @@ func (a *Agent) watchIdle() {
 		}
 		a.mu.Unlock()
 		if left <= 0 {
-			a.log.Info("no trial for a while: the worker ends", "idle", a.cfg.IdleExit)
+			a.log.Info("idle timeout reached; the worker is exiting", "idle", a.cfg.IdleExit)
 			close(a.idle)
 			return
 		}

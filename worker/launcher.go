@@ -34,11 +34,11 @@ func (l *launcher) find() map[string]keeper.Attempt {
 	client, list, err := keeper.Connect(l.place)
 	if err != nil {
 		if !errors.Is(err, keeper.ErrNone) {
-			l.log.Error("the keeper of an earlier worker does not answer: its attempts count as lost, and their trials run again", "err", err)
+			l.log.Error("the previous worker's keeper does not respond; its attempts count as lost, and their trials will be retried", "err", err)
 		}
 		return nil
 	}
-	l.log.Info("keeper of an earlier worker found", "attempts", len(list))
+	l.log.Info("found the previous worker's keeper", "attempts", len(list))
 	l.client = client
 	attempts := map[string]keeper.Attempt{}
 	for _, a := range list {
@@ -81,7 +81,7 @@ func (l *launcher) keeper() *keeper.Client {
 	if l.client != nil {
 		select {
 		case <-l.client.Gone():
-			l.log.Error("the keeper died: its attempts count as lost, and another keeper is started")
+			l.log.Error("the keeper died; its attempts count as lost, and a new keeper is starting")
 			l.client = nil
 		default:
 			return l.client
@@ -96,7 +96,7 @@ func (l *launcher) keeper() *keeper.Client {
 	client, err := keeper.Spawn(l.place, l.binary)
 	if err != nil {
 		l.failed = time.Now()
-		l.log.Warn("cannot start a keeper: if this worker is killed, its trainers are lost", "err", err)
+		l.log.Warn("cannot start a keeper; running scripts are lost if this worker is killed", "err", err)
 		return nil
 	}
 	l.client = client
@@ -135,6 +135,6 @@ func (l *launcher) quit() {
 		return
 	}
 	if err := client.Quit(); err != nil {
-		l.log.Warn("ending the keeper failed", "err", err)
+		l.log.Warn("cannot stop the keeper", "err", err)
 	}
 }

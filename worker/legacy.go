@@ -31,7 +31,7 @@ func (l *legacyTasks) task(sw *sweeps.Sweep) (*sweeps.Task, error) {
 	}
 	t := readTask{source: sw.Source, task: &sweeps.Task{Sweep: sw.Name, WorkDir: sw.WorkDir, Code: sw.Code}}
 	if l.read == nil {
-		t.err = errors.New("it came without a task")
+		t.err = errors.New("the coordinator sent no task")
 	} else if task, err := l.read(sw); err != nil {
 		t.err = err
 	} else {

@@ -77,7 +77,7 @@ func TestEventFilesOfNobodyAreNamed(t *testing.T) {
 	c.until("both trials run", func() bool { return len(c.points[trials[0].Ref]) > 0 && len(c.points[trials[1].Ref]) > 0 })
 	g.open()
 	hints := c.ended(trials[0].Ref).Hint.Text + c.ended(trials[1].Ref).Hint.Text
-	if !strings.Contains(hints, "let each trial write to a folder of its own") {
+	if !strings.Contains(hints, "let each trial write to its own directory") {
 		t.Errorf("the hints are %q", hints)
 	}
 	c.check()

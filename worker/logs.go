@@ -148,10 +148,10 @@ func (o *output) trim(stream string) {
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		t.never = true
-		o.log.Warn("the output exceeds the log limit: the part that is left out keeps its disk space, as the file system cannot free it", "err", err)
+		o.log.Warn("the output exceeds the log limit, and the file system cannot free the omitted part", "err", err)
 	case err != nil:
 		t.never = true
-		o.log.Warn("freeing the part of the output that is left out failed: it keeps its disk space", "err", err)
+		o.log.Warn("cannot free the disk space of the omitted output", "err", err)
 	default:
 		t.end = end
 	}
@@ -175,7 +175,7 @@ func (o *output) saveCursor(stream string, from, to int64, limit logLimit) int64
 		return 0
 	}
 	if err := fileio.ReplaceJSON(filepath.Join(o.dir, cursorFile), savedCursor{safe.next, safe.at}); err != nil {
-		o.log.Warn("cannot save the read position: the part of the output that is left out keeps its disk space", "err", err)
+		o.log.Warn("cannot save the read position, so the omitted output still uses disk space", "err", err)
 		return 0
 	}
 	return offset

@@ -103,6 +103,6 @@ func (o *output) restoreCursor() {
 	case err == nil:
 		o.setAcked(readCursor{p.Next, p.At})
 	case !errors.Is(err, fs.ErrNotExist):
-		o.log.Warn("cannot read the saved read position: points may get wrong numbers, as a part of the output was freed", "err", err)
+		o.log.Warn("cannot read the saved read position; data points may be misnumbered, because part of the output was freed", "err", err)
 	}
 }

@@ -93,7 +93,7 @@ func (p *peers) get(ctx context.Context, piece chunk.Piece) (data []byte, byWork
 		if ctx.Err() != nil {
 			return nil, false, ctx.Err()
 		}
-		p.log.Debug("another worker did not give a piece of data", "from", from, "err", err)
+		p.log.Debug("cannot get a data chunk from another worker", "from", from, "err", err)
 	}
 	data, err = upload.FetchPiece(ctx, p.transfer, piece.Digest, piece.Size)
 	return data, false, err
@@ -155,7 +155,7 @@ func (p *peers) fetch(ctx context.Context, from string, piece chunk.Piece) ([]by
 		silent.Reset(peerPause)
 	}
 	if chunk.Digest(data) != piece.Digest {
-		return nil, errors.New("the piece is damaged")
+		return nil, errors.New("the chunk is corrupt")
 	}
 	return data, nil
 }
@@ -198,7 +198,7 @@ func (p *peers) hasAll(ctx context.Context, dir string) {
 	}
 	p.has(m, filepath.Join(dir, "tree"), all...)
 	if _, _, err := p.ask(ctx, ""); err != nil {
-		p.log.Debug("the coordinator does not hear which data this worker has", "err", err)
+		p.log.Debug("cannot tell the coordinator which data this worker has", "err", err)
 	}
 }
 
@@ -206,15 +206,15 @@ func (p *peers) hasAll(ctx context.Context, dir string) {
 func (p *peers) serve() {
 	listener, err := net.Listen("tcp", net.JoinHostPort(p.host, "0"))
 	if err != nil {
-		p.log.Info("this worker gives no data to others, because it cannot listen at its address", "err", err)
+		p.log.Info("not serving data to other workers, because this worker cannot listen on its address", "err", err)
 		return
 	}
 	p.address = listener.Addr().String()
-	p.log.Info("this worker gives data to other workers", "at", p.address)
+	p.log.Info("serving data to other workers", "at", p.address)
 	p.server = http.Server{Handler: http.HandlerFunc(p.give), ReadHeaderTimeout: peerPause, IdleTimeout: 2 * time.Minute, ErrorLog: slog.NewLogLogger(p.log.Handler(), slog.LevelDebug)}
 	go func() {
 		if err := p.server.Serve(tls.NewListener(listener, p.tls)); !errors.Is(err, http.ErrServerClosed) {
-			p.log.Warn("this worker gives no more data to others", "err", err)
+			p.log.Warn("no longer serving data to other workers", "err", err)
 		}
 	}()
 }
@@ -226,12 +226,12 @@ func (p *peers) give(w http.ResponseWriter, r *http.Request) {
 	n, has := p.mine[filepath.Base(r.URL.Path)]
 	p.mu.Unlock()
 	if !has {
-		http.Error(w, "no such piece", http.StatusNotFound)
+		http.Error(w, "no such chunk", http.StatusNotFound)
 		return
 	}
 	data, err := n.manifest.Read(n.tree, n.piece, nil)
 	if err != nil {
-		http.Error(w, "the piece is gone", http.StatusNotFound)
+		http.Error(w, "the chunk is gone", http.StatusNotFound)
 		return
 	}
 	w.Header().Set("Content-Length", fmt.Sprint(len(data)))

@@ -47,7 +47,7 @@ func (o *output) openPoints(from exec.Position) (*pointReader, error) {
 	case err == nil:
 		r.journal, r.replay = f, bufio.NewReader(f)
 	case !errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("read the order of the points: %w", err)
+		return nil, fmt.Errorf("read the order of the data points: %w", err)
 	}
 	return r, nil
 }
@@ -101,18 +101,18 @@ func (r *pointReader) readAgain() ([]sweeps.Point, error) {
 		// A last line that a crash cut off is removed, so that new lines can follow.
 		r.replay = nil
 		if err := r.journal.Truncate(r.whole); err != nil {
-			return nil, fmt.Errorf("remove the last, incomplete position from the order of the points: %w", err)
+			return nil, fmt.Errorf("remove the last, incomplete position from the order of the data points: %w", err)
 		}
 		_, err := r.journal.Seek(r.whole, io.SeekStart)
 		return nil, err
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the order of the points: %w", err)
+		return nil, fmt.Errorf("read the order of the data points: %w", err)
 	}
 	r.whole += int64(len(line))
 	var to exec.Position
 	if err := json.Unmarshal(line, &to); err != nil {
-		return nil, fmt.Errorf("the order of the points in %s is damaged: %w", r.journal.Name(), err)
+		return nil, fmt.Errorf("the order of the data points in %s is damaged: %w", r.journal.Name(), err)
 	}
 	r.journaled = to.Seq
 	if to.Seq <= r.pos.Seq {
@@ -142,7 +142,7 @@ func (r *pointReader) writeJournal(before exec.Position) {
 	}
 	if err != nil {
 		// Most likely the disk is full. It is more important that the points arrive.
-		r.of.warn([]string{fmt.Sprintf("write the order of the points: %v", err)})
+		r.of.warn([]string{fmt.Sprintf("write the order of the data points: %v", err)})
 		return
 	}
 	r.journaled = r.pos.Seq

@@ -93,7 +93,7 @@ func (at *attempt) checkRecovered() {
 
 // markEdited records that the program was edited while the attempt ran, so that users are warned and the result is not reused.
 func (at *attempt) markEdited() {
-	at.log.Warn("the program was edited while the trial ran: its result may come from either version")
+	at.log.Warn("the code was edited while the trial ran, so its result may come from either version")
 	at.mu.Lock()
 	defer at.mu.Unlock()
 	at.ran = at.ran.Edited()
@@ -116,7 +116,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 	defer r.mu.Unlock()
 	if p.program != nil && now != p.version {
 		if was := p.version.Digest; was != "" && was != now.Digest {
-			at.log.Warn("the program was changed while its sweep runs: this trial and later ones run the new version", "was", was, "is", now.Digest)
+			at.log.Warn("the code changed during the sweep; this trial and later ones run the new version", "was", was, "is", now.Digest)
 		}
 		p.version, p.alike = now, nil
 	}

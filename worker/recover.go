@@ -41,7 +41,7 @@ func (a *Agent) recover() error {
 	}
 	for key, k := range kept {
 		if k.Outcome == nil {
-			a.log.Warn("the keeper runs an attempt whose files are missing or damaged: the attempt is killed", "attempt", key)
+			a.log.Warn("killing an attempt whose files are missing or corrupt", "attempt", key)
 		}
 		a.launcher.drop(key)
 	}
@@ -60,16 +60,16 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		// The attempt never ran, or agent and keeper died together before its record was
 		// written.
 		if _, err := exec.KillOrphan(dir); err != nil {
-			a.log.Error("a trainer of an earlier worker may still run: look for it and end it", "dir", dir, "err", err)
+			a.log.Error("a script of the previous worker may still be running; find and kill it manually", "dir", dir, "err", err)
 		}
 		if err := os.RemoveAll(dir); err != nil {
-			a.log.Warn("removing the directory of an attempt that never ran failed: remove it by hand", "dir", dir, "err", err)
+			a.log.Warn("cannot remove the directory of an attempt that never ran; remove it manually", "dir", dir, "err", err)
 		}
 		return false
 	}
 	was, start, bad := a.parseRecord(record, dir)
 	if err = errors.Join(err, bad); err != nil {
-		a.log.Error("cannot read the record of an earlier worker's attempt: the attempt is not reported; remove its directory by hand", "dir", dir, "err", err)
+		a.log.Error("cannot read the record of a previous worker's attempt, so it is not reported; remove its directory manually", "dir", dir, "err", err)
 		return false
 	}
 	at := newAttempt(a, start, was.Task, dir)
@@ -87,14 +87,14 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	end, unknown := exec.LoadEnd(dir)
 	switch {
 	case isKept && k.Outcome == nil:
-		at.log.Info("attempt of an earlier worker adopted", "pid", k.PID)
+		at.log.Info("adopted an attempt of the previous worker", "pid", k.PID)
 		at.proc, at.phase = k.Process(), phaseRunning
 		at.uploads.Begin()
 		at.watchLoggers("")
 		at.watchSilence()
 		at.writeRecord()
 		if err := a.wandb.Adopt(at.wandbTrial(dir)); err != nil {
-			at.log.Warn("metrics that the trial reports through W&B's client are not recorded any more", "err", err)
+			at.log.Warn("metrics that the trial logs with the W&B client are no longer recorded", "err", err)
 		}
 		a.slots.Adopt(at.request)
 		a.pool.Go(at.adopt)
@@ -114,11 +114,11 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 func (at *attempt) giveUp() sweeps.Outcome {
 	killed, err := exec.KillOrphan(at.dir)
 	if err != nil {
-		at.log.Error("a trainer of an earlier worker may still run: look for it and end it", "dir", at.dir, "err", err)
+		at.log.Error("a script of the previous worker may still be running; find and kill it manually", "dir", at.dir, "err", err)
 	}
-	message := "the worker was killed, and the trainer had ended when the worker restarted"
+	message := "the worker was killed, and the script had exited by the time the worker restarted"
 	if killed {
-		message = "the worker was killed, and the trainer was killed when the worker restarted"
+		message = "the worker was killed, and the script was killed when the worker restarted"
 	}
 	return sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, Message: message}
 }

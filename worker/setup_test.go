@@ -85,7 +85,7 @@ func TestSetupThatCannotStart(t *testing.T) {
 	m.Sweep.WorkDir = ""
 	m.Sweep.Source = []byte("method: grid\ncommand: [sh, -c, \"true\"]\nsetup: \"true\"\nparameters: {x: {value: 1}}\n")
 	c.start(m)
-	if out := c.ended(m.Ref); out.Class != sweeps.ClassLost || !strings.Contains(out.Message, "cannot be set up") {
+	if out := c.ended(m.Ref); out.Class != sweeps.ClassLost || !strings.Contains(out.Message, "setup of worker") {
 		t.Errorf("outcome is %+v", out)
 	}
 }

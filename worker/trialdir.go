@@ -103,6 +103,6 @@ func (at *attempt) releaseCheckpointDir() {
 		dir = private
 	}
 	if err := os.RemoveAll(dir); err != nil {
-		at.log.Warn("removing the checkpoint directory failed: remove it by hand", "dir", dir, "err", err)
+		at.log.Warn("cannot remove the checkpoint directory; remove it manually", "dir", dir, "err", err)
 	}
 }

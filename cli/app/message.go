@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"swath/cli/console"
+	"swath/sweeps"
 )
 
 // Message is a warning or an error in JSON output.
@@ -19,9 +20,9 @@ type Message struct {
 	Hint    string `json:"hint,omitempty"`
 }
 
-// ParseMessage splits a text of the form "problem\nhint: fix".
+// ParseMessage splits a text of the form "problem\nhint: fix", or its one-line form.
 func ParseMessage(text string) Message {
-	problem, hint, _ := strings.Cut(text, "\nhint: ")
+	problem, hint, _ := strings.Cut(sweeps.MessageLines(text), "\nhint: ")
 	return Message{problem, strings.ReplaceAll(hint, "\nhint: ", "\n")}
 }
 
@@ -37,7 +38,7 @@ var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 
 // Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
 func (a *App) Note(format string, args ...any) {
-	text := console.Sanitize(a.WithConnFlags(strings.ReplaceAll(fmt.Sprintf(format, args...), "; hint: ", "\nhint: "))) // as console.OneLine joins them
+	text := console.Sanitize(a.WithConnFlags(sweeps.MessageLines(fmt.Sprintf(format, args...))))
 	fmt.Fprintln(a.Stderr, text)
 	if !a.JSON || !warningLabel.MatchString(text) {
 		return

@@ -84,8 +84,8 @@ func (f *File) mistakes() (all []mistake) {
 		for _, v := range values[name] {
 			if takes := program.Refuses(name, v); takes != "" && !slices.Contains(lacking, name) {
 				how := ""
-				if _, drawn := v.(float64); drawn && takes == "whole numbers" {
-					how = ": write whole numbers, or a distribution that draws them, such as int_uniform or q_log_uniform_values"
+				if _, drawn := v.(float64); drawn && takes == "integers" {
+					how = ": write integers, or a distribution that draws them, such as int_uniform or q_log_uniform_values"
 				}
 				warn(true, name, "%s of %s takes %s, not %s%s", name, runs, takes, sweeps.FormatValue(v), how)
 				break

@@ -295,7 +295,7 @@ func (s *artifactStore) Open(trial sweeps.TrialKey, name string) (io.ReadSeekClo
 		f, err = os.Open(path + linkSuffix)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: artifact %.200q of trial %d is not kept here", sweeps.ErrNotFound, name, trial.Index)
+		return nil, fmt.Errorf("%w: artifact %.200q of trial %d is not stored on the coordinator", sweeps.ErrNotFound, name, trial.Index)
 	}
 	if err != nil {
 		return nil, storageError("read", path, err)

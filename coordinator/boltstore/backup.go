@@ -178,7 +178,7 @@ func addTree(add func(name string, f *os.File) error, home, folder string, wante
 // coordinator, asOf is its time: who was revoked later is a member again.
 func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 	if Exists(dir) {
-		return asOf, fmt.Errorf("%w: %s is a home already: restore into another folder with --home DIR, or move it away", sweeps.ErrConflict, dir)
+		return asOf, fmt.Errorf("%w: %s is already a swath home directory; hint: restore into another directory with --home DIR, or move this one away", sweeps.ErrConflict, dir)
 	}
 	damaged := func(why string) (time.Time, error) {
 		return asOf, fmt.Errorf("%w: the backup cannot be restored: %s", sweeps.ErrInvalid, why)
@@ -187,7 +187,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 	for in := tar.NewReader(r); ; {
 		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			return damaged("it was cut short, and lacks state.db")
+			return damaged("it is truncated, and state.db is missing")
 		}
 		if err != nil {
 			return damaged(err.Error())
@@ -196,7 +196,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 		folder, _, _ := strings.Cut(h.Name, "/")
 		known := []string{"logs", "checkpoints", artifactFolder, accessFolder, upFolder, metricsLayout.name, stateLayout.name}
 		if h.Typeflag != tar.TypeReg || !filepath.IsLocal(name) || !slices.Contains(known, folder) {
-			return damaged(fmt.Sprintf("%q does not belong in a home", h.Name))
+			return damaged(fmt.Sprintf("%q does not belong in a home directory", h.Name))
 		}
 		path := filepath.Join(dir, name)
 		mode := fs.FileMode(0o644)
@@ -204,7 +204,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 			mode = 0o600 // others must not read or change them
 		}
 		if err := fileio.MakePrivate(dir); err != nil {
-			return asOf, storageError("make the home", dir, err)
+			return asOf, storageError("create the home directory", dir, err)
 		}
 		members = members || folder == accessFolder
 		if h.Name == stateLayout.name {
@@ -231,7 +231,7 @@ func restoreFile(path string, mode fs.FileMode, r io.Reader, complete func(file 
 	}
 	_, err = io.Copy(f, r)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return errors.Join(fmt.Errorf("%w: the backup cannot be restored: it was cut short", sweeps.ErrInvalid), f.Close(), os.Remove(f.Name()))
+		return errors.Join(fmt.Errorf("%w: the backup cannot be restored, because it is truncated", sweeps.ErrInvalid), f.Close(), os.Remove(f.Name()))
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && complete != nil {
 		if err := complete(f.Name()); err != nil {

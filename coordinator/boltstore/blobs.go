@@ -49,7 +49,7 @@ func (c *blobStore) Have(digest string) (size int64, complete bool, err error) {
 		case err == nil:
 			return info.Size(), file == path, nil
 		case !errors.Is(err, fs.ErrNotExist):
-			return 0, false, storageError("look at", file, err)
+			return 0, false, storageError("inspect", file, err)
 		}
 	}
 	return 0, false, nil
@@ -110,7 +110,7 @@ func (c *blobStore) Complete(digest string) (err error) {
 		return storageError("read", part, err)
 	}
 	if got := hex.EncodeToString(hash.Sum(nil)); got != digest {
-		return errors.Join(fmt.Errorf("%w: file %.12s arrived damaged: its content has SHA-256 %.12s", sweeps.ErrInvalid, digest, got), os.Remove(part))
+		return errors.Join(fmt.Errorf("%w: file %.12s arrived corrupted: its content has SHA-256 %.12s", sweeps.ErrInvalid, digest, got), os.Remove(part))
 	}
 	if err := f.Sync(); err != nil {
 		return storageError("write", part, err)

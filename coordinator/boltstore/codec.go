@@ -8,7 +8,7 @@ import (
 )
 
 // errCorrupt is the error of decoding bytes that no encoder wrote.
-var errCorrupt = errors.New("garbled record")
+var errCorrupt = errors.New("corrupt record")
 
 func appendString[T ~string](b []byte, s T) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)

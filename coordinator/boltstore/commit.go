@@ -31,7 +31,7 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 	return s.update(func(tx *bbolt.Tx) error {
 		for _, id := range c.Returned {
 			if err := returnSweep(tx, id); err != nil {
-				return fmt.Errorf("sweep %s comes back: %w", id, err)
+				return fmt.Errorf("restore sweep %s: %w", id, err)
 			}
 		}
 		for _, sw := range c.Sweeps {
@@ -54,7 +54,7 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 			return err
 		}
 		if err := putAuditEntries(tx, c.Audit); err != nil {
-			return fmt.Errorf("record what people did: %w", err)
+			return fmt.Errorf("write the audit log: %w", err)
 		}
 		if err := putAnnotations(tx, c.Annotations); err != nil {
 			return fmt.Errorf("record tags: %w", err)

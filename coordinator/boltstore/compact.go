@@ -151,7 +151,7 @@ func (f *file) copyTo(path string) (err error) {
 func fileSize(path string) (int64, error) {
 	st, err := os.Stat(path)
 	if err != nil {
-		return 0, storageError("look at", path, err)
+		return 0, storageError("inspect", path, err)
 	}
 	return st.Size(), nil
 }

@@ -20,31 +20,30 @@ func storageError(doing, path string, err error) error {
 		err = pathErr.Err
 	}
 	if hint := hint(err); hint != "" {
-		return fmt.Errorf("%w: %s %s: %w: %s", sweeps.ErrStorage, doing, path, err, hint)
+		return fmt.Errorf("%w: %s %s: %w%s", sweeps.ErrStorage, doing, path, err, hint)
 	}
 	return fmt.Errorf("%w: %s %s: %w", sweeps.ErrStorage, doing, path, err)
 }
 
-// hint returns what to do about an error of the system or of bbolt; empty where
-// nothing in particular helps.
+// hint returns the end of the message for an error of the system or of bbolt, or "" if there is nothing to add.
 func hint(err error) string {
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
-		return "free some space on that disk, or choose a home on another disk with --home DIR"
+		return "; hint: free some space on that disk, or choose a home directory on another disk with --home DIR"
 	case errors.Is(err, syscall.EDQUOT):
-		return "free some of your quota, or choose a home on another disk with --home"
+		return "; hint: free some of your disk quota, or choose a home directory on another disk with --home"
 	case errors.Is(err, syscall.EFBIG):
-		return "the file reached the limit on file sizes: raise it (ulimit -f), or choose another home with --home"
+		return "; hint: raise the limit on file sizes (ulimit -f), or choose another home directory with --home"
 	case errors.Is(err, syscall.EROFS), errors.Is(err, fs.ErrPermission):
-		return "make it writable for this user, or choose another home with --home"
+		return "; hint: make it writable for this user, or choose another home directory with --home"
 	case errors.Is(err, syscall.ENOTDIR), errors.Is(err, syscall.EISDIR):
-		return "something else is in the way: move it, or choose another home with --home"
+		return "; hint: move the file or directory that is in the way, or choose another home directory with --home"
 	case errors.Is(err, syscall.ENOSYS), errors.Is(err, syscall.ENOLCK), errors.Is(err, syscall.EOPNOTSUPP):
-		return "this file system has no locks (flock): mount it with locks, on Lustre with -o flock, or choose another home with --home"
+		return "; hint: mount this file system with support for flock (on Lustre, -o flock), or choose another home directory with --home"
 	case errors.Is(err, bolterrors.ErrDatabaseReadOnly):
-		return "it was opened for reading only"
+		return ": it was opened read-only"
 	case errors.Is(err, bolterrors.ErrDatabaseNotOpen):
-		return "the store was closed"
+		return ": the store was closed"
 	}
 	return ""
 }
@@ -58,7 +57,7 @@ type damagedError struct {
 }
 
 func (e *damagedError) Error() string {
-	return fmt.Sprintf("%v: %s is damaged (%v): restore it from a copy, or move it away to start with an empty one", sweeps.ErrStorage, e.path, e.what)
+	return fmt.Sprintf("%v: %s is damaged (%v); hint: restore it from a backup, or move it away to start with an empty one", sweeps.ErrStorage, e.path, e.what)
 }
 
 // Unwrap returns the class of the error.

@@ -166,7 +166,7 @@ func (f *file) checkLength(handle *os.File) error {
 	}
 	return f.view(func(tx *bbolt.Tx) error {
 		if info.Size() < tx.Size() {
-			return damaged(f.path, fmt.Sprintf("it was cut short: it has %d of %d bytes", info.Size(), tx.Size()))
+			return damaged(f.path, fmt.Sprintf("it is truncated to %d of %d bytes", info.Size(), tx.Size()))
 		}
 		return nil
 	})

@@ -48,7 +48,8 @@ func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) 
 
 // inUse returns the error for a home that another process holds.
 func inUse(dir string, who error) error {
-	return fmt.Errorf("%w: the home %s is in use (%w): stop that process, connect to it with --coordinator HOST:PORT, or choose another home with --home. If its machine is off, try again after %s",
+	return fmt.Errorf("%w: the home directory %s is in use (%w); "+
+		"hint: stop that process, connect to it with --coordinator HOST:PORT, or choose another --home. If its machine is off, try again after %s",
 		sweeps.ErrConflict, dir, who, fileio.LeaseTimeout())
 }
 
@@ -65,7 +66,7 @@ func detach(path string) error {
 	defer func() { _ = from.Close() }() // it was read
 	info, err := from.Stat()
 	if err != nil {
-		return storageError("look at", path, err)
+		return storageError("inspect", path, err)
 	}
 	to, err := os.OpenFile(copyOf(path), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, info.Mode())
 	if err != nil {

@@ -154,7 +154,7 @@ func prepareHome(dir string, readOnly bool) error {
 		}
 		return nil
 	case err == nil:
-		return fmt.Errorf("%w: the home %s is a file, not a directory: move it away, or choose another home with --home", sweeps.ErrStorage, dir)
+		return fmt.Errorf("%w: the home directory %s is a file, not a directory; hint: move it away, or choose another --home", sweeps.ErrStorage, dir)
 	case errors.Is(err, fs.ErrNotExist) && readOnly:
 		return nothingStored(dir)
 	case errors.Is(err, fs.ErrNotExist):
@@ -162,9 +162,9 @@ func prepareHome(dir string, readOnly bool) error {
 			return nil
 		}
 	}
-	return storageError("make the home", dir, err)
+	return storageError("create the home directory", dir, err)
 }
 
 func nothingStored(dir string) error {
-	return fmt.Errorf("%w: nothing is stored in the home %s: run a sweep first, or name another home with --home", sweeps.ErrNotFound, dir)
+	return fmt.Errorf("%w: nothing is stored in the home directory %s; hint: run a sweep first, or choose another --home", sweeps.ErrNotFound, dir)
 }

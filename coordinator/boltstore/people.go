@@ -24,7 +24,7 @@ func addPeople(tx *bbolt.Tx, list []sweeps.PersonDay) error {
 		var before sweeps.PersonDay
 		if old := bucket.Get(key); old != nil {
 			if err := json.Unmarshal(old, &before); err != nil {
-				return fmt.Errorf("what %q used on %s: %w", u.By, u.Day, err)
+				return fmt.Errorf("the usage of %q on %s: %w", u.By, u.Day, err)
 			}
 		}
 		record, err := json.Marshal(sweeps.PersonDay{Trials: before.Trials + u.Trials, Slots: before.Slots + u.Slots, GPUs: before.GPUs + u.GPUs})
@@ -51,7 +51,7 @@ func (s *stateStore) People(from string) (list []sweeps.PersonDay, err error) {
 			day, by, _ := strings.Cut(string(k), "\x00")
 			used := sweeps.PersonDay{By: by, Day: day}
 			if err := json.Unmarshal(v, &used); err != nil {
-				return damaged(s.f.path, fmt.Sprintf("what %q used on %s: %v", by, day, err))
+				return damaged(s.f.path, fmt.Sprintf("the usage of %q on %s: %v", by, day, err))
 			}
 			list = append(list, used)
 		}

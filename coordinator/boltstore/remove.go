@@ -64,7 +64,7 @@ func returnSweep(tx *bbolt.Tx, id sweeps.SweepID) error {
 	removed := tx.Bucket(removedBucket)
 	number := bytes.Clone(removed.Get([]byte(id)))
 	if number == nil {
-		return fmt.Errorf("%w: its trials are not there", sweeps.ErrNotFound)
+		return fmt.Errorf("%w: its trials are missing", sweeps.ErrNotFound)
 	}
 	return errors.Join(tx.Bucket(sweepIDsBucket).Put([]byte(id), number), removed.Delete([]byte(id)))
 }

@@ -42,7 +42,7 @@ func markRestored(path, by string, backup time.Time) error {
 				return err
 			}
 			return putAuditEntries(tx, []sweeps.AuditEntry{{At: now, By: by, Verb: "restore", Detail: fmt.Sprintf(
-				"from the backup of %s: what was submitted or changed in the %s since then is missing", backup.Local().Format(time.DateTime), gap)}})
+				"from the backup of %s; submissions and changes of the following %s are missing", backup.Local().Format(time.DateTime), gap)}})
 		})
 	}
 	return errors.Join(err, f.close())

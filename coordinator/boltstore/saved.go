@@ -85,7 +85,7 @@ func (v *saved) list() error {
 		at += (h.Size + block - 1) / block * block
 	}
 	if _, has := v.files[stateLayout.name]; !has {
-		return fmt.Errorf("%w: it is no backup, or it was cut short, as it lacks state.db", sweeps.ErrInvalid)
+		return fmt.Errorf("%w: state.db is missing, so this is not a backup, or it is truncated", sweeps.ErrInvalid)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (v *saved) checkOrigins(home *stateStore) error {
 	})
 	for _, id := range origins {
 		if _, missing := home.Sweep(id); errors.Is(missing, sweeps.ErrNotFound) {
-			return fmt.Errorf("%w: sweep %q reuses results of the sweep %s, which was removed, too: restore that one first", sweeps.ErrConflict, v.sweep.Name, id)
+			return fmt.Errorf("%w: sweep %q reuses results of sweep %s, which was also removed; hint: restore that sweep first", sweeps.ErrConflict, v.sweep.Name, id)
 		}
 	}
 	return inBackup(err)
@@ -342,7 +342,7 @@ func (v *saved) Blob(digest string) (size int64, err error) {
 // inBackup says of a damaged file that it is the backup's.
 func inBackup(err error) error {
 	if d := (*damagedError)(nil); errors.As(err, &d) && filepath.Base(filepath.Dir(d.path)) == copiesFolder {
-		return fmt.Errorf("%w: the backup is damaged, in its %s (%v): use another one", sweeps.ErrInvalid, filepath.Base(d.path), d.what)
+		return fmt.Errorf("%w: the backup's %s is damaged (%v); hint: use another backup", sweeps.ErrInvalid, filepath.Base(d.path), d.what)
 	}
 	return err
 }

@@ -93,7 +93,7 @@ func (l *logStore) shorten(dir, path string) (freed int64, err error) {
 	if err != nil {
 		return 0, storageError("read", path, err)
 	}
-	text = fmt.Appendf(text, "\n[swath: %s of the output were here. The coordinator removed them, because all output together was larger than --log-quota]\n", bytesize.Format(left))
+	text = fmt.Appendf(text, "\n[swath: the coordinator removed %s of output here, because the total output exceeded --log-quota]\n", bytesize.Format(left))
 	if err := errors.Join(fileio.Replace(filepath.Join(dir, shortened), nil), fileio.Replace(path, append(text, end...))); err != nil {
 		return 0, storageError("write", path, err)
 	}

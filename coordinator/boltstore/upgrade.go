@@ -65,7 +65,7 @@ func (f *file) migrate(l layout, readOnly bool) error {
 	case schema == l.schema:
 		return nil
 	case schema > l.schema:
-		return fmt.Errorf("%w: %s has schema %d, written by swath %s; this swath (%s) is too old, and reads schemas up to %d: use a newer swath, or another home with --home",
+		return fmt.Errorf("%w: %s has schema %d, written by swath %s, but this swath (%s) is too old, and reads schemas up to %d; hint: use a newer swath, or another --home",
 			sweeps.ErrStorage, f.path, schema, writer, swathVersion(), l.schema)
 	case readOnly:
 		return nil
@@ -74,7 +74,7 @@ func (f *file) migrate(l layout, readOnly bool) error {
 		for v := schema; v < l.schema; v++ {
 			up := l.upgrades[v]
 			if up == nil {
-				return damaged(f.path, fmt.Sprintf("there never was a schema %d", v))
+				return damaged(f.path, fmt.Sprintf("unknown schema %d", v))
 			}
 			if err := up(tx); err != nil {
 				return fmt.Errorf("upgrade from schema %d: %w", v, err)

@@ -233,7 +233,7 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 			}
 			if sw.policy.Chained {
 				if next, is := sw.plan.ChainNext(t.Index); is && sw.has(next) {
-					bad("I13: %s has a record, and %s, which it goes on from, has not ended", sweeps.TrialKey{Sweep: id, Index: next}, t.TrialKey)
+					bad("I13: %s has a record, and %s, which it continues, has not ended", sweeps.TrialKey{Sweep: id, Index: next}, t.TrialKey)
 				}
 			}
 		}

@@ -32,7 +32,7 @@ func TestExplainsWhatHasNotBegun(t *testing.T) {
 	step(sub)
 	step(Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 1, Prefetch: 1}, Session: 1})
 	explains(0, "the worker has not reported its start")
-	explains(1, "it waits there until one of the worker's 1 slots is free")
+	explains(1, "it is queued there until one of the worker's 1 slots is free")
 	if list := s.Workers(); len(list) != 1 || list[0].Running != 1 {
 		t.Errorf("workers %+v, want one that runs one trial", list)
 	}
@@ -103,7 +103,7 @@ func TestExplainsWhatIsNotFree(t *testing.T) {
 		t.Fatal(err)
 	}
 	why := strings.Join(s.Explain(now, sweeps.TrialKey{Sweep: "s"}), "\n")
-	if want := "worker away could run it, but takes no trials: its disk is full"; !strings.Contains(why, want) {
+	if want := "worker away could run it, but accepts no trials: its disk is full"; !strings.Contains(why, want) {
 		t.Errorf("explain says\n%s\nand not\n%s", why, want)
 	}
 }
@@ -121,12 +121,12 @@ func TestExplainsTheNextTrial(t *testing.T) {
 	}
 	explains("")
 	step(submission("s", 2, Policy{Retries: 1}))
-	explains("no worker is connected: start one with `swath worker`")
+	explains("no worker is connected; hint: start one with `swath worker`")
 	step(Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 2}, Session: 1})
 	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: 1}, Attempt: 1}
 	step(Exited{Worker: "a", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1"}})
 	step(Pause{Sweep: "s"})
-	explains("trial 1: attempt 1 ended: exit code 1\nits next attempt waits 1s, as after every failure\nthe sweep is paused: by a user")
+	explains("trial 1: attempt 1 ended: exit code 1\nits next attempt starts after a backoff of 1s\nthe sweep is paused: by a user")
 }
 
 // Of a trial that the run cap may leave out, and of one that a constraint does.

@@ -248,9 +248,9 @@ func (s *State) recallForOthers(now time.Time) {
 func (s *State) inferiors(sw *sweep) string {
 	switch {
 	case s.shares() && s.personOverdue(sw):
-		return "other people"
+		return "other users"
 	case s.shares():
-		return "people who have more slots"
+		return "users who have more slots"
 	}
 	return "a lower priority, or of sweeps with more slots,"
 }
@@ -268,7 +268,7 @@ func (s *State) explainPeople(sw *sweep) (why []string) {
 			if s.people[sw.By].slots != has || s.people[other.By].slots != others {
 				what = "slots of trials that may take a GPU"
 			}
-			why = append(why, fmt.Sprintf("people share the %s: %s has %d and %s has %d, so %s is served first",
+			why = append(why, fmt.Sprintf("users share the %s: %s has %d and %s has %d, so %s is served first",
 				what, nameOf(other.By), others, nameOf(sw.By), has, nameOf(other.By)))
 		}
 	}
@@ -276,4 +276,4 @@ func (s *State) explainPeople(sw *sweep) (why []string) {
 }
 
 // nameOf names a person. Earlier versions did not record who submitted a sweep.
-func nameOf(by string) string { return cmp.Or(by, "somebody unknown") }
+func nameOf(by string) string { return cmp.Or(by, "an unknown user") }

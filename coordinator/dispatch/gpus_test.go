@@ -144,7 +144,7 @@ func TestDevicesAreToldAndWithdrawn(t *testing.T) {
 		t.Errorf("somebody uses the device that fell free, and it is given to %v", more)
 	}
 	why := strings.Join(s.Explain(now, sweeps.TrialKey{Sweep: "s", Index: 4}), "\n")
-	if !strings.Contains(why, "GPU 0 of worker host is left alone: used by pid 4242 (python)") {
+	if !strings.Contains(why, "GPU 0 of worker host is unavailable: used by pid 4242 (python)") {
 		t.Errorf("explain says\n%s", why)
 	}
 	if err := s.Step(now, Offer{Worker: "w", Session: 1, GPUs: w.GPUs}); err != nil {
@@ -182,7 +182,7 @@ func TestAGPUForEachThatDoesNotMentionThem(t *testing.T) {
 		t.Error("trials start beside the programs of others, on the same GPUs")
 	}
 	why = strings.Join(busy.Explain(now, sweeps.TrialKey{Sweep: "s", Index: 0}), "\n")
-	if !strings.Contains(why, "GPU 0 of worker host is left alone: used by pid 1") || !strings.Contains(why, "resources: {gpus: 0}") {
+	if !strings.Contains(why, "GPU 0 of worker host is unavailable: used by pid 1") || !strings.Contains(why, "resources: {gpus: 0}") {
 		t.Errorf("explain says\n%s", why)
 	}
 	shared := w
@@ -284,15 +284,15 @@ func TestExplainsWhatDoesNotFit(t *testing.T) {
 		pol  Policy
 		want string
 	}{
-		{Policy{Needs: sweeps.Resources{GPUs: 2}}, "it asks for gpus 2, the largest worker has 1"},
-		{Policy{Needs: sweeps.Resources{GPUMemory: 40 * gib}}, "it asks for gpu_memory 40 GiB, the largest worker has 24 GiB on a GPU"},
-		{Policy{Needs: sweeps.Resources{CPUs: 32}}, "it asks for cpus 32, the largest worker has 16"},
-		{Policy{Needs: sweeps.Resources{Memory: 16 * gib}}, "it asks for memory 16 GiB, the largest worker has 8 GiB"},
-		{Policy{Needs: sweeps.Resources{CPUs: 8, GPUs: 1}}, "no single worker has everything that it asks for: cpus 8, gpus 1"},
+		{Policy{Needs: sweeps.Resources{GPUs: 2}}, "it requests gpus 2, but the largest worker has 1"},
+		{Policy{Needs: sweeps.Resources{GPUMemory: 40 * gib}}, "it requests gpu_memory 40 GiB, but the largest worker has 24 GiB on a GPU"},
+		{Policy{Needs: sweeps.Resources{CPUs: 32}}, "it requests cpus 32, but the largest worker has 16"},
+		{Policy{Needs: sweeps.Resources{Memory: 16 * gib}}, "it requests memory 16 GiB, but the largest worker has 8 GiB"},
+		{Policy{Needs: sweeps.Resources{CPUs: 8, GPUs: 1}}, "no single worker has everything that it requests: cpus 8, gpus 1"},
 		{Policy{Needs: sweeps.Resources{GPUs: 3}}, "worker none: nvidia-smi: no driver"},
 		{Policy{Requires: inTheAttic}, `no worker meets requires: labels.zone == "attic" (labels seen: gpu=rtx4090, kind=none, zone=lab)`},
-		{Policy{Requires: slices.Concat(requires(`labels.zone == "lab"`), requires(`labels.kind == "none"`))}, `no single worker has everything that it asks for: labels.zone == "lab", labels.kind == "none"`},
-		{Policy{Requires: toComputeInBF16()}, "no worker meets requires: a processor with AMX, for precision: bf16 (train with precision: float32)"},
+		{Policy{Requires: slices.Concat(requires(`labels.zone == "lab"`), requires(`labels.kind == "none"`))}, `no single worker has everything that it requests: labels.zone == "lab", labels.kind == "none"`},
+		{Policy{Requires: toComputeInBF16()}, "no worker meets requires: a CPU with AMX, for precision: bf16 (train with precision: float32)"},
 	} {
 		s, now := gpuCluster(t, c.pol, one, none)
 		if given := startsOf(s); len(given) != 0 {
@@ -539,7 +539,7 @@ func TestAMachineWhoseDriverFails(t *testing.T) {
 			t.Errorf("%d trials that ask for %v began on %d workers, want %d", len(given), c.needs, len(c.workers), c.begun)
 		}
 		why := strings.Join(s.ExplainNext(now, "s"), "\n")
-		if says := strings.Contains(why, "worker bad gets no trials that could use a GPU, because its driver does not answer"); says != (c.begun == 1) {
+		if says := strings.Contains(why, "worker bad gets no trials that could use a GPU, because its driver does not respond"); says != (c.begun == 1) {
 			t.Errorf("explain says\n%s", why)
 		}
 	}

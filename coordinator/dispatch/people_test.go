@@ -196,7 +196,7 @@ func TestExplainNamesThePeopleWhoComeFirst(t *testing.T) {
 	f.turn()
 	f.step(of("ben", "b", 100, Policy{}))
 	f.turn()
-	if why, want := f.ExplainNext(f.now, "a"), "people share the slots: ben has 0 and anna has 2, so ben is served first"; !slices.Contains(why, want) {
+	if why, want := f.ExplainNext(f.now, "a"), "users share the slots: ben has 0 and anna has 2, so ben is served first"; !slices.Contains(why, want) {
 		t.Errorf("of the sweep that waits it says %q, want %q", why, want)
 	}
 	if why := f.ExplainNext(f.now, "b"); len(why) != 1 {

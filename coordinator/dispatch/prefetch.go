@@ -258,5 +258,5 @@ func (s *State) onReturned(now time.Time, e Returned) {
 		return // a repeated report, or the trial went elsewhere already
 	}
 	w := s.workers[e.Worker]
-	s.over(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "given back by " + w.Name + " before it was started"}, nil)
+	s.over(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "returned by " + w.Name + " before it was started"}, nil)
 }

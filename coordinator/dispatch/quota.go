@@ -183,7 +183,7 @@ func (s *State) limited(sw *sweep) string {
 	for _, other := range s.order {
 		if other.By == sw.By && other.policy.Priority > sw.policy.Priority && other.hasMore() && !other.full() && s.handsOut(other) {
 			if _, passes := s.overQuota(other); passes {
-				return fmt.Sprintf("sweep %s of priority %d waits for the same limit of %s", other.Name, other.policy.Priority, nameOf(sw.By))
+				return fmt.Sprintf("sweep %s of priority %d waits for the same quota of %s", other.Name, other.policy.Priority, nameOf(sw.By))
 			}
 		}
 	}
@@ -195,7 +195,7 @@ func (s *State) limited(sw *sweep) string {
 func (s *State) overQuota(sw *sweep) (why string, passes bool) {
 	l, who := s.cfg.QuotaOf(sw.By), nameOf(sw.By)
 	if has, wants := s.people[sw.By].slots, sw.places(); l.Slots > 0 && has+wants > l.Slots {
-		return fmt.Sprintf("%s has %d slots, a trial of the sweep needs %d, and the limit is %d", who, has, wants, l.Slots), wants <= l.Slots
+		return fmt.Sprintf("%s has %d slots, a trial of the sweep needs %d, and the quota is %d", who, has, wants, l.Slots), wants <= l.Slots
 	}
 	wants := sw.wantsGPUs()
 	if wants == 0 || l.GPUs == 0 && l.GPUHours == 0 {
@@ -206,11 +206,11 @@ func (s *State) overQuota(sw *sweep) (why string, passes bool) {
 		has = *u
 	}
 	if used := (has.GPUs + s.ledger.gpus[sw.By]).Hours(); l.GPUHours > 0 && used >= l.GPUHours {
-		return fmt.Sprintf("%s has used %.1f GPU hours this month, and the limit is %.6g", who, used, l.GPUHours), false
+		return fmt.Sprintf("%s has used %.1f GPU hours this month, and the quota is %.6g", who, used, l.GPUHours), false
 	}
 	const rounding = 1e-6
 	if l.GPUs > 0 && has.GPUsNow+wants > l.GPUs+rounding {
-		return fmt.Sprintf("%s has %.3g GPUs, a trial of the sweep needs %.3g, and the limit is %.3g", who, has.GPUsNow, wants, l.GPUs), wants <= l.GPUs+rounding
+		return fmt.Sprintf("%s has %.3g GPUs, a trial of the sweep needs %.3g, and the quota is %.3g", who, has.GPUsNow, wants, l.GPUs), wants <= l.GPUs+rounding
 	}
 	return "", false
 }

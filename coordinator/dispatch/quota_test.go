@@ -39,9 +39,9 @@ func TestQuotas(t *testing.T) {
 		want  int
 		why   string
 	}{
-		{"slots", sweeps.Quota{Slots: 3}, Policy{}, 3, "anna has 3 slots, a trial of the sweep needs 1, and the limit is 3"},
-		{"GPUs", sweeps.Quota{GPUs: 2}, gpu, 2, "anna has 2 GPUs, a trial of the sweep needs 1, and the limit is 2"},
-		{"shares of GPUs", sweeps.Quota{GPUs: 1}, half, 2, "anna has 1 GPUs, a trial of the sweep needs 0.5, and the limit is 1"},
+		{"slots", sweeps.Quota{Slots: 3}, Policy{}, 3, "anna has 3 slots, a trial of the sweep needs 1, and the quota is 3"},
+		{"GPUs", sweeps.Quota{GPUs: 2}, gpu, 2, "anna has 2 GPUs, a trial of the sweep needs 1, and the quota is 2"},
+		{"shares of GPUs", sweeps.Quota{GPUs: 1}, half, 2, "anna has 1 GPUs, a trial of the sweep needs 0.5, and the quota is 1"},
 		{"GPUs, for trials without", sweeps.Quota{GPUs: 1, GPUHours: 1}, Policy{}, 4, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -112,7 +112,7 @@ func TestGPUHours(t *testing.T) {
 	f.now = f.now.Add(4 * time.Hour) // 2 GPUs: 8 hours and the 3 of before
 	f.end(f.workers[0], sweeps.ClassOK)
 	f.turn()
-	if n := f.slots()["anna"]; n != 1 || !strings.Contains(f.Limited()["a"], "11.0 GPU hours this month, and the limit is 10") {
+	if n := f.slots()["anna"]; n != 1 || !strings.Contains(f.Limited()["a"], "11.0 GPU hours this month, and the quota is 10") {
 		t.Errorf("anna has %d trials, and waits for %q", n, f.Limited()["a"])
 	}
 	want := []sweeps.PersonDay{

@@ -16,11 +16,11 @@ func (s *State) onRemove(e Remove) error {
 		return err
 	}
 	if sw != nil {
-		return fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, sw.Name, sw.State)
+		return fmt.Errorf("%w: sweep %q is %s, and has not ended; hint: cancel it first", sweeps.ErrConflict, sw.Name, sw.State)
 	}
 	for _, t := range s.dirtyTrials {
 		if t.ReusedFrom.Sweep == e.Sweep {
-			return fmt.Errorf("%w: another sweep is about to reuse a result of sweep %q: try again", sweeps.ErrConflict, t.ReusedFrom.SweepName)
+			return fmt.Errorf("%w: another sweep is about to reuse a result of sweep %q; hint: try again", sweeps.ErrConflict, t.ReusedFrom.SweepName)
 		}
 	}
 	for _, other := range s.order {

@@ -60,5 +60,5 @@ func (s *State) refuseHalted(name string) error {
 	if s.halted == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: sweep %q is refused: %s: free some space on that disk, or lower the reserve with --disk-reserve", sweeps.ErrStorage, name, s.halted)
+	return fmt.Errorf("%w: sweep %q is refused: %s; hint: free some space on that disk, or lower the reserve with --disk-reserve", sweeps.ErrStorage, name, s.halted)
 }

@@ -23,7 +23,7 @@ func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (line
 		}
 		line := attemptLine(a, now)
 		if a.Started.IsZero() && a.Ended.IsZero() && setup {
-			line += fmt.Sprintf(", or for the sweep's setup: `swath logs %s/%d` shows it", sw.Name, t.Index)
+			line += fmt.Sprintf(", or for the sweep's setup, whose output `swath logs %s/%d` shows", sw.Name, t.Index)
 		}
 		lines = append(lines, line)
 		if a.Run == nil {
@@ -37,7 +37,7 @@ func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (line
 		lines = append(lines, runLines(sw, t, a.Run)...)
 	}
 	if first := t.Attempt - len(t.Past); len(t.Past) > 0 && t.Past[0].Attempt > 1 && first > 1 {
-		lines = append(lines, fmt.Sprintf("attempts before %d were returned before they began, or are no longer recorded", t.Past[0].Attempt))
+		lines = append(lines, fmt.Sprintf("attempts before %d were returned before they started, or are no longer recorded", t.Past[0].Attempt))
 	}
 	return lines
 }
@@ -47,9 +47,9 @@ func attemptLine(a sweeps.PastAttempt, now time.Time) string {
 	s := fmt.Sprintf("attempt %d%s", a.Attempt, where(a.WorkerName))
 	switch {
 	case a.Started.IsZero() && a.Ended.IsZero():
-		return s + ": it waits there for a slot"
+		return s + ": queued for a slot"
 	case a.Ended.IsZero():
-		return s + ": runs for " + duration(now.Sub(a.Started))
+		return s + ": running for " + duration(now.Sub(a.Started))
 	case a.Started.IsZero():
 		s += ", never started"
 	default:
@@ -77,26 +77,26 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string 
 	if r.Commit != "" {
 		code += ", git commit " + r.Commit[:min(12, len(r.Commit))]
 		if r.Dirty {
-			code += " with changes that were not committed"
+			code += " with uncommitted changes"
 		}
 	}
 	if code != "" {
 		lines = append(lines, "  code: "+strings.TrimPrefix(code, ", "))
 	}
 	if sweeps.CodeEdited(r.Code) {
-		lines = append(lines, "  warning: the program was edited while this attempt ran, so its result may come from either version",
+		lines = append(lines, "  warning: the code was edited while this attempt ran, so its result may come from either version",
 			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", reference(sw, t)))
 	} else if !sweeps.SameCode(r.Code, sw.Code.Version) {
-		lines = append(lines, "  warning: the program was changed, or differs between machines; the submitted version is "+sw.Code.Version)
+		lines = append(lines, "  warning: the code was changed, or differs between machines; the submitted version is "+sw.Code.Version)
 	}
 	if r.Processor != "" {
-		lines = append(lines, fmt.Sprintf("  processor: %s, %g cores", r.Processor, r.Cores))
+		lines = append(lines, fmt.Sprintf("  CPU: %s, %g cores", r.Processor, r.Cores))
 	}
 	if len(r.GPUs) > 0 {
 		lines = append(lines, "  GPUs: "+strings.Join(r.GPUs, ", "))
 	}
 	if r.Warm != "" {
-		lines = append(lines, "  warm start: "+r.Warm)
+		lines = append(lines, "  preloading: "+r.Warm)
 	}
 	return lines
 }

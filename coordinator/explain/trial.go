@@ -31,7 +31,7 @@ func End(t *sweeps.Trial) string {
 		s = fmt.Sprintf("it %s without an attempt", t.State)
 	}
 	if t.Discarded() {
-		return fmt.Sprintf("it finished with attempt %d%s, and its result was discarded: `swath discard --undo` brings it back", t.Attempt, where(t.WorkerName))
+		return fmt.Sprintf("it finished with attempt %d%s, and its result was discarded; hint: `swath discard --undo` brings it back", t.Attempt, where(t.WorkerName))
 	}
 	if t.State == sweeps.TrialCancelled {
 		s = "it was cancelled"
@@ -55,7 +55,7 @@ func Version(sw *sweeps.Sweep, index int64) []string {
 	if len(sw.Versions) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("it comes from version %d of %d of the sweep's file", n, len(sw.Versions)+1)}
+	lines := []string{fmt.Sprintf("it comes from version %d of %d of the sweep file", n, len(sw.Versions)+1)}
 	if n == 1 {
 		return lines
 	}
@@ -64,7 +64,7 @@ func Version(sw *sweeps.Sweep, index int64) []string {
 		now = sw.Versions[n-1].Source
 	}
 	for _, d := range spec.Differences(sw.Versions[n-2].Source, now) {
-		lines = append(lines, fmt.Sprintf("  %s: %s, before that %s", d.Key, cmp.Or(d.After, "none"), cmp.Or(d.Before, "none")))
+		lines = append(lines, fmt.Sprintf("  %s: %s (was %s)", d.Key, cmp.Or(d.After, "none"), cmp.Or(d.Before, "none")))
 	}
 	return lines
 }
@@ -72,9 +72,9 @@ func Version(sw *sweeps.Sweep, index int64) []string {
 // Output says when a trial that runs last printed something; at is zero if it has printed nothing.
 func Output(t *sweeps.Trial, now, at time.Time, line string) string {
 	if at.IsZero() {
-		return fmt.Sprintf("it has printed nothing since its start %s ago", duration(now.Sub(t.Started)))
+		return fmt.Sprintf("it has printed nothing since it started %s ago", duration(now.Sub(t.Started)))
 	}
-	return fmt.Sprintf("its last output came %s ago: %q", duration(now.Sub(at)), line)
+	return fmt.Sprintf("its last output was %s ago: %q", duration(now.Sub(at)), line)
 }
 
 // Silence says that a trial may hang, because nothing came of it for a while. line is the last one that it printed.
@@ -83,7 +83,7 @@ func Silence(sw *sweeps.Sweep, t *sweeps.Trial, since time.Duration, line string
 	if line != "" {
 		said += fmt.Sprintf("; its last line is %q", line)
 	}
-	return said + fmt.Sprintf(". `swath stop %[1]s/%[2]d` ends it, and `silence_timeout: 1h` in the sweep file ends all such trials; see `swath logs %[1]s/%[2]d`", sw.Name, t.Index)
+	return said + fmt.Sprintf("; hint: see `swath logs %[1]s/%[2]d`. `swath stop %[1]s/%[2]d` stops it, and `silence_timeout: 1h` in the sweep file stops all such trials", sw.Name, t.Index)
 }
 
 // LastLine returns the last line that has text. A progress bar writes its line anew, so only the last version counts.

@@ -43,5 +43,5 @@ func Parse(text string) (int64, error) {
 			return int64(x * unit), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no amount of bytes such as 10GiB or 512MB", text)
+	return 0, fmt.Errorf("%q is not a size such as 10GiB or 512MB", text)
 }

@@ -271,9 +271,9 @@ func TestOddFolders(t *testing.T) {
 	}
 	loop := lay(t, map[string]string{"in/x": "1", "in/back": "->DIR"})
 	for name, dir := range map[string]string{
-		"leads to":      lay(t, map[string]string{"a": "->/no/such/folder"}),
-		"that it is in": lay(t, map[string]string{"b": "->" + loop}),
-		"no such file":  filepath.Join(one, "missing"),
+		"points to":        lay(t, map[string]string{"a": "->/no/such/folder"}),
+		"that contains it": lay(t, map[string]string{"b": "->" + loop}),
+		"no such file":     filepath.Join(one, "missing"),
 	} {
 		if _, err := Scan(dir); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("the error is %v, and says nothing about %q", err, name)

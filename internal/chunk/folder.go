@@ -33,7 +33,7 @@ type Folder struct {
 }
 
 // ErrChanged says that somebody wrote to the folder while it was read.
-var ErrChanged = errors.New("it changed while it was read")
+var ErrChanged = errors.New("it changed while it was being read")
 
 // Scan lists a directory or a single file. It reads only names, sizes and modification times. A symbolic link that points outside
 // the directory is followed, because other machines do not have its target.
@@ -111,7 +111,7 @@ func (f *Folder) add(file, name string, info fs.FileInfo, above []fs.FileInfo) e
 	case mode&fs.ModeSymlink != 0:
 		return f.follow(file, e, above)
 	default:
-		return fmt.Errorf("%s is neither a file nor a folder: remove it, or keep it outside of the data", file)
+		return fmt.Errorf("%s is neither a file nor a directory; hint: remove it, or move it out of the data", file)
 	}
 	f.Entries, f.infos = append(f.Entries, e), append(f.infos, info)
 	if e.Mode.IsDir() {
@@ -130,7 +130,7 @@ func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("the link %s leads nowhere: repair or remove it (%w)", file, err)
+		return fmt.Errorf("the link %s is broken (%w); hint: repair or remove it", file, err)
 	}
 	if in, err := filepath.Rel(f.Root, to); err == nil && filepath.IsLocal(in) && f.File == "" {
 		if in, err = filepath.Rel(filepath.FromSlash(path.Dir(e.Path)), in); err == nil {
@@ -140,7 +140,7 @@ func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
 		}
 	}
 	if missing {
-		return fmt.Errorf("the link %s leads to %s, which does not exist: repair or remove it", file, to)
+		return fmt.Errorf("the link %s points to %s, which does not exist; hint: repair or remove it", file, to)
 	}
 	info, err := os.Stat(to)
 	if err != nil {
@@ -148,7 +148,7 @@ func (f *Folder) follow(file string, e Entry, above []fs.FileInfo) error {
 	}
 	for _, a := range above {
 		if os.SameFile(a, info) {
-			return fmt.Errorf("the link %s leads to a folder that it is in: remove it", file)
+			return fmt.Errorf("the link %s points to a directory that contains it; hint: remove it", file)
 		}
 	}
 	return f.add(to, e.Path, info, append(above[:len(above):len(above)], info))
@@ -260,7 +260,7 @@ func (f *Folder) unchanged(m *Manifest, piece int) error {
 		file, was := filepath.Join(f.Root, filepath.FromSlash(s.Path)), f.infos[s.index]
 		now, err := os.Stat(file)
 		if err != nil || now.Size() != was.Size() || !now.ModTime().Equal(was.ModTime()) || identify(now) != identify(was) {
-			return fmt.Errorf("%s: %w: try again when nothing writes to the data", file, ErrChanged)
+			return fmt.Errorf("%s: %w; hint: try again when nothing is writing to the data", file, ErrChanged)
 		}
 	}
 	return nil

@@ -121,7 +121,7 @@ func (m *Manifest) arrange() error {
 		end += p.Size
 	}
 	if at != end {
-		return fmt.Errorf("the files have %d bytes, and the pieces %d", at, end)
+		return fmt.Errorf("the files have %d bytes, but the chunks have %d", at, end)
 	}
 	return nil
 }
@@ -193,16 +193,16 @@ func Digest(data []byte) string {
 func Parse(text []byte) (*Manifest, error) {
 	rest, ok := bytes.CutPrefix(text, []byte(Header))
 	if !ok {
-		return nil, errors.New("it is no manifest of a folder, or one of a later version")
+		return nil, errors.New("not a directory manifest, or one of a later version")
 	}
 	m := &Manifest{}
 	for line := range strings.Lines(string(rest)) {
 		if err := m.parseLine(strings.TrimSuffix(line, "\n")); err != nil {
-			return nil, fmt.Errorf("damaged manifest of a folder: %.200q: %w", line, err)
+			return nil, fmt.Errorf("damaged directory manifest: %.200q: %w", line, err)
 		}
 	}
 	if err := m.arrange(); err != nil {
-		return nil, fmt.Errorf("damaged manifest of a folder: %w", err)
+		return nil, fmt.Errorf("damaged directory manifest: %w", err)
 	}
 	return m, nil
 }
@@ -212,11 +212,11 @@ func (m *Manifest) parseLine(line string) error {
 	number, name, _ := strings.Cut(rest, " ")
 	size, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || size < 0 {
-		return errors.New("a size is expected")
+		return errors.New("expected a size")
 	}
 	if kind == "piece" {
 		if size == 0 || size > MaxPiece {
-			return errors.New("no piece has this size")
+			return errors.New("invalid chunk size")
 		}
 		m.Pieces = append(m.Pieces, Piece{Digest: name, Size: size})
 		return nil
@@ -227,7 +227,7 @@ func (m *Manifest) parseLine(line string) error {
 		e.Path, err = strconv.Unquote(quoted)
 	}
 	if err != nil || !inside(e.Path) {
-		return errors.New("a path in the folder is expected")
+		return errors.New("expected a path inside the directory")
 	}
 	switch kind {
 	case "file":
@@ -238,10 +238,10 @@ func (m *Manifest) parseLine(line string) error {
 	case "link":
 		e.Mode = fs.ModeSymlink
 		if e.To, err = strconv.Unquote(strings.TrimPrefix(name[len(quoted):], " ")); err != nil || !inside(path.Join(path.Dir(e.Path), e.To)) || path.IsAbs(e.To) {
-			return errors.New("a link that stays in the folder is expected")
+			return errors.New("expected a link that stays inside the directory")
 		}
 	default:
-		return errors.New("what is this?")
+		return errors.New("unknown entry type")
 	}
 	if !e.isFile() && size != 0 {
 		return errors.New("only files have a size")

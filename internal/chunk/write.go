@@ -17,7 +17,7 @@ import (
 // different pieces for each other. arrived hears of each piece that is there.
 func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Context, Piece) ([]byte, error), arrived func(piece int)) (err error) {
 	if st, err := os.Lstat(dir); err == nil && !st.IsDir() {
-		return fmt.Errorf("%s is no folder of its own", dir) // behind a link may be somebody's data
+		return fmt.Errorf("%s is not a plain directory", dir) // behind a link may be somebody's data
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -51,7 +51,7 @@ func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Conte
 				return err
 			}
 			if int64(len(data)) != p.Size || Digest(data) != p.Digest {
-				return fmt.Errorf("a piece of the data arrived damaged: it is not %.12s", p.Digest)
+				return fmt.Errorf("a data chunk arrived corrupted: its digest is not %.12s", p.Digest)
 			}
 			if err := m.writeSpans(root, i, data); err != nil {
 				return err

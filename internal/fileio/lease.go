@@ -56,11 +56,11 @@ type HeldError struct {
 func StaleAfter() time.Duration { return staleBeats * heartbeat }
 
 func (e *HeldError) Error() string {
-	return fmt.Sprintf("the process %d on the machine %s works in the folder", e.PID, cmp.Or(e.Machine, "(unknown)"))
+	return fmt.Sprintf("process %d on machine %s is using the directory", e.PID, cmp.Or(e.Machine, "(unknown)"))
 }
 
 // ErrLost reports that another process has taken over the lease.
-var ErrLost = errors.New("another process has taken the folder")
+var ErrLost = errors.New("another process has taken over the directory")
 
 const leasePrefix = "claim-" // released versions use this file name
 

@@ -43,7 +43,7 @@ func ClosePrivate(dir string) (wasOpen bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	_, err = mark.WriteString("swath has closed this folder to other accounts. It does so once: if you open the folder, it stays open.\n")
+	_, err = mark.WriteString("swath has made this directory private to your account. It does this only once, so later changes to the permissions are kept.\n")
 	if err = errors.Join(err, mark.Close()); err != nil {
 		return false, errors.Join(err, os.Remove(mark.Name()))
 	}

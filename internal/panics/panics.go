@@ -44,7 +44,7 @@ func capture(v any) *Panic {
 func Query(log *slog.Logger, name string, f func() error) (err error) {
 	if p := Catch(func() { err = f() }); p != nil {
 		log.Error("a query panicked", "query", name, "panic", p.Value, "stack", string(p.Stack))
-		return fmt.Errorf("internal error in %s (%v): the coordinator's log has the details", name, p.Value)
+		return fmt.Errorf("internal error in %s (%v); hint: see the coordinator's log for details", name, p.Value)
 	}
 	return err
 }

@@ -85,7 +85,7 @@ func Each(r io.Reader, fn func(Record) error) error {
 			return ignoreEOF(err)
 		}
 		if crc32.Update(crc32.ChecksumIEEE(head[6:]), crc32.IEEETable, data) != binary.LittleEndian.Uint32(head) {
-			return fmt.Errorf("damaged at byte %d; what comes after it is not read", at)
+			return fmt.Errorf("damaged at byte %d; the rest is ignored", at)
 		}
 		at += len(head) + len(data)
 		kind := head[6]

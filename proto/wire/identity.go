@@ -162,14 +162,14 @@ func (i *Identity) BetweenWorkers() *tls.Config {
 		InsecureSkipVerify:   true, //nolint:gosec // a worker's certificate names no address, and VerifyConnection checks the rest
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 {
-				return errors.New("the other worker shows no certificate")
+				return errors.New("the other worker presented no certificate")
 			}
 			leaf := s.PeerCertificates[0]
 			if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
 				return err
 			}
 			if role := roleOf(leaf); role != sweeps.RoleWorker && role != sweeps.RoleOwner {
-				return fmt.Errorf("%q is no worker", leaf.Subject.CommonName)
+				return fmt.Errorf("%q is not a worker", leaf.Subject.CommonName)
 			}
 			return nil
 		},

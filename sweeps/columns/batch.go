@@ -156,7 +156,7 @@ func (b *Batch) Head(k Key) (Head, bool) {
 const version = 1
 
 // errGarbled is the error for bytes that are no valid batch.
-var errGarbled = errors.New("garbled columns")
+var errGarbled = errors.New("corrupt columns")
 
 // Open reads a batch that begins at an offset of r. It reads only the heads, and keeps r to read values later.
 func Open(r io.ReaderAt, at int64) (*Batch, error) {

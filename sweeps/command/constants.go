@@ -154,7 +154,7 @@ func (p *Program) Add(names []string) string {
 	var all []string
 	for _, name := range names {
 		if p.replace[strings.ToLower(name)].advice == "" {
-			return "add it to the program"
+			return "add it to the script"
 		}
 		all = append(all, p.replace[strings.ToLower(name)].advice)
 	}

@@ -16,7 +16,7 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 	}{
 		{"JSON with escapes", "a.json", `{"lr": 0.1,	"greeting": "hi \ud83d\ude00 😀", "data": "a\/b", "opt": {"lr2": [1, {"lr": 2}]}}`,
 			sweeps.Params{"lr": 1e-05, "lr2": "ü😀"}, `{"lr": 1e-05,	"greeting": "hi \ud83d\ude00 😀", "data": "a\/b", "opt": {"lr2": "\u00fc\ud83d\ude00"}}`},
-		{"JSON with a comment", "a.json", "{\n  \"lr\": 1, // rate\n}", sweeps.Params{"lr": 2.0}, "a.json cannot be read: line 2: invalid character '/'"},
+		{"JSON with a comment", "a.json", "{\n  \"lr\": 1, // rate\n}", sweeps.Params{"lr": 2.0}, "a.json: line 2: invalid character '/'"},
 		{"TOML", "a.toml", "lr = 0.1\ncolor = \"#ff0000\"   # of the line\nurl = \"a;b\"\n[opt]\nname = 'sgd' # which\nbetas = [\n  0.9, # first ]\n  0.99,\n]\nmore = {lr = 1, on = true}\n",
 			sweeps.Params{"color": `C:\new "x"`, "url": "http://x", "betas": []any{0.5, int64(1)}, "name": int64(3), "on": false, "more.lr": 984.0},
 			"lr = 0.1\ncolor = 'C:\\new \"x\"'   # of the line\nurl = 'http://x'\n[opt]\nname = 3 # which\nbetas = [0.5, 1]\nmore = {lr = 984.0, on = false}\n"},
@@ -27,16 +27,16 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 		{"a TOML array", "a.toml", "betas = [\n  1, # first\n  2,\n]\nsets = [{n = 1}, {n = 2}]\n", sweeps.Params{"betas.1": 0.5, "sets.1.n": int64(7)},
 			"betas = [\n  1, # first\n  0.5,\n]\nsets = [{n = 1}, {n = 7}]\n"},
 		{"TOML's sections", "a.toml", "[a]\nlr = 1\n[b]\nlr = 2\n[[layers]]\nn = 1\n[[layers]]\nn = 2\n", sweeps.Params{"b.lr": int64(3), "layers.1.n": int64(5)}, "[a]\nlr = 1\n[b]\nlr = 3\n[[layers]]\nn = 1\n[[layers]]\nn = 5\n"},
-		{"a key in two sections", "a.toml", "[a]\nlr = 1\n[b]\nlr = 2\n", sweeps.Params{"lr": int64(3)}, "parameter lr can be any of a.lr, b.lr in a.toml: give its whole name"},
-		{"broken TOML", "a.toml", "lr = 1\nname = adam\n", sweeps.Params{"lr": int64(3)}, "a.toml cannot be read: line 2"},
+		{"a key in two sections", "a.toml", "[a]\nlr = 1\n[b]\nlr = 2\n", sweeps.Params{"lr": int64(3)}, "parameter lr matches several keys (a.lr, b.lr) in a.toml; hint: use the key's full name"},
+		{"broken TOML", "a.toml", "lr = 1\nname = adam\n", sweeps.Params{"lr": int64(3)}, "a.toml: line 2"},
 		{"INI", "a.INI", "# of all\n[train]\nlr = 0.1 ; rate\ncolor = #fff\nurl=a;b\nuse: True\npath = \"x # y\" # where\nbetas = 0.9,\n    0.99\nrest = 1\r\n[test]\nlr = 5\n",
 			sweeps.Params{"train.lr": 0.5, "color": "red", "url": "50%", "use": false, "path": "z", "betas": "1", "rest": int64(2)},
 			"# of all\n[train]\nlr = 0.5 ; rate\ncolor = red\nurl=50%%\nuse: False\npath = \"z\" # where\nbetas = 1\nrest = 2\r\n[test]\nlr = 5\n"},
 		{"keys that are indented alike", "a.cfg", "[a]\n  lr = 0.1\n  n = 10%\n", sweeps.Params{"lr": 0.5, "n": "20%"}, "[a]\n  lr = 0.5\n  n = 20%\n"},
 		{"YAML's documents and anchors", "a.yaml", "lr: &lr 0.1 # rate\nsame: *lr\ntext: 010\n---\nother: 😀\n", sweeps.Params{"lr": 0.5}, "lr: &lr 0.5 # rate\nsame: *lr\ntext: 010\n---\nother: \"\\U0001F600\"\n"},
-		{"YAML with a tab", "a.yaml", "opt:\n\tlr: 0.1\n", sweeps.Params{"lr": 0.5}, "a.yaml cannot be read: line 2 is indented with a tab: write spaces"},
-		{"Latin-1", "a.yaml", "lr: 0.1\nname: caf\xe9\n", sweeps.Params{"lr": 0.5}, "a.yaml cannot be read: line 2 is not in UTF-8"},
-		{"UTF-16", "a.json", "\xff\xfe{\x00}\x00", sweeps.Params{"lr": 0.5}, "a.json cannot be read: it is in UTF-16"},
+		{"YAML with a tab", "a.yaml", "opt:\n\tlr: 0.1\n", sweeps.Params{"lr": 0.5}, "a.yaml: line 2 is indented with a tab; hint: indent with spaces"},
+		{"Latin-1", "a.yaml", "lr: 0.1\nname: caf\xe9\n", sweeps.Params{"lr": 0.5}, "a.yaml: line 2 is not valid UTF-8"},
+		{"UTF-16", "a.json", "\xff\xfe{\x00}\x00", sweeps.Params{"lr": 0.5}, "a.json: it is encoded in UTF-16"},
 	} {
 		f := CopiedSettings([]string{"${settings:" + c.file + "}"}, c.params)
 		got, rest, err := f.Set([]byte(c.text), c.params)

@@ -36,10 +36,10 @@ func TestLine(t *testing.T) {
 			[]string{"/bin/bash", "-ec", "for index in 1 2; do echo ${index}; done", "7"}, ""},
 		{"a program's -c", sweeps.Task{Command: []string{"train", "-c", "${sweep}.yaml"}}, Values{Names: names}, []string{"train", "-c", "s.yaml"}, ""},
 		{"params file", sweeps.Task{Command: []string{"x", "${args_json_file}"}}, Values{ParamsFile: "p.json"}, []string{"x", "p.json"}, ""},
-		{"no params file", sweeps.Task{Sweep: "s", Command: []string{"x", "${args_json_file}"}}, Values{}, nil, "no parameters file"},
-		{"nothing left", sweeps.Task{Sweep: "s", Command: []string{"${env}"}}, Values{Windows: true}, nil, "nothing is left"},
+		{"no params file", sweeps.Task{Sweep: "s", Command: []string{"x", "${args_json_file}"}}, Values{}, nil, "is not available"},
+		{"nothing left", sweeps.Task{Sweep: "s", Command: []string{"${env}"}}, Values{Windows: true}, nil, "it is empty"},
 		{"the parameters that are not named", sweeps.Task{Command: []string{"x", "-l", "${lr}", "${args_rest}"}}, Values{}, []string{"x", "-l", "0.1", "--amp=False"}, ""},
-		{"a newer macro", sweeps.Task{Sweep: "s", Command: []string{"x", "${oops}"}}, Values{}, nil, "does not know the macro ${oops}"},
+		{"a newer macro", sweeps.Task{Sweep: "s", Command: []string{"x", "${oops}"}}, Values{}, nil, "has no macro ${oops}"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := Line(&c.task, params, c.with)

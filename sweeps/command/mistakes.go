@@ -125,7 +125,7 @@ func (p *Program) Refuses(name string, v any) string {
 	choices := texts(o.Choices)
 	switch {
 	case (o.Type == "int" || o.Type == "integer") && (err != nil || isFloat && number != math.Trunc(number)):
-		return "whole numbers"
+		return "integers"
 	case o.Type == "float" && err != nil && !slices.Contains([]string{"inf", "-inf", "nan"}, text):
 		return "numbers"
 	case len(choices) > 0 && onlyTexts(o.Choices) && !slices.Contains(choices, text):

@@ -66,9 +66,9 @@ func TestValuesThatAProgramRefuses(t *testing.T) {
 		value any
 		want  string
 	}{
-		{"batch_size", 984.0, ""}, {"batch_size", 984.5, "whole numbers"}, {"batch_size", "large", "whole numbers"}, {"batch_size", true, "whole numbers"},
+		{"batch_size", 984.0, ""}, {"batch_size", 984.5, "integers"}, {"batch_size", "large", "integers"}, {"batch_size", true, "integers"},
 		{"lr", int64(1), ""}, {"lr", "0.1; 0.2", "numbers"}, {"opt", "adam", ""}, {"opt", "Adam", "adam, sgd"},
-		{"fast", true, ""}, {"dims", []any{int64(1), 2.5}, "whole numbers"}, {"unknown", "x", ""},
+		{"fast", true, ""}, {"dims", []any{int64(1), 2.5}, "integers"}, {"unknown", "x", ""},
 	} {
 		if got := program.Refuses(c.name, c.value); got != c.want {
 			t.Errorf("%s = %v: %q, want %q", c.name, c.value, got, c.want)

@@ -257,11 +257,11 @@ func TestConstantsOfAProgramAreReplaced(t *testing.T) {
 		{"beside an argument by position", "t.py", "from transformers.training_args import TrainingArguments\nimport sys\nwidth = sys.argv[1] if len(sys.argv) > 1 else 8\nlr = 4\nargs = TrainingArguments(lr)\n", "lr",
 			"replace line 4 with `import os; lr = int(os.environ.get(\"LR\", 4))`"},
 		{"settings of another module", "t.py", "from config import cfg\nlr = 0.1\n", "", ""},
-		{"after the replacement", "t.py", `import os; lr = float(os.environ.get("LR", 1e-2))`, "width", "let it read its arguments, or the environment variable WIDTH"},
-		{"settings in a file", "t.py", "config = yaml.safe_load(open('config.yaml'))\nwandb.init(config=config)", "lr width",
-			"it has settings in a file of a fixed name. To let the sweep set them, replace 'config.yaml' in it with `os.environ.get(\"CONFIG\", 'config.yaml')`, and import os"},
+		{"after the replacement", "t.py", `import os; lr = float(os.environ.get("LR", 1e-2))`, "width", "make it read its arguments, or the environment variable WIDTH"},
+		{"a config file", "t.py", "config = yaml.safe_load(open('config.yaml'))\nwandb.init(config=config)", "lr width",
+			"it reads a config file with a fixed name. To let the sweep set its values, replace 'config.yaml' in the script with `os.environ.get(\"CONFIG\", 'config.yaml')`, and import os"},
 		{"settings in a file that a sweep can change", "t.py", "config = yaml.safe_load(open(os.environ.get(\"CONFIG\", 'config.yaml')))", "", ""},
-		{"a shell's arguments without names", "t.sh", "fit $1 $2 --width $WIDTH\n", "lr", "it has its arguments by their position. Name the parameters in that order, as in command: [\"${interpreter}\", \"${program}\", \"${lr}\"]"},
+		{"a shell's arguments without names", "t.sh", "fit $1 $2 --width $WIDTH\n", "lr", "it takes positional arguments, so list the parameters in their order, as in command: [\"${interpreter}\", \"${program}\", \"${lr}\"]"},
 		{"a Makefile", "Makefile", "all:\n\ttrain --lr $(LR)", "width", "use $(width) in it"},
 		{"a Makefile with conditions", "Makefile", "ifdef LR\nifndef WIDTH\n", "", ""},
 		{"a Makefile with others", "Makefile", "-include $(PORT).mak\n", "", ""},
@@ -289,9 +289,9 @@ func TestHowToAddAnOption(t *testing.T) {
 	for _, c := range []struct{ name, want string }{
 		{"lr", "put `parser.add_argument(\"--lr\", type=float, default=3e-2)` before line 5, and write `args.lr` in place of 3e-2 in line 6"},
 		{"steps", "put `parser.add_argument(\"--steps\", type=int, default=3)` before line 5, and write `args.steps` in place of 3 in line 6"},
-		{"width", "add it to the program"}, // before the arguments are read
-		{"depth", "add it to the program"}, // twice
-		{"other", "add it to the program"},
+		{"width", "add it to the script"}, // before the arguments are read
+		{"depth", "add it to the script"}, // twice
+		{"other", "add it to the script"},
 	} {
 		if got := p.Add([]string{c.name}); got != c.want {
 			t.Errorf("%s: %s\nwant %s", c.name, got, c.want)

@@ -142,7 +142,7 @@ func Mentions(items []string, name string) bool {
 func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Params, error) {
 	file, err := readSettings(f.Path, text)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: the settings in %s cannot be read: %w", sweeps.ErrInvalid, f.Path, err)
+		return nil, nil, fmt.Errorf("%w: cannot read the config file %s: %w", sweeps.ErrInvalid, f.Path, err)
 	}
 	rest, values := maps.Clone(params), map[string]any{}
 	for _, key := range f.Keys {
@@ -151,7 +151,7 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 		for name, value := range given {
 			at := file.find(name)
 			if len(at) > 1 {
-				return nil, nil, fmt.Errorf("%w: parameter %s can be any of %s in %s: give its whole name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
+				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
 			}
 			for _, path := range at {
 				found[path] = value
@@ -167,7 +167,7 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 	}
 	changed, err := file.set(values)
 	if err != nil {
-		return nil, nil, fmt.Errorf("write the settings of %s: %w", f.Path, err)
+		return nil, nil, fmt.Errorf("write the config file %s: %w", f.Path, err)
 	}
 	return changed, rest, nil
 }

@@ -22,7 +22,7 @@ func TestParametersAreSetInAFileOfSettings(t *testing.T) {
 		{"a path and values that YAML could mistake", parser, sweeps.Params{"optimizer.lr": 1e-05, "name": "yes"},
 			strings.NewReplacer("1e-3 #", "1.0e-05 #", "name: vae", `name: "yes"`).Replace(file), `{}`},
 		{"a group", parser, sweeps.Params{"optimizer": map[string]any{"lr": 0.5, "betas": []any{0.5, 0.9}}}, strings.NewReplacer("1e-3 #", "0.5 #", "[0.9, 0.99]", "[0.5, 0.9]").Replace(file), `{}`},
-		{"two keys of this name", parser, sweeps.Params{"lr": 0.5}, "parameter lr can be any of optimizer.lr, scheduler.lr in conf/vae.yaml", ""},
+		{"two keys of this name", parser, sweeps.Params{"lr": 0.5}, "parameter lr matches several keys (optimizer.lr, scheduler.lr) in conf/vae.yaml", ""},
 		{"no key", parser, sweeps.Params{"width": int64(5)}, "", `{"width":5}`},
 		{"a program that accepts any option", parser + "parser.parse_known_args()", sweeps.Params{"depth": int64(5)}, "", ""},
 		{"a library's parser", strings.Replace(parser, "ArgumentParser", "lib.parser", 1), sweeps.Params{"depth": int64(5)}, "", ""},

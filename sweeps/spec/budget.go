@@ -127,7 +127,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 	}
 	keys := budgetKeys[s.Method]
 	if keys == nil {
-		d.warnf(n, "budget has no effect with method %s: it is for %s", s.Method, strings.Join(promoting(), ", "))
+		d.warnf(n, "budget has no effect with method %s; it applies only to %s", s.Method, strings.Join(promoting(), ", "))
 		return nil
 	}
 	at := n // the parameter's name
@@ -143,7 +143,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 			case e.key == "eta":
 				eta, ok := d.number(e.value, "budget.eta")
 				if b.Eta = eta.f; ok && b.Eta <= 1 {
-					d.errorf(e.value, "budget.eta must be greater than 1, not %s: one of eta trainings is promoted", eta.text)
+					d.errorf(e.value, "budget.eta must be greater than 1, not %s, because one in eta trials is promoted", eta.text)
 					return nil
 				}
 			case e.key == "sampler":
@@ -159,7 +159,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 			}
 		}
 		if at == nil {
-			d.errorf(n, "budget has no parameter: say which one makes trainings longer, as in budget: {parameter: epochs}")
+			d.errorf(n, "budget has no parameter; hint: specify the parameter that sets the training length, as in budget: {parameter: epochs}")
 			return nil
 		}
 	}
@@ -189,7 +189,7 @@ func (d *decoder) sampler(n *yaml.Node) Method {
 	samplers := []string{string(Random), string(Bayes), string(TPE)}
 	name, ok := d.text(n, "budget.sampler")
 	if ok && !slices.Contains(samplers, name) {
-		d.errorf(n, "budget.sampler chooses new points: use one of %s, not %q", strings.Join(samplers, ", "), shorten(name))
+		d.errorf(n, "budget.sampler must be one of %s, not %q", strings.Join(samplers, ", "), shorten(name))
 	}
 	return Method(name)
 }
@@ -199,7 +199,7 @@ func (d *decoder) rungs(s *Spec, b *Budget, p *param, at *yaml.Node) bool {
 	low, high := p.lo, p.hi
 	switch {
 	case p.when != nil, p.row != nil:
-		d.errorf(at, "budget: %s must exist in every trial and vary independently: remove its when, and take it out of zip", b.Parameter)
+		d.errorf(at, "budget: %s must exist in every trial and vary independently; hint: remove its when, and remove it from zip", b.Parameter)
 		return false
 	case p.dist == Categorical:
 		if !ascending(p.distinct) || asNumber(p.distinct[0]) <= 0 {
@@ -210,11 +210,11 @@ func (d *decoder) rungs(s *Spec, b *Budget, p *param, at *yaml.Node) bool {
 	case p.dist == IntUniform:
 		low, high = float64(p.ilo), float64(p.ihi)
 	case p.dist != Uniform && p.dist != LogUniform:
-		d.errorf(at, "budget: %s must have a smallest and a largest value: write %s: {min: 1, max: 27}", b.Parameter, b.Parameter)
+		d.errorf(at, "budget: %s must have a minimum and a maximum; hint: write %s: {min: 1, max: 27}", b.Parameter, b.Parameter)
 		return false
 	}
 	if b.Rungs == nil && low <= 0 {
-		d.errorf(at, "budget: the smallest %s must be greater than 0", b.Parameter)
+		d.errorf(at, "budget: the minimum of %s must be greater than 0", b.Parameter)
 		return false
 	}
 	if b.Rungs == nil {
@@ -227,7 +227,7 @@ func (d *decoder) rungs(s *Spec, b *Budget, p *param, at *yaml.Node) bool {
 		}
 	}
 	if len(b.Rungs) < 2 || len(b.Rungs) > maxRungs {
-		d.errorf(at, "budget: %s has %d values, and must have 2 to %d: choose other bounds, or list the values", b.Parameter, len(b.Rungs), maxRungs)
+		d.errorf(at, "budget: %s has %d values, but must have 2 to %d; hint: change the bounds, or list the values", b.Parameter, len(b.Rungs), maxRungs)
 		return false
 	}
 	return true
@@ -267,8 +267,8 @@ func noBudget(s *Spec) string {
 			break
 		}
 	}
-	return fmt.Sprintf("method %s begins with short trainings, and must know which parameter makes them longer: add budget: %s%s. "+
-		"For a program without such a parameter use method: random with early_terminate: {type: asha}", s.Method, name, also)
+	return fmt.Sprintf("method %s needs the parameter that sets the training length; "+
+		"hint: add budget: %s%s; hint: if the script has no such parameter, use method: random with early_terminate: {type: asha}", s.Method, name, also)
 }
 
 // readsBudget reports an error for a condition that depends on the budget. A condition that is true of a trial has to
@@ -280,7 +280,7 @@ func (d *decoder) readsBudget(s *Spec) {
 	}
 	for _, x := range conditions {
 		if s.Space.reads(x, s.Budget.param) {
-			d.errorAt(x.at, "%s depends on %s, which grows when a trial is promoted: write it without %s", x.owner, s.Budget.Parameter, s.Budget.Parameter)
+			d.errorAt(x.at, "%s depends on %s, which grows when a trial is promoted; hint: remove %s from the expression", x.owner, s.Budget.Parameter, s.Budget.Parameter)
 		}
 	}
 }

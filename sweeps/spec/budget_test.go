@@ -34,14 +34,14 @@ func TestRungs(t *testing.T) {
 
 func TestBadBudgets(t *testing.T) {
 	for text, want := range map[string]string{
-		"method: asha\nparameters: {epochs: {min: 1, max: 9}}":                                                                                             "1:9: method asha begins with short trainings, and must know which parameter makes them longer: add budget: epochs. ",
+		"method: asha\nparameters: {epochs: {min: 1, max: 9}}":                                                                                             "1:9: method asha needs the parameter that sets the training length; hint: add budget: epochs; ",
 		"method: asha\nparameters: {lr: {min: 0.1, max: 0.9}}":                                                                                             "add budget: epochs, and epochs: {min: 1, max: 27} to the parameters",
 		"method: asha\nbudget: epoch\nparameters: {epochs: {min: 1, max: 9}}":                                                                              `2:9: budget: there is no parameter "epoch"; did you mean "epochs"?`,
-		"method: asha\nbudget: epochs\nparameters: {epochs: {value: 9}}":                                                                                   "2:9: budget: epochs must have a smallest and a largest value",
+		"method: asha\nbudget: epochs\nparameters: {epochs: {value: 9}}":                                                                                   "2:9: budget: epochs must have a minimum and a maximum",
 		"method: asha\nbudget: epochs\nparameters: {epochs: {values: [9, 3]}}":                                                                             "2:9: budget: the values of epochs must be positive numbers in ascending order",
-		"method: asha\nbudget: epochs\nparameters: {epochs: {min: 0, max: 9}}":                                                                             "2:9: budget: the smallest epochs must be greater than 0",
+		"method: asha\nbudget: epochs\nparameters: {epochs: {min: 0, max: 9}}":                                                                             "2:9: budget: the minimum of epochs must be greater than 0",
 		"method: asha\nbudget: {parameter: epochs, eta: 1}\nparameters: {epochs: {min: 1, max: 9}}":                                                        "2:34: budget.eta must be greater than 1, not 1",
-		"method: asha\nbudget: {parameter: epochs, sampler: grid}\nparameters: {epochs: {min: 1, max: 9}}":                                                 "2:38: budget.sampler chooses new points: use one of random, bayes, tpe",
+		"method: asha\nbudget: {parameter: epochs, sampler: grid}\nparameters: {epochs: {min: 1, max: 9}}":                                                 "2:38: budget.sampler must be one of random, bayes, tpe",
 		"method: asha\nbudget: {eta: 2}\nparameters: {epochs: {min: 1, max: 9}}":                                                                           "2:9: budget has no parameter",
 		"method: asha\nbudget: epochs\nparameters: {epochs: {min: 1, max: 9}, w: {expr: epochs * 2}, lr: {min: 0.1, max: 0.9}}\nconstraints: [w * lr < 3]": "4:15: constraint \"w * lr < 3\" depends on epochs, which grows",
 		"method: asha\nbudget: epochs\nrepeat: 3\nparameters: {epochs: {min: 1, max: 9}}":                                                                  "3:1: repeat cannot be combined with method asha",
@@ -55,7 +55,7 @@ func TestBadBudgets(t *testing.T) {
 
 func TestBudgetOfAnotherMethod(t *testing.T) {
 	s, err := Parse([]byte("method: random\nbudget: epochs\nparameters: {epochs: {min: 1, max: 9}}\nmetric: {name: loss}\ncommand: [x]"), "s.yaml")
-	if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Error(), "2:9: budget has no effect with method random: it is for asha, hyperband, pbt") || s.Budget != nil {
+	if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Error(), "2:9: budget has no effect with method random; it applies only to asha, hyperband, pbt") || s.Budget != nil {
 		t.Errorf("%v, warnings %v", err, s.Warnings)
 	}
 }

@@ -25,7 +25,7 @@ func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention,
 			best, _ := d.whole(e.value, "checkpoints.keep_best", 0, most)
 			k.Best, discard = int(best), best == 0
 			if best > 0 && !objective {
-				d.errorf(e.at, "checkpoints.keep_best needs a metric to find the best trials: add metric: {name: loss, goal: minimize}")
+				d.errorf(e.at, "checkpoints.keep_best needs a metric to find the best trials; hint: add metric: {name: loss, goal: minimize}")
 			}
 		default:
 			d.unknownKey(e, "checkpoints", []string{"keep_last", "keep_best"})
@@ -36,9 +36,9 @@ func (d *decoder) checkpoints(n *yaml.Node, objective bool) (k sweeps.Retention,
 
 // noReuse says why a sweep cannot have both. A trial that continues another one needs its checkpoint, and a trial
 // that took over a result has no checkpoint.
-const noReuse = "reuse and continue cannot be combined: a trial that continues another one needs its checkpoint, and reused results have none"
+const noReuse = "reuse and continue cannot be combined, because a continued trial needs a checkpoint, and reused results have none"
 
-const noReuseInSearch = "reuse needs trials that are known beforehand, but a search proposes each trial from the results so far"
+const noReuseInSearch = "reuse cannot be combined with adaptive search, which chooses each trial from the results so far"
 
 // CheckReuse returns a [*FileError] if trials of the sweep may not take over results.
 func (s *Spec) CheckReuse() error {
@@ -58,7 +58,7 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 		return ""
 	}
 	if s.Method != Grid {
-		d.errorf(n, "continue is for grids: with other methods, no two trials differ only in %s", name)
+		d.errorf(n, "continue requires method: grid, because with other methods no two trials differ only in %s", name)
 		return name
 	}
 	at := -1
@@ -73,11 +73,11 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 	}
 	p := s.Space.params[at]
 	if p.row != nil {
-		d.errorf(n, "continue: zip couples %s with other parameters, so trials differ in more than %s: take it out of zip", name, name)
+		d.errorf(n, "continue: zip couples %s with other parameters, so trials differ in more than %s; hint: remove it from zip", name, name)
 		return name
 	}
 	if p.dist != IntUniform && p.dist != Categorical {
-		d.errorf(n, "continue: %s has no list of values: write %s: {values: [10, 20, 40]}", name, name)
+		d.errorf(n, "continue: %s has no list of values; hint: write %s: {values: [10, 20, 40]}", name, name)
 		return name
 	}
 	if p.dist == Categorical && !ascending(p.distinct) {
@@ -86,7 +86,7 @@ func (d *decoder) continued(s *Spec, n *yaml.Node) string {
 	for _, q := range s.Space.derived {
 		for _, i := range q.expr.refers {
 			if i == at {
-				d.errorf(n, "continue: %s depends on %s, so trials differ in more than %s: make it a parameter of its own", q.name(), name, name)
+				d.errorf(n, "continue: %s depends on %s, so trials differ in more than %s; hint: make it an independent parameter", q.name(), name, name)
 			}
 		}
 	}

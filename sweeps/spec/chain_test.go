@@ -75,7 +75,7 @@ func TestCheckpointKeys(t *testing.T) {
 	for text, want := range map[string]string{
 		"checkpoints: {keep_bets: 1}":  `f.yaml:4:15: unknown key "keep_bets" in checkpoints; did you mean "keep_best"?`,
 		"checkpoints: {keep_last: -1}": `f.yaml:4:26: checkpoints.keep_last must be between 0 and 100, not -1`,
-		"checkpoints: {keep_best: 1}":  `f.yaml:4:15: checkpoints.keep_best needs a metric to find the best trials: add metric`,
+		"checkpoints: {keep_best: 1}":  `f.yaml:4:15: checkpoints.keep_best needs a metric to find the best trials; hint: add metric`,
 		"checkpoints: 3":               `f.yaml:4:14: checkpoints must be`,
 		"continue: epoch":              `f.yaml:4:11: continue: there is no parameter "epoch"; did you mean "epochs"?`,
 		"continue: words":              `f.yaml:4:11: continue: the values of words must be numbers in ascending order`,
@@ -108,7 +108,7 @@ func TestCheckpointKeys(t *testing.T) {
 		}
 	}
 	random := strings.Replace(head, "grid", "random", 1)
-	if _, err := Parse([]byte(random+"continue: epochs\n"), "f.yaml"); err == nil || !strings.Contains(err.Error(), "continue is for grids") {
+	if _, err := Parse([]byte(random+"continue: epochs\n"), "f.yaml"); err == nil || !strings.Contains(err.Error(), "continue requires method: grid, because") {
 		t.Errorf("random: %v", err)
 	}
 }

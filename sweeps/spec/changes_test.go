@@ -39,7 +39,7 @@ func TestCompare(t *testing.T) {
 		front  = "method: nsga2\nmetrics: [{name: loss, goal: minimize}, {name: size, goal: minimize}]\nprogram: t.py\nparameters: {lr: {min: 0.1, max: 1.0}}\n"
 		asha   = "method: asha\nbudget: {parameter: epochs}\nmetric: {name: loss}\nprogram: t.py\nparameters: {lr: {min: 0.1, max: 1.0}, epochs: {values: [1, 3, 9]}}\n"
 		chain  = "method: grid\ncontinue: a\nmetric: {name: loss}\nprogram: t.py\nparameters: {a: {values: [1, 2]}}\n"
-		remedy = ": take the change back, or run the file as another sweep"
+		remedy = "; hint: revert the change, or run the file as a new sweep"
 		trials = ", which changes the trials"
 	)
 	for _, c := range []struct {
@@ -54,22 +54,22 @@ func TestCompare(t *testing.T) {
 		{grid, "loss", "acc, goal: maximize", 1, "", ""},
 		{grid, "metric", "setup: pip install x\ncode: snapshot\nname: g\nreuse: true\nmetric", 1, "", ""},
 		{grid, "metric", "resources: {gpus: 1}\nrequires: [cpus >= 2]\ncheckpoints: {keep_last: 2}\nmetrics: [{name: fid, pattern: 'FID (.*)', goal: minimize}]\nmetric", 1, "", ""},
-		{grid, "t.py", "u.py", 1, "sweep.yaml:3:1: program cannot change in a sweep that was submitted" + remedy, "program" + trials},
-		{grid, "method: grid", "repeat: 3\nmethod: random", 1, "sweep.yaml:1:1: repeat cannot change in a sweep that was submitted" + remedy +
-			"\nsweep.yaml:2:1: method cannot change in a sweep that was submitted" + remedy, "method, repeat" + trials},
+		{grid, "t.py", "u.py", 1, "sweep.yaml:3:1: program cannot change after the sweep was submitted" + remedy, "program" + trials},
+		{grid, "method: grid", "repeat: 3\nmethod: random", 1, "sweep.yaml:1:1: repeat cannot change after the sweep was submitted" + remedy +
+			"\nsweep.yaml:2:1: method cannot change after the sweep was submitted" + remedy, "method, repeat" + trials},
 		{grid, "program: t.py", "trainer: vit", 1, "sweep.yaml:3:1: trainer cannot", "trainer, program" + trials},
-		{grid, "a:", "b:", 1, "sweep.yaml:4:1: parameter a cannot be removed, because trials have begun with it: fix it to one value, as in a: {value: 1}", "parameters" + trials},
+		{grid, "a:", "b:", 1, "sweep.yaml:4:1: parameter a cannot be removed, because trials have already used it; hint: fix it to one value, as in a: {value: 1}", "parameters" + trials},
 		{grid, "a:", "b:", 0, "", "parameters" + trials},
 		{grid, "values: [1, 2]}", "value: 1}\n  b: {values: [1, 2]}", 1, "", "parameters" + trials},
 
 		// A goal may change unless something has used it.
 		{bayes, "loss", "loss, goal: maximize", 1, "", ""},
-		{bayes, "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because method bayes has chosen trials by it" + remedy,
-			"metric, which cannot change, because method bayes has chosen trials by it"},
+		{bayes, "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because method bayes has used it to choose trials" + remedy,
+			"metric, which cannot change, because method bayes has used it to choose trials"},
 		{bayes, "loss", "loss, target: 0.1", 1, "", ""},
-		{front, "size, goal: minimize", "size, goal: maximize", 2, "sweep.yaml:2:1: metrics cannot change, because method nsga2 has chosen trials by it", "metrics, which cannot change, because method nsga2 has chosen trials by it"},
-		{grid + "early_terminate: {type: median}\n", "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because early_terminate has judged trials by it",
-			"metric, which cannot change, because early_terminate has judged trials by it"},
+		{front, "size, goal: minimize", "size, goal: maximize", 2, "sweep.yaml:2:1: metrics cannot change, because method nsga2 has used it to choose trials", "metrics, which cannot change, because method nsga2 has used it to choose trials"},
+		{grid + "early_terminate: {type: median}\n", "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because early_terminate has used it to compare trials",
+			"metric, which cannot change, because early_terminate has used it to compare trials"},
 		{grid + "early_terminate: {type: median}\n", "[1, 2]}", "[1, 2, 3]}\nsetup: make", 1, "", "parameters" + trials},
 
 		{asha, "9]", "27]", 1, "sweep.yaml:5:1: the values of epochs cannot change", "parameters" + trials},

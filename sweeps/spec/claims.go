@@ -59,7 +59,7 @@ func (d *decoder) claims(s *Spec, n *yaml.Node) []Claim {
 	before := len(d.errs)
 	var list []Claim
 	if n.Kind != yaml.SequenceNode {
-		d.errorf(n, "claims must be a list, not %s: begin each claim with a dash", describe(n))
+		d.errorf(n, "claims must be a list, not %s; hint: start each claim with a dash", describe(n))
 	} else {
 		for _, item := range n.Content {
 			if c, ok := d.claim(s, resolve(item)); ok {
@@ -84,7 +84,7 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 		case !slices.Contains(claimKeys, e.key):
 			d.unknownKey(e, "a claim", claimKeys)
 		case slices.Contains(claimKinds, ClaimKind(e.key)) && kind.key != "":
-			d.errorf(e.at, "a claim cannot have both %s and %s: make two claims", kind.key, e.key)
+			d.errorf(e.at, "a claim cannot have both %s and %s; hint: split it into two claims", kind.key, e.key)
 		case slices.Contains(claimKinds, ClaimKind(e.key)):
 			kind = e
 		}
@@ -92,11 +92,11 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	if text := valueOf(entries, "claim"); text != nil {
 		c.Text, _ = d.word(text, "the claim")
 	} else {
-		d.errorf(n, "the claim has no text: add claim: and what you expect, in words")
+		d.errorf(n, "the claim has no text; hint: add claim: followed by what you expect, in words")
 	}
 	if kind.key == "" {
 		if len(d.errs) == before {
-			d.errorf(n, "nothing says how to check the claim: add best, larger_is_better, smaller_is_better, no_effect or near")
+			d.errorf(n, "the claim has no check; hint: add best, larger_is_better, smaller_is_better, no_effect or near")
 		}
 		return c, false
 	}
@@ -108,15 +108,15 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 		if n := valueOf(entries, key); n != nil {
 			x, ok := d.number(n, key)
 			if *number = x.f; ok && !(x.f > 0) {
-				d.errorf(n, "%s must be above 0", key)
+				d.errorf(n, "%s must be greater than 0", key)
 			}
 		}
 	}
 	if valueOf(entries, "within") == nil && (c.Kind == NoEffect || c.Kind == Near) {
-		d.errorf(n, "%s needs within: how much the values may differ, such as within: 0.01", c.Kind)
+		d.errorf(n, "%s needs a tolerance; hint: add how much the values may differ, such as within: 0.01", c.Kind)
 	}
 	if than := valueOf(entries, "than"); than != nil && c.Kind != Best {
-		d.errorf(than, "than only works with best: it lists the values that the best value is compared with")
+		d.errorf(than, "than requires best, because it lists the values that the best value is compared with")
 	} else if than != nil {
 		c.Than = d.thanOf(than)
 	}
@@ -124,7 +124,7 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	case Best:
 		point, ok := d.point(s, kind.value, "best")
 		if ok && len(point) != 1 {
-			d.errorf(kind.value, "best names one parameter and its value, as in best: {patch_size: 4}")
+			d.errorf(kind.value, "best must have one parameter and its value, as in best: {patch_size: 4}")
 		}
 		for name, v := range point {
 			c.Parameter, c.Value = name, v

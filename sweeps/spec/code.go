@@ -7,7 +7,7 @@ func (d *decoder) code(s *Spec, given func(string) (*yaml.Node, bool)) {
 	if n, ok := given("code"); ok {
 		word, _ := d.word(n, "code")
 		if s.Snapshot = word == "snapshot"; !s.Snapshot && word != "" {
-			d.errorf(n, "code %q: write code: snapshot, so that all trials run the program as it is at submission, or remove the key", shorten(word))
+			d.errorf(n, "unknown value %q for code; hint: remove the key, or, to run all trials with the code as submitted, write code: snapshot", shorten(word))
 		}
 	}
 	if n, ok := given("setup"); ok {
@@ -22,7 +22,7 @@ func (d *decoder) code(s *Spec, given func(string) (*yaml.Node, bool)) {
 	}
 	for _, key := range []string{"code", "setup", "warm"} {
 		if n, ok := given(key); ok && s.Trainer != "" {
-			d.warnf(n, "%s has no effect: a built-in trainer is a part of swath", key)
+			d.warnf(n, "%s has no effect with a built-in trainer, which is part of swath", key)
 			s.Snapshot, s.Setup, s.Warm = false, nil, false
 		}
 	}

@@ -217,14 +217,14 @@ func (p *Plan) checkGrid() error {
 // nothingLeft is the error for constraints that exclude every combination that was looked at.
 func (p *Plan) nothingLeft(c *component, blame map[*expression]int, looked int64) error {
 	by := mostBlamed(c.constraints, blame)
-	which := "every point, so no trial is left"
+	which := "every configuration, so no trial is left"
 	if looked < c.size {
-		which = fmt.Sprintf("each of the first %d combinations of %s, and no more are tried", looked, p.dimensionNames(c))
+		which = fmt.Sprintf("each of the first %d combinations of %s, which is as many as swath tries", looked, p.dimensionNames(c))
 	}
 	if int64(blame[by]) == looked {
-		return p.spec.errorAt(by.at, "%s excludes %s: loosen it, or add values that satisfy it", by.owner, which)
+		return p.spec.errorAt(by.at, "%s excludes %s; hint: loosen it, or add values that satisfy it", by.owner, which)
 	}
-	return p.spec.errorAt(by.at, "the constraints together exclude %s: loosen one of them, or add values that satisfy them all (%s excludes the most)",
+	return p.spec.errorAt(by.at, "the constraints together exclude %s; hint: loosen one of them, or add values that satisfy them all (%s excludes the most)",
 		which, by.owner)
 }
 
@@ -266,7 +266,7 @@ func (p *Plan) inFile(err error) error {
 	var none *exhausted
 	switch {
 	case errors.As(err, &failed):
-		return p.spec.errorAt(failed.x.at, "%v; exclude such points by a constraint, or change the values", failed)
+		return p.spec.errorAt(failed.x.at, "%v; hint: exclude such configurations with a constraint, or change the values", failed)
 	case errors.As(err, &none):
 		return p.spec.errorAt(none.by.at, "%v", none)
 	default:

@@ -98,7 +98,7 @@ func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) 
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if key != "distribution" && !slices.Contains(want, key) {
-			d.errorf(keys[key].at, "%s of parameter %q does not go with distribution %s, which has %s", key, p.name(), dist, strings.Join(want, ", "))
+			d.errorf(keys[key].at, "%s of parameter %q does not apply to distribution %s, which takes %s", key, p.name(), dist, strings.Join(want, ", "))
 			return
 		}
 	}
@@ -106,7 +106,7 @@ func (d *decoder) decodeLaw(p *param, dist Distribution, keys map[string]entry) 
 	for _, key := range want {
 		e, ok := keys[key]
 		if !ok && (key == "min" || key == "max") {
-			d.errorf(keys["distribution"].value, "parameter %q has distribution %s, but no %s: give both min and max", p.name(), dist, key)
+			d.errorf(keys["distribution"].value, "parameter %q has distribution %s, but no %s; hint: specify both min and max", p.name(), dist, key)
 			return
 		}
 		if ok {
@@ -161,9 +161,9 @@ func (d *decoder) weigh(p *param, e entry) {
 	}
 	switch {
 	case len(e.value.Content) == 0 || ofValues < min(sum, 1)-1e-5: // W&B then draws a value that does not exist, and fails
-		d.errorf(e.value, "parameter %q has %d values and %d probabilities: give each value one", name, len(p.values), len(e.value.Content))
+		d.errorf(e.value, "parameter %q has %d values and %d probabilities; hint: specify one probability per value", name, len(p.values), len(e.value.Content))
 	case len(p.cumulated) < len(p.values):
-		d.warnf(e.value, "parameter %q has %d values and %d probabilities: values without one are never drawn, as in W&B", name, len(p.values), len(p.cumulated))
+		d.warnf(e.value, "parameter %q has %d values and %d probabilities; values without a probability are never drawn, as in W&B", name, len(p.values), len(p.cumulated))
 	case sum < 1-1e-5:
 		d.warnf(e.value, "the probabilities of parameter %q sum to %g, not to 1: its first value gets the rest, as in W&B", name, sum)
 	case sum > 1+1e-5:

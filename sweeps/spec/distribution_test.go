@@ -50,7 +50,7 @@ func TestDistributions(t *testing.T) {
 func TestMoreProbabilitiesThanValues(t *testing.T) {
 	for _, p := range []string{"[0.3, 0.3, 0.4]", "[]"} {
 		_, err := Parse([]byte("program: a\nmethod: random\nparameters: {x: {values: [a, b], probabilities: "+p+"}}\n"), "sweep.yaml")
-		if err == nil || !strings.Contains(err.Error(), "give each value one") {
+		if err == nil || !strings.Contains(err.Error(), "specify one probability per value") {
 			t.Errorf("%s: %v", p, err)
 		}
 	}

@@ -69,7 +69,7 @@ func (p *Plan) edited(i int64) (sweeps.Planned, error) {
 	planned, err := p.at(i - p.offset)
 	planned.Index = i
 	if err == nil && !p.draws && (p.before.had(planned, p.from) || p.stoodIn(planned)) {
-		err = fmt.Errorf("trial %d of sweep %s: %w: the sweep had the point before its file was edited", i, p.spec.Name, sweeps.ErrExcluded)
+		err = fmt.Errorf("trial %d of sweep %s: %w: the sweep had this configuration before its file was edited", i, p.spec.Name, sweeps.ErrExcluded)
 	}
 	return planned, err
 }

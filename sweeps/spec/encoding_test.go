@@ -41,7 +41,7 @@ func TestEncodings(t *testing.T) {
 		}
 	}
 	_, err := Parse([]byte("method: grid\n# gr\xf6\xdfer\nprogram: a.py\nparameters: {x: {value: 1}}\n"), "a.yaml")
-	const want = "a.yaml:2:5: the file is not in UTF-8, because it has the byte 0xF6 here, which is ö in Latin-1: save it as UTF-8"
+	const want = "a.yaml:2:5: the file is not valid UTF-8: it has the byte 0xF6 here, which is ö in Latin-1; hint: save it as UTF-8"
 	if err == nil || err.Error() != want {
 		t.Errorf("Latin-1: got %v, want %s", err, want)
 	}

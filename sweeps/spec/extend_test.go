@@ -38,13 +38,13 @@ constraints: [epochs < 50]
 		{0, []string{"epochs=30"}, `{"depth":3,"epochs":30,"model":{"dropout":0.5},"optimizer":"adam","seed":5,"steps":3000,"width":1}`},
 		{11, []string{"epochs=30", "model.dropout=1e-1"}, `{"depth":4,"epochs":30,"model":{"dropout":0.1},"momentum":0.99,"optimizer":"sgd","seed":6,"steps":3000,"width":2}`},
 		{0, []string{"width=7"}, `{"depth":3,"epochs":10,"model":{"dropout":0.5},"optimizer":"adam","seed":5,"steps":1000,"width":7}`},
-		{0, []string{"epochs=50"}, "train sweep/0 on: the new point is excluded by constraint \"epochs < 50\""},
-		{0, []string{"epochs=10"}, "train sweep/0 on: it had these values already: give a parameter another value, such as more epochs"},
-		{0, []string{"epochs"}, `train sweep/0 on: "epochs": want NAME=VALUE, as in epochs=100`},
+		{0, []string{"epochs=50"}, "cannot continue training sweep/0: the new configuration is excluded by constraint \"epochs < 50\""},
+		{0, []string{"epochs=10"}, "cannot continue training sweep/0: it already had these values; hint: change a parameter, such as the number of epochs"},
+		{0, []string{"epochs"}, `cannot continue training sweep/0: "epochs": expected NAME=VALUE, as in epochs=100`},
 		{0, []string{"batch=8"}, `{"batch":8,"depth":3,"epochs":10,"model":{"dropout":0.5},"optimizer":"adam","seed":5,"steps":1000,"width":1}`},
 		{0, []string{"seed=9"}, `{"depth":3,"epochs":10,"model":{"dropout":0.5},"optimizer":"adam","seed":9,"steps":1000,"width":1}`},
-		{0, []string{"seed=5"}, "train sweep/0 on: it had these values already: give a parameter another value, such as more epochs"},
-		{0, []string{"dropout=1"}, `train sweep/0 on: there is no parameter "dropout"`},
+		{0, []string{"seed=5"}, "cannot continue training sweep/0: it already had these values; hint: change a parameter, such as the number of epochs"},
+		{0, []string{"dropout=1"}, `cannot continue training sweep/0: there is no parameter "dropout"`},
 	} {
 		planned, err := p.Extend(100, from[c.of], c.changes, []string{"batch"})
 		got := string(planned.Params.JSON())

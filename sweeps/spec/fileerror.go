@@ -12,13 +12,14 @@ import (
 // FileError is a mistake in a sweep file, and where it is. It wraps [sweeps.ErrInvalid].
 type FileError struct {
 	File         string
-	Line, Column int // from 1
-	Message      string
+	Line, Column int    // from 1
+	Message      string // one line; see [sweeps.MessageLines]
 }
 
 // newFileError makes an error whose message is one line, even if a text from the file has several.
 func newFileError(file string, at place, format string, args ...any) *FileError {
-	message := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")
+	message := strings.ReplaceAll(fmt.Sprintf(format, args...), "\nhint: ", "; hint: ")
+	message = strings.Join(strings.Fields(message), " ")
 	return &FileError{File: file, Line: at.line, Column: at.column, Message: message}
 }
 

@@ -21,9 +21,9 @@ func (d *decoder) first(s *Spec, n *yaml.Node) {
 	points, at := d.partials(s, n, "first")
 	switch {
 	case s.Method != Grid:
-		d.errorf(n, "first is for method: grid; method %s begins with the points of include", s.Method)
+		d.errorf(n, "first requires method: grid; hint: with method %s, list the first configurations under include", s.Method)
 	case s.Continue != "":
-		d.errorf(n, "first cannot be combined with continue, which runs the trials in its own order: remove one of them")
+		d.errorf(n, "first cannot be combined with continue, which runs the trials in its own order; hint: remove one of them")
 	default:
 		s.First = points
 		for _, n := range at {
@@ -87,7 +87,7 @@ func (p *Plan) advance() error {
 		})
 		switch {
 		case looked == maxLooked || len(list) > maxFirst:
-			return p.spec.errorAt(at, "first: at most %d points may run first: give more of the parameters a value", maxFirst)
+			return p.spec.errorAt(at, "first matches more than %d configurations; hint: specify values for more parameters", maxFirst)
 		case !found:
 			return p.spec.errorAt(at, "first: the grid has no trial with these values")
 		}

@@ -90,10 +90,10 @@ func TestFirstInAHugeGrid(t *testing.T) {
 		}
 	}
 	for source, want := range map[string]string{
-		grid + "first: [{a: 9}]":  "f.yaml:4:9: first: at most 10000 points may run first: give more of the parameters a value",
+		grid + "first: [{a: 9}]":  "f.yaml:4:9: first matches more than 10000 configurations; hint: specify values for more parameters",
 		grid + "first: [{a: 0}]":  "f.yaml:4:9: first: the grid has no trial with these values",
 		grid + "first: [{aa: 9}]": `there is no parameter "aa"`,
-		"program: a\nmethod: random\nparameters: {a: {min: 1, max: 9}}\nfirst: [{a: 3}]": "method random begins with the points of include",
+		"program: a\nmethod: random\nparameters: {a: {min: 1, max: 9}}\nfirst: [{a: 3}]": "method random, list the first configurations under include",
 	} {
 		if _, _, err := Read([]byte(source), "f.yaml"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\ngives %v, want %s", source, err, want)

@@ -60,7 +60,7 @@ func TestGoalsAndMethods(t *testing.T) {
 		"lr] -> lr]\nmethod: bayes":                                      "use method: nsga2",
 		"minimize}, lr] -> minimize}]\nmethod: grid":                     "",
 		", {name: size, goal: minimize} -> ":                             "method is missing",
-		"{name: size, goal: minimize}, lr] -> lr]\nmethod: nsga2":        "searches for several goals",
+		"{name: size, goal: minimize}, lr] -> lr]\nmethod: nsga2":        "needs several objectives",
 		"lr] -> lr]\nmethod: bayes\nmetric: {name: acc, goal: maximize}": "",
 	} {
 		from, to, _ := strings.Cut(change, " -> ")

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -16,7 +17,7 @@ import (
 // This file knows common mistakes in sweep files, so that a message can say what to write instead.
 
 var (
-	// foreignKeys maps words that people write to the key that they mean.
+	// foreignKeys maps words that users write to the key that they mean.
 	foreignKeys = map[string]string{
 		"count":           "run_cap",
 		"max_runs":        "run_cap",
@@ -63,7 +64,7 @@ var (
 	// parameterHints are for other programs' keys that have no equivalent here.
 	parameterHints = map[string]string{
 		"log":  "write distribution: log_uniform_values",
-		"type": "remove it: 1 is a whole number, 1.0 is not",
+		"type": "remove it: swath reads 1 as an integer, and 1.0 as a float",
 	}
 )
 
@@ -72,26 +73,26 @@ var syntaxHints = []struct {
 	line func() *regexp.Regexp
 	hint string
 }{
-	{lazyregexp.New("^\\s*```"), "remove the lines with ```, which are Markdown's"},
-	{lazyregexp.New("[" + hidden + "]"), "an invisible character, such as a no-break space, in this line: write it anew"},
-	{lazyregexp.New(`^\s*//`), "a comment begins with #"},
-	{lazyregexp.New(`"[^"']*\\[A-Za-z]`), "a backslash in double quotes begins an escape: write single quotes"},
-	{lazyregexp.New(`^\s*-[^\s-]`), "write a space after the dash of an item"},
-	{lazyregexp.New(`[\[,{]\s*\$\{`), `quote a macro in a list: "${args}"`},
+	{lazyregexp.New("^\\s*```"), "the file has a Markdown code fence; hint: remove the lines with ```"},
+	{lazyregexp.New("[" + hidden + "]"), "this line has an invisible character, such as a no-break space; hint: retype the line"},
+	{lazyregexp.New(`^\s*//`), "// does not start a comment; hint: use #"},
+	{lazyregexp.New(`"[^"']*\\[A-Za-z]`), "a backslash in double quotes starts an escape sequence; hint: use single quotes"},
+	{lazyregexp.New(`^\s*-[^\s-]`), "a space is missing after the dash of a list item"},
+	{lazyregexp.New(`[\[,{]\s*\$\{`), `a macro in a list is not quoted; hint: write it as in "${args}"`},
 	{lazyregexp.New(`^\s*(?:- )?[A-Za-z_][\w-]*:[^\s:/\\]`), "a space is missing after a colon"},
-	{lazyregexp.New(`^\s*[A-Za-z_]\w*\s*=`), "YAML has a colon and a space between a key and its value, not ="},
-	{lazyregexp.New("[:,\\[{]\\s*[@%`]"), "quote a text that begins with @, % or `"},
-	{lazyregexp.New(`^\s*[\w-]+: [^'"\[{]+: `), "quote a text that has a colon and a space in it"},
+	{lazyregexp.New(`^\s*[A-Za-z_]\w*\s*=`), "= does not separate a key from its value; hint: use a colon and a space"},
+	{lazyregexp.New("[:,\\[{]\\s*[@%`]"), "a plain string cannot start with @, % or `; hint: quote it"},
+	{lazyregexp.New(`^\s*[\w-]+: [^'"\[{]+: `), "a plain string cannot contain a colon followed by a space; hint: quote it"},
 }
 
 // operatorHints translate operators of other languages. A hint applies if the message has its first text, and the
 // expression its second.
 var operatorHints = []struct{ message, source, hint string }{
-	{`Operator(">")`, "<>", "write != for unequal"},
+	{`Operator(">")`, "<>", "write != for not equal"},
 	{`Operator("=")`, "", "write == to compare"},
 	{`Operator("&")`, "", "write and"},
 	{`Operator("|")`, "", "write or"},
-	{`Identifier("is")`, "", "write == to compare, and nil for nothing"},
+	{`Identifier("is")`, "", "write == to compare, and nil for a missing value"},
 	{`Operator("if")`, "", "write condition ? a : b"},
 	{`Operator(",")`, "in (", "write a list in brackets: in [1, 2]"},
 	{`Bracket("{")`, "${", "write the parameter's name alone"},
@@ -100,7 +101,7 @@ var operatorHints = []struct{ message, source, hint string }{
 func operatorHint(source, message string) string {
 	for _, h := range operatorHints {
 		if strings.Contains(message, h.message) && strings.Contains(source, h.source) {
-			return ": " + h.hint
+			return "; hint: " + h.hint
 		}
 	}
 	return ""
@@ -137,39 +138,63 @@ func (d *decoder) looksLikeParameter(n *yaml.Node) bool {
 	return false
 }
 
-// inOneLine writes a value as YAML on one line; "…" if it is long.
-func (d *decoder) inOneLine(n *yaml.Node) string {
-	if n.Kind == yaml.ScalarNode {
-		return shorten(n.Value)
+// meantList returns the list that a value is or was meant to be, as one line of YAML: "[1, 2]", "(1, 2)" and "1, 2" all mean [1, 2].
+// It returns "" for any other value.
+func meantList(n *yaml.Node) string {
+	if n.Kind == yaml.SequenceNode {
+		return inLine(n)
 	}
-	items := make([]string, len(n.Content))
-	for i, c := range n.Content {
-		items[i] = shorten(resolve(c).Value)
+	text := strings.TrimSpace(n.Value)
+	if strings.HasPrefix(text, "(") && strings.HasSuffix(text, ")") {
+		text = strings.NewReplacer("(", "[", ")", "]").Replace(text)
 	}
-	if text := "[" + strings.Join(items, ", ") + "]"; n.Kind == yaml.SequenceNode && len(text) < 60 {
-		return text
+	if list := nodeOf("[" + text + "]"); list.Kind == yaml.SequenceNode && len(list.Content) > 1 {
+		return inLine(list)
+	} else if len(list.Content) == 1 && list.Content[0].Kind == yaml.SequenceNode {
+		return inLine(list.Content[0])
 	}
-	return "[…]"
+	return ""
 }
 
 // notChosen reports an error for a parameter that does not say how it is chosen.
 func (d *decoder) notChosen(name string, e entry) {
 	switch {
 	case isNull(e.value):
-		d.errorf(e.at, "parameter %q has nothing below it: write %s: {values: [1, 2]}, or indent the lines that belong to it", name, name)
+		d.errorf(e.at, "parameter %q is empty; hint: write %s: {values: [1, 2]}, or indent the lines that belong to it", name, name)
 	case strings.HasSuffix("."+name, ".value"), strings.HasSuffix("."+name, ".values"), strings.HasSuffix("."+name, ".min"), strings.HasSuffix("."+name, ".max"):
-		d.errorf(e.at, "%s is at the level of the parameters: indent it below the parameter that it belongs to", e.key)
-	case e.value.Kind == yaml.SequenceNode:
-		d.errorf(e.value, "parameter %q must say how it is chosen: write %s: {values: %s}", name, name, d.inOneLine(e.value))
-	case strings.Contains(e.value.Value, ","):
-		d.errorf(e.value, "parameter %q must say how it is chosen: write %s: {values: [%s]}", name, name, d.inOneLine(e.value))
+		d.errorf(e.at, "%s is at the level of the parameters; hint: indent it below the parameter that it belongs to", e.key)
+	case meantList(e.value) != "":
+		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {values: %s}", name, name, meantList(e.value))
 	default:
-		d.errorf(e.value, "parameter %q must say how it is chosen: write %s: {value: %s}", name, name, d.inOneLine(e.value))
+		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {value: %s}", name, name, inLine(e.value))
 	}
 }
 
-// wordsOf writes a command that is a single text as a YAML list.
-func wordsOf(command string) string {
+var (
+	// shellSyntax matches what only a shell understands: operators, quotes, globs, variables, assignments and built-in commands.
+	shellSyntax = lazyregexp.New("[;&|<>()*?'\"`\\\\\\n]|\\$[^{]|\\$\\{[A-Z]|(?:^| )~|^(?:\\w+=|cd |source |\\. |export )")
+	bashSyntax  = lazyregexp.New(`(?:^|[;&|\n] *)source |&>|\|&|\[\[`)
+	// argsVariant matches the macros for all parameters that swath does not expand in a shell script.
+	argsVariant = lazyregexp.New(`\$\{args_\w+\}`)
+)
+
+// commandList returns the YAML list that runs a command that was written as one string. program is the file's key of that name.
+func commandList(command, program string) string {
+	command = strings.TrimSpace(command)
+	if list := nodeOf(command); strings.HasPrefix(command, "[") && list.Kind == yaml.SequenceNode {
+		return inLine(list)
+	}
+	if shellSyntax().MatchString(command) {
+		shell, args := "sh", ""
+		if bashSyntax().MatchString(command) {
+			shell = "bash"
+		}
+		command = strings.NewReplacer("${env} ", "", "${interpreter}", "python", "${program}", cmp.Or(program, "PROGRAM")).Replace(command)
+		if macro := argsVariant().FindString(command); macro != "" {
+			command, args = strings.ReplaceAll(command, macro, `"$@"`), fmt.Sprintf(", %s, %q", shell, macro)
+		}
+		return fmt.Sprintf("[%s, -c, %q%s]", shell, command, args)
+	}
 	words := strings.Fields(command)
 	for i, w := range words {
 		if strings.ContainsAny(w, "${}[]:#&*,") {
@@ -192,5 +217,5 @@ func foreignFormat(entries []entry) string {
 	if len(keys) < 2 { // one unknown key may be anything
 		return ""
 	}
-	return fmt.Sprintf("this is no sweep file: it has %s, and a sweep file has method, parameters, and a trainer, program or command", shorten(strings.Join(keys, ", ")))
+	return fmt.Sprintf("this is not a sweep file: it has %s, but a sweep file has method, parameters, and a trainer, program or command", shorten(strings.Join(keys, ", ")))
 }

@@ -63,9 +63,9 @@ func (d *decoder) labels(s *Spec, n *yaml.Node) Labels {
 				x, ok := d.number(part.value, "factor")
 				switch label.Factor = x.f; {
 				case ok && !(x.f > 0):
-					d.errorf(part.value, "factor must be above 0")
+					d.errorf(part.value, "factor must be greater than 0")
 				case slices.ContainsFunc(s.Space.Parameters(), func(p ParameterInfo) bool { return p.Name == e.key }):
-					d.errorf(part.value, "factor is for metrics: figures and tables show the values of a parameter as the trials have them")
+					d.errorf(part.value, "factor applies only to metrics; parameter values are always shown unscaled")
 				}
 			default:
 				d.unknownKey(part, "a label", labelKeys)

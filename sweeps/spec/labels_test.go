@@ -11,9 +11,9 @@ import (
 func TestLabels(t *testing.T) {
 	for labels, want := range map[string]any{
 		"{acc: {text: Accuracy, unit: '%', factor: 100}, lr: Learning rate}": Labels{"acc": {"Accuracy", "%", 100}, "lr": {"Learning rate", "", 1}},
-		"{acc: {factor: -1}}":  "factor must be above 0",
+		"{acc: {factor: -1}}":  "factor must be greater than 0",
 		"{acc: {txt: A}}":      `did you mean "text"?`,
-		"{lr: {factor: 10}}":   "factor is for metrics",
+		"{lr: {factor: 10}}":   "factor applies only to metrics",
 		"[a, b]":               "labels must be a mapping",
 		"{acc: [1]}":           "the label of acc must be a string",
 		"{acc: {factor: 0.5}}": Labels{"acc": {"acc", "", 0.5}},

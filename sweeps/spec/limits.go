@@ -43,7 +43,7 @@ func (d *decoder) limits(s *Spec, list []*expression) (points []*expression) {
 		}
 		found, ok := limitsOf(tree.Node, metrics)
 		if !ok {
-			d.errorAt(x.at, "%s is a limit on results, and compares one metric with a number, as in latency_ms <= 10", x.owner)
+			d.errorAt(x.at, "%s is a metric constraint, so it must compare one metric with a number, as in latency_ms <= 10", x.owner)
 			continue
 		}
 		s.limited = append(s.limited, x.source)
@@ -102,12 +102,12 @@ func (d *decoder) limit(s *Spec, at place, list sweeps.Limits) {
 	for _, l := range list {
 		for _, other := range s.Limits {
 			if other.Metric == l.Metric && other.Least != l.Least && other.Over(l.Bound) > 0 {
-				d.errorAt(at, "no result can keep %s and %s: change one of these limits", other, l)
+				d.errorAt(at, "no result can satisfy both %s and %s; hint: change one of these constraints", other, l)
 				return
 			}
 		}
 		if s.Target != nil && l.Metric == s.Objective.Name && l.Over(*s.Target) > 0 {
-			d.errorAt(at, "a trial that reaches the target, %s %g, breaks the limit %s: change one of them", l.Metric, *s.Target, l)
+			d.errorAt(at, "a trial that reaches the target, %s %g, violates the constraint %s; hint: change the target or the constraint", l.Metric, *s.Target, l)
 			return
 		}
 		s.Limits = append(s.Limits, l)
@@ -119,20 +119,20 @@ func (d *decoder) limit(s *Spec, at place, list sweeps.Limits) {
 func (d *decoder) metricConstraints(s *Spec, n *yaml.Node) {
 	for _, item := range itemsOf(n) {
 		mistakes := len(d.errs)
-		text, _ := d.text(item, "a limit of metric_constraints")
+		text, _ := d.text(item, "an item of metric_constraints")
 		at := strings.IndexAny(text, "<>")
 		if at > 0 {
 			metric, rest := strings.TrimSpace(text[:at]), text[at+1:]
 			rest, closed := strings.CutPrefix(rest, "=")
 			if bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64); err == nil && metric != "" && bound-bound == 0 {
 				d.limit(s, placeOf(item), sweeps.Limits{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
-				d.downgrade(mistakes, "the limit has no effect: ")
+				d.downgrade(mistakes, "the constraint has no effect: ")
 				continue
 			}
 		}
 		if len(d.errs) == mistakes {
 			d.errorf(item, "%q does not compare a metric with a number, as in latency <= 100", shorten(text))
 		}
-		d.downgrade(mistakes, "the limit has no effect: ")
+		d.downgrade(mistakes, "the constraint has no effect: ")
 	}
 }

@@ -49,14 +49,14 @@ func TestLimits(t *testing.T) {
 
 func TestLimitMistakes(t *testing.T) {
 	for more, want := range map[string]string{
-		"constraints: [latency_ms <= 10]":                 `a.yaml:5:15: constraint "latency_ms <= 10": unknown name "latency_ms": the parameters are lr, val_size; a metric is metrics.latency_ms`,
+		"constraints: [latency_ms <= 10]":                 `a.yaml:5:15: constraint "latency_ms <= 10": unknown name "latency_ms"; hint: the parameters are lr, val_size; hint: refer to a metric as metrics.latency_ms`,
 		"constraints: [val_sise <= 10]":                   `did you mean "val_size"?`,
-		"constraints: [metrics.x * lr <= 10]":             `a.yaml:5:15: constraint "metrics.x * lr <= 10" is a limit on results, and compares one metric with a number`,
-		"constraints: [metrics.x <= lr]":                  "compares one metric with a number",
-		"constraints: [metrics.x == 1]":                   "compares one metric with a number",
-		"constraints: [metrics.x <= 1 || metrics.x >= 2]": "compares one metric with a number",
-		"constraints: [acc <= 1, acc > 2]":                "no result can keep acc <= 1 and acc > 2",
-		"constraints: [acc < 1, acc >= 1]":                "no result can keep",
+		"constraints: [metrics.x * lr <= 10]":             `a.yaml:5:15: constraint "metrics.x * lr <= 10" is a metric constraint, so it must compare one metric with a number`,
+		"constraints: [metrics.x <= lr]":                  "compare one metric with a number",
+		"constraints: [metrics.x == 1]":                   "compare one metric with a number",
+		"constraints: [metrics.x <= 1 || metrics.x >= 2]": "compare one metric with a number",
+		"constraints: [acc <= 1, acc > 2]":                "no result can satisfy both acc <= 1 and acc > 2",
+		"constraints: [acc < 1, acc >= 1]":                "no result can satisfy both",
 	} {
 		_, _, err := Read([]byte(limited+more+"\n"), "a.yaml")
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -64,7 +64,7 @@ func TestLimitMistakes(t *testing.T) {
 		}
 	}
 	target := strings.Replace(limited, "acc,", "acc, target: 0.9,", 1) + "constraints: [acc <= 0.8]\n"
-	if _, _, err := Read([]byte(target), "a.yaml"); err == nil || !strings.Contains(err.Error(), "a trial that reaches the target, acc 0.9, breaks the limit acc <= 0.8") {
+	if _, _, err := Read([]byte(target), "a.yaml"); err == nil || !strings.Contains(err.Error(), "a trial that reaches the target, acc 0.9, violates the constraint acc <= 0.8") {
 		t.Errorf("a limit against the target: %v", err)
 	}
 	// W&B runs these files, whatever their limits are.
@@ -75,7 +75,7 @@ func TestLimitMistakes(t *testing.T) {
 		}
 	}
 	s, _, err := Read([]byte(strings.Replace(limited, "metric: {name: acc, goal: maximize}\n", "", 1)+"constraints: [metrics.x < 1]\n"), "a.yaml")
-	if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, "which trial is the best") {
+	if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, "which trials can be the best") {
 		t.Errorf("a limit without a metric: %v, warnings %v", err, s.Warnings)
 	}
 }

@@ -3,6 +3,7 @@ package spec
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -17,15 +18,15 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 	o, at = sweeps.Objective{Goal: sweeps.Minimize}, placeOf(n)
 	if n.Kind == yaml.ScalarNode && !searches {
 		o.Name, _ = d.word(n, "metric")
-		d.warnf(n, "metric has no goal, and is minimized: write metric: {name: %s, goal: %s}", d.inOneLine(n), usualGoal(n.Value))
+		d.warnf(n, "metric has no goal, and is minimized; hint: write metric: {name: %s, goal: %s}", inLine(n), cmp.Or(d.foreignGoal, usualGoal(n.Value)))
 		return o, goal, at
 	}
 	if n.Kind == yaml.SequenceNode && !searches {
-		d.warnf(n, "metric is a list, so the sweep has no objective: write metric: {name: loss, goal: minimize}")
+		d.warnf(n, "metric is a list, so the sweep has no objective; hint: write metric: {name: loss, goal: minimize}")
 		return o, goal, at
 	}
 	if n.Kind == yaml.ScalarNode {
-		d.errorf(n, "metric must have a name and a goal: write metric: {name: %s, goal: %s}", d.inOneLine(n), usualGoal(n.Value))
+		d.errorf(n, "metric must have a name and a goal; hint: write metric: {name: %s, goal: %s}", inLine(n), cmp.Or(d.foreignGoal, usualGoal(n.Value)))
 		return o, goal, at
 	}
 	entries, ok := d.entries(n, "metric")
@@ -64,12 +65,17 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 			}
 		case "pattern", "last", "mean":
 			entry := map[string]string{"pattern": "pattern: …", "last": "last: true", "mean": "mean: true"}[e.key]
-			d.errorf(e.at, "%s belongs in metrics, not in metric: write metrics: [{name: %s, %s}]", e.key, cmp.Or(o.Name, "loss"), entry)
+			d.errorf(e.at, "%s belongs in metrics, not in metric; hint: write metrics: [{name: %s, %s}]", e.key, cmp.Or(o.Name, "loss"), entry)
 		default:
+			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
+				name := cmp.Or(valueOf(entries, "name"), nodeOf("NAME"))
+				d.warnf(e.at, "metric.%s has no effect; hint: write metric: {name: %s, goal: %s}", e.key, inLine(name), goalIn(e))
+				continue
+			}
 			near := suggest.Closest(e.key, []string{"name", "goal", "target"})
 			named = named || near == "name"
 			if near == "" {
-				d.warnf(e.at, "metric.%s has no effect: the keys of metric are name, goal and target", e.key)
+				d.warnf(e.at, "metric.%s has no effect; hint: the keys of metric are name, goal and target", e.key)
 				continue
 			}
 			d.unknownKey(e, "metric", []string{"name", "goal", "target"})
@@ -79,9 +85,9 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 		}
 	}
 	if !named && !searches {
-		d.warnf(n, "metric has no name, so the sweep has no objective: write metric: {name: loss, goal: %s}", o.Goal)
+		d.warnf(n, "metric has no name, so the sweep has no objective; hint: write metric: {name: loss, goal: %s}", o.Goal)
 	} else if !named {
-		d.errorf(n, "metric has no name: say which metric to optimise, as in metric: {name: loss, goal: minimize}")
+		d.errorf(n, "metric has no name; hint: specify the metric to optimize, as in metric: {name: loss, goal: minimize}")
 	}
 	return o, goal, at
 }
@@ -99,7 +105,7 @@ func (d *decoder) goal(n *yaml.Node) sweeps.Goal {
 		return g
 	}
 	g = cmp.Or(sweeps.Goal(suggest.Nearest(name, []string{"minimize", "maximize"})), sweeps.Minimize)
-	d.warnf(n, "goal %q is read as %s: write minimize or maximize", shorten(name), g)
+	d.warnf(n, "goal %q is read as %s; hint: write minimize or maximize", shorten(name), g)
 	return g
 }
 
@@ -125,7 +131,7 @@ func (d *decoder) metrics(n *yaml.Node) []sweeps.MetricRule {
 		}
 		for _, other := range out {
 			if other.Name == rule.Name && rule.Name != "" {
-				d.errorf(item, "metric %q is listed twice: keep one", rule.Name)
+				d.errorf(item, "metric %q is listed twice; hint: keep one", rule.Name)
 			}
 		}
 		out = append(out, rule)
@@ -146,7 +152,7 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 			rule.Name, _ = d.word(e.value, "a metric's name")
 		case "pattern", "read":
 			if rule.Pattern != "" {
-				d.errorf(e.at, "metric %q has both read and pattern: keep one", rule.Name)
+				d.errorf(e.at, "metric %q has both read and pattern; hint: keep one", rule.Name)
 			}
 			decode := d.pattern
 			if e.key == "read" {
@@ -164,14 +170,18 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 		case "threshold":
 			d.warnf(e.at, "the metric's threshold has no effect: any trial can be among the best")
 		default:
+			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
+				d.errorf(e.at, "unknown key %q in a metric; hint: replace it with goal: %s", e.key, goalIn(e))
+				continue
+			}
 			d.unknownKey(e, "a metric", []string{"name", "read", "pattern", "last", "mean", "goal"})
 		}
 	}
 	if (rule.Last || rule.Window > 0) && rule.Mean {
-		d.errorf(n, "metric %q has both last and mean: keep one", rule.Name)
+		d.errorf(n, "metric %q has both last and mean; hint: keep one", rule.Name)
 	}
 	if !named {
-		d.errorf(n, "the metric has no name: write {name: loss, pattern: '…'}")
+		d.errorf(n, "the metric has no name; hint: write {name: loss, pattern: '…'}")
 	}
 	return rule
 }
@@ -180,7 +190,7 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 func (d *decoder) read(n *yaml.Node) string {
 	s, ok := d.text(n, "read")
 	if ok && strings.Count(s, "{}") != 1 {
-		d.errorf(n, "read must be a line of the output with {} in place of the value, and # in place of any other number: 'loss of # images: {}'")
+		d.errorf(n, "read must be a line of the output with {} in place of the value, and # in place of any other number, as in 'loss of # images: {}'")
 		ok = false
 	}
 	if !ok {
@@ -199,7 +209,7 @@ func (d *decoder) pattern(n *yaml.Node) string {
 	case err != nil:
 		d.errorf(n, "pattern is not a regular expression (RE2): %s", strings.TrimPrefix(err.Error(), "error parsing regexp: "))
 	case re.NumSubexp() == 0:
-		d.errorf(n, "pattern has no group for the number: put it into parentheses, as in 'loss is ([-+.0-9eE]+)'")
+		d.errorf(n, "pattern has no group for the number; hint: put the number in parentheses, as in 'loss is ([-+.0-9eE]+)'")
 	}
 	return s
 }

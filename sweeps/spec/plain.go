@@ -55,7 +55,7 @@ func plain(text string) (any, error) {
 	}
 	f, err := strconv.ParseFloat(digits, 64)
 	if err != nil {
-		return nil, fmt.Errorf("%s is not a finite number; quote it if it is meant as a string", text)
+		return nil, fmt.Errorf("%s is not a finite number; hint: quote it if it is meant as a string", text)
 	}
 	return f, nil
 }
@@ -79,7 +79,7 @@ func base60(text, digits string) (any, error) {
 	for part := range strings.SplitSeq(whole, ":") {
 		k, err := strconv.ParseInt(part, 10, 64)
 		if err != nil || n > (math.MaxInt64-k)/60 {
-			return nil, fmt.Errorf("%s is out of the range of 64-bit integers; quote it if it is meant as a string", text)
+			return nil, fmt.Errorf("%s is out of the range of 64-bit integers; hint: quote it if it is meant as a string", text)
 		}
 		n = n*60 + k
 	}

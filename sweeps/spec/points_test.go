@@ -117,7 +117,7 @@ func TestMistakesInPoints(t *testing.T) {
 		"exclude: [{}]":                           `f.yaml:4:11: exclude: the point has no parameter`,
 		"exclude: [{a: 1}, {a: 2}]":               `exclude`,
 		"include: [{a: 3}]\nzip: [a, b]":          `f.yaml:4:11: include: zip couples a, b: give each of them a value`,
-		"include: [{a: 3}]\nconstraints: [a < 3]": `f.yaml:4:11: include: constraint "a < 3" excludes every point`,
+		"include: [{a: 3}]\nconstraints: [a < 3]": `f.yaml:4:11: include: constraint "a < 3" excludes every configuration`,
 	} {
 		_, _, err := Read([]byte(base+keys), "f.yaml")
 		if err == nil || !strings.Contains(err.Error(), want) {

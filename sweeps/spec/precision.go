@@ -31,15 +31,15 @@ type data struct{}
 
 func (data) Met(w sweeps.Worker) bool { return w.BringsData }
 
-func (data) String() string { return "a worker that brings trials their data" }
+func (data) String() string { return "a worker that can download data for trials" }
 
-func (data) Remedy() string { return "update swath on the workers, as they run an earlier version" }
+func (data) Remedy() string { return "update swath on the workers, which run an older version" }
 
 // bf16 requires a processor that computes matrix products in bf16.
 type bf16 struct{}
 
 func (bf16) Met(w sweeps.Worker) bool { return w.Labels[sweeps.LabelBF16] != "" }
 
-func (bf16) String() string { return "a processor with AMX, for precision: bf16" }
+func (bf16) String() string { return "a CPU with AMX, for precision: bf16" }
 
 func (bf16) Remedy() string { return "train with precision: float32" }

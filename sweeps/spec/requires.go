@@ -171,10 +171,10 @@ func (d *decoder) explainRequirement(x *expression, err error) {
 		if hint := suggest.DidYouMean(name, names); hint != "" {
 			message += hint
 		} else {
-			message += fmt.Sprintf("; for a worker's label write labels.%s; other names are %s", name, strings.Join(names, ", "))
+			message += fmt.Sprintf("; hint: for a worker's label, write labels.%s; the other names are %s", name, strings.Join(names, ", "))
 		}
 	case message == "unexpected token EOF":
-		message = "something is missing at the end of the expression"
+		message = "the expression is incomplete"
 	case strings.HasPrefix(message, "expected bool"):
 		message = `a requirement must be true or false, as in labels.gpu == "a100"; ` + message
 	default:

@@ -30,7 +30,7 @@ func (d *decoder) timeouts(n *yaml.Node) (limits []time.Duration) {
 // retryOn decodes the patterns of the failures that are tried again: one, or a list.
 func (d *decoder) retryOn(n *yaml.Node) (list []*regexp.Regexp) {
 	for _, item := range itemsOf(n) {
-		text, ok := d.text(item, "a failure to try again")
+		text, ok := d.text(item, "a failure to retry")
 		if !ok {
 			continue
 		}

@@ -28,7 +28,7 @@ func Texts(source []byte) (map[string]any, error) {
 	root := doc.Content[0]
 	x := &expansion{sizes: map[*yaml.Node]int{}, open: map[*yaml.Node]bool{}}
 	if x.of(root) > maxNodes || x.loop != nil {
-		return nil, fmt.Errorf("aliases without end")
+		return nil, fmt.Errorf("the aliases form a cycle")
 	}
 	m, ok := d.texts(root).(map[string]any)
 	switch {

@@ -40,32 +40,32 @@ func typographic(text string, plainText bool) string {
 	first, width := utf8.DecodeRuneInString(text)
 	next, _ := utf8.DecodeRuneInString(text[width:])
 	if strings.ContainsRune(longDashes, first) && (unicode.IsLetter(next) || strings.ContainsRune("-"+longDashes, next)) {
-		return fmt.Sprintf("%s begins with a typographic dash (%U): write - or --", text, first)
+		return fmt.Sprintf("%s starts with a typographic dash (%U); hint: write - or --", text, first)
 	}
 	if !plainText {
 		return ""
 	}
 	if i := strings.IndexAny(text, hidden); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(text[i:])
-		return fmt.Sprintf("%q has an invisible character in it (%U): remove it, or write an ordinary space", text, r)
+		return fmt.Sprintf("%q contains an invisible character (%U); hint: remove it, or replace it with an ordinary space", text, r)
 	}
 	if strings.ContainsRune(curlyQuotes, first) {
-		return fmt.Sprintf("the typographic quotes of %s are part of the text (%U): write \" or '", text, first)
+		return fmt.Sprintf("the typographic quotes of %s are part of the string (%U); hint: write \" or '", text, first)
 	}
 	if wideKey().MatchString(text) {
-		return fmt.Sprintf("%s has a wide colon (%U): write a colon and a space", text, '：')
+		return fmt.Sprintf("%s has a full-width colon (%U); hint: write a colon and a space", text, '：')
 	}
 	if isNumber(text) {
 		return ""
 	}
 	if s := ascii.Replace(text); s != text && isNumber(s) {
-		return fmt.Sprintf("%s is text, because it has typographic characters: write %s for the number", text, s)
+		return fmt.Sprintf("%s is a string, because it has typographic characters; hint: write %s for the number", text, s)
 	}
 	if decimalComma().MatchString(text) {
-		return fmt.Sprintf("%s is text: write %s for the number", text, strings.Replace(text, ",", ".", 1))
+		return fmt.Sprintf("%s is a string; hint: write %s for the number", text, strings.Replace(text, ",", ".", 1))
 	}
 	if parts := strings.FieldsFunc(text, func(r rune) bool { return r == '，' || r == '、' || r == ' ' }); len(parts) > 1 && isNumber(parts[0]) && isNumber(parts[1]) {
-		return fmt.Sprintf("%s is one text: write ordinary commas between numbers", text)
+		return fmt.Sprintf("%s is a single string; hint: write ordinary commas between numbers", text)
 	}
 	return ""
 }
@@ -136,27 +136,27 @@ func notation(text string) string {
 // unexpanded warns of a variable that stays text, because no shell reads the word.
 func (d *decoder) unexpanded(n *yaml.Node, remedy string) {
 	if m := shellVariable().FindStringSubmatch(n.Value); m != nil && (m[1]+m[2] != "" || remedy == inCommand) {
-		d.warnf(n, "%s stays as it is, because no shell reads it: "+remedy, m[0], cmp.Or(m[1], m[2], strings.TrimSuffix(strings.TrimPrefix(m[0], "${envvar:"), "}")))
+		d.warnf(n, "%s is passed literally, because no shell expands it; hint: "+remedy, m[0], cmp.Or(m[1], m[2], strings.TrimSuffix(strings.TrimPrefix(m[0], "${envvar:"), "}")))
 	}
 }
 
 // The remedies for a variable that stays text.
 const (
 	asMacro   = "write ${envvar:%[2]s}"
-	inCommand = "values of parameters can have ${envvar:%[2]s} only in command, as in command: [python, train.py, \"--data=${envvar:%[2]s}/data\", \"${args}\"]"
+	inCommand = "parameter values do not expand ${envvar:%[2]s}, so use it in command, as in command: [python, train.py, \"--data=${envvar:%[2]s}/data\", \"${args}\"]"
 )
 
 // retyped warns of a parameter's value that YAML reads as something else than it looks like.
 func (d *decoder) retyped(n *yaml.Node, v any) {
 	if text, ok := v.(string); ok {
 		if how := notation(text); how != "" && n.Style == 0 {
-			d.warnf(n, "%s is text: %s", text, how)
+			d.warnf(n, "%s is a string; hint: %s", text, how)
 		}
 		d.unexpanded(n, inCommand)
 		d.checkResume(n, text)
 	}
 	if text, ok := v.(string); ok && n.Style == 0 && (plainInt().MatchString(n.Value) || plainNoNumber().MatchString(n.Value)) {
-		d.warnf(n, "%s is passed as the text %s: numbers are finite and have 64 bits", n.Value, text)
+		d.warnf(n, "%s is passed as the string %s, because numbers must be finite and fit in 64 bits", n.Value, text)
 	}
 	i, ok := v.(int64)
 	if !ok || n.Style != 0 {
@@ -165,7 +165,7 @@ func (d *decoder) retyped(n *yaml.Node, v any) {
 	digits := strings.TrimLeft(n.Value, "+-")
 	octal := len(digits) > 1 && digits[0] == '0' && unicode.IsDigit(rune(digits[1]))
 	if octal || strings.Contains(digits, ":") || strings.Contains(digits, "_") && !strings.HasPrefix(digits, "0") && !thousands().MatchString(digits) {
-		d.warnf(n, "%s is read as the number %d, as W&B reads it: quote it to pass it as it is written", n.Value, i)
+		d.warnf(n, "%s is read as the number %d, as in W&B; hint: quote it to pass it as written", n.Value, i)
 	}
 }
 
@@ -187,10 +187,10 @@ func (d *decoder) ambiguous(list []*yaml.Node, values []any) {
 			continue
 		}
 		if b, ok := v.(bool); ok && (texts && yesOrNo().MatchString(n.Value) || onOrOff().MatchString(n.Value)) {
-			d.warnf(n, "%s is read as %t, as W&B reads it: quote it if it is meant as text", n.Value, b)
+			d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
 		}
 		if m := zeroBehind().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {
-			d.warnf(n, "%s is read as the number %s: quote it if it is a version", n.Value, command.Python(v))
+			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, command.Python(v))
 			return
 		}
 	}
@@ -210,5 +210,5 @@ func clock(text string) string {
 	if len(parts) == 3 {
 		return fmt.Sprintf("for %s write %sh%sm%ss", text, parts[0], parts[1], parts[2])
 	}
-	return fmt.Sprintf("%s could be hours and minutes, or minutes and seconds: write %sh%sm or %sm%ss", text, parts[0], parts[1], parts[0], parts[1])
+	return fmt.Sprintf("%s could be hours and minutes, or minutes and seconds; hint: write %sh%sm or %sm%ss", text, parts[0], parts[1], parts[0], parts[1])
 }

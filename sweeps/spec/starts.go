@@ -31,7 +31,7 @@ func (p *Plan) checkStarts() error {
 		at := q.spec.places.keys["include"]
 		planned, err := p.begin(q, 0, 0)
 		if none := (*exhausted)(nil); errors.As(err, &none) && none.alone {
-			return p.spec.errorAt(at, "include: %s excludes the point", none.by.owner)
+			return p.spec.errorAt(at, "include: %s excludes the configuration", none.by.owner)
 		}
 		if err != nil {
 			return p.spec.errorAt(at, "include: %v", err)
@@ -41,7 +41,7 @@ func (p *Plan) checkStarts() error {
 		}
 		axes, space := p.spec.Space.axes()
 		if _, inside := p.locate(axes, space, planned.Params); !inside {
-			return p.spec.errorAt(at, "include: the point has a value that the parameters cannot have, and method %s could not learn from it: add the value to the parameter, or widen its range", p.spec.Method)
+			return p.spec.errorAt(at, "include: the configuration has a value outside the search space, which method %s cannot use; hint: add the value to the parameter, or widen its range", p.spec.Method)
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func (p *Plan) begin(q *Plan, index int64, rung int) (sweeps.Planned, error) {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	params := q.params(e, index)
-	return sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: "a point of include"}, nil
+	return sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: "a configuration from include"}, nil
 }
 
 // nextStart returns the first point of include that none of the trials has; nil if there is none.

@@ -98,8 +98,8 @@ func TestStartsAreRepeated(t *testing.T) {
 func TestMistakesInStarts(t *testing.T) {
 	const base = "program: a\nmetric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {min: 1, max: 9}}\n"
 	for keys, want := range map[string]string{
-		"method: bayes\ninclude: [{lr: 2.0}]":                          "f.yaml:5:11: include: the point has a value that the parameters cannot have, and method bayes could not learn from it",
-		"method: bayes\ninclude: [{lr: 0.5}]\nconstraints: [lr < 0.2]": `f.yaml:5:11: include: constraint "lr < 0.2" excludes the point`,
+		"method: bayes\ninclude: [{lr: 2.0}]":                          "f.yaml:5:11: include: the configuration has a value outside the search space, which method bayes cannot use",
+		"method: bayes\ninclude: [{lr: 0.5}]\nconstraints: [lr < 0.2]": `f.yaml:5:11: include: constraint "lr < 0.2" excludes the configuration`,
 		"method: asha\nbudget: n\ninclude: [{n: 2}]":                   "f.yaml:6:15: include: method asha chooses n itself, because it is the budget",
 		"method: random\nunique: true\ninclude: [{n: 2}]":              "f.yaml:6:10: include cannot be combined with unique: true",
 	} {

@@ -18,7 +18,7 @@ const maxSteps = 10_000
 func (d *decoder) stepped(p *param, dist Distribution, minimum, maximum *yaml.Node, step entry) {
 	name := p.name()
 	if dist != "" && dist != Uniform && dist != IntUniform {
-		d.errorf(step.at, "step of parameter %q does not go with distribution %s: remove either", name, dist)
+		d.errorf(step.at, "step of parameter %q cannot be combined with distribution %s; hint: remove one of them", name, dist)
 		return
 	}
 	lo, ok := d.number(minimum, "min of parameter "+strconv.Quote(name))
@@ -40,7 +40,7 @@ func (d *decoder) stepped(p *param, dist Distribution, minimum, maximum *yaml.No
 	steps.Quo(steps, width)
 	last := new(big.Int).Quo(steps.Num(), steps.Denom())
 	if !last.IsInt64() || last.Int64() >= maxSteps {
-		d.errorf(step.value, "%s: from %s to %s by %s are more than %d values: give a larger step, or none", name, lo.text, hi.text, by.text, maxSteps)
+		d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, by.text, maxSteps)
 		return
 	}
 	whole := from.IsInt() && width.IsInt() && !strings.Contains(resolve(minimum).Value+resolve(step.value).Value, ".")

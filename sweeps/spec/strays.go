@@ -20,10 +20,10 @@ var wandbKeys = []string{"name", "description", "method", "metric", "metrics", "
 
 // withoutEffect are W&B's keys for features that swath has in another form.
 var withoutEffect = map[string]string{
-	"job":        "program or command says what runs",
-	"image_uri":  "program or command says what runs",
-	"scheduler":  "workers take trials when they have free slots",
-	"prior_runs": "warm_start names sweeps whose results a search knows",
+	"job":        "program or command specifies what runs",
+	"image_uri":  "program or command specifies what runs",
+	"scheduler":  "for early stopping, use early_terminate; to limit concurrency, use max_concurrent_trials",
+	"prior_runs": "list earlier sweeps under warm_start",
 }
 
 // decisive are keys without which there is no sweep. Another word for one of them is taken to mean it. One of the
@@ -45,6 +45,7 @@ func runsInWandb(entries []entry) bool {
 // are all keys of the file, and forWandb says whether W&B runs it.
 func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 	has := func(key string) bool { return slices.ContainsFunc(entries, func(e entry) bool { return e.key == key }) }
+	t, translated := translate(e, entries)
 	switch {
 	case e.key == "data" && forWandb && e.value.Kind == yaml.MappingNode: // the settings of another program
 		d.idle = append(d.idle, e)
@@ -52,17 +53,31 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 		return !forWandb || d.ours(e)
 	case slices.Contains(ignoredKeys, e.key), shared(e):
 	case e.key == "job" && !slices.ContainsFunc(runnable, has): // it says what runs
+	case translated:
+		d.translated(e, t, has, forWandb)
 	case withoutEffect[e.key] != "":
-		d.warnf(e.at, "%s has no effect: %s", e.key, withoutEffect[e.key])
+		d.warnf(e.at, "%s has no effect; hint: %s", e.key, withoutEffect[e.key])
 	case e.key == "sweep" && !forWandb:
 		for _, k := range supportedKeys {
 			d.meant[k] = true
 		}
-		d.errorf(e.at, "unknown key \"sweep\": the sweep's keys belong at the top level of the file; move them out of it")
+		d.errorf(e.at, "unknown key \"sweep\"; hint: move its keys to the top level of the file")
 	default:
 		d.unknown(e, has, forWandb)
 	}
 	return false
+}
+
+// translated reports a key of another tool. It is an error if the sweep has no method without it, or if it is also close to one of
+// swath's own keys in a file that was written for swath.
+func (d *decoder) translated(e entry, t translation, has func(string) bool, forWandb bool) {
+	misspelled := !forWandb && foreignKeys[e.key] == "" && suggest.Closest(e.key, supportedKeys) != ""
+	if misspelled || t.key == "method" && !has("method") && !has("metrics") {
+		d.errorf(e.at, "unknown key %q; hint: %s", e.key, t.hint)
+		d.meant[t.key] = true
+		return
+	}
+	d.strayf(e, "unknown key %q has no effect; hint: %s", e.key, t.hint)
 }
 
 // unknown adds a warning or an error for a key that does not exist.
@@ -74,7 +89,7 @@ func (d *decoder) unknown(e entry, has func(string) bool, forWandb bool) {
 	}
 	problem := fmt.Sprintf("unknown key %q; did you mean %q?", e.key, meant)
 	if foreign == "" && d.looksLikeParameter(e.value) {
-		meant, problem = "parameters", fmt.Sprintf("%q looks like a parameter: it belongs under parameters, so indent it", e.key)
+		meant, problem = "parameters", fmt.Sprintf("%q looks like a parameter; hint: indent it under parameters", e.key)
 	}
 	switch {
 	case forWandb && slices.Contains(runnable, meant) && !slices.ContainsFunc(runnable, has):
@@ -107,7 +122,7 @@ func (d *decoder) warnIdle(forWandb bool) {
 	if forWandb {
 		d.strayf(d.idle[0], "unknown %s %s no effect", names, verb)
 	} else {
-		d.strayf(d.idle[0], "unknown %s: the keys of a sweep file are %s", names, strings.Join(supportedKeys, ", "))
+		d.strayf(d.idle[0], "unknown %s; hint: the keys of a sweep file are %s", names, strings.Join(supportedKeys, ", "))
 	}
 }
 
@@ -122,9 +137,9 @@ func (d *decoder) ours(e entry) bool {
 	case slices.Contains(wandbKeys, e.key), isNull(e.value):
 		return true
 	case e.key == "trainer":
-		d.warnf(e.at, "trainer has no effect: program or command says what runs")
+		d.warnf(e.at, "trainer has no effect, because program or command specifies what runs")
 	case !keysOfFile()[e.key].value.takes(e.value):
-		d.warnf(e.at, "%s has no effect: it cannot be %s", e.key, describe(e.value))
+		d.warnf(e.at, "%s has no effect, because it cannot be %s", e.key, describe(e.value))
 	default:
 		return true
 	}

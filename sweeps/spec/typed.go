@@ -57,9 +57,9 @@ func (d *decoder) whole(n *yaml.Node, what string, least, most int64) (int64, bo
 	if !ok {
 		hint := ""
 		if _, err := strconv.ParseInt(n.Value, 10, 64); err == nil {
-			hint = ": remove the quotes"
+			hint = "; hint: remove the quotes"
 		}
-		d.errorf(n, "%s must be a whole number, not %s%s", what, describe(n), hint)
+		d.errorf(n, "%s must be an integer, not %s%s", what, describe(n), hint)
 		return least, false
 	}
 	if i < least || i > most {
@@ -97,6 +97,6 @@ func (d *decoder) duration(n *yaml.Node, what string) time.Duration {
 			}
 		}
 	}
-	d.errorf(n, "%s must be a length of time such as 90s, 2h or 1h30m, or a number of seconds above 0, not %s", what, describe(n))
+	d.errorf(n, "%s must be a duration such as 90s, 2h or 1h30m, or a positive number of seconds, not %s", what, describe(n))
 	return 0
 }

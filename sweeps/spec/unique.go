@@ -50,7 +50,7 @@ func (p *Plan) checkUnique() error {
 	if left > p.size/rare {
 		return nil
 	}
-	return p.spec.errorAt(p.spec.places.keys["method"], "the constraints leave %d of %d points, too few to be found at random: use method: grid, which finds them at once", left/p.repeat, p.points)
+	return p.spec.errorAt(p.spec.places.keys["method"], "the constraints leave %d of %d configurations, too few for random search to find; hint: use method: grid, which enumerates them", left/p.repeat, p.points)
 }
 
 // lookedForRepeats is how many draws are compared to find repeated points.
@@ -77,5 +77,5 @@ func (p *Plan) Repeats() *FileError {
 	if again == 0 {
 		return nil
 	}
-	return p.spec.errorAt(p.spec.places.keys["method"], "%d of the first %d draws repeat a point that was drawn before: add unique: true to try each point once", again, draws)
+	return p.spec.errorAt(p.spec.places.keys["method"], "%d of the first %d draws repeat an earlier configuration; hint: add unique: true to try each configuration once", again, draws)
 }

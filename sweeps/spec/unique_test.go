@@ -58,14 +58,14 @@ constraints: [b != 7]
 
 func TestUniqueIsNotForNeedles(t *testing.T) {
 	_, _, err := Read([]byte("method: random\nunique: true\nprogram: a.py\nparameters: {x: {min: 1, max: 1000000000}}\nconstraints: [x < 7]\n"), "a.yaml")
-	if err == nil || !strings.Contains(err.Error(), "a.yaml:1:1: the constraints leave 6 of 1000000000 points") {
+	if err == nil || !strings.Contains(err.Error(), "a.yaml:1:1: the constraints leave 6 of 1000000000 configurations") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestRepeatsAreTold(t *testing.T) {
 	for file, want := range map[string]string{
-		"run_cap: 20\nparameters: {x: {values: [1, 2, 3]}}":               "17 of the first 20 draws repeat a point",
+		"run_cap: 20\nparameters: {x: {values: [1, 2, 3]}}":               "17 of the first 20 draws repeat an earlier configuration",
 		"parameters: {x: {values: [1, 2, 3]}}":                            "997 of the first 1000 draws",
 		"run_cap: 20\nparameters: {x: {min: 0.5, max: 1.5}}":              "",
 		"run_cap: 20\nparameters: {x: {min: 1, max: 1000000000}}":         "",

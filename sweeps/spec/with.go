@@ -64,7 +64,7 @@ func WithUsualGoal(source []byte) []byte {
 func WithValue(source []byte, change string) ([]byte, error) {
 	name, text, is := strings.Cut(change, "=")
 	if !is || name == "" {
-		return nil, fmt.Errorf("%w: %q: want NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)
+		return nil, fmt.Errorf("%w: %q: expected NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)
 	}
 	if _, err := written(text); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, change, err)

@@ -51,13 +51,13 @@ func TestTheGoalComesFromTheNameIfTheFileLacksIt(t *testing.T) {
 // Values that a shell, Python or a spreadsheet would read otherwise are passed as text, with a warning at the place.
 func TestOtherNotationsAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
-		"parameters: {a: {values: [(64, 32), (128,)]}}":                          "s.yaml:1:27: (64 is text: write lists in brackets",
-		"parameters: {a: {values: [0.1; 0.01]}}":                                 "0.1; 0.01 is text: write commas",
-		"parameters: {a: {values: [10^-3, 10^-2]}}":                              "10^-3 is text: write numbers as in",
-		"parameters: {a: {value: 1..3}}":                                         "1..3 is text: write min and max",
-		"parameters: {a: {value: $HOME/data}}":                                   "$HOME stays as it is, because no shell reads it: values of parameters can have ${envvar:HOME} only in command",
-		"parameters: {a: {value: '${envvar:DATA}/x'}}":                           "${envvar:DATA} stays as it is",
-		"parameters: {a: {value: 1}}\nenv: {PATH: $PATH}":                        "s.yaml:2:13: $PATH stays as it is, because no shell reads it: write ${envvar:PATH}",
+		"parameters: {a: {values: [(64, 32), (128,)]}}":                          "s.yaml:1:27: (64 is a string; hint: write lists in brackets",
+		"parameters: {a: {values: [0.1; 0.01]}}":                                 "0.1; 0.01 is a string; hint: write commas",
+		"parameters: {a: {values: [10^-3, 10^-2]}}":                              "10^-3 is a string; hint: write numbers as in",
+		"parameters: {a: {value: 1..3}}":                                         "1..3 is a string; hint: write min and max",
+		"parameters: {a: {value: $HOME/data}}":                                   "$HOME is passed literally, because no shell expands it; hint: parameter values do not expand ${envvar:HOME}, so use it in command",
+		"parameters: {a: {value: '${envvar:DATA}/x'}}":                           "${envvar:DATA} is passed literally",
+		"parameters: {a: {value: 1}}\nenv: {PATH: $PATH}":                        "s.yaml:2:13: $PATH is passed literally, because no shell expands it; hint: write ${envvar:PATH}",
 		"parameters: {a: {value: f(x)}}":                                         "",
 		"parameters: {a: {value: 1.2.3}}":                                        "",
 		"parameters: {a: {value: 1}}\nenv: {T: '${envvar:MY_TOKEN}', PRICE: 5$}": "",

@@ -53,6 +53,8 @@ type decoder struct {
 	fixed map[string]*yaml.Node
 	// idle are top-level keys that have no meaning for a sweep.
 	idle []entry
+	// foreignGoal is the goal that another tool's key specifies, as in mode: max. Only hints use it.
+	foreignGoal sweeps.Goal
 }
 
 func (d *decoder) errorf(n *yaml.Node, format string, args ...any) {
@@ -102,7 +104,7 @@ func (d *decoder) document(source []byte) *yaml.Node {
 		err = decodeYAML(dec, &doc)
 	}
 	if errors.Is(err, io.EOF) {
-		d.errorAt(place{1, 1}, "the file is empty: a sweep has at least method, parameters, and trainer or program")
+		d.errorAt(place{1, 1}, "the file is empty; hint: a sweep needs at least method, parameters, and trainer or program")
 		return nil
 	}
 	if err != nil {
@@ -111,21 +113,21 @@ func (d *decoder) document(source []byte) *yaml.Node {
 	}
 	var second yaml.Node
 	if err := decodeYAML(dec, &second); err == nil {
-		d.errorf(&second, "a second document begins here: a file holds one sweep; split the file")
+		d.errorf(&second, "a second YAML document starts here; hint: put each sweep in its own file")
 	} else if !errors.Is(err, io.EOF) {
 		d.syntax(err)
 	}
 	if len(doc.Content) == 0 {
-		d.errorAt(place{1, 1}, "the file is empty: a sweep has at least method, parameters, and trainer or program")
+		d.errorAt(place{1, 1}, "the file is empty; hint: a sweep needs at least method, parameters, and trainer or program")
 		return nil
 	}
 	root := doc.Content[0]
 	x := &expansion{sizes: map[*yaml.Node]int{}, open: map[*yaml.Node]bool{}}
 	if n := x.of(root); x.loop != nil {
-		d.errorf(x.loop, "the alias *%s is inside the value that it names: write the value out", x.loop.Value)
+		d.errorf(x.loop, "the alias *%s is inside the value that it refers to; hint: write the value out", x.loop.Value)
 		return nil
 	} else if n > maxNodes {
-		d.errorf(root, "the file has more than %d values, aliases expanded: write fewer, or give min and max", maxNodes)
+		d.errorf(root, "the file has more than %d values after its aliases are expanded; hint: list fewer values, or use min and max", maxNodes)
 		return nil
 	}
 	d.slips(root)
@@ -160,13 +162,13 @@ func (d *decoder) syntax(err error) {
 			indent := strings.TrimSuffix(d.lines[at.line-1], rest)
 			at.column = 1 + len(indent)
 			if strings.Contains(indent, "\t") {
-				text = "a tab in the indentation; indent with spaces"
+				text = "a tab in the indentation; hint: indent with spaces"
 			} else if hint, where := d.syntaxHint(at.line); hint != "" {
 				at, text = place{where, 1 + len(d.lines[where-1]) - len(strings.TrimLeft(d.lines[where-1], " "))}, hint
 			}
 			for i := max(at.line-2, 0); i < min(at.line+1, len(d.lines)); i++ {
 				if before, _, found := strings.Cut(d.lines[i], "："); found {
-					d.errorAt(place{i + 1, 1 + utf8.RuneCountInString(before)}, "a wide colon (%U): write a colon and a space", '：')
+					d.errorAt(place{i + 1, 1 + utf8.RuneCountInString(before)}, "a full-width colon (%U); hint: write a colon and a space", '：')
 				}
 			}
 		}
@@ -254,7 +256,7 @@ func (d *decoder) entries(n *yaml.Node, what string) (out []entry, ok bool) {
 		}
 		e := entry{key: key, at: k, value: v}
 		if j, dup := index[key]; dup {
-			d.warnf(k, "%q is given twice, here and in line %d: the value here is used", key, out[j].at.Line)
+			d.warnf(k, "%q appears twice, here and on line %d; the value here is used", key, out[j].at.Line)
 			out[j] = e
 			continue
 		}
@@ -352,11 +354,11 @@ func scalar(n *yaml.Node) (any, error) {
 		}
 		c, err := sweeps.Canonical(v)
 		if err != nil {
-			return nil, fmt.Errorf("%s is not a number that a parameter can be; quote it if it is meant as a string", n.Value)
+			return nil, fmt.Errorf("%s is not a supported number; hint: quote it if it is meant as a string", n.Value)
 		}
 		return c, nil
 	default:
-		return nil, fmt.Errorf("YAML tag %s is not supported: write a plain value", tag)
+		return nil, fmt.Errorf("YAML tag %s is not supported; hint: write a plain value", tag)
 	}
 }
 

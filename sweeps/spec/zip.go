@@ -32,7 +32,7 @@ type coupling struct {
 
 // zip decodes the names of coupled parameters: a list of groups, or one group without a list around it.
 func (d *decoder) zip(n *yaml.Node) (groups []coupling) {
-	const form = "zip must list the parameters that go together, as in zip: [width, heads] or zip: [[width, heads], [lr, steps]]"
+	const form = "zip must list the parameters that vary together, as in zip: [width, heads] or zip: [[width, heads], [lr, steps]]"
 	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
 		d.errorf(n, "%s", form)
 		return nil
@@ -54,14 +54,14 @@ func (d *decoder) zip(n *yaml.Node) (groups []coupling) {
 				return nil
 			}
 			if d.zipped[name] {
-				d.errorf(item, "zip names %s twice: name each parameter once", name)
+				d.errorf(item, "zip lists %s twice; hint: list each parameter once", name)
 				return nil
 			}
 			d.zipped[name] = true
 			g.names, g.nodes = append(g.names, name), append(g.nodes, item)
 		}
 		if len(g.names) < 2 {
-			d.errorf(list, "zip needs at least two parameters that go together, as in zip: [width, heads]")
+			d.errorf(list, "zip needs at least two parameters, as in zip: [width, heads]")
 			return nil
 		}
 		groups = append(groups, g)
@@ -76,7 +76,7 @@ func (d *decoder) couple(s *Spec, g coupling) {
 	for i, name := range g.names {
 		at := slices.IndexFunc(space.params, func(p *param) bool { return p.name() == name })
 		if in := slices.IndexFunc(space.params, func(p *param) bool { return strings.HasPrefix(p.name(), name+".") }); at < 0 && in >= 0 {
-			d.errorf(g.nodes[i], "zip: %s is a group: name the parameters in it, such as %s", name, space.params[in].name())
+			d.errorf(g.nodes[i], "zip: %s is a group; hint: list the parameters in it, such as %s", name, space.params[in].name())
 			return
 		}
 		if at < 0 {
@@ -87,11 +87,11 @@ func (d *decoder) couple(s *Spec, g coupling) {
 		}
 		p := space.params[at]
 		if p.dist != Categorical {
-			d.errorf(g.nodes[i], "zip: %s has no list of values: write %s: {values: [1, 2]}", name, name)
+			d.errorf(g.nodes[i], "zip: %s has no list of values; hint: write %s: {values: [1, 2]}", name, name)
 			return
 		}
 		if first := g.names[0]; i > 0 && len(p.values) != len(members[0].values) {
-			d.errorf(g.nodes[i], "zip: %s has %d values and %s has %d: lists that go together must have the same length", first, len(members[0].values), name, len(p.values))
+			d.errorf(g.nodes[i], "zip: %s has %d values and %s has %d, but zipped lists must have the same length", first, len(members[0].values), name, len(p.values))
 			return
 		}
 		members = append(members, p)

@@ -30,7 +30,7 @@ func TestBackup(t *testing.T) {
 
 	restored := filepath.Join(t.TempDir(), "restored")
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 2).Stderr(t, "is a home already")
+	harness.Swath(t, "restore", file, "--home", restored).Want(t, 2).Stderr(t, "is already a swath home directory")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", addr).Printed(`coordinator ready at (\S+)`)
 	g.Open()
 	harness.Swath(t, "watch", "saved", "--coordinator", addr).Want(t, 0)
@@ -90,7 +90,7 @@ func TestBackupIsWhole(t *testing.T) {
 		}
 		for _, size := range []int{0, 512, len(b) / 2, len(b) - 64<<10} {
 			cut, none := harness.Write(t, "cut.tar", string(b[:size])), filepath.Join(t.TempDir(), "none")
-			harness.Swath(t, "restore", cut, "--home", none).Want(t, 2).Stderr(t, "cut short")
+			harness.Swath(t, "restore", cut, "--home", none).Want(t, 2).Stderr(t, "truncated")
 			if _, err := os.Stat(filepath.Join(none, "state.db")); err == nil {
 				t.Errorf("%d bytes of %d make a home", size, len(b))
 			}
@@ -198,7 +198,7 @@ command:
 	do("rm", "whole", "--yes").Want(t, 0)
 	do("submit", harness.FakeSweep(t, "whole", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
 	do("watch", "whole").Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "a sweep named \"whole\" is there already", "--name")
+	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "a sweep named \"whole\" already exists", "--name")
 	second.Kill()
 	serve(addr)
 	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).Stdout(t, "whole-old is back")
@@ -247,7 +247,7 @@ func TestSweepThatRanComesBack(t *testing.T) {
 	do("backup", file).Want(t, 0)
 	do("cancel", "half").Want(t, 0)
 	testutil.Until(t, "the sweep to end", func() bool { return do("rm", "half", "--yes").Code == 0 })
-	do("restore", file, "--sweep", "half").Want(t, 0).Stdout(t, "cancelled").Stderr(t, "it was running when the backup was made")
+	do("restore", file, "--sweep", "half").Want(t, 0).Stdout(t, "cancelled").Stderr(t, "it was restored from a backup in which it was running")
 	g.Open()
 	do("resume", "half").Want(t, 0)
 	do("watch", "half").Want(t, 0).Stdout(t, "2 trials: 2 finished")
@@ -272,9 +272,9 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 		do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
 		do("cancel", "interrupted", "--yes").Want(t, 0)
 		do("rm", "reused", "finished", "failed", "interrupted", "--yes").Want(t, 0)
-		do("restore", file, "--sweep", "reused").Want(t, 2).Stderr(t, "which was removed, too: restore that one first")
+		do("restore", file, "--sweep", "reused").Want(t, 2).Stderr(t, "which was also removed\nhint: restore that sweep first")
 		do("restore", file, "--sweep", "interrupted").Want(t, 0).Stdout(t, "cancelled, 4/4").
-			Stderr(t, "it was running when the backup was made", "`swath resume interrupted")
+			Stderr(t, "it was restored from a backup in which it was running", "`swath resume interrupted")
 		for _, sweep := range []string{"finished", "reused", "failed"} {
 			do("restore", file, "--sweep", sweep).Want(t, 0)
 		}
@@ -290,7 +290,7 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, size := range []int{0, 512, len(b) / 2} {
-			do("restore", harness.Write(t, "cut.tar", string(b[:size])), "--sweep", "reused").Want(t, 2).Stderr(t, "cut short")
+			do("restore", harness.Write(t, "cut.tar", string(b[:size])), "--sweep", "reused").Want(t, 2).Stderr(t, "truncated")
 		}
 		for i := range b {
 			if i%4096 > 64 {

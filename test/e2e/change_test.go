@@ -26,11 +26,11 @@ func TestChangedFile(t *testing.T) {
 		{"goal", "", goal, "metric: {name: loss, goal: maximize}",
 			[]string{"+ metric.goal: maximize\n", "the goal is to maximize loss: all trials are ranked by it"}, "", ""},
 		{"setup", setup, setup, "setup: 'echo mended'",
-			[]string{"- setup: 'true'\n+ setup: 'echo mended'\n", "the new setup applies to attempts that begin from now on"}, "", ""},
+			[]string{"- setup: 'true'\n+ setup: 'echo mended'\n", "the new setup applies to attempts that start from now on"}, "", ""},
 		{"stopped", stops, goal, "metric: {name: loss, goal: maximize}", nil,
-			"metric cannot change, because early_terminate has judged trials by it", "differs from the file of changed in metric, which cannot change, because early_terminate has judged trials by it"},
+			"metric cannot change, because early_terminate has used it to compare trials", "differs from the file of changed in metric, which cannot change, because early_terminate has used it to compare trials"},
 		{"program", "", "command: [sh,", "command: [bash,", nil,
-			"command cannot change in a sweep that was submitted", "differs from the file of changed in command, which changes the trials"},
+			"command cannot change after the sweep was submitted", "differs from the file of changed in command, which changes the trials"},
 	} {
 		for _, verb := range []string{"edit", "run", "beside"} {
 			t.Run(c.name+"/"+verb, func(t *testing.T) {
@@ -59,7 +59,7 @@ func TestChangedFile(t *testing.T) {
 				case "edit":
 					edit := harness.Swath(t, "edit", "changed", g.File, "--home", home, "--yes", "--no-check")
 					if c.refused != "" {
-						edit.Want(t, 2).Stderr(t, c.refused, "run the file as another sweep")
+						edit.Want(t, 2).Stderr(t, c.refused, "run the file as a new sweep")
 						return
 					}
 					edit.Want(t, 0).Stdout(t, c.said...)
@@ -114,7 +114,7 @@ func TestBrokenSetupIsMended(t *testing.T) {
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
 	testutil.Until(t, "the setup to fail", func() bool {
 		o := harness.Swath(t, "explain", "broken/0", "--home", home)
-		return strings.Contains(o.Out, "cannot be set up")
+		return strings.Contains(o.Out, "the setup of worker")
 	})
 	g.Rewrite("echo no such package >&2; false", "true")
 	harness.Swath(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).Stdout(t, "the new setup applies")
@@ -131,7 +131,7 @@ func TestResourcesChangeAfterAKill(t *testing.T) {
 	run.Kill()
 	g.Rewrite("cpus: 0.1", "cpus: 0.2")
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
-	testutil.Until(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that begin from now on ask for cpus 0.2") })
+	testutil.Until(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that start from now on request cpus 0.2") })
 	testutil.Until(t, "the worker to bring the trial back", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slots")
 	})

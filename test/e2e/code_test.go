@@ -100,7 +100,7 @@ func TestFolderTooLarge(t *testing.T) {
 	p.Submit(addr).Stderr(t, "exp/faces.bin (300 MiB)")
 	harness.Worker(t, addr, "--slots", "1", "--name", "bare", "--workdir", t.TempDir())
 	testutil.Until(t, "the reason", func() bool {
-		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "worker bare does not have the folder")
+		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "worker bare does not have the directory")
 	})
 }
 
@@ -190,9 +190,9 @@ func TestSetupFails(t *testing.T) {
 	p.Submit(addr)
 	harness.Worker(t, addr, "--slots", "1", "--name", "bare")
 	testutil.Until(t, "the failure", func() bool {
-		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "cannot be set up")
+		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "the setup of worker")
 	})
-	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bare cannot be set up")
+	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, "the setup of worker bare failed")
 	testutil.Until(t, "what the setup printed", func() bool { // another attempt may have just begun
 		return strings.Contains(harness.Swath(t, "logs", "travels/0", "--coordinator", addr).Want(t, 0).Err, "no package of this name")
 	})

@@ -40,14 +40,14 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 	edit := func(text string) harness.Outcome {
 		return harness.Swath(t, "edit", "g", put("edited.yaml", text), "--home", home, "--yes")
 	}
-	edit(strings.Replace(first, "  b: {values: [1, 2]}\n", "", 1)).Want(t, 2).Stderr(t, "parameter b cannot be removed, because trials have begun with it")
+	edit(strings.Replace(first, "  b: {values: [1, 2]}\n", "", 1)).Want(t, 2).Stderr(t, "parameter b cannot be removed, because trials have already used it")
 	edit(strings.Replace(first, "t.sh", "u.sh", 1)+"repeat: 2\n").Want(t, 2)
 	edit(first+"# a remark\n").Want(t, 0).Stdout(t, "nothing to change")
 	second := strings.Replace(first, "[1, 2, 3]", "[1, 4, 3]", 1) + "retries: 1\npriority: 2\n"
 	harness.Swath(t, "edit", "g", put("edited.yaml", second), "--home", home).Want(t, 2).
 		Stdout(t, "- parameters.a.values: [1, 2, 3]\n+ parameters.a.values: [1, 4, 3]\n").Stderr(t, "confirm with --yes")
 	harness.Swath(t, "status", "g", "--home", home).Want(t, 0).Stdout(t, "/6 ended")
-	edit(second).Want(t, 0).Stdout(t, "+ retries: 1\n", "stay as they are: ", "g is running")
+	edit(second).Want(t, 0).Stdout(t, "+ retries: 1\n", "are unchanged: ", "g is running")
 
 	run.Kill()
 	put("go", "")
@@ -69,11 +69,11 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 		t.Errorf("the versions are\n%s", got)
 	}
 	harness.Swath(t, "results", "g", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0).Stdout(t, `,"version":1}`, `,"version":2}`)
-	harness.Swath(t, "explain", "g/0", "--home", home).Want(t, 0).Stdout(t, "version 1 of 2 of the sweep's file")
+	harness.Swath(t, "explain", "g/0", "--home", home).Want(t, 0).Stdout(t, "version 1 of 2 of the sweep file")
 
 	// Where nothing runs, a sweep that has ended is edited in the home's files, and resume goes on with it.
 	edit(strings.Replace(second, "[1, 4, 3]", "[1, 4, 3, 5]", 1)).Want(t, 0).
-		Stdout(t, "trials that follow: 2, for a total of ", "the sweep had finished, and goes on").Stderr(t, "`swath resume g --home ")
+		Stdout(t, "trials that follow: 2, for a total of ", "the sweep had finished, and now resumes").Stderr(t, "`swath resume g --home ")
 	harness.Swath(t, "resume", "g", "--home", home, "--slots", "1").Want(t, 0)
 	if got := rows("a,version"); !strings.HasSuffix(got, "\n4,2\n4,2\n5,3\n5,3\n") {
 		t.Errorf("the versions are\n%s", got)

@@ -69,10 +69,10 @@ func TestGPUs(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct{ ask, want string }{
-		"three":  {"resources: {gpus: 3}", "it asks for gpus 3, the largest worker has 2"},
-		"both":   {"resources: {gpus: 2}", "GPU 1 of worker box is left alone: used by pid"},
+		"three":  {"resources: {gpus: 3}", "it requests gpus 3, but the largest worker has 2"},
+		"both":   {"resources: {gpus: 2}", "GPU 1 of worker box is unavailable: used by pid"},
 		"attic":  {"requires: labels.zone == \"attic\"", `no worker meets requires: labels.zone == "attic" (labels seen: `},
-		"memory": {"resources: {gpu_memory: 200GiB}", "it asks for gpu_memory 200 GiB, the largest worker has 140.4 GiB on a GPU"},
+		"memory": {"resources: {gpu_memory: 200GiB}", "it requests gpu_memory 200 GiB, but the largest worker has 140.4 GiB on a GPU"},
 	} {
 		do("submit", harness.Write(t, name+".yaml", showGPUs+c.ask+"\n")).Want(t, 0)
 		do("status", name).Want(t, 0).Stdout(t, c.want)
@@ -173,7 +173,7 @@ func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
 	run := harness.Start(t, "run", harness.Write(t, "busy.yaml", showGPUs), "--home", home)
 	testutil.Until(t, "the run says what its trials wait for", func() bool {
 		said := run.Stderr()
-		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "write resources: {gpus: 0} into the file, and use `swath edit busy FILE")
+		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "add resources: {gpus: 0} to the file, and run `swath edit busy FILE")
 	})
 	harness.Swath(t, "edit", "busy", harness.Write(t, "busy.yaml", showGPUs+"resources: {gpus: 0}\n"), "--yes", "--home", home).Want(t, 0)
 	run.Wait().Want(t, 0)

@@ -30,7 +30,7 @@ command: [sh, -c, 'echo "loss=0.5"']
 	if got := points(); len(got) != 3 || got[0] != "0.25,sgd" {
 		t.Errorf("the search tried %q", got)
 	}
-	harness.Swath(t, "explain", "s/0", "--home", home).Want(t, 0).Stdout(t, "a point of include")
+	harness.Swath(t, "explain", "s/0", "--home", home).Want(t, 0).Stdout(t, "a configuration from include")
 
 	more := strings.Replace(text, "run_cap: 3", "run_cap: 5", 1) + "include: [{x: 0.25, opt: sgd}, {x: 0.75, opt: adam}]\n"
 	harness.Swath(t, "edit", "s", harness.Write(t, "s.yaml", more), "--yes", "--home", home).Want(t, 0)

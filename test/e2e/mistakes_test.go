@@ -17,7 +17,7 @@ func TestPlanComparesFilesWithTheirProgram(t *testing.T) {
 		strict     int // the exit code
 	}{
 		{"program: train.py\nparameters: {learning_rate: {values: [1, 2]}}", "s.yaml:2:14: warning: train.py has no option for learning_rate: write lr", 2},
-		{"program: train.py\nparameters: {width: {values: [1.5, 2]}}", "s.yaml:2:14: warning: width of train.py takes whole numbers, not 1.5: write whole numbers", 2},
+		{"program: train.py\nparameters: {width: {values: [1.5, 2]}}", "s.yaml:2:14: warning: width of train.py takes integers, not 1.5: write integers", 2},
 		{"command: [python, train.py]\nparameters: {lr: {values: [1, 2]}}", "the command passes lr to no program, so trials differ only by chance: add ${args} to it", 2},
 		{"command: [sh, -c, 'python train.py']\nparameters: {lr: {values: [1, 2]}}", "write $lr in the script", 2},
 		{"command: [sh, -c, 'python train.py --lr $((lr * 2))']\nparameters: {lr: {values: [1, 2]}}", "", 0},

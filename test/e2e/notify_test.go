@@ -46,7 +46,7 @@ func TestNews(t *testing.T) {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)
 	}
 	good := harness.Write(t, "good.yaml", "method: grid\nmetric: {name: loss}\nnotify: [lab-chat, nobody]\nparameters: {x: {values: [2, 1]}}\ncommand: [sh, -c, 'echo loss=$0', '${x}']\n")
-	if o := do("run", good).Want(t, 0); !strings.Contains(o.Err, "nobody gets news of this sweep through nobody") {
+	if o := do("run", good).Want(t, 0); !strings.Contains(o.Err, "the coordinator has no channel nobody") {
 		t.Errorf("the run says\n%s", o.Err)
 	}
 	mu.Lock()

@@ -94,7 +94,7 @@ print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 	}
 	const right = `[python3, train.py, "${settings:small.json}"]`
 	harness.Swath(t, "run", sweep(`[python3, train.py, small.json, "${args}"]`), "--home", t.TempDir()).Want(t, 1).
-		Stderr(t, "To give each trial a copy of it, write: command: "+right)
+		Stderr(t, "To give each trial its own copy, add to the sweep file: command: "+right)
 	home := t.TempDir()
 	harness.Swath(t, "run", sweep(right), "--home", home).Want(t, 0).Stdout(t, "best trial: 1 ", "loss 0.25 ")
 	harness.Swath(t, "explain", "s/1", "--home", home).Want(t, 0).Stdout(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "swath artifacts get s/1")

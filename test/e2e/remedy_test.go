@@ -146,7 +146,7 @@ func TestDrainAndPriority(t *testing.T) {
 	p.Stop().Want(t, 0)
 	agent()
 	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Stdout(t, "drained by a user")
-	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Stdout(t, "no worker takes trials (worker w: drained by a user)")
+	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Stdout(t, "no worker accepts trials (worker w: drained by a user)")
 	harness.Swath(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).Stdout(t, "sweep high of priority 1 is served first")
 	harness.Swath(t, "drain", "w", "--undo", "--coordinator", addr).Want(t, 0)
 	high.Await(1)

@@ -30,7 +30,7 @@ func TestRereadWhileTheSweepRuns(t *testing.T) {
 	t.Cleanup(func() { _ = os.WriteFile(filepath.Join(dir, "go"), nil, 0o644) })
 	var entry string
 	testutil.Until(t, "the note", func() bool {
-		_, after, is := strings.Cut(run.Stderr(), "Add to the sweep file: ")
+		_, after, is := strings.Cut(run.Stderr(), "add to the sweep file: ")
 		entry, _, _ = strings.Cut(after, "\n")
 		return is && strings.Contains(after, "\n")
 	})
@@ -109,7 +109,7 @@ func TestAMetricThatIsNamedLater(t *testing.T) {
 		}
 		return harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	}
-	run(text).Stderr(t, "names no metric", "metric: {name: val_acc, goal: maximize}")
+	run(text).Stderr(t, "specifies no metric", "metric: {name: val_acc, goal: maximize}")
 	text += "metric: {name: val_acc, goal: maximize}\n"
 	run(text).Stdout(t, "best trial: 1 ", "val_acc 0.2 ").Stderr(t, "none runs again")
 	run(text+"metrics: [{name: depth, read: 'of {} layers'}]\n").Stdout(t, "depth").Stderr(t, "none runs again")

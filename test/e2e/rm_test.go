@@ -23,7 +23,7 @@ func TestRm(t *testing.T) {
 	}
 	harness.Swath(t, append(at, "rm", "first")...).Want(t, 2).Stderr(t, "--yes")
 	harness.Swath(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).Stderr(t, `no sweep "nobody"`)
-	harness.Swath(t, append(at, "rm", "first", "--yes")...).Want(t, 2).Stderr(t, "the series and logs of results that", `"second"`, `"third"`)
+	harness.Swath(t, append(at, "rm", "first", "--yes")...).Want(t, 2).Stderr(t, "the metrics and logs of results that", `"second"`, `"third"`)
 	harness.Swath(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).Stdout(t, "third is removed, with 2 trials", "second is removed")
 	o := harness.Swath(t, append(at, "rm", "first", "--yes", "--json")...).Want(t, 0)
 	var gone struct {

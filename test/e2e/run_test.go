@@ -333,7 +333,7 @@ parameters:
 		}
 	}
 	file, home := filepath.Join(dir, "größe.yaml"), filepath.Join(dir, "home")
-	o := harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, ":1:7: warning: the sweep is called größe-more")
+	o := harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, ":1:7: warning: the sweep is named größe-more")
 	// The suggested commands work.
 	plot := regexp.MustCompile("`swath (plot [^`]*)`").FindStringSubmatch(o.Err)
 	if plot == nil {
@@ -389,7 +389,7 @@ func TestSubmitRerunAndNames(t *testing.T) {
 	}
 
 	run(0, "submit", file)
-	run(2, "submit", file).Stderr(t, "flaky.yaml", `a sweep named "flaky" is there already`, "--name")
+	run(2, "submit", file).Stderr(t, "flaky.yaml", `a sweep named "flaky" already exists`, "--name")
 	if o := run(0, "submit", file, "--name", "flaky-again"); o.Out != "flaky-again\n" {
 		t.Errorf("submit printed %q", o.Out)
 	}

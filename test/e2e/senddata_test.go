@@ -117,7 +117,7 @@ func TestDataThatIsThereStays(t *testing.T) {
 	w := harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Stderr(t, "which the coordinator reads where it is")
 	harness.AllHave(t, addr, "there", p.Loss())
-	if strings.Contains(w.Stderr(), "the data came to") || len(copiesOf(t, home)) > 0 {
+	if strings.Contains(w.Stderr(), "the data was copied to") || len(copiesOf(t, home)) > 0 {
 		t.Errorf("data was copied on its own machine:\n%s", w.Stderr())
 	}
 	// Another machine has the same content in its --data folder, with other times.
@@ -133,7 +133,7 @@ func TestDataThatIsThereStays(t *testing.T) {
 	}
 	other := harness.Worker(t, addr, "--slots", "1", "--data", elsewhere, "--workdir", t.TempDir())
 	harness.AllHave(t, addr, "elsewhere", loss)
-	if said := other.Stderr(); strings.Contains(said, "the data came to") || !strings.Contains(said, "this machine has the data") {
+	if said := other.Stderr(); strings.Contains(said, "the data was copied to") || !strings.Contains(said, "the data is already on this machine") {
 		t.Errorf("data was copied to a machine that has it:\n%s", said)
 	}
 }
@@ -215,7 +215,7 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 		t.Helper()
 		testutil.Until(t, "the data to arrive in part", func() bool {
 			o := harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0)
-			m := regexp.MustCompile(`copies the data faces: (\d+)% of 20`).FindStringSubmatch(o.Out)
+			m := regexp.MustCompile(`is copying the data faces: (\d+)% of 20`).FindStringSubmatch(o.Out)
 			if m == nil {
 				return false
 			}
@@ -228,7 +228,7 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	arrived(1)
 	r.cut()
 	arrived(20)
-	harness.Swath(t, "status", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "copies the data faces")
+	harness.Swath(t, "status", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "is copying the data faces")
 	w.Kill()
 	w = begin()
 	harness.AllHave(t, addr, "travels", loss)
@@ -265,7 +265,7 @@ func TestWorkersGiveEachOtherData(t *testing.T) {
 		t.Errorf("the second worker did not get all data from the first:\n%s", two.Stderr())
 	}
 	// Who did not join gets nothing.
-	if served := regexp.MustCompile(`gives data to other workers.*at=(\S+)`).FindStringSubmatch(one.Stderr()); served == nil {
+	if served := regexp.MustCompile(`serving data to other workers.*at=(\S+)`).FindStringSubmatch(one.Stderr()); served == nil {
 		t.Errorf("the first worker does not say where it serves:\n%s", one.Stderr())
 	} else if conn, err := tls.Dial("tcp", served[1], &tls.Config{InsecureSkipVerify: true}); err == nil {
 		defer func() { _ = conn.Close() }()
@@ -364,10 +364,10 @@ func TestACopyStopsWithItsSweep(t *testing.T) {
 	w := harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", newRoad(t, addr, 4*time.Millisecond).Addr().String(), "--slots", "1", "--workdir", t.TempDir())
 	w.Printed(`worker \S+ ready`)
 	testutil.Until(t, "a part of the data", func() bool {
-		return regexp.MustCompile(`copies the data faces: [1-9]`).MatchString(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out)
+		return regexp.MustCompile(`is copying the data faces: [1-9]`).MatchString(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out)
 	})
 	harness.Swath(t, "cancel", "travels", "--coordinator", addr).Want(t, 0)
-	testutil.Until(t, "the copy to stop", func() bool { return strings.Contains(w.Stderr(), "a copy of data stops half-way") })
+	testutil.Until(t, "the copy to stop", func() bool { return strings.Contains(w.Stderr(), "a data transfer was interrupted") })
 	harness.Swath(t, "resume", "next", "--coordinator", addr).Want(t, 0)
 	harness.AllHave(t, addr, "next", loss)
 }
@@ -434,8 +434,8 @@ func TestDataThatCannotTravel(t *testing.T) {
 		{"./faecs", "data ./faecs: no such file or folder in"},
 		{"/srv/faces", "ln -s /srv/faces faces"},
 		{"..", "the program runs in this folder"},
-		{"odd", "is neither a file nor a folder"},
-		{"broken", "which does not exist: repair or remove it"},
+		{"odd", "is neither a file nor a directory"},
+		{"broken", "which does not exist\nhint: repair or remove it"},
 	} {
 		p.Write("exp/broken/x", "")
 		_ = os.Symlink("/no/such/place", filepath.Join(p.Dir, "exp", "broken", "y")) // the second time it is there

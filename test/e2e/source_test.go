@@ -128,7 +128,7 @@ func TestExitCodesThatAreNoFailure(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "codes.yaml", "name: codes\nmethod: grid\nmetric: {name: PSNR, goal: maximize}\n"+
 		`command: [sh, -c, 'echo "PSNR: $x"; exit 1']`+"\nparameters: {x: {values: [29.5]}}\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Stderr(t, "it printed a value of PSNR, and nothing about a failure")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Stderr(t, "the script printed a value of PSNR and no error message")
 }
 
 // Trials whose objective stands on lines with other words may not be comparable.
@@ -140,7 +140,7 @@ metric: {name: cells, goal: minimize}
 command: [sh, -c, 'if [ "$x" = 1 ]; then echo Number of cells: 500; else echo Removed a total of 9 cells.; fi']
 parameters: {x: {values: [1, 2]}}
 `)
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, "the objective is in doubt: trial ", `"Removed of cells"`)
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, "the objective is ambiguous: trial ", `"Removed of cells"`)
 }
 
 // A program that asks a question gets no answer. The question is shown, with a command that answers it.
@@ -148,5 +148,5 @@ func TestAQuestionOfAProgram(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "asks.yaml", "name: asks\nmethod: grid\nmetric: {name: loss}\n"+
 		`command: [sh, -c, 'printf "Go on? [y/n]: "; echo "EOFError: EOF when reading a line" >&2; exit 1']`+"\nparameters: {x: {values: [1]}}\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Stderr(t, `the program asks "Go on? [y/n]:", and nobody answers`, "echo ANSWER | ")
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 1).Stderr(t, `the script waits for input at the prompt "Go on? [y/n]:"`, "echo ANSWER | ")
 }

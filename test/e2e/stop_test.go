@@ -29,7 +29,7 @@ parameters: {x: {min: 0.0, max: 1.0}}
 command: [sh, -c, 'echo "epoch=1 loss=0.25"; test $SWATH_INDEX = 2 || exec sleep 600']
 `)).Want(t, 0)
 	trains("s/0")
-	if o := do("stop", "s/2"); o.Code == 0 || !strings.Contains(o.Err, "trial 2 of sweep \"s\" has not begun") {
+	if o := do("stop", "s/2"); o.Code == 0 || !strings.Contains(o.Err, "trial 2 of sweep \"s\" has not started") {
 		t.Errorf("a trial that has not begun: exit code %d, %s", o.Code, o.Err)
 	}
 	do("stop", "s/0").Want(t, 0).Stdout(t, "1 trial of s is being stopped")

@@ -71,6 +71,6 @@ func TestLaunchJob(t *testing.T) {
 		Stdout(t, `"jobs/big_ones/train_it.py","--b=1"`)
 	harness.Swath(t, "plan", "--strict", harness.Write(t, "a.yaml", file+"it.py")).Want(t, 0) // the job has an effect
 	elsewhere := harness.Write(t, "b.yaml", file+"team/pro/job-elsewhere:latest")
-	harness.Swath(t, "plan", elsewhere).Want(t, 0).Stderr(t, "nothing to run", "the program of the job")
+	harness.Swath(t, "plan", elsewhere).Want(t, 0).Stderr(t, "nothing to run", "the script of the job")
 	harness.Swath(t, "submit", elsewhere, "--home", t.TempDir()).Want(t, 2).Stderr(t, "nothing to run", "--program FILE")
 }

@@ -43,6 +43,6 @@ for step in 1, 2, 3: print("step=%d loss=%s" % (step, sys.argv[1][5:]))
 		t.Errorf("without warm starts:\n%s\nwith them:\n%s", slow.Out, quick.Out)
 	}
 	for _, trial := range []string{"quick/0", "quick/2"} {
-		harness.Swath(t, "explain", trial, "--home", home).Want(t, 0).Stdout(t, "warm start: forked from a process")
+		harness.Swath(t, "explain", trial, "--home", home).Want(t, 0).Stdout(t, "preloading: forked from a process")
 	}
 }

@@ -176,12 +176,12 @@ func TestBadHome(t *testing.T) {
 		{aFile, "is a file, not a directory"},
 		{filepath.Join(aFile, "below"), "--home"},
 		{damaged, "is damaged"},
-		{filepath.Join(string(os.PathSeparator), "proc", "swath"), "make the home"},
+		{filepath.Join(string(os.PathSeparator), "proc", "swath"), "create the home directory"},
 	} {
 		for _, args := range [][]string{{"run", fine}, {"coordinator", "--listen", "127.0.0.1:0"}} {
 			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Stderr(t, c.says)
-			if strings.Count(o.Err, "\n") != 1 || o.Out != "" {
-				t.Errorf("want one line:\n%s%s", o.Out, o.Err)
+			if strings.Count(o.Err, "\n")-strings.Count(o.Err, "\nhint: ") != 1 || o.Out != "" {
+				t.Errorf("want one error line, and only hints after it:\n%s%s", o.Out, o.Err)
 			}
 		}
 	}

@@ -48,8 +48,8 @@ func TestHomeOnABadDisk(t *testing.T) {
 	} {
 		for _, args := range [][]string{{"run", fine}, {"coordinator", "--listen", "127.0.0.1:0"}} {
 			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Stderr(t, c.says, "--home")
-			if strings.Count(o.Err, "\n") != 1 || o.Out != "" {
-				t.Errorf("want one line:\n%s%s", o.Out, o.Err)
+			if strings.Count(o.Err, "\n")-strings.Count(o.Err, "\nhint: ") != 1 || o.Out != "" {
+				t.Errorf("want one error line, and only hints after it:\n%s%s", o.Out, o.Err)
 			}
 		}
 	}
@@ -59,8 +59,8 @@ func TestHomeOnABadDisk(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir())
 	for _, home := range []string{full, readOnly} {
 		o := harness.Swath(t, "worker", "--coordinator", addr, "--home", home).Want(t, 2)
-		if strings.Count(o.Err, "\n") != 1 || o.Out != "" {
-			t.Errorf("want one line:\n%s%s", o.Out, o.Err)
+		if strings.Count(o.Err, "\n")-strings.Count(o.Err, "\nhint: ") != 1 || o.Out != "" {
+			t.Errorf("want one error line, and only hints after it:\n%s%s", o.Out, o.Err)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestDataWaitsForRoom(t *testing.T) {
 	w.Printed(`worker \S+ ready`)
 	testutil.Until(t, "the reason", func() bool {
 		out := harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out
-		return strings.Contains(out, "it waits, because 20.19 MiB more are needed")
+		return strings.Contains(out, "waiting, because 20.19 MiB more are needed")
 	})
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)

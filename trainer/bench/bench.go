@@ -66,14 +66,14 @@ type Result struct {
 // afterwards.
 func Run(ctx context.Context, o Options) (Result, error) {
 	if o.Threads < 0 || o.Threads > 4096 {
-		return Result{}, fmt.Errorf("%d threads: want 1 to 4096, or 0 for all processors", o.Threads)
+		return Result{}, fmt.Errorf("%d threads: expected 1 to 4096, or 0 for all CPUs", o.Threads)
 	}
 	if o.Steps < 1 {
 		return Result{}, fmt.Errorf("%d steps: want at least 1 to measure", o.Steps)
 	}
 	build, ok := models[o.Model]
 	if !ok {
-		return Result{}, fmt.Errorf("model %q has no benchmark; choose one of %s", o.Model, strings.Join(Models(), ", "))
+		return Result{}, fmt.Errorf("model %q has no benchmark; hint: choose one of %s", o.Model, strings.Join(Models(), ", "))
 	}
 	if err := kernel.Use(); err != nil {
 		return Result{}, fmt.Errorf("choosing numeric kernels: %w", err)
@@ -132,7 +132,7 @@ func measure(ctx context.Context, step func() (loss float64, err error), n int) 
 		}
 		if math.IsNaN(loss) || math.IsInf(loss, 0) {
 			// Arithmetic with NaN may be faster or slower, so the figure would mean nothing.
-			return 0, fmt.Errorf("the loss is %v at step %d: measure with a smaller learning rate", loss, i+1)
+			return 0, fmt.Errorf("the loss is %v at step %d; hint: measure with a smaller learning rate", loss, i+1)
 		}
 		if i >= warmup {
 			times = append(times, took)

@@ -104,7 +104,7 @@ func TestRunRefuses(t *testing.T) {
 		o    Options
 		want string
 	}{
-		{"no such model", Options{Model: "resnet", Steps: 1}, `model "resnet" has no benchmark; choose one of`},
+		{"no such model", Options{Model: "resnet", Steps: 1}, `model "resnet" has no benchmark; hint: choose one of`},
 		{"no steps", Options{Model: "vit"}, "0 steps: want at least 1"},
 		{"too many threads", Options{Model: "vit", Steps: 1, Threads: 5000}, "5000 threads"},
 		{"tokens of a GAN", Options{Model: "dcgan", Steps: 1, AllTokens: true}, "it has no tokens"},

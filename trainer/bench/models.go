@@ -59,7 +59,7 @@ func newViT(o Options, on *trainer.Options) (model, error) {
 // newGAN builds the networks of the GAN. A step updates both; its loss is their sum.
 func newGAN(o Options, on *trainer.Options) (model, error) {
 	if o.AllTokens {
-		return model{}, errors.New("it has no tokens: use --all-tokens with vit only")
+		return model{}, errors.New("it has no tokens; hint: use --all-tokens only with vit")
 	}
 	c, err := dcgan.NewConfig(o.Params)
 	if err != nil {

@@ -17,7 +17,7 @@ func Params(known []trainer.Param, given []string) (map[string]any, error) {
 	for _, text := range given {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
-			return nil, fmt.Errorf("parameter %q: want name=value", text)
+			return nil, fmt.Errorf("parameter %q: expected name=value", text)
 		}
 		if name == "threads" || name == "device" {
 			return nil, fmt.Errorf("parameter %q: use the flag --%s", text, name)

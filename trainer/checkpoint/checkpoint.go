@@ -52,7 +52,7 @@ func (c *Checkpoint) Tensor(name string, size int) ([]float32, error) {
 			continue
 		}
 		if len(t.Data) != size {
-			return nil, fmt.Errorf("the checkpoint's tensor %s has %d elements, the training's %d", name, len(t.Data), size)
+			return nil, fmt.Errorf("the checkpoint's tensor %s has %d elements, but the model's has %d", name, len(t.Data), size)
 		}
 		return t.Data, nil
 	}
@@ -73,7 +73,7 @@ func (e *MismatchError) Error() string {
 	}
 	var differ []string
 	if e.Have.Trainer != e.Want.Trainer {
-		differ = append(differ, fmt.Sprintf("it is of trainer %q, not %q", e.Have.Trainer, e.Want.Trainer))
+		differ = append(differ, fmt.Sprintf("it was saved by trainer %q, not %q", e.Have.Trainer, e.Want.Trainer))
 	} else {
 		names := maps.Clone(e.Want.Params)
 		maps.Copy(names, e.Have.Params)
@@ -84,13 +84,13 @@ func (e *MismatchError) Error() string {
 			case !inHave:
 				differ = append(differ, fmt.Sprintf("it has no parameter %s, which is %s here", name, want))
 			case !inWant:
-				differ = append(differ, fmt.Sprintf("it has %s = %s, which is not known here", name, have))
+				differ = append(differ, fmt.Sprintf("it has %s = %s, which this trainer does not support", name, have))
 			case have != want:
-				differ = append(differ, fmt.Sprintf("its %s is %s, here it is %s", name, have, want))
+				differ = append(differ, fmt.Sprintf("its %s is %s, but the trial's is %s", name, have, want))
 			}
 		}
 	}
-	return fmt.Sprintf("%s is of another training: %s (train with its parameters, or with an empty checkpoint folder)", where, strings.Join(differ, ", "))
+	return fmt.Sprintf("%s belongs to another training run: %s; hint: use its parameters, or an empty checkpoint directory", where, strings.Join(differ, ", "))
 }
 
 // without returns the identity without some of its parameters.

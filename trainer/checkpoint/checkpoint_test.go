@@ -95,7 +95,7 @@ func TestReadRefusesWhatIsNotWhole(t *testing.T) {
 	}
 	other := bytes.Clone(whole)
 	other[len(magic)] = 9
-	if _, err := Read(other); !errors.Is(err, ErrVersion) || !strings.Contains(err.Error(), "version 9, this program reads version 1") {
+	if _, err := Read(other); !errors.Is(err, ErrVersion) || !strings.Contains(err.Error(), "version 9, but this swath reads version 1") {
 		t.Errorf("another version gives %v", err)
 	}
 }
@@ -220,10 +220,10 @@ func TestFolderRefusesAnotherTraining(t *testing.T) {
 		identity Identity
 		want     string
 	}{
-		{identity(8), "its patch_size is 4, here it is 8 (train with its parameters, or with an empty checkpoint folder)"},
-		{Identity{Trainer: "dcgan"}, `it is of trainer "vit", not "dcgan"`},
+		{identity(8), "its patch_size is 4, but the trial's is 8; hint: use its parameters, or an empty checkpoint directory"},
+		{Identity{Trainer: "dcgan"}, `it was saved by trainer "vit", not "dcgan"`},
 		{Identity{Trainer: "vit", Params: map[string]string{"patch_size": "4", "depth": "2"}},
-			"it has no parameter depth, which is 2 here, it has seed = 1, which is not known here"},
+			"it has no parameter depth, which is 2 here, it has seed = 1, which this trainer does not support"},
 	} {
 		other := &Folder{Path: f.Path, Identity: c.identity}
 		got, _, err := other.Latest()
@@ -258,7 +258,7 @@ func TestTensorByName(t *testing.T) {
 	if d, err := c.Tensor("scalar", 1); err != nil || d[0] != 7 {
 		t.Errorf("scalar is %v (%v)", d, err)
 	}
-	if _, err := c.Tensor("weight", 5); err == nil || err.Error() != "the checkpoint's tensor weight has 6 elements, the training's 5" {
+	if _, err := c.Tensor("weight", 5); err == nil || err.Error() != "the checkpoint's tensor weight has 6 elements, but the model's has 5" {
 		t.Errorf("another size gives %v", err)
 	}
 	if _, err := c.Tensor("bias", 5); err == nil || err.Error() != "the checkpoint has no tensor bias" {

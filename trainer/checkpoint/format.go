@@ -123,7 +123,7 @@ func Read(b []byte) (*Checkpoint, error) {
 		return nil, fmt.Errorf("%w: it is too short, or does not begin with the header of a checkpoint", ErrCorrupt)
 	}
 	if v := binary.LittleEndian.Uint32(b[len(magic):]); v != version {
-		return nil, fmt.Errorf("%w: it is of version %d, this program reads version %d", ErrVersion, v, version)
+		return nil, fmt.Errorf("%w: it has version %d, but this swath reads version %d", ErrVersion, v, version)
 	}
 	body, sum := b[:len(b)-sha256.Size], b[len(b)-sha256.Size:]
 	if have := sha256.Sum256(body); !bytes.Equal(have[:], sum) {

@@ -94,7 +94,7 @@ func locateCIFAR10(dir string) (string, error) {
 		case len(absent) == 0:
 			return folder, nil
 		case len(absent) < len(cifarFiles) && partial == nil:
-			partial = fmt.Errorf("data set cifar10 is incomplete: %s lacks %s; add it, or remove the rest and run `swath data fetch cifar10`", folder, enumerate(absent, "and"))
+			partial = fmt.Errorf("dataset cifar10 is incomplete: %s is missing %s; hint: add it, or remove the rest and run `swath data fetch cifar10`", folder, enumerate(absent, "and"))
 		}
 	}
 	archive := filepath.Join(dir, CIFAR10Archive)
@@ -148,7 +148,7 @@ func (c cifarReader) readArchive(ctx context.Context, name string, d *Dataset) e
 		if info, statErr := f.Stat(); statErr == nil {
 			size = grouped(info.Size())
 		}
-		return fmt.Errorf("read cifar10: %s (%s bytes) is truncated or damaged: %w; remove it and run `swath data fetch cifar10`", name, size, err)
+		return fmt.Errorf("read cifar10: %s (%s bytes) is truncated or damaged: %w; hint: remove it and run `swath data fetch cifar10`", name, size, err)
 	}
 	unzipped, err := gzip.NewReader(bufio.NewReaderSize(f, 1<<20))
 	if err != nil {
@@ -178,7 +178,7 @@ func (c cifarReader) readArchive(ctx context.Context, name string, d *Dataset) e
 	}
 	for i, ok := range seen {
 		if !ok {
-			return fmt.Errorf("read cifar10: %s holds no %s: it is not CIFAR-10's binary version; remove it and run `swath data fetch cifar10`", name, cifarFiles[i])
+			return fmt.Errorf("read cifar10: %s holds no %s: it is not CIFAR-10's binary version; hint: remove it and run `swath data fetch cifar10`", name, cifarFiles[i])
 		}
 	}
 	return nil
@@ -187,7 +187,8 @@ func (c cifarReader) readArchive(ctx context.Context, name string, d *Dataset) e
 // readRecords reads one file of size bytes into its place in the set. name is only for errors.
 func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, size int64, d *Dataset, file int) error {
 	if want := int64(c.records * cifarRecord); size != want {
-		return fmt.Errorf("read cifar10: %s has %s bytes, want %s (%s records of %s): it is truncated or not CIFAR-10's binary version; remove it and run `swath data fetch cifar10`",
+		return fmt.Errorf("read cifar10: %s has %s bytes, want %s (%s records of %s): it is truncated or not CIFAR-10's binary version; "+
+			"hint: remove it and run `swath data fetch cifar10`",
 			name, grouped(size), grouped(want), grouped(int64(c.records)), grouped(cifarRecord))
 	}
 	split, first := c.place(d, file)
@@ -198,7 +199,7 @@ func (c cifarReader) readRecords(ctx context.Context, r io.Reader, name string, 
 		}
 		part := buf[:min(len(buf), (c.records-done)*cifarRecord)]
 		if n, err := io.ReadFull(r, part); err != nil {
-			return fmt.Errorf("read cifar10: %s ends after %s of %s bytes: %w; it is truncated or damaged: remove it and run `swath data fetch cifar10`", name, grouped(int64(done*cifarRecord+n)), grouped(size), unexpected(err))
+			return fmt.Errorf("read cifar10: %s ends after %s of %s bytes: %w; it is truncated or damaged; hint: remove it and run `swath data fetch cifar10`", name, grouped(int64(done*cifarRecord+n)), grouped(size), unexpected(err))
 		}
 		for ; len(part) > 0; part = part[cifarRecord:] {
 			if part[0] >= 10 {

@@ -213,10 +213,10 @@ func TestCIFAR10Missing(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Open(context.Background(), "cifar10", dir, Options{})
-	wantMessage(t, err, "unfinished download", "resumes it")
+	wantMessage(t, err, "unfinished download", "resumes the unfinished download")
 
 	_, err = Open(context.Background(), "cifar10", "", Options{})
-	wantMessage(t, err, "no data folder was given", "--data DIR")
+	wantMessage(t, err, "no data directory was specified", "--data DIR")
 }
 
 func TestCIFAR10Broken(t *testing.T) {

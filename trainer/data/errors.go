@@ -18,19 +18,19 @@ type MissingError struct {
 // Error says what was looked for and where, and how to get the data.
 func (e *MissingError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "data set %s is missing: ", e.Set)
+	fmt.Fprintf(&b, "dataset %s is missing: ", e.Set)
 	if len(e.Looked) == 0 {
-		b.WriteString("no data folder was given; ")
+		b.WriteString("no data directory was specified; hint: ")
 	} else {
-		fmt.Fprintf(&b, "looked for %s; ", enumerate(e.Looked, "and"))
+		fmt.Fprintf(&b, "looked for %s; hint: ", enumerate(e.Looked, "and"))
 	}
 	switch {
 	case e.Unfinished != "":
-		fmt.Fprintf(&b, "an unfinished download is in %s: `swath data fetch %s` resumes it, or ", e.Unfinished, e.Set)
+		fmt.Fprintf(&b, "`swath data fetch %[2]s` resumes the unfinished download in %[1]s, or ", e.Unfinished, e.Set)
 	case e.Fetchable:
 		fmt.Fprintf(&b, "`swath data fetch %s` downloads it, or ", e.Set)
 	}
-	b.WriteString("--data DIR (SWATH_DATA) points to the folder that holds it")
+	b.WriteString("--data DIR (SWATH_DATA) specifies the directory that contains it")
 	return b.String()
 }
 

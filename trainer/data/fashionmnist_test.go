@@ -81,7 +81,7 @@ func TestFashionMNISTBroken(t *testing.T) {
 		content []byte
 		want    string
 	}{
-		"truncated":        {fashionFiles[0], fashionContents()[fashionFiles[0]][:500], "holds 484 bytes of data, its header says 600"},
+		"truncated":        {fashionFiles[0], fashionContents()[fashionFiles[0]][:500], "holds 484 bytes of data, but its header specifies 600"},
 		"too long":         {fashionFiles[1], append(fashionContents()[fashionFiles[1]], 1), "more than the 30 bytes"},
 		"label":            {fashionFiles[1], idx([]int{30}, counting(30, 11)), "label of training image 10 is 10, outside its 10 classes"},
 		"fewer labels":     {fashionFiles[3], idx([]int{9}, counting(9, 10)), "10 images"},

@@ -18,7 +18,7 @@ func Find(ctx context.Context, name, dir string) (Set, error) {
 		return Set{}, err
 	case set == nil:
 		if !isDir(root) {
-			return Set{}, &MissingError{Set: name, Looked: []string{"the folder " + root}}
+			return Set{}, &MissingError{Set: name, Looked: []string{"the directory " + root}}
 		}
 		folder, err := scanFolder(root)
 		if err != nil {
@@ -37,7 +37,7 @@ func Find(ctx context.Context, name, dir string) (Set, error) {
 	}
 	for _, p := range paths {
 		if _, err := os.Stat(p); err != nil {
-			return Set{}, fmt.Errorf("data set %s: %w", name, err)
+			return Set{}, fmt.Errorf("dataset %s: %w", name, err)
 		}
 	}
 	return set.Set, nil

@@ -45,11 +45,11 @@ func openFolder(ctx context.Context, root string, opts Options) (*Dataset, error
 			files = files.take(pick(files.labels, len(folder.classes), part.n, opts.Seed, uint64(i)))
 		}
 		if *part.to, err = readImages(ctx, files, size, opts.Crop); err != nil {
-			return nil, fmt.Errorf("read image folder: %w", err)
+			return nil, fmt.Errorf("read image directory: %w", err)
 		}
 	}
 	if err := d.check(); err != nil {
-		return nil, fmt.Errorf("read image folder: %w", err)
+		return nil, fmt.Errorf("read image directory: %w", err)
 	}
 	d.computeStats()
 	return d, nil

@@ -277,31 +277,31 @@ func TestFolderBroken(t *testing.T) {
 		}, Options{}, []string{"is a file", "train/CLASS"}},
 		"unreadable image": {func(root string) {
 			writeFiles(t, filepath.Join(root, "train", "dog"), map[string][]byte{"x.jpg": []byte("<html>")})
-		}, Options{}, []string{"x.jpg is no readable image"}},
+		}, Options{}, []string{"x.jpg is not a readable image"}},
 		"truncated image": {func(root string) {
 			writeFiles(t, filepath.Join(root, "val", "dog"), map[string][]byte{"y.png": whole.Bytes()[:whole.Len()/2]})
-		}, Options{}, []string{"y.png is no readable image"}},
+		}, Options{}, []string{"y.png is not a readable image"}},
 		"class without training images": {func(root string) { writeClasses(t, filepath.Join(root, "val"), 1, "wolf") }, Options{}, []string{"wolf", "a class without training images (the classes are dog)"}},
 		"empty val": {func(root string) {
 			_ = os.RemoveAll(filepath.Join(root, "val", "dog"))
-		}, Options{}, []string{"webp) in the folders of"}},
-		"images beside classes": {func(root string) { writePNG(t, filepath.Join(root, "val", "z.png"), picture(4, 4, 1)) }, Options{}, []string{"val holds both images (z.png) and class folders (dog)"}},
-		"a stray image":         {func(root string) { writePNG(t, filepath.Join(root, "train", "stray.png"), picture(4, 4, 1)) }, Options{}, []string{"train holds both images (stray.png) and class folders (dog)"}},
+		}, Options{}, []string{"webp) in the subdirectories of"}},
+		"images beside classes": {func(root string) { writePNG(t, filepath.Join(root, "val", "z.png"), picture(4, 4, 1)) }, Options{}, []string{"val contains both images (z.png) and class directories (dog)"}},
+		"a stray image":         {func(root string) { writePNG(t, filepath.Join(root, "train", "stray.png"), picture(4, 4, 1)) }, Options{}, []string{"train contains both images (stray.png) and class directories (dog)"}},
 		"stray images without train": {func(root string) {
 			_ = os.RemoveAll(filepath.Join(root, "train"))
 			writeClasses(t, root, 1, "cat")
 			for i := range 7 {
 				writePNG(t, filepath.Join(root, fmt.Sprint(i, ".png")), picture(4, 4, 1))
 			}
-		}, Options{}, []string{"holds both images (0.png, 1.png, 2.png, 3.png, 4.png and 2 more) and class folders (cat)"}},
+		}, Options{}, []string{"contains both images (0.png, 1.png, 2.png, 3.png, 4.png and 2 more) and class directories (cat)"}},
 		"classes in train only": {func(root string) {
 			_ = os.RemoveAll(filepath.Join(root, "val", "dog"))
 			writePNG(t, filepath.Join(root, "val", "z.png"), picture(4, 4, 1))
-		}, Options{}, []string{"val has images without class folders, but", "has class folders (dog)"}},
+		}, Options{}, []string{"val has images without class directories, but", "has class directories (dog)"}},
 		"classes in val only": {func(root string) {
 			_ = os.RemoveAll(filepath.Join(root, "train", "dog"))
 			writePNG(t, filepath.Join(root, "train", "z.png"), picture(4, 4, 1))
-		}, Options{}, []string{"val has class folders (dog), but", "train has images without class folders"}},
+		}, Options{}, []string{"val has class directories (dog), but", "train has images without class directories"}},
 		"no such class":                  {func(string) {}, Options{Class: "dogs"}, []string{`has no class "dogs"; did you mean "dog"?`}},
 		"more than there are of a class": {func(string) {}, Options{Class: "dog", Train: 4}, []string{"has 3 training images of class dog, not 4"}},
 

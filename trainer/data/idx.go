@@ -28,7 +28,7 @@ func readIDX(r io.Reader, dims int) (idxArray, error) {
 		return idxArray{}, fmt.Errorf("the header ends after %d of 4 bytes: %w", n, unexpected(err))
 	}
 	if magic[0] != 0 || magic[1] != 0 || magic[3] == 0 || magic[3] > idxMaxDim {
-		return idxArray{}, fmt.Errorf("it begins with % x, which is no idx header", magic)
+		return idxArray{}, fmt.Errorf("it starts with % x, which is not an idx header", magic)
 	}
 	if magic[2] != idxBytes {
 		return idxArray{}, fmt.Errorf("its elements are of type %#02x, want unsigned bytes (%#02x)", magic[2], idxBytes)
@@ -56,9 +56,9 @@ func readIDX(r io.Reader, dims int) (idxArray, error) {
 	}
 	switch got := int64(len(a.data)); {
 	case got < want:
-		return idxArray{}, fmt.Errorf("it holds %s bytes of data, its header says %s: it is truncated", grouped(got), grouped(want))
+		return idxArray{}, fmt.Errorf("it holds %s bytes of data, but its header specifies %s: it is truncated", grouped(got), grouped(want))
 	case got > want:
-		return idxArray{}, fmt.Errorf("it holds more than the %s bytes of data that its header says", grouped(want))
+		return idxArray{}, fmt.Errorf("it holds more than the %s bytes of data that its header specifies", grouped(want))
 	}
 	return a, nil
 }

@@ -48,22 +48,22 @@ func List(dir string) ([]Entry, error) {
 		return entries, nil // nothing has been fetched yet
 	}
 	if err != nil {
-		return entries, fmt.Errorf("list data sets: %w", err)
+		return entries, fmt.Errorf("list datasets: %w", err)
 	}
 	for _, child := range children {
 		root := filepath.Join(dir, child.Name())
 		if s, err := splitsOf(root); err != nil || s.train == "" {
 			continue // not a folder, or not one with images
 		}
-		e := Entry{Name: folderPrefix + child.Name(), Description: "image folder", Path: root}
+		e := Entry{Name: folderPrefix + child.Name(), Description: "image directory", Path: root}
 		folder, err := scanFolder(root)
 		if err != nil {
 			e.Problem = err.Error()
 		} else {
 			e.Present, e.Train, e.Test = true, len(folder.train.paths), len(folder.test.paths)
-			e.Description = fmt.Sprintf("image folder, classes: %s", enumerate(folder.classes, "and"))
+			e.Description = fmt.Sprintf("image directory, classes: %s", enumerate(folder.classes, "and"))
 			if n := len(folder.classes); n > 5 {
-				e.Description = fmt.Sprintf("image folder, %d classes", n)
+				e.Description = fmt.Sprintf("image directory, %d classes", n)
 			}
 			e.Bytes = totalSize(folder.train.paths) + totalSize(folder.test.paths)
 		}

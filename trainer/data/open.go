@@ -48,17 +48,17 @@ var registry = []known{
 	{
 		Set: Set{Name: "shapes", Classes: shapesClasses(), Channels: 3, Train: evenly(shapesTrain), Test: evenly(shapesTest),
 			MinSize: shapesMinSize, MaxSize: shapesMaxSize, synthetic: true},
-		description: "synthetic shapes on random colours, 32x32 in colour, 10 classes; drawn when opened",
+		description: "synthetic shapes on random colors, 32x32 in color, 10 classes; generated on use",
 		open:        openShapes,
 	},
 	{
 		Set:         Set{Name: "cifar10", Classes: cifarClasses, Channels: 3, Train: evenly(50_000), Test: evenly(10_000), MinSize: 1, MaxSize: maxSize},
-		description: "CIFAR-10, 32x32 in colour, 10 classes",
+		description: "CIFAR-10, 32x32 in color, 10 classes",
 		open:        openCIFAR10, locate: cifar10Files,
 	},
 	{
 		Set:         Set{Name: "fashion-mnist", Classes: fashionClasses, Channels: 1, Train: evenly(60_000), Test: evenly(10_000), MinSize: 1, MaxSize: maxSize},
-		description: "Fashion-MNIST, 28x28 in grey, 10 classes",
+		description: "Fashion-MNIST, 28x28 in grayscale, 10 classes",
 		open:        openFashionMNIST,
 		locate: func(dir string) ([]string, error) {
 			paths, err := locateFashionMNIST(dir)
@@ -105,10 +105,10 @@ func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error)
 	}
 	opts.Class = className(opts.Class)
 	if opts.Train < 0 || opts.Test < 0 || opts.Size < 0 {
-		return nil, fmt.Errorf("open data set %s: numbers of images and image size must not be negative (train %d, test %d, size %d)", name, opts.Train, opts.Test, opts.Size)
+		return nil, fmt.Errorf("open dataset %s: numbers of images and image size must not be negative (train %d, test %d, size %d)", name, opts.Train, opts.Test, opts.Size)
 	}
 	if opts.Crop != "" && opts.Crop != CropCenter && opts.Crop != CropNone {
-		return nil, fmt.Errorf("open data set %s: crop %q is neither %s nor %s", name, opts.Crop, CropCenter, CropNone)
+		return nil, fmt.Errorf("open dataset %s: crop %q is neither %s nor %s", name, opts.Crop, CropCenter, CropNone)
 	}
 	if opts.Size > maxSize {
 		return nil, noSize(name, opts.Size, 1, maxSize)
@@ -148,7 +148,7 @@ func resolve(name, dir string) (set *known, folder string, err error) {
 	}
 	folder, explicit := strings.CutPrefix(name, folderPrefix)
 	if explicit && folder == "" {
-		return nil, "", fmt.Errorf("data set %q has no path: write folder:PATH", name)
+		return nil, "", fmt.Errorf("dataset %q has no path; hint: write folder:PATH", name)
 	}
 	if explicit || strings.ContainsAny(name, `/\`) || name == "." || name == ".." {
 		if under := filepath.Join(dir, folder); dir != "" && !filepath.IsAbs(folder) && (isDir(under) || !isDir(folder)) {
@@ -158,11 +158,11 @@ func resolve(name, dir string) (set *known, folder string, err error) {
 	}
 	hint := ""
 	if dir != "" && isDir(filepath.Join(dir, name)) {
-		hint = fmt.Sprintf("for the folder write %q; ", folderPrefix+name)
+		hint = fmt.Sprintf("for the directory, write %q; ", folderPrefix+name)
 	} else if near := nearest(name, Names()); near != "" {
 		hint = fmt.Sprintf("did you mean %q? ", near)
 	}
-	return nil, "", fmt.Errorf("unknown data set %q: %sknown are %s, and folder:PATH for a folder of images", name, hint, strings.Join(Names(), ", "))
+	return nil, "", fmt.Errorf("unknown dataset %q; hint: %sthe built-in datasets are %s, and folder:PATH reads a directory of images", name, hint, strings.Join(Names(), ", "))
 }
 
 func cifar10Files(dir string) ([]string, error) {

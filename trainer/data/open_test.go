@@ -15,8 +15,8 @@ func TestOpenUnknown(t *testing.T) {
 		"shape":         `did you mean "shapes"?`,
 		"mnist":         `did you mean "fashion-mnist"?`,
 		"fashion_mnist": `did you mean "fashion-mnist"?`,
-		"imagenet-21k":  `unknown data set "imagenet-21k": known are shapes, cifar10, fashion-mnist, and folder:PATH`,
-		"":              `unknown data set ""`,
+		"imagenet-21k":  `unknown dataset "imagenet-21k"; hint: the built-in datasets are shapes, cifar10, fashion-mnist, and folder:PATH`,
+		"":              `unknown dataset ""`,
 		"folder:":       "write folder:PATH",
 	} {
 		_, err := Open(context.Background(), name, t.TempDir(), Options{})
@@ -45,7 +45,7 @@ func TestOpenFolderPaths(t *testing.T) {
 		}
 	}
 	_, err := Open(context.Background(), "dogs", dir, Options{})
-	wantMessage(t, err, `for the folder write "folder:dogs"`)
+	wantMessage(t, err, `for the directory, write "folder:dogs"`)
 	t.Chdir(dir)
 	for _, data := range []string{"", "/nowhere"} {
 		if _, err := Open(context.Background(), "folder:dogs", data, Options{Size: 4}); err != nil {
@@ -114,7 +114,7 @@ func TestList(t *testing.T) {
 	if e := byName["fashion-mnist"]; !e.Present || e.Path != filepath.Join(dir, FashionMNISTFolder) || e.Bytes != 616+38+216+18 {
 		t.Errorf("fashion-mnist: %+v", e)
 	}
-	if e := byName["folder:dogs"]; !e.Present || e.Train != 6 || e.Test != 2 || e.Description != "image folder, classes: dog and puppy" {
+	if e := byName["folder:dogs"]; !e.Present || e.Train != 6 || e.Test != 2 || e.Description != "image directory, classes: dog and puppy" {
 		t.Errorf("dogs: %+v", e)
 	}
 	if e := byName["folder:hollow"]; e.Present || e.Problem == "" {

@@ -70,7 +70,7 @@ func decode(name string) (image.Image, error) {
 	turn := orientation(head)
 	picture, format, err := image.Decode(r)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no readable image: %w", name, unexpected(err))
+		return nil, fmt.Errorf("%s is not a readable image: %w", name, unexpected(err))
 	}
 	if format == "webp" {
 		fullRange(picture)
@@ -113,10 +113,10 @@ func checkHeader(f io.ReadSeeker, name string) error {
 		if _, seekErr := f.Seek(0, io.SeekStart); seekErr == nil {
 			n, _ := io.ReadFull(f, head) // an empty file is a result, too
 			if is := sniff(head[:n]); is != "" {
-				return fmt.Errorf("%s is no readable image: %s", name, is)
+				return fmt.Errorf("%s is not a readable image: %s", name, is)
 			}
 		}
-		return fmt.Errorf("%s is no readable image: %w", name, unexpected(err))
+		return fmt.Errorf("%s is not a readable image: %w", name, unexpected(err))
 	}
 	if config.Width <= 0 || config.Height <= 0 || config.Width > folderPixels/config.Height {
 		return fmt.Errorf("%s has an unsupported size of %dx%d pixels (at most %s in total)", name, config.Width, config.Height, grouped(folderPixels))
@@ -131,9 +131,9 @@ func sniff(head []byte) string {
 	case len(head) == 0:
 		return "the file is empty"
 	case bytes.HasPrefix(text, []byte("<!doctype")), bytes.HasPrefix(text, []byte("<html")):
-		return "it is a web page, perhaps an error of the server that it was downloaded from"
+		return "it is a web page, perhaps an error page from the download server"
 	case bytes.HasPrefix(text, []byte("version https://git-lfs")):
-		return "it is a pointer of Git LFS; `git lfs pull` brings the image"
+		return "it is a Git LFS pointer; `git lfs pull` downloads the image"
 	case len(head) > 12 && string(head[4:8]) == "ftyp":
 		return fmt.Sprintf("the format %s is not supported; convert the image to JPEG or PNG", bytes.TrimSpace(head[8:12]))
 	}

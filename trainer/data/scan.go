@@ -78,13 +78,13 @@ func (f *imageFolder) filterClass(class string) error {
 func scanFolder(root string) (*imageFolder, error) {
 	info, err := os.Stat(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &MissingError{Set: folderPrefix + root, Looked: []string{"the folder " + root}}
+		return nil, &MissingError{Set: folderPrefix + root, Looked: []string{"the directory " + root}}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read image folder: %w", err)
+		return nil, fmt.Errorf("read image directory: %w", err)
 	}
 	if !info.IsDir() {
-		return nil, fmt.Errorf("read image folder: %s is a file; give the folder that holds train/CLASS/*.jpg or CLASS/*.jpg", root)
+		return nil, fmt.Errorf("read image directory: %s is a file; hint: specify the directory that contains train/CLASS/*.jpg or CLASS/*.jpg", root)
 	}
 	l := &lister{root: root, left: map[string][]string{}}
 	splits, err := splitsOf(root)
@@ -100,13 +100,13 @@ func scanFolder(root string) (*imageFolder, error) {
 		return nil, err
 	}
 	if len(train.paths) == 0 {
-		return nil, fmt.Errorf("read image folder: no images (%s) in %s or in its class folders%s", formats, dir, l.because())
+		return nil, fmt.Errorf("read image directory: no images (%s) in %s or in its class directories%s", formats, dir, l.because())
 	}
 	f := &imageFolder{root: root, classes: train.classes, train: train.fileList}
 	if dir != root {
 		err = f.findTest(l, train, splits)
 	} else if inner := train.wrapped(); inner != "" {
-		return nil, fmt.Errorf("read image folder: %s holds a single folder, %s, which holds the folders of images: write %s%s", root, filepath.Base(inner), folderPrefix, inner)
+		return nil, fmt.Errorf("read image directory: %s contains only the directory %s, which contains the image directories; hint: write %s%s", root, filepath.Base(inner), folderPrefix, inner)
 	}
 	if err == nil && len(f.test.paths) == 0 {
 		err = f.holdOut()
@@ -128,7 +128,7 @@ type splits struct {
 func splitsOf(root string) (s splits, err error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
-		return s, fmt.Errorf("read image folder: %w", err)
+		return s, fmt.Errorf("read image directory: %w", err)
 	}
 	var names []string
 	for _, e := range entries {
@@ -176,7 +176,7 @@ func (f *imageFolder) findTest(l *lister, train *classFolders, s splits) error {
 		switch {
 		case err != nil:
 		case len(test.paths) == 0:
-			err = fmt.Errorf("read image folder: no images (%s) in the folders of %s%s", formats, dir, l.because())
+			err = fmt.Errorf("read image directory: no images (%s) in the subdirectories of %s%s", formats, dir, l.because())
 		default:
 			f.test, err = test.relabel(train)
 		}
@@ -193,7 +193,7 @@ func (f *imageFolder) findTest(l *lister, train *classFolders, s splits) error {
 	for _, dir := range s.other {
 		paths, err := (&lister{root: f.root, left: map[string][]string{}}).images(dir, nil)
 		if err == nil && len(paths) > 0 {
-			l.leave(fmt.Sprintf("folder %s is used neither for training nor for test images", filepath.Base(dir)), paths...)
+			l.leave(fmt.Sprintf("directory %s is used neither for training nor for test images", filepath.Base(dir)), paths...)
 		}
 	}
 	return nil
@@ -214,7 +214,8 @@ func (f *imageFolder) holdOut() error {
 		to.labels = append(to.labels, l)
 	}
 	if len(f.test.paths) == 0 {
-		return fmt.Errorf("read image folder: %s has no folder of test images, and each class has too few images to hold out every tenth; add images, or put them into folders train and test", f.root)
+		return fmt.Errorf("read image directory: %s has no directory of test images, and each class has too few images to hold out every tenth; "+
+			"hint: add images, or put them in the directories train and test", f.root)
 	}
 	return nil
 }
@@ -233,7 +234,7 @@ type classFolders struct {
 func (l *lister) classes(dir string) (*classFolders, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("read image folder: %w", err)
+		return nil, fmt.Errorf("read image directory: %w", err)
 	}
 	c := &classFolders{dir: dir}
 	for _, e := range entries { // sorted by name
@@ -249,7 +250,7 @@ func (l *lister) classes(dir string) (*classFolders, error) {
 			continue
 		}
 		if dir == l.root && isSplit(class) && filepath.Dir(paths[0]) != filepath.Join(dir, class) {
-			l.leave(fmt.Sprintf("%s holds folders of images, but there is no folder train beside it", class), paths...)
+			l.leave(fmt.Sprintf("%s contains image directories, but there is no directory train next to it", class), paths...)
 			continue
 		}
 		c.add(class, paths)
@@ -263,7 +264,8 @@ func (l *lister) classes(dir string) (*classFolders, error) {
 		for i, p := range own {
 			names[i] = filepath.Base(p)
 		}
-		return nil, fmt.Errorf("read image folder: %s holds both images (%s) and class folders (%s); move the images into class folders, or move the images or the folders elsewhere", dir, SomeOf(names), SomeOf(c.classes))
+		return nil, fmt.Errorf("read image directory: %s contains both images (%s) and class directories (%s); "+
+			"hint: move the images into class directories, or move one of the two elsewhere", dir, SomeOf(names), SomeOf(c.classes))
 	}
 	c.flat = true
 	c.add(folderOneClass, own)
@@ -313,11 +315,13 @@ func (c *classFolders) relabel(train *classFolders) (fileList, error) {
 		switch {
 		case labels[i] >= 0:
 		case c.flat:
-			return fileList{}, fmt.Errorf("read image folder: %s has images without class folders, but %s has class folders (%s); move the images into folders with the same names", c.dir, train.dir, SomeOf(train.classes))
+			return fileList{}, fmt.Errorf("read image directory: %s has images without class directories, but %s has class directories (%s); "+
+				"hint: move the images into directories with the same names", c.dir, train.dir, SomeOf(train.classes))
 		case train.flat:
-			return fileList{}, fmt.Errorf("read image folder: %s has class folders (%s), but %s has images without class folders; move the images into folders with the same names", c.dir, SomeOf(c.classes), train.dir)
+			return fileList{}, fmt.Errorf("read image directory: %s has class directories (%s), but %s has images without class directories; "+
+				"hint: move the images into directories with the same names", c.dir, SomeOf(c.classes), train.dir)
 		default:
-			return fileList{}, fmt.Errorf("read image folder: %s is a class without training images (the classes are %s)", filepath.Join(c.dir, class), SomeOf(train.classes))
+			return fileList{}, fmt.Errorf("read image directory: %s is a class without training images (the classes are %s)", filepath.Join(c.dir, class), SomeOf(train.classes))
 		}
 	}
 	out := fileList{paths: c.paths, labels: make([]int, len(c.labels))}
@@ -353,7 +357,7 @@ type lister struct {
 func (l *lister) images(dir string, above []os.FileInfo) ([]string, error) {
 	here, err := os.Stat(dir)
 	if err != nil {
-		return nil, fmt.Errorf("read image folder: %w", err)
+		return nil, fmt.Errorf("read image directory: %w", err)
 	}
 	if slices.ContainsFunc(above, func(a os.FileInfo) bool { return os.SameFile(a, here) }) {
 		return nil, nil
@@ -377,7 +381,7 @@ func (l *lister) images(dir string, above []os.FileInfo) ([]string, error) {
 func (l *lister) files(dir string) (images, folders []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read image folder: %w", err)
+		return nil, nil, fmt.Errorf("read image directory: %w", err)
 	}
 	for _, e := range entries {
 		name, ending := filepath.Join(dir, e.Name()), strings.ToLower(filepath.Ext(e.Name()))
@@ -388,7 +392,7 @@ func (l *lister) files(dir string) (images, folders []string, err error) {
 		if e.Type()&fs.ModeSymlink != 0 {
 			target, err := os.Stat(name)
 			if err != nil {
-				l.leave("the links lead nowhere", name)
+				l.leave("the links are broken", name)
 				continue
 			}
 			isFolder = target.IsDir()
@@ -435,7 +439,7 @@ func (l *lister) notes() []string {
 		if len(paths) == 1 {
 			verb = "file is"
 		}
-		notes = append(notes, fmt.Sprintf("%s %s left out (%s): %s", grouped(int64(len(paths))), verb, SomeOf(paths), reason))
+		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", grouped(int64(len(paths))), verb, SomeOf(paths), reason))
 	}
 	slices.Sort(notes)
 	return notes

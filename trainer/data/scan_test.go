@@ -30,15 +30,15 @@ func TestNothingVanishes(t *testing.T) {
 		"training":   {files: []string{"training/a/1.png", "testing/a/1.png"}, classes: "a", train: 1, test: 1},
 		"test without labels": {
 			files: []string{"train/a/1.png", "train/b/1.png", "test/1.png", "test/2.png", "val/a/1.png"}, classes: "a b", train: 2, test: 1,
-			notes: []string{"2 files are left out (test/1.png and test/2.png): folder test is used neither"},
+			notes: []string{"2 files are skipped (test/1.png and test/2.png): directory test is used neither"},
 		},
 		"three splits": {
 			files: []string{"train/a/1.png", "test/a/1.png", "val/a/1.png", "extra/a/1.png"}, classes: "a", train: 1, test: 1,
-			notes: []string{"1 file is left out (extra/a/1.png)", "1 file is left out (val/a/1.png)"},
+			notes: []string{"1 file is skipped (extra/a/1.png)", "1 file is skipped (val/a/1.png)"},
 		},
 		"formats that are not read": {
 			files: append(many("a/%d.png", 10), "a/x.HEIC", "b/y.avif"), classes: "a", train: 9, test: 1,
-			notes: []string{"2 files are left out (a/x.HEIC and b/y.avif): this format is not supported; convert"},
+			notes: []string{"2 files are skipped (a/x.HEIC and b/y.avif): this format is not supported; convert"},
 		},
 		"what is no image": {
 			files: append(many("a/%d.png", 10), "a/Thumbs.db", "a/._1.png", "a/.DS_Store", "__MACOSX/a/._1.png", "a/labels.txt"), classes: "a", train: 9, test: 1,
@@ -51,7 +51,7 @@ func TestNothingVanishes(t *testing.T) {
 		},
 		"a folder of test images without one of training images": {
 			files: append(many("a/%d.png", 10), "test/a/1.png"), classes: "a", train: 9, test: 1,
-			notes: []string{"1 file is left out (test/a/1.png): test holds folders of images, but there is no folder train"},
+			notes: []string{"1 file is skipped (test/a/1.png): test contains image directories, but there is no directory train"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -143,7 +143,7 @@ func TestLinks(t *testing.T) {
 	if images := len(f.train.paths) + len(f.test.paths); !slices.Equal(f.classes, []string{"cat", "dog"}) || images < 20 {
 		t.Errorf("classes %v, %d images", f.classes, images)
 	}
-	if len(f.notes) != 1 || !strings.Contains(f.notes[0], "gone.png): the links lead nowhere") {
+	if len(f.notes) != 1 || !strings.Contains(f.notes[0], "gone.png): the links are broken") {
 		t.Errorf("notes %q", f.notes)
 	}
 }
@@ -154,7 +154,7 @@ func TestWrappedFolder(t *testing.T) {
 		root := t.TempDir()
 		writeClasses(t, filepath.Join(root, "pets", inner), 10, "cat", "dog")
 		_, err := scanFolder(root)
-		wantMessage(t, err, "holds a single folder, pets", "write folder:"+filepath.Join(root, "pets"))
+		wantMessage(t, err, "contains only the directory pets", "write folder:"+filepath.Join(root, "pets"))
 	}
 }
 
@@ -176,8 +176,8 @@ func TestBrokenImagesAreFoundFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	notes := strings.Join(set.Notes, "\n")
-	for _, want := range []string{"a.jpg is no readable image: the file is empty; a trial that uses this image will fail", "b.jpg is no readable image: it is a web page",
-		"c.png is no readable image: png: invalid format: unexpected EOF", "d.jpg is no readable image: the format heic", "e.jpg is no readable image: it is a pointer of Git LFS", "2 more images"} {
+	for _, want := range []string{"a.jpg is not a readable image: the file is empty; a trial that uses this image will fail", "b.jpg is not a readable image: it is a web page",
+		"c.png is not a readable image: png: invalid format: unexpected EOF", "d.jpg is not a readable image: the format heic", "e.jpg is not a readable image: it is a Git LFS pointer", "2 more images"} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("the notes lack %q:\n%s", want, notes)
 		}

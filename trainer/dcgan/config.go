@@ -129,7 +129,7 @@ func (c *Config) request() data.Options {
 func (c *Config) checkData(set data.Set) []error {
 	errs := trainer.CheckData(set, c.request(), c.BatchSize)
 	if set.Channels == 1 {
-		errs = append(errs, fmt.Errorf("dataset: %s has one channel, but dcgan needs three (use a set of colour images)", set.Name))
+		errs = append(errs, fmt.Errorf("dataset: %s has one channel, but dcgan needs three (use a dataset of color images)", set.Name))
 	}
 	if len(errs) > 0 || set.Classes == nil {
 		return errs
@@ -146,7 +146,7 @@ func (c *Config) checkCounts(train, test int) error {
 	case train < 2:
 		return fmt.Errorf("dataset: %s has %d training images, want at least 2", c.Dataset, train)
 	case c.SWDImages > 0 && test == 0:
-		return fmt.Errorf("dataset: %s has no held-out images to compute swd from (add a folder test, or set swd_images to 0)", c.Dataset)
+		return fmt.Errorf("dataset: %s has no held-out images to compute swd from (add a directory named test, or set swd_images to 0)", c.Dataset)
 	}
 	return trainer.CheckBatch(c.BatchSize, train)
 }

@@ -11,7 +11,7 @@ func Metrics() []trainer.Metric {
 		{"d_x", "the discriminator's output for real images, from 0 to 1"},
 		{"d_g_z1", "the discriminator's output for generated images, before its update"},
 		{"d_g_z2", "the discriminator's output for generated images, after its update"},
-		{"images_per_second", "speed of training"},
+		{"images_per_second", "training speed"},
 	} {
 		metrics = append(metrics, trainer.Metric{Name: m.name, Help: m.help + "; every report_every steps; not if report_every is 0",
 			Names: trainer.If(m.name, func(v trainer.Values) bool { return v.Int("report_every") > 0 })})

@@ -71,7 +71,7 @@ func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 	}
 	s := state{Position: at, GeneratorStep: steps[0], DiscriminatorStep: steps[1], RecentSteps: r.recent.steps, RecentSum: r.recent.sum}
 	if c.State, err = json.Marshal(s); err != nil {
-		return nil, fmt.Errorf("encoding the state of the training: %w", err)
+		return nil, fmt.Errorf("encoding the training state: %w", err)
 	}
 	return c, nil
 }
@@ -81,7 +81,7 @@ func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 func (r *run) restore(c *checkpoint.Checkpoint) (trainer.Position, error) {
 	var s state
 	if err := json.Unmarshal(c.State, &s); err != nil {
-		return s.Position, fmt.Errorf("reading the state of the training: %w", err)
+		return s.Position, fmt.Errorf("reading the training state: %w", err)
 	}
 	at, m := s.Position, r.model
 	if err := at.Check(c, r.perEpoch, m.Config.Epochs); err != nil {

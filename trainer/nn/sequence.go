@@ -101,7 +101,7 @@ func (s *Sequence) Check(p *Program, loss *Tensor, weights []*Trainable) (bad []
 func (s *Sequence) Update(o Optimizer, weights []*Trainable) error {
 	u, ok := o.(updater)
 	if !ok {
-		return fmt.Errorf("devices have no kernel for optimiser %T", o)
+		return fmt.Errorf("devices have no kernel for optimizer %T", o)
 	}
 	err := s.before(func() ([]any, error) {
 		constants, err := u.next(weights)

@@ -103,7 +103,7 @@ func (c *Canvas) Save(path string) error {
 		return fmt.Errorf("drawing %s: %w", path, err)
 	}
 	if err := os.WriteFile(path, b.Bytes(), 0o644); err != nil {
-		return fmt.Errorf("saving a picture: %w", errors.Join(err, os.RemoveAll(path)))
+		return fmt.Errorf("saving an image: %w", errors.Join(err, os.RemoveAll(path)))
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ var (
 	// ErrDiverged says that the loss became NaN or infinite.
 	ErrDiverged = errors.New("diverged")
 	// ErrSpec says that the parameters cannot work.
-	ErrSpec = errors.New("parameters cannot work")
+	ErrSpec = errors.New("invalid parameters")
 )
 
 func knownClass(c string) bool {

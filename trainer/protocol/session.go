@@ -128,7 +128,7 @@ func (s *Session) makeDirs(dir string) error {
 			*d.path = filepath.Join(dir, d.name)
 		}
 		if err := os.MkdirAll(*d.path, 0o755); err != nil {
-			return fmt.Errorf("make the trainer's folders: %w", err)
+			return fmt.Errorf("create the trainer's directories: %w", err)
 		}
 	}
 	return nil

@@ -192,7 +192,7 @@ func (c *Config) checkData(set data.Set) []error {
 // checkClasses returns an error for a data set with more classes than the model.
 func (c *Config) checkClasses(classes []string) error {
 	if n := len(classes); n > c.Classes {
-		return fmt.Errorf("classes: data set %s has %d classes, more than %d (set classes to %d)", c.Dataset, n, c.Classes, n)
+		return fmt.Errorf("classes: dataset %s has %d classes, more than %d (set classes to %d)", c.Dataset, n, c.Classes, n)
 	}
 	return nil
 }

@@ -84,7 +84,7 @@ func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 		return nil, err
 	}
 	if c.State, err = json.Marshal(state{Position: at, SolverStep: steps[0], Sum: r.sum, Recent: r.recent}); err != nil {
-		return nil, fmt.Errorf("encoding the state of the training: %w", err)
+		return nil, fmt.Errorf("encoding the training state: %w", err)
 	}
 	return c, nil
 }
@@ -94,7 +94,7 @@ func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 func (r *run) restore(c *checkpoint.Checkpoint) (trainer.Position, error) {
 	var s state
 	if err := json.Unmarshal(c.State, &s); err != nil {
-		return s.Position, fmt.Errorf("reading the state of the training: %w", err)
+		return s.Position, fmt.Errorf("reading the training state: %w", err)
 	}
 	m := r.model
 	if err := s.Position.Check(c, r.perEpoch, m.Config.Epochs); err != nil {

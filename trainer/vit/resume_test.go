@@ -188,13 +188,13 @@ func TestResumeRefusesAnotherTraining(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, params := range map[string]map[string]any{
-		"its patch_size is 8, here it is 4":                                       {"patch_size": 4},
-		"it has no parameter crop, which is none here":                            {"crop": "none"},
-		"its seed is 5, here it is 6":                                             {"seed": 6},
-		"its images is 50 and 20":                                                 {"train_images": 40},
-		"it has no parameter epochs, which is 1 here, its schedule is constant":   {"schedule": "cosine"},
-		"it was saved after 2 epochs, but the trial asks for only 1":              {"epochs": 1},
-		"its learning_rate is 0.001, here it is 0.01, its mlp_dim is 16, here it": {"learning_rate": 0.01, "mlp_dim": 8},
+		"its patch_size is 8, but the trial's is 4":                                               {"patch_size": 4},
+		"it has no parameter crop, which is none here":                                            {"crop": "none"},
+		"its seed is 5, but the trial's is 6":                                                     {"seed": 6},
+		"its images is 50 and 20":                                                                 {"train_images": 40},
+		"it has no parameter epochs, which is 1 here, its schedule is constant":                   {"schedule": "cosine"},
+		"it was saved after 2 epochs, but the trial asks for only 1":                              {"epochs": 1},
+		"its learning_rate is 0.001, but the trial's is 0.01, its mlp_dim is 16, but the trial's": {"learning_rate": 0.01, "mlp_dim": 8},
 	} {
 		_, _, err := attempt(t.Context(), t, tiny(t, params), dir, &recorder{})
 		var mismatch *checkpoint.MismatchError
@@ -221,7 +221,7 @@ func TestResumeRefusesAnotherTraining(t *testing.T) {
 func TestRestoreChecks(t *testing.T) {
 	c := tiny(t, nil)
 	for want, change := range map[string]func(*checkpoint.Checkpoint){
-		"reading the state of the training":                                      func(s *checkpoint.Checkpoint) { s.State = []byte(`[]`) },
+		"reading the training state": func(s *checkpoint.Checkpoint) { s.State = []byte(`[]`) },
 		"the checkpoint's step 3 does not match its position, step 1 of epoch 7": func(s *checkpoint.Checkpoint) { s.State = []byte(`{"position":{"Epoch":7,"Done":1}}`) },
 		"the checkpoint has no tensor head.bias":                                 func(s *checkpoint.Checkpoint) { rename(s, "head.bias") },
 		"the checkpoint has no tensor head.bias/adam.v":                          func(s *checkpoint.Checkpoint) { rename(s, "head.bias/adam.v") },

@@ -69,7 +69,7 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 		return nil, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
 	if d.Channels != c.Channels || d.Height != c.ImageSize || d.Width != c.ImageSize {
-		return nil, fmt.Errorf("%w: data set %s has images of %d×%d×%d (channels, height, width), want %d×%d×%d", protocol.ErrSpec, c.Dataset,
+		return nil, fmt.Errorf("%w: dataset %s has images of %d×%d×%d (channels, height, width), want %d×%d×%d", protocol.ErrSpec, c.Dataset,
 			d.Channels, d.Height, d.Width, c.Channels, c.ImageSize, c.ImageSize)
 	}
 	return d, nil

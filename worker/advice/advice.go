@@ -37,7 +37,7 @@ func About(t Trial) sweeps.Hint {
 	t.texts = map[exec.Stream][]byte{}
 	if !t.Outcome.OK() {
 		if t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message) {
-			return sweeps.Hintf(sweeps.HintRemark, "it printed a value of %s, and nothing about a failure. If this exit code is none, end the command with sh -c 'PROGRAM; true'", t.Task.Objective)
+			return sweeps.Hintf(sweeps.HintRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)
 		}
 		return sweeps.Remark(t.refused())
 	}
@@ -48,12 +48,12 @@ func About(t Trial) sweeps.Hint {
 	hint := t.objective()
 	switch {
 	case ignored.Text != "" && hint != "":
-		ignored.Text += ". And " + hint
+		ignored.Text += "; warning: " + hint
 		return ignored
 	case ignored.Text != "":
 		return ignored
 	case hint != "" && t.Doubt != "":
-		hint += ". But " + t.Doubt
+		hint += "; warning: " + t.Doubt
 	}
 	return sweeps.Remark(cmp.Or(hint, t.Doubt))
 }
@@ -67,8 +67,8 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 	if o.Name == "" {
 		return hint
 	}
-	return sweeps.Hintf(sweeps.HintPattern, "the sweep has no results, because its file names no metric. The program prints %s. "+
-		"Add to the sweep file: metric: {name: %[1]s, goal: %s}. When you run the file again, the metric is read from the recorded output", o.Name, o.Goal)
+	return sweeps.Hintf(sweeps.HintPattern, "the sweep has no results, because its file specifies no metric. The script prints %s; "+
+		"hint: add this to the sweep file and run it again, which reads the metric from the recorded output: metric: {name: %[1]s, goal: %s}", o.Name, o.Goal)
 }
 
 // printed returns what the trial printed on a stream, without the middle of a long output.
@@ -93,7 +93,7 @@ func (t *Trial) objective() string {
 		return none + ": " + skipped
 	}
 	if slices.ContainsFunc(strings.Split(string(t.printed(exec.Stdout)), objective)[1:], scrape.IsList) {
-		return none + ": the script prints a list, which may have a value for each epoch, fold or class. Print the last value or the mean as well"
+		return none + ", because the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"
 	}
 	reported := slices.Sorted(maps.Keys(t.Read.Report.Steps))
 	for _, metric := range slices.Sorted(maps.Keys(t.Read.Sources)) {
@@ -102,10 +102,10 @@ func (t *Trial) objective() string {
 		}
 	}
 	if len(reported) == 0 {
-		return fmt.Sprintf("%s: neither its output nor a file that it wrote has a number with exactly this name. `swath results %s` shows the numbers that it may be", none, t.Task.Sweep)
+		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: `swath results %s` shows the candidates", none, t.Task.Sweep)
 	}
 	slices.SortStableFunc(reported, func(a, b string) int { // those with a similar name first
 		return strings.Index(b, objective) - strings.Index(a, objective)
 	})
-	return fmt.Sprintf("%s. It reported %s: name one of these under metric in the sweep file, or report %s, too", none, strings.Join(reported[:min(len(reported), 5)], ", "), objective)
+	return fmt.Sprintf("%s, but reported %s; hint: set `metric` to one of these in the sweep file, or make the script report %s", none, strings.Join(reported[:min(len(reported), 5)], ", "), objective)
 }

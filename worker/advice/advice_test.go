@@ -32,11 +32,11 @@ func printing(t *testing.T, text string) advice.Trial {
 func TestTrialsWithoutAValue(t *testing.T) {
 	for _, c := range []struct{ printed, reported, want string }{
 		{"accuracy: 0.9\n", "", ""},
-		{"nothing\n", "", "it ended without a value of the objective accuracy: neither its output nor a file that it wrote has a number with exactly this name. `swath results s` shows the numbers that it may be"},
-		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy: " +
-			"the script prints a list, which may have a value for each epoch, fold or class. Print the last value or the mean as well"},
-		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234": print numbers with a decimal point and without thousands separators`},
-		{"", `{"loss": 1, "test_accuracy": 2}` + "\n", "it ended without a value of the objective accuracy. It reported test_accuracy, loss: name one of these under metric in the sweep file, or report accuracy, too"},
+		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: `swath results s` shows the candidates"},
+		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy, because " +
+			"the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"},
+		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234"; hint: print numbers with a decimal point and without thousands separators`},
+		{"", `{"loss": 1, "test_accuracy": 2}` + "\n", "it ended without a value of the objective accuracy, but reported test_accuracy, loss; hint: set `metric` to one of these in the sweep file, or make the script report accuracy"},
 	} {
 		trial := printing(t, c.printed)
 		trial.Task.Sweep, trial.Task.Objective, trial.Task.Metrics = "s", "accuracy", []sweeps.MetricRule{{Name: "accuracy"}}
@@ -63,7 +63,7 @@ func TestTrialsWithoutAValue(t *testing.T) {
 // just failed.
 func TestRefusedArgumentsAreGivenAnotherForm(t *testing.T) {
 	p := sweeps.Params{"batch_size": int64(3), "l": 0.1, "cuts": true}
-	const noOption = "arguments. It has no option l: add it to the program. Or remove the parameter from the sweep file"
+	const noOption = "arguments; hint: it has no option l: add it to the script, or remove the parameter from the sweep file"
 	for _, c := range []struct{ printed, want string }{
 		{"unknown option", `[x, "${args_no_equals}", data]`},
 		{"usage: x [-batchSize N] [--l L]", `[x, -batchSize, "${batch_size}", "${args_rest}", data]`},
@@ -81,15 +81,15 @@ func TestRefusedArgumentsAreGivenAnotherForm(t *testing.T) {
 		{"FATAL Flags parsing error: Unknown command line flag 'cuts'", strings.Replace(noOption, "option l", "option cuts", 1)},
 		{"Error: Option '-l' does not take a value.", `[x, "${l:+-l}", "${args_rest}", data]`},
 		{"usage: t.py [-h] [--lr LR]\n            l\nt.py: error: the following arguments are required: l", `[x, "${l}", "${args_rest}", data]`},
-		{"usage: t.py [-h] source\nt.py: error: the following arguments are required: source", "It needs source: add this to the parameters in the sweep file"},
-		{"Usage: t.py [OPTIONS] SOURCE\n\nError: Missing argument 'SOURCE'.", "It needs SOURCE: add this to the parameters in the sweep file"},
+		{"usage: t.py [-h] source\nt.py: error: the following arguments are required: source", "it requires source, so add that to `parameters` in the sweep file"},
+		{"Usage: t.py [OPTIONS] SOURCE\n\nError: Missing argument 'SOURCE'.", "it requires SOURCE, so add that to `parameters` in the sweep file"},
 		{"unknown option batch_size\n  -batch-size = <int32>  [ 0 .. 9 ]", `[x, "-batch-size=${batch_size}", "${args_rest}", data]`},
-		{"usage: t.py [-h] {fit,test} ...\nt.py: error: unrecognized arguments: --l=0.1", `[x, SUBCOMMAND, "${args}", data]. There are fit, test`},
+		{"usage: t.py [-h] {fit,test} ...\nt.py: error: unrecognized arguments: --l=0.1", `[x, SUBCOMMAND, "${args}", data]; hint: the subcommands are fit, test`},
 		{"Error: unknown flag: --l\nUsage:\n  t [flags]\n  t [command]\n\nAvailable Commands:\n  fit     Fit a model\n  help    Help about any command\n  test-all  Test\n\nFlags:\n  -h, --help   help\n",
-			`[x, SUBCOMMAND, "${args}", data]. There are fit, test-all`},
-		{"ERROR: Cannot find key: --l=0.1\nUsage: t.py <command>\n  available commands:    net | pipeline\n\nFor detailed information on this command, run:\n  t.py --help", `[x, SUBCOMMAND, "${args}", data]. There are net, pipeline`},
+			`[x, SUBCOMMAND, "${args}", data]; hint: the subcommands are fit, test-all`},
+		{"ERROR: Cannot find key: --l=0.1\nUsage: t.py <command>\n  available commands:    net | pipeline\n\nFor detailed information on this command, run:\n  t.py --help", `[x, SUBCOMMAND, "${args}", data]; hint: the subcommands are net, pipeline`},
 		{"Usage: t.py [OPTIONS] COMMAND [ARGS]...\nTry 't.py --help' for help.\n\nError: No such option: --l", `[x, SUBCOMMAND, "${args}", data]`},
-		{"usage: t.py [-h] [--data_dir DATA_DIR]\n             [--batch-size N]\nt.py: error: unrecognized arguments: --l=0.1 --cuts=True", "no option cuts, l: add it to the program. Or remove the parameter from the sweep file"},
+		{"usage: t.py [-h] [--data_dir DATA_DIR]\n             [--batch-size N]\nt.py: error: unrecognized arguments: --l=0.1 --cuts=True", "no option cuts, l: add it to the script, or remove the parameter from the sweep file"},
 	} {
 		trial := printing(t, c.printed)
 		trial.Task.Command, trial.Params = []string{"x", "${args}", "data"}, p
@@ -149,7 +149,7 @@ func TestProgramsThatExpectSomebody(t *testing.T) {
 	const source = "parser = argparse.ArgumentParser()\nparser.add_argument('--lr')\nparser.add_argument('--cuda', action='store_true')"
 	for _, c := range []struct{ message, stdout, stderr, want string }{
 		{"exit code 1: ValueError: not enough values", "", "stty: 'standard input': Inappropriate ioctl for device\n", `[script, -qec, "stty cols 120; python main.py --cuda --lr=${lr}", /dev/null]`},
-		{"exit code 1: EOFError: EOF when reading a line", "loading\nOverwrite the folder? ", "", `the program asks "Overwrite the folder?", and nobody answers. To answer, write in the sweep file: command: [sh, -c, "echo ANSWER | python main.py --cuda --lr=${lr}"]`},
+		{"exit code 1: EOFError: EOF when reading a line", "loading\nOverwrite the folder? ", "", `the script waits for input at the prompt "Overwrite the folder?"; hint: to supply an answer, add to the sweep file: command: [sh, -c, "echo ANSWER | python main.py --cuda --lr=${lr}"]`},
 	} {
 		trial := printing(t, c.stdout)
 		for name, text := range map[string]string{"stderr": c.stderr, "main.py": source} {

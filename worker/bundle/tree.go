@@ -96,7 +96,7 @@ func linkTarget(root, dir, to string) string {
 // UnpackTree unpacks what PackTree wrote into the folder dir, which exists. A link that leads out of the folder is
 // made only if its target exists.
 func UnpackTree(r io.Reader, dir string) error {
-	return unpack(r, dir, "the program's folder", func(root *os.Root, t io.Reader, h *tar.Header) error {
+	return unpack(r, dir, "the code directory", func(root *os.Root, t io.Reader, h *tar.Header) error {
 		if h.Typeflag != tar.TypeSymlink {
 			return unpackNamed(root, t, h, os.O_EXCL)
 		}
@@ -106,7 +106,7 @@ func UnpackTree(r io.Reader, dir string) error {
 				return nil
 			}
 		} else if !filepath.IsLocal(filepath.Join(filepath.Dir(name), filepath.FromSlash(h.Linkname))) || strings.ContainsRune(h.Linkname, 0) {
-			return fmt.Errorf("the link %.200q leads out of the folder", h.Name)
+			return fmt.Errorf("the link %.200q points outside the directory", h.Name)
 		}
 		return errors.Join(root.MkdirAll(filepath.Dir(name), 0o755), root.Symlink(filepath.FromSlash(h.Linkname), name))
 	})

@@ -41,7 +41,7 @@ const (
 )
 
 // ErrTooLarge says that a folder is too large to be copied. The message names the largest files.
-var ErrTooLarge = errors.New("too large to be copied")
+var ErrTooLarge = errors.New("too large to copy")
 
 // FindTree chooses the files to copy for a program that runs in a folder. In a git repository these
 // are all files that git does not ignore, in the whole repository, as they are now. If the
@@ -220,7 +220,7 @@ func (t *Tree) tooLarge(limit int64) error {
 		most, _, _ = strings.Cut(most, "/")
 		return fmt.Errorf("%w: %s has more than %d files, most of them in %s", ErrTooLarge, t.Root, maxTreeFiles, most)
 	}
-	return fmt.Errorf("%w: the files of %s have more than %s, the largest are %s", ErrTooLarge, t.Root, bytesize.Format(limit), Largest(list))
+	return fmt.Errorf("%w: the files in %s exceed %s; the largest are %s", ErrTooLarge, t.Root, bytesize.Format(limit), Largest(list))
 }
 
 // Largest names the three largest files, but none that is a hundred times smaller than the first.

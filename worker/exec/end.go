@@ -49,7 +49,7 @@ func LoadEnd(attemptDir string) (End, error) {
 	}
 	var end End
 	if err := json.Unmarshal(b, &end); err != nil {
-		return End{}, fmt.Errorf("%w: %s was cut off: %w", fs.ErrNotExist, endFile(attemptDir), err)
+		return End{}, fmt.Errorf("%w: %s is truncated: %w", fs.ErrNotExist, endFile(attemptDir), err)
 	}
 	return end, nil
 }

@@ -36,7 +36,7 @@ func TestOutOfMemoryInTheWordsOfTheRuntimes(t *testing.T) {
 		"TensorFlow": {exitInfo{code: 1, stderr: trace("tensorflow.python.framework.errors_impl.ResourceExhaustedError: Graph execution error:\n\nDetected at node 'a' defined at (most recent call last):\n" +
 			"OOM when allocating tensor with shape[32,1024,64,64] and type float on /job:localhost/replica:0/task:0/device:GPU:0 by allocator GPU_0_bfc\n\t [[{{node a}}]]\nHint: If you want to see a list of allocated tensors when OOM happens, add report_tensor_allocations_upon_oom")}, oom, "ResourceExhaustedError: Graph execution error: Detected"},
 		"a built-in trainer": {exitInfo{code: 1, stderr: "time=2026-12-01T10:00:00.000Z level=INFO msg=\"training on a GPU\" gpu=\"NVIDIA H200\" api=cuda\n" +
-			"step 1 (epoch 1): GPU NVIDIA H200 is out of memory: the training needs 1.2 GB more, and 0.3 of 140.1 GB are free\n"}, oom, "GPU NVIDIA H200 is out of memory"},
+			"step 1 (epoch 1): GPU NVIDIA H200 is out of memory: training needs 1.2 GB more, and 0.3 of 140.1 GB are free\n"}, oom, "GPU NVIDIA H200 is out of memory"},
 		"a built-in trainer, OpenCL": {exitInfo{code: 1, stderr: "step 1 (epoch 1): OpenCL: allocating 1048576 bytes: the GPU is out of memory: error -4\n"}, oom, "the GPU is out of memory"},
 		"NumPy":                      {exitInfo{code: 1, stderr: trace("numpy._core._exceptions._ArrayMemoryError: Unable to allocate 745. GiB for an array with shape (100000, 1000000)")}, oom, "_ArrayMemoryError"},
 		"Rust":                       {exitInfo{code: -1, signal: "SIGABRT", stderr: "epoch 3\nmemory allocation of 8589934592 bytes failed\n"}, oom, "killed by SIGABRT: memory allocation of"},

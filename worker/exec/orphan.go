@@ -72,7 +72,7 @@ func killNoted(attemptDir string) (bool, error) {
 	}
 	leader, err := os.FindProcess(note.PID)
 	if err != nil {
-		return false, fmt.Errorf("end the orphan %d: %w", note.PID, err)
+		return false, fmt.Errorf("kill the orphaned process %d: %w", note.PID, err)
 	}
 	killGroup(leader)
 	_ = leader.Release() // it is no child of ours to wait for

@@ -58,7 +58,7 @@ func find(argv []string, dir, path string) (program, error) {
 	p.path, err = search(p.argv[0], dir, path)
 	if err != nil && p.argv[0] == "python" {
 		if python3, err3 := lookProgram("python3", dir, path); err3 == nil {
-			p.note = "this machine has no python: python3 runs instead"
+			p.note = "python is not installed on this machine; using python3"
 			p.path, err = python3, nil
 			p.argv = slices.Concat([]string{"python3"}, p.argv[1:])
 		}
@@ -106,9 +106,9 @@ func executable(file string) error {
 	case err != nil:
 		return err
 	case st.IsDir():
-		return fmt.Errorf("%s is a folder", file)
+		return fmt.Errorf("%s is a directory", file)
 	case runtime.GOOS != "windows" && st.Mode()&0o111 == 0:
-		return fmt.Errorf("%s is not executable: chmod +x it, or name its interpreter in the command", file)
+		return fmt.Errorf("%s is not executable; hint: run chmod +x on it, or add its interpreter to the command", file)
 	}
 	return nil
 }

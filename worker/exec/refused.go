@@ -25,9 +25,9 @@ func startError(c Command, env []string, err error) error {
 			return fmt.Errorf("%w: program %s: %s", ErrSpec, c.Path, why)
 		}
 	case errors.Is(err, syscall.EINVAL) && slices.ContainsFunc(slices.Concat([]string{c.Path, c.Dir}, c.Argv, env), zeroByte):
-		return fmt.Errorf("%w: the command line or the environment of %s holds a zero byte", ErrSpec, c.Path)
+		return fmt.Errorf("%w: the command line or the environment of %s contains a NUL byte", ErrSpec, c.Path)
 	case errors.Is(err, syscall.E2BIG):
-		return fmt.Errorf("%w: the command line and the environment of %s are too long; pass the parameters by file", ErrSpec, c.Path)
+		return fmt.Errorf("%w: the command line and the environment of %s are too long; hint: pass the parameters in a file, with ${args_json_file}", ErrSpec, c.Path)
 	case !errors.Is(err, os.ErrPermission):
 		return fmt.Errorf("start %s: %w", c.Path, err) // the machine's fault, as far as we know
 	}
@@ -38,7 +38,7 @@ func startError(c Command, env []string, err error) error {
 // failed, as most directories exist.
 func missing(dir string) error {
 	if st, err := os.Stat(dir); err != nil || !st.IsDir() {
-		return fmt.Errorf("%w: the working directory %s does not exist here", ErrSpec, dir)
+		return fmt.Errorf("%w: the working directory %s does not exist on this machine", ErrSpec, dir)
 	}
 	return nil
 }
@@ -61,12 +61,12 @@ func interpreterFault(path string) string {
 	} else if b, _ := readPart(path, 0, 512); bytes.HasPrefix(b, []byte("#!")) { // a file that cannot be read has no first line
 		line, _, _ := strings.Cut(string(b[2:]), "\n")
 		if strings.HasSuffix(line, "\r") {
-			return "its #! line ends with a carriage return, as files of Windows do: save it with Unix line ends"
+			return "its #! line ends with a carriage return; hint: save the file with Unix line endings"
 		}
 		name, _, _ = strings.Cut(strings.TrimSpace(line), " ")
 	}
 	if _, err := os.Stat(name); name == "" || err == nil {
 		return ""
 	}
-	return "its interpreter " + name + " does not exist here"
+	return "its interpreter " + name + " does not exist on this machine"
 }

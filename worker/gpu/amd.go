@@ -45,7 +45,7 @@ func parseAMD(text string) (Reading, error) {
 	}
 	var cards map[string]map[string]any
 	if err := json.NewDecoder(strings.NewReader(text[begin:])).Decode(&cards); err != nil {
-		return r, fmt.Errorf("rocm-smi: the answer is not understood: %w", err)
+		return r, fmt.Errorf("rocm-smi: cannot parse the output: %w", err)
 	}
 	for name, card := range cards {
 		number, isCard := strings.CutPrefix(name, "card")

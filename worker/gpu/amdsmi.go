@@ -107,7 +107,7 @@ func amdGPUs(text string) ([]amdGPU, error) {
 	// If a field has a text (N/A) in place of an object, the field is skipped and the rest is
 	// read.
 	if other := (*json.UnmarshalTypeError)(nil); err != nil && !errors.As(err, &other) {
-		return nil, fmt.Errorf("amd-smi: the answer is not understood: %w", err)
+		return nil, fmt.Errorf("amd-smi: cannot parse the output: %w", err)
 	}
 	return wrapped.List, nil
 }

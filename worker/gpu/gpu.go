@@ -102,7 +102,7 @@ func ask(ctx context.Context, tool string, args ...string) (string, error) {
 	err = cmd.Run()
 	switch {
 	case ctx.Err() != nil:
-		return "", fmt.Errorf("%s does not answer: the driver hangs, or takes longer than %s", tool, Timeout)
+		return "", fmt.Errorf("%s does not respond: the driver hangs, or takes longer than %s", tool, Timeout)
 	case err != nil:
 		return "", fmt.Errorf("%s: %s (%w)", tool, firstLine(string(out.b)+"\n"+string(bad.b)), err)
 	}

@@ -40,7 +40,7 @@ func TestReadsRecordings(t *testing.T) {
 		}},
 		"mig-empty": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: gpu2, Index: 1, Model: "NVIDIA A100-SXM4-40GB", Memory: 40960 * mib}, Used: 3 * mib, Bus: "00000000:41:00.0"},
-		}, Closed: []string{"GPU 0 is not offered: it is in MIG mode and has no instances (nvidia-smi mig -cgi makes some, nvidia-smi -i 0 -mig 0 ends the mode)"}},
+		}, Closed: []string{"GPU 0 is unavailable, because it is in MIG mode and has no instances (create some with nvidia-smi mig -cgi, or disable MIG with nvidia-smi -i 0 -mig 0)"}},
 		"mig-shared": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: mig1, Model: "NVIDIA A100-SXM4-40GB MIG 1c.3g.20gb", Memory: 6333333333, Group: gpu1}, Parent: gpu1},
 			{GPU: sweeps.GPU{ID: mig2, Model: "NVIDIA A100-SXM4-40GB MIG 2c.3g.20gb", Memory: 12666666666, Group: gpu1}, Parent: gpu1},
@@ -49,7 +49,7 @@ func TestReadsRecordings(t *testing.T) {
 		}},
 		"modes": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: gpu1, Model: "NVIDIA A100-SXM4-40GB", Memory: 40960 * mib, Exclusive: true}, Bus: "00000000:01:00.0"},
-		}, Closed: []string{"GPU 1 is not offered: its compute mode is Prohibited (nvidia-smi -i 1 -c DEFAULT opens it)"}},
+		}, Closed: []string{"GPU 1 is unavailable, because its compute mode is Prohibited (to enable it, run nvidia-smi -i 1 -c DEFAULT)"}},
 		"gb10": {Vendor: NVIDIA, Devices: []Device{{GPU: sweeps.GPU{ID: gpu1, Model: "NVIDIA GB10"}, Bus: "0000000F:01:00.0", Unified: true}}},
 		"lost": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: gpu1, Model: "NVIDIA H200", Memory: 143771 * mib}, Bus: "00000000:01:00.0"},
@@ -122,11 +122,11 @@ func TestFindsWhatMayBeUsed(t *testing.T) {
 		{"old", "", "-1", ""},
 		{"old", "", "1,7,0", "2"}, // as CUDA does: what means nothing ends the list
 		{"old", "1", "1", "2"},
-		{"old", "2", "1", "error: there are fewer GPUs than that: the worker may use 1"},
-		{"old", "3", "unset", "error: there are fewer GPUs than that"},
+		{"old", "2", "1", "error: not enough GPUs: the worker can use 1"},
+		{"old", "3", "unset", "error: not enough GPUs"},
 		{"old", "device=5", "unset", `error: there is no GPU "5"`},
-		{"old", "two", "unset", "error: want all, none, a number"},
-		{"old", "-1", "unset", "error: want all, none, a number"},
+		{"old", "two", "unset", "error: expected all, none, a number"},
+		{"old", "-1", "unset", "error: expected all, none, a number"},
 		{"mig", "", mig2 + ",1", "22"},
 		{"mig", "", "0", ""}, // a divided GPU is no device
 	} {
@@ -291,11 +291,11 @@ func TestStrangers(t *testing.T) {
 		"a trial":                            {use(parent, 1<<30), []Trial{holds}, ""},
 		"a trial's child":                    {use(grandchild, 1<<30), []Trial{holds}, ""},
 		"a trial's process that went away":   {use(away, 1<<30), []Trial{adrift}, ""},
-		"a trial that was not given it":      {use(grandchild, 1<<30), []Trial{none}, "of trial t2, which was not given this GPU"},
+		"a trial that was not given it":      {use(grandchild, 1<<30), []Trial{none}, "of trial t2, which was not assigned this GPU"},
 		"one that has ended":                 {use(1<<22+1, 1<<30), nil, ""},
 		"memory in use by nobody seen":       {full, nil, "30 GiB of its memory are used"},
 		"memory in use by a trial, not seen": {full, []Trial{holds}, ""},
-		"a device that fell off the bus":     {gone, nil, "does not list it"},
+		"a device that fell off the bus":     {gone, nil, "no longer lists it"},
 	} {
 		got := set.Strangers(c.r, c.trials)
 		if c.want == "" && len(got) > 0 || !strings.Contains(got[gpu1], c.want) || got[gpu2] != "" {
@@ -386,7 +386,7 @@ func TestADriverThatHangs(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := Read(ctx); err == nil || !strings.Contains(err.Error(), "does not answer") {
+	if _, err := Read(ctx); err == nil || !strings.Contains(err.Error(), "does not respond") {
 		t.Errorf("%v", err)
 	}
 }

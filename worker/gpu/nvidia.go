@@ -172,10 +172,10 @@ func divide(devices []Device, parts map[string][]Device, modes map[string]mode) 
 		of, mode := parts[d.ID], modes[d.ID]
 		switch {
 		case mode.compute == "Prohibited":
-			closed = append(closed, fmt.Sprintf("GPU %d is not offered: its compute mode is Prohibited (nvidia-smi -i %[1]d -c DEFAULT opens it)", d.Index))
+			closed = append(closed, fmt.Sprintf("GPU %d is unavailable, because its compute mode is Prohibited (to enable it, run nvidia-smi -i %[1]d -c DEFAULT)", d.Index))
 			continue
 		case len(of) == 0 && mode.mig:
-			closed = append(closed, fmt.Sprintf("GPU %d is not offered: it is in MIG mode and has no instances (nvidia-smi mig -cgi makes some, nvidia-smi -i %[1]d -mig 0 ends the mode)", d.Index))
+			closed = append(closed, fmt.Sprintf("GPU %d is unavailable, because it is in MIG mode and has no instances (create some with nvidia-smi mig -cgi, or disable MIG with nvidia-smi -i %[1]d -mig 0)", d.Index))
 			continue
 		}
 		d.Exclusive = strings.HasPrefix(mode.compute, "Exclusive")

@@ -57,7 +57,7 @@ func (s Set) Strangers(r Reading, trials []Trial) map[string]string {
 
 func (s Set) stranger(d Device, r Reading, trials []Trial, present map[string]bool) string {
 	if !present[d.ID] {
-		return "the driver does not list it any more"
+		return "the driver no longer lists it"
 	}
 	held := false
 	for _, t := range trials {
@@ -73,7 +73,7 @@ func (s Set) stranger(d Device, r Reading, trials []Trial, present map[string]bo
 		case owner == nil:
 			return "used by " + p.describe()
 		case !owner.holds(d.ID):
-			return fmt.Sprintf("used by %s of trial %s, which was not given this GPU", p.describe(), owner.Name)
+			return fmt.Sprintf("used by %s of trial %s, which was not assigned this GPU", p.describe(), owner.Name)
 		}
 	}
 	for _, now := range r.Devices {

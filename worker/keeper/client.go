@@ -39,7 +39,7 @@ var timeout = 10 * time.Second // shorter in tests
 // ErrNone says that no keeper serves the place.
 var ErrNone = errors.New("no keeper")
 
-var errOtherProtocol = errors.New("it speaks another protocol: another version of the program started it")
+var errOtherProtocol = errors.New("it was started by another version of swath, and uses a different protocol")
 
 // Client is the agent's side of a keeper. Its methods may be called by any goroutine.
 type Client struct {
@@ -71,7 +71,7 @@ func Connect(place string) (*Client, []Attempt, error) {
 	if err != nil {
 		_ = socket.Close() // nothing came of it
 		if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, errOtherProtocol) {
-			return nil, nil, fmt.Errorf("%w: it was about to end: %w", ErrNone, err)
+			return nil, nil, fmt.Errorf("%w: it was about to exit: %w", ErrNone, err)
 		}
 		return nil, nil, fmt.Errorf("connect to the keeper in %s: %w", place, err)
 	}
@@ -134,9 +134,9 @@ func (c *Client) Start(key string, record Record, cmd exec.Command) (*Process, e
 	if c.over {
 		defer c.mu.Unlock()
 		if c.leaving {
-			return nil, errors.New("start the trainer: the worker has disconnected from its keeper")
+			return nil, errors.New("start the script: the worker has disconnected from its keeper")
 		}
-		return nil, fmt.Errorf("start the trainer: %w", ErrGone)
+		return nil, fmt.Errorf("start the script: %w", ErrGone)
 	}
 	c.procs[key] = p
 	c.mu.Unlock()
@@ -181,7 +181,7 @@ func (c *Client) Quit() error {
 		case <-end:
 		case <-late:
 			c.Leave()
-			return errors.New("the keeper does not end: one of its trainers may still run")
+			return errors.New("the keeper did not exit; one of its scripts may still be running")
 		}
 	}
 	c.Leave()
@@ -247,12 +247,12 @@ func (c *Client) listen(dec *gob.Decoder) {
 	c.mu.Unlock()
 	for _, p := range left {
 		if leaving {
-			p.end(sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, Message: "the worker disconnected from its keeper, and the trainer's end is not known"}, time.Now())
+			p.end(sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, Message: "the worker disconnected from its keeper, so the script's outcome is unknown"}, time.Now())
 			continue
 		}
-		message := "the worker's keeper died, and the trainer's end cannot be known"
+		message := "the worker's keeper died, so the script's outcome is unknown"
 		if _, err := exec.KillOrphan(p.dir); err != nil {
-			message += fmt.Sprintf("; it may still run: %v", err)
+			message += fmt.Sprintf("; it may still be running: %v", err)
 		}
 		p.end(sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, Message: message}, time.Now())
 	}

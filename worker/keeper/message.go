@@ -125,7 +125,7 @@ func (r refusal) Is(target error) bool {
 }
 
 // ErrGone says that the other side has closed the connection or died.
-var ErrGone = errors.New("the connection to the keeper has ended")
+var ErrGone = errors.New("the connection to the keeper was closed")
 
 // conn is the connection between agent and keeper, for sending. Both sides use it.
 type conn struct {

@@ -27,7 +27,7 @@ func Spawn(place, binary string) (*Client, error) {
 	// An old keeper that does not answer would otherwise run on, and no agent could reach
 	// it.
 	if _, err := exec.KillOrphan(place); err != nil {
-		return nil, fmt.Errorf("end the earlier keeper: %w", err)
+		return nil, fmt.Errorf("stop the previous keeper: %w", err)
 	}
 	stderr, err := os.Create(filepath.Join(place, logName))
 	if err != nil {
@@ -76,5 +76,5 @@ func startFailure(place string, cmd *osexec.Cmd) string {
 	if last := lines[len(lines)-1]; err == nil && len(last) > 0 {
 		return string(last)
 	}
-	return cmd.Path + " ended instead: " + cmd.ProcessState.String()
+	return cmd.Path + " exited during startup: " + cmd.ProcessState.String()
 }

@@ -193,11 +193,12 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	t.read()
 	t.addMissing()
 	if err := t.keepLogged(); err != nil {
-		w.Log.Warn("files that the trial gave to a logger are lost", "attempt", t.Key, "err", err)
+		w.Log.Warn("files that the trial passed to a logger are lost", "attempt", t.Key, "err", err)
 	}
 	w.forget(of.Key)
 	if t.doubtful != "" {
-		doubt = fmt.Sprintf("the metrics in %s are not recorded, because trials that ran at the same time wrote there, and the file does not tell whose it is: let each trial write to a folder of its own, such as ${artifacts}", t.doubtful)
+		doubt = fmt.Sprintf("the metrics in %s are not recorded, because concurrent trials wrote there and the file does not identify its trial; "+
+			"hint: let each trial write to its own directory, such as ${artifacts}", t.doubtful)
 	}
 	return t.reported, doubt
 }

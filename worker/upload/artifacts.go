@@ -178,7 +178,7 @@ func (g *gathered) add(dir, path string, info fs.FileInfo, now time.Time) {
 	if was.times == 0 {
 		if s := &g.at.gathering; len(s.sent)+g.names >= MaxArtifacts {
 			if !s.full {
-				g.at.Log.Warn("the attempt has too many artifacts: the others stay in this worker's home", "uploaded", MaxArtifacts)
+				g.at.Log.Warn("the attempt has too many artifacts; the rest remain in this worker's home directory", "uploaded", MaxArtifacts)
 			}
 			s.full = true
 			return
@@ -211,7 +211,7 @@ func (u *Uploader) upload(ctx context.Context, batch []gathered) (old bool) {
 			if s.failed++; s.failed < MaxTries {
 				continue
 			}
-			g.at.Log.Warn("uploading artifacts failed too often: they are in the home of this worker only", "files", len(g.files), "err", err)
+			g.at.Log.Warn("uploading artifacts failed repeatedly; they remain in this worker's home directory", "files", len(g.files), "err", err)
 		}
 		if s.failed = 0; s.sent == nil {
 			s.sent = map[string]sentFile{}

@@ -127,7 +127,7 @@ func (a *artifacts) create(q query) (*version, error) {
 		Metadata: q.text("metadata"), Digest: q.text("digest"), Client: q.text("clientID"), Logged: time.Now().UTC(),
 	}
 	if v.Name != filepath.Base(v.Name) || !filepath.IsLocal(v.Name) {
-		return nil, fmt.Errorf("%q is no name of an artifact", v.Name)
+		return nil, fmt.Errorf("%q is not a valid artifact name", v.Name)
 	}
 	v.addAliases(q)
 	list := a.versions(v.Name)

@@ -117,7 +117,7 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 		}
 		types := probe.FindAllStringSubmatch(q.Query, -1)
 		if types == nil {
-			answer(w, refusal("swath has no "+name))
+			answer(w, refusal("swath does not support "+name))
 			return
 		}
 		data = object{}

@@ -63,10 +63,10 @@ func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <
 		p, why = t.fork(path, argv, options, program, attr, hurry)
 	}
 	if p != nil {
-		return p, "forked from a process that had done the imports" + why, nil
+		return p, "forked from a process with preloaded imports" + why, nil
 	}
 	p, err = os.StartProcess(path, argv, attr)
-	return p, "started plainly: " + why, err
+	return p, "started normally: " + why, err
 }
 
 // fork returns a fork that runs the command, or says why there is none.
@@ -98,7 +98,7 @@ func (t *Templates) fork(path string, argv []string, options, program int, attr 
 		return nil, one.refused
 	}
 	if one.ended() {
-		return nil, "trials begin too rarely: the prepared process waited in vain"
+		return nil, "trials start too rarely, so the preloaded process timed out"
 	}
 	p, why, err := one.fork(argv, attr)
 	if err != nil {
@@ -108,7 +108,7 @@ func (t *Templates) fork(path string, argv []string, options, program int, attr 
 		if t.all[key] == one {
 			delete(t.all, key)
 		}
-		return nil, fmt.Sprintf("the prepared process cannot be used any more (%v)", err)
+		return nil, fmt.Sprintf("the preloaded process is no longer usable (%v)", err)
 	}
 	if p != nil && one.remark != "" {
 		why = "; " + one.remark
@@ -190,7 +190,7 @@ func prepare(path string, argv []string, options int, attr *os.ProcAttr) (*templ
 		}
 		if err != nil {
 			_ = ours.Close()
-			return nil, fmt.Errorf("make a file in memory: %w", err)
+			return nil, fmt.Errorf("create an in-memory file: %w", err)
 		}
 	}
 	env := slices.DeleteFunc(slices.Clone(attr.Env), func(kv string) bool { return strings.HasPrefix(kv, protocol.EnvPrefix) })
@@ -217,7 +217,7 @@ func (t *template) attend() {
 	kind, text, _ := strings.Cut(strings.TrimSpace(line), " ")
 	switch {
 	case err != nil:
-		t.refused = "the process that should do the imports has ended"
+		t.refused = "the preloading process has exited"
 	case kind == "refused":
 		t.refused = text
 	default:

@@ -13,5 +13,5 @@ func (*Templates) Close() {}
 // Start starts a process like [os.StartProcess].
 func (*Templates) Start(path string, argv []string, attr *os.ProcAttr, _ <-chan struct{}) (p *os.Process, how string, err error) {
 	p, err = os.StartProcess(path, argv, attr)
-	return p, "started plainly: warm starts need Linux", err
+	return p, "started normally: preloaded imports require Linux", err
 }

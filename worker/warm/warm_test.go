@@ -210,7 +210,7 @@ func TestRefused(t *testing.T) {
 		"failure":     {"import m\n== site-packages/m.py\n1 / 0", "the import of m fails: ZeroDivisionError"},
 		"unreadable":  {"import (", "its source cannot be read"},
 		"later":       {"import os\nos.environ['X'] = '1'\nimport m\nprint(m.x)\n== site-packages/m.py\nimport os\nx = os.environ['X']", "m is imported after other code (train.py, line 2)"},
-		"types only":  {"from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    import nothing\nimport m\nprint(m.x)\n== site-packages/m.py\nprint('imported')\nx = 1", "forked from a process that had done the imports"},
+		"types only":  {"from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    import nothing\nimport m\nprint(m.x)\n== site-packages/m.py\nprint('imported')\nx = 1", "forked from a process with preloaded imports"},
 		"every value": {"import m\nprint(m.n)\n== site-packages/m.py\nimport os\nn = len([v for k, v in os.environ.items() if k == 'X'])", "forked"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -106,7 +106,7 @@ func (d *download) openPart() error {
 		}
 		if err := fileio.TryLock(f); errors.Is(err, fileio.ErrLocked) { // a file system without locks must not prevent the download
 			_ = f.Close() // nothing was written
-			return fmt.Errorf("another fetch seems to be writing %s (%w); wait for it", d.partPath(), err)
+			return fmt.Errorf("another fetch seems to be writing %s (%w); hint: wait for it to finish", d.partPath(), err)
 		}
 		mine, err := f.Stat()
 		if err != nil {
@@ -135,7 +135,7 @@ func (d *download) openPart() error {
 }
 
 // errFetched says that another process has completed the same download meanwhile.
-var errFetched = errors.New("another fetch has brought the file")
+var errFetched = errors.New("another fetch has downloaded the file")
 
 // transfer makes attempts until the part is complete, with back-off between them.
 func (d *download) transfer(ctx context.Context) error {
@@ -164,7 +164,7 @@ func (d *download) transfer(ctx context.Context) error {
 			most, failures, wait = d.have, 0, d.pause
 		}
 		if failures++; failures >= attempts {
-			return fmt.Errorf("download %s: gave up after %d attempts: %w%s; try again later or from a mirror (--url)", d.url, failures, err, kept)
+			return fmt.Errorf("download %s: gave up after %d attempts: %w%s; hint: try again later or from a mirror (--url)", d.url, failures, err, kept)
 		}
 		pause := wait
 		if r := (retryAfter{}); errors.As(err, &r) && r.wait > pause {
@@ -239,19 +239,19 @@ func (d *download) accept(response *http.Response) error {
 		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After")) // 0 if it is absent or a date
 		return retryAfter{fmt.Errorf("the server answered %s", response.Status), time.Duration(min(max(seconds, 0), 3600)) * time.Second}
 	default:
-		return permanent{fmt.Errorf("the server answered %s; if the file has moved, name another source with --url", response.Status)}
+		return permanent{fmt.Errorf("the server answered %s; hint: if the file has moved, specify another source with --url", response.Status)}
 	}
 	if want := d.file.bytes; want > 0 && d.total < 0 {
 		d.total = want
 	} else if want > 0 && d.total != want {
-		return permanent{fmt.Errorf("the server offers %s bytes, the published file has %s: it is another file; name another source with --url", count(d.total), count(want))}
+		return permanent{fmt.Errorf("the server offers %s bytes, but the published file has %s; hint: specify another source with --url", count(d.total), count(want))}
 	}
 	if err := d.writeVersion(response); err != nil {
 		return permanent{err}
 	}
 	if lack := d.total - d.have; d.total >= 0 {
 		if free, _, known := d.space(filepath.Dir(d.path)); known && lack+reserve > free {
-			return permanent{fmt.Errorf("%s needs %s more bytes, its disk has %s free: make room or name another folder with --data", d.path, count(lack), count(free))}
+			return permanent{fmt.Errorf("%s needs %s more bytes, but its disk has %s free; hint: free some space, or specify another directory with --data", d.path, count(lack), count(free))}
 		}
 	}
 	return nil
@@ -266,7 +266,7 @@ func (d *download) copyBody(ctx context.Context, body io.Reader, watchdog *time.
 		watchdog.Reset(d.silence)
 		if n > 0 {
 			if d.total >= 0 && d.have+int64(n) > d.total {
-				return joined(permanent{fmt.Errorf("the server sent more than the %s bytes of the file; the partial download was removed: fetch again, or name another source with --url", count(d.total))}, d.removePart())
+				return joined(permanent{fmt.Errorf("the server sent more than the %s bytes of the file; the partial download was removed; hint: fetch again, or specify another source with --url", count(d.total))}, d.removePart())
 			}
 			if _, err := d.part.WriteAt(buf[:n], d.have); err != nil {
 				return permanent{fmt.Errorf("write %s: %w", d.partPath(), err)}
@@ -297,7 +297,8 @@ func (d *download) publish() error {
 		return err
 	}
 	if sum != d.file.sha256 {
-		return joined(fmt.Errorf("the download from %s is corrupted or is another file: %s bytes with sha256 %s, want %s; it was removed: fetch again, or name another source with --url", d.url, count(d.have), sum, d.file.sha256), d.removePart())
+		return joined(fmt.Errorf("the download from %s is corrupted or is another file: %s bytes with sha256 %s, want %s; it was removed; "+
+			"hint: fetch again, or specify another source with --url", d.url, count(d.have), sum, d.file.sha256), d.removePart())
 	}
 	if err := fileio.Rename(d.partPath(), d.path); err != nil {
 		return err
@@ -329,7 +330,7 @@ func joined(err, cleanup error) error {
 	if cleanup == nil {
 		return err
 	}
-	return fmt.Errorf("%w; moreover: %w", err, cleanup)
+	return fmt.Errorf("%w; also: %w", err, cleanup)
 }
 
 // classify marks permanent errors. If the watchdog cancelled the request, it returns the watchdog's error.
@@ -347,7 +348,7 @@ func classify(ctx context.Context, err error) error {
 	}
 	switch {
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return permanent{fmt.Errorf("%w; check the network or name another source with --url", err)}
+		return permanent{fmt.Errorf("%w; hint: check the network, or specify another source with --url", err)}
 	case errors.As(err, &cert):
 		return permanent{err}
 	}

@@ -57,11 +57,11 @@ func Fetch(ctx context.Context, set, dir string, opts Options) (Result, error) {
 		return Result{}, err
 	}
 	if dir == "" {
-		return Result{}, fmt.Errorf("fetch %s: no data folder was given; name one with --data DIR (SWATH_DATA)", set)
+		return Result{}, fmt.Errorf("fetch %s: no data directory was specified; hint: pass --data DIR, or set SWATH_DATA", set)
 	}
 	folder := filepath.Join(dir, src.folder)
 	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return Result{}, fmt.Errorf("fetch %s: make the data folder: %w", set, err)
+		return Result{}, fmt.Errorf("fetch %s: create the data directory: %w", set, err)
 	}
 
 	result := Result{Path: folder}
@@ -128,14 +128,14 @@ func (d *download) present() (bool, error) {
 	case err != nil:
 		return false, err
 	case !info.Mode().IsRegular():
-		return false, fmt.Errorf("%s is no regular file; move it away", d.path)
+		return false, fmt.Errorf("%s is not a regular file; hint: move it away", d.path)
 	}
 	sum, err := hashFile(d.path)
 	if err != nil {
 		return false, err
 	}
 	if sum != d.file.sha256 {
-		return false, fmt.Errorf("%s exists with other contents (sha256 %s, want %s) and was not changed: remove it, and fetch again", d.path, sum, d.file.sha256)
+		return false, fmt.Errorf("%s exists with different contents (sha256 %s instead of %s), and was left unchanged; hint: remove it, and fetch again", d.path, sum, d.file.sha256)
 	}
 	return true, nil
 }

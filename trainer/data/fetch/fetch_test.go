@@ -447,7 +447,7 @@ func TestFetchLeavesOtherContentAlone(t *testing.T) {
 	final := filepath.Join(dir, "cifar-10-binary.tar.gz")
 	write(t, final, []byte("my own"))
 	_, err := Fetch(context.Background(), "cifar10", dir, s.options(content()))
-	wantError(t, err, final, "was not changed", "remove it")
+	wantError(t, err, final, "was left unchanged", "remove it")
 	if got, _ := os.ReadFile(final); string(got) != "my own" || s.count() != 0 {
 		t.Errorf("the file holds %q after %d requests", got, s.count())
 	}
@@ -473,7 +473,7 @@ func TestFetchUnwritableFolder(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	write(t, file, nil)
 	_, err := Fetch(context.Background(), "cifar10", filepath.Join(file, "data"), Options{})
-	wantError(t, err, "fetch cifar10", "make the data folder", file)
+	wantError(t, err, "fetch cifar10", "create the data directory", file)
 }
 
 func TestFetchBadRequests(t *testing.T) {
@@ -483,12 +483,12 @@ func TestFetchBadRequests(t *testing.T) {
 		want     string
 	}{
 		{"shapes", "d", Options{}, "nothing to fetch"},
-		{"folder:dogs", "d", Options{}, "folder of your own"},
+		{"folder:dogs", "d", Options{}, "local directory"},
 		{"cifar100", "d", Options{}, "cifar10, fashion-mnist"},
 		{"cifar10", "", Options{}, "--data DIR"},
 		{"cifar10", "d", Options{SHA256: "abc"}, "64 hexadecimal digits"},
-		{"fashion-mnist", "d", Options{SHA256: sum(nil)}, "set of one file"},
-		{"cifar10", "d", Options{URL: "ftp://host/file"}, "no http or https URL"},
+		{"fashion-mnist", "d", Options{SHA256: sum(nil)}, "dataset of one file"},
+		{"cifar10", "d", Options{URL: "ftp://host/file"}, "not an http or https URL"},
 		{"cifar10", "d", Options{URL: "http://[broken"}, "missing ']'"},
 	} {
 		_, err := Fetch(context.Background(), c.set, c.dir, c.opts)

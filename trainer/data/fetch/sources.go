@@ -62,11 +62,11 @@ func find(set string) (source, error) {
 	known := strings.Join(Names(), ", ")
 	switch {
 	case set == "shapes":
-		return source{}, fmt.Errorf("data set shapes is drawn when it is opened: there is nothing to fetch (sets that can be fetched: %s)", known)
+		return source{}, fmt.Errorf("dataset shapes is generated, so there is nothing to fetch (datasets that can be fetched: %s)", known)
 	case strings.HasPrefix(set, "folder:"):
-		return source{}, fmt.Errorf("data set %s is a folder of your own: there is nothing to fetch (sets that can be fetched: %s)", set, known)
+		return source{}, fmt.Errorf("dataset %s is a local directory, so there is nothing to fetch (datasets that can be fetched: %s)", set, known)
 	}
-	return source{}, fmt.Errorf("cannot fetch %q: the sets that can be fetched are %s", set, known)
+	return source{}, fmt.Errorf("cannot fetch %q; hint: the datasets that can be fetched are %s", set, known)
 }
 
 // mirrored returns the source with the caller's URL and checksum.
@@ -74,11 +74,11 @@ func (s source) mirrored(at, sum string) (source, error) {
 	s.files = append([]file(nil), s.files...)
 	if sum != "" {
 		if len(s.files) != 1 {
-			return s, fmt.Errorf("fetch %s: a checksum can only be given for a set of one file, but this set has %d files", s.set, len(s.files))
+			return s, fmt.Errorf("fetch %s: a checksum requires a dataset of one file, but this dataset has %d files", s.set, len(s.files))
 		}
 		sum = strings.ToLower(sum)
 		if len(sum) != 64 || strings.Trim(sum, "0123456789abcdef") != "" {
-			return s, fmt.Errorf("fetch %s: %q is no SHA-256 checksum: want 64 hexadecimal digits", s.set, sum)
+			return s, fmt.Errorf("fetch %s: %q is not a SHA-256 checksum of 64 hexadecimal digits", s.set, sum)
 		}
 		if sum != s.files[0].sha256 { // another file, of unknown size
 			s.files[0].sha256, s.files[0].bytes = sum, 0
@@ -92,7 +92,7 @@ func (s source) mirrored(at, sum string) (source, error) {
 		return s, fmt.Errorf("fetch %s: %w", s.set, err)
 	}
 	if u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return s, fmt.Errorf("fetch %s: %q is no http or https URL", s.set, at)
+		return s, fmt.Errorf("fetch %s: %q is not an http or https URL", s.set, at)
 	}
 	s.base = at
 	return s, nil

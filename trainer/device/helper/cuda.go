@@ -98,7 +98,7 @@ func openCUDA() (driver, error) {
 	} {
 		symbol, err := purego.Dlsym(library, name)
 		if err != nil {
-			return nil, fmt.Errorf("NVIDIA's driver is too old, it has to be of version 525 or later: %w", err)
+			return nil, fmt.Errorf("NVIDIA's driver is too old; version 525 or later is required: %w", err)
 		}
 		purego.RegisterFunc(f, symbol)
 	}
@@ -182,7 +182,7 @@ func (c *cuda) allocate(size int) (buffer, error) {
 	if code == cuOutOfMemory {
 		var free, all uintptr
 		c.MemGetInfo(&free, &all)
-		return 0, fmt.Errorf("GPU %s is out of memory: the training needs %.1f GB more, and %.1f of %.1f GB are free", c.about().Name, float64(size)/1e9, float64(free)/1e9, float64(all)/1e9)
+		return 0, fmt.Errorf("GPU %s is out of memory: training needs %.1f GB more, and %.1f of %.1f GB are free", c.about().Name, float64(size)/1e9, float64(free)/1e9, float64(all)/1e9)
 	}
 	return buffer(b), c.failed(fmt.Sprintf("allocating %d bytes", size), code)
 }

@@ -142,7 +142,7 @@ func (o *openCL) load(code wire.Code) error {
 	defer pin.Unpin()
 	var e int32
 	if o.program = o.CreateProgramWithSource(o.context, 1, &first, nil, &e); e != 0 {
-		return failed("taking the kernels", e)
+		return failed("loading the kernels", e)
 	}
 	if e := o.BuildProgram(o.program, 1, &o.device, "-cl-std=CL1.2", 0, 0); e != 0 {
 		log, got := make([]byte, 1<<16), uintptr(0)

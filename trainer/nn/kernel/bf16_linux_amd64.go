@@ -45,7 +45,7 @@ var lacksAMX = sync.OnceValue(func() error {
 	}
 	var features uint64
 	if err := archPrctl(archGetXCompSupp, uintptr(unsafe.Pointer(&features))); err != nil || features>>xfeatureTileData&1 == 0 {
-		return errors.New("the processor has AMX, but the operating system does not support it (Linux does since 5.16)")
+		return errors.New("the CPU has AMX, but the operating system does not support it (Linux does since 5.16)")
 	}
 	return nil
 })

@@ -23,7 +23,7 @@ const bf16Work = 1 << 18
 func (p *product) inBF16() bool { return p.alpha == 1 && p.m*p.n*p.k >= bf16Work }
 
 // errNoBF16 is the error on processors that do not compute products in bf16.
-var errNoBF16 = errors.New("the processor has no AMX (Intel Xeons have it since 2023)")
+var errNoBF16 = errors.New("the CPU has no AMX (Intel Xeons have it since 2023)")
 
 // LacksBF16 returns nil if this machine computes products in bf16 with the kernel set in use, and otherwise says why it
 // does not.
@@ -39,7 +39,7 @@ func SetPrecision(p Precision) error {
 		active.Store(s.products)
 	case p == Float32 || p == BF16 && s.products != nil:
 	case p != BF16:
-		return fmt.Errorf("%s: processors compute in %s or %s", p, Float32, BF16)
+		return fmt.Errorf("%s: CPUs compute in %s or %s", p, Float32, BF16)
 	default:
 		err := lacksBF16(s)
 		if err != nil {
