@@ -33,6 +33,8 @@ func (a *App) WithConnFlags(text string) string {
 		switch {
 		case slices.Contains(standalone, words[1]), strings.HasSuffix(command, " --help"), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
 			return hint
+		case strings.HasPrefix(command, "`swath token create"): // it is for the coordinator's machine
+			return hint
 		case words[1] == "run" && len(words) == 2: // the command is only mentioned, not meant to be run
 			return hint
 		case slices.Contains(homeOnly, words[1]) && strings.Contains(a.ConnFlags, "--coordinator"):

@@ -35,7 +35,7 @@ func (r Route) Retry(ctx context.Context, try func() (again bool)) {
 	for try() && ctx.Value(noRetryKey{}) == nil && time.Since(began) < RestartWait {
 		if !announced && time.Since(began) > time.Second {
 			announced = true
-			r.say("the coordinator does not answer; retrying for up to %s in case it is restarting", RestartWait)
+			r.say("the coordinator does not respond; retrying for up to %s in case it is restarting", RestartWait)
 		}
 		select {
 		case <-ctx.Done():

@@ -114,7 +114,7 @@ func (a *Authority) certify(m member, csr *x509.CertificateRequest, life time.Du
 // accepted.
 func (a *Authority) Caller(shown []*x509.Certificate) (sweeps.Member, error) {
 	if len(shown) == 0 {
-		return sweeps.Member{}, fmt.Errorf("%w: the coordinator requires authentication\nhint: %s", sweeps.ErrUnknown, rejoin)
+		return sweeps.Member{}, fmt.Errorf("%w: the coordinator requires authentication\nhint: %s", sweeps.ErrUnknown, rejoinHint)
 	}
 	cert := shown[0]
 	name := cert.Subject.CommonName
@@ -126,7 +126,7 @@ func (a *Authority) Caller(shown []*x509.Certificate) (sweeps.Member, error) {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return sweeps.Member{}, expired(name, cert.NotAfter)
 	case err != nil:
-		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator\nhint: %s", sweeps.ErrUnknown, name, rejoin)
+		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator\nhint: %s", sweeps.ErrUnknown, name, rejoinHint)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -207,10 +207,10 @@ func (a *Authority) Check(c sweeps.Member) error {
 	if m := a.members.all[c.ID]; m != nil {
 		return a.refused(m)
 	}
-	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnknown, c.Name, rejoin)
+	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnknown, c.Name, rejoinHint)
 }
 
-const rejoin = "run `swath token create` on the coordinator's machine, then run the printed command here"
+const rejoinHint = "run `swath token create` on the coordinator's machine, then run the printed command here"
 
 // refused says why the record of a member no longer gives access; nil if it does.
 func (a *Authority) refused(m *member) error {
@@ -224,7 +224,7 @@ func (a *Authority) refused(m *member) error {
 }
 
 func expired(name string, end time.Time) error {
-	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoin)
+	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoinHint)
 }
 
 // Revoke revokes a token by its id, or members by id or name. Their connections are closed at once. With a person, these

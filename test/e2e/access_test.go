@@ -23,7 +23,7 @@ func TestJoin(t *testing.T) {
 	// Who never joined learns how.
 	harness.Swath(t, "ls", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "not encrypted", "swath token create")
 	harness.Swath(t, "worker", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "swath token create")
-	bad := "x" + secret
+	bad := strings.Repeat("x", 32) + secret[32:]
 	harness.Swath(t, "worker", "--join", addr+"/"+bad, "--home", t.TempDir()).Want(t, 2).Stderr(t, "no such token")
 	harness.Swath(t, "worker", "--join", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "HOST:PORT/TOKEN")
 	other := secret[:len(secret)-1] + map[bool]string{true: "b", false: "a"}[strings.HasSuffix(secret, "a")]

@@ -24,7 +24,7 @@ func TestBackup(t *testing.T) {
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.Await(1)
-	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Stderr(t, "saved.tar has ")
+	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Stderr(t, "wrote "+file)
 	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Stderr(t, "already exists")
 	first.Kill()
 
@@ -201,7 +201,7 @@ command:
 	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "a sweep named \"whole\" already exists", "--name")
 	second.Kill()
 	serve(addr)
-	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).Stdout(t, "whole-old is back")
+	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).Stdout(t, "restored whole-old")
 	same("whole-old")
 	do("restore", "--sweep", "other").Want(t, 2).Stderr(t, `has no sweep "other"`)
 }

@@ -122,7 +122,7 @@ func TestPageTellsOfTheFolder(t *testing.T) {
 	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
 	_, address, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	for _, x := range []struct{ source, note, mistake string }{
-		{`command: [sh, train.sh]`, "Only machines that have the folder " + dir, ""},
+		{`command: [sh, train.sh]`, "Only machines that have the directory " + dir, ""},
 		{`command: [sh, -c, "true"]`, "", ""},
 		{"command: [sh, train.sh]\ncode: snapshot", "", "use `swath submit FILE`"},
 	} {

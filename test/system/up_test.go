@@ -159,8 +159,8 @@ func TestUp(t *testing.T) {
 	t.Parallel()
 	b, home := newBoxes(t), t.TempDir()
 	t.Cleanup(func() { b.swath("down", "--home", home) })
-	b.swath("up", "--status", "--home", home).Want(t, 0).Stderr(t, "no machine has a worker")
-	b.swath("down", "--home", home).Want(t, 0).Stderr(t, "nothing runs")
+	b.swath("up", "--status", "--home", home).Want(t, 0).Stderr(t, "no host has a worker")
+	b.swath("down", "--home", home).Want(t, 0).Stderr(t, "nothing that swath up started is running")
 
 	o := b.swath("up", "box", "nowhere.invalid", "--slots", "1", "--label", "kind=a b", "--home", home).Want(t, 1)
 	o.Stdout(t, "box: worker ", "1 slots, through ssh").Stderr(t, "coordinator ready", "nowhere.invalid: cannot start a worker: no ssh connection to the host")
