@@ -41,6 +41,12 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 			}
 			args = []string{name}
 		}
+		if len(args) > 0 {
+			var err error
+			if args[0], err = a.sweepOfFile(cmd.Context(), args[0]); err != nil {
+				return err
+			}
+		}
 		return run(cmd, args)
 	}
 }

@@ -98,14 +98,14 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 		return false, nil
 	}
 	if stopped > 0 && slices.ContainsFunc(g.of, func(f field) bool { return f.trained() }) {
-		s.Hints = append(s.Hints, intValue(int64(stopped)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials were stopped early, and count only in count(): a value at a step that all reached, such as loss.at(3), compares all")
+		s.Hints = append(s.Hints, intValue(int64(stopped)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials were stopped early, and count only in count(); to compare all, use a step that all reached, as in loss.at(3)")
 	}
 	s.Hints = append(s.Hints, g.leftOut(trials, unfinished, lacking)...)
 	if err := g.even(q, s, &agg); err != nil {
 		return false, err
 	}
 	if over > 0 {
-		s.Hints = append(s.Hints, intValue(int64(over)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials break a limit on results, and count here: --where '"+breaks+` == ""' leaves them out`)
+		s.Hints = append(s.Hints, intValue(int64(over)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials violate a metric constraint, but are included; --where '"+breaks+` == ""' excludes them`)
 	}
 	s.Groups = g.table(agg.all, q.limit)
 	return true, nil
@@ -188,7 +188,7 @@ func (g *grouping) even(q query, s *Selection, agg *aggregator) error {
 		}
 	}
 	if uneven {
-		s.Hints = append(s.Hints, "some settings have more seeds than others: each setting counts once, with the mean of its seeds")
+		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds")
 	}
 	return nil
 }
@@ -272,7 +272,7 @@ func (a *aggregator) group(c Cursor) (*groupState, error) {
 	group := a.byKey[string(a.key)]
 	if group == nil {
 		if len(a.all) == maxGroups {
-			return nil, invalidf("--group-by %s makes more than %d groups: name columns with fewer values, or select fewer trials with --where", strings.Join(a.names()[:len(a.by)], ","), maxGroups)
+			return nil, invalidf("--group-by %s makes more than %d groups\nhint: group by columns with fewer values, or select fewer trials with --where", strings.Join(a.names()[:len(a.by)], ","), maxGroups)
 		}
 		group = &groupState{numbers: make([]accumulator, len(a.of))}
 		for _, f := range a.by {

@@ -9,7 +9,9 @@ import (
 	"github.com/expr-lang/expr/file"
 	"github.com/expr-lang/expr/parser"
 
+	"swath/internal/lazyregexp"
 	"swath/results/tabular"
+	"swath/sweeps/command"
 )
 
 // maxExpression limits the length of an expression, and so the depth of the parser's recursion.
@@ -53,7 +55,7 @@ func (f *Filter) match(c Cursor) (bool, error) {
 		err, _ := v.ref.(error)
 		return false, fmt.Errorf("filter %q on trial %d: %w", tabular.Cut(f.source, maxShown), c.Index, err)
 	default:
-		return false, invalidf("filter %q on trial %d: the expression gives %s, want true or false", tabular.Cut(f.source, maxShown), c.Index, v.kind)
+		return false, invalidf("filter %q on trial %d: the expression gives %s instead of true or false", tabular.Cut(f.source, maxShown), c.Index, v.kind)
 	}
 }
 
@@ -68,7 +70,7 @@ func Compile(source string, fields Fields) (*Filter, error) {
 	}
 	c := &compiler{source: source, fields: &fields}
 	if strings.TrimSpace(source) == "" {
-		return nil, invalidf("filter: the expression is empty; try one as in: state == \"finished\"")
+		return nil, invalidf("filter: the expression is empty\nhint: write a condition, such as state == \"finished\"")
 	}
 	tree, err := parse(source)
 	if err != nil {
@@ -79,7 +81,7 @@ func Compile(source string, fields Fields) (*Filter, error) {
 		return nil, err
 	}
 	if n.kind != boolean && n.kind != unknown {
-		return nil, c.errorAt(start(tree.Node), "the expression gives %s, want true or false: compare it with a value", n.kind)
+		return nil, c.errorAt(start(tree.Node), "the expression gives %s instead of true or false\nhint: compare it with a value", n.kind)
 	}
 	f := &Filter{source: source, test: n.eval, hints: c.hints}
 	f.first, f.whole = conditions(tree.Node, source, &fields)
@@ -115,24 +117,21 @@ func (c *compiler) parseError(err error) error {
 	if !errors.As(err, &e) {
 		return invalidf("filter %q: %v", tabular.Cut(c.source, maxShown), err)
 	}
-	hint, spaced := "", c.spaced()
-	switch {
-	case spaced != "":
-		hint = ": write " + spaced
-	case strings.Contains(e.Message, `Operator("=")`):
-		hint = " (equality is ==)"
-	case strings.Contains(e.Message, `Operator("&")`), strings.Contains(e.Message, `Operator("|")`):
-		hint = ` (the operators are "and" and "or")`
-	case strings.Contains(e.Message, `Identifier("AND")`), strings.Contains(e.Message, `Identifier("OR")`),
-		strings.Contains(e.Message, `Identifier("NOT")`), strings.Contains(e.Message, `Identifier("IN")`):
-		hint = " (and, or, not, in must be in lower case)"
-	case strings.Contains(e.Message, `Operator(",")`) && strings.Contains(c.source, " in ("):
-		hint = " (a list has brackets: in [3, 6])"
-	case strings.Contains(e.Message, "token EOF"), strings.Contains(e.Message, "end of expression"):
-		hint = " (the expression ends too early)"
+	problem, hint := strings.ReplaceAll(e.Message, "\n", " "), ""
+	if m := unexpectedToken().FindStringSubmatch(problem); m != nil {
+		problem = "unexpected " + m[1]
+	} else if strings.Contains(problem, "token EOF") || strings.Contains(problem, "end of expression") {
+		problem = "the expression ends too early"
 	}
-	return c.errorAt(e.Location, "%s%s", strings.ReplaceAll(e.Message, "\n", " "), hint)
+	if spaced := c.spaced(); spaced != "" {
+		hint = "\nhint: write " + spaced
+	} else if fixed, why := c.repair(); fixed != "" {
+		hint = fmt.Sprintf("\nhint: %s, so write %s", why, command.Quoted(fixed))
+	}
+	return c.errorAt(e.Location, "%s%s", problem, hint)
 }
+
+var unexpectedToken = lazyregexp.New(`^unexpected token \w+\((".*")\)$`)
 
 // errorAt returns an error about a place in the expression.
 func (c *compiler) errorAt(loc file.Location, format string, args ...any) error {

@@ -18,7 +18,7 @@ func TestHintsOfWords(t *testing.T) {
 		`"Failed" != state`:                 `no trial has the state "Failed": it is one of pending, running, finished, failed, cancelled, waiting`,
 		`class in ["ok", "timed out"]`:      `no trial has the class "timed out": it is one of ok, exit, signal, oom, timeout, diverged, lost, preempted, spec, stopped, cancelled`,
 		`state == "waiting" or class == ""`: "",
-		`"noon" < started`:                  `"noon" is no time: write it as in started > "2026-12-20 12:00", in UTC`,
+		`"noon" < started`:                  `"noon" is not a time; write it as in started > "2026-12-20 12:00", in UTC`,
 	} {
 		f, err := Compile(where, sampleFields())
 		if err != nil {
@@ -159,35 +159,35 @@ func TestFilterErrors(t *testing.T) {
 		`val/loss < 1`:                 `filter "val/loss < 1": column 1: unknown name "val"; write metrics["val/loss"]`,
 		`params.patchsize == 1`:        `filter "params.patchsize == 1": column 1: unknown parameter "patchsize"; did you mean params.patch_size? (known: lr, patch_size, epochs, layers, optimizer.beta, optimizer.name, pretrained)`,
 		`metrics.val_loss < 1`:         `filter "metrics.val_loss < 1": column 1: unknown metric "val_loss"; did you mean metrics["val/loss"]? (known: test_accuracy, train_loss, val/loss)`,
-		`best.train_loss < 1`:          `filter "best.train_loss < 1": column 1: train_loss has no best value, because the sweep names no goal for it (known: test_accuracy)`,
+		`best.train_loss < 1`:          `filter "best.train_loss < 1": column 1: train_loss has no best value, because the sweep specifies no goal for it (known: test_accuracy)`,
 		`1 < optimizer`:                `filter "1 < optimizer": column 5: optimizer is a group of parameters: optimizer.beta, optimizer.name`,
 		`params == 1`:                  `filter "params == 1": column 1: params needs a name: params.x or params["a-b"]`,
-		`lr`:                           `filter "lr": column 1: the expression gives a number, want true or false: compare it with a value`,
-		`lr = 1`:                       `filter "lr = 1": column 4: unexpected token Operator("=") (equality is ==)`,
-		`lr in (1, 2)`:                 `filter "lr in (1, 2)": column 9: unexpected token Operator(",") (a list has brackets: in [3, 6])`,
-		`lr > 1 AND lr < 2`:            `filter "lr > 1 AND lr < 2": column 8: unexpected token Identifier("AND") (and, or, not, in must be in lower case)`,
-		`lr >`:                         `filter "lr >": column 4: unexpected token EOF (the expression ends too early)`,
-		` `:                            `filter: the expression is empty; try one as in: state == "finished"`,
+		`lr`:                           `filter "lr": column 1: the expression gives a number instead of true or false` + "\nhint: compare it with a value",
+		`lr = 1`:                       `filter "lr = 1": column 4: unexpected "="` + "\nhint: equality is ==, so write 'lr == 1'",
+		`lr in (1, 2)`:                 `filter "lr in (1, 2)": column 9: unexpected ","` + "\nhint: lists have square brackets, so write 'lr in [1, 2]'",
+		`lr > 1 AND lr < 2`:            `filter "lr > 1 AND lr < 2": column 8: unexpected "AND"` + "\nhint: and, or, not and in are lowercase, so write 'lr > 1 and lr < 2'",
+		`lr >`:                         `filter "lr >": column 4: the expression ends too early`,
+		` `:                            `filter: the expression is empty` + "\nhint: " + `write a condition, such as state == "finished"`,
 		`optimizer.name > 3`:           `filter "optimizer.name > 3": column 16: optimizer.name (a string) cannot be compared with a number`,
 		`lr == "0.1"`:                  `filter "lr == \"0.1\"": column 4: lr (a number) cannot be compared with a string`,
 		`state matches "("`:            "filter \"state matches \\\"(\\\"\": column 15: error parsing regexp: missing closing ): `(`",
 		`state matches worker`:         `filter "state matches worker": column 15: the pattern of matches must be written as a string, as in: optimizer matches "^adam"`,
-		`lr contains "a"`:              `filter "lr contains \"a\"": column 4: contains wants strings, not lr (a number) and a string`,
-		`state in "abc"`:               `filter "state in \"abc\"": column 7: in wants a list on its right, as in [2, 4], not a string`,
+		`lr contains "a"`:              `filter "lr contains \"a\"": column 4: contains needs strings, not lr (a number) and a string`,
+		`state in "abc"`:               `filter "state in \"abc\"": column 7: in needs a list on its right, as in [2, 4], not a string`,
 		`lr and true`:                  `filter "lr and true": column 1: lr (a number) is used where true or false is needed`,
 		`nil < lr`:                     `filter "nil < lr": column 5: nil can only be compared with == and !=`,
 		`abbs(lr) > 1`:                 `filter "abbs(lr) > 1": column 1: there is no function abbs() in a filter; did you mean abs? (known: abs, ceil, float, floor, int, isInf, isNaN, len, lower, max, min, round, string, trim, upper)`,
-		`abs(state) > 1`:               `filter "abs(state) > 1": column 5: abs() wants a number, not state (a string)`,
+		`abs(state) > 1`:               `filter "abs(state) > 1": column 5: abs() needs a number, not state (a string)`,
 		`abs() > 1`:                    `filter "abs() > 1": column 1: abs() takes 1 to 1 arguments, not 0`,
 		`any(layers, # > 1)`:           `filter "any(layers, # > 1)": column 1: there is no function any() in a filter (known: abs, ceil, float, floor, int, isInf, isNaN, len, lower, max, min, round, string, trim, upper)`,
 		`let x = 1; x == lr`:           `filter "let x = 1; x == lr": column 5: this is not available in a filter; a filter compares parameters and metrics, as in: lr < 0.01 and state == "finished"`,
 		`state - 1 == 1`:               `filter "state - 1 == 1": column 7: - cannot be applied to state (a string) and a number`,
 		`lr in [patch_size]`:           `filter "lr in [patch_size]": column 8: a list in a filter holds constants only, as in: heads in [2, 4] or state in ["failed", "running"]`,
-		`state == failed`:              `filter "state == failed": column 10: unknown name "failed": write text in quotes, as in state == "failed"`,
+		`state == failed`:              `filter "state == failed": column 10: unknown name "failed"` + "\nhint: " + `put strings in quotes, as in state == "failed"`,
 		`lr in 1.."a"`:                 `filter "lr in 1..\"a\"": column 8: a range needs two numbers, as in 1..5, not a number and a string`,
 		`state[0] == "f"`:              `filter "state[0] == \"f\"": column 6: state (a string) cannot be indexed with a number`,
 		`-state == "f"`:                `filter "-state == \"f\"": column 1: - needs a number, not state (a string)`,
-		`lr | abs > 1`:                 `filter "lr | abs > 1": column 10: unexpected token Operator(">")`,
+		`lr | abs > 1`:                 `filter "lr | abs > 1": column 10: unexpected ">"`,
 		`1..3 == lr`:                   `filter "1..3 == lr": column 2: the operator .. is not available in a filter`,
 		`"unclosed`:                    `filter "\"unclosed": column 10: literal not terminated`,
 		string(make([]byte, 20_000)):   `filter: the expression has 20000 bytes, at most 16384 are allowed`,
@@ -203,7 +203,7 @@ func TestFilterErrors(t *testing.T) {
 func TestNamesWithSpaces(t *testing.T) {
 	fields := FieldsOf([]Row{{State: sweeps.TrialFinished, Metrics: map[string]float64{"Val Acc": 0.5}}})
 	_, err := Compile(`Val Acc > 0.4`, fields)
-	wantInvalid(t, err, `filter "Val Acc > 0.4": column 5: unexpected token Identifier("Acc"): write metrics["Val Acc"]`)
+	wantInvalid(t, err, `filter "Val Acc > 0.4": column 5: unexpected "Acc"`+"\nhint: "+`write metrics["Val Acc"]`)
 	if _, err := Compile(`metrics["Val Acc"] > 0.4`, fields); err != nil {
 		t.Error(err)
 	}
@@ -309,8 +309,8 @@ func TestMixedParameter(t *testing.T) {
 		`x * 2 > 1`:                           `filter "x * 2 > 1" on trial 0: * cannot be applied to a string and a number`,
 		`-x > 1`:                              `filter "-x > 1" on trial 0: - needs a number, not a string`,
 		`x or true`:                           `filter "x or true" on trial 0: a string is used where true or false is needed`,
-		`x`:                                   `filter "x" on trial 0: the expression gives a string, want true or false`,
-		`abs(x) > 1`:                          `filter "abs(x) > 1" on trial 0: abs() wants a number, not a string`,
+		`x`:                                   `filter "x" on trial 0: the expression gives a string instead of true or false`,
+		`abs(x) > 1`:                          `filter "abs(x) > 1" on trial 0: abs() needs a number, not a string`,
 		`float(x) > 1 and not (x * 2 in [1])`: `filter "float(x) > 1 and not (x * 2 in [1])" on trial 0: float() cannot read "auto" as a number`,
 	} {
 		f, err := Compile(expr, fields)

@@ -24,7 +24,7 @@ func newFront(names string, a *Answer) (*front, error) {
 			goals = append(goals, sweeps.Objective{Name: name, Goal: a.objectives.Goals[name]})
 		}
 		if len(goals) < 2 {
-			return nil, invalidf("--pareto: fewer than two metrics have a goal in the sweep's file: name the numbers to compare, as in --pareto=loss,duration_s")
+			return nil, invalidf("--pareto: fewer than two metrics have a goal in the sweep file\nhint: specify the columns to compare, as in --pareto=loss,duration_s")
 		}
 		return frontOf(goals), nil
 	}
@@ -41,7 +41,7 @@ func newFront(names string, a *Answer) (*front, error) {
 		f.keys = append(f.keys, k)
 	}
 	if len(f.keys) < 2 {
-		return nil, invalidf("--pareto: a front needs two names or more, as in --pareto=loss,duration_s")
+		return nil, invalidf("--pareto: a Pareto front needs at least two columns, as in --pareto=loss,duration_s")
 	}
 	a.Hints = append(a.Hints, order.Hints()...)
 	return f, nil
@@ -93,7 +93,7 @@ func (f *front) hints() (notes []string) {
 		return nil
 	}
 	if f.over > 0 {
-		notes = append(notes, intValue(int64(f.over)).plain()+" trials break a limit on results, and were not compared")
+		notes = append(notes, intValue(int64(f.over)).plain()+" trials violate a metric constraint, and were not compared")
 	}
 	if f.lacking == 0 {
 		return notes
@@ -102,5 +102,5 @@ func (f *front) hints() (notes []string) {
 	for _, k := range f.keys {
 		names = append(names, k.field.name)
 	}
-	return append(notes, intValue(int64(f.lacking)).plain()+" trials lack a number for "+strings.Join(names, " or ")+", and were not compared")
+	return append(notes, intValue(int64(f.lacking)).plain()+" trials have no value of "+strings.Join(names, " or ")+", and were not compared")
 }

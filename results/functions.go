@@ -90,7 +90,7 @@ func length(a []value) value {
 	case list:
 		return intValue(int64(len(v.items())))
 	default:
-		return faultValue(invalidf("len() wants a string or a list, not %s", v.kind))
+		return faultValue(invalidf("len() needs a string or a list, not %s", v.kind))
 	}
 }
 
@@ -150,7 +150,7 @@ func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) 
 			return node{}, err
 		}
 		if !operand.kind.comparable(f.arg) {
-			return node{}, c.errorAt(start(arg), "%s() wants %s, not %s%s", name, f.arg, operand, operand.note)
+			return node{}, c.errorAt(start(arg), "%s() needs %s, not %s%s", name, f.arg, operand, operand.note)
 		}
 		operands[i] = operand
 	}
@@ -163,7 +163,7 @@ func (c *compiler) call(n ast.Node, name string, args []ast.Node) (node, error) 
 				return v
 			}
 			if !v.kind.comparable(f.arg) {
-				return faultValue(invalidf("%s() wants %s, not %s", name, f.arg, v.kind))
+				return faultValue(invalidf("%s() needs %s, not %s", name, f.arg, v.kind))
 			}
 			values = append(values, v)
 		}

@@ -1,7 +1,6 @@
 package results
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -65,13 +64,50 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 	return g, g.sortBy(q.Sort, a)
 }
 
+// exampleMetric returns a numeric column that the sweep has, for hints.
+func exampleMetric(fields Fields) string {
+	if len(fields.metrics.list) == 0 {
+		return "duration_s"
+	}
+	name := fields.metrics.list[0]
+	if f, err := fields.lookup(name); err == nil && f.metric() == name && path.MatchString(name) {
+		return name
+	}
+	return spell(nsMetrics, name)
+}
+
+// notAnAggregate returns the error for text that is not FUNCTION(COLUMN), with a hint that is valid for these fields.
+func notAnAggregate(text string, fields Fields) error {
+	valid := func(candidate string) bool {
+		function, rest, _ := strings.Cut(candidate, "(")
+		f, err := fields.lookup(strings.TrimSuffix(rest, ")"))
+		return candidate == "count()" || aggregates[function] != nil && strings.HasSuffix(rest, ")") && err == nil && f.kind.comparable(float)
+	}
+	first, rest, _ := strings.Cut(text, " ")
+	example := exampleMetric(fields)
+	candidates := []string{text + ")", "mean(" + text + ")", text + "()", first + "(" + strings.TrimPrefix(rest, "of ") + ")", text + "(" + example + ")"}
+	for end := range len(text) { // as in mean(acc) as Accuracy
+		if text[end] == ')' {
+			candidates = append(candidates, text[:end+1])
+		}
+	}
+	fix, more := "mean("+example+")", ""
+	if i := slices.IndexFunc(candidates, valid); i >= 0 {
+		fix = candidates[i]
+	}
+	if strings.Contains(strings.ToLower(text), " as ") {
+		more = "; to rename a metric in Markdown and LaTeX tables, set `labels` in the sweep file"
+	}
+	return invalidf("%q is not a function of one column\nhint: write %s%s", text, fix, more)
+}
+
 // aggregate parses a column as --agg names it.
 func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 	function, rest, call := strings.Cut(text, "(")
 	of, closed := strings.CutSuffix(strings.TrimSpace(rest), ")")
 	function, of = strings.TrimSpace(function), strings.TrimSpace(of)
-	if !call || !closed {
-		return aggregate{}, invalidf("%q is not a function of a column: write mean(%s), for example", text, cmp.Or(function, "loss"))
+	if !call || !closed || strings.Count(of, ")") > 0 && strings.Index(of, ")") < strings.Index(of+"(", "(") && !strings.Contains(of, `"`) {
+		return aggregate{}, notAnAggregate(text, fields)
 	}
 	if aggregates[function] == nil {
 		hint := ""
@@ -84,7 +120,7 @@ func (g *grouping) aggregate(text string, fields Fields) (aggregate, error) {
 		return aggregate{name: "count()", function: function, of: -1}, nil
 	}
 	if of == "" {
-		return aggregate{}, invalidf("%s() needs a name, as in %s(loss)", function, function)
+		return aggregate{}, invalidf("%s() needs a column\nhint: write %s(%s)", function, function, exampleMetric(fields))
 	}
 	f, err := fields.lookup(of)
 	if err != nil {

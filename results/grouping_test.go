@@ -160,7 +160,7 @@ func TestGroupsRefuse(t *testing.T) {
 		{Question{GroupBy: "widt"}, "did you mean width?"},
 		{Question{GroupBy: "width", Agg: "avg(acc)"}, "there is no function avg() for groups"},
 		{Question{GroupBy: "width", Agg: "acc"}, "write mean(acc)"},
-		{Question{GroupBy: "width", Agg: "mean()"}, "mean() needs a name"},
+		{Question{GroupBy: "width", Agg: "mean()"}, "mean() needs a column"},
 		{Question{GroupBy: "width", Agg: "mean(opt)"}, "opt is a string, not a number"},
 		{Question{GroupBy: "width", Sort: "acc"}, "not a column of the groups (columns: width, count(best.acc)"},
 	} {

@@ -184,7 +184,7 @@ func indices(rows []Row) []int64 {
 	return list
 }
 
-// wantInvalid checks that err is a user's mistake told in one line.
+// wantInvalid checks that err is a user's mistake told in one line, with an optional hint.
 func wantInvalid(t *testing.T, err error, want string) {
 	t.Helper()
 	if err == nil {
@@ -196,7 +196,7 @@ func wantInvalid(t *testing.T, err error, want string) {
 	if !errors.Is(err, sweeps.ErrInvalid) {
 		t.Errorf("error %q is not sweeps.ErrInvalid", err)
 	}
-	if bytes.ContainsRune([]byte(err.Error()), '\n') {
+	if bytes.ContainsRune(bytes.Replace([]byte(err.Error()), []byte("\nhint: "), nil, 1), '\n') {
 		t.Errorf("error %q has more than one line", err)
 	}
 }

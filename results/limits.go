@@ -32,7 +32,7 @@ func DifferentLimits(files ...*spec.Spec) string {
 	if !slices.ContainsFunc(files, func(file *spec.Spec) bool { return !slices.Equal(file.Limits, files[0].Limits) }) {
 		return ""
 	}
-	return "the sweeps have different limits on results, and none of these limits counts here"
+	return "the sweeps have different metric constraints, so none is applied"
 }
 
 // breaks is the column that names the limits which a trial breaks. Sweeps without limits do not show it.

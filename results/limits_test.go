@@ -61,12 +61,12 @@ func TestLimitedOrder(t *testing.T) {
 		if got, err := s.Indices(); err != nil || fmt.Sprint(got) != c.want {
 			t.Errorf("%+v: %v, %v, want %s", c.q, got, err, c.want)
 		}
-		if c.q.Pareto != "" && !slices.ContainsFunc(s.Hints, func(h string) bool { return strings.Contains(h, "4 trials break a limit") }) {
+		if c.q.Pareto != "" && !slices.ContainsFunc(s.Hints, func(h string) bool { return strings.Contains(h, "4 trials violate a metric constraint") }) {
 			t.Errorf("hints %q do not say what was left out", s.Hints)
 		}
 	}
 	both, err := Question{}.SelectFrom([]Source{source, limitedSweep(t, "", 1)}, start0)
-	if err != nil || len(both.Hints) != 1 || !strings.Contains(both.Hints[0], "different limits") {
+	if err != nil || len(both.Hints) != 1 || !strings.Contains(both.Hints[0], "different metric constraints") {
 		t.Errorf("two sweeps: %v, hints %q", err, both.Hints)
 	}
 }

@@ -78,7 +78,7 @@ func (f *Fields) usage(name string) (got field, is bool, err error) {
 		for _, u := range sweeps.Usage {
 			known = append(known, u.Name)
 		}
-		return field{}, true, invalidf("unknown name %q: what trials used of their machines is %s", name, strings.Join(known, ", "))
+		return field{}, true, invalidf("unknown name %q\nhint: the resource usage metrics are %s", name, strings.Join(known, ", "))
 	}
 	v := pointsView{metric: metric, fold: word}
 	switch {
@@ -139,11 +139,11 @@ func (f *Fields) at(metric, args string) (v pointsView, err error) {
 		v.best = strings.TrimPrefix(of, ".")
 		switch {
 		case v.best == "" && len(f.best.list) == 0:
-			return v, invalidf("%s.at(best): the sweep names no objective", metric)
+			return v, invalidf("%s.at(best): the sweep has no objective", metric)
 		case v.best == "":
 			v.best = f.best.list[0]
 		case !f.best.has[v.best]:
-			return v, invalidf("%s.at(best.%s): %s has no best value, because the sweep names no goal for it (known: %s)", metric, v.best, v.best, enumerate(f.best.list))
+			return v, invalidf("%s.at(best.%s): %s has no best value, because the sweep specifies no goal for it (known: %s)", metric, v.best, v.best, enumerate(f.best.list))
 		}
 		v.first = v.best == f.best.list[0]
 		return v, nil
@@ -151,7 +151,7 @@ func (f *Fields) at(metric, args string) (v pointsView, err error) {
 	v.step, err = strconv.ParseFloat(strings.TrimSpace(where), 64)
 	switch {
 	case err != nil || math.IsNaN(v.step):
-		return v, invalidf("%s.at(%s): want a step, as in %s.at(5), or the value of another metric, as in %s.at(5, epoch)", metric, args, metric, metric)
+		return v, invalidf("%s.at(%s) needs a step, as in %s.at(5), or the value of another metric, as in %s.at(5, epoch)", metric, args, metric, metric)
 	case counted && !f.metrics.has[v.by]:
 		return v, invalidf("%s.at(%s): unknown metric %q%s", metric, args, v.by, known(v.by, nsMetrics, f.metrics.list))
 	}

@@ -93,11 +93,11 @@ func TestValuesOfAMetric(t *testing.T) {
 		{Question{Sort: "-loss.at(1),lr"}, "lr", []string{"3", "2", "1", "4"}},
 		{Question{Where: "loss.at(1) > 5 and lr < 9"}, "lr", []string{"2", "3"}},
 		{Question{Where: "loss.at(0, epoch) + loss.max > 25"}, "lr", []string{"2", "3"}},
-		{Question{Where: "loss.at(lr) > 5"}, "lr", []string{`--where: filter "loss.at(lr) > 5": column 1: loss.at(lr): want a step, as in loss.at(5), or the value of another metric, as in loss.at(5, epoch)`}},
+		{Question{Where: "loss.at(lr) > 5"}, "lr", []string{`--where: filter "loss.at(lr) > 5": column 1: loss.at(lr) needs a step, as in loss.at(5), or the value of another metric, as in loss.at(5, epoch)`}},
 		{Question{Where: "loss.least > 5"}, "lr", []string{`--where: filter "loss.least > 5": column 1: the metric loss has no least: it has ` + views}},
 		{Question{Pareto: "loss,-lr"}, "lr", []string{"1", "2", "3"}},
 		{Question{Pareto: "loss.at(1),loss.max"}, "lr", []string{"1"}},
-		{Question{Pareto: Goals}, "lr", []string{"--pareto: fewer than two metrics have a goal in the sweep's file: name the numbers to compare, as in --pareto=loss,duration_s"}},
+		{Question{Pareto: Goals}, "lr", []string{"--pareto: fewer than two metrics have a goal in the sweep file\nhint: specify the columns to compare, as in --pareto=loss,duration_s"}},
 	} {
 		if got := c.print(t, c.show, source); !slices.Equal(got, c.want) {
 			t.Errorf("%+v, columns %s:\n%q, want\n%q", c.Question, c.show, got, c.want)
@@ -205,8 +205,8 @@ func TestValuesElsewhere(t *testing.T) {
 		{Question{Sort: "index"}, "system.cpu,system.cpu.max,system.cpu.last,system.cpu.at(1),system.cpu.curve", []string{"2 4 1 4 ▁█▁", "2 2 2 2 ", "    ", "    "}},
 		{Question{Where: "system.cpu.max > 3"}, "index", []string{"0"}},
 		{Question{Where: "system.cpu.least > 3"}, "", []string{`--where: filter "system.cpu.least > 3": column 1: system.cpu has no least: it has mean, min, max, last, curve and at(SECONDS)`}},
-		{Question{Where: "system > 3"}, "", []string{`--where: filter "system > 3": column 1: unknown name "system": what trials used of their machines is system.cpu, system.memory, system.gpu, system.gpu_memory, system.gpu_power, system.disk, system.machine_network, system.gpus, system.gpu_size`}},
-		{Question{Where: "test.at(best.test) > 3"}, "", []string{`--where: filter "test.at(best.test) > 3": column 1: test.at(best.test): test has no best value, because the sweep names no goal for it (known: val, cost)`}},
+		{Question{Where: "system > 3"}, "", []string{`--where: filter "system > 3": column 1: unknown name "system"` + "\nhint: " + `the resource usage metrics are system.cpu, system.memory, system.gpu, system.gpu_memory, system.gpu_power, system.disk, system.machine_network, system.gpus, system.gpu_size`}},
+		{Question{Where: "test.at(best.test) > 3"}, "", []string{`--where: filter "test.at(best.test) > 3": column 1: test.at(best.test): test has no best value, because the sweep specifies no goal for it (known: val, cost)`}},
 	} {
 		if got := c.print(t, c.show, source); !slices.Equal(got, c.want) {
 			t.Errorf("%+v, columns %s:\n%q, want\n%q", c.Question, c.show, got, c.want)

@@ -133,7 +133,7 @@ func (c *compiler) binary(n *ast.BinaryNode) (node, error) {
 	}
 	right, err := c.compile(n.Right)
 	if word, is := n.Right.(*ast.IdentifierNode); is && err != nil && left.kind == text && left.name != "" {
-		return node{}, c.errorAt(word.Location(), "unknown name %q: write text in quotes, as in %s %s %q", word.Value, left.name, n.Operator, word.Value)
+		return node{}, c.errorAt(word.Location(), "unknown name %q\nhint: put strings in quotes, as in %s %s %q", word.Value, left.name, n.Operator, word.Value)
 	}
 	if err != nil {
 		return node{}, err
@@ -245,7 +245,7 @@ func (c *compiler) moment(column, other node, with ast.Node) node {
 	if t, is := sweeps.ParseTime(word.Value, "2006-01-02T15:04", "2006-01-02T15", "2006-01", "2006"); is {
 		return constant(textValue(t.Format(timeLayout)))
 	}
-	c.hints = append(c.hints, fmt.Sprintf("%q is no time: write it as in %s > \"2026-12-20 12:00\", in UTC", word.Value, column.name))
+	c.hints = append(c.hints, fmt.Sprintf("%q is not a time; write it as in %s > \"2026-12-20 12:00\", in UTC", word.Value, column.name))
 	return other
 }
 
@@ -310,7 +310,7 @@ func (c *compiler) in(n *ast.BinaryNode, left node) (node, error) {
 		return node{}, err
 	}
 	if !right.kind.comparable(list) || right.kind == missing {
-		return node{}, c.errorAt(n.Location(), "in wants a list on its right, as in [2, 4], not %s", right)
+		return node{}, c.errorAt(n.Location(), "in needs a list on its right, as in [2, 4], not %s", right)
 	}
 	c.checkWord(left, n.Right)
 	if set, ok := literal(n.Right); ok {
@@ -378,7 +378,7 @@ func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
 // textual compiles the comparisons of strings. They are false for values that are not strings.
 func (c *compiler) textual(n *ast.BinaryNode, left, right node) (node, error) {
 	if !left.kind.comparable(text) || !right.kind.comparable(text) {
-		return node{}, c.errorAt(n.Location(), "%s wants strings, not %s and %s%s", n.Operator, left, right, left.note)
+		return node{}, c.errorAt(n.Location(), "%s needs strings, not %s and %s%s", n.Operator, left, right, left.note)
 	}
 	if n.Operator == "matches" {
 		return c.matches(n, left)

@@ -24,7 +24,7 @@ func ParseOrder(s string, fields Fields) (Order, error) {
 		name, descending := strings.CutPrefix(key, "-")
 		f, err := fields.lookup(strings.TrimSpace(name))
 		if word, is := direction(name); err != nil && is {
-			return Order{}, invalidf("sort key %q: write %s for the smallest first, and -%s for the largest", key, word, word)
+			return Order{}, invalidf("invalid sort key %q\nhint: write %s for ascending order, or -%s for descending order", key, word, word)
 		}
 		if err != nil {
 			return Order{}, invalidf("sort key %q: %w", key, err)

@@ -32,7 +32,7 @@ func Pivot(t sweeps.TrialGroups, pivot string) (sweeps.TrialGroups, error) {
 		}
 	}
 	if len(values) > mostPivot {
-		return sweeps.TrialGroups{}, invalidf("--pivot %s makes %d columns: name a parameter with fewer values", pivot, len(values))
+		return sweeps.TrialGroups{}, invalidf("--pivot %s makes %d columns\nhint: choose a parameter with fewer values", pivot, len(values))
 	}
 	slices.SortStableFunc(values, func(a, b value) int { return compareKeys(a, b, false) })
 	for i, v := range values {

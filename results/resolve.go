@@ -241,7 +241,7 @@ func (f *Fields) qualified(ns, name string) (field, error) {
 		return got, nil
 	}
 	if len(f.metrics.list) > 0 && !f.best.has[name] {
-		return field{}, invalidf("%s has no best value, because the sweep names no goal for it (known: %s)", name, enumerate(f.best.list))
+		return field{}, invalidf("%s has no best value, because the sweep specifies no goal for it (known: %s)", name, enumerate(f.best.list))
 	}
 	if ns == nsBestStep {
 		return stored(spell(ns, name), integer, styleParam, columns.Key{Space: bestStepSpace, Name: name}), nil

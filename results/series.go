@@ -67,6 +67,6 @@ func NewSeriesWriter(w io.Writer, format Format, layout Layout) (*Writer[SeriesR
 				intValue(r.Step), floatValue(r.Value), r.time())
 		},
 		object: (*SeriesRow).AppendJSON,
-		empty:  "no points have been recorded",
+		empty:  "no values have been recorded",
 	}, layout)
 }

@@ -31,7 +31,7 @@ func TestSeriesFormats(t *testing.T) {
 	if err := writeSeries(&b, Table, nil); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := b.String(), "no points have been recorded\n"; got != want {
+	if got, want := b.String(), "no values have been recorded\n"; got != want {
 		t.Errorf("an empty series is %q, want %q", got, want)
 	}
 	const want = `{"trial":"00000000000000a0","index":0,"metric":"loss","step":1,"value":0.5,"time":"2026-03-04T05:06:07Z"}`

@@ -160,7 +160,7 @@ func (s *Summary) count(breaks []string) {
 	}
 }
 
-// Limited says how many finished trials break which limits: "5 of 12 finished trials break a limit: latency_ms <= 10 (4),
+// Limited says how many finished trials break which limits: "5 of 12 finished trials violate a metric constraint: latency_ms <= 10 (4),
 // latency_ms is missing (1)". It is empty if all keep the limits.
 func (s Summary) Limited() string {
 	if s.Over == 0 {
@@ -170,11 +170,11 @@ func (s Summary) Limited() string {
 	for _, b := range s.Broken {
 		each = append(each, fmt.Sprintf("%s (%s)", b.Limit, intValue(b.Trials).plain()))
 	}
-	verb := "break"
+	verb := "violate"
 	if s.Over == 1 {
-		verb = "breaks"
+		verb = "violates"
 	}
-	return fmt.Sprintf("%s of %s finished trials %s a limit: %s", intValue(s.Over).plain(), intValue(s.Counts.Finished).plain(), verb, strings.Join(each, ", "))
+	return fmt.Sprintf("%s of %s finished trials %s a metric constraint: %s", intValue(s.Over).plain(), intValue(s.Counts.Finished).plain(), verb, strings.Join(each, ", "))
 }
 
 // alike reports whether there are several finished trials, of several settings, that all reported the same. The program

@@ -23,7 +23,7 @@ func (a *Runner) NoteOtherDirectory(ctx context.Context, cl *home.Client, st *sw
 	}
 	for _, sw := range all {
 		if number, is := strings.CutPrefix(sw.Name, st.Name+"-"); is && strings.Trim(number, "0123456789") == "" && sweepfile.SameDirectory(sw.WorkDir, dir) {
-			a.Note("note: %s was run in %s. The last sweep of this folder is %s", st.Name, st.WorkDir, sw.Name)
+			a.Note("note: %s was run in %s; the latest sweep of this directory is %s", st.Name, st.WorkDir, sw.Name)
 			return
 		}
 	}

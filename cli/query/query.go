@@ -86,7 +86,7 @@ func matching(ctx context.Context, cl *home.Client, pattern string) (found []*sw
 		}
 	}
 	if found == nil {
-		return nil, fmt.Errorf("%w: no sweep matches %s: `swath ls` lists the sweeps", sweeps.ErrNotFound, pattern)
+		return nil, fmt.Errorf("%w: no sweep matches %s\nhint: list the sweeps with `swath ls`", sweeps.ErrNotFound, pattern)
 	}
 	return found, nil
 }

@@ -22,26 +22,20 @@ import (
 	"swath/worker"
 )
 
-// artifactsOptions are the flags of `swath artifacts`.
-type artifactsOptions struct {
-	asJSON bool
-}
-
 func (a *commands) artifactsCommand() *cobra.Command {
-	var opt artifactsOptions
 	cmd := &cobra.Command{
 		Use:   "artifacts SWEEP|TRIAL",
-		Short: "List the files that trials left, such as pictures, and fetch them",
-		Long: `Artifacts lists what trials put into the folder SWATH_ARTIFACT_DIR, while they run and afterwards.
-The coordinator gathers these files from all workers, up to its --artifact-quota. Large files arrive
-when their trial has ended. Files beyond the quota stay on the worker that the list names.`,
+		Short: "List and download the files that trials saved",
+		Long: `List the files that trials saved in $SWATH_ARTIFACT_DIR, including those of running trials. The coordinator collects them
+from all workers, up to its --artifact-quota; large files arrive when their trial has ended. Files beyond the quota stay on
+the worker that is listed.`,
 		Example: `  swath artifacts quickstart
-  swath artifacts get quickstart/3 --out pictures
-  swath artifacts get quickstart 'samples-*.png' --out pictures`,
+  swath artifacts get quickstart/3 --out images
+  swath artifacts get quickstart 'samples-*.png' --out images`,
 		Args: app.ExactArgs(1, "one sweep or one trial"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.artifacts(cmd.Context(), args[0], opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.artifacts(cmd.Context(), args[0]) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per file")
+	a.AddJSONFlag(cmd.Flags(), "print each file as a line of JSON")
 	cmd.AddCommand(a.artifactsGetCommand())
 	return cmd
 }
@@ -59,7 +53,7 @@ func findArtifacts(ctx context.Context, cl *home.Client, name string) (list []wi
 	return ofTrial, false, trialErr
 }
 
-func (a *commands) artifacts(ctx context.Context, name string, opt artifactsOptions) error {
+func (a *commands) artifacts(ctx context.Context, name string) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -69,11 +63,11 @@ func (a *commands) artifacts(ctx context.Context, name string, opt artifactsOpti
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, list, artifactJSON)
 	}
 	if len(list) == 0 {
-		a.Note("%s has no artifacts: a trainer puts them into the folder SWATH_ARTIFACT_DIR", name)
+		a.Note("%s has no artifacts\nhint: swath keeps the files that your script saves in $SWATH_ARTIFACT_DIR", name)
 		return nil
 	}
 	var rows [][]string
@@ -123,28 +117,30 @@ func (a *commands) artifactsGetCommand() *cobra.Command {
 	var opt artifactsGetOptions
 	cmd := &cobra.Command{
 		Use:   "get TRIAL|SWEEP [NAME] --out DIR",
-		Short: "Fetch the artifacts of a trial, or of a whole sweep, into a folder",
-		Long: `Get fetches the artifacts of a trial, or of a whole sweep, into a folder. TRIAL is a trial's id, the
-beginning of the id, SWEEP/INDEX or SWEEP/best. NAME is one file, or a pattern such as '*.png'. The artifacts of
-a sweep are put into one folder per trial, named by the trial's index. The same command later fetches
-only new files. Large files that are on this machine are hard-linked, not copied, so do not modify
-them in place. The command fails if a file could not be fetched.`,
-		Example: `  swath artifacts get quickstart/3 --out pictures
-  swath artifacts get quickstart 'samples-epoch-*' --out pictures`,
+		Short: "Download the artifacts of a trial or a sweep",
+		Long: `Download the artifacts of a trial, or of a whole sweep, into a directory. TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a
+prefix of one. NAME is a file name or a pattern such as '*.png'.
+
+For a sweep, each trial gets a subdirectory named after its index. Repeating the command downloads only new files. Large
+files on this machine are hard-linked instead of copied, so do not modify them in place. The command fails if any file
+cannot be downloaded.`,
+		Example: `  swath artifacts get quickstart/3 --out images
+  swath artifacts get quickstart 'samples-epoch-*' --out images`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 && len(args) != 2 {
-				return errors.New("get: name a trial or a sweep, and perhaps one file or a pattern")
+				return errors.New("swath artifacts get takes a trial or a sweep, and optionally a file name or pattern")
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.out == "" {
-				return errors.New("name a folder for the artifacts with --out DIR")
+				return errors.New("no output directory is specified\nhint: add --out artifacts")
 			}
 			return a.getArtifacts(cmd.Context(), args[0], append(args, "")[1], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.out, "out", "", "folder for the files")
+	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "output `directory`")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the paths of the files")
 	cmd.Flags().BoolVar(&opt.force, "force", false, "replace existing files that differ")
 	return cmd
 }
@@ -181,23 +177,25 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		return local.errMissing(ctx, cl, missing)
 	}
 	if len(wanted) == 0 {
-		return fmt.Errorf("%w: the coordinator has no such artifact of %s: `swath artifacts %s` lists them", sweeps.ErrNotFound, name, name)
+		return fmt.Errorf("%w: the coordinator has no such artifact of %s\nhint: list the artifacts with `swath artifacts %s`", sweeps.ErrNotFound, name, name)
 	}
 	if err := os.MkdirAll(opt.out, 0o755); err != nil {
-		return fmt.Errorf("make the folder %s: %w", opt.out, console.WithoutPath(err))
+		return fmt.Errorf("cannot create the directory %s: %w", opt.out, console.WithoutPath(err))
 	}
-	// Trainers choose the names, so the root keeps every file inside the folder.
+	// Trainers choose the names, so the root keeps every file inside the directory.
 	root, err := os.OpenRoot(opt.out)
 	if err != nil {
 		return fmt.Errorf("write to %s: %w", opt.out, console.WithoutPath(err))
 	}
 	defer func() { err = errors.Join(err, root.Close()) }()
 	fetched := 0
+	var paths []string
 	for _, x := range wanted {
 		to := filepath.FromSlash(x.Name)
 		if ofSweep {
 			to = filepath.Join(fmt.Sprint(x.Index), to)
 		}
+		paths = append(paths, filepath.Join(opt.out, to))
 		source := ""
 		if !x.Kept || x.Size >= minLinked {
 			source = local.find(ctx, cl, x.Artifact)
@@ -207,7 +205,7 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		case err == nil && there.Size() == x.Size && (there.ModTime().Equal(x.Saved) || isFile(source, there)):
 			continue // an earlier command fetched it
 		case err == nil && !opt.force:
-			return fmt.Errorf("%s exists already, with other contents: choose another folder with --out, or replace it with --force", filepath.Join(opt.out, to))
+			return fmt.Errorf("%s already exists with different contents\nhint: choose another directory with --out, or replace the file with --force", filepath.Join(opt.out, to))
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			return fmt.Errorf("write %s: %w", filepath.Join(opt.out, to), console.WithoutPath(err))
 		}
@@ -220,7 +218,11 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	if len(missing) > 0 {
 		return local.errMissing(ctx, cl, missing)
 	}
-	return nil
+	return a.printIfJSON(struct {
+		Path  string   `json:"path"`
+		Files []string `json:"files"`
+		New   int      `json:"new"`
+	}{opt.out, paths, fetched})
 }
 
 // minLinked is the size in bytes from which a fetched file is a hard link if possible. Smaller files are copied, because users may edit

@@ -25,31 +25,24 @@ import (
 	"swath/worker/bundle"
 )
 
-// checkpointsOptions are the flags of `swath checkpoints`.
-type checkpointsOptions struct {
-	asJSON bool
-}
-
 func (a *commands) checkpointsCommand() *cobra.Command {
-	var opt checkpointsOptions
 	cmd := &cobra.Command{
 		Use:   "checkpoints SWEEP",
-		Short: "List the kept checkpoints of a sweep, and fetch one",
-		Long: `Checkpoints lists the checkpoints that the coordinator keeps. For every trial that has not finished,
-it keeps the last checkpoint, from which the next attempt resumes. Of the finished trials, it keeps the
-final checkpoint of the best one, which is usually the trained model. The sweep file's key checkpoints
-can ask for more. Get fetches one checkpoint.`,
+		Short: "List and download checkpoints, such as the best model",
+		Long: `List the checkpoints that the coordinator keeps for a sweep. It keeps the last checkpoint of each unfinished trial, from
+which the next attempt resumes, and the final checkpoint of the best trial, which is usually the trained model. To keep
+more, set checkpoints in the sweep file. To download one, use swath checkpoints get.`,
 		Example: `  swath checkpoints quickstart
   swath checkpoints get quickstart/best --out model`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.checkpoints(cmd.Context(), args[0], opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.checkpoints(cmd.Context(), args[0]) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per checkpoint")
+	a.AddJSONFlag(cmd.Flags(), "print each checkpoint as a line of JSON")
 	cmd.AddCommand(a.checkpointsGetCommand())
 	return cmd
 }
 
-func (a *commands) checkpoints(ctx context.Context, sweep string, opt checkpointsOptions) error {
+func (a *commands) checkpoints(ctx context.Context, sweep string) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -59,11 +52,11 @@ func (a *commands) checkpoints(ctx context.Context, sweep string, opt checkpoint
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, list, checkpointJSON)
 	}
 	if len(list) == 0 {
-		a.Note("no checkpoints of %s are kept: swath keeps what the best trial saves in ${checkpoints}, "+
+		a.Note("no checkpoints of %s are kept\nhint: swath keeps what the best trial saves in ${checkpoints}, "+
 			"and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
 		return nil
 	}
@@ -123,21 +116,22 @@ func (a *commands) checkpointsGetCommand() *cobra.Command {
 	var opt checkpointsGetOptions
 	cmd := &cobra.Command{
 		Use:   "get TRIAL --out DIR",
-		Short: "Fetch the last checkpoint of a trial into a new folder",
-		Long: `Get fetches the last checkpoint of a trial into a new folder, under the name that the trainer gave it.
-TRIAL is a trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best.`,
+		Short: "Download a trial's last checkpoint",
+		Long: `Download a trial's last checkpoint into a new directory, under the name that the training script gave it. TRIAL is
+SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.`,
 		Example: `  swath checkpoints get quickstart/best --out model
   swath checkpoints get 4f1c9b --best --out model`,
-		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, SWEEP/INDEX or SWEEP/best"),
+		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.out == "" {
-				return errors.New("name a folder for the checkpoint with --out DIR")
+				return errors.New("no output directory is specified\nhint: add --out model")
 			}
 			return a.getCheckpoint(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.out, "out", "", "folder for the checkpoint; it must be empty or not exist yet")
-	cmd.Flags().BoolVar(&opt.best, "best", false, "fetch the checkpoint with the best objective instead of the last one, if the sweep keeps it")
+	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "output `directory`, which must be empty or new")
+	a.AddJSONFlag(cmd.Flags(), "print the checkpoint and its path as a JSON object")
+	cmd.Flags().BoolVar(&opt.best, "best", false, "download the checkpoint with the best objective value instead of the last one, if the sweep keeps it")
 	return cmd
 }
 
@@ -173,12 +167,12 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	switch entries, err := os.ReadDir(opt.out); {
 	case err == nil && len(entries) > 0:
-		return fmt.Errorf("the folder %s is not empty: choose another with --out", opt.out)
+		return fmt.Errorf("the directory %s is not empty\nhint: choose another with --out", opt.out)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("read the folder %s: %w", opt.out, console.WithoutPath(err))
+		return fmt.Errorf("cannot read the directory %s: %w", opt.out, console.WithoutPath(err))
 	}
 	if err := os.MkdirAll(opt.out, 0o755); err != nil {
-		return fmt.Errorf("make the folder %s: %w", opt.out, console.WithoutPath(err))
+		return fmt.Errorf("cannot create the directory %s: %w", opt.out, console.WithoutPath(err))
 	}
 	if err := fetchCheckpoint(ctx, cl, found, opt.out); err != nil {
 		return err
@@ -186,13 +180,18 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, opt.out)
 	switch {
 	case opt.best:
-		return a.noteBetter(ctx, cl, found)
+		if err := a.noteBetter(ctx, cl, found); err != nil {
+			return err
+		}
 	case t.Outcome.Hint.Kind == sweeps.HintOutput && t.State == sweeps.TrialFinished:
-		a.Note("warning: this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
+		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
-		a.Note("warning: this is not a final model, because trial %d is %s", t.Index, t.State)
+		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
 	}
-	return nil
+	return a.printIfJSON(struct {
+		jsonCheckpoint
+		Path string `json:"path"`
+	}{checkpointJSON(*found), opt.out})
 }
 
 // noteBetter says if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
@@ -211,8 +210,8 @@ func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.List
 	}
 	o := f.Spec.Objective
 	if value, step := found[0].Metrics[o.Name].Best(o.Goal); found[0].Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
-		a.Note("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d. "+
-			"swath takes a checkpoint at most every %s: --checkpoint-every 1s of swath run and swath worker takes more",
+		a.Warn("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d\n"+
+			"hint: swath uploads a checkpoint at most every %s; to upload more, pass --checkpoint-every 1s to swath run or swath worker",
 			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
 	}
 	return nil

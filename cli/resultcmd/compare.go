@@ -21,37 +21,30 @@ import (
 	"swath/sweeps/spec"
 )
 
-// compareOptions are the flags of `swath compare`.
-type compareOptions struct {
-	asJSON bool
-}
-
 func (a *commands) compareCommand() *cobra.Command {
-	var opt compareOptions
 	cmd := &cobra.Command{
 		Use:   "compare TRIAL... | SWEEP...",
 		Short: "Show how trials or sweeps differ",
-		Long: `Compare shows the parameters in which trials differ, what they ran (code, commit, command, host),
-how they ended, and their metrics. TRIAL is a trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best.
+		Long: `Show how trials differ in their parameters, metrics, outcome and provenance (code, commit, command and host). TRIAL is
+SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
 
-For sweeps it shows the values of the parameters, the versions of the program, and the metrics with
-a goal. For two sweeps it also compares the objective between trials with the same parameters. This
-shows what a change of the code does, without the influence of the parameters.`,
+For sweeps, show the parameter values, the code versions and the metrics that have a goal. For two sweeps, also compare the
+objective between trials with the same parameters, which isolates the effect of a code change.`,
 		Example: `  swath compare quickstart/3 quickstart/7
   swath compare vit-before vit-after`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return fmt.Errorf("%s takes two trials or more, or two sweeps: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
+				return fmt.Errorf("%s needs at least two trials or two sweeps\nhint: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return a.compare(cmd.Context(), args, opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.compare(cmd.Context(), args) },
 	}
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
 	return cmd
 }
 
-func (a *commands) compare(ctx context.Context, names []string, opt compareOptions) error {
+func (a *commands) compare(ctx context.Context, names []string) error {
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
 		return err
@@ -69,7 +62,7 @@ func (a *commands) compare(ctx context.Context, names []string, opt compareOptio
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	empty := fmt.Sprintf("no difference: %d properties are the same", c.Same)
-	if err := analysis.WriteComparison(out, c, opt.asJSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || opt.asJSON {
+	if err := analysis.WriteComparison(out, c, a.JSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || a.JSON {
 		return err
 	}
 	if c.Pairs != nil {
@@ -91,7 +84,7 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 		return c, err
 	}
 	if len(trials) < len(names) {
-		return c, fmt.Errorf("%w: a trial was removed meanwhile", sweeps.ErrNotFound)
+		return c, fmt.Errorf("%w: one of the trials has been removed", sweeps.ErrNotFound)
 	}
 	var files []*spec.Spec
 	var told []string // SWEEP/INDEX of each
@@ -119,7 +112,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		return c, err
 	}
 	if len(of.Sweeps) < 2 {
-		return c, fmt.Errorf("%s is compared with itself: name another sweep", of)
+		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", of)
 	}
 	spreads := make([]map[string]*results.Spread, len(of.Sweeps))
 	params := map[string]bool{}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"swath/results/export"
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -36,17 +38,17 @@ func (a *commands) exportCommand() *cobra.Command {
 	var opt exportOptions
 	cmd := &cobra.Command{
 		Use:   "export SWEEP",
-		Short: "Export a sweep's trials and series for other tools",
-		Long: `Export writes all trials of a sweep, and all points of their metrics:
+		Short: "Export a sweep to Parquet, CSV, TensorBoard or MLflow",
+		Long: `Export all trials of a sweep and all their metric values, in one of these formats:
 
   parquet      trials.parquet and series.parquet, for pandas, polars or DuckDB
-  csv          trials.csv and series.csv
-  tensorboard  a folder for each trial, with its parameters for the tab HPARAMS
-  mlflow       on a server: an experiment, with a run for each trial
+  csv          trials.csv and series.csv, for spreadsheets
+  tensorboard  one directory per trial, with its parameters for the HPARAMS tab
+  mlflow       an experiment on an MLflow server, with one run per trial
 
-If the path ends in .parquet or .csv, only the trials are written. The same command again updates the
-export, or completes one that was interrupted. For an MLflow server that asks for a login, set
-MLFLOW_TRACKING_USERNAME and MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.`,
+If the path ends in .parquet or .csv, only the trials are written, to that file. Repeat the command to update an export or
+complete an interrupted one. If the MLflow server requires authentication, set MLFLOW_TRACKING_USERNAME and
+MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.`,
 		Example: `  swath export quickstart
   swath export quickstart -o quickstart.csv
   swath export quickstart --format tensorboard -o runs
@@ -59,8 +61,9 @@ MLFLOW_TRACKING_USERNAME and MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.
 			return a.export(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.format, "format", "parquet", "parquet, csv, tensorboard or mlflow (default what --out says, or parquet)")
-	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "`path` to write to, or the address of the MLflow server (default a folder with the sweep's name, or MLFLOW_TRACKING_URI)")
+	cmd.Flags().StringVar(&opt.format, "format", "parquet", "output `format`: parquet, csv, tensorboard or mlflow; inferred from --out if possible")
+	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "output `path`, or the MLflow server's URL (default a directory named after the sweep, or MLFLOW_TRACKING_URI)")
+	a.AddJSONFlag(cmd.Flags(), "print what was written as a JSON object")
 	_ = cmd.RegisterFlagCompletionFunc("format", app.CompleteWith(exportFormats)) // the flag is there
 	return cmd
 }
@@ -76,18 +79,49 @@ func formatOf(out string) string {
 	return "parquet"
 }
 
+// checkExportPath rejects a path that looks like a file of another format, because the export would create a directory of that name.
+func checkExportPath(sweep string, opt exportOptions) error {
+	ext := filepath.Ext(opt.out)
+	kind := strings.ToLower(strings.TrimPrefix(ext, "."))
+	if info, err := os.Stat(opt.out); kind == opt.format || err == nil && info.IsDir() {
+		return nil
+	}
+	sweep, out, stem := command.Quoted(sweep), command.Quoted(opt.out), strings.TrimSuffix(opt.out, ext)
+	var hint string
+	switch kind {
+	case "csv", "parquet":
+		return fmt.Errorf("--format %s does not match the extension of %s\nhint: run `swath export %s -o %s`", opt.format, opt.out, sweep, out)
+	case "xlsx", "xls", "xlsm", "ods", "numbers", "tsv", "txt":
+		hint = fmt.Sprintf("spreadsheets open CSV files: `swath export %s -o %s`", sweep, command.Quoted(stem+".csv"))
+	case "json", "jsonl", "ndjson", "md", "tex":
+		format := cmp.Or(map[string]string{"ndjson": "jsonl", "md": "markdown", "tex": "latex"}[kind], kind)
+		hint = fmt.Sprintf("run `swath results %s --format %s > %s`", sweep, format, out)
+	case "html", "htm", "pdf", "docx":
+		hint = fmt.Sprintf("for a report, run `swath report %s -o %s`", sweep, command.Quoted(stem+".html"))
+	case "png", "svg":
+		hint = fmt.Sprintf("for a figure, run `swath plot %s -o %s`", sweep, out)
+	case "zip", "tar", "gz", "tgz", "db", "sqlite", "pkl", "pickle", "feather", "arrow", "h5", "hdf5", "npz", "pq", "yaml", "yml", "xml":
+		hint = fmt.Sprintf("data tools read Parquet files: `swath export %s -o %s`", sweep, command.Quoted(stem+".parquet"))
+	default:
+		return nil
+	}
+	return fmt.Errorf("cannot export to a %s file\nhint: %s", ext, hint)
+}
+
 func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) error {
 	write := map[string]func(*export.Source, string) (export.Count, error){
 		"parquet": export.Parquet, "csv": export.CSV, "tensorboard": export.TensorBoard,
 		"mlflow": func(s *export.Source, address string) (export.Count, error) { return a.toMLflow(ctx, s, address) },
 	}[opt.format]
 	if write == nil {
-		return fmt.Errorf("--format %q: want one of %s", opt.format, strings.Join(exportFormats, ", "))
+		return fmt.Errorf("unknown format %q\nhint: set --format to one of %s", opt.format, strings.Join(exportFormats, ", "))
 	}
 	if opt.format == "mlflow" {
 		if opt.out = cmp.Or(opt.out, os.Getenv("MLFLOW_TRACKING_URI")); opt.out == "" {
-			return errors.New("name the MLflow server, as in -o http://HOST:5000")
+			return errors.New("no MLflow server is specified\nhint: add its URL, as in -o http://HOST:5000, or set MLFLOW_TRACKING_URI")
 		}
+	} else if err := checkExportPath(sweep, opt); err != nil {
+		return err
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
@@ -105,9 +139,18 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 	}
 	points := ""
 	if n.Points > 0 { // a table of the trials has none
-		points = fmt.Sprintf(" and %s points", console.Thousands(n.Points))
+		points = fmt.Sprintf(" and %s metric values", console.Thousands(n.Points))
 	}
 	a.Note("%s: %s trials%s written", source.Name, console.Thousands(n.Trials), points)
+	if a.JSON {
+		return a.PrintJSON(struct {
+			Sweep  string `json:"sweep"`
+			Format string `json:"format"`
+			Path   string `json:"path"`
+			Trials int64  `json:"trials"`
+			Values int64  `json:"values"`
+		}{source.Name, opt.format, opt.out, n.Trials, n.Points})
+	}
 	fmt.Fprintln(a.Stdout, opt.out)
 	return nil
 }
@@ -122,12 +165,12 @@ func (a *commands) toMLflow(ctx context.Context, s *export.Source, address strin
 	}
 	n, err := server.Export(ctx, s)
 	if err != nil && n.Trials > 0 {
-		err = fmt.Errorf("%w (the same command goes on where it stopped)", err)
+		err = fmt.Errorf("%w\nhint: repeat the command to continue the export", err)
 	}
 	return n, err
 }
 
-// marksOf returns what people noted about the trials of a sweep.
+// marksOf returns the tags and notes of the trials of a sweep.
 func (a *commands) marksOf(ctx context.Context, cl *home.Client, of *query.SweepSet) (map[int64]sweeps.Annotation, error) {
 	marks := map[int64]sweeps.Annotation{}
 	_, _, err := cl.QueryColumns(ctx, of.Question(results.Question{Where: `tags != [] or note != ""`}, "index, tags, note"), func(_ sweeps.TrialNames, b *columns.Batch) error {

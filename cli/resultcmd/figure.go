@@ -45,7 +45,7 @@ type style struct {
 func (a *commands) put(sweep string, f figures.Figure, d figures.Data, opt plotOptions, drawn style) error {
 	f, ok := f.Named(opt.xlabel, opt.ylabel)
 	if !ok {
-		return fmt.Errorf("the figure %s has no axes that --xlabel and --ylabel could name", opt.kind)
+		return fmt.Errorf("the %s figure has no axes to label\nhint: remove --xlabel and --ylabel", opt.kind)
 	}
 	if opt.out == "" {
 		return a.show(sweep, f.Drawing, d.Metric, opt)
@@ -56,19 +56,19 @@ func (a *commands) put(sweep string, f figures.Figure, d figures.Data, opt plotO
 	case err != nil:
 		return err
 	case !some && opt.kind == "images":
-		return fmt.Errorf("%s was not written: the coordinator has no picture of these trials: `swath artifacts %s` lists what it has", opt.out, sweep)
+		return fmt.Errorf("%s was not written, because these trials have no images\nhint: list their files with `swath artifacts %s`", opt.out, sweep)
 	case !some && opt.kind == "importance" && len(d.Varying()) == 0:
 		return errNothingVaries(sweep, "")
 	case !some && opt.kind == "importance":
-		return fmt.Errorf("%s was not written: too few trials of %s have a value of %s yet to be compared", opt.out, sweep, d.Metric)
+		return fmt.Errorf("%s was not written, because too few trials of %s have a value of %s yet to be compared", opt.out, sweep, d.Metric)
 	case !some:
-		return fmt.Errorf("%s was not written: none of the chosen trials of %s has a value of %s yet", opt.out, sweep, d.Metric)
+		return fmt.Errorf("%s was not written, because none of the selected trials of %s has a value of %s yet", opt.out, sweep, d.Metric)
 	}
 	if err := os.WriteFile(opt.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
 		return fmt.Errorf("%s: cannot write the figure: %w", opt.out, console.WithoutPath(err))
 	}
 	a.Note("%s: %s", opt.out, f.Caption)
-	return nil
+	return a.printIfJSON(written{Path: opt.out, Caption: f.Caption})
 }
 
 // choose makes the figure of the kind, with parameters that the user did not name chosen by their
@@ -89,7 +89,7 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.Named(a), d.Named(b)) })
 		x := next(opt.x)
 		if x == "" {
-			return figures.Figure{}, errNothingVaries(st.Name, ": name one with --x")
+			return figures.Figure{}, errNothingVaries(st.Name, "\nhint: choose a parameter with --x")
 		}
 		if len(by) == 0 && len(ranked) == 1 {
 			by = ranked
@@ -103,7 +103,7 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		x := next(opt.x)
 		y := next(opt.y)
 		if y == "" {
-			return figures.Figure{}, fmt.Errorf("%w: a heat map needs two parameters that differ between the trials of sweep %q: name them with --x and --y", sweeps.ErrInvalid, st.Name)
+			return figures.Figure{}, fmt.Errorf("%w: a heat map needs two parameters that differ between the trials of sweep %q\nhint: choose them with --x and --y", sweeps.ErrInvalid, st.Name)
 		}
 		return d.HeatMap(x, y), nil
 	case "settings":
@@ -136,7 +136,7 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	}
 }
 
-// images shows the pictures whose names match the user's patterns; by default the first series of pictures.
+// images shows the images whose names match the user's patterns; by default the first series of images.
 func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
 	files, err := pictures(ctx, cl, st, d.Rows, app.SplitList(opt.images))
 	if err != nil {
@@ -151,7 +151,7 @@ func (a *commands) images(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		others = append(others, "--images '"+tabular.Clean(other.Name)+"'")
 	}
 	if len(others) > 0 {
-		a.Note("note: to draw other pictures, give %s", strings.Join(others, " or "))
+		a.Note("hint: to draw other images, pass %s", strings.Join(others, " or "))
 	}
 	return d.Images(albums[0], openArtifact(ctx, cl))
 }
@@ -204,10 +204,10 @@ func (a *commands) curvesOf(ctx context.Context, cl *home.Client, st *sweeps.Swe
 func (opt plotOptions) style() (style, error) {
 	s := style{page: plot.Column, format: strings.ToLower(strings.TrimPrefix(filepath.Ext(opt.out), "."))}
 	if opt.limit < 0 {
-		return s, fmt.Errorf("--limit %d: want 0 or more", opt.limit)
+		return s, fmt.Errorf("--limit must be 0 or more, not %d", opt.limit)
 	}
 	if opt.kind != "" && !slices.Contains(kinds, opt.kind) {
-		return s, fmt.Errorf("there is no figure %q: want %s", opt.kind, strings.Join(kinds, ", "))
+		return s, fmt.Errorf("unknown figure %q\nhint: choose one of %s", opt.kind, strings.Join(kinds, ", "))
 	}
 	s.page.Title = opt.title
 	var err error
@@ -215,10 +215,10 @@ func (opt plotOptions) style() (style, error) {
 		return s, fmt.Errorf("--width %s: %w", tabular.Clean(opt.width), err)
 	}
 	if s.page.Font = opt.font; !(opt.font >= 4 && opt.font <= 40) {
-		return s, fmt.Errorf("--font %v: want a font size in points, from 4 to 40", opt.font)
+		return s, fmt.Errorf("--font must be a size from 4 to 40 points, not %v", opt.font)
 	}
 	if opt.out != "" && !slices.Contains(plot.Formats(), s.format) {
-		return s, fmt.Errorf("-o %s: the end of the name chooses the format: want .%s", opt.out, strings.Join(plot.Formats(), ", ."))
+		return s, fmt.Errorf("-o %s has no supported extension\nhint: use one of .%s", opt.out, strings.Join(plot.Formats(), ", ."))
 	}
 	if s.spread, err = figures.ParseSpread(opt.band); err != nil {
 		return s, fmt.Errorf("--band: %w", err)
@@ -234,7 +234,7 @@ func length(s string) (float64, error) {
 	if w, named := widths[s]; named {
 		return w, nil
 	}
-	wrong := fmt.Errorf("want column, page, or a length from 1in to 40in such as 8.5cm, 85mm, 3.3in or 240pt")
+	wrong := fmt.Errorf("must be column, page, or a length from 1in to 40in such as 8.5cm, 85mm, 3.3in or 240pt")
 	for unit, points := range map[string]float64{"cm": 72 / 2.54, "mm": 7.2 / 2.54, "in": 72, "pt": 1} {
 		if number, is := strings.CutSuffix(s, unit); is {
 			n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)

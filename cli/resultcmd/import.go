@@ -27,18 +27,18 @@ func (a *commands) importCommand() *cobra.Command {
 	var opt importOptions
 	cmd := &cobra.Command{
 		Use:   "import FILE",
-		Short: "Record runs of W&B, MLflow or Optuna as a sweep",
-		Long: `Import records the runs in a csv or JSON file as a sweep. Results, figures and warm_start work with it
-as with any other sweep. FILE is one of these, or - for standard input:
+		Short: "Import runs from W&B, MLflow, Optuna or a CSV file",
+		Long: `Import runs from another tool as a sweep, which you can then query, plot and use as a warm_start. FILE is one of the
+following, or - for standard input:
 
-  W&B      the table of runs that its page downloads, or runs of wandb.Api()
-  MLflow   mlflow experiments csv -x ID, or mlflow.search_runs().to_csv(…)
+  W&B      the exported runs table, runs from wandb.Api(), or the wandb directory
+  MLflow   mlflow experiments csv -x ID, mlflow.search_runs().to_csv(…), or an mlruns/ID directory
   Optuna   study.trials_dataframe().to_csv(…)
-  swath    what export and results write
-  others   a table with a run in each row
+  swath    the output of export or results
+  other    a CSV, JSON or Parquet table with one run per row
 
-Most files show by the names of their columns which are parameters and which are metrics. In other
-files, such as W&B's table of runs, name the metrics with --metric; the other columns are parameters.`,
+swath usually infers parameters and metrics from the column names. If it cannot, as in W&B's runs table, list the metrics
+with --metric, and the other columns become parameters.`,
 		Example: `  swath import study.csv --metric loss=value
   swath import wandb.csv --metric val_acc,val_loss --goal maximize --name last-year`,
 		Args: app.ExactArgs(1, "one file"),
@@ -62,7 +62,8 @@ files, such as W&B's table of runs, name the metrics with --metric; the other co
 	cmd.Flags().StringSliceVar(&opt.table.Metrics, "metric", nil, "`columns` that are metrics, the objective first; loss=value renames the column value to loss")
 	cmd.Flags().StringSliceVar(&opt.table.Params, "param", nil, "`columns` that are parameters; lr=x renames the column x to lr")
 	cmd.Flags().StringVar(&opt.goal, "goal", "", "minimize or maximize the objective (default from the file, or from the name of the objective)")
-	cmd.Flags().BoolVar(&opt.dryRun, "dry-run", false, "only show what would be recorded")
+	cmd.Flags().BoolVar(&opt.dryRun, "dry-run", false, "only show what would be imported")
+	a.AddJSONFlag(cmd.Flags(), "print what was imported as a JSON object")
 	_ = cmd.RegisterFlagCompletionFunc("goal", app.CompleteWith([]string{string(sweeps.Minimize), string(sweeps.Maximize)})) // the flag is there
 	return cmd
 }
@@ -72,9 +73,12 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 	if err != nil {
 		return err
 	}
+	for _, note := range found.Notes {
+		a.Warn("%s: %s", path, note)
+	}
 	if opt.dryRun {
 		a.Note("%s", recorded(found))
-		return nil
+		return a.printIfJSON(newImportResult(found.Name, found))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToAdd)
 	if err != nil {
@@ -86,9 +90,31 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 	if err != nil {
 		return err
 	}
-	a.Note("%s\nsee the trials with `swath results %s`; warm_start: %s in a sweep file lets a search learn from them", recorded(found), st.Name, st.Name)
+	a.Note("%s\nhint: list the trials with `swath results %s`; to let a search learn from them, add `warm_start: %s` to its sweep file", recorded(found), st.Name, st.Name)
+	if a.JSON {
+		return a.PrintJSON(newImportResult(st.Name, found))
+	}
 	fmt.Fprintln(a.Stdout, st.Name)
 	return nil
+}
+
+// importResult is the output of `import --json`.
+type importResult struct {
+	Sweep      string      `json:"sweep"`
+	Trials     int         `json:"trials"`
+	Parameters []string    `json:"parameters"`
+	Metrics    []string    `json:"metrics"`
+	Objective  string      `json:"objective,omitempty"`
+	Goal       sweeps.Goal `json:"goal,omitempty"`
+	Ignored    []string    `json:"ignored,omitempty"` // columns
+}
+
+func newImportResult(name string, f *importer.Found) importResult {
+	r := importResult{Sweep: name, Trials: len(f.Trials), Parameters: f.Params, Metrics: f.Metrics, Ignored: f.Left}
+	if f.Objective.Name != "" {
+		r.Objective, r.Goal = f.Objective.Name, f.Objective.Goal
+	}
+	return r
 }
 
 // maxNamed bounds the columns that are named of each kind.
@@ -118,7 +144,7 @@ func recorded(f *importer.Found) string {
 	for _, l := range []struct {
 		what  string
 		names []string
-	}{{"parameters", f.Params}, {"metrics", f.Metrics}, {"objective", []string{objective}}, {"left out", f.Left}, {"note", f.Notes}} {
+	}{{"parameters", f.Params}, {"metrics", f.Metrics}, {"objective", []string{objective}}, {"ignored", f.Left}} {
 		if more := len(l.names) - maxNamed; more > 1 {
 			l.names = append(slices.Clone(l.names[:maxNamed]), fmt.Sprintf("and %d more", more))
 		}

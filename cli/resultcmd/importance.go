@@ -26,13 +26,13 @@ func (a *commands) importanceCommand() *cobra.Command {
 	var opt importanceOptions
 	cmd := &cobra.Command{
 		Use:   "importance SWEEP",
-		Short: "Show which parameters separate the best trials from the rest",
-		Long: `Importance compares the parameters of the best tenth of the trials (at least 10, but no more than a
-third) with those of all trials (PED-ANOVA). The shares add up to 1. A parameter has none if its
-difference could well be chance. Below, it says what each parameter does.
+		Short: "Show which hyperparameters matter most",
+		Long: `Show how much each hyperparameter separates the best trials from the rest (PED-ANOVA), and describe its effect. The best
+trials are the top tenth: at least 10, but at most a third. The shares add up to 1, and a parameter gets none if its
+difference is not statistically significant.
 
---pairs shows instead how much of the objective's variance over all trials each parameter explains,
-and how much more each pair of parameters explains together (fANOVA).`,
+With --pairs, show instead how much of the objective's variance each parameter explains, and how much more each pair of
+parameters explains together (fANOVA).`,
 		Example: `  swath importance vit-patch-size
   swath importance vit-patch-size --where 'learning_rate < 0.01'
   swath importance vit-patch-size --pairs`,
@@ -41,14 +41,14 @@ and how much more each pair of parameters explains together (fANOVA).`,
 			return a.importance(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.where, "where", "", "expression that a trial must satisfy to be compared")
+	cmd.Flags().StringVar(&opt.where, "where", "", "compare only the trials that match this `filter`")
 	cmd.Flags().BoolVar(&opt.pairs, "pairs", false, "show how much of the objective's variance parameters and pairs of parameters explain")
-	addFormat(cmd.Flags(), &opt.format)
+	a.addFormat(cmd.Flags(), &opt.format)
 	return cmd
 }
 
 func (a *commands) importance(ctx context.Context, sweep string, opt importanceOptions) error {
-	format, err := results.ParseFormat(opt.format)
+	format, err := a.parseFormat(opt.format)
 	if err != nil {
 		return err
 	}
@@ -66,13 +66,13 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 		return err
 	}
 	if file.Objective.Name == "" {
-		return fmt.Errorf("sweep %s has no objective to rank its trials by: name one as metric in the sweep file", st.Name)
+		return fmt.Errorf("sweep %s has no objective to rank its trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
 	if opt.pairs {
 		list := analysis.InteractionsOf(file, found.Rows)
-		empty := fmt.Sprintf("the parameters explain nothing of %s, as far as %d %ss can tell", file.Objective.Name, list.Trials, list.Unit)
+		empty := fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", file.Objective.Name, list.Trials, list.Unit)
 		if list.Trials < analysis.FewestInteractions {
 			empty = tooFew(st.Name, file.Objective.Name, list.Trials, list.Unit)
 		}
@@ -80,7 +80,7 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 		if err := analysis.WriteImportances(out, format, analysis.Importances{Parameters: list.Parts}, layout); err != nil || len(list.Parts) == 0 {
 			return err
 		}
-		a.Note("share of the variance of %s over %d %[3]ss; %.0[4]f %% is not explained by the parameters, as far as so many %[3]ss can tell",
+		a.Note("share of the variance of %s over %d %[3]ss; an estimated %.0[4]f%% is not explained by the parameters",
 			file.Objective.Name, list.Trials, list.Unit, 100*(1-list.Explained))
 		return nil
 	}
@@ -93,7 +93,7 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 		return err
 	}
 	if len(list.Parameters) > 0 {
-		a.Note("importance: how much a parameter separates the best %s from the rest; - if chance explains as much", list.Compared())
+		a.Note("importance: how much a parameter separates the best %s from the rest; - means not statistically significant", list.Compared())
 	}
 	if answer := a.query.Conclude(ctx, cl, st, opt.where); answer != nil {
 		for _, effect := range answer.Told() {

@@ -3,6 +3,7 @@ package resultcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -41,17 +42,14 @@ func (a *commands) plotCommand() *cobra.Command {
 	var opt plotOptions
 	cmd := &cobra.Command{
 		Use:   "plot SWEEP [KIND]",
-		Short: "Draw figures of a sweep, on the terminal or in a file for a paper",
-		Long: `Plot draws the objective over the steps, with a curve for each of the best trials. With --x it draws a
-dot for each trial instead: the parameter on the horizontal axis, the best value of the objective on
-the vertical axis. If each trial reported the metric only once, plot draws dots against the most
-important parameter. The figure is text and fits the terminal. An axis whose values span several orders
-of magnitude is logarithmic.
+		Short: "Plot learning curves and parameter effects",
+		Long: `Plot a sweep in the terminal, or into an SVG, PNG or PDF file. By default, the figure has the learning curves of the best
+trials. With --x, or if each trial reported only one value, it is a scatter plot of the best value against a parameter. An
+axis that spans several orders of magnitude is logarithmic.
 
-KIND is curves, scatter, settings (their means with intervals), front (the best trade-offs between two
-goals), heatmap, histogram, parallel, importance, or images for the pictures that trials left. With a
-KIND or with -o FILE, trials that differ only in their seed are averaged. A figure in a file is as wide
-as a column of a two-column paper, and a caption for it is printed.`,
+KIND is curves, scatter, settings (the mean and interval of each configuration), front (the Pareto front of two objectives),
+heatmap, histogram, parallel, importance, or images (those that trials saved). With KIND or -o, trials that differ only in
+their seed are averaged. A file is sized for one column of a two-column paper, and the command prints a caption for it.`,
 		Example: `  swath plot quickstart
   swath plot quickstart --metric train_loss --limit 3
   swath plot quickstart --x learning_rate
@@ -63,30 +61,34 @@ as a column of a two-column paper, and a caption for it is printed.`,
 				opt.kind = args[1]
 				args = args[:1]
 			}
-			return app.ExactArgs(1, "one sweep, by name or id, and perhaps the kind of figure")(cmd, args)
+			return app.ExactArgs(1, "one sweep, by name or id, and optionally the kind of figure")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return a.plot(cmd.Context(), args[0], opt) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.x, "x", "", "parameter to draw the metric against, a dot for each trial")
-	f.Var(&opt.metrics, "metric", "metric to draw, or a value of one such as loss.at(best) (default the objective); give it again for several in one figure")
-	f.StringVar(&opt.sweeps, "sweeps", "", "other sweeps to draw in the same figure, separated by commas")
-	f.StringVar(&opt.where, "where", "", "expression that a trial must satisfy")
-	f.IntVar(&opt.limit, "limit", 0, "number of the best trials to draw (default 5 curves, or all dots)")
-	f.StringVarP(&opt.out, "out", "o", "", "file to draw into; its name ends in .svg, .png or .pdf")
-	f.StringVar(&opt.y, "y", "", "second parameter of a heat map")
-	f.StringVar(&opt.by, "by", "", "parameters whose values get separate curves or dots, separated by commas; trials are averaged over the others")
-	f.StringVar(&opt.images, "images", "*", "names or patterns of the images to draw, separated by commas")
-	f.StringVar(&opt.band, "band", string(figures.Deviation), "what the band around a mean is: sd, ci (95 % confidence interval) or range; quartiles draws them around the median")
+	f.StringVar(&opt.x, "x", "", "`parameter` on the x axis of a scatter plot or heat map")
+	f.Var(&opt.metrics, "metric", "`metric` to plot, or a value such as loss.at(best); may be repeated (default the objective)")
+	f.StringVar(&opt.sweeps, "sweeps", "", "comma-separated `sweeps` to add to the figure")
+	f.StringVar(&opt.where, "where", "", "plot only the trials that match this `filter`")
+	f.IntVar(&opt.limit, "limit", 0, "plot only this many of the best trials (default 5 curves, or all dots)")
+	f.StringVarP(&opt.out, "out", "o", "", "output `file`, ending in .svg, .png or .pdf")
+	f.StringVar(&opt.y, "y", "", "`parameter` on the y axis of a heat map")
+	f.StringVar(&opt.by, "by", "", "comma-separated `parameters` to group by; trials are averaged over the others")
+	f.StringVar(&opt.images, "images", "*", "comma-separated names or `patterns` of the images to show")
+	f.StringVar(&opt.band, "band", string(figures.Deviation), "error band: sd, ci (95% confidence interval), range, or quartiles (around the median)")
 	f.StringVar(&opt.title, "title", "", "title above the figure")
-	f.StringVar(&opt.xlabel, "xlabel", "", "name of the horizontal axis (default its label in the sweep file, or the parameter's or metric's name)")
-	f.StringVar(&opt.ylabel, "ylabel", "", "name of the vertical axis")
+	f.StringVar(&opt.xlabel, "xlabel", "", "label of the x axis (default from the sweep file's labels, or the name)")
+	f.StringVar(&opt.ylabel, "ylabel", "", "label of the y axis")
 	f.StringVar(&opt.width, "width", "column", "width of the figure in a file: column, page, or a length such as 8.5cm")
 	f.Float64Var(&opt.font, "font", plot.Column.Font, "font size in a file, in points")
+	a.AddJSONFlag(f, "print the path and caption of the file as a JSON object; needs -o")
 	return cmd
 }
 
 func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) error {
+	if a.JSON && opt.out == "" {
+		return errors.New("--json needs a file for the figure\nhint: add -o figure.svg; for the plotted values, use the series or results command with --json")
+	}
 	drawn, err := opt.style()
 	if err != nil {
 		return err
@@ -163,7 +165,7 @@ func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, 
 // together draws several metrics, or several sweeps, in one figure.
 func (a *commands) together(ctx context.Context, cl *home.Client, names []string, opt plotOptions, drawn style) error {
 	if !slices.Contains([]string{"", "curves", "scatter"}, opt.kind) {
-		return fmt.Errorf("the figure %s shows one metric of one sweep: draw curves or scatter, or name one", opt.kind)
+		return fmt.Errorf("the %s figure shows only one metric of one sweep\nhint: to show several, plot curves or scatter", opt.kind)
 	}
 	metrics, all := max(len(opt.metrics), 1), figures.Data{}
 	var parts []figures.Part
@@ -208,7 +210,7 @@ func (a *commands) simple(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	}
 	dots, lacking := d.Dots(opt.x)
 	if lacking > 0 {
-		a.Note("note: %d of %d trials are not drawn: they lack %s or a finite %s", lacking, len(d.Rows), opt.x, d.Metric)
+		a.Note("note: %d of %d trials are not drawn, because they have no %s or no finite %s", lacking, len(d.Rows), opt.x, d.Metric)
 	}
 	return figures.Figure{Drawing: dots}, nil
 }
@@ -217,7 +219,7 @@ func (a *commands) simple(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 func (a *commands) show(sweep string, drawing plot.Drawing, metric string, opt plotOptions) error {
 	drawn, is := drawing.(interface{ Draw(size plot.Size) []string })
 	if !is {
-		return fmt.Errorf("a terminal cannot show the figure %s: write it to a file with -o %s.svg", opt.kind, opt.kind)
+		return fmt.Errorf("a terminal cannot show the %s figure\nhint: write it to a file with -o %s.svg", opt.kind, opt.kind)
 	}
 	lines := drawn.Draw(a.canvas())
 	switch {
@@ -236,6 +238,9 @@ func (a *commands) show(sweep string, drawing plot.Drawing, metric string, opt p
 }
 
 func (a *commands) nothingToDraw(sweep, why string) error {
+	if a.JSON {
+		return fmt.Errorf("%w: %s of %s was recorded yet, or no trial matches", sweeps.ErrNotFound, why, sweep)
+	}
 	_, err := fmt.Fprintf(a.Stdout, "%s of %s was recorded yet, or no trial matches\n", tabular.Clean(why), sweep)
 	return err
 }

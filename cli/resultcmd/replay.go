@@ -2,7 +2,6 @@ package resultcmd
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,21 +22,19 @@ import (
 
 // replayOptions are the flags of `swath replay`.
 type replayOptions struct {
-	rule   string
-	asJSON bool
+	rule string
 }
 
 func (a *commands) replayCommand() *cobra.Command {
 	var opt replayOptions
 	cmd := &cobra.Command{
 		Use:   "replay SWEEP --early-terminate RULE",
-		Short: "Show what another early-stopping rule would have done",
-		Long: `Replay applies an early-stopping rule to the values that the trials of a sweep reported, in their
-original order. It shows which trials the rule would have stopped, how much time that would have
-saved, and whether the best trial would have been stopped. Nothing runs, and nothing changes.
+		Short: "Simulate an early-stopping (pruning) rule on recorded curves",
+		Long: `Simulate an early-stopping (pruning) rule on the values that a sweep's trials reported, in their original order. The
+command shows which trials the rule would have stopped, how much time that would have saved, and whether it would have
+stopped the best trial. Nothing runs or changes, and trials that might have started in the saved time are not simulated.
 
-RULE is written as early_terminate in a sweep file, or names a sweep file that has a rule. The default
-is the sweep's own rule. Replay cannot know which trials would have started in the saved time.`,
+RULE is written like early_terminate in a sweep file, or is the path of a sweep file. The default is the sweep's own rule.`,
 		Example: `  swath replay vit-heads --early-terminate '{type: hyperband, min_iter: 3}'
   swath replay vit-heads --early-terminate other.yaml --json`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
@@ -45,8 +42,8 @@ is the sweep's own rule. Replay cannot know which trials would have started in t
 			return a.replay(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.rule, "early-terminate", "", "the rule, as in a sweep file, or the name of a sweep file (default the sweep's own rule)")
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
+	cmd.Flags().StringVar(&opt.rule, "early-terminate", "", "the `rule` as YAML, or the path of a sweep file (default the sweep's own rule)")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
 	return cmd
 }
 
@@ -65,7 +62,7 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 		return err
 	}
 	if file.Objective.Name == "" {
-		return fmt.Errorf("sweep %s has no objective to compare trials by: name one as metric in the sweep file", st.Name)
+		return fmt.Errorf("sweep %s has no objective to compare trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
 	rule := file.EarlyStop
 	if opt.rule != "" {
@@ -74,15 +71,15 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 		}
 	}
 	if rule == nil {
-		return fmt.Errorf("sweep %s has no early-stopping rule: give a rule to try, as in --early-terminate '{type: hyperband, min_iter: 3}'", st.Name)
+		return fmt.Errorf("sweep %s has no early-stopping rule\nhint: specify one, as in --early-terminate '{type: hyperband, min_iter: 3}'", st.Name)
 	}
 	trials, err := reported(ctx, cl, string(st.ID), file.Objective.Name)
 	if err != nil {
 		return err
 	}
 	r := analysis.ReplayStops(rule, file.Objective, file.Limits, trials)
-	if opt.asJSON {
-		return json.NewEncoder(a.Stdout).Encode(r)
+	if a.JSON {
+		return a.PrintJSON(r)
 	}
 	return a.printReplay(st.Name, file.Objective, r)
 }
@@ -137,7 +134,7 @@ func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Repl
 	length := func(seconds float64) string { return console.Duration(time.Duration(seconds * float64(time.Second))) }
 	fmt.Fprintf(a.Stdout, "%d of %d trials would have been stopped: %s of %s saved\n", len(r.Stopped), r.Trials, length(r.Saved), length(r.Seconds))
 	if r.Best == nil {
-		fmt.Fprintln(a.Stdout, "no trial is the best: none keeps the limits on results")
+		fmt.Fprintln(a.Stdout, "there is no best trial, because none satisfies the metric constraints")
 		return nil
 	}
 	best := fmt.Sprintf("the best trial, %d (%s %.6g)", r.Best.Index, o.Name, r.Best.Value)
@@ -150,7 +147,7 @@ func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Repl
 		fmt.Fprintf(a.Stdout, "%s, would have run to its end\n", best)
 	}
 	if r.Cut > 0 {
-		a.Note("note: %d trials were stopped early when they ran: their final values are unknown", r.Cut)
+		a.Note("note: %d trials were stopped early when they ran, so their final values are unknown", r.Cut)
 	}
 	return nil
 }

@@ -37,21 +37,19 @@ func (a *commands) reportCommand() *cobra.Command {
 	var opt reportOptions
 	cmd := &cobra.Command{
 		Use:   "report SWEEP... -o FILE",
-		Short: "Write a report with figures, as one HTML page or as Markdown",
-		Long: `Report describes sweeps and their results: the question (the first line of the file's comment), the
-answer, a table, figures, pictures that trials left, what failed, and the method. A file that ends in
-.html is one page that needs no other files. A file that ends in .md has its figures in a folder
-beside it.
+		Short: "Write an HTML or Markdown report",
+		Long: `Write a report on one or more sweeps: the question (the first line of the sweep file's comment), the summary, a table,
+figures, images that trials saved, failures and the method. An .html report is one self-contained file. An .md report has
+its figures in a directory beside it.
 
-The report compares each claim of the sweep file with the results: supported, not supported, or
-undecided.`,
+The report also checks each claim in the sweep file against the results: supported, not supported or undecided.`,
 		Example: `  swath report vit-patch-size -o report.html
   swath report vit-patch-size vit-heads -o report.md
   swath report mine --claims @vit-patch-size -o report.html
   swath report dcgan-baseline --images 'samples*' -o report.html`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return fmt.Errorf("report: name one sweep or more, by name or id")
+				return errors.New("swath report needs at least one sweep\nhint: list the sweeps with `swath ls`")
 			}
 			return nil
 		},
@@ -60,17 +58,18 @@ undecided.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVarP(&opt.out, "out", "o", "", "file to write; its name ends in .html or .md")
-	f.StringVar(&opt.where, "where", "", "expression that a trial must satisfy")
-	f.StringVar(&opt.images, "images", "*", "names or patterns of the pictures to show, separated by commas; none for no pictures")
-	f.StringVar(&opt.claims, "claims", "", "sweep file, or @NAME of the library, whose claims are checked instead of the sweep's own")
+	f.StringVarP(&opt.out, "out", "o", "", "output `file`, ending in .html or .md")
+	f.StringVar(&opt.where, "where", "", "include only the trials that match this `filter`")
+	f.StringVar(&opt.images, "images", "*", "comma-separated names or `patterns` of the images to include, or none")
+	f.StringVar(&opt.claims, "claims", "", "check the claims of this sweep `file` or @NAME instead of the sweep's own")
+	a.AddJSONFlag(f, "print the path of the report as a JSON object")
 	return cmd
 }
 
 func (a *commands) report(ctx context.Context, names []string, opt reportOptions) error {
 	ending := strings.ToLower(filepath.Ext(opt.out))
 	if !slices.Contains([]string{".html", ".htm", ".md"}, ending) {
-		return fmt.Errorf("say where to write the report with -o FILE: a name that ends in .html or .md")
+		return fmt.Errorf("the report needs an output file that ends in .html or .md\nhint: run `swath report %s -o report.html`", strings.Join(names, " "))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
@@ -105,7 +104,7 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 		return fmt.Errorf("%s: cannot write the report: %w", opt.out, console.WithoutPath(err))
 	}
 	a.Note("%s: the report, %s", opt.out, console.ByteSize(int64(b.Len())))
-	return nil
+	return a.printIfJSON(written{Path: opt.out})
 }
 
 // reported collects the data of a sweep for a report.
@@ -226,7 +225,7 @@ func (a *commands) writeMarkdown(d report.Document, out string) error {
 	pictures := d.Pictures()
 	if len(pictures) > 0 {
 		if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // likewise
-			return fmt.Errorf("%s: cannot make the folder of the figures: %w", folder, console.WithoutPath(err))
+			return fmt.Errorf("%s: cannot create the directory for the figures: %w", folder, console.WithoutPath(err))
 		}
 	}
 	for _, p := range pictures {
@@ -240,10 +239,11 @@ func (a *commands) writeMarkdown(d report.Document, out string) error {
 	switch len(pictures) {
 	case 0:
 		a.Note("%s: the report", out)
+		folder = ""
 	case 1:
 		a.Note("%s: the report, with a figure in %s", out, folder)
 	default:
 		a.Note("%s: the report, with %d figures in %s", out, len(pictures), folder)
 	}
-	return nil
+	return a.printIfJSON(written{Path: out, Figures: folder})
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"swath/cli/app"
 	"swath/cli/console"
@@ -30,21 +29,19 @@ func (a *commands) resultsCommand() *cobra.Command {
 	var opt resultsOptions
 	cmd := &cobra.Command{
 		Use:   "results SWEEP",
-		Short: "Show the trials of a sweep: filter, sort and group them",
-		Long: `Results shows the started trials of a sweep: parameters, last and best values of the metrics, state.
+		Short: "List, filter and group trials",
+		Long: `List the trials of a sweep that have started, with their parameters, state, and last and best metric values.
 
---where takes an expression over parameters and metrics by name, and over state, index, attempts,
-worker, trial, duration_s and error. If a name is ambiguous, write params.x, metrics.x or best.x. A
-trial without a value does not match a comparison with it. A metric x also has x.min, x.max, x.mean,
-and x.at(5), its value at step 5. --columns, --sort and --agg take these names, too.
+--where takes an expression over parameters, metrics, state, index, attempts, worker, trial, duration_s and error. If a name
+is ambiguous, write params.x, metrics.x or best.x. A comparison with a missing value is false. A metric x also has x.min,
+x.max, x.mean and x.at(5), its value at step 5. --columns, --sort and --agg accept the same names.
 
---group-by prints a row for each group of trials that share the named values: the mean of the objective
-with its 95 % confidence interval, and how many trials have one. --agg chooses other columns: count,
-mean, sd, ci, min, max, median of a metric's last value, of best.x, or of any other number. Trials that
-did not finish only count in count(). --pivot makes a column for each value of a parameter.
+--group-by prints one row per group of trials, with the mean of the objective, its 95% confidence interval and the number
+of trials. --agg selects other columns: count, mean, sd, ci, min, max or median of a metric's last value, of best.x, or of
+any other number. Unfinished trials count only in count(). --pivot makes one column per value of a parameter.
 
---pareto shows the trials that no other trial dominates, in the metrics with a goal or in the numbers
-that you name. Less is better, unless the metric has another goal or a - stands before the name.`,
+--pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. Smaller is better,
+unless the metric's goal is maximize or its name has a - in front.`,
 		Example: `  swath results vit-patch-size --where 'patch_size <= 8' --sort -test_accuracy
   swath results quickstart --format csv --columns index,heads,test_accuracy
   swath results quickstart --where 'state == "failed"' --columns trial,error
@@ -55,7 +52,7 @@ that you name. Less is better, unless the metric has another goal or a - stands 
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case opt.pareto == results.Goals && len(args) == 2:
-				return fmt.Errorf("write names for --pareto after an equals sign, as in --pareto=%s", args[1])
+				return fmt.Errorf("--pareto takes its columns after an equals sign\nhint: write --pareto=%s", args[1])
 			case opt.sweeps != "" && len(args) == 0:
 				return nil
 			}
@@ -66,34 +63,24 @@ that you name. Less is better, unless the metric has another goal or a - stands 
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.where, "where", "", "expression that a trial must satisfy")
-	f.StringVar(&opt.sort, "sort", "", "columns to sort by, separated by commas, with - in front for the largest first (default by the objective, best first)")
+	f.StringVar(&opt.where, "where", "", "list only the trials that match this `filter`")
+	f.StringVar(&opt.sort, "sort", "", "comma-separated `columns` to sort by; -NAME sorts in descending order (default the objective, best first)")
 	f.IntVar(&opt.limit, "limit", 0, "maximum number of rows (default all)")
-	f.StringVar(&opt.columns, "columns", "", "columns to show, separated by commas")
-	f.StringVar(&opt.groupBy, "group-by", "", "a row for each group of trials that share these values, separated by commas")
-	f.StringVar(&opt.agg, "agg", "", "what to compute for each group, as in 'mean(loss), count()' (default the mean of the objective with its interval)")
-	f.StringVar(&opt.pivot, "pivot", "", "with groups: a column for each value of this parameter (--agg is the mean of the objective by default)")
-	f.StringVar(&opt.pareto, "pareto", "", "show only trials that no other trial dominates in these numbers, separated by commas")
+	f.StringVar(&opt.columns, "columns", "", "comma-separated `columns` to show")
+	f.StringVar(&opt.groupBy, "group-by", "", "comma-separated `columns` to group the trials by")
+	f.StringVar(&opt.agg, "agg", "", "`aggregates` to compute for each group, such as 'mean(loss), count()' (default the mean of the objective with its interval)")
+	f.StringVar(&opt.pivot, "pivot", "", "make one column per value of this `parameter`")
+	f.StringVar(&opt.pareto, "pareto", "", "list only the Pareto front of these comma-separated `columns`")
 	f.Lookup("pareto").NoOptDefVal = results.Goals
-	f.StringVar(&opt.sweeps, "sweeps", "", "ask about several sweeps: names separated by commas, or patterns such as 'vit-*'")
-	addFormat(f, &opt.format)
+	f.StringVar(&opt.sweeps, "sweeps", "", "query several `sweeps`: comma-separated names, or patterns such as 'vit-*'")
+	a.addFormat(f, &opt.format)
 	return cmd
-}
-
-// addFormat adds the flag that chooses how rows are printed.
-func addFormat(f *pflag.FlagSet, to *string) {
-	var names []string
-	for _, format := range results.Formats() {
-		names = append(names, string(format))
-	}
-	last := len(names) - 1
-	f.StringVar(to, "format", "table", strings.Join(names[:last], ", ")+" or "+names[last])
 }
 
 // question converts the flags into a question.
 func (opt *resultsOptions) question() (q results.Question, err error) {
 	if opt.limit < 0 {
-		return q, fmt.Errorf("--limit %d: want 0 or more", opt.limit)
+		return q, fmt.Errorf("--limit must be 0 or more, not %d", opt.limit)
 	}
 	q = results.Question{Where: opt.where, Sort: opt.sort, Limit: opt.limit, GroupBy: opt.groupBy, Agg: opt.agg, Pareto: opt.pareto}
 	if opt.pivot != "" {
@@ -104,15 +91,15 @@ func (opt *resultsOptions) question() (q results.Question, err error) {
 	}
 	switch {
 	case q.Grouped() && opt.columns != "":
-		return q, fmt.Errorf("--columns chooses the columns of trials: for groups, use --group-by and --agg")
+		return q, fmt.Errorf("--columns does not apply to groups\nhint: select their columns with --group-by and --agg")
 	case q.Grouped() && opt.pareto != "":
-		return q, fmt.Errorf("--pareto chooses trials, not groups of them: leave out --group-by, --agg and --pivot")
+		return q, fmt.Errorf("--pareto selects trials, not groups\nhint: remove --group-by, --agg and --pivot")
 	}
 	return q, nil
 }
 
 func (a *commands) results(ctx context.Context, names []string, opt resultsOptions) error {
-	format, err := results.ParseFormat(opt.format)
+	format, err := a.parseFormat(opt.format)
 	if err != nil {
 		return err
 	}
@@ -136,7 +123,7 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 	if st := of.Sweeps[0]; len(of.Sweeps) == 1 && len(st.MayBe) > 0 {
 		a.Note("%s", analysis.InDoubt(st.Name, of.Objective(), st.MayBe))
 	}
-	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s was started yet", of)}
+	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s has started yet", of)}
 	if len(of.Files) == 1 {
 		layout.Labels = of.Files[0].Labels
 	}
@@ -191,7 +178,7 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 	if width > 0 && format == results.Table && opt.columns == "" && of.HasAtMost(opt.limit, query.MaxSparklines) {
 		w.Curve = of.Objective()
 	}
-	if width > 0 && format == results.Table && len(of.Sweeps) == 1 && opt.columns == "" { // a person reads
+	if width > 0 && format == results.Table && len(of.Sweeps) == 1 && opt.columns == "" { // a terminal
 		w.Answer = a.query.Conclude(ctx, cl, of.Sweeps[0], "")
 	}
 	if err := a.query.PrintRows(ctx, cl, q, w); err != nil || w.Curve == "" || opt.where != "" || opt.pareto != "" {

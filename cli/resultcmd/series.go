@@ -29,37 +29,36 @@ func (a *commands) seriesCommand() *cobra.Command {
 	var opt seriesOptions
 	cmd := &cobra.Command{
 		Use:   "series SWEEP[/INDEX] --metric NAME",
-		Short: "Print the recorded points of a metric",
-		Long: `Series prints the points of a metric, for every trial of a sweep or for one trial. Without --metric it
-prints the points of all metrics. --metric system prints what the trials used of their machines. If a trial had several attempts, it prints the latest.
+		Short: "Print the recorded values of metrics",
+		Long: `Print the recorded values of a metric at each step, for all trials of a sweep or for one trial. Without --metric, print all
+metrics. --metric system prints the trials' resource usage. If a trial had several attempts, the latest is used.
 
---points leaves out points that do not change how a figure of the curves looks. The least and greatest
-values stay.`,
+--points downsamples each curve without changing how it looks in a plot. The minimum and maximum are kept.`,
 		Example: `  swath series quickstart --metric test_accuracy --format csv
   swath series quickstart/3 --metric train_loss`,
 		Args: app.ExactArgs(1, "one sweep, by name or id, or one trial"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sweep, index, one := strings.Cut(args[0], "/")
 			if one && opt.trial != "" {
-				return fmt.Errorf("%s is a trial, and so is --trial %s: name one of them", args[0], opt.trial)
+				return fmt.Errorf("both %s and --trial %s specify a trial\nhint: remove --trial", args[0], opt.trial)
 			}
 			return a.series(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt)
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "name of the metric (default all)")
-	cmd.Flags().StringVar(&opt.trial, "trial", "", "one trial: its index, its id, the beginning of its id, or best (default all)")
-	cmd.Flags().IntVar(&opt.points, "points", 0, "maximum number of points per curve: leave out points that a figure would not show (default all)")
-	addFormat(cmd.Flags(), &opt.format)
+	cmd.Flags().StringVar(&opt.trial, "trial", "", "one `trial`: its index, its ID or a prefix of it, or best (default all)")
+	cmd.Flags().IntVar(&opt.points, "points", 0, "downsample each curve to at most this many values (default all)")
+	a.addFormat(cmd.Flags(), &opt.format)
 	return cmd
 }
 
 func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOptions) error {
-	format, err := results.ParseFormat(opt.format)
+	format, err := a.parseFormat(opt.format)
 	if err != nil {
 		return err
 	}
 	if opt.points < 0 {
-		return fmt.Errorf("--points %d: want 0 or more", opt.points)
+		return fmt.Errorf("--points must be 0 or more, not %d", opt.points)
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
@@ -124,13 +123,13 @@ func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial stri
 	case err != nil:
 		return "", err
 	case last < 0:
-		return "no trial was started yet", nil
+		return "no trial has started yet", nil
 	case goesOn:
-		return "no points recorded yet", nil
+		return "no values have been recorded yet", nil
 	case sweeps.IsUsage(metric):
 		return fmt.Sprintf("no %s was recorded: the trials were too short, the worker cannot measure it, or an earlier version of swath ran them", metric), nil
 	default:
-		return fmt.Sprintf("no points were recorded: `swath logs %s/%d` shows what a trial printed, "+
-			"and the key metrics of the sweep file says which metrics to read from it", st.Name, last), nil
+		return fmt.Sprintf("no values were recorded: `swath logs %s/%d` shows what a trial printed, "+
+			"and `metrics` in the sweep file specifies which metrics to read from it", st.Name, last), nil
 	}
 }

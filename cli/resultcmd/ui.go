@@ -27,16 +27,15 @@ func (a *commands) uiCommand() *cobra.Command {
 	var opt uiOptions
 	cmd := &cobra.Command{
 		Use:   "ui [SWEEP]",
-		Short: "Open the dashboard in a browser",
-		Long: `Ui opens the dashboard of the coordinator that runs on the home, and prints its address. If none runs,
-ui serves the dashboard itself, with the recorded sweeps, until it is stopped. When a coordinator
-starts on the home, the same page shows its sweeps.`,
+		Short: "Open the dashboard",
+		Long: `Open the dashboard in a browser, and print its address. If no coordinator is running, this command serves the dashboard for
+the recorded sweeps until you stop it. If a coordinator starts later, the same page shows its sweeps.`,
 		Example: `  swath ui
   swath ui quickstart
   swath ui --home ~/old-experiments --http 127.0.0.1:8000`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return fmt.Errorf("swath ui takes one sweep at most, got %d arguments: see `swath ui --help`", len(args))
+				return fmt.Errorf("swath ui takes at most one sweep, but got %d arguments\nhint: see `swath ui --help`", len(args))
 			}
 			return nil
 		},
@@ -49,17 +48,22 @@ starts on the home, the same page shows its sweeps.`,
 		},
 	}
 	server.AddDashboardFlag(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print the address as a JSON object")
 	cmd.Flags().BoolVar(&opt.noBrowser, "no-browser", false, "only print the address")
 	return cmd
 }
 
 func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 	if a.Config.Coordinator != "" && !a.Config.HomeFirst {
-		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed: "+
-			"reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)
+		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed\n"+
+			"hint: reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)
 	}
 	show := func(base, key string) {
-		fmt.Fprintln(a.Stdout, base+path+key)
+		if a.JSON {
+			_ = a.PrintJSON(map[string]string{"url": base + path + key}) // the dashboard works without the output
+		} else {
+			fmt.Fprintln(a.Stdout, base+path+key)
+		}
 		if !opt.noBrowser {
 			openBrowser(base + path + key)
 		}
@@ -67,7 +71,7 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 	if home.InUse(a.Config.Home) {
 		base := home.PageAddress(a.Config.Home)
 		if base == "" {
-			return fmt.Errorf("%w: the swath process that works on the home %s serves no dashboard: start it without --http off", sweeps.ErrUnavailable, a.Config.Home)
+			return fmt.Errorf("%w: the swath process that uses %s serves no dashboard\nhint: restart it without --http off", sweeps.ErrUnavailable, a.Config.Home)
 		}
 		key, err := a.pageToken(ctx, base)
 		if err == nil {
@@ -76,10 +80,10 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 		return err
 	}
 	if !home.Exists(a.Config.Home) {
-		return fmt.Errorf("%w: the home %s has no sweeps yet: run one with `swath run @quickstart`", sweeps.ErrNotFound, a.Config.Home)
+		return fmt.Errorf("%w: the home directory %s has no sweeps yet\nhint: try `swath run @quickstart`", sweeps.ErrNotFound, a.Config.Home)
 	}
 	if a.Config.HTTP == server.NoDashboard {
-		return errors.New("--http off: swath ui has to serve the dashboard: leave this setting out")
+		return errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
 	}
 	return a.host.ServeRecords(ctx, show)
 }

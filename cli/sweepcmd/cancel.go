@@ -2,7 +2,6 @@ package sweepcmd
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,16 +9,16 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
 func (a *commands) cancelCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cancel SWEEP...",
-		Short: "Cancel sweeps: stop their trials, start no more",
-		Long: `Cancel stops the running trials of a sweep, and starts no more. It keeps all that was recorded.
-Cancelling a sweep that has ended changes nothing. If no coordinator runs on the home, as after an
-interrupted swath run, the sweep is cancelled in the home's files.`,
+		Short: "Cancel sweeps and stop their trials",
+		Long: `Cancel sweeps: stop their running trials, and start no new ones. Recorded results are kept, and swath resume continues
+a cancelled sweep. Cancelling a sweep that has ended has no effect. The command also works when no coordinator is running.`,
 		Example: `  swath cancel quickstart
   swath cancel 'vit-*'`,
 		Args: app.SweepArgs,
@@ -29,6 +28,7 @@ interrupted swath run, the sweep is cancelled in the home's files.`,
 		},
 	}
 	a.AddYesFlag(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	return cmd
 }
 
@@ -46,6 +46,5 @@ func (a *commands) cancel(ctx context.Context, sweep string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "%s is %s: %s trials ended, %d being stopped\n", st.Name, st.State, console.EndedOfTotal(st), st.Counts.Running)
-	return nil
+	return a.printResult(apijson.FromSweep(st), "%s is %s: %s trials ended, %d being stopped", st.Name, st.State, console.EndedOfTotal(st), st.Counts.Running)
 }

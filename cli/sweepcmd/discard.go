@@ -20,18 +20,20 @@ func (a *commands) discardCommand() *cobra.Command {
 	var opt discardOptions
 	cmd := &cobra.Command{
 		Use:   "discard TRIAL...",
-		Short: "Discard wrong results of single trials",
-		Long: `Discard takes the results of finished trials out of their sweep, for example after an evaluation that went
-wrong. Such a trial is not the best one, counts in no mean, and a search does not learn from it. results shows it
-as cancelled and without metrics; its curves and output are kept, and --undo brings its result back.
-rerun runs it again. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`,
+		Short: "Exclude the results of individual trials",
+		Long: `Exclude the results of finished trials from their sweep, for example after a faulty evaluation. A discarded trial cannot
+be the best trial, and is ignored by means and adaptive searches. It is listed as cancelled, without metrics. Its curves
+and output are kept, so --undo can restore it; swath rerun runs it again.
+
+TRIAL is SWEEP/INDEX or SWEEP/best. All trials must belong to the same sweep.`,
 		Example: `  swath discard vit-heads/3
   swath discard vit-heads/3 --undo`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.discard(cmd.Context(), args, opt) },
 	}
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.undo, "undo", false, "bring the results back")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
+	cmd.Flags().BoolVar(&opt.undo, "undo", false, "restore the discarded results")
 	return cmd
 }
 
@@ -42,7 +44,7 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 		return err
 	}
 	if len(indices) == 0 {
-		return fmt.Errorf("discard %s: name a trial, as in %s/0: `swath rm %s` removes the whole sweep", sweep, sweep, sweep)
+		return fmt.Errorf("%q is a sweep, not a trial\nhint: add the trial's index, as in %[1]s/0; to delete the whole sweep, run `swath rm %[1]s`", sweep)
 	}
 	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
@@ -53,20 +55,20 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 	if err != nil {
 		return err
 	}
-	done, before := "discarded", "discarded"
+	done, before := "discarded", "already discarded"
 	if opt.undo {
-		done, before = "back", "there"
+		done, before = "restored", "not discarded"
 	}
-	fmt.Fprintf(a.Stdout, "results of %s of %s are %s\n", console.TrialCount(n), st.Name, done)
+	err = a.printResult(changedTrials{st.Name, indices, n}, "results of %s of %s are %s", console.TrialCount(n), st.Name, done)
 	if had := int64(len(indices)) - n; had > 0 {
-		a.Note("results of %s were %s before", console.TrialCount(had), before)
+		a.Note("results of %s were %s", console.TrialCount(had), before)
 	}
 	if !opt.undo && n > 0 {
 		var names []string // by index, because SWEEP/best now means another trial
 		for _, index := range indices {
 			names = append(names, fmt.Sprintf("%s/%d", sweep, index))
 		}
-		a.Note("`swath discard %s --undo` brings them back", strings.Join(names, " "))
+		a.Note("hint: to restore them, run `swath discard %s --undo`", strings.Join(names, " "))
 	}
-	return nil
+	return err
 }

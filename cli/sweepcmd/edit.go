@@ -9,6 +9,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -25,18 +26,16 @@ func (a *commands) editCommand() *cobra.Command {
 	var opt editOptions
 	cmd := &cobra.Command{
 		Use:   "edit SWEEP FILE",
-		Short: "Change the file of a sweep, also while the sweep runs",
-		Long: `Edit compares the file with the current file of the sweep, and shows the changes and their effects.
-It asks before it changes anything, unless --yes is given.
+		Short: "Apply a changed sweep file to a sweep, or rename it",
+		Long: `Apply a changed sweep file to a sweep, even while it runs. The command shows the changes and their effects, and asks for
+confirmation unless you pass --yes.
 
-Trials that have begun stay as they are, and none runs twice. All other trials come from the new
-file. So a sweep can get wider ranges, more values, a higher run_cap, or another setup, priority,
-time limit, timeout, number of retries or early-stopping rule. The goal can change unless a search or
-early stopping has used it. Resources can change while none of the sweep's trials is on a worker. A
-finished sweep goes on if the new file has more trials. A change that is not possible, such as another
-program, is an error before anything happens.
+Trials that have started are unaffected, and none runs twice. All later trials come from the new file, and a finished
+sweep resumes if the file adds trials. You can change ranges, values, run_cap, setup, priority, the time limit, timeouts,
+retries and the early-stopping rule. The goal can change until a search or early stopping has used it, and resources can
+change while no trial is on a worker. Other changes, such as a different program, are rejected before anything happens.
 
-The column version of swath results, and swath explain, show which version of the file a trial has.`,
+The version column of swath results, and swath explain, show which version of the file a trial used.`,
 		Example: `  swath edit vit-heads sweep.yaml
   swath edit vit-heads sweep.yaml --yes
   swath edit 'vit-*' --by anna`,
@@ -51,7 +50,7 @@ The column version of swath results, and swath explain, show which version of th
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.name != "" && opt.by != "" {
-				return fmt.Errorf("%w: --name and --by: give one of them at a time", sweeps.ErrInvalid)
+				return fmt.Errorf("%w: --name and --by cannot be combined\nhint: run the command once with each flag", sweeps.ErrInvalid)
 			}
 			if opt.name != "" {
 				return a.relabel(cmd.Context(), args[0], sweeps.Edit{Name: opt.name})
@@ -64,11 +63,12 @@ The column version of swath results, and swath explain, show which version of th
 			return a.edit(cmd.Context(), args[0], args[1], opt)
 		},
 	}
-	cmd.Flags().StringVar(&opt.name, "name", "", "give the sweep another name, and keep its file")
-	cmd.Flags().StringVar(&opt.by, "by", "", "give the sweep to this person, and keep its file")
+	cmd.Flags().StringVar(&opt.name, "name", "", "rename the sweep, instead of changing its file")
+	cmd.Flags().StringVar(&opt.by, "by", "", "transfer the sweep to this `user`, instead of changing its file")
 	opt.file.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not look for the program on this machine")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the changes, their effects and the sweep")
+	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program exists on this machine")
 	return cmd
 }
 
@@ -84,11 +84,9 @@ func (a *commands) relabel(ctx context.Context, sweep string, e sweeps.Edit) err
 		return err
 	}
 	if e.Name != "" {
-		fmt.Fprintf(a.Stdout, "%s is called %s\n", sweep, st.Name)
-		return nil
+		return a.printResult(newEditResult(st, nil, nil), "%s is renamed to %s", sweep, st.Name)
 	}
-	fmt.Fprintf(a.Stdout, "%s belongs to %s\n", st.Name, st.By)
-	return nil
+	return a.printResult(newEditResult(st, nil, nil), "%s belongs to %s", st.Name, st.By)
 }
 
 func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions) error {
@@ -116,8 +114,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	}
 	differences := spec.Differences(st.Source, f.Source)
 	if len(differences) == 0 {
-		fmt.Fprintf(a.Stdout, "%s has the same settings as the current file of %s: nothing to change\n", f.DisplayName(), st.Name)
-		return nil
+		return a.printResult(newEditResult(st, nil, nil), "%s is equivalent to the current file of %s: nothing to change", f.DisplayName(), st.Name)
 	}
 	if parseErr == nil { // here its errors can quote the file
 		if c := spec.Compare(st.Sweep, before.Spec, f.Spec); len(c.Impossible) > 0 {
@@ -129,9 +126,13 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	if err != nil {
 		return err
 	}
-	a.local.PrintEdit(a.Stdout, differences, effects)
+	preview := a.Stdout
+	if a.JSON {
+		preview = a.Stderr
+	}
+	a.local.PrintEdit(preview, differences, effects)
 	if !a.Yes {
-		if err := a.Confirm(fmt.Sprintf("change %s%s in this way?", st.Name, app.OtherOwner(cl, st)), "nothing was changed"); err != nil {
+		if err := a.Confirm(fmt.Sprintf("apply these changes to %s%s?", st.Name, app.OtherOwner(cl, st)), "nothing was changed"); err != nil {
 			return err
 		}
 	}
@@ -139,9 +140,35 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	if st, _, err = cl.Edit(ctx, string(st.ID), e); err != nil {
 		return err
 	}
-	a.say(st)
-	if cl.Offline && st.State == sweeps.SweepRunning {
-		a.Note("no coordinator runs on this home: `swath resume %s` goes on with the sweep", st.Name)
+	if a.JSON {
+		err = a.PrintJSON(newEditResult(st, differences, effects))
+	} else {
+		err = a.printState(st)
 	}
-	return nil
+	if cl.Offline && st.State == sweeps.SweepRunning {
+		a.Note("no coordinator is running, so the new trials have not started\nhint: to run them, use `swath resume %s`", st.Name)
+	}
+	return err
+}
+
+// editResult is the output of `edit --json`.
+type editResult struct {
+	Sweep   apijson.Sweep `json:"sweep"`
+	Changes []editChange  `json:"changes"`
+	Effects []string      `json:"effects"`
+}
+
+// editChange has the values of a key as YAML. A value is empty if that version of the file does not have the key.
+type editChange struct {
+	Key    string `json:"key"`
+	Before string `json:"before"`
+	After  string `json:"after"`
+}
+
+func newEditResult(st *sweeps.SweepStatus, differences []spec.Difference, effects []string) editResult {
+	r := editResult{apijson.FromSweep(st), []editChange{}, append([]string{}, effects...)}
+	for _, d := range differences {
+		r.Changes = append(r.Changes, editChange{d.Key, d.Before, d.After})
+	}
+	return r
 }

@@ -8,52 +8,83 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
+	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
 
 func (a *commands) explainCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "explain TRIAL",
-		Short: "Say why a trial waits, where it runs, or how it ended",
-		Long: `Explain says why a trial waits, where it runs, or how it ended, and what its attempts ran. TRIAL is a
-trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best. SWEEP/next is the trial that starts next.`,
+		Short: "Explain why a trial is waiting, where it runs, or how it ended",
+		Long: `Explain why a trial is waiting, where it runs, or how it ended, and show what each of its attempts ran.
+
+TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/next is the trial that starts next.`,
 		Example: `  swath explain vit-heads/3
   swath explain vit-heads/next
   swath explain 4f1c9b`,
-		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, SWEEP/INDEX or SWEEP/best"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := a.Config.Connect(cmd.Context(), home.ToRead)
-			if err != nil {
-				return err
-			}
-			defer cl.Close()
-			sentences, err := cl.Explain(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			for _, s := range sentences {
-				fmt.Fprintln(a.Stdout, tabular.Clean(a.WithConnFlags(s)))
-			}
-			a.standing(cmd.Context(), cl, args[0])
-			return nil
-		},
+		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
+		RunE: func(cmd *cobra.Command, args []string) error { return a.explain(cmd.Context(), args[0]) },
 	}
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the trial and the explanation")
+	return cmd
 }
 
-// standing prints how the setting of a trial that finished compares with the others. Errors are ignored: the trial is explained.
-func (a *commands) standing(ctx context.Context, cl *home.Client, trial string) {
-	found, err := cl.FindTrials(ctx, trial)
-	if err != nil || len(found) != 1 || found[0].State != sweeps.TrialFinished {
-		return
-	}
-	st, err := cl.Sweep(ctx, string(found[0].Sweep))
+// explanation is the output of `explain --json`.
+type explanation struct {
+	Trial *results.Row `json:"trial"` // as `results --json` prints it; null if the trial has not started
+	Class sweeps.Class `json:"class,omitempty"`
+	Lines []string     `json:"explanation"`
+}
+
+func (a *commands) explain(ctx context.Context, trial string) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if err != nil {
-		return
+		return err
 	}
-	if answer := a.query.Conclude(ctx, cl, st, ""); answer != nil {
-		if said := answer.Standing(found[0].Index); said != "" {
-			fmt.Fprintln(a.Stdout, tabular.Clean(said))
+	defer cl.Close()
+	var e explanation
+	if e.Lines, err = cl.Explain(ctx, trial); err != nil {
+		return err
+	}
+	for i, line := range e.Lines {
+		e.Lines[i] = a.WithConnFlags(line)
+	}
+	if found, err := cl.FindTrials(ctx, trial); err == nil && len(found) == 1 { // a trial that has not started has no record
+		t := found[0]
+		if standing := a.standing(ctx, cl, t); standing != "" {
+			e.Lines = append(e.Lines, standing)
+		}
+		if a.JSON {
+			_, rows, err := a.query.Ask(ctx, cl, string(t.Sweep), results.Question{Where: fmt.Sprintf("index == %d", t.Index)}, "", "")
+			if err != nil {
+				return err
+			}
+			if e.Class = t.Outcome.Class; len(rows.Rows) == 1 {
+				e.Trial = &rows.Rows[0]
+			}
 		}
 	}
+	if a.JSON {
+		return a.PrintJSON(e)
+	}
+	for _, line := range e.Lines {
+		fmt.Fprintln(a.Stdout, tabular.Clean(line))
+	}
+	return nil
+}
+
+// standing compares the configuration of a finished trial with the others. It ignores errors, because the comparison is optional.
+func (a *commands) standing(ctx context.Context, cl *home.Client, t *sweeps.Trial) string {
+	if t.State != sweeps.TrialFinished {
+		return ""
+	}
+	st, err := cl.Sweep(ctx, string(t.Sweep))
+	if err != nil {
+		return ""
+	}
+	if summary := a.query.Conclude(ctx, cl, st, ""); summary != nil {
+		return summary.Standing(t.Index)
+	}
+	return ""
 }

@@ -14,20 +14,21 @@ import (
 func (a *commands) libraryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "library",
-		Short: "List the sweeps that ship with swath",
-		Long: `Library lists the sweeps inside this program: the question that each answers, how long that takes, and
-which data it needs. They run from any folder: write @ before the name.`,
+		Short: "List the built-in sweeps",
+		Long: `List the built-in sweeps, with the question that each answers, its duration and its dataset. To run one from any
+directory, write @ before its name.`,
 		Example: `  swath library
   swath library show vit-heads > mine.yaml
   swath run @quickstart`,
-		Args: app.ExactArgs(0, "no arguments, or the verb show"),
+		Args: app.ExactArgs(0, "no arguments, or the subcommand show"),
 		RunE: func(*cobra.Command, []string) error { return a.library() },
 	}
+	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	cmd.AddCommand(&cobra.Command{
 		Use:     "show NAME",
-		Short:   "Print the sweep file, to read it or to start your own file from it",
+		Short:   "Print the file of a built-in sweep",
 		Example: `  swath library show vit-heads > mine.yaml`,
-		Args:    app.ExactArgs(1, "one sweep of the library"),
+		Args:    app.ExactArgs(1, "one built-in sweep"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			s, err := sweepfile.FromLibrary(strings.TrimPrefix(args[0], "@"))
 			if err == nil {
@@ -40,8 +41,18 @@ which data it needs. They run from any folder: write @ before the name.`,
 	return cmd
 }
 
+// librarySweep is a line of `library --json`.
+type librarySweep struct {
+	Name     string `json:"name"`
+	Trials   int64  `json:"trials"`
+	Takes    string `json:"takes"`
+	Dataset  string `json:"dataset"`
+	Question string `json:"question"`
+}
+
 func (a *commands) library() error {
 	var rows [][]string
+	var list []librarySweep
 	for _, s := range library.All() {
 		_, plan, err := spec.Read(s.Source, s.Name+".yaml")
 		if err != nil {
@@ -53,6 +64,10 @@ func (a *commands) library() error {
 		}
 		data, _ := first.Params["dataset"].(string)
 		rows = append(rows, app.Cells(s.Name, plan.Count().Trials, s.Takes, data, s.Question))
+		list = append(list, librarySweep{s.Name, plan.Count().Trials, s.Takes, data, s.Question})
+	}
+	if a.JSON {
+		return app.PrintJSONLines(a.App, list, func(s librarySweep) librarySweep { return s })
 	}
 	return a.PrintTable([]string{"NAME", "TRIALS", "TAKES", "DATA", "QUESTION"}, rows)
 }

@@ -17,18 +17,17 @@ import (
 
 // logOptions are the flags of `swath log`.
 type logOptions struct {
-	limit  int
-	asJSON bool
+	limit int
 }
 
 func (a *commands) logCommand() *cobra.Command {
 	var opt logOptions
 	cmd := &cobra.Command{
 		Use:   "log [SWEEP]",
-		Short: "Show who did what to a sweep, or to anything",
-		Long: `Log shows what people did, the latest act first: they submitted, edited, paused, resumed, cancelled, reran
-or removed sweeps, stopped trials, drained workers, and created or revoked tokens. The coordinator keeps
-the latest 20,000 acts, also those on sweeps that were removed. What a trial printed is in swath logs.`,
+		Short: "Show the audit log (for trial output, use swath logs)",
+		Long: `Show the audit log, newest first. It records who submitted, edited, paused, resumed, cancelled, reran or removed sweeps,
+stopped trials, drained workers, and created or revoked tokens. The coordinator keeps the latest 20,000 entries, including
+those of removed sweeps. For the output of a trial, use swath logs.`,
 		Example: `  swath log
   swath log quickstart`,
 		Args: cobra.MaximumNArgs(1),
@@ -38,13 +37,13 @@ the latest 20,000 acts, also those on sweeps that were removed. What a trial pri
 				sweep = args[0]
 			}
 			if strings.Contains(sweep, "/") {
-				return fmt.Errorf("%s is a trial, and swath log shows what people did to a sweep: see `swath logs %s` for what the trial printed", sweep, sweep)
+				return fmt.Errorf("%q is a trial, but the audit log is kept per sweep\nhint: for the trial's output, run `swath logs %s`", sweep, sweep)
 			}
 			return a.log(cmd.Context(), sweep, opt)
 		},
 	}
-	cmd.Flags().IntVar(&opt.limit, "limit", 50, "how many acts to show; 0 for all")
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per act")
+	cmd.Flags().IntVar(&opt.limit, "limit", 50, "maximum number of entries; 0 for all")
+	a.AddJSONFlag(cmd.Flags(), "print each entry as a line of JSON")
 	return cmd
 }
 
@@ -58,28 +57,28 @@ func (a *commands) log(ctx context.Context, sweep string, opt logOptions) error 
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, acts, apijson.FromAuditEntry)
 	}
 	if len(acts) == 0 {
-		a.Note("no acts are recorded")
+		a.Note("the audit log is empty")
 		return nil
 	}
 	var rows [][]string
 	for _, x := range acts {
 		rows = append(rows, app.Cells(x.At.Local().Format(time.DateTime), cmp.Or(x.By, "-"), x.Verb, x.Of, x.Detail))
 	}
-	return a.PrintTable([]string{"TIME", "BY", "ACT", "OF", "DETAILS"}, rows)
+	return a.PrintTable([]string{"TIME", "USER", "ACTION", "TARGET", "DETAILS"}, rows)
 }
 
-// lastAct describes the latest act on a sweep; empty if there is none.
+// lastAct describes the latest audit log entry of a sweep; empty if there is none.
 func lastAct(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
 	acts, err := cl.AuditLog(ctx, string(id), 1)
 	if err != nil || len(acts) == 0 || acts[0].Verb == "submit" { // status shows who submitted the sweep, and when
 		return ""
 	}
 	x := acts[0]
-	text := fmt.Sprintf("%s by %s, %s", x.Verb, cmp.Or(x.By, "somebody unknown"), x.At.Local().Format(time.DateTime))
+	text := fmt.Sprintf("%s by %s, %s", x.Verb, cmp.Or(x.By, "an unknown user"), x.At.Local().Format(time.DateTime))
 	if x.Detail != "" {
 		text += " (" + x.Detail + ")"
 	}

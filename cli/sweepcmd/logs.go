@@ -27,19 +27,20 @@ func (a *commands) logsCommand() *cobra.Command {
 	var opt logsOptions
 	cmd := &cobra.Command{
 		Use:   "logs TRIAL",
-		Short: "Print the output of a trial",
-		Long: `Logs prints a trial's standard output to standard output, and its standard error to standard error.
-TRIAL is a trial's id, the beginning of the id, SWEEP/INDEX or SWEEP/best. On a terminal, escape sequences such
-as colours are left out unless --raw is given; files and pipes get every byte.`,
+		Short: "Print a trial's output",
+		Long: `Print a trial's output: its standard output on standard output, and its standard error on standard error. On a terminal,
+escape sequences such as colors are removed unless you pass --raw. Files and pipes get every byte.
+
+TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.`,
 		Example: `  swath logs quickstart/3
   swath logs 4f1c9b --follow`,
-		Args: app.ExactArgs(1, "one trial: its id, the beginning of its id, SWEEP/INDEX or SWEEP/best"),
+		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.logs(cmd.Context(), args[0], opt) },
 	}
-	cmd.Flags().IntVar(&opt.attempt, "attempt", 0, "number of the attempt (default the latest)")
-	cmd.Flags().IntVar(&opt.machine, "machine", 0, "number of the machine, from 1, of a trial on several machines (default the first)")
+	cmd.Flags().IntVar(&opt.attempt, "attempt", 0, "attempt number (default the latest)")
+	cmd.Flags().IntVar(&opt.machine, "machine", 0, "node of a multi-node trial, counted from 1 (default the first)")
 	cmd.Flags().BoolVarP(&opt.follow, "follow", "f", false, "keep printing until the trial has ended")
-	cmd.Flags().BoolVar(&opt.raw, "raw", false, "print escape sequences, such as colours, on a terminal, too")
+	cmd.Flags().BoolVar(&opt.raw, "raw", false, "keep escape sequences, such as colors, on a terminal")
 	return cmd
 }
 

@@ -24,14 +24,13 @@ import (
 // lsOptions are the flags of `swath ls`.
 type lsOptions struct {
 	filter sweepFilter
-	asJSON bool
 }
 
 func (a *commands) lsCommand() *cobra.Command {
 	var opt lsOptions
 	cmd := &cobra.Command{
 		Use:   "ls [SWEEP...]",
-		Short: "List the sweeps, the latest first",
+		Short: "List sweeps",
 		Example: `  swath ls
   swath ls 'vit-*' --state running`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,8 +39,8 @@ func (a *commands) lsCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringSliceVar(&opt.filter.states, "state", nil, "list only sweeps in these states, such as running,paused")
-	cmd.Flags().StringVar(&opt.filter.by, "by", "", "list only the sweeps of this person")
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per sweep")
+	cmd.Flags().StringVar(&opt.filter.by, "by", "", "list only the sweeps of this `user`")
+	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	return cmd
 }
 
@@ -68,7 +67,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead)
 	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.Coordinator == "" && a.Config.Login() == "" && !home.Exists(a.Config.Home) {
-		a.Note("no sweeps yet: run one with `swath run @quickstart`")
+		a.Note("no sweeps yet\nhint: try `swath run @quickstart`")
 		return nil
 	}
 	if err != nil {
@@ -81,15 +80,15 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 	}
 	all := len(list)
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.selects(st) })
-	if opt.asJSON {
+	if a.JSON {
 		return app.PrintJSONLines(a.App, list, apijson.FromSweep)
 	}
 	if all > 0 && len(list) == 0 {
-		a.Note("none of the %d sweeps is like that", all)
+		a.Note("none of the %d sweeps matches", all)
 		return nil
 	}
 	if len(list) == 0 {
-		a.Note("no sweeps yet: run one with `swath run @quickstart`")
+		a.Note("no sweeps yet\nhint: try `swath run @quickstart`")
 		return nil
 	}
 	for _, st := range list {
@@ -139,7 +138,7 @@ func bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) str
 	return best.Objective.Name + " " + results.Short(best.Value, 4)
 }
 
-// tellInterrupted changes the state of a sweep that nothing works on into a word for people.
+// tellInterrupted marks a running sweep as interrupted if no process works on it.
 func tellInterrupted(cl *home.Client, st *sweeps.SweepStatus) {
 	if cl.Offline && st.State == sweeps.SweepRunning {
 		st.State = "interrupted"

@@ -2,13 +2,12 @@ package sweepcmd
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
-	"swath/cli/console"
 	"swath/cli/home"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -21,16 +20,17 @@ func (a *commands) pauseCommand() *cobra.Command {
 	var opt pauseOptions
 	cmd := &cobra.Command{
 		Use:   "pause SWEEP...",
-		Short: "Pause sweeps: start no more trials; running trials go on",
-		Long: `Pause starts no more trials of a sweep until resume. Its running trials go on. With --now they give up their
-slots at once, for something urgent. After resume they go on from their last checkpoint, or begin again without one.`,
+		Short: "Pause sweeps, so that no new trials start",
+		Long: `Pause sweeps, so that no new trials start until you run swath resume. Running trials keep running, unless you pass --now,
+which frees their slots immediately. They later resume from their last checkpoint, or start over if they have none.`,
 		Example: `  swath pause vit-heads
   swath pause 'vit-*' --now`,
 		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.pause(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&opt.now, "now", false, "put the running trials back to their checkpoints, too")
+	cmd.Flags().BoolVar(&opt.now, "now", false, "also interrupt the running trials")
 	a.AddYesFlag(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	return cmd
 }
 
@@ -47,26 +47,26 @@ func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) e
 func (a *commands) resumeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "resume SWEEP...",
-		Short:       "Continue sweeps that were paused, interrupted or cancelled",
+		Short:       "Resume a paused, interrupted or cancelled sweep",
 		Annotations: app.ServingAnnotation,
-		Long: `Resume continues a sweep that was paused, by you or because its first trials all failed with the same
-error. It also continues a sweep whose run was interrupted, or that was cancelled: the stopped trials
-run again, and the other trials start, too.
+		Long: `Resume a sweep that was interrupted, cancelled or paused, including one that was paused automatically after repeated
+failures. Stopped trials run again, and the remaining trials start.
 
-If no coordinator runs on the home, this process works on the sweep to its end, as swath run does.
-The flags for slots, resources, disk and dashboard have an effect only then.`,
+If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
+and the dashboard apply only in that case.`,
 		Example: `  swath resume vit-heads
   swath resume 'vit-*'`,
 		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepPaused }, func(sweep string) error {
-				return a.local.OnSweep(cmd.Context(), sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+				return a.local.OnSweep(cmd.Context(), sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 					return a.resume(ctx, cl, sweep)
 				})
 			})
 		},
 	}
 	a.local.AddFlags(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print events as JSON lines")
 	a.AddYesFlag(cmd.Flags())
 	return cmd
 }
@@ -94,8 +94,10 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 	} else if st, err = cl.Resume(ctx, sweep); err != nil {
 		return nil, err
 	}
-	a.say(st)
-	return st, nil
+	if a.JSON {
+		return st, a.PrintJSON(sweepEvent{Event: "resumed", Sweep: apijson.FromSweep(st)})
+	}
+	return st, a.printState(st)
 }
 
 // control changes a sweep and prints its new status. If no coordinator runs on the home, the change is made in the
@@ -110,11 +112,5 @@ func (a *commands) control(ctx context.Context, sweep string, change func(*home.
 	if err != nil {
 		return err
 	}
-	a.say(st)
-	return nil
-}
-
-// say prints the progress of a sweep.
-func (a *commands) say(st *sweeps.SweepStatus) {
-	fmt.Fprintf(a.Stdout, "%s is %s: %s trials ended, %d running\n", st.Name, st.State, console.EndedOfTotal(st), st.Begun)
+	return a.printState(st)
 }

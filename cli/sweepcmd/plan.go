@@ -35,14 +35,12 @@ func (a *commands) planCommand() *cobra.Command {
 	var opt planOptions
 	cmd := &cobra.Command{
 		Use:   "plan FILE",
-		Short: "Show the trials of a sweep file, and run nothing",
-		Long: `Plan lists the trials of a sweep file. The first trials of a huge grid appear at once. For a method
-that learns from results, only the first trials are known. A summary, with the number of points that
-constraints exclude, goes to standard error.
+		Short: "Check a sweep file and preview its trials",
+		Long: `Check a sweep file and list its trials, without running anything. For an adaptive search, only the first trials are known.
+A summary, with the number of configurations that constraints exclude, goes to standard error.
 
-With --trial-time, or if the home has a sweep of this name, plan estimates how long the sweep takes.
-For a sweep that reuses results, plan counts the results that exist, on this home or at the
-coordinator.`,
+With --trial-time, or if an earlier sweep has the same name, the command estimates the sweep's duration. For a sweep that
+reuses results, it counts the results that already exist.`,
 		Example: `  swath plan @vit-heads
   swath plan sweep.yaml --json --limit 5
   swath plan sweep.yaml --trial-time 12m --slots 8`,
@@ -55,20 +53,20 @@ coordinator.`,
 	}
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per trial: index, id, params, argv")
+	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print each trial as a line of JSON, with index, id, params and argv")
 	cmd.Flags().Int64Var(&opt.limit, "limit", 0, "maximum number of trials to list (default 50, with --json all)")
-	cmd.Flags().DurationVar(&opt.trialTime, "trial-time", 0, "how long a trial takes, such as 12m, to estimate the time of the sweep (default from an earlier sweep of this name)")
-	cmd.Flags().Int("slots", config.DefaultSlots(), "how many trials run at a time, for --trial-time")
+	cmd.Flags().DurationVar(&opt.trialTime, "trial-time", 0, "duration of one trial, such as 12m, for the estimate (default from an earlier sweep with this name)")
+	cmd.Flags().Int("slots", config.DefaultSlots(), "number of concurrent trials, for the estimate")
 	return cmd
 }
 
 // plan prints the trials of a sweep file and estimates their cost, without running anything.
 func (a *commands) plan(ctx context.Context, file string, opt planOptions) error {
 	if opt.hasLimit && opt.limit < 0 {
-		return fmt.Errorf("--limit %d: want 0 or more", opt.limit)
+		return fmt.Errorf("--limit must be 0 or more, not %d", opt.limit)
 	}
 	if opt.hasTrialTime && opt.trialTime <= 0 {
-		return fmt.Errorf("--trial-time %s: want a time above 0, such as 90s or 12m", opt.trialTime)
+		return fmt.Errorf("--trial-time must be a positive duration such as 90s or 12m, not %s", opt.trialTime)
 	}
 	reuse, err := opt.reuse.Override()
 	if err != nil {
@@ -79,7 +77,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		return err
 	}
 	for _, e := range f.Spec.Refused {
-		a.Note("%s", e)
+		a.Note("%s: warning: %s", a.ErrorPosition(e), e.Message)
 	}
 	if err := f.CheckReuse(reuse); err != nil {
 		return err
@@ -89,7 +87,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		if !opt.asJSON {
 			opt.limit = min(50, f.Plan.Known())
 		} else if !f.Count.Bounded {
-			return fmt.Errorf("%s: the sweep has no end without run_cap: choose how many trials to list with --limit N", file)
+			return fmt.Errorf("%s has no run_cap, so its trials cannot all be listed\nhint: add --limit 50", file)
 		}
 	}
 	if err := a.printPlan(ctx, f, opt); err != nil {
@@ -103,14 +101,14 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		}
 		if m, err := a.host.ThisMachine(ctx); err == nil {
 			if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
-				a.Note("%s", idle)
+				a.Warn("%s", idle)
 			}
 		}
 	}
 	if !opt.asJSON {
 		data, err := f.ScanData()
 		if err != nil { // as with the program, the data may be where the sweep is submitted
-			a.Note("%s", err)
+			a.Warn("%s", err)
 		}
 		for _, d := range data {
 			a.Note("%s", d.Summary())
@@ -155,11 +153,13 @@ func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOpt
 				return errors.Join(err, out.Flush())
 			}
 		}
-		line, err := json.Marshal(sweepfile.PlannedTrial{Index: p.Index, ID: p.ID, Params: p.Params.JSON(), Argv: argv})
-		if err != nil {
-			return fmt.Errorf("%s: trial %d: %w", f.Path, p.Index, err)
+		trial := sweepfile.PlannedTrial{Index: p.Index, ID: p.ID, Params: p.Params.JSON(), Argv: argv}
+		if listed == 1 { // the first line carries the warnings; the others are buffered, because there may be millions
+			err = a.PrintJSON(trial)
+		} else {
+			err = json.NewEncoder(out).Encode(trial)
 		}
-		if _, err := out.Write(append(line, '\n')); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -182,15 +182,15 @@ func (a *commands) noteMore(f *sweepfile.File, listed int64) {
 	case f.Spec.DefineByRun:
 		a.Note("the trials define their parameters while they run, so their values are not known in advance")
 	case known == 0 && listed == 0 && f.Plan.Size() > 0 && len(f.Spec.WarmStart) > 0:
-		a.Note("the trials depend on the results of %s, from the first one on: --limit N lists examples", strings.Join(f.Spec.WarmStart, ", "))
+		a.Note("all trials depend on the results of %s; --limit N lists examples", strings.Join(f.Spec.WarmStart, ", "))
 	case known < f.Plan.Size() && listed > known:
-		a.Note("the trials from %d on are examples: the sweep chooses others, by its results", known)
+		a.Note("the trials from %d on are examples; the search chooses the actual ones from its results", known)
 	case known < f.Plan.Size() && !f.Count.Bounded:
-		a.Note("… and then as the results suggest, without end; run_cap: 50 would end the search after 50 trials")
+		a.Note("… and more, chosen from the results, until you stop the sweep or set `run_cap`")
 	case known < f.Plan.Size():
-		a.Note("… and %s more, as the results suggest", console.Thousands(more))
+		a.Note("… and %s more, chosen from the results", console.Thousands(more))
 	case !f.Count.Bounded:
-		a.Note("… and so on without end")
+		a.Note("… and more, until you stop the sweep or set `run_cap`")
 	case more > 0:
 		a.Note("… and %s more: --limit N lists them", console.Thousands(more))
 	case !f.Count.Exact && listed > 0:

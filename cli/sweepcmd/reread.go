@@ -2,7 +2,6 @@ package sweepcmd
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -23,25 +22,24 @@ import (
 // rereadOptions are the flags of `swath reread`.
 type rereadOptions struct {
 	metrics []string
-	asJSON  bool
 }
 
 func (a *commands) rereadCommand() *cobra.Command {
 	var opt rereadOptions
 	cmd := &cobra.Command{
 		Use:   "reread SWEEP",
-		Short: "Read metrics again from the trials' output, without training again",
-		Long: `Reread looks for metrics in the recorded output of a sweep's trials, and updates the results, the best
-trial and the series. Trials that end later are read in the same way. --metrics says what to look for:
+		Short: "Parse metrics from recorded output again, without retraining",
+		Long: `Parse metrics from the recorded output of a sweep's trials again, and update the results, the best trial and the curves.
+Trials that end later are parsed in the same way. --metrics specifies what to look for:
 
   NAME='PATTERN'  a regular expression (RE2) whose first group is the number
-  NAME            a metric by its name, as programs print it
+  NAME            a metric, by the name that the script prints
   FILE            the metrics of this sweep file
-  all             every metric that the program prints with its name
+  all             every metric that the script prints with a name
 
-The default is the metrics of the sweep's own file. Values that a pattern or a name finds replace the
-recorded values. "all", and metrics of a file that have none of pattern, last and mean, only fill in missing
-values, unless the program printed the objective. Repeating the command changes nothing.`,
+The default is the metrics of the sweep's own file. Values found by a pattern or a name replace the recorded values.
+"all", and a file's metrics without pattern, last or mean, only fill in missing values, unless the script printed the
+objective. Repeating the command has no further effect.`,
 		Example: `  swath reread my-sweep --metrics fid='FID is ([0-9.]+)'
   swath reread my-sweep --metrics sweep.yaml`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
@@ -51,7 +49,7 @@ values, unless the program printed the objective. Repeating the command changes 
 	}
 	cmd.Flags().StringArrayVar(&opt.metrics, "metrics", nil, "what to look for: NAME='PATTERN', NAME, a sweep FILE or all; may be repeated")
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print one JSON object")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
 	return cmd
 }
 
@@ -96,8 +94,8 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 	if err != nil {
 		return err
 	}
-	if opt.asJSON {
-		return json.NewEncoder(a.Stdout).Encode(struct {
+	if a.JSON {
+		return a.PrintJSON(struct {
 			Sweep   string           `json:"sweep"`
 			Trials  int64            `json:"trials"`
 			Changed map[string]int64 `json:"changed"`
@@ -113,10 +111,10 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 		fmt.Fprintln(a.Stdout, "nothing changed")
 	}
 	if done.Without > 0 {
-		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective: `swath explain` says more about each\n", console.TrialCount(done.Without))
+		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective; `swath explain` shows why\n", console.TrialCount(done.Without))
 	}
 	if done.Reused > 0 {
-		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep: use `swath reread` on that sweep\n", console.TrialCount(done.Reused))
+		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep; run `swath reread` on that sweep\n", console.TrialCount(done.Reused))
 	}
 	return nil
 }
@@ -157,9 +155,9 @@ func metricRule(word string) (sweeps.MetricRule, error) {
 	case err != nil:
 		return rule, fmt.Errorf("--metrics %q: %w", word, err)
 	case re.NumSubexp() == 0:
-		return rule, fmt.Errorf("--metrics %q: the pattern has no group for the number: put it into parentheses, as in %s='%s is ([-+.0-9eE]+)'", word, rule.Name, rule.Name)
+		return rule, fmt.Errorf("--metrics %q: the pattern has no group for the number\nhint: put the number in parentheses, as in %s='%s is ([-+.0-9eE]+)'", word, rule.Name, rule.Name)
 	case re.FindString("7") == "7":
-		return rule, fmt.Errorf("--metrics %q: the pattern finds any number: write the words before it, too, as in %s='%s=([-+.0-9eE]+)'", word, rule.Name, rule.Name)
+		return rule, fmt.Errorf("--metrics %q: the pattern matches any number\nhint: include the text before the number, as in %s='%s=([-+.0-9eE]+)'", word, rule.Name, rule.Name)
 	}
 	return rule, nil
 }

@@ -14,6 +14,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 )
 
@@ -28,27 +29,26 @@ func (a *commands) rerunCommand() *cobra.Command {
 	var opt rerunOptions
 	cmd := &cobra.Command{
 		Use:         "rerun SWEEP (--failed | --where EXPR) | rerun SWEEP/INDEX...",
-		Short:       "Run trials of a sweep again",
+		Short:       "Run failed or selected trials again",
 		Annotations: app.ServingAnnotation,
-		Long: `Rerun runs trials again, with all their retries; the numbers of their attempts go on. --failed selects
-the trials that failed. --where selects the trials that match and that failed or were cancelled. In a
-cancelled sweep, trials that had not begun count as cancelled trials without metrics. A trial that is
-named as SWEEP/INDEX runs again even if it finished. An unfinished trial resumes from its latest
-checkpoint, unless you pass --fresh.
+		Long: `Run trials again, with their full number of retries. --failed selects the failed trials, and --where selects the matching
+trials that failed or were cancelled. In a cancelled sweep, trials that never started count as cancelled. A trial given as
+SWEEP/INDEX runs again even if it finished. An unfinished trial resumes from its latest checkpoint, unless you pass --fresh.
 
-If no coordinator runs on the home, this process works on the sweep to its end, as swath run does.
-The flags for slots, resources, disk and dashboard have an effect only then.`,
+If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
+and the dashboard apply only in that case.`,
 		Example: `  swath rerun quickstart --failed
   swath rerun quickstart --where 'class == "oom" and patch_size == 2'
   swath rerun quickstart/3 quickstart/7`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.rerunTrials(cmd.Context(), args, opt) },
 	}
-	cmd.Flags().BoolVar(&opt.failed, "failed", false, "run the failed trials again")
-	cmd.Flags().StringVar(&opt.where, "where", "", "run the trials again that match this expression (as for swath results) and failed or were cancelled")
+	cmd.Flags().BoolVar(&opt.failed, "failed", false, "rerun the failed trials")
+	cmd.Flags().StringVar(&opt.where, "where", "", "rerun the failed and cancelled trials that match this `filter`")
 	cmd.Flags().BoolVar(&opt.fresh, "fresh", false, "discard the trials' checkpoints, and train from the beginning")
 	a.local.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print events as JSON lines")
 	return cmd
 }
 
@@ -59,9 +59,9 @@ func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOpti
 	case err != nil:
 		return err
 	case len(indices) > 0 && (opt.failed || opt.where != ""), len(indices) == 0 && opt.failed == (opt.where != ""):
-		return errors.New("rerun: select trials with either --failed or --where EXPR, or name them as SWEEP/INDEX")
+		return errors.New("rerun needs exactly one selection of trials\nhint: pass either --failed or --where EXPR, or list trials as SWEEP/INDEX")
 	}
-	return a.local.OnSweep(ctx, sweep, false, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+	return a.local.OnSweep(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 		return a.rerun(ctx, cl, sweep, opt.where, sweeps.Rerun{Failed: opt.failed, Indices: indices, Finished: len(indices) > 0, Fresh: opt.fresh})
 	})
 }
@@ -75,7 +75,7 @@ func (a *commands) namedTrials(ctx context.Context, commandName string, args []s
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
 		if err != nil && index != sweeps.BestTrial || n < 0 || i > 0 && name != sweep {
-			return "", nil, fmt.Errorf("%s %s: want one sweep, or trials of one sweep as SWEEP/INDEX", commandName, strings.Join(args, " "))
+			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX or SWEEP/best", commandName, strings.Join(args, " "))
 		}
 		if index == sweeps.BestTrial {
 			if n, err = a.indexOf(ctx, arg); err != nil {
@@ -128,14 +128,14 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	}
 	rest := ""
 	if which.Unbegun {
-		rest = ", and the trials that had not begun when it was cancelled start, too"
+		rest = ", and the trials that never started will start"
 	}
-	fmt.Fprintf(a.Stdout, "%s of %s will run again%s\n", console.TrialCount(n), st.Name, rest)
+	err = a.printResult(sweepEvent{"rerun", apijson.FromSweep(st), n}, "%s of %s will run again%s", console.TrialCount(n), st.Name, rest)
 	a.printResumePoints(before, resuming)
 	if before.Closed && !which.Unbegun && len(unbegun(before, 1)) > 0 {
-		a.Note("trials of %s that had not begun when it was cancelled do not start: `swath resume %s` starts them, too", st.Name, st.Name)
+		a.Note("%s also has trials that never started\nhint: to start them, run `swath resume %s`", st.Name, st.Name)
 	}
-	return st, nil
+	return st, err
 }
 
 // matching returns the indices of the trials that match an expression, and for which may is true.

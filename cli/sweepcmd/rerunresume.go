@@ -59,7 +59,7 @@ func (a *commands) printResumePoints(st *sweeps.SweepStatus, resuming []*sweeps.
 	}
 	if len(outdated) > 0 {
 		example := fmt.Sprintf("%s/%d", st.Name, outdated[0].Index)
-		a.Note("warning: the code has changed since the checkpoints of %s were saved", console.TrialCount(int64(len(outdated))))
-		a.Note("hint: to train from the beginning, add --fresh, as in `swath rerun %s --fresh`", example)
+		a.Warn("the code has changed since the checkpoints of %s were saved\nhint: to train from the beginning, add --fresh, as in `swath rerun %s --fresh`",
+			console.TrialCount(int64(len(outdated))), example)
 	}
 }

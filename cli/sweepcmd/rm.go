@@ -3,7 +3,6 @@ package sweepcmd
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -22,34 +21,27 @@ import (
 	"swath/worker"
 )
 
-// rmOptions are the flags of `swath rm`.
-type rmOptions struct {
-	asJSON bool
-}
-
 func (a *commands) rmCommand() *cobra.Command {
-	var opt rmOptions
 	cmd := &cobra.Command{
 		Use:     "rm SWEEP...",
 		Aliases: []string{"remove"},
-		Short:   "Remove sweeps that have ended, with all that was recorded of them",
-		Long: `Rm removes sweeps with their trials, series, logs, checkpoints and artifacts, for good. It asks first,
-unless --yes is given. Only a backup can bring them back (swath restore --sweep). A sweep that has not
-ended cannot be removed: cancel it first. A sweep whose results other sweeps reused cannot be removed
-before them. Artifacts on workers of other homes stay.
-Swath uses the freed space again. To return all of it to the disk, use swath compact; a coordinator
-that starts on the home returns much of it.`,
+		Short:   "Delete sweeps and all their data",
+		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The command asks for confirmation
+unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
+
+A sweep must have ended, so cancel it first if necessary. If other sweeps reused its results, delete those first. Artifacts
+in the home directories of other workers are not deleted. swath reuses the freed space; to shrink its files, run swath compact.`,
 		Example: `  swath rm quickstart
   swath rm first-try 'vit-*' --yes`,
 		Args: app.SweepArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.remove(cmd.Context(), args, opt) },
+		RunE: func(cmd *cobra.Command, args []string) error { return a.remove(cmd.Context(), args) },
 	}
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print JSON, one line per removed sweep")
+	a.AddJSONFlag(cmd.Flags(), "print each deleted sweep as a line of JSON")
 	return cmd
 }
 
-func (a *commands) remove(ctx context.Context, names []string, opt rmOptions) error {
+func (a *commands) remove(ctx context.Context, names []string) error {
 	cl, err := a.Config.Connect(ctx, home.ToTidy)
 	if err != nil {
 		return err
@@ -64,17 +56,16 @@ func (a *commands) remove(ctx context.Context, names []string, opt rmOptions) er
 	}
 	for _, st := range list {
 		if !st.State.Terminal() {
-			return fmt.Errorf("%w: sweep %q has not ended, it is %s: cancel it first", sweeps.ErrConflict, st.Name, st.State)
+			return fmt.Errorf("%w: sweep %q is still %s\nhint: cancel it first with `swath cancel %s`", sweeps.ErrConflict, st.Name, st.State, st.Name)
 		}
 		ids = append(ids, st.ID)
-		what = append(what, fmt.Sprintf("%s%s (%s trials, of %s)", st.Name, app.OtherOwner(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
+		what = append(what, fmt.Sprintf("%s%s (%s trials, created %s)", st.Name, app.OtherOwner(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
 	if !a.Yes {
-		if err := a.Confirm("remove "+strings.Join(what, ", ")+" for good?", "nothing was removed"); err != nil {
+		if err := a.Confirm("remove "+strings.Join(what, ", ")+" permanently?", "nothing was removed"); err != nil {
 			return err
 		}
 	}
-	enc := json.NewEncoder(a.Stdout)
 	for _, id := range ids {
 		left, err := cl.Artifacts(ctx, string(id), "")
 		if err != nil {
@@ -89,10 +80,10 @@ func (a *commands) remove(ctx context.Context, names []string, opt rmOptions) er
 			return fmt.Errorf("%s is removed, but not the copies of its artifacts in %s: %w", st.Name, a.Config.Home, err)
 		}
 		if here == 0 && len(left) > 0 {
-			a.Note("copies of the artifacts of %s remain on the machines that ran it, in the folder artifacts of the workers' homes", st.Name)
+			a.Note("copies of the artifacts of %s remain on the machines that ran it, in artifacts/ of each worker's home directory", st.Name)
 		}
-		if opt.asJSON {
-			if err := enc.Encode(apijson.FromSweep(st)); err != nil {
+		if a.JSON {
+			if err := a.PrintJSON(apijson.FromSweep(st)); err != nil {
 				return err
 			}
 			continue

@@ -8,16 +8,15 @@ import (
 )
 
 func (a *commands) schemaCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "schema",
-		Short: "Print the JSON Schema of sweep files, for editors",
-		Long: `Schema prints a JSON Schema of sweep files. With it an editor completes keys, explains them and marks
-mistakes. Editors with the YAML language server (VS Code, Neovim, Emacs and others) use the schema if
-a sweep file begins with the line
+		Short: "Print the JSON Schema of sweep files",
+		Long: `Print the JSON Schema of sweep files, with which an editor can complete keys, describe them and mark errors. Editors that
+use the YAML language server (VS Code, Neovim, Emacs and others) apply it if a sweep file starts with this line:
 
   # yaml-language-server: $schema=sweep.schema.json
 
-The schema does not check formulas and does not count trials: swath plan does.`,
+The schema does not check expressions or count trials; swath plan does.`,
 		Example: `  swath schema > sweep.schema.json`,
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: func(*cobra.Command, []string) error {
@@ -25,4 +24,6 @@ The schema does not check formulas and does not count trials: swath plan does.`,
 			return err
 		},
 	}
+	a.AddJSONFlag(cmd.Flags(), "print JSON (the default)")
+	return cmd
 }

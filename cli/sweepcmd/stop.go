@@ -13,23 +13,24 @@ import (
 func (a *commands) stopCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop TRIAL...",
-		Short: "Stop single trials of a sweep; the sweep goes on",
-		Long: `Stop ends single trials, and the sweep goes on with the others. A trial that trains is finished, with
-the metrics that it has reported: results show it with the class stopped, and a search learns from it.
-A trial that waits for a slot, or for another attempt, is cancelled. Trials that have ended stay as they
-are. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`,
+		Short: "Stop individual trials, and keep the sweep running",
+		Long: `Stop individual trials, and keep the rest of the sweep running. A running trial finishes with the metrics that it has
+reported: its class is "stopped", and adaptive searches learn from it. A trial that is waiting for a slot or a retry is
+cancelled. Trials that have ended are unaffected.
+
+TRIAL is SWEEP/INDEX. All trials must belong to the same sweep.`,
 		Example: `  swath stop vit-heads/3
   swath stop vit-heads/3 vit-heads/7`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return errors.New("stop: name a trial, as SWEEP/INDEX; `swath cancel SWEEP` stops a whole sweep")
+				return errors.New("stop needs a trial\nhint: specify it as SWEEP/INDEX; to stop a whole sweep, use `swath cancel SWEEP`")
 			}
 			sweep, indices, err := a.namedTrials(cmd.Context(), "stop", args)
 			if err != nil {
 				return err
 			}
 			if len(indices) == 0 {
-				return fmt.Errorf("stop %s: name a trial, as in %s/0: `swath cancel %s` stops the whole sweep", sweep, sweep, sweep)
+				return fmt.Errorf("%q is a sweep, not a trial\nhint: add the trial's index, as in %[1]s/0; to stop the whole sweep, run `swath cancel %[1]s`", sweep)
 			}
 			cl, err := a.Config.Connect(cmd.Context(), home.ToChange)
 			if err != nil {
@@ -40,13 +41,14 @@ are. TRIAL is SWEEP/INDEX; several trials must be of one sweep.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.Stdout, "%s of %s %s\n", console.TrialCount(n), st.Name, map[bool]string{true: "is being stopped", false: "are being stopped"}[n == 1])
+			err = a.printResult(changedTrials{st.Name, indices, n}, "%s of %s %s", console.TrialCount(n), st.Name, map[bool]string{true: "is being stopped", false: "are being stopped"}[n == 1])
 			if had := int64(len(indices)) - n; had > 0 {
-				a.Note("%s had ended before", console.TrialCount(had))
+				a.Note("%s had already ended", console.TrialCount(had))
 			}
-			return nil
+			return err
 		},
 	}
 	a.AddYesFlag(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
 	return cmd
 }

@@ -27,11 +27,12 @@ func (a *commands) tagCommand() *cobra.Command {
 	var opt tagOptions
 	cmd := &cobra.Command{
 		Use:   "tag TRIAL... [TAG...]",
-		Short: "Tag trials, or note something about them",
-		Long: `Tag gives trials tags and a note, for people: the trials and their results stay as they are. TRIAL is
-SWEEP/INDEX; several trials must be of one sweep. With --where, name the sweep: then all its trials
-that match are tagged. A tag is a word; the tag star is the star of the
-dashboard. results finds the trials with --where '"paper" in tags' and --where 'note contains "x"'.`,
+		Short: "Add tags or a note to trials",
+		Long: `Add tags or a note to trials. Their results are unaffected. TRIAL is SWEEP/INDEX or SWEEP/best, and all trials must belong
+to the same sweep. With --where, specify the sweep instead, and all its matching trials are tagged.
+
+A tag is one word. The tag "star" is the dashboard's star. To find trials later, filter with --where '"paper" in tags' or
+--where 'note contains "x"'.`,
 		Example: `  swath tag vit-heads/3 vit-heads/7 keep paper
   swath tag vit-heads/3 paper --remove
   swath tag vit-heads --where 'test_accuracy > 0.9' good
@@ -43,9 +44,10 @@ dashboard. results finds the trials with --where '"paper" in tags' and --where '
 		},
 	}
 	a.AddYesFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.remove, "remove", false, "take the tags away")
-	cmd.Flags().StringVar(&opt.where, "where", "", "tag all trials of the sweep that satisfy this expression")
-	cmd.Flags().StringVar(&opt.note, "note", "", "a text that replaces the note of the trials; an empty text removes it")
+	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
+	cmd.Flags().BoolVar(&opt.remove, "remove", false, "remove the tags")
+	cmd.Flags().StringVar(&opt.where, "where", "", "tag all trials of the sweep that match this `filter`")
+	cmd.Flags().StringVar(&opt.note, "note", "", "replace the trials' note with this `text`; an empty string removes it")
 	return cmd
 }
 
@@ -60,11 +62,11 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 	var err error
 	switch {
 	case opt.hasWhere && (words > 0 || len(args) == 0):
-		return errors.New("tag: with --where, name the sweep and then the tags, as in: swath tag vit-heads --where 'loss < 1' good")
+		return errors.New("--where needs a sweep, not trials\nhint: list the sweep and then the tags, as in: swath tag vit-heads --where 'loss < 1' good")
 	case opt.hasWhere:
 		sweep, words = args[0], 1
 	case words == 0:
-		return errors.New("tag: name trials as SWEEP/INDEX, and then their tags, as in: swath tag vit-heads/3 paper")
+		return errors.New("tag needs a trial\nhint: list trials as SWEEP/INDEX and then the tags, as in: swath tag vit-heads/3 paper")
 	default:
 		sweep, indices, err = a.namedTrials(ctx, "tag", args[:words])
 	}
@@ -97,6 +99,11 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 	if err := cl.Annotate(ctx, m); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "%s: %s\n", sweep, m)
-	return nil
+	return a.printResult(struct {
+		Sweep   string   `json:"sweep"`
+		Trials  []int64  `json:"trials"`
+		Added   []string `json:"added,omitempty"`
+		Removed []string `json:"removed,omitempty"`
+		Note    *string  `json:"note,omitempty"`
+	}{sweep, indices, m.Add, m.Remove, m.Note}, "%s: %s", sweep, m)
 }

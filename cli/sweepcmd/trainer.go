@@ -15,15 +15,15 @@ import (
 // trainerCommand is the command with which workers run built-in trainers: the worker starts this same program again.
 // Without a name the command lists the trainers.
 func (a *commands) trainerCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "trainer [NAME]",
 		Short: "List the built-in trainers, or describe one",
-		Long: `Trainer lists the built-in trainers and, with a name, the parameters and metrics of one. Started by a
-worker, that is with the trainer protocol's environment, it trains the trial described there.`,
+		Long: `List the built-in trainers, or show the parameters and metrics of one. When a worker starts this command with the
+environment of the trainer protocol, it trains that trial instead.`,
 		Example: `  swath trainer vit`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return fmt.Errorf("%s takes one trainer's name, or none, got %d arguments: see `%s --help`", cmd.CommandPath(), len(args), cmd.CommandPath())
+				return fmt.Errorf("%s takes at most one trainer, but got %d arguments\nhint: see `%s --help`", cmd.CommandPath(), len(args), cmd.CommandPath())
 			}
 			return nil
 		},
@@ -31,13 +31,15 @@ worker, that is with the trainer protocol's environment, it trains the trial des
 			if len(args) == 0 {
 				for _, name := range builtin.Names() {
 					t, _ := builtin.Lookup(name)
-					fmt.Fprintf(a.Stdout, "%s  %s\n", name, t.Summary)
+					if err := a.printResult(newTrainerJSON(t), "%s  %s", name, t.Summary); err != nil {
+						return err
+					}
 				}
 				return nil
 			}
 			t, ok := builtin.Lookup(args[0])
 			if !ok {
-				return fmt.Errorf("trainer %q does not exist: the built-in trainers are %s", args[0], strings.Join(builtin.Names(), ", "))
+				return fmt.Errorf("trainer %q does not exist\nhint: the built-in trainers are %s", args[0], strings.Join(builtin.Names(), ", "))
 			}
 			if !protocol.Attempted() {
 				return a.describeTrainer(t)
@@ -56,9 +58,14 @@ worker, that is with the trainer protocol's environment, it trains the trial des
 			return nil
 		},
 	}
+	a.AddJSONFlag(cmd.Flags(), "print each trainer as a line of JSON")
+	return cmd
 }
 
 func (a *commands) describeTrainer(t builtin.Trainer) error {
+	if a.JSON {
+		return a.PrintJSON(newTrainerJSON(t))
+	}
 	fmt.Fprintf(a.Stdout, "%s: %s\n\n", t.Name, t.Summary)
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "PARAMETER\tDEFAULT\tMEANING")
@@ -70,4 +77,29 @@ func (a *commands) describeTrainer(t builtin.Trainer) error {
 		fmt.Fprintf(w, "%s\t\t%s\n", m.Name, m.Help)
 	}
 	return w.Flush()
+}
+
+// trainerJSON is a line of `trainer --json`.
+type trainerJSON struct {
+	Name       string         `json:"name"`
+	Summary    string         `json:"summary"`
+	Parameters []trainerEntry `json:"parameters"`
+	Metrics    []trainerEntry `json:"metrics"`
+}
+
+type trainerEntry struct {
+	Name        string `json:"name"`
+	Default     any    `json:"default,omitempty"`
+	Description string `json:"description"`
+}
+
+func newTrainerJSON(t builtin.Trainer) trainerJSON {
+	j := trainerJSON{Name: t.Name, Summary: t.Summary}
+	for _, p := range t.Params {
+		j.Parameters = append(j.Parameters, trainerEntry{p.Name, p.Default, p.Help})
+	}
+	for _, m := range t.Metrics {
+		j.Metrics = append(j.Metrics, trainerEntry{Name: m.Name, Description: m.Help})
+	}
+	return j
 }

@@ -26,7 +26,7 @@ const maxChecked = 10_000
 func (f *File) CheckTrainer() error {
 	t, ok := builtin.Lookup(f.Spec.Trainer)
 	if !ok {
-		return f.Spec.ErrorAt("trainer", "trainer %q does not exist: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
+		return f.Spec.ErrorAt("trainer", "trainer %q does not exist\nhint: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
 	}
 	objective := metricCheck{trainer: t, name: f.Spec.Objective.Name, seen: map[string]bool{}}
 	var refused refusals
@@ -44,12 +44,12 @@ func (f *File) CheckTrainer() error {
 		}
 		if err == nil && f.Spec.Continue != "" {
 			if err := checkContinue(t, f.Spec.Continue, p.Params); err != nil {
-				return f.Spec.ErrorAt("continue", "continue: %s, or leave continue out (in trial %d)", console.OneLine(err), i)
+				return f.Spec.ErrorAt("continue", "continue: %s, or remove `continue` (in trial %d)", console.OneLine(err), i)
 			}
 		}
 		if b := f.Spec.Budget; err == nil && b != nil && b.Resume {
 			if err := checkContinue(t, b.Parameter, p.Params); err != nil {
-				return f.Spec.ErrorAt("budget", "budget: %s, or start each training from scratch with budget: {parameter: %s, resume: false}", console.OneLine(err), b.Parameter)
+				return f.Spec.ErrorAt("budget", "budget: %s, or start each training run from scratch with budget: {parameter: %s, resume: false}", console.OneLine(err), b.Parameter)
 			}
 			if err := f.checkAdjusted(t); err != nil {
 				return err
@@ -144,7 +144,7 @@ func (c *metricCheck) check(all bool) error {
 	return c.trainer.CheckMetric(c.name, c.reported, all)
 }
 
-// checkContinue looks whether the trainer's trials may go on from each other.
+// checkContinue looks whether the trainer's trials can continue each other.
 func checkContinue(t trainer.Trainer, param string, params map[string]any) error {
 	if t.Continues == nil {
 		return fmt.Errorf("trials of trainer %s cannot continue each other", t.Name)
@@ -152,7 +152,7 @@ func checkContinue(t trainer.Trainer, param string, params map[string]any) error
 	return t.Continues(param, params)
 }
 
-// checkAdjusted returns an error if the sweep changes a parameter during a training that must stay fixed.
+// checkAdjusted returns an error if the sweep changes a parameter during a training run that must stay fixed.
 func (f *File) checkAdjusted(t trainer.Trainer) error {
 	if !f.Spec.Adjusts() {
 		return nil
@@ -165,7 +165,7 @@ func (f *File) checkAdjusted(t trainer.Trainer) error {
 	}
 	for _, p := range f.Spec.Space.Parameters() {
 		if p.Size != 1 && p.Name != f.Spec.Budget.Parameter && p.Distribution != spec.Derived && !slices.Contains(can, p.Name) {
-			return f.Spec.ErrorAt("parameters", "parameters: method %s changes %s during a training, but trainer %s can change only %s: give this parameter one value",
+			return f.Spec.ErrorAt("parameters", "parameters: method %s changes %s during a training run, but trainer %s can change only %s\nhint: give this parameter a single value",
 				f.Spec.Method, p.Name, t.Name, strings.Join(can, ", "))
 		}
 	}
@@ -232,7 +232,7 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 	return inFileOrder(f.refused(refused))
 }
 
-// dataSet is the data set of a built-in trainer's trial; empty for none.
+// dataSet is the dataset of a built-in trainer's trial; empty for none.
 func dataSet(t builtin.Trainer, p sweeps.Params) string {
 	if name, ok := p["dataset"].(string); ok {
 		return name
@@ -263,7 +263,7 @@ func MissingDataset(dir string) func(trainer string, p sweeps.Params) (string, e
 		var missing *data.MissingError
 		switch {
 		case !errors.As(err, &missing):
-			found.Store(name, true) // the trainer reports any other error of the data set
+			found.Store(name, true) // the trainer reports any other error of the dataset
 			return "", nil
 		case missing.Fetchable:
 			return name, nil

@@ -16,7 +16,7 @@ func (a *Loader) ReadSource(file string) ([]byte, error) {
 	if !ok || IsFile(file) {
 		source, err := a.ReadFile(file)
 		if _, known := library.Get(file); known && err != nil {
-			return nil, fmt.Errorf("%w: the sweep of the library is @%s", err, file)
+			return nil, fmt.Errorf("%w\nhint: for the built-in sweep, write @%s", err, file)
 		}
 		return source, err
 	}
@@ -34,7 +34,7 @@ func FromLibrary(name string) (library.Sweep, error) {
 	if near := suggest.Nearest(name, LibraryNames("")); near != "" {
 		hint = fmt.Sprintf(" (did you mean %s?)", near)
 	}
-	return s, fmt.Errorf("%w: the library has no sweep %q%s: `swath library` lists them", sweeps.ErrNotFound, name, hint)
+	return s, fmt.Errorf("%w: there is no built-in sweep %q%s\nhint: list them with `swath library`", sweeps.ErrNotFound, name, hint)
 }
 
 // LibraryNames returns the names of the library sweeps, each prefixed with before.

@@ -54,11 +54,11 @@ func (f *File) mistakes() (all []mistake) {
 		all = append(all, mistake{FileError: f.Spec.ErrorAt(name, format, args...), grave: grave})
 	}
 	if unread, advice := program.Unread(names); unread != nil && command.Passes(task) {
-		warn(f.varies(unread), unread[0], "%s seems not to read %s: %s", runs, strings.Join(unread, ", "), advice)
+		warn(f.varies(unread), unread[0], "%s seems not to read %s\nhint: %s", runs, strings.Join(unread, ", "), advice)
 		return all
 	}
 	if unpassed, advice := f.unpassed(task, params); unpassed != nil {
-		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance: %s", strings.Join(unpassed, ", "), advice)
+		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), advice)
 		return all
 	}
 	if file := command.CopiedSettings(task.Command, params); file.Path != "" {
@@ -75,17 +75,17 @@ func (f *File) mistakes() (all []mistake) {
 	}
 	lacking := f.lacking(program, task, params, names)
 	for _, name := range lacking {
-		warn(true, name, "%s has no option for %s: %s", runs, name, program.Instead(name))
+		warn(true, name, "%s has no option for %s\nhint: %s", runs, name, program.Instead(name))
 	}
 	if needed := program.Needs(task.Command, names); needed != nil && command.Passes(task) {
-		warn(true, "parameters", "%s does not run without %s: add it to the parameters", runs, strings.Join(needed, ", "))
+		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", runs, strings.Join(needed, ", "))
 	}
 	for _, name := range names {
 		for _, v := range values[name] {
 			if takes := program.Refuses(name, v); takes != "" && !slices.Contains(lacking, name) {
 				how := ""
 				if _, drawn := v.(float64); drawn && takes == "integers" {
-					how = ": write integers, or a distribution that draws them, such as int_uniform or q_log_uniform_values"
+					how = "\nhint: list integers, or use a distribution that draws them, such as int_uniform or q_log_uniform_values"
 				}
 				warn(true, name, "%s of %s takes %s, not %s%s", name, runs, takes, sweeps.FormatValue(v), how)
 				break
@@ -140,7 +140,7 @@ func (f *File) varies(names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(varied, name) })
 }
 
-// lacking returns the parameters that are neither options of the program nor keys of a file of settings that it reads.
+// lacking returns the parameters that are neither options of the program nor keys of a config file that it reads.
 func (f *File) lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
 	lacking := program.Lacks(names)
 	if !command.Passes(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
@@ -150,7 +150,7 @@ func (f *File) lacking(program *command.Program, task *sweeps.Task, params sweep
 	return slices.DeleteFunc(lacking, func(name string) bool { return !slices.Contains(command.Rest(task.Command, params), name) })
 }
 
-// outsideFiles returns the names of parameters that are no keys of a file of settings which the program reads.
+// outsideFiles returns the names of parameters that are no keys of a config file that the program reads.
 func outsideFiles(program *command.Program, dir string, params sweeps.Params, names []string) []string {
 	for _, file := range program.SettingsFiles(params) {
 		if _, _, rest, err := code.SetIn(dir, file, params); err == nil {
@@ -177,7 +177,7 @@ func (f *File) unpassed(task *sweeps.Task, params sweeps.Params) (names []string
 	if names == nil {
 		return nil, ""
 	}
-	advice = "add ${args} to it, or ${" + names[0] + "} where the value belongs"
+	advice = "add ${args} to the command, or ${" + names[0] + "} where the value belongs"
 	text := f.Program().Text()
 	if command.Binary([]byte(text)) { // it may ask for them
 		return nil, ""

@@ -56,9 +56,9 @@ type Options struct {
 
 // AddFlags adds the options to a command's flags.
 func (opt *Options) AddFlags(f *pflag.FlagSet) {
-	f.StringVar(&opt.program, "program", "", "`file` to run, for a sweep file that names no program")
-	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials, instead of the sweep file's run_cap")
-	f.StringArrayVar(&opt.set, "set", nil, "`NAME=VALUE` gives a parameter one value, instead of the values in the file; repeat it for others")
+	f.StringVar(&opt.program, "program", "", "`file` to run, if the sweep file specifies no program")
+	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials; overrides run_cap in the sweep file")
+	f.StringArrayVar(&opt.set, "set", nil, "fix a parameter with `NAME=VALUE`, overriding the sweep file; may be repeated")
 	f.BoolVar(&opt.strict, "strict", false, "treat warnings about the sweep file as errors")
 	f.StringVar(&opt.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
 	_ = f.MarkHidden("call") // it exists
@@ -68,7 +68,7 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 func OneFileArg(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		if len(args) > 1 && command.Script(arg, nil) && IsFile(arg) { // as in python train.py
-			return fmt.Errorf("%s takes one file, and starts a program itself: write `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
+			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
 		}
 	}
 	return app.ExactArgs(1, "one sweep file")(cmd, args)
@@ -119,7 +119,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	s, plan, err := spec.Read(source, file)
 	if err == nil && len(s.Refused) > 0 {
 		if program := jobProgram(s.Job); program != "" {
-			a.Note("the job runs %s: to run another file, name it with --program", program)
+			a.Note("the job runs %s; to run another file, pass --program", program)
 			source = spec.WithProgram(source, program)
 			said := s.Warnings // warnings about the file as the user wrote it, before the program was added
 			if s, plan, err = spec.Read(source, file); s != nil {
@@ -147,7 +147,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	if err != nil {
 		if config.IsConfigFile(source) {
-			return nil, fmt.Errorf("%w: %s is a settings file of swath, not a sweep: a sweep file has method and parameters; see `swath help run`", sweeps.ErrInvalid, file)
+			return nil, fmt.Errorf("%w: %s is a swath config file, not a sweep file\nhint: a sweep file has `method` and `parameters`; see `swath help run`", sweeps.ErrInvalid, file)
 		}
 		return nil, err
 	}
@@ -269,8 +269,8 @@ func (f *File) Check() error {
 // checkProgram looks for the program on this machine.
 func (f *File) checkProgram() error {
 	if p := f.Spec.Program; p != "" && !IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && IsFile(p)) && !installed(p) {
-		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file: "+
-			"run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
+		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file\n"+
+			"hint: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
 	}
 	planned, err := f.first()
 	if err != nil {
@@ -287,12 +287,12 @@ func (f *File) checkProgram() error {
 			path = filepath.Join(f.WorkDir, path)
 		}
 		if !IsFile(path) {
-			return f.Spec.ErrorAt("command", "program %s: no such file: correct the command, or pass --no-check if only the workers have it", path)
+			return f.Spec.ErrorAt("command", "program %s: no such file\nhint: correct the command, or pass --no-check if only the workers have it", path)
 		}
 		return nil
 	}
 	if _, err := exec.LookPath(name); err != nil && name != "python" && !IsFile(filepath.Join(f.WorkDir, name)) {
-		return f.Spec.ErrorAt("command", "program %q is not on the PATH: install it or correct the command, or pass --no-check if only the workers have it", name)
+		return f.Spec.ErrorAt("command", "program %q is not on the PATH\nhint: install it or correct the command, or pass --no-check if only the workers have it", name)
 	}
 	return nil
 }
@@ -323,7 +323,7 @@ func (f *File) first() (sweeps.Planned, error) {
 		}
 		return p, err
 	}
-	return sweeps.Planned{}, f.Spec.ErrorAt("constraints", "the constraints exclude all trials: loosen them")
+	return sweeps.Planned{}, f.Spec.ErrorAt("constraints", "the constraints exclude all trials\nhint: loosen or remove one of them")
 }
 
 // maxFile bounds a sweep file, in bytes. The file is stored with the sweep's record, and sent with every trial.
@@ -348,8 +348,8 @@ func (a *Loader) ReadFile(file string) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: cannot read the sweep file: %w", file, console.WithoutPath(err))
 	case len(b) > maxFile:
-		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file: "+
-			"is it the right file? Write a range of whole numbers with min and max, not as a list", file, maxFile>>20)
+		return nil, fmt.Errorf("%s: more than %d MiB, too large for a sweep file\n"+
+			"hint: check that it is the right file, and write a range of integers with min and max, not as a list", file, maxFile>>20)
 	}
 	return b, nil
 }

@@ -63,12 +63,17 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		source, missing = draft.Propose()
 	}
 	if unknown := reads.Imported(); len(unknown) > 0 && slices.Contains(missing, spec.Unvaried) {
-		a.Note("%s takes options from %s, which no package that is installed here defines: activate the program's environment, and repeat the command",
+		a.Warn("%s takes options from %s, which no installed package defines\nhint: activate the program's environment, and repeat the command",
 			program, strings.Join(unknown, ", "))
 	}
 	base := strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
 	file = unused(base, ".yaml")
-	if _, err := a.Stdout.Write(source); err != nil {
+	if a.JSON {
+		err = a.PrintJSON(map[string]string{"event": "proposed", "file": file, "source": string(source)})
+	} else {
+		_, err = a.Stdout.Write(source)
+	}
+	if err != nil {
 		return "", nil, err
 	}
 	var change adaptation
@@ -83,12 +88,12 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 		if change.advice != "" {
 			fill = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
 		}
-		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file: save the lines above as %s%s, and start the sweep with `swath run %s`",
+		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
 			sweeps.ErrInvalid, program, file, fill, command.Quoted(file))
 	}
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
 	if change.lines != nil {
-		a.Note("%s does not read %s yet. These lines would change. Without a sweep, the program would run as before. A copy of it would stay in %s:\n%s",
+		a.Note("%s does not read %s yet. The change below fixes that, and does not affect runs outside a sweep. The original would be saved as %s:\n%s",
 			program, strings.Join(change.unread, ", "), change.kept, strings.Join(change.lines, "\n"))
 		question = fmt.Sprintf("change %s, write the sweep to %s, and start it?", program, file)
 	}
@@ -115,7 +120,7 @@ func unused(name, ending string) string {
 	return file
 }
 
-// withoutGPU returns the values with which a program trains on the processor, if it would use a GPU, and this machine has none.
+// withoutGPU returns the values with which a program trains on the CPU, if it would use a GPU, and this machine has none.
 func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
 	for _, o := range options {
 		if value := o.OnProcessor(); value != "" {
@@ -131,7 +136,7 @@ func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
 	return given
 }
 
-// apart returns the values with which each trial writes into a folder of its own: trials that run at the same time would overwrite each other's
+// apart returns the values with which each trial writes into its own directory: trials that run at the same time would overwrite each other's
 // files. A program that can resume writes into its checkpoint directory, and is told where to resume from.
 func apart(options []command.Declared) (given []string) {
 	dir, resume := "${artifacts}", slices.IndexFunc(options, command.Declared.Resumes)
@@ -167,8 +172,8 @@ type adaptation struct {
 	program       string
 	kept          string // where the text from before the change stays
 	unread        []string
-	advice        string   // what people can do
-	lines         []string // what changes, as diff shows it; none if only people can make the change
+	advice        string   // what the user can do
+	lines         []string // what changes, as diff shows it; none if only the user can make the change
 	before, after string
 }
 
@@ -202,7 +207,7 @@ func (c adaptation) apply() error {
 	}
 	now, err := os.ReadFile(path)
 	if err == nil && string(now) != c.before {
-		return fmt.Errorf("%w: %s has changed meanwhile: repeat the command", sweeps.ErrConflict, c.program)
+		return fmt.Errorf("%w: %s has changed since it was read\nhint: repeat the command", sweeps.ErrConflict, c.program)
 	}
 	st, err := os.Stat(path)
 	if err == nil {
@@ -241,9 +246,9 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	}
 	f.ObjectiveOpen = false
 	program := cmp.Or(f.Spec.Program, "the program")
-	const nameless = "give the result a name, as in metric: {name: loss, goal: minimize}, in %s, and repeat the command: swath then looks for the number"
+	const nameless = "name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number"
 	if len(printed) == 0 {
-		a.Note("swath finds no number with a name in what %s prints: "+nameless, program, f.Path)
+		a.Warn("%s prints no named metric\nhint: "+nameless, program, f.Path)
 		return false
 	}
 	slices.SortStableFunc(printed, func(a, b string) int {
@@ -251,13 +256,13 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	}) // results first
 	o := sweeps.LikelyObjective(printed)
 	if o.Name == "" {
-		a.Note("%s prints %s: say which of them is the result, as in metric: {name: %s, goal: maximize}, in %s. If none of them is, "+nameless,
+		a.Warn("cannot tell the objective: %s prints %s\nhint: choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
 			program, console.TruncateList(printed), printed[0], f.Path, f.Path)
 		return false
 	}
 	aimed := spec.WithObjective(f.Source, o)
 	if !f.IsUnchanged() {
-		a.Note("the result may be %s: if it is, write metric: {name: %[1]s, goal: %s} in %s, and repeat the command", o.Name, o.Goal, f.Path)
+		a.Note("the objective may be %s\nhint: if so, write `metric: {name: %[1]s, goal: %s}` in %s, and repeat the command", o.Name, o.Goal, f.Path)
 		return false // the user has changed the file, or the command line does
 	}
 	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.Path, Resumes: true})
@@ -265,10 +270,10 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		err = fileio.Replace(f.Path, aimed)
 	}
 	if err != nil {
-		a.Note("cannot make %s the objective: %s", o.Name, console.OneLine(err))
+		a.Warn("cannot make %s the objective: %s", o.Name, console.OneLine(err))
 		return false
 	}
-	a.Note("the objective is to %s %s, because %s prints %s. For another one, change metric in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
+	a.Note("the objective is to %s %s, because %s prints %s. To use another one, change `metric` in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
 		console.TruncateList(printed), f.Path, command.Quoted(f.Path))
 	current, err := ParseRecorded(st)
 	if err != nil {

@@ -24,14 +24,14 @@ type ReuseOptions struct {
 
 // AddFlags binds the options to a command's flags.
 func (opt *ReuseOptions) AddFlags(f *pflag.FlagSet) {
-	f.BoolVar(&opt.reuse, "reuse", false, "reuse the results of equal trials that finished in other sweeps, whatever the file says")
-	f.BoolVar(&opt.noReuse, "no-reuse", false, "run every trial, whatever the file says")
+	f.BoolVar(&opt.reuse, "reuse", false, "reuse the results of identical trials from other sweeps; overrides the sweep file")
+	f.BoolVar(&opt.noReuse, "no-reuse", false, "run every trial, even if the sweep file enables reuse")
 }
 
 // Override returns whether to reuse results, or nil if the sweep file decides.
 func (opt *ReuseOptions) Override() (reuse *bool, err error) {
 	if opt.reuse && opt.noReuse {
-		return nil, errors.New("--reuse and --no-reuse exclude each other: use one of them")
+		return nil, errors.New("--reuse and --no-reuse cannot be combined\nhint: remove one of them")
 	}
 	if opt.reuse || opt.noReuse {
 		reuse = &opt.reuse

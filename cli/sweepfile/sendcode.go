@@ -19,7 +19,7 @@ import (
 	"swath/worker/code"
 )
 
-// maxCode is how large the copy of a program's folder may be.
+// maxCode is how large the copy of a program's directory may be.
 const maxCode = 256 << 20
 
 // SendCode uploads the program's directory to the coordinator for workers that do not have it, and returns its
@@ -40,8 +40,8 @@ func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 		return c, nil
 	}
 	if word := program.Fixed(); f.Spec.Snapshot && word != "" {
-		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy: "+
-			"use a path relative to the folder in which you run swath", word)
+		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy\n"+
+			"hint: use a path relative to the directory in which you run swath", word)
 	}
 	err := a.copyFolder(ctx, cl, id, program, f.WorkDir, f.Spec.Data, &c)
 	switch {
@@ -53,7 +53,7 @@ func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 		return c, f.Spec.ErrorAt("code", "code: snapshot: %s", console.OneLine(err))
 	}
 	c.Missing = console.OneLine(err)
-	a.Note("machines that do not have the folder %s cannot run the sweep, because the folder was not copied: %s", f.WorkDir, c.Missing)
+	a.Warn("machines that do not have the directory %s cannot run the sweep, because it was not copied: %s", f.WorkDir, c.Missing)
 	return c, nil
 }
 
@@ -98,7 +98,7 @@ func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.Swee
 	}
 	_, _, err = cl.Edit(ctx, string(st.ID), sweeps.Edit{Source: st.Source, File: st.File, Resumes: true, Code: code})
 	if err == nil {
-		a.Note("%s: the program was changed, and trials run the new version from now on", st.Name)
+		a.Note("%s: the program has changed, and trials run the new version from now on", st.Name)
 	}
 	return err
 }
@@ -123,7 +123,7 @@ func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 	}
 	tmp, err := os.MkdirTemp("", "swath-code-")
 	if err != nil {
-		return fmt.Errorf("pack the program's folder: %w", err)
+		return fmt.Errorf("pack the program's directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(tmp) }() // the system clears up there, too
 	file := filepath.Join(tmp, bundle.Archive)

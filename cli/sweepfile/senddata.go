@@ -36,16 +36,16 @@ func (f *File) ScanData() (list []DataDir, err error) {
 	for _, name := range f.Spec.Data {
 		clean := path.Clean(filepath.ToSlash(name))
 		if filepath.IsAbs(name) || path.IsAbs(clean) || strings.HasPrefix(name, "~") {
-			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path: give the path from the program's folder, as in ./%s. "+
-				"A link in the folder will do: ln -s %s %s",
+			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path\nhint: use a path relative to the program's directory, as in ./%s. "+
+				"A symbolic link works: ln -s %s %s",
 				name, path.Base(clean), name, path.Base(clean))
 		}
 		if clean == "." || strings.HasPrefix(f.WorkDir+string(filepath.Separator), filepath.Join(f.WorkDir, clean)+string(filepath.Separator)) {
-			return nil, f.Spec.ErrorAt("data", "data %s: the program runs in this folder: keep the data in a folder of its own, and name that", name)
+			return nil, f.Spec.ErrorAt("data", "data %s: the program runs in this directory\nhint: move the data into a separate directory, and list that one", name)
 		}
 		folder, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
 		if errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "the link") {
-			return nil, f.Spec.ErrorAt("data", "data %s: no such file or folder in %s", name, f.WorkDir)
+			return nil, f.Spec.ErrorAt("data", "data %s: no such file or directory in %s", name, f.WorkDir)
 		}
 		if err != nil {
 			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
@@ -85,7 +85,7 @@ func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 		err := a.sendFolder(ctx, cl, id, &d, source, a.Note)
 		switch {
 		case ctx.Err() != nil:
-			a.Note("interrupted: the same command goes on where it stopped")
+			a.Note("interrupted\nhint: repeat the command to continue the upload")
 			return nil, app.ErrInterrupted
 		case err != nil:
 			return nil, fmt.Errorf("data %s: %w", d.Path, err)
@@ -122,7 +122,7 @@ func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 			return err
 		})
 		if err == nil && d.Parts != nil && !found.Programs {
-			err = fmt.Errorf("%w: the coordinator is older than this swath: update the coordinator", errors.ErrUnsupported)
+			err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
 		}
 		if err == nil && !found.Known {
 			if err = send(d.Digest, text, func(int64) {}); err == nil {
@@ -133,7 +133,7 @@ func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 			return err
 		}
 		if found.HasSource {
-			note("%s, which the coordinator reads where it is: do not change it while the sweep runs, or write code: snapshot into the file", d.Summary())
+			note("%s, which the coordinator reads in place; do not change it while the sweep runs, or set `code: snapshot`", d.Summary())
 			return nil
 		}
 		d.Source = ""
@@ -145,7 +145,7 @@ func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 		case len(missing) == 0 && told:
 			return nil
 		case len(missing) == 0:
-			note("%s, all of it at the coordinator already", d.Summary())
+			note("%s, already on the coordinator", d.Summary())
 			return nil
 		default:
 			note("%s; copying %s to the coordinator", d.Summary(), bytesize.Format(size))

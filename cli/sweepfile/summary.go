@@ -25,7 +25,7 @@ func (f *File) IdleGPUsNote(gpus int) string {
 	if name, is := strings.CutPrefix(f.Path, "@"); is {
 		file = fmt.Sprintf("a copy of the file (`swath library show %s > %[1]s.yaml`)", name)
 	}
-	return fmt.Sprintf("the trials train on the processor, and the GPUs stay idle (%d): to use them, add resources: {gpus: 1} to %s", gpus, file)
+	return fmt.Sprintf("the trials train on the CPU, and leave %d GPU(s) idle\nhint: add `resources: {gpus: 1}` to %s", gpus, file)
 }
 
 // IdleClusterGPUsNote is like [File.IdleGPUsNote] for the workers of a coordinator.
@@ -56,7 +56,7 @@ func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
 			could++
 		}
 	}
-	text := fmt.Sprintf("each trial runs on %d machines at once", needs.Machines)
+	text := fmt.Sprintf("each trial runs on %d machines", needs.Machines)
 	if each := needs.One(); !each.IsZero() {
 		text += fmt.Sprintf(", with %s on each", each)
 	}
@@ -64,9 +64,9 @@ func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
 	case could >= needs.Machines:
 		return text
 	case could == 0:
-		return text + ": no worker that is connected could take part, so the trials wait for workers"
+		return text + "; no connected worker qualifies, so the trials wait for workers"
 	default:
-		return text + fmt.Sprintf(": only %d of the connected workers could take part, so the trials wait for more", could)
+		return text + fmt.Sprintf("; only %d of the connected workers qualify, so the trials wait for more", could)
 	}
 }
 
@@ -117,11 +117,11 @@ func (f *File) Summary(name string) string {
 	case !f.Count.Bounded && f.Spec.DefineByRun && f.Spec.Method == spec.Grid:
 		b.WriteString("all combinations")
 	case !f.Count.Bounded:
-		b.WriteString("trials without end")
+		b.WriteString("unlimited trials")
 	case f.Count.Trials == 1:
 		b.WriteString("1 trial")
 	case f.Count.Trials == 0 && !f.Count.Exact: // a sample of the points had no trial
-		b.WriteString("trials at fewer than 1 in 5,000 points")
+		b.WriteString("fewer than 1 in 5,000 configurations allowed")
 	default:
 		fmt.Fprintf(&b, "%s%s trials", about, console.Thousands(f.Count.Trials))
 	}
@@ -143,9 +143,9 @@ func (f *File) Summary(name string) string {
 		fmt.Fprintf(&b, ", each with %d seeds", f.Spec.Repeat)
 	}
 	if by := f.excludedBy(); by != "" && f.Count.Excluded > 0 {
-		points := "points"
+		points := "configurations"
 		if f.Count.Excluded == 1 {
-			points = "point"
+			points = "configuration"
 		}
 		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.Excluded), points, by)
 	}
@@ -156,13 +156,13 @@ func (f *File) Summary(name string) string {
 	for i, o := range goals {
 		fmt.Fprintf(&b, "%s %s %s", []string{";", ","}[min(i, 1)], o.Goal, o.Name)
 		if f.withoutGoal != nil && i == 0 {
-			b.WriteString(", as its name says (for the contrary, write goal: minimize)")
+			b.WriteString(", inferred from its name (to change that, set `goal: minimize`)")
 		}
 	}
 	if len(f.Spec.Limits) > 0 {
-		best := "the best trial keeps"
+		best := "the best trial must satisfy"
 		if len(goals) > 1 {
-			best = "the best trials keep"
+			best = "the best trials must satisfy"
 		}
 		fmt.Fprintf(&b, "; %s %s", best, f.Spec.Limits)
 	}

@@ -230,10 +230,10 @@ func TestLimitedReport(t *testing.T) {
 		want   []string
 	}{
 		{limitedSweep(t, underTen, 3, 12, math.NaN(), 30), []string{
-			"3 of 4 finished trials break a limit: latency <= 10 (2), latency is missing (1)\n", "\nbest trial: 0 (", "12  latency <= 10",
+			"3 of 4 finished trials violate a metric constraint: latency <= 10 (2), latency is missing (1)\n", "\nbest trial: 0 (", "12  latency <= 10",
 		}},
 		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial keeps the limits. The nearest: 1 (", "acc 0.1 at step 0, limits broken: latency <= 10\n"}},
-		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials breaks a limit: latency is missing (1)\n", "\nno trial is the best: none keeps the limits\n"}},
+		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials violates a metric constraint: latency is missing (1)\n", "\nno trial is the best: none keeps the limits\n"}},
 		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"over a limit", "best over seeds: acc 0.05"}},
 	} {
 		got := report(c.source)

@@ -48,7 +48,7 @@ const (
 // completed are left as they are. Incomplete runs are replaced, and so are runs of trials that ran again since.
 func (m *MLflow) Export(ctx context.Context, s *Source) (n Count, err error) {
 	if u, err := url.Parse(m.URL); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return n, fmt.Errorf("%w: %q is not the address of an MLflow server: want an address such as http://127.0.0.1:5000", sweeps.ErrInvalid, m.URL)
+		return n, fmt.Errorf("%w: %q is not the address of an MLflow server\nhint: use a URL such as http://127.0.0.1:5000", sweeps.ErrInvalid, m.URL)
 	}
 	fields, err := s.fields()
 	if err != nil {
@@ -111,7 +111,7 @@ func (m *MLflow) experiment(ctx context.Context, name string) (string, error) {
 		err = m.call(ctx, "experiments/create", object{"name": name}, &got)
 		return got.ID, err
 	case err == nil && got.Experiment.Stage == "deleted":
-		return "", fmt.Errorf("%w: the experiment %s of the MLflow server is deleted: restore it there", sweeps.ErrConflict, name)
+		return "", fmt.Errorf("%w: the experiment %s of the MLflow server is deleted\nhint: restore it in MLflow", sweeps.ErrConflict, name)
 	}
 	return got.Experiment.ID, err
 }
@@ -330,7 +330,7 @@ func (m *MLflow) call(ctx context.Context, what string, body, answer any) error 
 		return nil
 	}
 	if err := json.Unmarshal(b, answer); err != nil {
-		return fmt.Errorf("%s is not an MLflow server: its answer to %s is not JSON: %w", m.URL, what, err)
+		return fmt.Errorf("%s is not an MLflow server: its response to %s is not JSON: %w", m.URL, what, err)
 	}
 	return nil
 }

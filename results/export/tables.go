@@ -46,7 +46,7 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		path = filepath.Join(dir, "trials."+ending)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return n, fmt.Errorf("make the folder of the export: %w", err)
+		return n, fmt.Errorf("cannot create the export directory: %w", err)
 	}
 	err = write(path, func(w io.Writer) error {
 		out, err := trials(w, results.ExportColumns(fields))

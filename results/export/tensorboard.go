@@ -30,7 +30,7 @@ func TensorBoard(s *Source, dir string) (n Count, err error) {
 		n.Trials++
 		folder := filepath.Join(dir, fmt.Sprintf("%0*d", digits, t.Index))
 		if err := os.MkdirAll(folder, 0o755); err != nil {
-			return fmt.Errorf("make the folder of trial %d: %w", t.Index, err)
+			return fmt.Errorf("cannot create the directory of trial %d: %w", t.Index, err)
 		}
 		return write(filepath.Join(folder, "events.out.tfevents.swath"), func(w io.Writer) error {
 			log := eventLog{w: w}

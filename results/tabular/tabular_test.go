@@ -127,3 +127,15 @@ func TestShortenAll(t *testing.T) {
 		}
 	}
 }
+
+func TestShortenKeepsNumbersWhole(t *testing.T) {
+	for text, want := range map[string]string{
+		"validation_accuracy 0.9231":    "validat…0.9231",
+		"learning_rate=0.0259254348123": "learning_rate…",
+		"lr=1.2345e-05 optimizer=adamw": "lr=…damw",
+	} {
+		if got := Shorten(text, 14); got != want {
+			t.Errorf("Shorten(%q) = %q, want %q", text, got, want)
+		}
+	}
+}

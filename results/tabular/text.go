@@ -31,13 +31,31 @@ func Cut(s string, width int) string {
 }
 
 // Shorten shortens s to a width, and replaces the missing middle by an ellipsis. Long values, such as paths and
-// prompts, often differ at their end.
+// prompts, often differ at their end. A decimal number is kept or dropped as a whole, because a part of it is misleading.
 func Shorten(s string, width int) string {
 	if width < 8 || Width(s) <= width {
 		return Cut(s, width)
 	}
-	end := cells.TruncatePrefix(s, width/3, "")
-	return cells.Truncate(s, width-Width(end), ellipsis) + end
+	from := len(s) - len(cells.TruncatePrefix(s, width/3, ""))
+	if start, end := numberAround(s, from); Width(s[start:]) < width-1 {
+		from = start
+	} else {
+		from = end
+	}
+	to, _ := numberAround(s, len(cells.Truncate(s, width-Width(s[from:])-Width(ellipsis), "")))
+	return s[:to] + ellipsis + s[from:]
+}
+
+var decimal = regexp.MustCompile(`-?\d+(?:\.\d+(?:[eE][-+]?\d+)?|[eE]-\d+)`)
+
+// numberAround returns the bounds of the decimal number that a cut at a byte offset would split, or else the offset twice.
+func numberAround(s string, at int) (start, end int) {
+	for _, m := range decimal.FindAllStringIndex(s, -1) {
+		if m[0] < at && at < m[1] {
+			return m[0], m[1]
+		}
+	}
+	return at, at
 }
 
 // ShortenAll shortens the texts of a column. If different texts would look the same, it leaves out what the long ones begin with in common.

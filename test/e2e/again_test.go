@@ -142,7 +142,7 @@ func TestRerunOfAMendedProgram(t *testing.T) {
 	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 1)
 	p.Write("exp/trial.sh", "echo loss=2")
 	harness.Swath(t, "rerun", "travels", "--failed", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials of travels will run again").
-		Stderr(t, "the program was changed")
+		Stderr(t, "the program has changed")
 	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0)
 	o := harness.Swath(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "loss", "--sort", "index").Want(t, 0)
 	if want := "loss\n1\n2\n2\n2\n"; o.Out != want {

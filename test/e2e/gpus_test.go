@@ -209,7 +209,7 @@ func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 	standInGPUs(t)
 	for _, verb := range []string{"plan", "run"} {
 		harness.Swath(t, verb, file, "--home", t.TempDir()).Want(t, 0).
-			Stderr(t, "the trials train on the processor, and the GPUs stay idle (", "add resources: {gpus: 1} to the sweep file")
+			Stderr(t, "the trials train on the CPU, and leave ", "add `resources: {gpus: 1}` to the sweep file")
 	}
 	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
 		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.Code, o.Err)

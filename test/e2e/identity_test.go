@@ -116,7 +116,7 @@ func TestNameOfASweep(t *testing.T) {
 	harness.Swath(t, "results", "--home", home).Want(t, 0).Stderr(t, "second, the latest sweep of this directory")
 	harness.Swath(t, "edit", "first", "--name", "second", "--home", home).Want(t, 2).Stderr(t, "choose another name")
 	harness.Swath(t, "edit", "first", "--name", "lr study", "--home", home).Want(t, 2)
-	harness.Swath(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).Stdout(t, "first is called study")
+	harness.Swath(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).Stdout(t, "first is renamed to study")
 	harness.Swath(t, "results", "study", "--home", home).Want(t, 0)
 	harness.Swath(t, "results", "first", "--home", home).Want(t, 2)
 	harness.Swath(t, "log", "study", "--home", home).Want(t, 0).Stdout(t, "name: study")

@@ -129,9 +129,9 @@ func TestRerunAfterCancel(t *testing.T) {
 	g.Gone()
 	g.Open()
 	harness.Swath(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).Stdout(t, "1 trial of taken will run again").
-		Stderr(t, "had not begun when it was cancelled do not start")
+		Stderr(t, "also has trials that never started")
 	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, ": 1 finished")
-	harness.Swath(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).Stdout(t, "had not begun when it was cancelled start, too")
+	harness.Swath(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).Stdout(t, "the trials that never started will start")
 	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, "5 trials: 5 finished")
 }
 

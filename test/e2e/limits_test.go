@@ -22,10 +22,10 @@ constraints: [x != 4, metrics.ms <= 30]
 command: [sh, -c, 'echo acc=0.$1; test $1 = 6 || echo ms=${1}2', sh, "${x}"]
 `
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	do("plan", harness.Write(t, "s.yaml", text)).Want(t, 0).Stderr(t, "5 trials", "1 point excluded by constraints", "the best trial must satisfy ms <= 30")
+	do("plan", harness.Write(t, "s.yaml", text)).Want(t, 0).Stderr(t, "5 trials", "1 configuration excluded by constraints", "the best trial must satisfy ms <= 30")
 	do("run", harness.Write(t, "s.yaml", text)).Want(t, 0).
-		Stdout(t, "3 of 5 finished trials break a limit: ms <= 30 (2), ms is missing (1)", "best trial: 1 (", "acc 0.2 at step")
-	do("status", "s").Want(t, 0).Stdout(t, "acc 0.2, trial 1: x=2", "3 of 5 finished trials break a limit")
+		Stdout(t, "3 of 5 finished trials violate a metric constraint: ms <= 30 (2), ms is missing (1)", "best trial: 1 (", "acc 0.2 at step")
+	do("status", "s").Want(t, 0).Stdout(t, "acc 0.2, trial 1: x=2", "3 of 5 finished trials violate a metric constraint")
 	do("explain", "s/4").Want(t, 0).Stdout(t, "it cannot be the best trial, because it violates metric constraints: ms <= 30")
 	do("results", "s", "--format", "jsonl", "--limit", "1").Want(t, 0).Stdout(t, `"index":1,`, `"breaks":[]`)
 	do("results", "s", "--where", `breaks == ""`, "--columns", "index").Want(t, 0).Stdout(t, "index\n    1\n    0\n")

@@ -83,7 +83,7 @@ parameters: {x: {values: [1]}}
 	c, addr := harness.Coordinator(t, home)
 	ask := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	harness.Worker(t, addr, "--name", "a", "--slots", "1", "--address", "127.0.0.1")
-	ask("submit", file).Want(t, 0).Stderr(t, "only 1 of the connected workers could take part")
+	ask("submit", file).Want(t, 0).Stderr(t, "only 1 of the connected workers qualify")
 	ask("explain", "together/0").Want(t, 0).Stdout(t, "it needs 2 machines at the same time, but only 1 have a suitable worker")
 	startB := func() *harness.Process {
 		p := harness.Start(t, "worker", "--home", homeB, "--coordinator", addr, "--name", "b", "--slots", "1", "--address", "127.0.0.1")

@@ -18,11 +18,11 @@ func TestPlanOfASearch(t *testing.T) {
 	plan := func(more string, args ...string) harness.Outcome {
 		return harness.Swath(t, append([]string{"plan", harness.Write(t, "s.yaml", text+more), "--home", t.TempDir()}, args...)...).Want(t, 0)
 	}
-	o := plan("").Stderr(t, "as the results suggest, without end")
+	o := plan("").Stderr(t, "chosen from the results, until you stop the sweep")
 	if n := strings.Count(o.Out, "\n"); n != 11 { // with the head
 		t.Errorf("%d lines instead of the 10 trials that are known:\n%s", n, o.Out)
 	}
-	plan("run_cap: 40").Stderr(t, "… and 30 more, as the results suggest")
+	plan("run_cap: 40").Stderr(t, "… and 30 more, chosen from the results")
 	plan("run_cap: 40", "--limit", "12").Stderr(t, "the trials from 10 on are examples")
 	plan("run_cap: 40", "--trial-time", "30m", "--slots", "8").Stderr(t, "trials of 30m00s, 8 at a time: 40 trials take 2h30m and 10.0 GPU hours")
 	plan("run_cap: 40\nmax_concurrent_trials: 2", "--trial-time", "30m", "--slots", "8").Stderr(t, "trials of 30m00s, 2 at a time: 40 trials take 10h")

@@ -91,7 +91,7 @@ parameters:
 `
 	home := t.TempDir()
 	harness.Swath(t, "run", harness.Write(t, "bad.yaml", fmt.Sprintf(file, "values: [8, 16]")), "--home", home).Want(t, 2).
-		Stderr(t, "changes mlp_dim during a training, but trainer vit can change only dropout, learning_rate, weight_decay")
+		Stderr(t, "changes mlp_dim during a training run, but trainer vit can change only dropout, learning_rate, weight_decay")
 	harness.Swath(t, "run", harness.Write(t, "population.yaml", fmt.Sprintf(file, "value: 8")), "--home", home, "--slots", "1").Want(t, 0).
 		Stdout(t, "12 trials: 12 finished")
 	explored := 0

@@ -92,7 +92,7 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		Stderr(t, "finds no number with a name in what train.py prints", "metric: {name: loss, goal: minimize}, in train.yaml")
+		Stderr(t, "train.py prints no named metric", "in train.yaml, as in `metric: {name: loss, goal: minimize}`")
 	proposed, err := os.ReadFile("train.yaml")
 	if err != nil {
 		t.Fatal(err)

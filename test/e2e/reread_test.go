@@ -90,7 +90,7 @@ func TestReread(t *testing.T) {
 	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Stdout(t, "best.score\n3\n3\n")
 
 	for arg, text := range map[string]string{
-		"score=([0-9]+)": "finds any number", "score=points": "no group", "score=(": "missing closing", "none.yaml": "no such file", "score=": "no pattern",
+		"score=([0-9]+)": "matches any number", "score=points": "no group", "score=(": "missing closing", "none.yaml": "no such file", "score=": "no pattern",
 	} {
 		reread("--metrics", arg).Want(t, 2).Stderr(t, text)
 	}

@@ -60,7 +60,7 @@ func TestReuse(t *testing.T) {
 	if o.Out != "loss\n2\n2\n2\n" {
 		t.Errorf("the program changed, and the results are\n%s", o.Out)
 	}
-	harness.Swath(t, "run", more, "--home", home, "--reuse", "--no-reuse").Want(t, 2).Stderr(t, "use one of them")
+	harness.Swath(t, "run", more, "--home", home, "--reuse", "--no-reuse").Want(t, 2).Stderr(t, "remove one of them")
 
 	// Where the file forbids it, its line is named, before anything is begun.
 	chain := harness.FakeSweep(t, "chain", "method: grid\ncontinue: steps\nparameters: {steps: {values: [1, 2]}}")

@@ -47,7 +47,7 @@ func TestRm(t *testing.T) {
 	_, addr := harness.Coordinator(t, home)
 	at = []string{"--coordinator", addr}
 	harness.Swath(t, append(at, "submit", first, "--name", "waits", "--no-reuse")...).Want(t, 0)
-	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).Stderr(t, "waits", "has not ended", "cancel it first")
+	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).Stderr(t, "waits", "is still ", "cancel it first")
 	harness.Swath(t, append(at, "cancel", "waits")...).Want(t, 0)
 	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 0).Stdout(t, "first is removed", "waits is removed")
 	if o := harness.Swath(t, append(at, "ls", "--json")...).Want(t, 0); o.Out != "" {

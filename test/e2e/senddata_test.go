@@ -75,7 +75,7 @@ func TestDataTravels(t *testing.T) {
 		return harness.Swath(t, "submit", p.File, "--coordinator", addr, "--home", mine, "--name", name).Want(t, 0)
 	}
 	submit("first").Stderr(t, "data faces: 41 files, 20.19 MiB; copying 20.19 MiB to the coordinator")
-	submit("second").Stderr(t, "all of it at the coordinator already")
+	submit("second").Stderr(t, "already on the coordinator")
 	p.Write("exp/faces/1/1.png", harness.Random(t, 6000))
 	second := p.Loss()
 	if o := submit("third").Stderr(t, "to the coordinator"); !regexp.MustCompile(`copying [0-9.]+ KiB`).MatchString(o.Err) {
@@ -115,7 +115,7 @@ func TestDataThatIsThereStays(t *testing.T) {
 	harness.Swath(t, "run", p.File, "--home", home).Want(t, 0)
 	_, addr := harness.Coordinator(t, t.TempDir())
 	w := harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Stderr(t, "which the coordinator reads where it is")
+	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Stderr(t, "which the coordinator reads in place")
 	harness.AllHave(t, addr, "there", p.Loss())
 	if strings.Contains(w.Stderr(), "the data was copied to") || len(copiesOf(t, home)) > 0 {
 		t.Errorf("data was copied on its own machine:\n%s", w.Stderr())
@@ -431,9 +431,9 @@ func TestDataThatCannotTravel(t *testing.T) {
 	home := t.TempDir()
 	_, addr := harness.Coordinator(t, home)
 	for _, c := range []struct{ data, want string }{
-		{"./faecs", "data ./faecs: no such file or folder in"},
+		{"./faecs", "data ./faecs: no such file or directory in"},
 		{"/srv/faces", "ln -s /srv/faces faces"},
-		{"..", "the program runs in this folder"},
+		{"..", "the program runs in this directory"},
 		{"odd", "is neither a file nor a directory"},
 		{"broken", "which does not exist\nhint: repair or remove it"},
 	} {

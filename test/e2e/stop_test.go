@@ -39,7 +39,7 @@ command: [sh, -c, 'echo "epoch=1 loss=0.25"; test $SWATH_INDEX = 2 || exec sleep
 		t.Errorf("the results of the stopped trial are %q, want %q", got, want)
 	}
 	do("explain", "s/0").Want(t, 0).Stdout(t, "stopped by a user")
-	do("stop", "s/0", "s/1").Want(t, 0).Stdout(t, "1 trial of s is being stopped").Stderr(t, "1 trial had ended before")
+	do("stop", "s/0", "s/1").Want(t, 0).Stdout(t, "1 trial of s is being stopped").Stderr(t, "1 trial had already ended")
 	do("watch", "s").Want(t, 0)
 	do("status", "s").Want(t, 0).Stdout(t, "finished", "3/3 ended")
 

@@ -35,5 +35,5 @@ func TestASweepCalledSwath(t *testing.T) {
 	harness.Swath(t, "plan", "swath.yaml", "--home", home).Want(t, 0).Stderr(t, "1 trial")
 	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Stderr(t, "is a sweep file, not a config file", "swath run swath.yaml")
 	settings := harness.Write(t, "my.yaml", "slots: 2\nhome: "+home+"\n")
-	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Stderr(t, "is a settings file")
+	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Stderr(t, "is a swath config file")
 }

@@ -72,15 +72,15 @@ func TestHelpfulRefusals(t *testing.T) {
 		{"logs helped", "helped/0"},
 		{"logs helped/9", "helped/0 to helped/1"},
 		{"explain helped/9", "helped/0 to helped/1"},
-		{"results helped --sort loss:desc", "-loss for the largest"},
+		{"results helped --sort loss:desc", "-loss for descending order"},
 		{"results helped --where kind==l1", `kind == "l1"`},
-		{"results helped --where lr>0.1&lr<1", `the operators are "and" and "or"`},
-		{"results helped --json", "--format"},
+		{"results helped --where lr>0.1&lr<1", `so write 'lr>0.1 and lr<1'`},
+		{"results helped --csv", "--format"},
 		{"results helped --top 3", "--limit"},
 		{"results helped -n 3", "--limit"},
 		{"results helped --colums lr", "--columns"},
 		{"results helped --columns lrate", "error: --columns: unknown name"},
-		{"series helped/0 --trial 1", "name one of them"},
+		{"series helped/0 --trial 1", "remove --trial"},
 	} {
 		harness.Swath(t, append(strings.Fields(c.args), "--home", home)...).Want(t, 2).Stderr(t, c.want)
 	}

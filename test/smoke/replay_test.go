@@ -26,7 +26,7 @@ func TestReplay(t *testing.T) {
 	file := harness.FakeSweep(t, "other", "method: grid\nearly_terminate: {type: plateau, patience: 1000}\nparameters: {x: {values: [1]}}")
 	replay("--early-terminate", file).Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ")
 
-	replay().Want(t, 2).Stderr(t, "sweep curves has no early-stopping rule: give a rule to try")
+	replay().Want(t, 2).Stderr(t, "sweep curves has no early-stopping rule\nhint: specify one")
 	replay("--early-terminate", "{type: hyperbnd}").Want(t, 2).Stderr(t, `unknown type "hyperbnd"`)
 	replay("--early-terminate", "{type: hyperband}").Want(t, 2).Stderr(t, "neither min_iter nor max_iter")
 	replay("--early-terminate", "nowhere.yaml").Want(t, 2).Stderr(t, "nowhere.yaml: no such file")

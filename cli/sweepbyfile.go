@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// sweepOfFile returns the name of the latest sweep that was started from a sweep file. It returns any other argument unchanged.
+func (a *invocation) sweepOfFile(ctx context.Context, arg string) (string, error) {
+	if !slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(arg))) || !sweepfile.IsFile(arg) {
+		return arg, nil
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return "", err
+	}
+	defer cl.Close()
+	all, err := cl.Sweeps(ctx)
+	if err != nil || slices.ContainsFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Name == arg }) {
+		return arg, err
+	}
+	for _, sw := range all { // newest first
+		if startedFrom(sw.Sweep, arg) {
+			a.Note("%s, the latest sweep of %s:", sw.Name, arg)
+			return sw.Name, nil
+		}
+	}
+	return "", fmt.Errorf("%w: no sweep was started from %s\nhint: start one with `swath run %s`", sweeps.ErrNotFound, arg, command.Quoted(arg))
+}
+
+// startedFrom reports whether a sweep's file is the one at path. The record has the path as it was typed, and the working directory
+// is either where it was typed or the file's directory.
+func startedFrom(sw *sweeps.Sweep, path string) bool {
+	want, err := os.Stat(path)
+	if err != nil || sw.WorkDir == "" {
+		return false
+	}
+	candidates := []string{sw.File}
+	if !filepath.IsAbs(sw.File) {
+		candidates = []string{filepath.Join(sw.WorkDir, sw.File), filepath.Join(sw.WorkDir, filepath.Base(sw.File))}
+	}
+	for _, candidate := range candidates {
+		if info, err := os.Stat(candidate); err == nil {
+			return os.SameFile(info, want)
+		}
+	}
+	return false
+}

@@ -1,0 +1,37 @@
+package sweepcmd
+
+import (
+	"fmt"
+
+	"swath/cli/console"
+	"swath/results/apijson"
+	"swath/sweeps"
+)
+
+// printResult prints what a command did: the object with --json, and otherwise a line of text.
+func (a *commands) printResult(object any, format string, args ...any) error {
+	if a.JSON {
+		return a.PrintJSON(object)
+	}
+	_, err := fmt.Fprintf(a.Stdout, format+"\n", args...)
+	return err
+}
+
+// printState prints the state of a sweep that a command has changed.
+func (a *commands) printState(st *sweeps.SweepStatus) error {
+	return a.printResult(apijson.FromSweep(st), "%s is %s: %s trials ended, %d running", st.Name, st.State, console.EndedOfTotal(st), st.Begun)
+}
+
+// changedTrials is the JSON output of a command that acts on trials.
+type changedTrials struct {
+	Sweep   string  `json:"sweep"`
+	Trials  []int64 `json:"trials"`  // the indices that were selected
+	Changed int64   `json:"changed"` // how many of them the command changed
+}
+
+// sweepEvent is the first line of JSON of a command that may go on to run the sweep and print its events.
+type sweepEvent struct {
+	Event string        `json:"event"`
+	Sweep apijson.Sweep `json:"sweep"`
+	Count int64         `json:"count,omitempty"` // of the trials that run again
+}
