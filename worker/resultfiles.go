@@ -84,8 +84,8 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		return false, hint
 	case beside && !own:
 		folder.contested, folder.contestedSweep = file, at.start.Ref.Sweep
-		return false, sweeps.Hintf(sweeps.HintShared, "it ended without a value of the objective %s. The file %s has one, but trials that run at the same time write this file: the value may be another trial's. "+
-			"To keep the trials apart, add to the sweep file: max_concurrent_trials: 1. Or let each trial write to a folder of its own, such as ${artifacts}%s",
+		return false, sweeps.Hintf(sweeps.HintShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
+			"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial write to its own directory, such as ${artifacts}%s",
 			objective, file, isolatedCommand(at.task.Command, file))
 	}
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
@@ -94,7 +94,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		_ = f.Close() // the attempt's files need not survive the machine
 	}
 	if err != nil {
-		at.log.Warn("cannot add a file with results to the output", "file", file, "err", err)
+		at.log.Warn("cannot append a result file to the output", "file", file, "err", err)
 	}
 	return err == nil, hint
 }
@@ -113,7 +113,7 @@ func isolatedCommand(items []string, file string) string {
 		}
 		words = append(words, strconv.Quote(item))
 	}
-	return ". This line does so: command: [" + strings.Join(words, ", ") + "]"
+	return ", with this line in the sweep file: command: [" + strings.Join(words, ", ") + "]"
 }
 
 // written returns the parameters as paths may have them: with the trial's id in place of ${trial}.
@@ -141,8 +141,8 @@ func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
 	if run == nil || !inUse().MatchString(out.Message) || at.beside(run.Dir) == nil {
 		return hint
 	}
-	return sweeps.Hintf(sweeps.HintShared, "trials that run at the same time seem to disturb each other: %s. To run one at a time, add to the sweep file: max_concurrent_trials: 1. "+
-		"Or let each trial use a folder of its own, such as ${artifacts}", out.Message)
+	return sweeps.Hintf(sweeps.HintShared, "concurrent trials seem to interfere with each other: %s; "+
+		"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial use its own directory, such as ${artifacts}", out.Message)
 }
 
 // find returns the file with a result that changed last between two moments, and what was written to it then. A file whose path has the values

@@ -197,7 +197,7 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 	if s.file == "" {
 		return hint
 	}
-	remedy := "let each trial write to a folder of its own, such as ${artifacts}"
+	remedy := "save it in `$SWATH_ARTIFACT_DIR`, which is separate for each trial"
 	line := code.Values(run.Dir, at.task).Program.Moves(filepath.ToSlash(s.file))
 	if s.param != "" {
 		own := "${artifacts}"
@@ -207,14 +207,14 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 		line = fmt.Sprintf("%s: {value: %q}", s.param, own)
 	}
 	if line != "" {
-		remedy = "write into the parameters of the sweep file: " + line
+		remedy = "to give each trial its own copy, add to `parameters` in the sweep file: " + line
 	}
-	text := "each trial writes %s again: the last trial's stays, and a program that loads it begins with the model of the trial before"
+	text := "each trial overwrites %s, so only the last trial's file remains, and a script that loads it starts from the previous trial's model"
 	switch {
 	case s.loaded:
-		text = "the trial read %s, which an earlier trial had written: it may have gone on from that trial's model"
+		text = "the trial read %s, which another trial had written, so it may have resumed from that trial's model"
 	case s.together:
-		text = "trials that run at the same time write the same file, %s: if the program reads it again, it may be another trial's"
+		text = "concurrent trials overwrite %s, so a trial that reads it back may get another trial's file"
 	}
-	return sweeps.Hintf(sweeps.HintShared, "%s. To keep the trials apart, %s", fmt.Sprintf(text, s.file), remedy)
+	return sweeps.Hintf(sweeps.HintShared, "%s; hint: %s", fmt.Sprintf(text, s.file), remedy)
 }

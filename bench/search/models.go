@@ -31,7 +31,7 @@ type modelDimension struct {
 func Models(folder string) ([]*Problem, error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*.json.gz"))
 	if err != nil || len(paths) == 0 {
-		return nil, fmt.Errorf("read recorded models: there is no .json.gz file in the folder %s", folder)
+		return nil, fmt.Errorf("read recorded models: there is no .json.gz file in the directory %s", folder)
 	}
 	problems := make([]*Problem, len(paths))
 	for i, path := range paths {

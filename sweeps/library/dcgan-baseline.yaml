@@ -6,8 +6,8 @@
 # The DCGAN of the study. Every 5 epochs it draws samples of the same latents as artifacts. The metric
 # swd measures the distance between generated images and held-out images.
 #
-# The images are the dogs of AFHQ. Put them into the data folder as afhq/train/dog and afhq/test/dog
-# (or afhq/val/dog). Other images work too, in folders of the same layout: set dataset to folder:NAME,
+# The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
+# (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
 # and image_class to the name of the class.
 name: dcgan-baseline
 trainer: dcgan

@@ -3,12 +3,12 @@
 #
 #   swath run @dcgan-epochs --slots 1
 #
-# With the same seed, a longer training passes through the final state of a shorter training, bit for
+# With the same seed, a longer run passes through the final state of a shorter run, bit for
 # bit. So each trial continues the trial before it (key continue), and all three take the time of 160
 # epochs.
 #
-# The images are the dogs of AFHQ. Put them into the data folder as afhq/train/dog and afhq/test/dog
-# (or afhq/val/dog). Other images work too, in folders of the same layout: set dataset to folder:NAME,
+# The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
+# (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
 # and image_class to the name of the class.
 name: dcgan-epochs
 trainer: dcgan

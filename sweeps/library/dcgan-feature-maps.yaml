@@ -6,8 +6,8 @@
 # Both networks have the same number of feature maps here. The time of a step grows with the square of
 # this number: 128 maps take four times as long as 64.
 #
-# The images are the dogs of AFHQ. Put them into the data folder as afhq/train/dog and afhq/test/dog
-# (or afhq/val/dog). Other images work too, in folders of the same layout: set dataset to folder:NAME,
+# The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
+# (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
 # and image_class to the name of the class.
 name: dcgan-feature-maps
 trainer: dcgan

@@ -3,13 +3,13 @@
 #
 #   swath run @dcgan-interpolation --slots 1
 #
-# After the training, a trial draws images along the line between two latents, a·z1 + (1-a)·z2, and
+# After training, a trial draws images along the line between two latents, a·z1 + (1-a)·z2, and
 # along their spherical interpolation. The artifacts are interpolation-z-linear.png and
 # interpolation-z-spherical.png. In 100 dimensions, the middle of the line is a third shorter than any
 # latent seen in training. The spherical interpolation keeps the length.
 #
-# The images are the dogs of AFHQ. Put them into the data folder as afhq/train/dog and afhq/test/dog
-# (or afhq/val/dog). Other images work too, in folders of the same layout: set dataset to folder:NAME,
+# The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
+# (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
 # and image_class to the name of the class.
 name: dcgan-interpolation
 trainer: dcgan

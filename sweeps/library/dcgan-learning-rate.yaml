@@ -6,8 +6,8 @@
 # If the rate is too small, the discriminator wins (d_x near 1, d_g_z1 near 0), and the images stay noise.
 # If it is too large, the images get a grid of dots, or the losses diverge.
 #
-# The images are the dogs of AFHQ. Put them into the data folder as afhq/train/dog and afhq/test/dog
-# (or afhq/val/dog). Other images work too, in folders of the same layout: set dataset to folder:NAME,
+# The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
+# (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
 # and image_class to the name of the class.
 name: dcgan-learning-rate
 trainer: dcgan

@@ -6,8 +6,8 @@
 # Compares the generator of the study with StyleGAN's, with the same discriminator. To see what the
 # mapping network does, compare the interpolations in w (interpolation-w-linear.png) and in z.
 #
-# The images are the dogs of AFHQ. Put them into the data folder as afhq/train/dog and afhq/test/dog
-# (or afhq/val/dog). Other images work too, in folders of the same layout: set dataset to folder:NAME,
+# The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
+# (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
 # and image_class to the name of the class.
 name: dcgan-style
 trainer: dcgan

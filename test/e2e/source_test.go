@@ -107,7 +107,7 @@ func TestResultsInFiles(t *testing.T) {
 	head := "name: fit\nmethod: grid\nmetric: {name: score}\nparameters: {x: {values: [1, 2]}}\n"
 	file = harness.Write(t, "fit.yaml", head+"command: [sh, "+script+", '${x}']\n")
 	advice := harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
-		Stderr(t, "trials that run at the same time write this file", "max_concurrent_trials: 1", "command: [").Err
+		Stderr(t, "concurrent trials overwrite this file", "max_concurrent_trials: 1", "command: [").Err
 	line := regexp.MustCompile(`command: \[.*\]`).FindString(advice)
 	harness.Swath(t, "run", harness.Write(t, "fit.yaml", head+line+"\n"), "--home", home, "--slots", "2").Want(t, 0)
 	harness.Swath(t, "results", "fit", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")

@@ -56,6 +56,6 @@ func CheckCrop(t *testing.T, open func(dir, crop string) (*data.Dataset, checkpo
 		t.Errorf("the whole picture begins with %d, want about 0", left)
 	}
 	if _, ok := id.Params["crop"]; ok || other.Params["crop"] != "none" {
-		t.Errorf("the trainings are %v and %v", id.Params, other.Params)
+		t.Errorf("the training runs are %v and %v", id.Params, other.Params)
 	}
 }

@@ -40,7 +40,7 @@ func (n *Net) Attention(qkv *Tensor, name string, tokens, heads int) *Tensor {
 func checkHeads(rows, cols, tokens, heads int) error {
 	switch {
 	case tokens <= 0 || rows%tokens != 0:
-		return fmt.Errorf("%d rows are not a whole number of images of %d tokens", rows, tokens)
+		return fmt.Errorf("%d rows are not a multiple of the %d tokens of an image", rows, tokens)
 	case heads <= 0 || cols%(3*heads) != 0:
 		return fmt.Errorf("%d columns are not q, k and v of %d heads", cols, heads)
 	}

@@ -449,7 +449,7 @@ func TestBuildingErrors(t *testing.T) {
 		want  string
 	}{
 		{func(n *Net) *Tensor { return n.Attention(variable(n, "x", 4, 10), "a", 2, 2) }, "10 columns are not q, k and v of 2 heads"},
-		{func(n *Net) *Tensor { return n.Attention(variable(n, "x", 5, 6), "a", 2, 2) }, "5 rows are not a whole number of images of 2 tokens"},
+		{func(n *Net) *Tensor { return n.Attention(variable(n, "x", 5, 6), "a", 2, 2) }, "5 rows are not a multiple of the 2 tokens of an image"},
 		{func(n *Net) *Tensor { return n.PatchEmbed(n.Input("i", 1, 3, 8, 8), "e", 3, 4) }, "patches of 3×3 do not tile images of 8×8"},
 		{func(n *Net) *Tensor {
 			return n.Linear(variable(n, "x", 4, 3), "l", 2, Residual(variable(n, "r", 4, 3)))
@@ -467,7 +467,7 @@ func TestBuildingErrors(t *testing.T) {
 			n.Linear(variable(n, "x", 4, 3), "l", 2)
 			return n.Linear(variable(n, "x", 4, 3), "l", 5)
 		}, "weight l.weight has shape (3, 2), asked for as [3 5]"},
-		{func(n *Net) *Tensor { return n.ClassToken(variable(n, "x", 4, 3), "c", 3) }, "4 rows are not a whole number"},
+		{func(n *Net) *Tensor { return n.ClassToken(variable(n, "x", 4, 3), "c", 3) }, "4 rows are not a multiple"},
 	} {
 		n := NewNet(NewParams(1), NewWorkspace(), &Clock{})
 		if node := c.build(n); node != nil || n.Err() == nil || !strings.Contains(n.Err().Error(), c.want) {

@@ -20,7 +20,7 @@ func (n *Net) ClassToken(x *Tensor, name string, tokens int) *Tensor {
 		return n.fail(label, err)
 	}
 	if tokens <= 0 || rows%tokens != 0 {
-		return n.fail(label, fmt.Errorf("%d rows are not a whole number of images of %d tokens", rows, tokens))
+		return n.fail(label, fmt.Errorf("%d rows are not a multiple of the %d tokens of an image", rows, tokens))
 	}
 	batch := rows / tokens
 	op := &classToken{base: n.newBase(label, tensor.Shape{batch, dim}, x.node), net: n, name: name, batch: batch, tokens: tokens, dim: dim,

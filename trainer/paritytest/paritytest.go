@@ -99,7 +99,7 @@ func read(path string) (*File, error) {
 	}
 	switch _, err := r.ReadByte(); {
 	case err == nil:
-		return nil, errors.New("it goes on after the last tensor")
+		return nil, errors.New("unexpected data after the last tensor")
 	case !errors.Is(err, io.EOF):
 		return nil, fmt.Errorf("reading to the end: %w", err)
 	}

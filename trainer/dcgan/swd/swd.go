@@ -25,7 +25,7 @@ func (s Images) check() error {
 	case s.Channels < 1 || s.Size < patch:
 		return fmt.Errorf("images of %d×%d with %d channels: want at least %d×%d and 1 channel", s.Size, s.Size, s.Channels, patch, patch)
 	case len(s.Pixels) == 0 || len(s.Pixels)%s.imageLen() != 0:
-		return fmt.Errorf("%d values are not a whole number of images of %d×%d with %d channels", len(s.Pixels), s.Size, s.Size, s.Channels)
+		return fmt.Errorf("%d values are not a multiple of an image of %d×%d with %d channels", len(s.Pixels), s.Size, s.Size, s.Channels)
 	}
 	return nil
 }

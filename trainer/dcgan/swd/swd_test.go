@@ -163,7 +163,7 @@ func TestErrors(t *testing.T) {
 	}{
 		{pictures(2, 1), "cannot compare"},
 		{Images{Size: 4, Channels: 3, Pixels: make([]float32, 48)}, "want at least 7×7"},
-		{Images{Size: 32, Channels: 3, Pixels: make([]float32, 7)}, "not a whole number of images"},
+		{Images{Size: 32, Channels: 3, Pixels: make([]float32, 7)}, "not a multiple of an image"},
 	} {
 		if _, err := r.Distance(c.images); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("error %v, want %q", err, c.want)

@@ -5,21 +5,21 @@
 package kernel
 
 // narrow13x1AVX512 sets m rows, a multiple of 13, of cols columns of C to A·B, which has more than 0 and at most 16.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow13x1AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow5x1AVX512 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 0 and at most 16.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow5x1AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x1AVX512 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 0 and at most 16.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
@@ -36,21 +36,21 @@ func softmaxColumns1AVX512(p *float32, n int, ld int, scale float32)
 func softmaxColumnsGrad1AVX512(dp *float32, p *float32, n int, ld int, scale float32)
 
 // narrow13x2AVX512 sets m rows, a multiple of 13, of cols columns of C to A·B, which has more than 16 and at most 32.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow13x2AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow5x2AVX512 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 16 and at most 32.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow5x2AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x2AVX512 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 16 and at most 32.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
@@ -67,21 +67,21 @@ func softmaxColumns2AVX512(p *float32, n int, ld int, scale float32)
 func softmaxColumnsGrad2AVX512(dp *float32, p *float32, n int, ld int, scale float32)
 
 // narrow9x3AVX512 sets m rows, a multiple of 9, of cols columns of C to A·B, which has more than 32 and at most 48.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow9x3AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow5x3AVX512 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 32 and at most 48.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow5x3AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x3AVX512 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 32 and at most 48.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
@@ -98,14 +98,14 @@ func softmaxColumns3AVX512(p *float32, n int, ld int, scale float32)
 func softmaxColumnsGrad3AVX512(dp *float32, p *float32, n int, ld int, scale float32)
 
 // narrow5x4AVX512 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 48 and at most 64.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow5x4AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x4AVX512 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 48 and at most 64.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
@@ -122,14 +122,14 @@ func softmaxColumns4AVX512(p *float32, n int, ld int, scale float32)
 func softmaxColumnsGrad4AVX512(dp *float32, p *float32, n int, ld int, scale float32)
 
 // narrow5x5AVX512 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 64 and at most 80.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow5x5AVX512(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x5AVX512 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 64 and at most 80.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
@@ -146,21 +146,21 @@ func softmaxColumns5AVX512(p *float32, n int, ld int, scale float32)
 func softmaxColumnsGrad5AVX512(dp *float32, p *float32, n int, ld int, scale float32)
 
 // narrow13x1AVX2 sets m rows, a multiple of 13, of cols columns of C to A·B, which has more than 0 and at most 8.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow13x1AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow5x1AVX2 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 0 and at most 8.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow5x1AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x1AVX2 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 0 and at most 8.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
@@ -177,14 +177,14 @@ func softmaxColumns1AVX2(p *float32, n int, ld int, scale float32)
 func softmaxColumnsGrad1AVX2(dp *float32, p *float32, n int, ld int, scale float32)
 
 // narrow6x2AVX2 sets m rows, a multiple of 6, of cols columns of C to A·B, which has more than 8 and at most 16.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape
 func narrow6x2AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
 // narrow1x2AVX2 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 8 and at most 16.
-// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.
 //
 //go:noescape

@@ -7,7 +7,7 @@ package kernel
 // gemm9x48AVX512 computes C = alpha·A·B + beta·C for a tile of 9×48, of which C has rows×cols.
 // A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]; all of the tile's A and B is read. With beta = 0, C is not read.
 // With rs = 16 and ks = 1, terms from 16 on are in a next block, 9·16 elements on, and so forth.
-// If A and B are packed, it fetches from ahead into the second-level cache, and goes on by stride bytes, every 4 steps.
+// If A and B are packed, it fetches from ahead into the second-level cache, and advances by stride bytes, every 4 steps.
 //
 //go:noescape
 func gemm9x48AVX512(k int, a *float32, rs int, ks int, b *float32, bs int, c *float32, ldc int, rows int, cols int, alpha float32, beta float32, ahead *float32, stride int)
@@ -15,7 +15,7 @@ func gemm9x48AVX512(k int, a *float32, rs int, ks int, b *float32, bs int, c *fl
 // gemm9x32AVX512 computes C = alpha·A·B + beta·C for a tile of 9×32, of which C has rows×cols.
 // A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]; all of the tile's A and B is read. With beta = 0, C is not read.
 // With rs = 16 and ks = 1, terms from 16 on are in a next block, 9·16 elements on, and so forth.
-// If A and B are packed, it fetches from ahead into the second-level cache, and goes on by stride bytes, every 4 steps.
+// If A and B are packed, it fetches from ahead into the second-level cache, and advances by stride bytes, every 4 steps.
 //
 //go:noescape
 func gemm9x32AVX512(k int, a *float32, rs int, ks int, b *float32, bs int, c *float32, ldc int, rows int, cols int, alpha float32, beta float32, ahead *float32, stride int)
@@ -23,7 +23,7 @@ func gemm9x32AVX512(k int, a *float32, rs int, ks int, b *float32, bs int, c *fl
 // gemm9x16AVX512 computes C = alpha·A·B + beta·C for a tile of 9×16, of which C has rows×cols.
 // A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]; all of the tile's A and B is read. With beta = 0, C is not read.
 // With rs = 16 and ks = 1, terms from 16 on are in a next block, 9·16 elements on, and so forth.
-// If A and B are packed, it fetches from ahead into the second-level cache, and goes on by stride bytes, every 4 steps.
+// If A and B are packed, it fetches from ahead into the second-level cache, and advances by stride bytes, every 4 steps.
 //
 //go:noescape
 func gemm9x16AVX512(k int, a *float32, rs int, ks int, b *float32, bs int, c *float32, ldc int, rows int, cols int, alpha float32, beta float32, ahead *float32, stride int)
@@ -60,7 +60,7 @@ func peakAVX512(n int)
 // gemm6x16AVX2 computes C = alpha·A·B + beta·C for a tile of 6×16, of which C has rows×cols.
 // A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]; all of the tile's A and B is read. With beta = 0, C is not read.
 // With rs = 8 and ks = 1, terms from 8 on are in a next block, 6·8 elements on, and so forth.
-// If A and B are packed, it fetches from ahead into the second-level cache, and goes on by stride bytes, every 4 steps.
+// If A and B are packed, it fetches from ahead into the second-level cache, and advances by stride bytes, every 4 steps.
 //
 //go:noescape
 func gemm6x16AVX2(k int, a *float32, rs int, ks int, b *float32, bs int, c *float32, ldc int, rows int, cols int, alpha float32, beta float32, ahead *float32, stride int)
@@ -68,7 +68,7 @@ func gemm6x16AVX2(k int, a *float32, rs int, ks int, b *float32, bs int, c *floa
 // gemm6x8AVX2 computes C = alpha·A·B + beta·C for a tile of 6×8, of which C has rows×cols.
 // A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]; all of the tile's A and B is read. With beta = 0, C is not read.
 // With rs = 8 and ks = 1, terms from 8 on are in a next block, 6·8 elements on, and so forth.
-// If A and B are packed, it fetches from ahead into the second-level cache, and goes on by stride bytes, every 4 steps.
+// If A and B are packed, it fetches from ahead into the second-level cache, and advances by stride bytes, every 4 steps.
 //
 //go:noescape
 func gemm6x8AVX2(k int, a *float32, rs int, ks int, b *float32, bs int, c *float32, ldc int, rows int, cols int, alpha float32, beta float32, ahead *float32, stride int)

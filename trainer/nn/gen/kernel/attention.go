@@ -30,7 +30,7 @@ func (i *set) narrowProduct(rows, nv int) {
 	TEXT(name, attr.NOSPLIT, "func(m, k int, a *float32, rs, ks int, b *float32, bs, cols int, c *float32, ldc int, ahead *float32, stride int)")
 	Pragma("noescape")
 	Doc(fmt.Sprintf("%s sets m rows, a multiple of %d, of cols columns of C to A·B, which has more than %d and at most %d.", name, rows, (nv-1)*i.Lanes, nv*i.Lanes),
-		"A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and goes on by",
+		"A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by",
 		"stride bytes, every step.")
 	cols := GP64()
 	Load(Param("cols"), cols)

@@ -25,7 +25,7 @@ func (i *set) gemm(nv int) {
 	Doc(fmt.Sprintf("gemm%dx%d%s computes C = alpha·A·B + beta·C for a tile of %d×%d, of which C has rows×cols.", i.rows, nv*i.Lanes, i.Name, i.rows, nv*i.Lanes),
 		"A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]; all of the tile's A and B is read. With beta = 0, C is not read.",
 		fmt.Sprintf("With rs = %d and ks = 1, terms from %d on are in a next block, %d·%d elements on, and so forth.", i.Lanes, i.Lanes, i.rows, i.Lanes),
-		fmt.Sprintf("If A and B are packed, it fetches from ahead into the second-level cache, and goes on by stride bytes, every %d steps.", unroll))
+		fmt.Sprintf("If A and B are packed, it fetches from ahead into the second-level cache, and advances by stride bytes, every %d steps.", unroll))
 
 	k := Load(Param("k"), GP64())
 
