@@ -36,7 +36,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	switch {
 	case best.Outcome.Hint.Kind == sweeps.HintOutput:
 		if hint := best.Outcome.Hint.About(best.Index).Text; warningKey(hint) != warningKey(sw.Hint.Text) { // otherwise it has been printed
-			a.Warn("%s", HintOnItsLine(hint))
+			a.Warn("%s", hint)
 		}
 		lines = append(lines, "its checkpoint was not kept; see the warning above")
 	case len(checkpoints) > 0:

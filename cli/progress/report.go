@@ -51,7 +51,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 		r.warn(warnings)
 	}
 	if end.Reason != "" {
-		r.a.Note("%s: %s", end.State, HintOnItsLine(end.Reason))
+		r.a.Note("%s: %s", end.State, end.Reason)
 	}
 	if best := end.worthRepeating(file); best > 0 {
 		r.a.Note("hint: to check the ranking with more seeds, run `swath extend %s --best %d --seeds 5`", command.Quoted(end.Name), best)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"strings"
 
 	"swath/cli/home"
 	"swath/results"
@@ -18,7 +17,7 @@ import (
 func Warnings(st *sweeps.SweepStatus, file *spec.Spec) (list []string) {
 	name := command.Quoted(st.Name)
 	if st.Hint.Text != "" {
-		list = append(list, HintOnItsLine(st.Hint.Text))
+		list = append(list, sweeps.MessageLines(st.Hint.Text))
 	}
 	for _, w := range st.Warnings {
 		list = append(list, fmt.Sprintf("trial %d %s\nhint: %s", w.Trial, w.Problem, w.Fix))
@@ -33,9 +32,6 @@ func Warnings(st *sweeps.SweepStatus, file *spec.Spec) (list []string) {
 	}
 	return list
 }
-
-// HintOnItsLine splits a coordinator's message of the form "problem; hint: fix" into two lines.
-func HintOnItsLine(text string) string { return strings.ReplaceAll(text, "; hint: ", "\nhint: ") }
 
 // LacksObjective reports whether a sweep has ended without any finite value of its objective. If the coordinator does not answer, it
 // returns false.

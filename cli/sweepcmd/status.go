@@ -181,7 +181,7 @@ func (a *commands) printStatus(
 ) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	row := func(key, format string, args ...any) {
-		for line := range strings.SplitSeq(a.WithConnFlags(progress.HintOnItsLine(fmt.Sprintf(format, args...))), "\n") { // a hint has its own line
+		for line := range strings.SplitSeq(a.WithConnFlags(sweeps.MessageLines(fmt.Sprintf(format, args...))), "\n") { // a hint has its own line
 			fmt.Fprintf(w, "%s\t%s\n", key, tabular.Clean(line))
 			key = ""
 		}

@@ -9,7 +9,6 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
-	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/results/apijson"
 	"swath/sweeps"
@@ -54,7 +53,7 @@ func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepf
 		return // the sweep is accepted, and its status has the same note
 	}
 	for _, note := range st.Notes {
-		a.Warn("%s", progress.HintOnItsLine(note))
+		a.Warn("%s", note)
 	}
 }
 

@@ -192,7 +192,8 @@ func (f *File) atParameters(err error, which string) spec.FileErrors {
 	for i, e := range list {
 		text := console.OneLine(e)
 		name, _, _ := strings.Cut(text, ":")
-		out[i] = f.Spec.ErrorAt(name, "%s (%s)", text, which)
+		problem, _, _ := strings.Cut(text, "; hint: ")
+		out[i] = f.Spec.ErrorAt(name, "%s (%s)%s", problem, which, text[len(problem):])
 	}
 	return out
 }

@@ -13,7 +13,7 @@ import (
 func TestRunRefusesAPrecision(t *testing.T) {
 	for precision, want := range map[string]string{
 		"bf16":    "its trials require a CPU with AMX, for precision: bf16, which this machine does not satisfy\nhint: train with precision: float32, or submit",
-		"tf32":    "precision: tf32 needs a GPU\nhint: add resources: {gpus: 1} (in the sweep's only trial)",
+		"tf32":    "precision: tf32 needs a GPU (in the sweep's only trial)",
 		"float16": `precision: "float16"`,
 	} {
 		file := harness.Write(t, "a.yaml", "{method: grid, trainer: vit, parameters: {dataset: {value: shapes}, precision: {value: "+precision+"}}}")
