@@ -5,6 +5,7 @@ package e2e_test
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -17,20 +18,21 @@ func TestHintsCanBePasted(t *testing.T) {
 	home := t.TempDir() + "/a home"
 	file := harness.FakeSweep(t, "pasted", "method: grid\nparameters: {loss: {values: [\"it's\", b]}, exit_code: {values: [0, 3]}, steps: {value: 2}}")
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 1)
-	pasted := 0
-	for line := range strings.Lines(o.Err) {
-		_, hint, is := strings.Cut(line, "  swath ")
-		if !is {
+	var pasted []string
+	for _, m := range regexp.MustCompile("`swath ([^`]*)`").FindAllStringSubmatch(o.Err, -1) {
+		verb, _, _ := strings.Cut(m[1], " ")
+		pasted = append(pasted, verb)
+		if verb == "ui" { // it would open a browser, and serve until it is stopped
 			continue
 		}
-		pasted++
-		cmd := exec.Command("sh", "-c", `exec "$0" `+hint, harness.Self(t))
+		cmd := exec.Command("sh", "-c", `exec "$0" `+m[1], harness.Self(t))
 		cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "SWATH_HOME="+t.TempDir())
-		if out, err := cmd.CombinedOutput(); err != nil || len(out) == 0 {
-			t.Errorf("swath %s%v\n%s", hint, err, out)
+		out, _ := cmd.CombinedOutput() // the exit code is checked
+		if want := map[string]int{"rerun": 1}[verb]; cmd.ProcessState.ExitCode() != want || len(out) == 0 { // the trials fail again
+			t.Errorf("swath %s: %s\n%s", m[1], cmd.ProcessState, out)
 		}
 	}
-	if pasted < 4 {
-		t.Errorf("%d commands are shown, want those for failures, questions and curves:\n%s", pasted, o.Err)
+	if got := strings.Join(pasted, " "); !strings.HasSuffix(got, "logs rerun ui") {
+		t.Errorf("the suggested commands are %s:\n%s", got, o.Err)
 	}
 }

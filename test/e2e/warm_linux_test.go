@@ -27,7 +27,8 @@ func TestWarmStarts(t *testing.T) {
 		}
 		return path
 	}
-	write("train.py", `import json, sys, time
+	write("torch_like.py", "") // its name counts as a heavy import
+	write("train.py", `import json, sys, time, torch_like
 time.sleep(1.5)
 for step in 1, 2, 3: print("step=%d loss=%s" % (step, sys.argv[1][5:]))
 `)
