@@ -49,18 +49,25 @@ func (p *Program) Needs(command, names []string) (needed []string) {
 	return needed
 }
 
-// Instead says which option a name most likely means, or lists the options. It follows "the program has no option x: ".
-func (p *Program) Instead(name string) string {
-	var all []string
-	best, most := "", 0
-	name = strings.TrimLeft(name, "-")
+// Nearest returns the parameter of the option that a name most likely means; empty if no option is similar.
+func (p *Program) Nearest(name string) (best string) {
+	most := 0
 	for _, o := range p.Declared() {
-		all = append(all, o.Parameter)
-		if like := likeness(underscored(name), o.Parameter); like > most {
+		if like := likeness(underscored(strings.TrimLeft(name, "-")), o.Parameter); like > most {
 			best, most = o.Parameter, like
 		}
 	}
-	switch {
+	return best
+}
+
+// Instead says which option a name most likely means, or lists the options. It follows "the program has no option x: ".
+func (p *Program) Instead(name string) string {
+	var all []string
+	for _, o := range p.Declared() {
+		all = append(all, o.Parameter)
+	}
+	name = strings.TrimLeft(name, "-")
+	switch best := p.Nearest(name); {
 	case best != "":
 		return "write " + best
 	case p.replace[strings.ToLower(name)].advice != "":

@@ -121,6 +121,25 @@ func TestOptionsOnTheOtherSideOfTheSubcommand(t *testing.T) {
 	}
 }
 
+// The advice after a failure repeats the suggestion that plan gives, unless the sweep already sets that option.
+func TestMisnamedOption(t *testing.T) {
+	const printed = "usage: t.py [-h] [--lr LR]\nt.py: error: unrecognized arguments: --learning_rate=0.1"
+	for want, params := range map[string]sweeps.Params{
+		"it has no option learning_rate: write lr in the sweep file instead": {"learning_rate": 0.1},
+		"or remove the parameter from the sweep file":                        {"learning_rate": 0.1, "lr": 0.1},
+	} {
+		trial := printing(t, printed)
+		if err := os.WriteFile(filepath.Join(trial.Dir, "t.py"), []byte("p = argparse.ArgumentParser()\np.add_argument('--lr')\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		trial.Task.Command, trial.Params = strings.Fields("python t.py ${args}"), params
+		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(printed)}
+		if got := advice.About(trial).Text; !strings.HasSuffix(got, want) {
+			t.Errorf("%s\nwant %s", got, want)
+		}
+	}
+}
+
 // A program may expect to run in its own folder, or above the folder of the sweep file.
 func TestFilesInAnotherFolder(t *testing.T) {
 	for _, c := range []struct{ program, file, want string }{
