@@ -43,10 +43,10 @@ any other number. Unfinished trials count only in count(). --pivot makes one col
 --pareto lists the Pareto front of the metrics that have a goal, or of the columns that you specify. Smaller is better,
 unless the metric's goal is maximize or its name has a - in front.`,
 		Example: `  swath results vit-patch-size --where 'patch_size <= 8' --sort -test_accuracy
-  swath results quickstart --format csv --columns index,heads,test_accuracy
+  swath results quickstart --format csv --columns index,embed_dim,test_accuracy
   swath results quickstart --where 'state == "failed"' --columns trial,error
-  swath results quickstart --group-by heads --agg 'mean(test_accuracy), sd(test_accuracy), count()'
-  swath results quickstart --group-by patch_size --pivot heads
+  swath results quickstart --group-by embed_dim --agg 'mean(test_accuracy), sd(test_accuracy), count()'
+  swath results quickstart --group-by learning_rate --pivot embed_dim
   swath results quickstart --pareto=test_accuracy,duration_s
   swath results --sweeps 'vit-*' --group-by sweep`,
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -38,7 +38,7 @@ SWEEP/INDEX runs again even if it finished. An unfinished trial resumes from its
 If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
 and the dashboard apply only in that case.`,
 		Example: `  swath rerun quickstart --failed
-  swath rerun quickstart --where 'class == "oom" and patch_size == 2'
+  swath rerun quickstart --where 'class == "oom" and embed_dim == 64'
   swath rerun quickstart/3 quickstart/7`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.rerunTrials(cmd.Context(), args, opt) },
