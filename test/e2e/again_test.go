@@ -31,7 +31,7 @@ func TestAgain(t *testing.T) {
 	}{
 		{"nothing", nil, "2 3", "3", "new: 1 2 3", "s has all trials of this file and program"},
 		{"a comment in the file", []edit{{"s.yaml", "name: s\n", "name: s # mine\n"}}, "2 3", "3", "new: 1 2 3", ""},
-		{"the program", []edit{{"t.sh", "# 1", "# 2"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "did not run the submitted version of the code"},
+		{"the program", []edit{{"t.sh", "# 1", "# 2"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "ran another version of the program"},
 		{"its data", []edit{{"d/a", "1", "12"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "had other data in d"},
 		{"parameters", []edit{{"s.yaml", "[1, 2, 3, 4]", "[1, 5, 3, 4]"}}, "new: 1 3 5", "new: 1 3 5", "new: 1 3 5", "s.yaml differs from the file of s in parameters"},
 		{"constraints", []edit{{"s.yaml", "run_cap", "constraints: [x != 2]\nrun_cap"}}, "new: 1 3 4", "new: 1 3 4", "new: 1 3 4", "s.yaml differs from the file of s in constraints"},
