@@ -27,7 +27,7 @@ func TestHintsCanBePasted(t *testing.T) {
 		}
 		cmd := exec.Command("sh", "-c", `exec "$0" `+m[1], harness.Self(t))
 		cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "SWATH_HOME="+t.TempDir())
-		out, _ := cmd.CombinedOutput() // the exit code is checked
+		out, _ := cmd.CombinedOutput()                                                                      // the exit code is checked
 		if want := map[string]int{"rerun": 1}[verb]; cmd.ProcessState.ExitCode() != want || len(out) == 0 { // the trials fail again
 			t.Errorf("swath %s: %s\n%s", m[1], cmd.ProcessState, out)
 		}
