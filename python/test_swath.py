@@ -4,9 +4,15 @@ The sweep is a real one, whose trainer imports the module.
 """
 
 import ast
+import contextlib
 import importlib.util
+import io
+import json
 import linecache
+import math
 import os
+import pickle
+import random
 import re
 import shutil
 import signal
@@ -17,10 +23,11 @@ import threading
 import time
 import unittest
 import unittest.mock
+import warnings
 from pathlib import Path
 
 import swath
-from swath import _function, _optuna
+from swath import _function
 
 TRAINER = """
 import sys
@@ -152,8 +159,8 @@ def train(lr, width=2):
 """
 
 
-class Run(unittest.TestCase):
-    """Sweeps that are run from Python."""
+class InDirectory(unittest.TestCase):
+    """Runs each test in a temporary directory."""
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -161,6 +168,10 @@ class Run(unittest.TestCase):
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(folder.name)
         self.home = str(Path(folder.name) / "home")
+
+
+class Run(InDirectory):
+    """Sweeps that are run from Python."""
 
     def cell(self, source):
         """Run a notebook's cell, and return its names."""
@@ -263,38 +274,6 @@ class Run(unittest.TestCase):
         s.stop()
         self.assertEqual("cancelled", s.wait().state)
 
-    def test_objective_for_optuna(self):
-        source = """
-def layers(trial, count):
-    return [trial.suggest_int(f"units_{i}", 4, 128, log=True) for i in range(count)]
-
-def objective(trial):
-    kind = trial.suggest_categorical("kind", [(1, 2), None])
-    if kind == (1, 2):
-        trial.suggest_float("rate", 0, 1)
-    assert kind in [(1, 2), None]
-    signed = trial.suggest_categorical("signed", [lambda x: x, lambda x: -x])
-    trial.set_user_attr("sign", signed(1))
-    units = layers(trial, trial.suggest_int("n", 1, 2))
-    rows = open("rows").read()
-    for step in range(3):
-        trial.report(units[0] + step, step)
-        if trial.should_prune():
-            raise RuntimeError("swath stops trials itself")
-    return len(units) + trial.suggest_int("rows", 1, len(rows))
-"""
-        objective = self.cell(source)["objective"]
-        with self.assertRaisesRegex(
-            swath.Error, r"the cell, line 19: trial.suggest_int\('rows', 1, len\(rows\)\) depends"
-        ):
-            swath.run(objective, trials=4, home=self.home)
-        Path("rows").write_text("abc")
-        s = swath.run(objective, {"rows": [3]}, trials=4, home=self.home)
-        for row in s.results():
-            self.assertEqual(("finished", row["n"] + 3), (row["state"], row["value"]))
-            self.assertEqual((row["kind"] != "None", row["n"] > 1), ("rate" in row, "units_1" in row))
-            self.assertEqual(-1 if row["signed"].endswith(" 2") else 1, row["sign"])
-
     def test_interrupted(self):
         def train(lr):
             Path("begun").touch()
@@ -307,12 +286,15 @@ def objective(trial):
 
         # Who starts the tests in the background may ignore Ctrl-C.
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
-        thread = threading.Thread(target=interrupt)
-        thread.start()
-        with self.assertRaises(KeyboardInterrupt):
-            swath.run(train, {"lr": 1}, home=self.home)
-        thread.join()
-        self.assertEqual("interrupted", swath.sweep("train", home=self.home).state)
+        for on_interrupt in None, "return":
+            Path("begun").unlink(missing_ok=True)
+            thread = threading.Thread(target=interrupt)
+            thread.start()
+            outcome = contextlib.nullcontext() if on_interrupt else self.assertRaises(KeyboardInterrupt)
+            with self.assertWarnsRegex(UserWarning, "the sweep train is incomplete"), outcome:
+                s = swath.run(train, {"lr": 1}, home=self.home, on_interrupt=on_interrupt)
+            thread.join()
+        self.assertEqual("interrupted", s.state)
 
     def test_mistakes(self):
         def train(lr):
@@ -345,7 +327,7 @@ class Saved(unittest.TestCase):
         cloudpickle.dumps(Model())  # Python notes the slots of the class
         before = cloudpickle.dumps(Model)
         with tempfile.TemporaryDirectory() as home:
-            places = {_function.save(lambda lr: Model(), {"lr": 1}, "value", Path(home), False)[1] for _ in range(2)}
+            places = {_function.save(lambda lr: Model(), {"name": "f"}, {}, Path(home), False) for _ in range(2)}
             program = ast.parse((places.copy().pop() / "trial.py").read_text())
         self.assertEqual(1, len(places), "the same function has two names")
         kinds = [type(node) for node in program.body]
@@ -353,63 +335,220 @@ class Saved(unittest.TestCase):
         self.assertEqual(before, cloudpickle.dumps(Model), "other programs know the class by another id")
 
 
-class Objectives(unittest.TestCase):
-    """What is read from the source of objective functions."""
+class TrialPruned(Exception):
+    """Stands in for Optuna's exception."""
 
-    maxDiff = None
 
-    def test_read(self):
-        ranges = {"lr": {"low": 0.1, "high": 1, "log": True}, "decay": {"low": 0, "high": 0.5}}
-        layers = (1, 3)
+class Objectives(InDirectory):
+    """Objectives that were written for Optuna."""
+
+    def test_parameters_are_defined_while_trials_run(self):
+        def objective(trial):
+            kind = trial.suggest_categorical("kind", [(1, 2), None, {0: 1.0}])
+            if kind == (1, 2):
+                trial.suggest_float("rate", 0, 1)
+            outer = trial.suggest_int("outer", 2, 64, log=True)
+            trial.suggest_int("inner", 1, outer)
+            trial.suggest_int("rows", 1, 2)
+            print(repr(trial.params))
+            return outer
+
+        s = swath.run(objective, {"rows": [3]}, n_trials=8, direction="maximize", home=self.home)
+        rows = s.results()
+        self.assertEqual(max(row["outer"] for row in rows), s.best["value"])
+        self.assertEqual(typed(ast.literal_eval(s.logs(s.best))), typed(s.best.params))
+        for row in rows:
+            self.assertEqual((row["kind"] == (1, 2), 3), ("rate" in row, row["rows"]))
+            self.assertLessEqual(row["inner"], row["outer"])
+
+    def test_draws_depend_on_the_seed_and_not_on_the_repetition(self):
+        def draws(**arguments):
+            s = swath.run(lambda t: t.suggest_float("x", 0, 1), trials=2, slots=2, home=self.home, **arguments)
+            return [row["x"] for row in s.results(sort="index")]
+
+        first, second = draws(repeat=2)
+        self.assertEqual(first, second)
+        self.assertNotEqual(first, draws(seed=1)[0])
+        self.assertEqual(7.0, draws(include=[{"x": 7.0}])[0])
+
+    def test_grid(self):
+        def objective(trial):
+            return trial.suggest_float("x", 0.1, trial.suggest_categorical("top", [0.2, 0.35]), step=0.1)
+
+        rows = swath.run(objective, home=self.home).results(sort="top,x")
+        want = [(0.2, 0.1), (0.2, 0.2), (0.35, 0.1), (0.35, 0.2), (0.35, 0.3)]
+        self.assertEqual(want, [(row["top"], row["x"]) for row in rows])
+        with self.assertRaisesRegex(swath.Error, "range of x\nhint: .*trials=50"):
+            swath.run(lambda trial: trial.suggest_float("x", 0, 1), home=self.home)
+
+    def test_a_pruned_trial_is_never_the_best(self):
+        def objective(trial):
+            lucky = trial.suggest_categorical("lucky", [True, False])
+            trial.report(0 if lucky else 5, 0)
+            if lucky:
+                raise TrialPruned
+            return 3
+
+        s = swath.run(objective, home=self.home)
+        self.assertEqual({"lucky": False}, s.best.params)
+        self.assertEqual([{"class": "ok"}, {"class": "stopped"}], s.results(columns="class"))
+
+    def test_only_should_prune_enables_the_pruner(self):
+        def objective(trial):
+            prunes = trial.suggest_categorical("prunes", [True, False])
+            for step in 0, 1, 1:
+                trial.report(step + 5, step)
+                if prunes:
+                    trial.should_prune()
+            return 1
+
+        s = swath.run(objective, home=self.home)
+        for row in s.results():
+            curve = [point["value"] for point in s.series("value", trial=row["index"])]
+            self.assertEqual(([5, 6, 1], None) if row["prunes"] else ([1], 6), (curve, row.get("intermediate")))
+
+    def test_several_values(self):
+        def objective(trial):
+            x = trial.suggest_int("x", 0, 2)
+            return x, min(x, 1)
+
+        s = swath.run(objective, directions=["minimize", "maximize"], home=self.home)
+        self.assertEqual({0, 1}, {trial.params["x"] for trial in s.best_trials})
+        with self.assertRaisesRegex(swath.Error, "returned 2 values for 1 goal"):
+            swath.run(objective, trials=1, home=self.home)
+
+    def test_differences_from_optuna_are_not_silent(self):
+        scores = []
 
         def objective(trial):
-            given = {name: trial.suggest_float(name, **how) for name, how in ranges.items()}
-            given["kind"] = trial.suggest_categorical("kind", [2**i for i in range(3)])
-            if given["kind"] not in (1, 2):
-                trial.suggest_int("wide", 10, 50, step=20)
-            for i in range(trial.suggest_int("layers", *layers)):
-                trial.suggest_float(f"dropout_{i}", 0, given["decay"] if i > 5 else 0.5)
+            scores.append(trial.suggest_categorical("thing", [object()]))
+            return 1
 
-        want = {
-            "lr": {"min": 0.1, "max": 1, "distribution": "log_uniform_values"},
-            "decay": {"min": 0, "max": 0.5, "distribution": "uniform"},
-            "kind": {"values": [1, 2, 4]},
-            "wide": {"min": 10, "max": 50, "step": 20, "when": "not (kind in [1, 2])"},
-            "layers": {"values": [1, 2, 3]},
-            "dropout_0": {"min": 0, "max": 0.5, "distribution": "uniform"},
-            "dropout_1": {"min": 0, "max": 0.5, "distribution": "uniform", "when": "layers > 1"},
-            "dropout_2": {"min": 0, "max": 0.5, "distribution": "uniform", "when": "layers > 2"},
+        with self.assertWarnsRegex(UserWarning, "the objective changes scores"):
+            s = swath.run(objective, home=self.home)
+        with self.assertWarnsRegex(UserWarning, "only a label for thing"):
+            self.assertEqual({"thing": "`<object object>`"}, s.best.params)
+        with self.assertRaisesRegex(swath.Error, "does not support trial.study.best_value"):
+            swath.run(lambda trial: trial.study.best_value, trials=1, home=self.home)
+
+    def test_sweep_of_the_previous_release_is_resumed(self):
+        def objective(trial):
+            return trial.suggest_categorical("size", [None, (1, 2)]) is None
+
+        home = Path(self.home)
+        how = {"name": "objective", "metric": "value", "takes": "trial", "python": sys.version_info[:2]}
+        how["cwd"] = os.getcwd()
+        saved = _function.pickled(objective, None, False)
+        folder = home / "functions" / saved.digest(how)
+        folder.mkdir(parents=True)
+        saved.write(folder)
+        (folder / "how.json").write_text(json.dumps({**how, "path": sys.path, "sources": {}}))
+        (folder / "trial.py").write_text(_function.PROGRAM.format(name="objective", imports="import sys"))
+        released = {"method": "bayes", "run_cap": 1, "metric": {"name": "value"}}
+        released |= _function.keys("objective", folder, False) | {
+            "parameters": {"size": {"values": ["None", "(1, 2)"]}}
         }
-        self.assertEqual((want, False), _optuna.read(objective, {}))
+        swath.run(released, home=self.home)
+        s = swath.run(objective, trials=2, home=self.home)
+        self.assertEqual(("objective", [0, 1]), (s.name, [row["value"] for row in s.results()]))
 
-    def test_attributes(self):
-        class Objective:
-            def __init__(self):
-                self.params = {"kind": "a"}  # another value than when the ranges are read
 
-            def __call__(self, trial):
-                self.params = {"kind": trial.suggest_categorical("kind", ["a", "b"])}
-                self.params["fast"] = self.fast(trial)
-                if self.params["fast"]:
-                    trial.suggest_int("steps", 1, 3)
+def typed(params):
+    return {name: (value, type(value)) for name, value in params.items()}
 
-            def fast(self, trial):
-                return self.params["kind"] == "b" and trial.suggest_categorical("fast", [True, False])
 
-        space, _ = _optuna.read(Objective(), {})
-        self.assertEqual(["kind", "fast", "steps"], list(space))
+MODELS = """
+import functools, multiprocessing, pickle, swath
+from mine import Head
 
-    def test_unclear(self):
-        def objective(trial):
-            if trial.suggest_categorical("model", ["a", "b"]) == "a":
-                return trial.suggest_float("lr", 0.1, 1)
-            top = trial.suggest_float("top", 0, 1)
-            return trial.suggest_float("lr", 0.01, 0.1) + trial.suggest_float("low", 0, top)
+class Model:
+    def __init__(self, x):
+        self.x, self.head = x, Head()
 
-        with self.assertRaisesRegex(
-            swath.Error, "gives lr another range than before\n.*suggest_float.'low', 0, top. depends"
+@functools.singledispatch
+def square(x):
+    raise TypeError
+
+square.register(int, lambda x: x * x)
+
+def train(x):
+    import mine
+    assert mine.Head is Head and mine.OTHER == 1
+    swath.path("model.pkl").write_bytes(pickle.dumps(Model(x)))
+    swath.checkpoint(swath.path("model.pkl"))
+    with multiprocessing.get_context("spawn" if x else "fork").Pool(1) as pool:
+        return pool.map(square, [x - 2])[0]
+
+if __name__ == "__main__":
+    s = swath.run(train, {"x": [0, 1]}, home="home")
+    model = pickle.loads(s.best.checkpoint("best").read_bytes())
+    print([row["value"] for row in s.results()], model.x, type(model) is Model and type(model.head) is Head)
+"""
+
+
+class Notebook(InDirectory):
+    """What a user needs before and after a sweep."""
+
+    def test_types_survive(self):
+        constants = {"one": 1.0, "none": None, "keys": {"values": [{0: 1}]}, "sizes": [(64,)], "function": [math.tanh]}
+
+        def train(**params):
+            assert params == {"one": 1, "none": None, "keys": {0: 1}, "sizes": (64,), "function": math.tanh}
+            return 0
+
+        want = typed({"one": 1.0, "none": None, "keys": {0: 1}, "sizes": (64,), "function": math.tanh})
+        self.assertEqual(want, typed(swath.run(train, constants, home=self.home).best.params))
+        self.assertEqual(want, typed(swath.sweep("train", home=self.home).best.params))
+
+    def test_the_best_model_comes_back(self):
+        Path("mine.py").write_text("class Head:\n    pass\nOTHER = 1\n")
+        Path("tune.py").write_text(MODELS)
+        done = subprocess.run([sys.executable, "tune.py"], capture_output=True, text=True)
+        self.assertEqual("[1, 4] 1 True\n", done.stdout, done.stderr)
+
+    def test_a_failure_shows_its_traceback(self):
+        def train(x):
+            print("dividing")
+            return 1 / x
+
+        with contextlib.redirect_stderr(io.StringIO()) as shown:
+            s = swath.run(train, {"x": [0, 1]}, home=self.home)
+        self.assertRegex(shown.getvalue(), r"line \d+, in train\n +return 1 / x")
+        self.assertRegex(s.logs(0), "^dividing\nTraceback")
+        with self.assertRaisesRegex(swath.Error, "trial 1 of train has no checkpoint"):
+            s.best.checkpoint()
+
+    def test_the_variable_that_cannot_be_pickled_is_named(self):
+        data = {"rows": [1], "lock": threading.Lock()}
+
+        def helper():
+            return data
+
+        with self.assertRaisesRegex(swath.Error, r"uses the variable data\['lock'\]"):
+            swath.run(lambda x: helper(), {"x": 1}, home=self.home)
+
+    def test_warnings_come_before_anything_runs(self):
+        generator = random.Random(0)
+        for arguments, text in (
+            ({"trails": 3}, "unknown argument trails has no effect\nhint: did you mean trials"),
+            ({"sampler": object()}, "hint: pass method"),
+            ({"repeat": 2}, "random generator generator in the same state"),
         ):
-            _optuna.read(objective, {})
+            with warnings.catch_warnings(), self.assertRaisesRegex(UserWarning, text):
+                warnings.simplefilter("error")
+                swath.run(lambda x: generator.random(), {"x": 1}, home=self.home, **arguments)
+        self.assertFalse(os.path.exists(self.home))
+        with self.assertRaisesRegex(TypeError, "only one of goal and direction"):
+            swath.run(lambda x: x, {"x": 1}, goal="minimize", direction="maximize", home=self.home)
+
+    def test_large_collections_bypass_the_slow_pickler(self):
+        def saved(words):
+            return _function.pickled(lambda: words, {}, False)
+
+        shared, distinct = saved(["ab"] * 5000), saved(["".join("ab") for _ in range(5000)])
+        self.assertLess(len(shared.text), 5000)
+        self.assertEqual(shared.digest({}), distinct.digest({}))
+        self.assertEqual(["ab"] * 5000, pickle.loads(shared.text, buffers=shared.arrays)[0]())
 
 
 class ByHand(unittest.TestCase):

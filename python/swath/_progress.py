@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import html
+import re
 import shutil
 import sys
 import time
+from collections.abc import Callable
 from typing import Any
+
+from ._call import warn
+from ._program import Error
 
 
 def interactive() -> bool:
@@ -26,21 +31,24 @@ class Progress:
     """Shows the events of `swath run --json`."""
 
     INTERVAL = 60.0  # seconds between the lines of a log
+    QUIET = 5.0  # seconds for which a traceback waits, because it is part of the exception if all trials fail
+    TRACEBACK_LINES = 60
 
-    def __init__(self, metric: str = "") -> None:
-        """Take the name of the objective, if it is known."""
-        self.error = ""  # of the first trial that failed
+    def __init__(self, metric: str, logs: Callable[[dict[str, Any], int], str], reads_warnings: bool) -> None:
+        """Take the objective's name, a function that returns a trial's log, and whether trials may print warnings."""
+        self.error = self.traceback = ""  # of the first trial that failed
         self.last: dict[str, Any] = {}
-        self._metric, self._page = metric, ""
+        self._metric, self._page, self._logs = metric, "", logs
         self._best: dict[str, Any] = {}
         self._left = 0.0  # seconds
-        self._told = time.monotonic()
+        self._began = self._told = time.monotonic()
         self._cell: Any = None  # the output of a notebook's cell
+        self._failed: int | None = None  # the first failed trial, until its traceback is shown
+        self._completed: int | None = None  # the first completed trial
+        self._reads_warnings = reads_warnings
 
     def update(self, event: dict[str, Any]) -> None:
         """Take an event, and show it."""
-        if event["event"] in ("warning", "error"):
-            return  # standard error has the same text
         self.last = event
         self._page = event.get("page") or self._page
         self._best = event.get("best") or self._best
@@ -50,7 +58,29 @@ class Progress:
         trial = event.get("trial") or {}
         if trial.get("state") == "failed" and not self.error:
             self.error = f"trial {trial['index']} failed: {event.get('error') or event.get('class', '')}"
+            self._failed = trial["index"]
+        if self._completed is None and event.get("class") == "ok":
+            self._completed = trial.get("index")
+        if event["event"] != "end" and time.monotonic() > self._began + self.QUIET:
+            self._read_logs(end=False)
         self._show(end=event["event"] == "end")
+
+    def _read_logs(self, end: bool) -> None:
+        """Show the first traceback, and the warnings of the first completed trial."""
+        try:
+            if self._failed is not None:
+                _, found, rest = self._logs(self.last, self._failed).partition("Traceback (most recent call last)")
+                hint = f"hint: swath.sweep({self.last['name']!r}).logs({self._failed}) returns the trial's output\n"
+                self.traceback = "".join((found + rest).splitlines(True)[-self.TRACEBACK_LINES :]) + hint
+                self._failed = None
+                if not (end and self.hopeless):
+                    self.note("\n" * (sys.stderr.isatty() and not end) + f"{self.error}\n{self.traceback}")
+            if self._reads_warnings and self._completed is not None:
+                log, self._reads_warnings = self._logs(self.last, self._completed), False
+                for text in re.findall("swath warning: (.*)", log):
+                    warn(text)
+        except Error:  # the sweep is just ending, and close tries again
+            pass
 
     @property
     def hopeless(self) -> bool:
@@ -58,9 +88,10 @@ class Progress:
         return bool(self.last) and 0 < self.last["failed"] == _ended(self.last)
 
     def close(self) -> None:
-        """Leave what is shown, if the sweep did not come to its end."""
+        """Complete the output, even if the sweep has not ended."""
         if self.last and self.last["event"] != "end":
             self._show(end=True)
+        self._read_logs(end=True)
 
     @staticmethod
     def note(text: str) -> None:
@@ -80,7 +111,7 @@ class Progress:
         if self._best:
             settings = ", ".join(f"{name}={short(value)}" for name, value in self._best["params"].items())
             value = (self._best.get("best") or {}).get(self._metric)
-            line += f"; best {self._metric} {short(value)} with {settings}" if value is not None else ""
+            line += f"; best {self._metric} {short(value)} with {settings}" if value not in (None, "NaN") else ""
         elif event["event"] == "end" and event["finished"] and self._metric:
             line += f"; no trial has a value of {self._metric}"
         return line
@@ -105,8 +136,6 @@ class Progress:
         text = html.escape(line)
         if self._page and not end:  # the page ends with the sweep
             text += f' · <a href="{html.escape(self._page)}" target="_blank">all trials</a>'
-        if self.error:
-            text += f"<br>{html.escape(self.error)}"
         shown = HTML(text)
         if self._cell is None:
             self._cell = display(shown, display_id=True)
