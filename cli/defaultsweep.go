@@ -25,7 +25,7 @@ func (a *invocation) defaultSweepArg(command *cobra.Command) {
 	if !slices.Contains(readers, command.Name()) {
 		return
 	}
-	command.Long = cmp.Or(command.Long, command.Short+".") + "\n\nSWEEP defaults to the latest sweep of the current directory, on this machine or on the coordinator of the last login."
+	command.Long = cmp.Or(command.Long, command.Short+".") + "\n\nSWEEP may be the path of a sweep file. It defaults to the latest sweep of the current directory, on this machine or on the coordinator of the last login."
 	check, run := command.Args, command.RunE
 	command.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {

@@ -101,7 +101,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		}
 		if m, err := a.host.ThisMachine(ctx); err == nil {
 			if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
-				a.Warn("%s", idle)
+				a.Note("%s", idle)
 			}
 		}
 	}

@@ -114,7 +114,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	if idle := f.IdleClusterGPUsNote(ctx, cl); idle != "" {
-		a.Warn("%s", idle)
+		a.Note("%s", idle)
 	}
 	if !a.JSON {
 		fmt.Fprintln(a.Stdout, st.Name)

@@ -25,7 +25,7 @@ func (f *File) IdleGPUsNote(gpus int) string {
 	if name, is := strings.CutPrefix(f.Path, "@"); is {
 		file = fmt.Sprintf("a copy of the file (`swath library show %s > %[1]s.yaml`)", name)
 	}
-	return fmt.Sprintf("the trials train on the CPU, and leave %d GPU(s) idle\nhint: add `resources: {gpus: 1}` to %s", gpus, file)
+	return fmt.Sprintf("warning: the trials train on the CPU, and leave %d GPU(s) idle\nhint: add `resources: {gpus: 1}` to %s", gpus, file)
 }
 
 // IdleClusterGPUsNote is like [File.IdleGPUsNote] for the workers of a coordinator.

@@ -46,11 +46,22 @@ func mayBeNumber(cell string) bool {
 	return cell != "" && strings.ContainsRune("+-.,0123456789", rune(cell[0]))
 }
 
+// toASCII maps the minus sign and full-width characters to ASCII.
+func toASCII(r rune) rune {
+	switch {
+	case r == '\u2212':
+		return '-'
+	case r >= '！' && r <= '～':
+		return r - '！' + '!'
+	}
+	return r
+}
+
 // examine collects the evidence of a column. It also rewrites the notations that have only one meaning.
 func (t *Table) examine(column int) (e evidence) {
 	for _, row := range t.Rows {
-		if rest, is := strings.CutPrefix(row[column], "\u2212"); is && mayBeNumber(rest) {
-			row[column] = "-" + rest
+		if narrow := strings.Map(toASCII, row[column]); narrow != row[column] && (isNumber(narrow) || decimalComma().MatchString(narrow)) {
+			row[column] = narrow
 		}
 		if !mayBeNumber(row[column]) {
 			continue

@@ -66,6 +66,7 @@ func Read(text string, opt Options) (*Table, error) {
 		return nil, err
 	}
 	t.skipSummaries()
+	t.warnOfFormulaErrors()
 	return t, nil
 }
 
@@ -144,7 +145,7 @@ func split(text string, delimiter rune, maxRows int) (t *Table, counted int, err
 			}
 		}
 		switch line, _ := r.FieldPos(0); {
-		case width == 0:
+		case width == 0, width == 1 && strings.HasPrefix(row[0], "```"): // blank, or the fence of a pasted Markdown block
 		case maxRows > 0 && len(t.Rows) > maxRows+maxPreamble:
 			counted++
 		default:
@@ -201,6 +202,19 @@ func (t *Table) alignRows() error {
 		t.Rows[i] = append(row, make([]string, len(t.Names)-len(row))...)
 	}
 	return nil
+}
+
+// formulaErrors are what spreadsheets write for a formula that fails.
+var formulaErrors = []string{"#DIV/0!", "#REF!", "#VALUE!", "#NAME?", "#NUM!", "#NULL!", "#ERROR!", "#SPILL!"}
+
+// warnOfFormulaErrors reports the first cell whose formula failed.
+func (t *Table) warnOfFormulaErrors() {
+	for i, row := range t.Rows {
+		if at := slices.IndexFunc(row, func(cell string) bool { return slices.Contains(formulaErrors, cell) }); at >= 0 {
+			t.warn("line %d has the spreadsheet error %s in column %q\nhint: fix the formula, and save the file again", t.Lines[i], row[at], t.Names[at])
+			return
+		}
+	}
 }
 
 // deleteRows removes the rows for which del returns true. del sees the table as it was before the call.

@@ -14,7 +14,7 @@ import (
 func fromCSV(text string, metrics []string) (*table, error) {
 	numeric := func(name string) bool {
 		r := marked(name).role
-		return r == metric || r == best || slices.ContainsFunc(metrics, func(m string) bool { return m == name || strings.HasSuffix(m, "="+name) })
+		return r == metric || r == best || slices.ContainsFunc(metrics, func(m string) bool { return spelled(m) == spelled(name) || strings.HasSuffix(m, "="+name) })
 	}
 	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: sweeps.MaxImported})
 	var rows csvtable.TooManyRowsError

@@ -242,7 +242,14 @@ func find(t *table, columns []column, name string, wanted role) int {
 	if i := slices.IndexFunc(columns, func(c column) bool { return c.name == name && c.role == wanted }); i >= 0 {
 		return i
 	}
-	return slices.IndexFunc(columns, func(c column) bool { return c.name == name && c.role != best })
+	if i := slices.IndexFunc(columns, func(c column) bool { return c.name == name && c.role != best }); i >= 0 {
+		return i
+	}
+	i := slices.IndexFunc(columns, func(c column) bool { return spelled(c.name) == spelled(name) && c.role != best })
+	if i >= 0 { // val_loss finds "Val Loss", and renames it
+		columns[i].name = name
+	}
+	return i
 }
 
 // settle gives a role to the columns that have none yet.

@@ -160,6 +160,7 @@ func TestTables(t *testing.T) {
 				"note: the file is a W&B chart export, which has curves but no hyperparameters\nhint: to get the hyperparameters, export the runs table instead, or import the wandb directory\n"},
 		{"the history of a run", "_step,acc,loss\n0,1,3\n1,2,2\n2,3,1\n", loss,
 			"invalid: t: the file has the history of one run, with one step per row\nhint: export the table of runs, which has one run per row"},
+		{"a header in another case", strings.Replace(plain, "loss", "LOSS", 1), loss, want},
 		{"tabs", strings.ReplaceAll(plain, ",", "\t"), loss, want},
 		{"a title, empty lines and columns", "My runs,,,\n,,,\nlr,act,loss,\n0.5,relu,1.25,\n\n1,gelu,2,\n", loss, want},
 		{"the table of runs of W&B's page", "\"Name\",\"State\",\"Notes\",\"User\",\"Tags\",\"Created\",\"Runtime\",\"Sweep\",\"act\",\"lr\",\"loss\"\n" +

@@ -29,7 +29,7 @@ func TestReport(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "my report-figures", "rates-curves-2.svg")); err != nil {
 		t.Error(err)
 	}
-	harness.Swath(t, "report", "rates", "--home", home).Want(t, 2).Stderr(t, "-o FILE")
+	harness.Swath(t, "report", "rates", "--home", home).Want(t, 2).Stderr(t, "-o report.html")
 	harness.Swath(t, "report", "-o", page, "--home", home).Want(t, 2).Stderr(t, "needs at least one sweep")
 	harness.Swath(t, "report", "rates", "-o", filepath.Join(dir, "none", "r.html"), "--home", home).Want(t, 2).Stderr(t, "cannot write the report")
 	harness.Swath(t, "report", "rates", "--where", "lr > 5", "-o", page, "--home", home).Want(t, 2).Stderr(t, "lr > 5")
