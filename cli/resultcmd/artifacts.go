@@ -139,7 +139,7 @@ cannot be downloaded.`,
 			return a.getArtifacts(cmd.Context(), args[0], append(args, "")[1], opt)
 		},
 	}
-	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "output `directory`")
+	cmd.Flags().StringVar(&opt.out, "out", "", "output `directory`")
 	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the paths of the files")
 	cmd.Flags().BoolVar(&opt.force, "force", false, "replace existing files that differ")
 	return cmd

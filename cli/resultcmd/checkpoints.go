@@ -129,7 +129,7 @@ SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.`,
 			return a.getCheckpoint(cmd.Context(), args[0], opt)
 		},
 	}
-	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "output `directory`, which must be empty or new")
+	cmd.Flags().StringVar(&opt.out, "out", "", "output `directory`, which must be empty or new")
 	a.AddJSONFlag(cmd.Flags(), "print the checkpoint and its path as a JSON object")
 	cmd.Flags().BoolVar(&opt.best, "best", false, "download the checkpoint with the best objective value instead of the last one, if the sweep keeps it")
 	return cmd

@@ -31,8 +31,9 @@ func (a *commands) importCommand() *cobra.Command {
 		Long: `Import runs from another tool as a sweep, which you can then query, plot and use as a warm_start. FILE is one of the
 following, or - for standard input:
 
-  W&B      the exported runs table, runs from wandb.Api(), or the wandb directory
-  MLflow   mlflow experiments csv -x ID, mlflow.search_runs().to_csv(…), or an mlruns/ID directory
+  W&B      the exported runs table, runs from wandb.Api(), or a wandb directory
+  MLflow   mlflow experiments csv -x ID, mlflow.search_runs().to_csv(…),
+           or an mlruns/ID directory
   Optuna   study.trials_dataframe().to_csv(…)
   swath    the output of export or results
   other    a CSV, JSON or Parquet table with one run per row
