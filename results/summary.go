@@ -35,9 +35,6 @@ type Summary struct {
 	// Tied is the row with the best last value among the finished trials whose best value is that of Best, if this last value
 	// is better than that of Best.
 	Tied *Row
-	// Ahead is the finished trial with the best last value, if that is better than the last value of Best. It is nil if the lead of Best is
-	// larger than the ups and downs of its own value. Otherwise the order of the two may be luck.
-	Ahead *Row
 	// Worsened says that all finished trials had their best value at step 0, and a worse one later. So the best value may be that of
 	// a state before anything was trained or simulated.
 	Worsened bool
@@ -106,29 +103,9 @@ func Summarise(rows []Row, objective sweeps.Objective) Summary {
 			s.Tied = r
 		}
 	}
-	if s.Tied == nil && s.Best != nil {
-		s.Ahead = ahead(rows, s.Best, objective)
-	}
 	s.Alike = s.Best != nil && alike(rows, objective)
 	s.Worsened = s.Best != nil && worsened(rows, objective)
 	return s
-}
-
-// ahead returns the trial for [Summary.Ahead].
-func ahead(rows []Row, leader *Row, objective sweeps.Objective) (found *Row) {
-	name, last := objective.Name, leader.Metrics[objective.Name]
-	if !finite(last) {
-		return nil
-	}
-	for i := range rows {
-		r := &rows[i]
-		best, ok := r.Contends(name)
-		lead := math.Abs(leader.Best[name] - best)
-		if ok && objective.Goal.Better(r.Metrics[name], last) && math.Abs(leader.Best[name]-last) > lead {
-			found, last = r, r.Metrics[name]
-		}
-	}
-	return found
 }
 
 // worsened reports whether there are several finished trials, all with their best value at step 0 and a worse last value.

@@ -6,30 +6,6 @@ import (
 	"swath/sweeps"
 )
 
-// A trial whose best value is a lucky one, and another that ends better.
-func TestTheLastValueMayBeTheResult(t *testing.T) {
-	row := func(i int64, best, last float64) Row {
-		return Row{Index: i, State: sweeps.TrialFinished, Best: map[string]float64{"test_accuracy": best}, Metrics: map[string]float64{"test_accuracy": last}}
-	}
-	for _, c := range []struct {
-		name  string
-		rows  []Row
-		ahead int64
-	}{
-		{"a lead of less than the ups and downs", []Row{row(0, 0.9, 0.3), row(1, 0.85, 0.5), row(2, 0.8, 0.6)}, 2},
-		{"a clear lead", []Row{row(0, 0.9, 0.85), row(1, 0.5, 0.86)}, -1},
-		{"the best one ends best", []Row{row(0, 0.9, 0.7), row(1, 0.85, 0.6)}, -1},
-	} {
-		ahead := int64(-1)
-		if d := Summarise(c.rows, accuracy); d.Ahead != nil {
-			ahead = d.Ahead.Index
-		}
-		if ahead != c.ahead {
-			t.Errorf("%s: trial %d ends better, want %d", c.name, ahead, c.ahead)
-		}
-	}
-}
-
 func TestSummarise(t *testing.T) {
 	d := Summarise(sampleRows(), accuracy)
 	if want := (sweeps.Counts{Running: 1, Finished: 2, Failed: 2}); d.Counts != want || d.Total != 5 {

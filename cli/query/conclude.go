@@ -10,7 +10,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// mostConcluded is up to how many trials an answer is asked for. More trials take seconds.
+// mostConcluded limits the size of sweeps that get a summary. More trials take seconds.
 const mostConcluded = 20_000
 
 // Conclude summarizes a sweep's trials so far, or those that match where. It returns nil if they cannot be read,
@@ -18,7 +18,7 @@ const mostConcluded = 20_000
 func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil || st.Dispatched > mostConcluded || len(st.MayBe) > 0 {
-		return nil // another version wrote it, it is large, or its objective is in doubt
+		return nil // another version wrote it, it is large, or its objective is ambiguous
 	}
 	ask := func(metric string) []results.Row {
 		_, found, err := a.Ask(ctx, cl, string(st.ID), results.Question{Where: where}, "", metric)
@@ -29,13 +29,13 @@ func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	}
 	answer := analysis.Conclude(file, ask(""))
 	if early := answer.Early(); early != "" {
-		rows, values := ask(early), map[int64]float64{}
-		for _, r := range rows {
+		values := map[int64]float64{}
+		for _, r := range ask(early) {
 			if v, has := r.Metrics[early]; has {
 				values[r.Index] = v
 			}
 		}
-		answer.Compare(file, rows, values)
+		answer.Compare(values)
 	}
 	return answer
 }

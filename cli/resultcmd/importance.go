@@ -72,22 +72,22 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	width, out := console.SanitizingWriter(a.Stdout)
 	if opt.pairs {
 		list := analysis.InteractionsOf(file, found.Rows)
-		empty := fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", file.Objective.Name, list.Trials, list.Unit)
+		empty := fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", file.Objective.Name, list.Trials, analysis.Noun(list.Unit))
 		if list.Trials < analysis.FewestInteractions {
-			empty = tooFew(st.Name, file.Objective.Name, list.Trials, list.Unit)
+			empty = tooFew(st.Name, file.Objective.Name, list.Trials, analysis.Noun(list.Unit))
 		}
 		layout := results.Layout{MaxWidth: width, Empty: empty}
 		if err := analysis.WriteImportances(out, format, analysis.Importances{Parameters: list.Parts}, layout); err != nil || len(list.Parts) == 0 {
 			return err
 		}
 		a.Note("share of the variance of %s over %d %[3]ss; an estimated %.0[4]f%% is not explained by the parameters",
-			file.Objective.Name, list.Trials, list.Unit, 100*(1-list.Explained))
+			file.Objective.Name, list.Trials, analysis.Noun(list.Unit), 100*(1-list.Explained))
 		return nil
 	}
 	list := analysis.ImportancesOf(file, found.Rows)
-	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, list.Unit, st.Name, file.Objective.Name)
+	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, analysis.Noun(list.Unit), st.Name, file.Objective.Name)
 	if list.Best == 0 {
-		empty = tooFew(st.Name, file.Objective.Name, list.Trials, list.Unit)
+		empty = tooFew(st.Name, file.Objective.Name, list.Trials, analysis.Noun(list.Unit))
 	}
 	if err := analysis.WriteImportances(out, format, list, results.Layout{MaxWidth: width, Empty: empty}); err != nil {
 		return err
@@ -96,6 +96,9 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 		a.Note("importance: how much a parameter separates the best %s from the rest; - means not statistically significant", list.Compared())
 	}
 	if answer := a.query.Conclude(ctx, cl, st, opt.where); answer != nil {
+		if answer.Adaptive && len(list.Parameters) > 0 {
+			a.Note("warning: an adaptive search chose these trials, so a parameter without effect can appear important")
+		}
 		for _, effect := range answer.Told() {
 			a.Note("%s", tabular.Clean(effect))
 		}

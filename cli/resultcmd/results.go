@@ -140,6 +140,9 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 				q.Agg = "mean(best[" + strconv.Quote(o) + "])"
 			}
 		}
+		if opt.agg == "" && len(of.Sweeps) == 1 {
+			q.Limit = 0 // the summary may change the order
+		}
 		groups, hints, err := cl.QueryGroups(ctx, of.Question(q, ""))
 		if err != nil {
 			return err
@@ -152,9 +155,9 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		complete := !format.Exact() && !(chosen && format == results.Table)
 		if len(of.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
 			if answer := a.query.Conclude(ctx, cl, of.Sweeps[0], opt.where); answer != nil {
-				if groups = answer.Intervals(groups); complete {
-					groups = answer.Complete(groups, chosen)
-				}
+				var note string
+				groups, note = answer.Groups(groups, analysis.GroupOptions{Chosen: chosen, Sorted: q.Sort != "", Display: complete})
+				hints = append(hints, note)
 			}
 		}
 		if opt.pivot != "" {
@@ -167,9 +170,9 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 			if groups, err = results.Pivot(groups, groups.By[len(groups.By)-1]); err != nil {
 				return err
 			}
-			if opt.limit > 0 && opt.limit < len(groups.Groups) {
-				groups.Groups = groups.Groups[:opt.limit]
-			}
+		}
+		if opt.limit > 0 && opt.limit < len(groups.Groups) {
+			groups.Groups = groups.Groups[:opt.limit]
 		}
 		a.query.PrintHints(hints)
 		return results.WriteGroups(out, format, groups, layout)

@@ -224,7 +224,7 @@ func (a *commands) printStatus(
 	if left != "" {
 		row("time", "%s", left)
 	}
-	if best.Trial != nil && len(st.MayBe) == 0 && (answer == nil || len(answer.Tradeoffs) == 0) {
+	if best.Trial != nil && len(st.MayBe) == 0 && (answer == nil || len(answer.Tradeoffs) == 0 && answer.Parts == nil) {
 		row("best", "%s:%s", best, best.Parameters())
 	}
 	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {

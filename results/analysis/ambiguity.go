@@ -9,13 +9,13 @@ import (
 	"swath/sweeps"
 )
 
-// InDoubt asks which printed number is the objective of a sweep, and says how to answer. It is empty if there are no readings.
+// InDoubt lists the printed numbers that could be the objective, and explains how to choose one. It is empty if there are no candidates.
 func InDoubt(sweep, objective string, mayBe []sweeps.Reading) string {
 	if len(mayBe) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nbest trial: in doubt, because swath cannot tell which number is %s:\n", tabular.Clean(objective))
+	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
 	choice := 0 // what is recorded needs no entry
 	for i, r := range mayBe {
 		best, read := "no best trial", "the recorded values"
@@ -40,6 +40,6 @@ func InDoubt(sweep, objective string, mayBe []sweeps.Reading) string {
 		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
 	}
 	fmt.Fprintf(&b, "To choose number %d, add to the sweep file: %s\n", choice+1, tabular.Clean(mayBe[choice].Entry(objective)))
-	fmt.Fprintf(&b, "Then read the recorded output again with:  swath reread %s --metrics FILE\n", sweep)
+	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\n", sweep)
 	return b.String()
 }

@@ -189,7 +189,7 @@ func (p *Pairs) Sentence(names []string) string {
 	case p.Count == 1:
 		return p.Metric + " of " + names[1] + " is " + by + " " + more + " than that of " + names[0] + " in one pair of trials with the same " + same
 	case math.Abs(p.Difference) <= p.CI:
-		return p.Metric + " does not differ by more than chance explains: " +
+		return p.Metric + " does not differ significantly: " +
 			results.FormatNumber(p.Difference) + " ± " + results.FormatNumber(p.CI) + " over " + trials
 	default:
 		return p.Metric + " of " + names[1] + " is " + by + " ± " + results.FormatNumber(p.CI) + " " + more + " than that of " + names[0] + ", over " + trials

@@ -48,7 +48,7 @@ func TestPairs(t *testing.T) {
 	if p == nil || p.Count != 2 || p.Difference != 1.25 || p.CI < 3.17 || p.CI > 3.18 {
 		t.Fatalf("the pairs are %+v", p)
 	}
-	if got, want := p.Sentence([]string{"a", "b"}), "loss does not differ by more than chance explains: 1.25 ± 3.1766 over 2 pairs of trials with the same lr"; got != want {
+	if got, want := p.Sentence([]string{"a", "b"}), "loss does not differ significantly: 1.25 ± 3.1766 over 2 pairs of trials with the same lr"; got != want {
 		t.Errorf("it says %q, want %q", got, want)
 	}
 	if PairsOf("loss", []string{"a", "c"}, []string{"lr"}, groups) != nil {

@@ -38,7 +38,7 @@ func concluded(t *testing.T, more string, rows []results.Row) *Conclusion {
 
 func expect(t *testing.T, what string, got NullFloat, want float64) {
 	t.Helper()
-	if !(math.Abs(float64(got)-want) < 1e-9) {
+	if !(math.Abs(float64(got)-want) < 1e-9) && !(math.IsNaN(want) && math.IsNaN(float64(got))) {
 		t.Errorf("%s is %v, want %v", what, got, want)
 	}
 }
@@ -60,25 +60,28 @@ func TestConclusionOfAGrid(t *testing.T) {
 	c := concluded(t, "method: grid\n", gridRows())
 	best := c.Settings[0]
 	expect(t, "the best mean", best.Mean, 0.89955)
-	expect(t, "its interval", best.CI, 0.005920798180709509)
+	// The intervals of the best mean and of the effect allow for selection among 5 configurations and 12 pairs of levels.
+	corrected := func(among int) float64 { return results.CriticalT(32, among) / results.CriticalT(32, 1) }
+	expect(t, "its interval", best.CI, 0.005920798180709509*corrected(5))
+	expect(t, "the interval of another mean", c.Settings[1].CI, 0.005920798180709509)
 	expect(t, "the interval of a difference", c.Settings[1].BehindCI, 0.013038473033857816)
 	if rivals := count(c.Settings, func(s *Setting) bool { return s.Rival }); rivals != 4 {
 		t.Errorf("%d settings may be as good, want 4", rivals)
 	}
 	expect(t, "the effect of lr", c.Effects[0].Difference, 0.06380750000000007)
-	expect(t, "its interval", c.Effects[0].CI, 0.004186636543616667)
+	expect(t, "its interval", c.Effects[0].CI, 0.004186636543616667*corrected(12))
 	expect(t, "the effect of augmentation", c.Effects[1].Difference, 0.024405000000000038)
-	want := []string{"lr: 0.1 is 0.064 ± 0.004 better than 0.01", "augmentation: randaugment is 0.024 ± 0.004 better than none"}
+	want := []string{"lr: 0.1 is 0.064 ± 0.006 better than 0.01", "augmentation: randaugment is 0.024 ± 0.006 better than none"}
 	if got := c.Told(); !slices.Equal(got, want) {
 		t.Errorf("the effects are %q", got)
 	}
-	if want := "Best is augmentation randaugment, lr 0.1, with the highest acc 0.8995 ± 0.0059 (mean of 3 trials and its 95 % confidence interval). " +
-		"The differences from 4 of 15 others may be chance. The next best is augmentation flip, lr 0.1."; c.Answer != want {
+	if want := "Best is augmentation randaugment, lr 0.1, with the highest acc 0.8995 ± 0.0080 (mean of 3 trials, 95% confidence interval). " +
+		"4 of 15 other configurations are not significantly worse. The next best is augmentation flip, lr 0.1."; c.Answer != want {
 		t.Errorf("the answer is %q", c.Answer)
 	}
 }
 
-// Where settings clearly differ in their deviation, each has its own. The numbers are SciPy's.
+// Configurations that clearly differ in their noise each have their own variance.
 func TestSettingsWithTheirOwnDeviation(t *testing.T) {
 	var rows []results.Row
 	for i, list := range [][]float64{{3.0, 3.002, 2.999, 3.001, 2.997}, {2.0, 2.5, 1.4, 2.9, 1.1}, {1.00, 1.001, 0.999, 1.002, 0.998}} {
@@ -87,11 +90,12 @@ func TestSettingsWithTheirOwnDeviation(t *testing.T) {
 		}
 	}
 	c := concluded(t, "method: grid\n", rows)
-	expect(t, "the probability of equal deviations", NullFloat(levene(c.Settings)), 0.001274382421200064)
-	for i, want := range []float64{0.0023883883880999176, 0.9266840469278047, 0.0019632431614775366} {
-		expect(t, "an interval", c.Settings[i].CI, want)
+	// The noisy configuration has about its own interval of 0.927, and does not widen those of the others, about 0.002.
+	for i, want := range [][2]float64{{0.002, 0.003}, {0.8, 0.93}, {0.0017, 0.003}} {
+		if ci := float64(c.Settings[i].CI); ci < want[0] || ci > want[1] {
+			t.Errorf("the interval of %s is ± %v, want %v", c.Settings[i].Name, ci, want)
+		}
 	}
-	expect(t, "Welch's interval", NullFloat(c.noise.half(2, weighed{c.Settings[1], 1}, weighed{c.Settings[2], -1})), 1.1666462551304018)
 }
 
 // More seeds for the best setting move no mean of a parameter.
@@ -101,7 +105,7 @@ func TestExtraSeedsMoveNoMean(t *testing.T) {
 		rows = append(rows, tried(80, "lr", 0.2, "width", int64(64), "seed", seed))
 	}
 	c := concluded(t, "method: grid\n", rows)
-	want := []string{"width: 64 is 40.0 ± 0.7 better than 8", "lr: all values gave the same acc"}
+	want := []string{"width: 64 is 40 better than 8", "lr: all values gave the same acc"}
 	if got := c.Told(); !slices.Equal(got, want) {
 		t.Errorf("the effects are %q", got)
 	}
@@ -132,11 +136,12 @@ func TestEffectsOfMixedValues(t *testing.T) {
 		r := tried(0.8+0.01*random.NormFloat64(), "name", fmt.Sprint("run ", i), "momentum", random.Float64())
 		if i%3 == 0 {
 			r.Params["momentum"], r.Best["acc"] = nil, r.Best["acc"]-0.2
+			r.Metrics = r.Best
 		}
 		rows = append(rows, r)
 	}
 	got := concluded(t, "method: random\nrun_cap: 60\n", rows).Told()
-	if len(got) != 2 || !regexp.MustCompile(`^momentum: [0-9.]+ to [0-9.]+ is 0\.\d+ ± 0\.\d+ better than null$`).MatchString(got[0]) || got[1] != "too few trials to tell: name" {
+	if len(got) != 2 || !regexp.MustCompile(`^momentum: [0-9.]+ to [0-9.]+ is 0\.\d+ ± 0\.\d+ better than null \(across \d+ configurations\)$`).MatchString(got[0]) || got[1] != "too few trials to tell: name" {
 		t.Errorf("the effects are %q", got)
 	}
 }
@@ -167,13 +172,13 @@ func TestAnswers(t *testing.T) {
 		says string
 	}{
 		"nothing yet":            {nil, ""},
-		"one trial each":         {[]results.Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "Best is x 1, with the highest acc 0.5 (one trial). One trial of each setting cannot show whether the differences are chance."},
-		"clearly worse":          {seeds, "Best is x 1, with the highest acc 0.810 ± 0.043 (mean of 2 trials and its 95 % confidence interval). All other settings are worse by more than chance explains."},
-		"one more, tried once":   {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "Best is x 1, with the highest acc 0.810 ± 0.043 (mean of 2 trials and its 95 % confidence interval). The difference from x 3 may be chance."},
-		"a seed of it diverged":  {append(slices.Clone(seeds), diverged, other), "(mean of 2 of 3 trials and its 95 % confidence interval; 1 diverged). The best setting of which no trial diverged or failed is x 2. All other settings are worse by more than chance explains."},
-		"stopped while it led":   {append(slices.Clone(seeds), stopped), "All other settings with a result are worse by more than chance explains. 1 of 5 trials was stopped early, and does not count."},
-		"all were stopped early": {[]results.Row{stopped}, "The trials reach acc 0.95 (one trial; 1 stopped early). All trials were stopped early: their values are from shorter trainings."},
-		"all alike":              {[]results.Row{tried(0.5, "x", int64(1)), tried(0.5, "x", int64(2))}, "No setting is the best: all 2 have the same acc, 0.5."},
+		"one trial each":         {[]results.Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "Best is x 1, with the highest acc 0.5 (one trial). Only one seed was run, so the ranking may be due to noise."},
+		"clearly worse":          {seeds, "Best is x 1, with the highest acc 0.810 ± 0.043 (mean of 2 trials, 95% confidence interval). All other configurations are significantly worse."},
+		"one more, tried once":   {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "Best is x 1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). The difference from x 3 is not statistically significant."},
+		"a seed of it diverged":  {append(slices.Clone(seeds), diverged, other), "acc 0.81 (mean of 2 of 3 trials; 1 diverged). The best configuration without a diverged or failed trial is x 2. " + survived},
+		"stopped while it led":   {append(slices.Clone(seeds), stopped), "All other configurations with a result are significantly worse. 1 of 5 trials was stopped early and is excluded."},
+		"all were stopped early": {[]results.Row{stopped}, "The trials reach acc 0.95 (one trial; 1 stopped early). All trials were stopped early, so their values are from shorter training runs."},
+		"all alike":              {[]results.Row{tried(0.5, "x", int64(1)), tried(0.5, "x", int64(2))}, "No configuration is best: all 2 have the same acc, 0.5."},
 	} {
 		if got := concluded(t, "method: grid\n", c.rows).Answer; !strings.HasSuffix(got, c.says) || c.says == "" && got != "" {
 			t.Errorf("%s: the answer is %q", name, got)
@@ -184,9 +189,9 @@ func TestAnswers(t *testing.T) {
 func TestStanding(t *testing.T) {
 	c := concluded(t, "method: grid\n", gridRows())
 	for index, want := range map[int64]string{
-		33: "augmentation randaugment, lr 0.1 reaches acc 0.8995 ± 0.0059 (mean of 3 trials and its 95 % confidence interval), the best of all settings",
-		27: "augmentation flip, lr 0.1 reaches acc 0.8950 ± 0.0059 (mean of 3 trials and its 95 % confidence interval), and may be as good as the best setting, augmentation randaugment, lr 0.1",
-		0:  "augmentation none, lr 0.01 reaches acc 0.8128 ± 0.0059 (mean of 3 trials and its 95 % confidence interval), 0.087 ± 0.013 worse than the best setting, augmentation randaugment, lr 0.1",
+		33: "augmentation randaugment, lr 0.1 reaches acc 0.8995 ± 0.0080 (mean of 3 trials, 95% confidence interval), the best of all configurations",
+		27: "augmentation flip, lr 0.1 reaches acc 0.8950 ± 0.0059 (mean of 3 trials, 95% confidence interval), not significantly worse than the best configuration, augmentation randaugment, lr 0.1",
+		0:  "augmentation none, lr 0.01 reaches acc 0.8128 ± 0.0059 (mean of 3 trials, 95% confidence interval), 0.087 ± 0.013 worse than the best configuration, augmentation randaugment, lr 0.1",
 		99: "",
 	} {
 		if got := c.Standing(index); got != want {
@@ -203,7 +208,7 @@ func TestTradeoffs(t *testing.T) {
 		rows = append(rows, r)
 	}
 	c := concluded(t, "method: grid\nmetrics: [{name: latency, goal: minimize}]\n", rows)
-	if want := "Best trade-offs between acc and latency: x 3 (acc 0.7, latency 20); x 1 (acc 0.6, latency 9); x 0 (acc 0.5, latency 4)."; c.Answer != want {
+	if want := "Pareto front of acc and latency: x 3 (acc 0.7, latency 20); x 1 (acc 0.6, latency 9); x 0 (acc 0.5, latency 4)."; c.Answer != want {
 		t.Errorf("the answer is %q", c.Answer)
 	}
 }
@@ -228,8 +233,8 @@ func TestEqualSettingsAreSeldomCalledWorse(t *testing.T) {
 	}
 }
 
-// A search that settles on a good value early still shows what the value does.
-func TestEffectBeforeASearchSettled(t *testing.T) {
+// After an adaptive search, the summary reports where it settled, and calls no value better.
+func TestWhereASearchSettled(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	var rows []results.Row
 	for i := range 200 {
@@ -240,18 +245,10 @@ func TestEffectBeforeASearchSettled(t *testing.T) {
 		rows = append(rows, tried(0.8+gain+0.01*random.NormFloat64(), "optimizer", optimizer, "dropout", random.Float64()))
 	}
 	c := concluded(t, "method: bayes\nrun_cap: 200\n", rows)
-	var adam, sgd []float64
-	for _, r := range rows[:c.Effects[0].Settled] {
-		if r.Params["optimizer"] == "adam" {
-			adam = append(adam, r.Best["acc"])
-		} else {
-			sgd = append(sgd, r.Best["acc"])
-		}
+	want := []string{"optimizer: the search settled on sgd from trial 49", "an adaptive search also settles on parameters that have no effect"}
+	if e := c.Effects[0]; e.Better != "" || e.SettledOn != "sgd" || !slices.Equal(c.Unclear, []string{"dropout"}) {
+		t.Errorf("the effect is %+v, and unclear are %q", e, c.Unclear)
 	}
-	a, _, _ := results.Interval(adam)
-	b, _, _ := results.Interval(sgd)
-	expect(t, "the effect", c.Effects[0].Difference, b-a)
-	want := []string{fmt.Sprintf("optimizer: sgd, settled after 49 trials; until then %s better than adam", PlusMinus(b-a, float64(c.Effects[0].CI))), "too few trials to tell: dropout"}
 	if got := c.Told(); !slices.Equal(got, want) {
 		t.Errorf("the effects are %q, want %q", got, want)
 	}
@@ -275,8 +272,8 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 	if got := c.Told(); !slices.Equal(got, []string{"too few trials to tell: lr, optimizer"}) || c.Early() != "acc.at(3)" {
 		t.Errorf("the whole trainings say %q; all can be compared by %s", got, c.Early())
 	}
-	c.Compare(&spec.Spec{Space: &spec.Space{}, Method: spec.Random}, rows, values)
-	if got := c.Told(); len(got) != 2 || !regexp.MustCompile(`^optimizer: sgd is 0\.\d+ ± 0\.\d+ better than adam at step 3, which all trials reached$`).MatchString(got[0]) {
+	c.Compare(values)
+	if got := c.Told(); len(got) != 2 || !regexp.MustCompile(`^optimizer: sgd is 0\.\d+ ± 0\.\d+ better than adam \(across 20 configurations\) at step 3, which shows only early progress$`).MatchString(got[0]) {
 		t.Errorf("the effects at the same step are %q", got)
 	}
 	if best := c.Settings[0]; best.Params["optimizer"] != "sgd" || c.Stopped != 10 {
@@ -298,7 +295,7 @@ func TestIntervalsAreNeverZero(t *testing.T) {
 // What is better for one goal may be worse for another, so the sentence names the goal.
 func TestEffectsOfSeveralGoals(t *testing.T) {
 	c := concluded(t, "method: grid\nmetrics: [{name: ms, goal: minimize}]\n", gridRows())
-	if want := "lr: 0.1 is 0.064 ± 0.004 better in acc than 0.01"; c.Effects[0].Sentence != want {
+	if want := "lr: 0.1 is 0.064 ± 0.006 better in acc than 0.01"; c.Effects[0].Sentence != want {
 		t.Errorf("the effect is %q, want %q", c.Effects[0].Sentence, want)
 	}
 }
@@ -318,10 +315,10 @@ func TestLabelledConclusion(t *testing.T) {
 	}
 	expect(t, "the labelled mean", l.Settings[0].Mean, 100*float64(mean))
 	expect(t, "the labelled effect", l.Effects[0].Difference, 100*float64(c.Effects[0].Difference))
-	if want := "Best is augmentation randaugment, Learning rate 0.1, with the highest Accuracy (%) 89.95 ± 0.59 (mean"; !strings.HasPrefix(l.Answer, want) {
+	if want := "Best is augmentation randaugment, Learning rate 0.1, with the highest Accuracy (%) 89.95 ± 0.80 (mean"; !strings.HasPrefix(l.Answer, want) {
 		t.Errorf("the answer is %q, want %q", l.Answer, want)
 	}
-	if want := "Learning rate: 0.1 is 6.4 ± 0.4 better than 0.01"; l.Effects[0].Sentence != want {
+	if want := "Learning rate: 0.1 is 6.4 ± 0.6 better than 0.01"; l.Effects[0].Sentence != want {
 		t.Errorf("the effect is %q, want %q", l.Effects[0].Sentence, want)
 	}
 }

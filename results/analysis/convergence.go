@@ -8,19 +8,19 @@ import (
 	"swath/results"
 )
 
-// maxConvergenceChecks limits the number of settings whose curves are examined.
+// maxConvergenceChecks limits the number of configurations whose curves are examined.
 const maxConvergenceChecks = 20
 
-// Deciding returns the settings whose curves decide which one is the best.
+// Deciding returns the configurations whose curves decide which one is the best.
 func (c *Conclusion) Deciding() []*Setting {
-	if c.Goal == "" || len(c.Tradeoffs) > 0 {
+	if c.Goal == "" || len(c.Tradeoffs) > 0 || c.Parts != nil {
 		return nil
 	}
 	return c.compared[:min(len(c.compared), maxConvergenceChecks)]
 }
 
-// CheckConvergence adds a warning to the conclusion if a setting would overtake the best one after training for twice as long.
-// curves has the objective's values by trial index, for the settings of [Conclusion.Deciding].
+// CheckConvergence adds a warning to the conclusion if a configuration would overtake the best one after training for twice as long.
+// curves has the objective's values by trial index, for the configurations of [Conclusion.Deciding].
 func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	list := c.Deciding()
 	if len(list) < 2 {
@@ -49,7 +49,7 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	c.say()
 }
 
-// convergenceWarning says that the ranking may change. It is empty if no setting may overtake the best one.
+// convergenceWarning says that the ranking may change. It is empty if no configuration may overtake the best one.
 func (c *Conclusion) convergenceWarning() string {
 	if len(c.moving) == 0 {
 		return ""
@@ -58,11 +58,11 @@ func (c *Conclusion) convergenceWarning() string {
 	if n := len(c.moving) - 1; n > 0 {
 		others = fmt.Sprintf(" and %d others", n)
 	}
-	return fmt.Sprintf("This training had not ended: with %s%s, %s still gets better at the last step, so the order may change.", c.name(c.moving[0]), others, c.called(c.Metric))
+	return fmt.Sprintf("Training has not converged. With %s%s, %s still improves at the last step, so the ranking may change.", c.name(c.moving[0]), others, c.called(c.Metric))
 }
 
 // further estimates how much the cost would fall in as many steps again: from the means of the last three fifths of the curve, whose differences
-// shrink by the same factor from fifth to fifth. It is 0 if the curve has levelled off, as far as its noise can tell.
+// shrink by the same factor from fifth to fifth. It is 0 if the curve has leveled off, as far as its noise can tell.
 func further(costs []float64) float64 {
 	const parts = 5
 	n := len(costs)

@@ -6,9 +6,10 @@
 //
 // # Entry points
 //
-//   - [Conclude] and [ConcludeDataset] group trials that differ only in their seed into a [Setting] (a configuration),
-//     rank the settings by their means, and estimate the [Effect] of each parameter. [Conclusion.By] regroups the
-//     settings, and [Conclusion.CheckConvergence] warns if longer training could change the ranking.
+//   - [Conclude] and [ConcludeDataset] group trials that differ only in averaged parameters, such as the seed, into a [Setting]
+//     (a configuration), rank the configurations by their means, and estimate the [Effect] of each parameter. [Conclusion.By] regroups
+//     them, [Conclusion.Factor] compares the values of a parameter for claims, and [Conclusion.CheckConvergence] warns if longer
+//     training could change the ranking.
 //   - [ImportancesOf] ranks parameters by PED-ANOVA. [InteractionsOf] attributes variance to parameters and their pairs by fANOVA.
 //   - [CompareTrials] lists the differences between trials. [PairsOf] compares two sweeps on the configurations that they share.
 //   - [ReplayStops] shows what an early-stopping rule would have done to recorded curves.
@@ -16,10 +17,11 @@
 //
 // # Statistical model
 //
-// The unit of comparison is the setting, so additional seeds for one setting change no other mean. Trials that failed,
-// diverged or were stopped early are counted, but excluded from the means. The variance between seeds is pooled over all
-// settings, unless Levene's test rejects equal variances; then intervals use Welch's approximation. Comparisons with the
-// best setting and between the levels of a parameter are Bonferroni-corrected at a confidence level of 95%.
+// One model serves the summary, groups and claims (noise.go): a value is the mean of its configuration, plus a shift of its seed, plus an
+// error. The shifts are included if an F-test finds them. The error variance is pooled, unless Bartlett's test rejects equal variances;
+// then each configuration has a moderated variance. Every interval is an [Estimate] of a weighted sum of means, with a Bonferroni
+// correction where the estimate was selected from several. Trials that failed, diverged or were stopped early are in no mean.
+// The tests of results/calibration measure the error rates.
 //
 // The package is pure: it uses no clock, disk or network, and its random generators have fixed seeds.
 package analysis

@@ -7,258 +7,92 @@ import (
 	"slices"
 	"strings"
 
-	"gonum.org/v1/gonum/stat/distuv"
-
 	"swath/results"
-	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
-// Effect says what a parameter does to the objective.
+// Effect describes what a parameter does to the objective.
 type Effect struct {
 	Parameter string `json:"parameter"`
-	Sentence  string `json:"sentence"`
-	// Difference says by how much the level Better is better than the level Worse; CI is half of its 95 % confidence interval.
+	Sentence  string `json:"sentence"` // empty if the trials show nothing
+	// Difference is by how much the level Better beats the level Worse, on average over the other parameters. CI is half of its 95%
+	// confidence interval, corrected for the number of pairs of levels. After an adaptive search, no level is called better.
 	Better     string    `json:"better,omitempty"`
 	Worse      string    `json:"worse,omitempty"`
 	Difference NullFloat `json:"difference"`
 	CI         NullFloat `json:"ci"`
-	// Pairs counts the pairs of settings that differ in nothing else; 0 if all settings with these levels were compared.
+	// Pairs is the number of pairs of configurations that differ in nothing else; 0 if all configurations with these levels were compared.
 	Pairs int `json:"pairs"`
-	// Settled is the first trial from which on the search hardly tried other levels; only earlier trials were compared.
-	Settled int64 `json:"settled,omitempty"`
+	// Interacts is true if it depends on the other parameters which level is better.
+	Interacts bool `json:"interacts,omitempty"`
+	// SettledOn is the value or range on which an adaptive search settled, and Settled the trial from which it rarely tried others.
+	SettledOn string `json:"settled_on,omitempty"`
+	Settled   int64  `json:"settled,omitempty"`
 	// Step is set if all trials were compared at this step, because some were stopped early.
-	Step   int64   `json:"step,omitempty"`
+	Step int64 `json:"step,omitempty"`
+	// For is set if the effect is for one value of the separate parameters: "dataset mnist".
+	For    string  `json:"for,omitempty"`
 	Levels []Level `json:"levels"`
 
-	verdict verdict
-	last    string // the level on which the search settled
+	same   bool   // all levels gave the same result
+	winner string // the level of the best configuration, if it contradicts the average
+	basis  string // what the interval is based on, unless that is repeated seeds
+	peaks  bool   // the last values of the trials do not show the difference
 }
-
-// verdict is what the trials show of a parameter.
-type verdict int
-
-const (
-	unclear  verdict = iota // too few trials
-	decided                 // one level is better than another
-	same                    // all levels are equally good
-	entwined                // it depends on other parameters which level is better
-)
 
 // Level is a value of a parameter, or a range of numbers.
 type Level struct {
 	Label string    `json:"label"`
-	Mean  NullFloat `json:"mean"`  // of the settings' means
-	Count int       `json:"count"` // of settings
+	Mean  NullFloat `json:"mean"`  // over its configurations
+	Best  NullFloat `json:"best"`  // the mean of its best configuration
+	Count int       `json:"count"` // of configurations
 }
 
-// factor is a parameter that varies among settings, each of which has a level of it.
-type factor struct {
-	name   string
-	labels []string
-	level  []int          // by setting
-	blocks [][][]*Setting // by everything else, then by level; nil if too few settings differ in nothing else
-}
+// maxCompared limits the configurations from which effects are estimated. More hardly change the result, and take seconds.
+const maxCompared = 20_000
 
-// comparisons is the number of pairs of levels.
-func (f *factor) comparisons() int { return len(f.labels) * (len(f.labels) - 1) / 2 }
-
-// maxPairedLevels is the maximum number of distinct values of a parameter for which settings are compared in pairs.
-const maxPairedLevels = 64
-
-// factors returns those of the named parameters that vary among settings, by name.
-func factors(names []string, list []*Setting) (found []*factor) {
-	all, distincts := map[string][]any{}, map[string][]any{}
-	var unique []string // parameters in which no two settings agree
-	for _, name := range names {
-		values := make([]any, len(list))
-		for i, s := range list {
-			values[i], _ = s.Params.Get(name)
-		}
-		distinct := slices.Clone(values)
-		slices.SortFunc(distinct, results.CompareValues)
-		distinct = slices.CompactFunc(distinct, func(a, b any) bool { return results.CompareValues(a, b) == 0 })
-		if all[name], distincts[name] = values, distinct; len(distinct) == len(list) {
-			unique = append(unique, name)
-		}
+// inOrder returns configurations in the order in which they were tried. Of too many, it returns an evenly spaced sample.
+func inOrder(all []*Setting) []*Setting {
+	all = slices.Clone(all)
+	slices.SortFunc(all, func(a, b *Setting) int { return cmp.Compare(a.Trials[0], b.Trials[0]) })
+	list := make([]*Setting, min(len(all), maxCompared))
+	for i := range list {
+		list[i] = all[i*len(all)/len(list)]
 	}
-	for _, name := range slices.Sorted(slices.Values(names)) {
-		f := &factor{name: name, level: make([]int, len(list))}
-		values, distinct := all[name], distincts[name]
-		if len(distinct) < 2 {
-			continue
-		}
-		for i, v := range values {
-			f.level[i], _ = slices.BinarySearchFunc(distinct, v, results.CompareValues)
-		}
-		// There are no pairs if values hardly repeat, or if all settings differ in another parameter.
-		if len(distinct) <= max(few, min(maxPairedLevels, len(list)/2)) && !slices.ContainsFunc(unique, func(other string) bool { return other != name }) {
-			f.pair(list, names, len(distinct))
-		}
-		if f.blocks == nil && len(distinct) > few {
-			isNumber := func(v any) bool { _, ok := results.AsNumber(v); return ok }
-			numbers := count(distinct, isNumber)
-			if !isNumber(distinct[0]) || len(distinct)-numbers > few {
-				continue // names have no order that could join them
+	return list
+}
+
+// effects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
+func (c *Conclusion) effects(winner *Setting) {
+	tried := inOrder(c.Settings)
+	list := slices.DeleteFunc(slices.Clone(tried), func(s *Setting) bool { return s.Count == 0 || s.survivors })
+	var factors []*Factor
+	comparisons := 0
+	for _, name := range slices.Sorted(slices.Values(c.Names)) {
+		f := c.factor(name, list, false)
+		factors, comparisons = append(factors, f), comparisons+len(f.Labels)*(len(f.Labels)-1)/2
+	}
+	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
+	for _, f := range factors {
+		e := Effect{Parameter: f.Name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN()), Levels: []Level{}}
+		for i, label := range f.Labels {
+			level := Level{Label: label, Best: f.best(i).Mean, Count: len(f.levels[i])}
+			means := make([]float64, level.Count)
+			for j, s := range f.levels[i] {
+				means[j] = float64(s.Mean)
 			}
-			f.join(slices.DeleteFunc(values, func(v any) bool { return !isNumber(v) }), distinct, numbers)
+			level.Mean = NullFloat(MeanOf(means, "").Value)
+			e.Levels = append(e.Levels, level)
+		}
+		if c.Adaptive {
+			e.SettledOn, e.Settled, _ = c.narrowed(f.Name, tried)
 		} else {
-			for _, v := range distinct {
-				f.labels = append(f.labels, labelOf(v))
-			}
+			c.estimate(&e, f, comparisons, winner)
 		}
-		found = append(found, f)
-	}
-	return found
-}
-
-// pair finds the settings that differ in nothing but the parameter. Without a partner for half of the settings there are no blocks.
-func (f *factor) pair(list []*Setting, names []string, levels int) {
-	place, partners := map[string]int{}, 0
-	for i, s := range list {
-		var rest []any
-		for _, name := range names {
-			if name != f.name {
-				v, _ := s.Params.Get(name)
-				rest = append(rest, v)
-			}
+		if e.Sentence = c.told(&e); e.Sentence == "" {
+			c.Unclear = append(c.Unclear, f.Name)
 		}
-		key := string(sweeps.AppendPoint(nil, rest))
-		at, known := place[key]
-		if !known {
-			at = len(f.blocks)
-			place[key], f.blocks = at, append(f.blocks, make([][]*Setting, levels))
-		}
-		f.blocks[at][f.level[i]] = append(f.blocks[at][f.level[i]], s)
-	}
-	f.blocks = slices.DeleteFunc(f.blocks, func(block [][]*Setting) bool {
-		n := levels - count(block, func(s []*Setting) bool { return len(s) == 0 })
-		if n > 1 {
-			partners += n
-		}
-		return n < 2
-	})
-	if 2*partners < len(list) {
-		f.blocks = nil
-	}
-}
-
-func count[T any](list []T, is func(T) bool) (n int) {
-	for _, v := range list {
-		if is(v) {
-			n++
-		}
-	}
-	return n
-}
-
-// labelOf names a value in a sentence. Settings without the parameter count as those with null.
-func labelOf(v any) string {
-	if v == nil {
-		return "null"
-	}
-	return brief(v)
-}
-
-// join makes three levels of many numbers, with about as many settings each. sorted has the numbers of all settings. The first distinct values
-// are numbers; each of the others keeps a level of its own.
-func (f *factor) join(sorted, distinct []any, numbers int) {
-	const parts = 3
-	slices.SortFunc(sorted, results.CompareValues)
-	border := func(part int) int { // among the distinct values
-		if part == parts {
-			return numbers
-		}
-		at, _ := slices.BinarySearchFunc(distinct, sorted[part*len(sorted)/parts], results.CompareValues)
-		return at
-	}
-	joined := make([]int, len(distinct))
-	for part := range parts {
-		from, to := border(part), border(part+1)
-		if from == to {
-			continue
-		}
-		for i := from; i < to; i++ {
-			joined[i] = len(f.labels)
-		}
-		label := brief(distinct[from])
-		if to-from > 1 { // the borders are chance, so three digits are enough
-			short := func(v any) string { x, _ := results.AsNumber(v); return results.FormatDigits(x, 3) }
-			label = short(distinct[from]) + " to " + short(distinct[to-1])
-		}
-		f.labels = append(f.labels, label)
-	}
-	for i := numbers; i < len(distinct); i++ {
-		joined[i] = len(f.labels)
-		f.labels = append(f.labels, labelOf(distinct[i]))
-	}
-	for i := range f.level {
-		f.level[i] = joined[f.level[i]]
-	}
-}
-
-// mostCompared is how many settings are compared for the effects, evenly chosen. More settings hardly change the result, and take seconds.
-const mostCompared = 20_000
-
-// effects says what each parameter does, the largest effect first, and names the parameters of which too little is known.
-func (c *Conclusion) effects(file *spec.Spec, list []*Setting) {
-	slices.SortFunc(list, func(a, b *Setting) int { return cmp.Compare(a.Trials[0], b.Trials[0]) })
-	if all := list; len(all) > mostCompared {
-		list = make([]*Setting, mostCompared)
-		for i := range list {
-			list[i] = all[i*len(all)/mostCompared]
-		}
-	}
-	found, comparisons := factors(c.Names, list), 0
-	for _, f := range found {
-		comparisons += f.comparisons()
-	}
-	for _, f := range found {
-		e := Effect{Parameter: f.name, Difference: NullFloat(math.NaN()), CI: NullFloat(math.NaN())}
-		tried := list
-		if f.blocks == nil && len(f.labels) > 0 && file.Method.Searches() {
-			if n, level := settled(f.level, len(f.labels)); n < len(list) {
-				tried, e.Settled, e.last = list[:n], list[n].Trials[0], f.labels[level]
-			}
-		}
-		means := make([][]float64, len(f.labels))
-		for i, s := range tried {
-			means[f.level[i]] = append(means[f.level[i]], float64(s.Mean))
-		}
-		for i, label := range f.labels {
-			mean, _, _ := results.Interval(means[i])
-			e.Levels = append(e.Levels, Level{label, NullFloat(mean), len(means[i])})
-		}
-		for a := range f.labels {
-			for b := range a {
-				difference, ci, surer, pairs := c.difference(f, means, a, b, comparisons)
-				if !(math.Abs(difference) > surer) || e.verdict == decided && math.Abs(difference) <= float64(e.Difference) {
-					continue
-				}
-				e.verdict = decided
-				better, worse := a, b
-				if c.Goal.Cost(difference) > 0 {
-					better, worse = b, a
-				}
-				e.Better, e.Worse, e.Pairs = f.labels[better], f.labels[worse], pairs
-				e.Difference, e.CI = NullFloat(math.Abs(difference)), NullFloat(ci)
-			}
-		}
-		switch {
-		case e.verdict == decided:
-		case f.blocks != nil && alikeIn(f.blocks):
-			e.verdict = same
-		case f.blocks != nil && c.noise.matters(f.blocks):
-			e.verdict = entwined
-		default:
-			c.Unclear = append(c.Unclear, f.name)
-		}
-		e.Sentence = c.told(&e)
-		c.Effects = append(c.Effects, e)
-	}
-	for _, name := range c.Names { // only settings without a result differ in these
-		if !slices.ContainsFunc(found, func(f *factor) bool { return f.name == name }) {
-			c.Unclear = append(c.Unclear, name)
+		if e.Sentence != "" || len(f.Labels) > 1 {
+			c.Effects = append(c.Effects, e)
 		}
 	}
 	slices.SortStableFunc(c.Effects, func(a, b Effect) int {
@@ -266,153 +100,112 @@ func (c *Conclusion) effects(file *spec.Spec, list []*Setting) {
 	})
 }
 
-// difference returns how much larger the objective is at a level than at another, with half of the interval. surer is half of an interval that
-// holds together with those of all comparisons.
-func (c *Conclusion) difference(f *factor, means [][]float64, a, b, comparisons int) (difference, ci, surer float64, pairs int) {
-	if f.blocks == nil {
-		x, sx, _ := results.Interval(means[a])
-		y, sy, _ := results.Interval(means[b])
-		if sx < c.noise.least {
-			sx = c.noise.least
-		}
-		if sy < c.noise.least {
-			sy = c.noise.least
-		}
-		n, m := float64(len(means[a])), float64(len(means[b]))
-		errs, freedoms := []float64{sx * sx / n, sy * sy / m}, []float64{n - 1, m - 1}
-		return x - y, welch(1, errs, freedoms), welch(comparisons, errs, freedoms), 0
-	}
-	var each []float64
-	var sum []weighed
-	for _, block := range f.blocks {
-		if len(block[a]) > 0 && len(block[b]) > 0 {
-			x, y := block[a][0], block[b][0]
-			each = append(each, float64(x.Mean-y.Mean))
-			sum = append(sum, weighed{x, 1}, weighed{y, 1})
-		}
-	}
-	difference, sd, _ := results.Interval(each)
-	if sd < math.Sqrt2*c.noise.least {
-		sd = math.Sqrt2 * c.noise.least
-	}
-	sd /= math.Sqrt(float64(len(each)))
-	ci, surer = results.CriticalT(float64(len(each)-1), 1)*sd, results.CriticalT(float64(len(each)-1), comparisons)*sd
-	// If the seeds tell more than the pairs, the settings are as they are, and only their seeds are chance. Otherwise the pairs differ by chance.
-	if c.noise.freedom >= float64(len(each)-1) {
-		for i := range sum {
-			sum[i].weight = 1 / float64(len(each))
-		}
-		ci, surer = c.noise.half(1, sum...), c.noise.half(comparisons, sum...)
-	}
-	return difference, ci, surer, len(each)
-}
-
-// alikeIn reports whether the settings of each block have the same mean.
-func alikeIn(blocks [][][]*Setting) bool {
-	return !slices.ContainsFunc(blocks, func(block [][]*Setting) bool {
-		list := slices.Concat(block...)
-		return slices.ContainsFunc(list, func(s *Setting) bool { return s.Mean != list[0].Mean })
-	})
-}
-
-// matters reports whether the settings of the blocks differ by more than their seeds do, whichever of them is better.
-func (n noise) matters(blocks [][][]*Setting) bool {
-	squares, freedom := 0.0, 0.0
-	var means []float64 // of a block: one for each trial
-	for _, block := range blocks {
-		means = means[:0]
-		trials := 0.0
-		for _, s := range slices.Concat(block...) {
-			for range s.Count {
-				means = append(means, float64(s.Mean))
+// estimate finds the largest significant difference between two levels, and checks whether anything contradicts it.
+func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Setting) {
+	var largest Estimate
+	better, worse := -1, -1
+	for a := range f.Labels {
+		for b := range a {
+			if d := f.Difference(a, b); d.significant(comparisons) && math.Abs(d.Value) > math.Abs(largest.Value) {
+				if largest, better, worse = d, a, b; c.Goal.Cost(d.Value) > 0 {
+					better, worse = b, a
+				}
 			}
-			trials, freedom = trials+float64(s.Count), freedom+1
 		}
-		if _, sd, _ := results.Interval(means); trials > 1 {
-			squares += sd * sd * (trials - 1)
-		}
-		freedom--
 	}
-	deviation := max(n.deviation, n.least)
-	return n.freedom > 0 && distuv.F{D1: freedom, D2: n.freedom}.Survival(squares/freedom/deviation/deviation) < chance
+	// loses reports whether level a is significantly worse than level b with some values of the other parameters.
+	loses := func(a, b, among int) bool {
+		return slices.ContainsFunc(f.Pairs(a, b), func(p Pair) bool { return c.Goal.Cost(p.Value) > 0 && p.significant(among*len(f.pairs)) })
+	}
+	if better < 0 {
+		e.same = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Setting) bool {
+			row = slices.DeleteFunc(slices.Clone(row), func(s *Setting) bool { return s == nil })
+			return slices.ContainsFunc(row, func(s *Setting) bool { return s.Mean != row[0].Mean })
+		})
+		for a := range f.Labels {
+			for b := range a {
+				e.Interacts = e.Interacts || c.noise.freedom > 0 && loses(a, b, 1) && loses(b, a, 1) && (loses(a, b, comparisons) || loses(b, a, comparisons))
+			}
+		}
+		return
+	}
+	e.Better, e.Worse = f.Labels[better], f.Labels[worse]
+	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.Half(comparisons))
+	e.Pairs, e.Interacts = len(f.Pairs(better, worse)), loses(better, worse, 1)
+	e.peaks = largest.onlyAtBest()
+	if largest.Unit != "trial" {
+		e.basis = fmt.Sprintf("%d %ss", largest.N, largest.Unit)
+	}
+	v, _ := winner.Params.Get(f.Name)
+	if level := f.Level(v); level >= 0 && level != better && winner.Over == 0 {
+		tuned, candidates := f.Tuned(level, better)
+		ahead := c.Goal.Cost(tuned.Value) < 0 && tuned.significant(candidates)
+		if e.Interacts = e.Interacts || ahead; ahead || level == worse {
+			e.winner = labelOf(v)
+		}
+	}
 }
 
-// settled returns how many settings a search had tried when it began to take nearly always the same level; all if it never did. That is
-// where the share of the latest level changes most clearly.
-func settled(level []int, levels int) (at, last int) {
-	const fewest, nearly = 10, 0.9
-	n := len(level)
-	if n < 2*fewest {
-		return n, 0
-	}
-	counts := make([]int, levels)
-	for _, l := range level[n-fewest:] {
-		counts[l]++
-	}
-	last = slices.Index(counts, slices.Max(counts))
-	likelihood := func(hits, all int) float64 {
-		p := float64(hits) / float64(all)
-		if p == 0 || p == 1 {
-			return 0
-		}
-		return float64(hits)*math.Log(p) + float64(all-hits)*math.Log(1-p)
-	}
-	all := count(level, func(l int) bool { return l == last })
-	best, before := likelihood(all, n), 0
-	at = n
-	for i := 1; i <= n-fewest; i++ {
-		if level[i-1] == last {
-			before++
-		}
-		after := all - before
-		if l := likelihood(before, i) + likelihood(after, n-i); l > best && float64(after) >= nearly*float64(n-i) {
-			best, at = l, i
-		}
-	}
-	return at, last
-}
-
-// told says the effect in words; empty if it is unclear.
+// told returns the sentence for an effect, or "" if the trials show nothing.
 func (c *Conclusion) told(e *Effect) string {
-	if e.verdict == unclear {
-		return ""
+	said, better := c.called(e.Parameter), "better"
+	if e.For != "" {
+		said += " for " + e.For
 	}
-	said, better := c.called(e.Parameter)+": ", "better"
-	if len(c.Goals) > 0 { // what is better for one goal may be worse for another
+	if len(c.Goals) > 0 { // what is better for one objective may be worse for another
 		better += " in " + c.called(c.Metric)
 	}
-	switch by := PlusMinus(float64(e.Difference), float64(e.CI)); {
-	case e.verdict == same:
-		said += "all values gave the same " + c.called(c.Metric)
-	case e.verdict == entwined:
-		said += "which value is " + better + " depends on the other parameters"
-	case e.Settled == 0:
-		said += fmt.Sprintf("%s is %s %s than %s", e.Better, by, better, e.Worse)
-	case e.Better == e.last:
-		said += fmt.Sprintf("%s, settled after %d trials; until then %s %s than %s", e.last, e.Settled, by, better, e.Worse)
+	switch {
+	case e.SettledOn != "":
+		return fmt.Sprintf("%s: the search settled on %s from trial %d", said, e.SettledOn, e.Settled)
+	case e.same:
+		said += ": all values gave the same " + c.called(c.Metric)
+	case e.Better != "" && c.IdenticalSeeds && e.basis == "":
+		said += fmt.Sprintf(": %s is %s %s than %s", e.Better, results.FormatNumber(float64(e.Difference)), better, e.Worse)
+	case e.Better != "":
+		said += fmt.Sprintf(": %s is %s %s than %s", e.Better, PlusMinus(float64(e.Difference), float64(e.CI)), better, e.Worse)
+	case e.Interacts:
+		said += ": which value is " + better + " depends on the other parameters"
 	default:
-		said += fmt.Sprintf("%s, settled after %d trials; until then %s was %s %s than %s", e.last, e.Settled, e.Better, by, better, e.Worse)
+		return ""
+	}
+	if e.basis != "" {
+		said += " (across " + e.basis + ")"
 	}
 	if e.Step > 0 {
-		said += fmt.Sprintf(" at step %d, which all trials reached", e.Step)
+		said += fmt.Sprintf(" at step %d, which shows only early progress", e.Step)
+	}
+	switch {
+	case e.winner != "" && e.Interacts:
+		said += " on average, but the parameters interact, and the best configuration has " + e.winner
+	case e.winner != "":
+		said += " on average, but the best configuration has " + e.winner + ", so the parameters may interact"
+	case e.Better != "" && e.Interacts:
+		said += " on average, but the parameters interact, and it is worse in some configurations"
+	}
+	if e.peaks {
+		said += "; this holds for best values, but not for last values"
 	}
 	return said
 }
 
-// Told says all effects, and which parameters may have one that the trials do not show.
+// Told returns the sentences about effects, and one for the parameters about which the trials show nothing.
 func (c *Conclusion) Told() (sentences []string) {
 	for _, e := range c.Effects {
 		if e.Sentence != "" {
 			sentences = append(sentences, e.Sentence)
 		}
 	}
-	if len(c.Unclear) > 0 {
+	switch {
+	case c.Adaptive && len(sentences) > 0:
+		sentences = append(sentences, "an adaptive search also settles on parameters that have no effect")
+	case len(c.Unclear) > 0 && !c.Adaptive:
 		sentences = append(sentences, "too few trials to tell: "+c.labels.Each(strings.Join(c.Unclear, ", ")))
 	}
 	return sentences
 }
 
-// Arrange puts the columns of parameters into the order of their effects, the largest first. A table that is too wide loses the last ones.
+// Arrange orders the parameter columns by effect, the largest first. A table that is too wide loses the last ones.
 func (c *Conclusion) Arrange(columns []results.Column) {
 	place := map[string]int{}
 	for i, e := range c.Effects {

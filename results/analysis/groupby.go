@@ -1,6 +1,8 @@
 package analysis
 
 import (
+	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -10,66 +12,115 @@ import (
 	"swath/sweeps"
 )
 
-// By returns the answer for groups of settings, which share the values of the named parameters. Each setting of a group counts once. It is nil if
-// one of these parameters is unknown.
+// By returns the summary for groups of configurations that share the values of the named parameters. Each configuration counts once.
+// If possible, groups are compared only on the combinations of the other parameters that all of them have.
+// By returns nil if a name is the seed, or is not a parameter.
 func (c *Conclusion) By(names []string) *Conclusion {
+	if slices.ContainsFunc(names, func(name string) bool {
+		return name != results.SeedParam && (slices.Contains(c.roles.average, name) || slices.Contains(c.roles.progress, name))
+	}) {
+		c = ConcludeFor(c.Metric, c.file, c.rows, names...)
+	}
 	if slices.ContainsFunc(names, func(name string) bool {
 		return !slices.ContainsFunc(c.Settings, func(s *Setting) bool { _, has := s.Params.Get(name); return has })
 	}) {
 		return nil
 	}
 	g := *c
-	g.Names, g.Settings = names, nil
-	place := map[string]*Setting{}
-	single := true
-	values := make([]any, len(names))
-	var key []byte
-	for _, s := range c.Settings {
-		for i, name := range names {
-			values[i], _ = s.Params.Get(name) // null is a missing value
+	g.Names, g.Settings, g.Parts = names, nil, nil
+	members := groupBy(c.Settings, func(s *Setting) string { return pointKey(s.Params, names...) })
+	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(names, name) })
+	counts, paired := g.match(members, others)
+	single, repeated := true, false
+	for _, list := range members {
+		group := &Setting{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
+		for _, name := range names {
+			group.Params[name], _ = list[0].Params.Get(name) // null is a missing value
 		}
-		key = sweeps.AppendPoint(key[:0], values)
-		group := place[string(key)]
-		if group == nil {
-			group = &Setting{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
-			for i, name := range names {
-				group.Params[name] = values[i]
-			}
-			place[string(key)], g.Settings = group, append(g.Settings, group)
+		for _, s := range list {
+			group.join(s, s.Count > 0 && counts(s))
+			repeated = repeated || s.Count > 0 && s.noise.freedom > 0
 		}
-		group.join(s)
-		single = single && len(group.parts) < 2
+		g.Settings, single = append(g.Settings, group), single && len(group.parts) < 2
 	}
-	// A grid has the same settings in each group, and only their seeds are chance. Otherwise the settings are a sample, too.
-	sampled := !single && !(c.grid && c.noise.freedom > 0)
+	// If the groups have the same configurations, only their seeds are random. Otherwise the configurations are a sample, too.
+	sampled := !single && !((paired || c.grid) && repeated)
 	for _, group := range g.Settings {
-		if len(group.parts) == 1 {
+		if group.finish(); len(group.parts) == 1 && !sampled {
 			group.values = group.parts[0].values
 		}
 		if sampled {
 			group.parts = nil
 		}
-		group.finish()
 	}
 	g.order(g.Settings)
 	valued := withResult(g.Settings)
-	if sampled {
-		g.noise = noiseOf(valued)
+	if c.Goal == "" || len(valued) == 0 {
+		return &g
 	}
-	if c.Goal != "" && len(valued) > 0 {
-		g.noise.compare(valued, c.Goal)
+	if sampled {
+		fitNoise(valued, 0)
+	}
+	if c.Adaptive && !paired && !single {
+		g.grouping = fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", "))
+	}
+	separate := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(c.roles.separate, name) })
+	for _, list := range groupBy(valued, func(s *Setting) string { return pointKey(s.Params, separate...) }) {
+		// Groups of single configurations agree with the summary. Other groups are read as effects, so all their pairs count.
+		comparisons := len(list) - 1
+		if !single {
+			comparisons = len(list) * (len(list) - 1) / 2
+		}
+		compare(list, c.Goal, comparisons, 0)
+		if c.peaks && g.grouping == "" && slices.ContainsFunc(list[1:], func(s *Setting) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() }) {
+			g.grouping = "the groups differ in the best values of their trials, but much less in the last values"
+		}
 	}
 	return &g
 }
 
-// join adds a setting to a group.
-func (s *Setting) join(part *Setting) {
+// match selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the
+// other parameters. Outside a grid, these must cover half of the configurations, because a random sample is fair as it is.
+func (c *Conclusion) match(groups [][]*Setting, others []string) (counts func(*Setting) bool, paired bool) {
+	all := func(*Setting) bool { return true }
+	found, compared, total := map[string]int{}, 0, 0 // found has the number of groups with each combination
+	for _, list := range groups {
+		list = withResult(list)
+		for _, s := range list {
+			found[pointKey(s.Params, others...)]++
+		}
+		compared, total = compared+min(len(list), 1), total+len(list)
+	}
+	shared := 0
+	for _, n := range found {
+		if n == compared {
+			shared++
+		}
+	}
+	switch names := strings.Join(others, ", "); {
+	case shared == len(found):
+		return all, true
+	case shared == 0 && c.grid:
+		c.grouping = fmt.Sprintf("no combination of %s occurs in all groups, so their means are not directly comparable", names)
+	case shared > 0 && (c.grid || 2*shared*compared >= total):
+		c.grouping = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups", shared, len(found), names)
+		c.matched = true
+		return func(s *Setting) bool { return found[pointKey(s.Params, others...)] == compared }, true
+	}
+	return all, false
+}
+
+// Matched reports whether the groups of [Conclusion.By] omit configurations that not all of them have.
+func (c *Conclusion) Matched() bool { return c.matched }
+
+// join adds a configuration to a group. counts is true if it is part of the group's mean.
+func (s *Setting) join(part *Setting, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
 	s.Stopped, s.Diverged, s.Failed, s.Over = s.Stopped+part.Stopped, s.Diverged+part.Diverged, s.Failed+part.Failed, s.Over+part.Over
-	if part.Count == 0 {
+	if !counts {
 		return
 	}
-	s.Count += part.Count
+	s.Count, s.last, s.survivors = s.Count+part.Count, s.last+part.last, s.survivors || part.survivors
 	s.Time += part.Time * time.Duration(part.Count)
 	s.violation = min(s.violation, part.violation)
 	for name, v := range part.Goals {
@@ -78,59 +129,92 @@ func (s *Setting) join(part *Setting) {
 	s.parts, s.values = append(s.parts, part), append(s.values, float64(part.Mean))
 }
 
-// Intervals returns groups with the intervals of the answer, in place of those that each group would have on its own.
-func (c *Conclusion) Intervals(t sweeps.TrialGroups) sweeps.TrialGroups {
-	at := slices.Index(t.Aggregates, "ci("+results.BestName(c.Metric)+")")
-	groups := c.By(t.By)
-	if at < 0 || groups == nil || c.Goal == "" {
-		return t
-	}
-	place := groups.place()
-	t.Groups = slices.Clone(t.Groups)
-	for i, g := range t.Groups {
-		if s := place[g.By.Setting()]; s != nil {
-			t.Groups[i].Aggregates = slices.Clone(g.Aggregates)
-			t.Groups[i].Aggregates[at] = float64(s.CI)
-		}
-	}
-	return t
+// GroupOptions describes a table of groups.
+type GroupOptions struct {
+	Chosen  bool // the user chose the aggregates, so they remain plain statistics of all trials
+	Sorted  bool // the user chose the order
+	Display bool // add the intervals and the marks of leading groups for display
 }
 
-// place returns the settings by their parameters.
-func (c *Conclusion) place() map[string]*Setting {
+// Groups gives a table of groups the means and intervals of the summary, in place of those that each group has on its own.
+// note explains what the groups were compared on; it is empty if all have the same configurations.
+func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.TrialGroups, note string) {
+	groups := c.By(t.By)
+	if groups == nil || c.Goal == "" {
+		return t, ""
+	}
+	switch note = groups.grouping; {
+	case groups.matched && opt.Chosen:
+		return t, note + ", so these aggregates are not directly comparable"
+	case groups.matched:
+		note += ", and the groups are compared on these"
+	}
 	place := map[string]*Setting{}
-	for _, s := range c.Settings {
-		place[s.Params.Setting()] = s
+	for _, s := range groups.Settings {
+		place[pointKey(s.Params, t.By...)] = s
 	}
-	return place
+	of := func(g sweeps.TrialGroup) *Setting { return place[pointKey(g.By, t.By...)] }
+	column := func(function string) int {
+		return slices.Index(t.Aggregates, function+"("+results.BestName(c.Metric)+")")
+	}
+	t.Groups = slices.Clone(t.Groups)
+	changed := false
+	for i, g := range t.Groups {
+		s, cells := of(g), slices.Clone(g.Aggregates)
+		if s == nil {
+			continue
+		}
+		set := func(function string, v float64) {
+			if at := column(function); at >= 0 {
+				cells[at] = v
+			}
+		}
+		set("ci", float64(s.CI))
+		// The query's mean differs if it includes unmatched configurations or shorter budgets, or lacks the adjustment for missing seeds.
+		if at, mean := column("mean"), float64(s.Mean); at >= 0 && !opt.Chosen && isFinite(cells[at]) && !(math.Abs(cells[at]-mean) <= 1e-9*math.Abs(mean)) {
+			_, sd, _ := results.Interval(s.values)
+			set("mean", mean)
+			set("sd", sd)
+			set("count", float64(s.Count))
+			changed = true
+		}
+		t.Groups[i].Aggregates = cells
+	}
+	if changed && !opt.Sorted {
+		cost := func(g sweeps.TrialGroup) float64 {
+			if v := c.Goal.Cost(g.Aggregates[column("mean")]); isFinite(v) {
+				return v
+			}
+			return math.Inf(1)
+		}
+		slices.SortStableFunc(t.Groups, func(a, b sweeps.TrialGroup) int { return cmp.Compare(cost(a), cost(b)) })
+	}
+	if opt.Display && slices.ContainsFunc(groups.Settings, func(s *Setting) bool { return s.CI > 0 }) {
+		t = c.display(t, of, opt.Chosen)
+	}
+	return t, note
 }
 
-// Complete gives a table of groups the intervals of the answer, and marks the groups that may be the best. chosen says that the user chose the
-// columns: then they stay, and only the marks are added. Without intervals in the answer, the table stays as it is.
-func (c *Conclusion) Complete(t sweeps.TrialGroups, chosen bool) sweeps.TrialGroups {
-	groups := c.By(t.By)
-	if groups == nil || !slices.ContainsFunc(groups.Settings, func(s *Setting) bool { return s.CI > 0 }) {
-		return t
-	}
-	place := groups.place()
+// display marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the count.
+func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *Setting, chosen bool) sweeps.TrialGroups {
 	out := sweeps.TrialGroups{By: t.By, Groups: make([]sweeps.TrialGroup, len(t.Groups))}
-	add := func(name string, of func(g sweeps.TrialGroup, s *Setting) float64) {
+	add := func(name string, cell func(g sweeps.TrialGroup, s *Setting) float64) {
 		out.Aggregates = append(out.Aggregates, name)
 		for i, g := range t.Groups {
 			v := math.NaN()
-			if s := place[g.By.Setting()]; s != nil {
-				v = of(g, s)
+			if s := of(g); s != nil {
+				v = cell(g, s)
 			}
 			out.Groups[i] = sweeps.TrialGroup{By: g.By, Aggregates: append(out.Groups[i].Aggregates, v)}
 		}
 	}
 	count := -1
 	for at, name := range t.Aggregates {
-		function, of, _ := strings.Cut(name, "(")
+		function, field, _ := strings.Cut(name, "(")
 		recorded := func(g sweeps.TrialGroup, _ *Setting) float64 { return g.Aggregates[at] }
-		if function == "mean" && slices.Contains([]string{c.Metric, results.MetricName(c.Metric), results.BestName(c.Metric)}, strings.TrimSuffix(of, ")")) {
-			add(results.LeadingPrefix+of, func(_ sweeps.TrialGroup, s *Setting) float64 {
-				if s == groups.Settings[0] || s.Rival {
+		if function == "mean" && slices.Contains([]string{c.Metric, results.MetricName(c.Metric), results.BestName(c.Metric)}, strings.TrimSuffix(field, ")")) {
+			add(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Setting) float64 {
+				if s.Leading() {
 					return 1
 				}
 				return 0
@@ -140,7 +224,7 @@ func (c *Conclusion) Complete(t sweeps.TrialGroups, chosen bool) sweeps.TrialGro
 			add(name, recorded)
 		}
 		if !chosen && function == "mean" {
-			add("ci("+of, func(_ sweeps.TrialGroup, s *Setting) float64 { return float64(s.CI) })
+			add("ci("+field, func(_ sweeps.TrialGroup, s *Setting) float64 { return float64(s.CI) })
 		}
 		if function == "count" {
 			count = at

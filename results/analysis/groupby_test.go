@@ -15,7 +15,7 @@ func TestGroupsForPapers(t *testing.T) {
 	file, trials := repeated(t)
 	for i, t := range trials[:9] { // three seeds of each width
 		t.State = sweeps.TrialFinished
-		t.Metrics["acc"] = sweeps.Summary{}.Add(sweeps.Point{Value: []float64{10, 11, 12, 20, 21, 22, 21, 22, 23}[i]})
+		t.Metrics["acc"] = sweeps.Summary{}.Add(sweeps.Point{Value: []float64{10, 11, 12, 22, 20, 21, 22, 23, 21}[i]})
 	}
 	var rows []results.Row
 	for _, t := range trials {
@@ -28,8 +28,9 @@ func TestGroupsForPapers(t *testing.T) {
 	answer := Conclude(file, rows)
 	// The deviation between seeds is 1 with 6 degrees of freedom.
 	half := 2.446912 / math.Sqrt(3)
-	if s := answer.By([]string{"width"}).Settings[0]; s.Params["width"] != int64(16) || math.Abs(float64(s.CI)-half) > 1e-6 {
-		t.Errorf("the best group is %+v, want width 16 ± %v", s, half)
+	best := 2.968687 / math.Sqrt(3) // the best group was selected from two
+	if s := answer.By([]string{"width"}).Settings[0]; s.Params["width"] != int64(16) || math.Abs(float64(s.CI)-best) > 1e-6 {
+		t.Errorf("the best group is %+v, want width 16 ± %v", s, best)
 	}
 	// All widths with adam are one group. In a grid, only the seeds are chance.
 	if s := answer.By([]string{"opt"}).Settings[0]; s.Count != 9 || s.Mean != 18 || math.Abs(float64(s.CI)-half/math.Sqrt(3)) > 1e-6 {
@@ -39,22 +40,23 @@ func TestGroupsForPapers(t *testing.T) {
 		t.Error("there are groups by a name that is no parameter")
 	}
 	// Formats for programs have the same intervals.
-	exact := answer.Intervals(a.Groups)
+	exact, _ := answer.Groups(a.Groups, GroupOptions{})
 	at := slices.Index(exact.Aggregates, "ci(best.acc)")
-	if got := exact.Groups[0].Aggregates[at]; math.Abs(got-half) > 1e-6 || a.Groups.Groups[0].Aggregates[at] == got {
-		t.Errorf("the interval for programs is ± %v, want ± %v, and the groups that were given stay", got, half)
+	if got := exact.Groups[0].Aggregates[at]; math.Abs(got-best) > 1e-6 || a.Groups.Groups[0].Aggregates[at] == got {
+		t.Errorf("the interval for programs is ± %v, want ± %v, and the groups that were given stay", got, best)
 	}
-	pivot, err := results.Pivot(answer.Complete(a.Groups, false), "opt")
+	shown, _ := answer.Groups(a.Groups, GroupOptions{Display: true})
+	pivot, err := results.Pivot(shown, "opt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for format, want := range map[results.Format]string{
-		results.Table: "width    opt=adam  opt=adam trials\n   16  22.0 ± 1.4                3\n    8  21.0 ± 1.4                3\n    4  11.0 ± 1.4                3\n   32           -                0\n",
+		results.Table: "width    opt=adam  opt=adam trials\n   16  22.0 ± 1.7                3\n    8  21.0 ± 1.4                3\n    4  11.0 ± 1.4                3\n   32           -                0\n",
 		results.LaTeX: `\begin{tabular}{rrr}
 \toprule
 width & opt=adam & opt=adam trials \\
 \midrule
-16 & $\mathbf{22.0 \pm 1.4}$ & 3 \\
+16 & $\mathbf{22.0 \pm 1.7}$ & 3 \\
 8 & $\mathbf{21.0 \pm 1.4}$ & 3 \\
 4 & $11.0 \pm 1.4$ & 3 \\
 32 & -- & 0 \\
@@ -78,7 +80,7 @@ func TestTwoSeedsShareTheirNoise(t *testing.T) {
 			Metrics: map[string]float64{"acc": v}, Best: map[string]float64{"acc": v}})
 	}
 	found := Conclude(file, rows)
-	if a, b := found.Settings[0].CI, found.Settings[2].CI; a != b || !(a > 0) {
+	if a, b := found.Settings[1].CI, found.Settings[2].CI; a != b || !(a > 0) {
 		t.Errorf("the intervals are ± %v and ± %v", a, b)
 	}
 	columns, err := results.ParseColumns("seed,acc,width", datasetFor(file, rows).Fields)

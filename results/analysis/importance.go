@@ -25,7 +25,12 @@ type Importances struct {
 }
 
 // Compared returns the number of the best and of all that were compared, as in "10 of 200 trials".
-func (l Importances) Compared() string { return fmt.Sprintf("%d of %d %ss", l.Best, l.Trials, l.Unit) }
+func (l Importances) Compared() string {
+	return fmt.Sprintf("%d of %d %ss", l.Best, l.Trials, Noun(l.Unit))
+}
+
+// Noun returns the word for a unit in text. The JSON API calls a configuration "setting".
+func Noun(unit string) string { return strings.Replace(unit, "setting", "configuration", 1) }
 
 // Importance is the importance of one parameter.
 type Importance struct {
@@ -123,14 +128,15 @@ type costly struct {
 	at   int     // its position in another order of the trials
 }
 
-// contenders returns the trials that finished with a value of the objective, the trials that diverged, and the
-// parameters that vary among them. It leaves out derived parameters, because they only repeat what other
-// parameters decide.
+// contenders returns the trials that finished with a value of the objective, the trials that diverged, and the tuned parameters that
+// vary among them. It omits derived parameters, because they only repeat other parameters.
 //
-// Outside of grids, trials that differ only in their seed count as one, with their mean. Otherwise the five seeds of one good
-// point would count as five independent trials for each of its values. In a grid each value is combined with the same
-// others, so its trials count separately.
+// Trials that differ only in averaged parameters count as one, with their mean. Otherwise the five seeds of one good configuration would
+// count as five independent trials, and the best trials would be those of the easiest fold. The exception is the seed of a grid,
+// which is combined with all values alike. With separate parameters, the cost is the rank within the trial's part.
 func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []string, unit string) {
+	roles := rolesOf(file, rows)
+	rows = roles.latest(rows)
 	for i := range rows {
 		r := &rows[i]
 		value, contends := r.Contends(file.Objective.Name)
@@ -143,12 +149,19 @@ func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []s
 		}
 		trials = append(trials, costly{row: r, cost: cost})
 	}
-	derived := map[string]bool{}
+	omitted := slices.Concat(roles.separate, roles.progress)
 	for _, p := range file.Space.Parameters() {
-		derived[p.Name] = p.Distribution == spec.Derived
+		if p.Distribution == spec.Derived {
+			omitted = append(omitted, p.Name)
+		}
+	}
+	within := func(groups []string) func(string) bool {
+		return func(name string) bool {
+			return slices.ContainsFunc(groups, func(group string) bool { return name == group || strings.HasPrefix(name, group+".") })
+		}
 	}
 	names = slices.DeleteFunc(results.ParamsOf(rows), func(name string) bool {
-		if derived[name] || len(trials) == 0 {
+		if within(omitted)(name) || len(trials) == 0 {
 			return true
 		}
 		first, has := trials[0].row.Params.Get(name)
@@ -157,43 +170,39 @@ func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []s
 			return also != has || !reflect.DeepEqual(v, first)
 		})
 	})
-	if file.Method == spec.Grid || !slices.Contains(names, results.SeedParam) {
-		return trials, names, "trial"
-	}
-	names = slices.DeleteFunc(names, func(name string) bool { return name == results.SeedParam })
-	settings := OverSeeds(trials, func(t costly) string {
-		values := make([]any, len(names))
-		for i, name := range names {
-			values[i], _ = t.row.Params.Get(name)
+	unit = "trial"
+	if slices.ContainsFunc(names, within(roles.average)) && (file.Method != spec.Grid || roles.ofRole(spec.Average) != nil) {
+		names = slices.DeleteFunc(names, within(roles.average))
+		groups := groupBy(trials, func(t costly) string { return roles.key(t.row.Params) })
+		if len(groups) < len(trials) {
+			unit = "setting"
 		}
-		return string(sweeps.AppendPoint(nil, values))
-	}, func(t *costly) *float64 { return &t.cost })
-	if len(settings) == len(trials) {
-		return trials, names, "trial"
-	}
-	return settings, names, "setting"
-}
-
-// OverSeeds joins the trials of each setting into one, with the mean of their values. The result has the first trial of each
-// setting.
-func OverSeeds[T any](trials []T, setting func(T) string, value func(*T) *float64) (settings []T) {
-	place := map[string]int{}
-	var seeds []float64
-	for _, t := range trials {
-		key := setting(t)
-		at, known := place[key]
-		if !known {
-			place[key] = len(settings)
-			settings, seeds = append(settings, t), append(seeds, 1)
-			continue
+		trials = nil
+		for _, group := range groups {
+			mean := costly{row: group[0].row}
+			for _, t := range group {
+				mean.cost += t.cost
+			}
+			mean.cost /= float64(len(group))
+			trials = append(trials, mean)
 		}
-		*value(&settings[at]) += *value(&t)
-		seeds[at]++
 	}
-	for i := range settings {
-		*value(&settings[i]) /= seeds[i]
+	if roles.separate != nil {
+		parts := groupBy(trials, func(t costly) string { return pointKey(t.row.Params, roles.separate...) })
+		for _, part := range parts {
+			costs := make([]float64, len(part))
+			for i, t := range part {
+				costs[i] = t.cost
+			}
+			slices.Sort(costs)
+			for i := range part {
+				rank, _ := slices.BinarySearch(costs, part[i].cost)
+				part[i].cost = float64(rank) / float64(len(part))
+			}
+		}
+		trials = slices.Concat(parts...)
 	}
-	return settings
+	return trials, names, unit
 }
 
 // paramValue is the value of a parameter in a trial. The number is converted once, because it is read many times.

@@ -162,7 +162,7 @@ func TestSeedsAreNoWitnesses(t *testing.T) {
 			rows[i].Best = map[string]float64{"loss": rows[i].Params["x"].(float64) + 0.1*random.Float64()}
 		}
 		list := ImportancesOf(file, rows)
-		if list.Compared() != "10 of 30 settings" {
+		if list.Compared() != "10 of 30 configurations" {
 			t.Fatalf("compared %s", list.Compared())
 		}
 		got := shares(list)

@@ -2,14 +2,22 @@ package analysis
 
 import "swath/sweeps/spec"
 
-// Labelled returns the answer for people: its sentences and numbers have the labels of the sweep file, with their units. Fields that name a
-// parameter or a metric keep the name.
+// Labelled returns the summary with the labels and units of the sweep file in its sentences and numbers. Fields that name a parameter
+// or a metric keep the name.
 func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 	if len(labels) == 0 || c.lead == "" {
 		return c
 	}
 	out := *c
 	out.labels = labels
+	if c.Parts != nil {
+		out.Parts = nil
+		for _, part := range c.Parts {
+			out.Parts = append(out.Parts, part.Labelled(labels))
+		}
+		out.joinParts()
+		return &out
+	}
 	times := func(name string, numbers ...*NullFloat) {
 		_, factor := labels.Of(name)
 		for _, v := range numbers {
@@ -42,7 +50,7 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 		times(c.Metric, &e.Difference, &e.CI)
 		e.Levels = append([]Level{}, e.Levels...)
 		for j := range e.Levels {
-			times(c.Metric, &e.Levels[j].Mean)
+			times(c.Metric, &e.Levels[j].Mean, &e.Levels[j].Best)
 		}
 		e.Sentence = out.told(&e)
 		out.Effects[i] = e

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,20 +13,22 @@ import (
 	"swath/sweeps"
 )
 
-// ReportOptions says how much a report shows.
+// ReportOptions controls how much a report shows.
 type ReportOptions struct {
-	// Limit is the greatest number of trials in the table; 0 for all.
+	// Limit is the maximum number of trials in the table; 0 for all.
 	Limit int
 	// MaxWidth limits the width of the tables; 0 for no limit.
 	MaxWidth int
 	// MayBe are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
 	MayBe []sweeps.Reading
-	// Answer is what the trials say. If it is nil, Report computes it.
+	// Answer is the summary of the trials. If it is nil, Report computes it.
 	Answer *Conclusion
 	// Output are lines that say where the best trial's output is. They follow the best trial.
 	Output []string
 	// Took is the sweep's formatted duration; empty to omit it.
 	Took string
+	// SeedHint is true if the caller follows the report with a hint to run more seeds, which replaces the sentence about a single seed.
+	SeedHint bool
 }
 
 // Report prints the final summary of a sweep: the leaderboard, the failures, the means over seeds if the sweep has repeats,
@@ -62,17 +65,19 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
 	if len(goals) > 0 {
-		reportFront(&b, summary, goals, shown)
+		if reportFront(&b, summary, goals, shown); found.Parts != nil {
+			fmt.Fprintln(&b, tabular.Clean(found.Answer))
+		}
 	} else {
 		if len(opt.MayBe) == 0 || summary.Alike {
-			reportBest(&b, d.VaryingParams(), d.Objective, summary, found)
+			found.reportResult(&b, d, summary, opt.SeedHint)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
 	}
 	for _, line := range opt.Output {
 		fmt.Fprintln(&b, tabular.Clean(line))
 	}
-	if len(opt.MayBe) == 0 {
+	if len(opt.MayBe) == 0 && found.repeated() {
 		for _, effect := range found.Told() {
 			fmt.Fprintln(&b, tabular.Clean(effect))
 		}
@@ -83,19 +88,36 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	return nil
 }
 
-// reportRepeats prints a table of the means over the seeds, if a setting has several trials.
+// repeated reports whether a configuration has several trials.
+func (c *Conclusion) repeated() bool {
+	return slices.ContainsFunc(c.Settings, func(s *Setting) bool { return len(s.Trials) > 1 })
+}
+
+// over names what the means are over: "seeds", or other averaged parameters such as "fold".
+func (c *Conclusion) over() string {
+	return cmp.Or(tabular.Clean(strings.Join(c.Averaged, ", ")), "seeds")
+}
+
+// reportRepeats prints a table of the means over seeds, if a configuration has several trials.
 func (c *Conclusion) reportRepeats(b *bytes.Buffer, maxWidth int) error {
-	if c.Goal == "" || len(c.compared) == 0 || !slices.ContainsFunc(c.Settings, func(s *Setting) bool { return len(s.Trials) > 1 }) {
+	if c.Goal == "" || !c.repeated() || !slices.ContainsFunc(c.Settings, func(s *Setting) bool { return s.Count > 0 && s.Over == 0 }) {
 		return nil
 	}
-	fmt.Fprintf(b, "\nbest %s over seeds (mean ± 95 %% confidence interval):\n", tabular.Clean(c.Metric))
+	metric, count := tabular.Clean(c.Metric), "seeds"
+	if c.peaks {
+		metric = "best " + metric
+	}
+	if c.Averaged != nil {
+		count = "trials"
+	}
+	fmt.Fprintf(b, "\n%s over %s (mean ± 95%% confidence interval):\n", metric, c.over())
 	var headings []results.Heading
 	for _, name := range c.Names {
 		headings = append(headings, results.Heading{Name: name, Rank: 1})
 	}
-	headings = append(headings, results.Heading{Name: "seeds", Rank: 2}, results.Heading{Name: "mean ± 95 %", Verbatim: true})
+	headings = append(headings, results.Heading{Name: count, Rank: 2}, results.Heading{Name: "mean ± 95%", Verbatim: true})
 	if c.limits != "" {
-		headings = append(headings, results.Heading{Name: "over a limit", Rank: 2})
+		headings = append(headings, results.Heading{Name: "infeasible", Rank: 2})
 	}
 	list := c.Settings[:min(len(c.Settings), mostListed)]
 	means, rows := Means(list), make([][]any, len(list))
@@ -109,14 +131,10 @@ func (c *Conclusion) reportRepeats(b *bytes.Buffer, maxWidth int) error {
 			rows[i] = append(rows[i], s.Over)
 		}
 	}
-	err := results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth})
-	if c.noise.freedom > 0 && c.noise.deviation == 0 {
-		fmt.Fprintf(b, "all seeds of a setting have the same %s to the last digit: the program seems not to use the seed\n", tabular.Clean(c.Metric))
-	}
-	return err
+	return results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth})
 }
 
-// reportFront explains the table of a sweep with several goals.
+// reportFront explains the table of a multi-objective sweep.
 func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective, trials int) {
 	var names []string
 	for _, goal := range goals {
@@ -124,7 +142,7 @@ func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Object
 	}
 	all := strings.Join(names, ", ")
 	if trials == 0 && summary.Over > 0 {
-		fmt.Fprintf(b, "\nno trial reported all of %s and keeps the limits\n", all)
+		fmt.Fprintf(b, "\nno trial reported all of %s and meets the metric constraints\n", all)
 		return
 	}
 	if trials == 0 {
@@ -134,37 +152,69 @@ func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Object
 	fmt.Fprintf(b, "\nthe Pareto front of %s, %d trials: no other trial is better in one of these metrics without being worse in another\n", all, trials)
 }
 
-// reportBest prints the best trial and its parameters. If points ran with several seeds, the best trial may have had the
-// luckiest seed, so the setting with the best mean follows. If several metrics have a goal, the best trade-offs take the place of all this.
-func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, summary results.Summary, found *Conclusion) {
+// reportResult prints the best trial, for each value of the separate parameters, with the sentences that qualify it.
+func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, summary results.Summary, seedHint bool) {
+	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(c.roles.separate, name) })
+	printed := 0
+	say := func(sentences []string) {
+		sentences = slices.DeleteFunc(slices.Clone(sentences), func(s string) bool {
+			return s == oneSeed && seedHint || s == c.ruleSentence() && c.Rule == bestValue // the best trial's line labels its best value
+		})
+		if len(sentences) > 0 && printed > 0 {
+			fmt.Fprintln(b, tabular.Clean(strings.Join(sentences, " ")))
+		}
+	}
+	for _, part := range c.Each()[:min(len(c.Each()), mostParts)] {
+		if c.Parts != nil {
+			summary = results.Summarise(part.rows, d.Objective)
+		}
+		if reportBest(b, names, d.Objective, summary, part) {
+			printed++
+			say(part.remarks)
+		}
+	}
+	if c.Parts != nil {
+		say(c.general())
+	}
+	for _, note := range c.Notes {
+		say([]string{note})
+	}
+}
+
+// reportBest prints the best trial and its parameters, and returns false if there is none. With several seeds, the best trial may have had
+// the luckiest seed, so the configuration with the best mean follows. For several objectives, it prints the Pareto front instead.
+func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, summary results.Summary, found *Conclusion) bool {
 	switch {
 	case summary.Total == 0 || objective.Name == "":
-		return
+		return false
 	case summary.Best == nil && summary.Over > 0 && summary.Nearest == nil:
-		fmt.Fprint(b, "\nno trial is the best: none keeps the limits\n")
-		return
+		fmt.Fprint(b, "\nno trial is the best: none meets the metric constraints\n")
+		return false
 	case summary.Best == nil && summary.Nearest == nil && summary.Diverged > 0:
 		fmt.Fprintf(b, "\nno trial is the best: all that reported %s have diverged\n", tabular.Clean(objective.Name))
-		return
+		return false
 	case summary.Best == nil && summary.Nearest == nil:
 		fmt.Fprintf(b, "\nno trial reported %s\n", tabular.Clean(objective.Name))
-		return
+		return false
 	}
 	r, called := summary.Best, "best trial"
 	if r == nil {
-		r, called = summary.Nearest, "no trial keeps the limits. The nearest"
+		r, called = summary.Nearest, "no trial meets the metric constraints. The closest"
 	}
 	if summary.Alike {
-		fmt.Fprintf(b, "\nno trial is the best: all %d have the same %s to the last digit, %s at step %d.\nEither this is the limit of the metric, or the parameters had no effect. Check that the program reads them.\n",
+		fmt.Fprintf(b, "\nno trial is the best: all %d have the same %s to the last digit, %s at step %d.\nEither the metric is saturated, or the parameters had no effect. Check that the script reads them.\n",
 			summary.Counts.Finished, tabular.Clean(objective.Name), results.FormatNumber(r.Best[objective.Name]), r.BestStep[objective.Name])
-		return
+		return false
 	}
 	if len(found.Tradeoffs) > 0 {
-		fmt.Fprintf(b, "\n%s\n", tabular.Clean(strings.Join(append([]string{found.lead}, found.remarks...), " ")))
-		return
+		fmt.Fprintf(b, "\n%s\n", tabular.Clean(found.Answer))
+		return false
 	}
 	if r.State == sweeps.TrialFailed {
 		called = "no trial has finished. The best so far"
+	}
+	if found.For != "" {
+		called += " for " + tabular.Clean(found.For)
 	}
 	fmt.Fprintf(b, "\n%s: %s", called, r.Headline(objective.Name, names))
 	switch {
@@ -185,23 +235,12 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 	}
 	if summary.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 {
 		best := found.compared[0]
-		fmt.Fprintf(b, "\nbest over seeds: %s %s%s, %s", tabular.Clean(objective.Name), best.reached(), results.InlineParams(best.Params, names), best.counted())
+		fmt.Fprintf(b, "\nbest over %s: %s %s%s, %s", found.over(), tabular.Clean(objective.Name), best.reached(), results.InlineParams(best.Params, names), best.counted())
 	}
 	b.WriteString("\n")
-	if len(found.remarks) > 0 {
-		fmt.Fprintln(b, tabular.Clean(strings.Join(found.remarks, " ")))
-	}
-	if next := summary.Ahead; next != nil && !summary.Worsened {
-		by := tabular.Clean(objective.Name)
-		if objective.Goal == sweeps.Maximize {
-			by = "-" + by
-		}
-		fmt.Fprintf(b, "Trial %d ends better: %s, not %s. `--sort %s` orders the trials by their last values. If only these are results,\n"+
-			"and the program prints them, add to the sweep file: metrics: [{name: %s, last: true}], and run `swath reread SWEEP --metrics FILE`\n",
-			next.Index, results.FormatNumber(next.Metrics[objective.Name]), results.FormatNumber(r.Metrics[objective.Name]), by, sweeps.Quoted(objective.Name))
-	}
 	if summary.Worsened {
-		fmt.Fprintf(b, "All trials had their best %s at step 0. If that was before they began, let only the last value count.\n"+
-			"To do so, add to the sweep file: metrics: [{name: %s, last: true}], and run `swath reread SWEEP --metrics FILE`\n", tabular.Clean(objective.Name), sweeps.Quoted(objective.Name))
+		fmt.Fprintf(b, "All trials had their best %s at step 0. If that was before training, set `metrics: [{name: %s, last: true}]`.\n",
+			tabular.Clean(objective.Name), sweeps.Quoted(objective.Name))
 	}
+	return true
 }

@@ -172,7 +172,7 @@ func TestReportOfSeedsWithoutEffect(t *testing.T) {
 		if err := reportOf(&b, &spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows, ReportOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if told := strings.Count(b.String(), "the program seems not to use the seed"); told != 0 && used || told != 1 && !used {
+		if told := strings.Count(b.String(), "All seeds gave identical results"); told != 0 && used || told != 1 && !used {
 			t.Errorf("the seeds have an effect: %t. The report says\n%s", used, &b)
 		}
 		for i := range rows {
@@ -195,8 +195,8 @@ func TestMeansOverSeeds(t *testing.T) {
 	}
 	for i, want := range []struct {
 		name, of string
-		mean, ci float64 // SciPy computed the interval
-	}{{"heads 4", "2 of 3", 0.85, 0.20542602567605206}, {"heads 2", "3", 0.6, 0.1677296475980678}} {
+		mean, ci float64 // SciPy computed the interval; a mean without a diverged seed has none
+	}{{"heads 4", "2 of 3", 0.85, math.NaN()}, {"heads 2", "3", 0.6, 0.1677296475980678}} {
 		s := found[i]
 		if s.Name != want.name || s.Of() != want.of {
 			t.Errorf("setting %d is %s with %s trials, want %s with %s", i, s.Name, s.Of(), want.name, want.of)
@@ -232,9 +232,9 @@ func TestLimitedReport(t *testing.T) {
 		{limitedSweep(t, underTen, 3, 12, math.NaN(), 30), []string{
 			"3 of 4 finished trials violate a metric constraint: latency <= 10 (2), latency is missing (1)\n", "\nbest trial: 0 (", "12  latency <= 10",
 		}},
-		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial keeps the limits. The nearest: 1 (", "acc 0.1 at step 0, limits broken: latency <= 10\n"}},
-		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials violates a metric constraint: latency is missing (1)\n", "\nno trial is the best: none keeps the limits\n"}},
-		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"over a limit", "best over seeds: acc 0.05"}},
+		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial meets the metric constraints. The closest: 1 (", "acc 0.1 at step 0, limits broken: latency <= 10\n"}},
+		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials violates a metric constraint: latency is missing (1)\n", "\nno trial is the best: none meets the metric constraints\n"}},
+		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"infeasible", "best over seeds: acc 0.05"}},
 	} {
 		got := report(c.source)
 		for _, want := range c.want {

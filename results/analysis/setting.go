@@ -4,47 +4,54 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
-
-	"gonum.org/v1/gonum/stat/distuv"
 
 	"swath/results"
 	"swath/sweeps"
 )
 
-// Setting is one combination of parameters with the results of its trials, which differ in nothing but the seed.
+// Setting is a configuration with the results of its trials, which differ only in averaged parameters such as the seed.
 type Setting struct {
-	Name   string        `json:"name"`   // by the parameters in which settings differ: "lr 0.1, width 64"
-	Params sweeps.Params `json:"params"` // without the seed
-	Trials []int64       `json:"trials"` // the indices of all its trials
-	// Count is the number of trials whose value counts. The others run, were stopped early, diverged or failed.
+	Name   string        `json:"name"`   // the values of the parameters that vary: "lr 0.1, width 64"
+	Params sweeps.Params `json:"params"` // without the averaged parameters
+	Trials []int64       `json:"trials"` // the indices of its trials
+	// Count is the number of trials in the mean. The others are running, were stopped early, diverged or failed.
 	Count    int `json:"count"`
 	Stopped  int `json:"stopped,omitempty"`
 	Diverged int `json:"diverged,omitempty"`
 	Failed   int `json:"failed,omitempty"`
-	// Mean is that of the values that count, and CI half of its 95 % confidence interval.
+	// Mean is the mean over seeds, and CI half of its 95% confidence interval. The leader's interval allows for its selection.
+	// There is no interval if some seeds diverged or were stopped early, because the mean of the others is biased.
 	Mean NullFloat `json:"mean"`
 	CI   NullFloat `json:"ci"`
-	// Behind says by how much the best setting is better, and BehindCI is half the interval of this difference. All such intervals
-	// hold together in 95 % of cases. Rival says that the setting may be as good as the best one.
+	// Behind is the gap to the leader, and BehindCI half of its interval, corrected for the number of configurations. Both are NaN for
+	// the leader. Rival is true if the gap is not significant. With separate parameters, each of their values has its own leader.
 	Behind   NullFloat `json:"behind"`
 	BehindCI NullFloat `json:"behind_ci"`
 	Rival    bool      `json:"rival"`
-	Over     int       `json:"over,omitempty"` // trials that break a limit on results
-	// Goals has the mean of each metric with a goal, if the sweep has several.
+	Over     int       `json:"over,omitempty"` // trials that violate a metric constraint
+	// Goals has the mean of each objective of a multi-objective sweep.
 	Goals map[string]NullFloat `json:"goals,omitempty"`
-	Time  time.Duration        `json:"-"` // the mean duration of the trials that count
+	Time  time.Duration        `json:"-"` // the mean duration of the trials in the mean
 
-	values    []float64            // whose mean counts
+	values    []float64            // of the trials in the mean
+	seeds     []int                // for each value, the index of its combination of averaged parameters
+	last      float64              // the mean of the trials' last values
 	goals     map[string][]float64 // the values of each metric in Goals
-	parts     []*Setting           // of a group, if only their seeds are chance
+	parts     []*Setting           // the configurations of a group, unless they are a random sample
 	violation float64
+	leader    bool
+	survivors bool // the mean lacks seeds that did badly
+
+	noise            *noise
+	squares, freedom float64 // of the errors
 }
 
-// Values are the numbers whose mean counts: of the trials, or of the settings in a group.
+// Values returns the numbers behind the mean: those of the trials, or the means of the configurations in a group.
 func (s *Setting) Values() []float64 { return s.values }
+
+// Leading reports whether the configuration is the best, or not significantly worse.
+func (s *Setting) Leading() bool { return s.leader || s.Rival }
 
 // NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
 type NullFloat float64
@@ -59,36 +66,44 @@ func (f NullFloat) MarshalJSON() ([]byte, error) {
 
 func isFinite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
-// settings groups the trials by their setting, the best first.
+// settings groups the trials by configuration, ranks the configurations, and fits the noise.
 func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
-	place := make(map[string]*Setting, len(rows))
+	place, seeds := make(map[string]*Setting, len(rows)), map[string]int{}
 	for i := range rows {
 		r := &rows[i]
-		key := r.Params.Setting()
+		key := c.roles.key(r.Params)
 		s := place[key]
 		if s == nil {
-			s = &Setting{Params: r.Params.WithoutSeed(), goals: map[string][]float64{}}
+			s = &Setting{Params: without(r.Params, c.roles.average), goals: map[string][]float64{}}
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
 		v, ok := c.value(r)
 		switch {
 		case r.Diverged(c.Metric) || r.Class == sweeps.ClassDiverged:
-			s.Diverged++
+			s.Diverged, s.survivors = s.Diverged+1, true
 			continue
 		case r.State == sweeps.TrialFailed:
 			s.Failed++
 			continue
 		case r.Stopped():
-			s.Stopped++
-			if !c.Short {
+			if s.Stopped++; !c.Short {
+				s.survivors = true
 				continue
 			}
 		}
-		if !ok {
+		if !ok || c.Unpromoted(r) {
 			continue
 		}
-		s.values, s.Count = append(s.values, v), s.Count+1
+		seed := pointKey(r.Params, c.roles.average...)
+		if _, known := seeds[seed]; !known {
+			seeds[seed] = len(seeds)
+		}
+		s.values, s.seeds, s.Count = append(s.values, v), append(s.seeds, seeds[seed]), s.Count+1
+		if last, has := r.Metrics[c.Metric]; has && c.at == nil {
+			c.peaks, v = c.peaks || last != v, last
+		}
+		s.last += v
 		if r.Violation > 0 {
 			s.Over++
 			s.violation = max(s.violation, r.Violation)
@@ -104,6 +119,11 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 		s.finish()
 	}
 	c.order(list)
+	if valued := withResult(list); len(valued) > 0 {
+		if c.noise = fitNoise(valued, len(seeds)); c.noise.blocks != nil {
+			c.order(list)
+		}
+	}
 	return list
 }
 
@@ -112,6 +132,7 @@ func (s *Setting) finish() {
 	slices.Sort(s.Trials) // rows may be in any order
 	mean, _, _ := results.Interval(s.values)
 	s.Mean, s.CI, s.Behind, s.BehindCI = NullFloat(mean), NullFloat(math.NaN()), NullFloat(math.NaN()), NullFloat(math.NaN())
+	s.last /= float64(len(s.values))
 	s.Time /= time.Duration(max(s.Count, 1))
 	for name, values := range s.goals {
 		if s.Goals == nil {
@@ -122,7 +143,7 @@ func (s *Setting) finish() {
 	}
 }
 
-// order puts the best settings first.
+// order puts the best configurations first.
 func (c *Conclusion) order(list []*Setting) {
 	// Sorting keys with their position is several times as fast as a stable sort of pointers.
 	type key struct {
@@ -145,133 +166,39 @@ func (c *Conclusion) order(list []*Setting) {
 	}
 }
 
-// noise is how much the seeds of a setting differ. It is estimated from all settings together, unless they clearly differ in
-// it: then each setting has its own.
-type noise struct {
-	deviation, freedom float64
-	own                bool
-	// least is the deviation that rounding alone gives. Two rounded numbers are often equal by chance, which does not make them certain.
-	least float64
+// rank orders two configurations that have a result, the better one first.
+func (c *Conclusion) rank(a, b *Setting) int {
+	return cmp.Or(cmp.Compare(a.violation, b.violation), cmp.Compare(c.Goal.Cost(float64(a.Mean)), c.Goal.Cost(float64(b.Mean))))
 }
 
-func noiseOf(list []*Setting) (n noise) {
-	squares := 0.0
-	for _, s := range list {
-		if more := float64(len(s.values) - 1); more > 0 {
-			_, sd, _ := results.Interval(s.values)
-			squares += sd * sd * more
-			n.freedom += more
+// compare computes the intervals of ranked configurations, and their gaps to the first one. The gaps are corrected for so many comparisons.
+// One for each gap ensures that the true best configuration is called worse in at most 5% of sweeps, and one for each pair that no
+// equal configuration is. pruned is the number of further configurations that early stopping eliminated.
+func compare(list []*Setting, goal sweeps.Goal, comparisons, pruned int) {
+	leader, candidates := list[0], 1+pruned
+	leader.leader = true
+	for _, s := range list[1:] {
+		s.Behind = NullFloat(goal.Cost(float64(s.Mean)) - goal.Cost(float64(leader.Mean)))
+		// A mean of survivors is too good. It can show that a configuration is worse, but not that it is better.
+		if !leader.survivors {
+			s.BehindCI = NullFloat(gap(s, leader).Half(comparisons))
 		}
+		if s.Rival = !(s.Behind > s.BehindCI); s.Rival {
+			candidates++
+		}
+		s.CI = s.interval(1)
 	}
-	n.deviation = math.Sqrt(squares / n.freedom)
-	n.own = levene(list) < chance
-	n.least = rounded(list)
-	return n
+	// The leader was selected for its mean (the winner's curse), so its interval must hold together with those of its rivals.
+	leader.CI = leader.interval(candidates)
 }
 
-// rounded returns the standard deviation of the error of numbers with as many decimals as the values have.
-func rounded(list []*Setting) float64 {
-	places := 0
-	for _, s := range list {
-		for _, v := range s.values {
-			_, decimals, _ := strings.Cut(strconv.FormatFloat(v, 'f', -1, 64), ".")
-			places = max(places, len(decimals))
-		}
-	}
-	return math.Pow10(-places) / math.Sqrt(12)
-}
-
-// levene returns how probable it is by chance that the settings differ so much in their deviation: Levene's test, with medians.
-func levene(list []*Setting) float64 {
-	var all, groups []float64 // the distances from the medians, and their mean in each setting
-	within, between := 0.0, 0.0
-	for _, s := range list {
-		if len(s.values) < 3 { // two values are equally far from their median, which says nothing about chance
-			continue
-		}
-		var distances []float64
-		median := results.Quantile(s.values, 0.5)
-		for _, v := range s.values {
-			distances = append(distances, math.Abs(v-median))
-		}
-		mean, sd, _ := results.Interval(distances)
-		within += sd * sd * float64(len(distances)-1)
-		all, groups = append(all, distances...), append(groups, mean)
-		between += mean * mean * float64(len(distances))
-	}
-	mean, _, _ := results.Interval(all)
-	between -= mean * mean * float64(len(all))
-	k, n := float64(len(groups)), float64(len(all))
-	if k < 2 || !(within > 0) {
-		return 1
-	}
-	return distuv.F{D1: k - 1, D2: n - k}.Survival(max(0, between) / (k - 1) / within * (n - k))
-}
-
-// weighed is a setting's mean in a sum of means.
-type weighed struct {
-	*Setting
-	weight float64
-}
-
-// half returns half the width of the 95 % confidence interval of a sum of means; NaN if no setting has several seeds. Several intervals
-// hold together, as those of [results.CriticalT].
-func (n noise) half(intervals int, sum ...weighed) float64 {
-	var errs, freedoms []float64
-	for i := 0; i < len(sum); i++ {
-		s := sum[i]
-		for _, part := range s.parts {
-			sum = append(sum, weighed{part, s.weight / float64(len(s.parts))})
-		}
-		if s.parts != nil {
-			continue
-		}
-		deviation, freedom := n.deviation, n.freedom
-		if n.own {
-			_, deviation, _ = results.Interval(s.values)
-			freedom = float64(len(s.values) - 1)
-		}
-		if deviation < n.least {
-			deviation = n.least
-		}
-		errs, freedoms = append(errs, s.weight*s.weight*deviation*deviation/float64(len(s.values))), append(freedoms, freedom)
-	}
-	if n.own {
-		return welch(intervals, errs, freedoms)
-	}
-	all := 0.0
-	for _, v := range errs {
-		all += v
-	}
-	return results.CriticalT(n.freedom, intervals) * math.Sqrt(all)
-}
-
-// welch returns half the width of the confidence interval of a sum, whose parts have these squared standard errors and degrees of freedom.
-func welch(intervals int, errs, freedoms []float64) float64 {
-	all, rest := 0.0, 0.0
-	for i, v := range errs {
-		all += v
-		if v > 0 || !(freedoms[i] > 0) {
-			rest += v * v / freedoms[i]
-		}
-	}
-	if all == 0 && rest == 0 {
+// interval returns half the width of the confidence interval of the mean, which is one of several.
+func (s *Setting) interval(among int) NullFloat {
+	switch {
+	case s.survivors:
+		return NullFloat(math.NaN())
+	case s.noise.identical() || len(s.parts) > 0 && s.parts[0].noise.identical():
 		return 0
 	}
-	return results.CriticalT(all*all/rest, intervals) * math.Sqrt(all)
-}
-
-// compare compares the settings with the best one. Intervals are as wide as makes all comparisons hold together. So the setting that is
-// truly the best is called worse in less than 5 % of sweeps, however many settings there are.
-func (n noise) compare(list []*Setting, goal sweeps.Goal) {
-	measured := n
-	measured.least = 0 // the mean of equal numbers is shown as it is
-	for i, s := range list {
-		s.CI = NullFloat(measured.half(1, weighed{s, 1}))
-		if i > 0 {
-			s.Behind = NullFloat(goal.Cost(float64(s.Mean)) - goal.Cost(float64(list[0].Mean)))
-			s.BehindCI = NullFloat(n.half(len(list)-1, weighed{s, 1}, weighed{list[0], -1}))
-			s.Rival = !(s.Behind > s.BehindCI)
-		}
-	}
+	return NullFloat(sum(term{s, 1}).Half(among))
 }

@@ -105,8 +105,8 @@ func TestMeasuredIsSaid(t *testing.T) {
 		}
 		return m
 	})
-	// The differences are 0.11, 0.10 and 0.09, each twice; t is 2.571 for 5 degrees of freedom.
-	if want := "patch_size 4 against 8: accuracy +0.1000 (95 % interval +0.0906 to +0.1094, 6 pairs)."; found[0].Measured[0] != want {
+	// Six trials are compared with six. After the shifts of the seeds, 10 degrees of freedom remain for the noise, and t is 2.228.
+	if want := "patch_size 4 vs. 8: accuracy +0.1000 (95% CI +0.0934 to +0.1066, 12 trials)."; found[0].Measured[0] != want {
 		t.Errorf("%q, want %q", found[0].Measured[0], want)
 	}
 }
@@ -126,7 +126,7 @@ claims:
   - {claim: d, near: {swd: 1}, within: 1}
 `
 	found := judged(t, one, func(sweeps.Params) map[string]float64 { return map[string]float64{"accuracy": 0.5} })
-	for i, why := range []string{"repeat: 3", "No trial with heads 5 finished", "has no order", "No finished trial has a value of swd"} {
+	for i, why := range []string{"repeat: 3", "No trial with heads 5 has a result", "has no order", "No complete trial has a value of swd"} {
 		if text := strings.Join(found[i].Measured, " "); found[i].Verdict != claims.Undecided || !strings.Contains(text, why) {
 			t.Errorf("%s: %s: %q does not say %q", found[i].Claim.Text, found[i].Verdict, text, why)
 		}
@@ -199,7 +199,7 @@ claims:
 			wrong++
 		}
 		for _, f := range found {
-			if !strings.Contains(f.Measured[0], "20 settings") {
+			if !strings.Contains(f.Measured[0], "20 configurations") {
 				t.Fatalf("%q compares %s", f.Claim.Text, f.Measured)
 			}
 		}
@@ -209,7 +209,7 @@ claims:
 	}
 }
 
-// Trials that were stopped early do not show where a metric ends, and a reader is told that they count elsewhere.
+// Trials that were stopped early do not show where a metric ends, so they could contradict a claim.
 func TestStoppedTrials(t *testing.T) {
 	s, _, err := spec.Read([]byte("method: grid\nrepeat: 4\ntrainer: vit\nmetric: {name: loss}\nparameters: {heads: {values: [3, 6]}}\nclaims:\n"+
 		"  - {claim: the end, near: {loss: 0.2}, within: 0.01}\n  - {claim: 3 is best, best: {heads: 3}}\n"), "test.yaml")
@@ -227,9 +227,8 @@ func TestStoppedTrials(t *testing.T) {
 		r.Best = r.Metrics
 		rows = append(rows, r)
 	}
-	found := claims.Judge(s, s.Claims, rows)
-	for i, want := range []string{"Trials that were stopped early do not count here: 4.", "Trials that were stopped early count with the values that they had reached: 4."} {
-		if f := found[i]; f.Verdict != claims.Supported || f.Measured[len(f.Measured)-1] != want {
+	for _, f := range claims.Judge(s, s.Claims, rows) {
+		if f.Verdict != claims.Undecided || !strings.Contains(f.Measured[len(f.Measured)-1], "could change the verdict (4 stopped early)") {
 			t.Errorf("%s: %s: %q", f.Claim.Text, f.Verdict, f.Measured)
 		}
 	}
@@ -273,10 +272,11 @@ claims:
 `
 	found := judged(t, many, func(p sweeps.Params) map[string]float64 {
 		heads, seed := p["heads"].(int64), float64(p["seed"].(int64))
+		noise := 0.01 * (math.Mod(seed+float64(heads), 3) - 1)
 		if heads == 2 {
-			return map[string]float64{"accuracy": 0.6 + 0.02*seed} // better by 0.1, 0.12 and 0.14: t is 10.4
+			return map[string]float64{"accuracy": 0.521 + noise} // t is 2.57, between 2.12 for one comparison and 3.08 for seven
 		}
-		return map[string]float64{"accuracy": 0.5 - 0.1*float64(min(heads-1, 1))}
+		return map[string]float64{"accuracy": 0.5 - 0.1*float64(min(heads-1, 1)) + noise}
 	})
 	if found[0].Verdict != claims.Undecided || !strings.Contains(strings.Join(found[0].Measured, " "), "by chance") {
 		t.Errorf("one of seven comparisons decides: %v", found[0])
@@ -299,7 +299,7 @@ func TestValuesThatAlwaysFailAreNamed(t *testing.T) {
 		}
 		rows = append(rows, results.FromTrial(trial, results.ObjectivesOf(s), time.Time{}))
 	}
-	if said := strings.Join(claims.Judge(s, s.Claims, rows)[0].Measured, " "); !strings.Contains(said, "No trial with heads 5 finished.") {
+	if said := strings.Join(claims.Judge(s, s.Claims, rows)[0].Measured, " "); !strings.Contains(said, "No trial with heads 5 has a result.") {
 		t.Errorf("%q does not name the value whose trial failed", said)
 	}
 }

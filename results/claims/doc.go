@@ -1,11 +1,8 @@
-// Package claims compares the results that a sweep's author expects with the measured results.
+// Package claims tests the results that a sweep's author expects against the measured results.
 //
-// A claim is about differences, but trials differ in more than the parameter that it names. So a trial is
-// compared only with trials that agree with it in everything else, including the seed: its block. In a random
-// sweep no trials agree, so all trials are one block, in which the seeds of a point count as one trial.
+// Its estimates come from package analysis, so claims and the summary agree. A claim is supported if it holds throughout all 95%
+// confidence intervals, not supported if it holds nowhere in one of them after Bonferroni correction, and undecided otherwise.
 //
-// The verdict follows from 95 % confidence intervals. The claim is supported if it holds everywhere in all
-// intervals, not supported if it holds nowhere in one of them, and undecided otherwise. Among several
-// intervals, a wrong one is likely. So an interval that contradicts the claim must do so after Bonferroni's
-// correction.
+// A verdict becomes undecided if missing trials could contradict it, if the best configurations contradict the average, if it depends on
+// counting the best value of a curve instead of the last, or if an adaptive search chose the other parameters.
 package claims

@@ -43,7 +43,7 @@ type Spread string
 // The known spreads.
 const (
 	Deviation  Spread = "sd"        // one standard deviation
-	Confidence Spread = "ci"        // the 95 % confidence interval of the mean
+	Confidence Spread = "ci"        // the 95% confidence interval of the mean
 	Range      Spread = "range"     // from the least to the largest value
 	Quartiles  Spread = "quartiles" // the middle half, around the median
 )
@@ -61,9 +61,9 @@ func ParseSpread(s string) (Spread, error) {
 func (s Spread) String() string {
 	switch s {
 	case Confidence:
-		return "95 % confidence interval of the mean"
+		return "95% confidence interval of the mean"
 	case Range:
-		return "least to largest value"
+		return "minimum to maximum"
 	case Quartiles:
 		return "first to third quartile"
 	default:
@@ -191,7 +191,24 @@ func (d Data) means(by ...string) []*analysis.Setting {
 	return answer.Settings
 }
 
-// Varying returns the parameters that differ between the trials, without the seed and derived parameters.
+// basis names what the means of groups omit or combine, for a caption.
+func (d Data) basis(by ...string) (text string) {
+	answer := d.answer()
+	if budget := d.File.Budget; budget != nil && !slices.Contains(by, budget.Parameter) {
+		text += "; means have only the trials with the largest " + budget.Parameter
+	}
+	if mixed := slices.DeleteFunc(slices.Concat(answer.Averaged, answer.Separate()), func(name string) bool { return slices.Contains(by, name) }); len(mixed) > 0 {
+		text += "; averaged over " + strings.Join(mixed, ", ")
+	}
+	if len(by) < len(answer.Names) {
+		if groups := answer.By(by); groups != nil && groups.Matched() {
+			text += "; means have only the combinations of other parameters that all groups share"
+		}
+	}
+	return text
+}
+
+// Varying returns the parameters that differ between the trials, without averaged and derived parameters, and without the budget.
 func (d Data) Varying() []string { return slices.Clone(d.answer().Names) }
 
 // Ranked returns the parameters that differ, the most important first. Few trials give no importances. Then parameters with a larger effect come

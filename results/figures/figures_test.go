@@ -94,7 +94,7 @@ func TestCurves(t *testing.T) {
 	if diff := cmp.Diff([]plot.Span{{X: 1, Low: 6.5/3 - sd, High: 6.5/3 + sd}, {X: 2, Low: 5, High: 5}, {X: 3, Low: 6, High: 6}}, chart.Series[0].Spread, about); diff != "" {
 		t.Errorf("band (-want +got):\n%s", diff)
 	}
-	if len(chart.Series[1].Points) != 3 || !strings.Contains(f.Caption, "mean of 3 settings") || !strings.Contains(f.Caption, "without 2 trials that diverged") {
+	if len(chart.Series[1].Points) != 3 || !strings.Contains(f.Caption, "mean of 3 configurations") || !strings.Contains(f.Caption, "without 2 trials that diverged") {
 		t.Errorf("sgd has %v; caption %q", chart.Series[1].Points, f.Caption)
 	}
 }
@@ -181,7 +181,7 @@ func TestLegendOfManyParameters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if chart := f.Drawing.(plot.Figure); strings.Contains(chart.Legend, ",") || !strings.Contains(f.Caption, "; they differ in ") {
+	if chart := f.Drawing.(plot.Figure); strings.Contains(chart.Legend, ",") || !strings.Contains(f.Caption, "; they also differ in ") {
 		t.Errorf("one parameter tells the lines apart; legend %q, caption %q", chart.Legend, f.Caption)
 	}
 }
@@ -295,7 +295,7 @@ func TestCaptionTellsWhichPicturesWereChosen(t *testing.T) {
 			files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: name, Kept: true}})
 		}
 		f, err := d.Images(figures.Albums(files)[0], func(figures.File) ([]byte, error) { return nil, nil })
-		if want := name + " of 2 of 6 settings: the best for each opt."; err != nil || f.Caption != want {
+		if want := name + " of 2 of 6 configurations: the best for each opt."; err != nil || f.Caption != want {
 			t.Errorf("caption %q, error %v; want %q", f.Caption, err, want)
 		}
 	}
@@ -345,17 +345,17 @@ func TestSettings(t *testing.T) {
 		if _, known := seeds[seed]; !known {
 			seeds[seed] = 0.1 * float64(len(seeds))
 		}
-		return float64(p["lr"].(int64)/2) + seeds[seed]
+		return float64(p["lr"].(int64)/2) + seeds[seed] + 1e-9 // with many digits, rounding adds no uncertainty
 	})
 	f := d.Settings([]string{"lr"}).Drawing.(plot.Figure)
 	if diff := cmp.Diff([]string{"8", "2", "1"}, f.Y.Names); diff != "" {
 		t.Errorf("the best is at the top (-want +got):\n%s", diff)
 	}
-	half := 2.178813 * 0.1 / math.Sqrt(6) // of six trials; the deviation has 12 degrees of freedom
+	half := 4.302653 * 0.1 / math.Sqrt(3) // the three seeds shift all trials alike, so there are only three independent values
 	if diff := cmp.Diff([]plot.Point{{X: 0.1 - half, Y: 2}, {X: 0.1 + half, Y: 2}}, f.Series[2].Points, cmpopts.EquateApprox(0, 1e-6)); diff != "" {
 		t.Errorf("the interval of the best (-want +got):\n%s", diff)
 	}
-	if equal := f.Series[3]; equal.Label != "may be the best" || len(equal.Points) != 1 || len(f.Series[4].Points) != 2 {
+	if equal := f.Series[3]; equal.Label != "best or not significantly worse" || len(equal.Points) != 1 || len(f.Series[4].Points) != 2 {
 		t.Errorf("want one best setting, and two that are worse: %+v", f.Series[3:])
 	}
 }

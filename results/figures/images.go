@@ -124,7 +124,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 		caption = ofTrial[settings[0].rows[0].Index][0].Name
 	}
 	if len(settings) < all {
-		caption += fmt.Sprintf(" of %d of %d settings: the best for each %s", len(settings), all, d.Ranked()[0])
+		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(settings), all, d.Ranked()[0])
 	}
 	return Figure{f, caption + "."}, nil
 }
@@ -198,7 +198,13 @@ func (d Data) bestFirst(settings []setting, by []string) []setting {
 	}
 	places := make([]int, len(settings))
 	for i, s := range settings {
-		places[i] = place[s.rows[0].Index]
+		places[i] = len(settings)
+		for _, r := range s.rows { // a multi-fidelity search ranks only the longest trial of a configuration
+			if at, has := place[r.Index]; has {
+				places[i] = at
+				break
+			}
+		}
 	}
 	return sorted(settings, func(a, b int) int {
 		if places[a] != places[b] {

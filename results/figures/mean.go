@@ -151,7 +151,7 @@ func counted(means []Mean) string {
 			trials, settings = append(trials, m.Trials), append(settings, m.Settings)
 		}
 	}
-	unit := "settings"
+	unit := "configurations"
 	if len(trials) == 0 || slices.Max(settings) == 1 {
 		unit, settings = "trials", trials
 	}

@@ -43,7 +43,7 @@ func (d Data) HeatMap(x, y string) Figure {
 		}
 		h.Values = append(h.Values, means)
 	}
-	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s.", d.measured(), x, y, trials, d.lost(), d.cut())}
+	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s%s.", d.measured(), x, y, trials, d.lost(), d.cut(), d.basis(x, y))}
 }
 
 // cells returns an axis with a name for each value of a parameter. If it has many numbers, there is a name for
@@ -124,7 +124,7 @@ func (d Data) Histogram() Figure {
 func (d Data) Parallel() Figure {
 	names := d.Varying()
 	f := plot.Parallel{Less: !d.maximised()}
-	caption := "Each line is a trial. Its colour shows " + d.Metric + ": darker is better" + d.lost() + "."
+	caption := "Each line is a trial. Its color shows " + d.Metric + ": darker is better" + d.lost() + "."
 	if most := max(1, cmp.Or(d.Page, plot.Column).Axes()-1); len(names) > most {
 		caption += fmt.Sprintf(" The figure has the %d most important of %d parameters.", most, len(names))
 		shown := d.Ranked()[:most]
@@ -167,6 +167,9 @@ func (d Data) Importance() Figure {
 		bars.Names, bars.Shares = append(bars.Names, p.Parameter), append(bars.Shares, p.Share)
 	}
 	caption := fmt.Sprintf("How much each parameter separates the best %s from the rest (PED-ANOVA).", list.Compared())
+	if d.answer().Adaptive {
+		caption += " After an adaptive search, a parameter without effect can appear important."
+	}
 	for _, effect := range d.answer().Told() {
 		caption += " " + effect + "."
 	}

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/plot"
+	"swath/sweeps"
 )
 
 // Scatter shows the metric against a parameter, with a dot for each trial. If the parameter has few values, a
@@ -24,7 +26,7 @@ func (d Data) Scatter(x, by string) Figure {
 		groups, f.Legend = d.settings(nil), ""
 	}
 	discrete := len(axis.Names) > 0 || len(axis.Marks) > 0
-	repeated := false
+	repeated, answer := false, d.answer()
 	var joined []*analysis.Setting // whose means a line joins
 	if discrete {
 		joined = d.means(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
@@ -54,7 +56,7 @@ func (d Data) Scatter(x, by string) Figure {
 			if !ok {
 				continue
 			}
-			if d.early(r) {
+			if d.early(r) || answer.Unpromoted(r) {
 				rings.Points, values = append(rings.Points, plot.Point{X: at, Y: y}), append(values, y)
 				continue
 			}
@@ -108,6 +110,7 @@ func (d Data) Scatter(x, by string) Figure {
 		caption += ", lines join the " + d.Spread.centre() + "s"
 	}
 	caption += d.counted("; ring: stopped early, at its last step (%s)", d.early)
+	caption += d.counted("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.Unpromoted(r) })
 	caption += d.counted("; cross: diverged (%s)", d.diverged)
 	return Figure{f, caption + "."}
 }
@@ -141,6 +144,11 @@ func (d Data) Dots(x string) (f plot.Figure, lacking int) {
 func (d Data) measured() string {
 	switch {
 	case results.GoalsOf(d.File)[d.Metric] != "":
+		if rule := analysis.RuleOf(d.File, d.Metric); strings.HasPrefix(rule, "mean") {
+			return d.Metric + " of each trial (" + rule + ")"
+		} else if rule == "last value" {
+			break
+		}
 		return "best " + d.Metric + " of each trial"
 	case results.IsView(d.Metric):
 		return d.Metric + " of each trial"

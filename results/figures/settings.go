@@ -24,9 +24,9 @@ func (d Data) Settings(by []string) Figure {
 	all := len(list)
 	list = list[:min(all, mostCompared)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
-	equal, others := plot.Series{Label: "may be the best", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
+	equal, others := plot.Series{Label: "best or not significantly worse", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
 	known := false // whether there are intervals
-	for i, s := range slices.Backward(list) {
+	for _, s := range slices.Backward(list) {
 		at := float64(len(f.Y.Names))
 		var values []any
 		for _, name := range by {
@@ -36,7 +36,7 @@ func (d Data) Settings(by []string) Figure {
 		f.Y.Names = append(f.Y.Names, setting{values: values}.label(by))
 		mean, half := float64(s.Mean), float64(s.CI)
 		dots := &others
-		if i == 0 || s.Rival {
+		if s.Leading() {
 			dots = &equal
 		}
 		dots.Points = append(dots.Points, plot.Point{X: mean, Y: at})
@@ -47,21 +47,21 @@ func (d Data) Settings(by []string) Figure {
 	}
 	caption := fmt.Sprintf("The mean of the %s", d.measured())
 	if all > len(list) {
-		caption += fmt.Sprintf(" in the %d best of %d settings", len(list), all)
+		caption += fmt.Sprintf(" in the %d best of %d configurations", len(list), all)
 	}
 	if !known || results.GoalsOf(d.File)[d.Metric] == "" { // chance is unknown, or no value is better than another
 		equal.Points, others.Points = append(equal.Points, others.Points...), nil
 		equal.Label = ""
 	}
 	if known {
-		caption += ", with its 95 % confidence interval"
+		caption += ", with its 95% confidence interval"
 	}
 	for _, dots := range []plot.Series{equal, others} {
 		if len(dots.Points) > 0 {
 			f.Series = append(f.Series, dots)
 		}
 	}
-	return Figure{f, caption + d.lost() + d.cut() + "."}
+	return Figure{f, caption + d.lost() + d.cut() + d.basis(by...) + "."}
 }
 
 // Front shows the settings by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more
@@ -69,14 +69,14 @@ func (d Data) Settings(by []string) Figure {
 func (d Data) Front() (Figure, error) {
 	answer := d.answer()
 	if len(answer.Goals) < 2 {
-		return Figure{}, fmt.Errorf("%w: a front needs two metrics with a goal in the sweep file", sweeps.ErrInvalid)
+		return Figure{}, fmt.Errorf("%w: a Pareto front needs two metrics with a goal in the sweep file", sweeps.ErrInvalid)
 	}
 	y, x := answer.Goals[0], answer.Goals[1]
 	f := plot.Figure{X: plot.Axis{Label: x.Name}, Y: plot.Axis{Label: y.Name}}
 	point := func(s *analysis.Setting) plot.Point {
 		return plot.Point{X: float64(s.Goals[x.Name]), Y: float64(s.Goals[y.Name])}
 	}
-	dots, front, steps := plot.Series{Label: "other settings", Hue: 2, Style: 1}, plot.Series{Hue: 1}, plot.Series{Label: "best trade-offs", Hue: 1, Line: true}
+	dots, front, steps := plot.Series{Label: "dominated", Hue: 2, Style: 1}, plot.Series{Hue: 1}, plot.Series{Label: "Pareto front", Hue: 1, Line: true}
 	for _, s := range answer.Settings {
 		if !slices.Contains(answer.Tradeoffs, s) && s.Count > 0 {
 			dots.Points = append(dots.Points, point(s))
@@ -96,7 +96,7 @@ func (d Data) Front() (Figure, error) {
 	if len(dots.Points) > 0 {
 		f.Series = append(f.Series, dots)
 	}
-	return Figure{f, fmt.Sprintf("The mean %s and %s of each setting; the line joins the best trade-offs%s%s.", y.Name, x.Name, d.lost(), d.cut())}, nil
+	return Figure{f, fmt.Sprintf("The mean %s and %s of each configuration; the line is the Pareto front%s%s.", y.Name, x.Name, d.lost(), d.cut())}, nil
 }
 
 // Part is a figure that shares its axes with others.

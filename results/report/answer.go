@@ -8,7 +8,7 @@ import (
 	"swath/sweeps"
 )
 
-// answer summarises the results in a few sentences.
+// answer summarizes the results in a few sentences.
 func (s *Sweep) answer() string {
 	text := s.best()
 	ended := s.Counts.Ended()
@@ -22,15 +22,15 @@ func (s *Sweep) answer() string {
 	if s.State.Terminal() {
 		return fmt.Sprintf("%s The sweep was stopped after %d%s.", text, ended, of)
 	}
-	return fmt.Sprintf("%s The sweep goes on: %d%s ended so far.", text, ended, of)
+	return fmt.Sprintf("%s The sweep is still running, and %d%s have ended.", text, ended, of)
 }
 
-// best names the best setting, or says why there is none.
+// best names the best configuration, or explains why there is none.
 func (s *Sweep) best() string {
 	finished := int(s.digest.Counts.Finished)
 	switch {
 	case len(s.Rows) == 0:
-		return "No trial has begun yet."
+		return "No trial has started yet."
 	case finished == 0 && s.State.Terminal():
 		return "No trial finished. " + s.digest.Sentence() + "."
 	case finished == 0:
@@ -38,17 +38,17 @@ func (s *Sweep) best() string {
 	case s.data.Metric == "":
 		return fmt.Sprintf("%s finished, and reported no metric.", times(finished, "trial"))
 	case len(s.MayBe) > 0:
-		return fmt.Sprintf("The best setting is in doubt, because swath cannot tell which printed number is %s. The command swath results %s shows the choice.", s.data.Metric, s.Name)
+		return fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates.", s.data.Metric, s.Name)
 	case s.labelled.Answer == "":
 		return fmt.Sprintf("%s finished, but none has a finite value of %s.", times(finished, "trial"), s.data.Metric)
 	}
 	if over := s.digest.Limited(); over != "" {
-		return s.labelled.Answer + " " + over + "."
+		return s.labelled.Headline() + " " + over + "."
 	}
-	return s.labelled.Answer
+	return s.labelled.Headline()
 }
 
-// conclude finds the answer, and reads the curves that decide it.
+// conclude computes the summary, and reads the curves that decide it.
 func (s *Sweep) conclude() error {
 	s.found = analysis.Conclude(s.File, s.Rows)
 	deciding := map[int64]bool{}
@@ -84,7 +84,7 @@ func (s *Sweep) conclude() error {
 	}
 	s.found.CheckConvergence(curves)
 	if early {
-		s.found.Compare(s.File, s.Rows, values)
+		s.found.Compare(values)
 	}
 	return nil
 }

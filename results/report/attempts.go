@@ -97,7 +97,7 @@ func (e *earlier) sentence() string {
 		text += " (" + strings.Join(ends, ", ") + ")"
 	}
 	if e.unknown > 0 {
-		return fmt.Sprintf("%s: the times of the trials lack %s of unknown length", text, times(e.unknown, "attempt"))
+		return fmt.Sprintf("%s: trial times exclude %s of unknown length", text, times(e.unknown, "attempt"))
 	}
-	return text + ": the times of the trials include all attempts"
+	return text + ": trial times include all attempts"
 }

@@ -116,9 +116,9 @@ func lossOf(p sweeps.Params) float64 {
 func TestReportAnswers(t *testing.T) {
 	page, markdown := both(t, sweep(t, seeds, 9, reports("loss", lossOf)))
 	for _, want := range []string{
-		"# Which rate is best?\n", "**Best is lr 0.2, with the lowest loss 0.93", "The difference from lr 0.1 may be chance.**", "Small ones are slow.",
-		"| lr | 0.1, 0.2, 0.3 |", "| seed | 3 seeds for each combination |", "data mnist", "![curves](pictures/curves.svg)", "\n## Results\n", "![scatter](pictures/scatter.svg)",
-		"Nothing. Every trial that ran here finished at its first attempt", "| Program | train.py |", "| Data | mnist |", "| Machines | box |",
+		"# Which rate is best?\n", "**Best is lr 0.2, with the lowest loss 0.93", "The difference from lr 0.1 is not statistically significant.", "Small ones are slow.",
+		"| lr | 0.1, 0.2, 0.3 |", "| seed | 3 seeds per configuration |", "data mnist", "![curves](pictures/curves.svg)", "\n## Results\n", "![scatter](pictures/scatter.svg)",
+		"None. Every trial finished on its first attempt", "| Program | train.py |", "| Data | mnist |", "| Machines | box |",
 		"2026-05-04 10:00 to 10:01 UTC; the trials took 9 min 0 s together", "repeat: 3\n",
 	} {
 		if !strings.Contains(markdown, want) {
@@ -180,10 +180,10 @@ func TestTheTimeOfATrialIncludesItsEarlierAttempts(t *testing.T) {
 		says []string
 	}{
 		"interrupted": {[]sweeps.Class{preempted, preempted}, []string{
-			"| 1 | 21 min 0 s |", "08:00 to 10:01 UTC; the trials took 21 min 0 s together", "2 earlier attempts (2 preempted): the times of the trials include all attempts",
+			"| 1 | 21 min 0 s |", "08:00 to 10:01 UTC; the trials took 21 min 0 s together", "2 earlier attempts (2 preempted): trial times include all attempts",
 		}},
 		"lost": {[]sweeps.Class{lost, preempted}, []string{
-			"| 1 | 11 min 0 s |", "took at least 11 min 0 s together", "2 earlier attempts (1 preempted, 1 lost): the times of the trials lack 1 attempt of unknown length",
+			"| 1 | 11 min 0 s |", "took at least 11 min 0 s together", "2 earlier attempts (1 preempted, 1 lost): trial times exclude 1 attempt of unknown length",
 		}},
 		"run again": {[]sweeps.Class{preempted, sweeps.ClassOK, preempted}, []string{
 			"| 1 | 11 min 0 s |", "09:00 to 10:01 UTC; the trials took 11 min 0 s together", "1 earlier attempt (1 preempted)",
@@ -225,7 +225,7 @@ parameters:
 func TestReportInDoubt(t *testing.T) {
 	s := sweep(t, seeds, 9, reports("loss", lossOf))
 	s.MayBe = []sweeps.Reading{{Trial: 1, Value: 2}, {Trial: 2, Value: 3}}
-	if _, markdown := both(t, s); !strings.Contains(markdown, "**The best setting is in doubt, because swath cannot tell which printed number is loss.") || strings.Contains(markdown, "better than") {
+	if _, markdown := both(t, s); !strings.Contains(markdown, "**The metric is ambiguous: several printed numbers could be loss.") || strings.Contains(markdown, "better than") {
 		t.Errorf("the report says\n%s", markdown)
 	}
 }
@@ -251,7 +251,7 @@ func TestReportOfTrainingsThatHadNotEnded(t *testing.T) {
 				return points, nil
 			}
 		}
-		const says = "This training had not ended: with lr 0.2, loss still gets better at the last step, so the order may change."
+		const says = "Training has not converged. With lr 0.2, loss still improves at the last step, so the ranking may change."
 		if _, markdown := both(t, s); strings.Contains(markdown, says) != late {
 			t.Errorf("the loss approaches %v, and the report says\n%s", ends, markdown)
 		}
@@ -268,8 +268,8 @@ func TestReportOfAnyState(t *testing.T) {
 		says   []string
 		lacks  string
 	}{
-		"nothing began": {0, nil, []string{"**No trial has begun yet.**", "What was varied"}, "failed"},
-		"it runs":       {4, reports("loss", lossOf), []string{"The sweep goes on: 4 of 9 trials ended so far.", "10:00 to 11:00 UTC"}, "are worse"},
+		"nothing began": {0, nil, []string{"**No trial has started yet.**", "Search space"}, "failed"},
+		"it runs":       {4, reports("loss", lossOf), []string{"The sweep is still running, and 4 of 9 trials have ended.", "10:00 to 11:00 UTC"}, "are worse"},
 		"all failed":    {9, fails, []string{"**No trial finished. 9 trials: 9 failed.**", "- 9 trials failed: out of paper"}, "Results"},
 		"no metric":     {9, func(*sweeps.Trial) {}, []string{"**9 trials finished, and reported no metric.**"}, "Results"},
 		"no number":     {9, reports("loss", func(sweeps.Params) float64 { return math.NaN() }), []string{"none has a finite value of loss"}, "| trials |"},
@@ -404,7 +404,7 @@ func TestTrainingAndTestOfTheBestSettingsShareAFigure(t *testing.T) {
 			lines = regexp.MustCompile(`\d+, \w+_loss`).FindAllString(string(p.Data), -1)
 		}
 	}
-	if got, want := captions["curves-loss"], "test_loss and train_loss over the steps; the 2 best of 6 settings."; got != want {
+	if got, want := captions["curves-loss"], "test_loss and train_loss over the steps; the 2 best of 6 configurations."; got != want {
 		t.Errorf("the caption is %q, want %q", got, want)
 	}
 	if diff := cmp.Diff([]string{"11, test_loss", "12, test_loss", "11, train_loss", "12, train_loss"}, lines); diff != "" {
@@ -490,7 +490,7 @@ parameters: {a: {min: 0.0, max: 1.0}, b: {min: 0.001, max: 1.0, distribution: lo
 	if len(page) > 1<<20 {
 		t.Errorf("the page has %d bytes", len(page))
 	}
-	if !strings.Contains(markdown, "These are the 20 best of 10000 settings.") || len(markdown) > 10000 {
+	if !strings.Contains(markdown, "These are the 20 best of 10000 configurations.") || len(markdown) > 10000 {
 		t.Errorf("want the best ones:\n%.3000s", markdown)
 	}
 }

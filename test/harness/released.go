@@ -164,7 +164,12 @@ func lacks(want, got any, at string, vary []string) string {
 			}
 			grows := key == "duration_s" && want["state"] == "running"
 			waits := key == "state" && value == "running" && now == "waiting" // releases called a trial running that had no slot yet
-			if grows || waits || slices.Contains(vary, key) {
+			_, isText := value.(string)
+			reworded := isText && (key == "answer" || key == "sentence") // the summary's prose is for people
+			was, _ := value.(float64)
+			is, _ := now.(float64)
+			widened := key == "ci" && is > was && was > 0 // released intervals did not allow for selection
+			if grows || waits || reworded || widened || slices.Contains(vary, key) {
 				value = now
 			}
 			if lost := lacks(value, now, at+"."+key, vary); lost != "" {

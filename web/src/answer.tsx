@@ -1,4 +1,4 @@
-// The answer to a sweep: its best setting, how sure that is, and what each parameter does. The coordinator computes it.
+// The summary of a sweep: its best configuration, how certain that is, and the effect of each parameter. The coordinator computes it.
 
 import { type ComponentChildren } from 'preact'
 import { type Answer, type Effect, type Setting, type SweepDetails, mayChange, post, sweepPath, trialPath } from './api'
@@ -12,22 +12,28 @@ import { Scatter } from './scatter'
 
 const deciding = 5 // at most so many settings are run again to find the best one
 
+const title = (found: Answer | null, text = 'Best configuration') => (found?.for ? `${text} for ${found.for}` : text)
+
 export function AnswerCards({ model, sweep, found }: { model: Model; sweep: SweepDetails; found: Answer | null }) {
   useChanges(model, ['data', 'filter'])
   const settings = (found?.settings ?? []).filter((s) => s.mean !== null && !s.over)
   const best = settings[0]
   const same = settings.length > 1 && settings.every((s) => s.mean === best!.mean)
   if (sweep.in_doubt) {
-    return <div class="answer"><section><h2>Best setting</h2><p>The best setting is in doubt, because swath cannot tell which printed number is {sweep.metric}. The command <code>swath results {sweep.name}</code> shows the choice.</p></section></div>
+    return <div class="answer"><section><h2>Best configuration</h2><p>The metric is ambiguous: several printed numbers could be {sweep.metric}. The command <code>swath results {sweep.name}</code> lists the candidates.</p></section></div>
+  }
+  if (found?.parts) {
+    const inferred = found.notes?.filter((note) => !note.startsWith('For ')) // the parts show their own notes
+    return <>{found.parts.map((part) => <AnswerCards key={part.for} model={model} sweep={sweep} found={part} />)}{inferred?.map((note) => <p key={note} class="quiet unclear">{note}</p>)}</>
   }
   if (!found || !best || !found.goal || same || found.tradeoffs) {
     return (
       <>
         <div class="answer">
           {found?.tradeoffs ? (
-            <section><h2>Best trade-offs<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'setting')}</span></h2><Tradeoffs model={model} found={found} /></section>
+            <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><Tradeoffs model={model} found={found} /></section>
           ) : (
-            <section><h2>Best setting</h2>{found?.answer ? <p>{found.answer}</p> : <SoFar model={model} />}</section>
+            <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} />}</section>
           )}
           {found?.tradeoffs && <Scatter model={model} important={[]} />}
         </div>
@@ -39,7 +45,7 @@ export function AnswerCards({ model, sweep, found }: { model: Model; sweep: Swee
     <>
       <div class="answer">
         <Best model={model} sweep={sweep} found={found} settings={settings} />
-        {settings.length > 1 && <section><h2>{settings.length > 5 ? 'The best five settings' : 'The settings'}{best.ci !== null && <span>shaded: may be as good as the best</span>}</h2><Intervals settings={settings.slice(0, 5)} names={found.names} effects={found.effects} /></section>}
+        {settings.length > 1 && <section><h2>{settings.length > 5 ? 'Top five configurations' : 'Configurations'}{best.ci !== null && <span>shaded: not significantly worse</span>}</h2><Intervals settings={settings.slice(0, 5)} names={found.names} effects={found.effects} /></section>}
       </div>
       <Effects found={found} />
     </>
@@ -50,7 +56,7 @@ export function AnswerCards({ model, sweep, found }: { model: Model; sweep: Swee
 function SoFar({ model }: { model: Model }) {
   const row = model.leader
   if (row < 0) {
-    return <p class="quiet">{model.objective ? `No trial has a value of ${called(model.objective)} yet.` : 'The sweep file names no metric, so no setting is the best.'}</p>
+    return <p class="quiet">{model.objective ? `No trial has a value of ${called(model.objective)} yet.` : 'The sweep file names no metric, so no configuration is the best.'}</p>
   }
   return <p class="headline"><b>{model.text(model.result, row)}</b> {called(model.objective)} <Link to={trialPath(model.sweep, model.index(row))}>trial {model.index(row)}</Link> <span class="quiet">so far</span></p>
 }
@@ -68,21 +74,22 @@ function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDet
   const shown = (name: string, v: unknown) => (typeof v === 'number' ? number(v) : apart([...new Set([value(v), ...settings.map((s) => value(new Map(flat(s.params)).get(name)))])])[0])
   return (
     <section>
-      <h2>Best setting</h2>
+      <h2>{title(found)}</h2>
       <p class="headline">
         <b>{best.ci === null ? telling(settings.slice(0, 10).map((s) => s.mean!))(best.mean!) : mean}</b>{around && ` ± ${around}`} {called(found.metric)}
         {best.count === 1 ? <Link to={trialPath(model.sweep, best.trials[0]!)}>trial {best.trials[0]}</Link> : <span class="quiet"> {plural(best.count, 'trial')}</span>}
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name} ${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
-      {others > 0 && <p>{best.ci === null ? 'Each setting ran once, so its lead may be luck.' : rivals.length === 0 ? 'The others are worse by more than chance explains.' : `${whole(rivals.length)} of ${plural(others, 'other setting')} may be as good.`}</p>}
+      {others > 0 && !found.identical_seeds && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : `Not significantly worse: ${whole(rivals.length)} of ${plural(others, 'other configuration')}.`}</p>}
+      {found.notes?.map((note) => <p key={note}>{note}</p>)}
       <p class="buttons">
         {sweep.alive && mayChange() && <Decide sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
-      {sweep.method !== 'grid' && <History model={model} />}
-      {best.count > 1 && lucky >= 0 && <p class="quiet">Mean with its 95 % confidence interval. Best single trial: {model.text(model.result, lucky)}, <Link to={trialPath(model.sweep, model.index(lucky))}>trial {model.index(lucky)}</Link>.</p>}
-      {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early: their values are from shorter trainings.' : `${plural(found.stopped, 'trial')} stopped early, and count in no mean.`}</p>}
+      {sweep.method !== 'grid' && !found.for && <History model={model} />}
+      {best.count > 1 && lucky >= 0 && !found.for && <p class="quiet">Mean of each trial's {found.rule}{around && ', with its 95% confidence interval'}. Best single trial: {model.text(model.result, lucky)}, <Link to={trialPath(model.sweep, model.index(lucky))}>trial {model.index(lucky)}</Link>.</p>}
+      {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early, so their values are from shorter training runs.' : `${plural(found.stopped, 'trial')} stopped early and excluded from means.`}</p>}
     </section>
   )
 }
@@ -123,7 +130,7 @@ function History({ model }: { model: Model }) {
   return (
     <p class="history">
       <svg viewBox="0 0 220 48" width="220" height="48" role="img" aria-label="the best result so far over the trials"><path d={path} /></svg>
-      <span class="quiet">Best so far, over {plural(n, 'trial')}. {n > last ? `The last ${whole(n - last)} found none better.` : 'The last one is the best.'}</span>
+      <span class="quiet">Best so far, over {plural(n, 'trial')}. {n > last ? `The last ${whole(n - last)} did not improve on it.` : 'The last one is the best.'}</span>
     </p>
   )
 }
@@ -166,9 +173,9 @@ const strips = 2 // until the user asks for all
 function Effects({ found }: { found: Answer }) {
   const clear = found.effects.filter((e) => e.sentence)
   const short = shortNames(found.names)
-  const strip = (e: Effect) => <section key={e.parameter}><h2>{e.sentence.startsWith(e.parameter) ? e.sentence.replace(e.parameter, short.get(e.parameter) ?? e.parameter) : e.sentence}</h2><Strip effect={e} /></section>
+  const strip = (e: Effect) => <section key={e.parameter}><h2>{e.sentence.startsWith(e.parameter) ? e.sentence.replace(e.parameter, short.get(e.parameter) ?? e.parameter) : e.sentence}</h2>{e.interacts && <p class="quiet">Each value with its best configuration:</p>}{!found.adaptive && <Strip effect={e} />}</section>
   const rest = clear.slice(strips)
-  const unclear = found.unclear?.length ? <p class="quiet unclear">Too few trials to tell what {found.unclear.map((n) => short.get(n) ?? n).join(', ')} {found.unclear.length === 1 ? 'does' : 'do'}.</p> : null
+  const unclear = found.adaptive ? clear.length > 0 && <p class="quiet unclear">An adaptive search also settles on parameters that have no effect.</p> : found.unclear?.length ? <p class="quiet unclear">Too few trials to tell what {found.unclear.map((n) => short.get(n) ?? n).join(', ')} {found.unclear.length === 1 ? 'does' : 'do'}.</p> : null
   return (
     <>
       {clear.length > 0 && <div class={clear.length === 1 ? 'answer effects alone' : 'answer effects'}>{clear.slice(0, strips).map(strip)}</div>}
@@ -178,9 +185,9 @@ function Effects({ found }: { found: Answer }) {
   )
 }
 
-// Strip has the mean for each value of a parameter.
+// Strip has the mean for each value of a parameter. If parameters interact, the mean misleads, so it has the best configuration of each value.
 function Strip({ effect }: { effect: Effect }) {
-  const levels = effect.levels.filter((l) => l.mean !== null)
+  const levels = effect.levels.map((l) => ({ ...l, mean: effect.interacts ? l.best : l.mean })).filter((l) => l.mean !== null)
   const labels = apart(levels.map((l) => l.label))
   const means = levels.map((l) => l.mean!)
   const y = linear(Math.min(...means), Math.max(...means))

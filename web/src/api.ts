@@ -174,11 +174,18 @@ export interface Effect {
   parameter: string
   sentence: string // empty if there are too few trials to tell
   ci: number | null
-  levels: { label: string; mean: number | null; count: number }[]
+  interacts?: boolean // which level is better depends on the other parameters
+  levels: { label: string; mean: number | null; best: number | null; count: number }[]
 }
 
 export interface Answer {
   answer: string // in sentences; empty before there is a result
+  notes?: string[] // the caveats at its end
+  rule?: string // the value of a curve that counts
+  adaptive?: boolean // a search chose the configurations from earlier results
+  identical_seeds?: boolean
+  parts?: Answer[] // one for each value of the separate parameters
+  for?: string // in a part: "dataset mnist"
   metric: string
   goal?: 'minimize' | 'maximize'
   settings: Setting[] // the best first

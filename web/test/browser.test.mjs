@@ -368,8 +368,8 @@ test('the rows of the table stay in their places while the pointer is there', as
 })
 
 test('the settings that decide run again with other seeds, and then have intervals', async () => {
-  await page.getByText('Each setting ran once').waitFor()
-  await page.getByRole('heading', { name: 'The settings', exact: true }).waitFor()
+  await page.getByText('Only one seed was run').waitFor()
+  await page.getByRole('heading', { name: 'Configurations', exact: true }).waitFor()
   assert.match(await confirm('Run the best 2 with 2 more seeds', 'Run 4 trials'), /adds 4 trials/)
   await until('the new trials', async () => (await count()) === '6 trials' && (await page.locator('.status .state').innerText()) === 'finished')
   await until('the mean', async () => /^0\.9\d* ± .* acc 3 trials$/.test(await page.locator('.headline').innerText()))

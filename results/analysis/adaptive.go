@@ -1,0 +1,99 @@
+package analysis
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps/spec"
+)
+
+// An adaptive search narrows all parameters together, so its good late trials share arbitrary values of parameters that have no effect.
+// The summary therefore reports only where the search settled.
+
+// narrowed returns the value or range that most of the last third of the configurations have, and the trial from which the search
+// concentrated on it. label is empty if the search did not settle. evidence is the log-likelihood ratio against a constant share.
+func (c *Conclusion) narrowed(name string, tried []*Setting) (label string, from int64, evidence float64) {
+	const fewest, most, narrow = 10, 0.8, 0.25
+	if len(tried) < 2*fewest {
+		return "", 0, 0
+	}
+	values := make([]any, len(tried))
+	for i, s := range tried {
+		values[i], _ = s.Params.Get(name)
+	}
+	recent := slices.SortedFunc(slices.Values(values[len(values)-max(fewest, len(values)/3):]), results.CompareValues)
+	// Find the narrowest window of sorted values that has most of them.
+	position, size, width := c.scale(name, values), int(math.Ceil(most*float64(len(recent)))), narrow
+	var low, high any
+	for i, first := range recent[:len(recent)-size+1] {
+		last := recent[i+size-1]
+		if results.CompareValues(first, last) == 0 {
+			label, low, high = labelOf(first), first, last
+			break
+		}
+		if w := position(last) - position(first); w < width {
+			label, low, high, width = rangeLabel(first, last), first, last, w
+		}
+	}
+	if label == "" {
+		return "", 0, 0
+	}
+	inside := func(v any) bool { return results.CompareValues(low, v) <= 0 && results.CompareValues(v, high) <= 0 }
+	likelihood := func(hits, all int) float64 {
+		if hits == 0 || hits == all {
+			return 0
+		}
+		p := float64(hits) / float64(all)
+		return float64(hits)*math.Log(p) + float64(all-hits)*math.Log(1-p)
+	}
+	n, all, before := len(values), count(values, inside), 0
+	for i := 1; i <= n-fewest; i++ {
+		if inside(values[i-1]) {
+			before++
+		}
+		after := all - before
+		if l := likelihood(before, i) + likelihood(after, n-i) - likelihood(all, n); l > evidence && after*i > before*(n-i) {
+			from, evidence = tried[i].Trials[0], l
+		}
+	}
+	if evidence == 0 { // the value was just as common from the start
+		return "", 0, 0
+	}
+	return label, from, evidence
+}
+
+// looksAdaptive reports whether imported runs, whose search method is unknown, clearly settle on some value.
+func (c *Conclusion) looksAdaptive(factors []*Factor, tried []*Setting) bool {
+	const decisive = 8
+	return c.file.Trainer == spec.Imported && slices.ContainsFunc(factors, func(f *Factor) bool {
+		_, _, evidence := c.narrowed(f.Name, tried)
+		return !f.Paired() && evidence > decisive
+	})
+}
+
+// scale returns a function that maps the smallest of the values to 0 and the largest to 1, on the scale on which the parameter is sampled.
+// The function returns NaN for a value that is not a number.
+func (c *Conclusion) scale(name string, values []any) func(any) float64 {
+	low, high := math.Inf(1), math.Inf(-1)
+	for _, v := range values {
+		if x, ok := results.AsNumber(v); ok {
+			low, high = min(low, x), max(high, x)
+		}
+	}
+	transform := func(x float64) float64 { return x }
+	if low > 0 && slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
+		return p.Name == name && (strings.Contains(string(p.Distribution), "log") || p.Distribution == spec.Categorical && high >= 10*low ||
+			c.file.Trainer == spec.Imported && high >= 100*low)
+	}) {
+		transform = math.Log
+	}
+	return func(v any) float64 {
+		x, ok := results.AsNumber(v)
+		if !ok {
+			return math.NaN()
+		}
+		return (transform(x) - transform(low)) / (transform(high) - transform(low))
+	}
+}

@@ -1,0 +1,247 @@
+package analysis
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results"
+)
+
+// Factor is a parameter whose levels are compared. A level is a value, or a range if the parameter has many numeric values.
+type Factor struct {
+	Name   string
+	Labels []string // of the levels, in ascending order
+	Low    []any    // the smallest value of each level
+
+	high   []any        // the largest value of each level
+	levels [][]*Setting // the configurations of each level
+	// pairs has the configurations that agree in all other parameters, by level, with nil for a missing one.
+	// It is nil if too few configurations have such a partner.
+	pairs [][]*Setting
+	c     *Conclusion
+}
+
+// maxPairedLevels is the maximum number of distinct values of a parameter for which configurations are compared in pairs.
+const maxPairedLevels = 64
+
+// Factor returns the levels of a parameter among the configurations with a result. With exact, values are never joined into ranges.
+func (c *Conclusion) Factor(name string, exact bool) *Factor {
+	return c.factor(name, withResult(c.Settings), exact)
+}
+
+func (c *Conclusion) factor(name string, list []*Setting, exact bool) *Factor {
+	f := &Factor{Name: name, c: c}
+	values := make([]any, len(list))
+	for i, s := range list {
+		values[i], _ = s.Params.Get(name)
+	}
+	sorted := slices.SortedFunc(slices.Values(values), results.CompareValues)
+	f.Low = slices.CompactFunc(slices.Clone(sorted), func(a, b any) bool { return results.CompareValues(a, b) == 0 })
+	f.high = f.Low
+	if len(f.Low) <= max(few, min(maxPairedLevels, len(list)/2)) {
+		f.pair(list, values)
+	}
+	if f.pairs == nil && len(f.Low) > few && !exact {
+		f.join(sorted)
+	}
+	for i, low := range f.Low {
+		label := labelOf(low)
+		if results.CompareValues(low, f.high[i]) != 0 { // the borders are arbitrary, so three digits are enough
+			label = rangeLabel(low, f.high[i])
+		}
+		f.Labels = append(f.Labels, label)
+	}
+	f.levels = make([][]*Setting, len(f.Low))
+	for i, s := range list {
+		if level := f.Level(values[i]); level >= 0 {
+			f.levels[level] = append(f.levels[level], s)
+		}
+	}
+	return f
+}
+
+// Level returns the index of the level that has a value, or -1.
+func (f *Factor) Level(v any) int {
+	i, _ := slices.BinarySearchFunc(f.high, v, results.CompareValues)
+	if i == len(f.high) || results.CompareValues(f.Low[i], v) > 0 {
+		return -1
+	}
+	return i
+}
+
+// Paired reports whether the levels are compared on configurations that agree in all other parameters.
+func (f *Factor) Paired() bool { return f.pairs != nil }
+
+// pair finds the configurations that differ only in this parameter. Outside a grid, half of all configurations must have a partner.
+func (f *Factor) pair(list []*Setting, values []any) {
+	others := slices.DeleteFunc(slices.Clone(f.c.Names), func(name string) bool { return name == f.Name || strings.HasPrefix(name, f.Name+".") })
+	indices := make([]int, len(list))
+	for i := range indices {
+		indices[i] = i
+	}
+	partners := 0
+	for _, same := range groupBy(indices, func(i int) string { return pointKey(list[i].Params, others...) }) {
+		if len(same) < 2 {
+			continue
+		}
+		row := make([]*Setting, len(f.Low))
+		for _, i := range same {
+			row[f.Level(values[i])] = list[i]
+		}
+		f.pairs, partners = append(f.pairs, row), partners+len(same)
+	}
+	if 2*partners < len(list) && !f.c.grid {
+		f.pairs = nil
+	}
+}
+
+// join replaces many numbers by three ranges with about the same number of configurations. sorted has the values of all configurations.
+// A few other values, such as null, keep their own levels. Many strings have no order that could join them, and get no levels.
+func (f *Factor) join(sorted []any) {
+	const parts = 3
+	isOther := func(v any) bool { _, ok := results.AsNumber(v); return !ok }
+	numbers, distinct := slices.DeleteFunc(sorted, isOther), f.Low
+	others := count(distinct, isOther)
+	f.Low, f.high = nil, nil
+	if isOther(distinct[0]) || others > few {
+		return
+	}
+	from := 0
+	for part := 1; part <= parts; part++ {
+		to := len(distinct) - others
+		if part < parts {
+			to, _ = slices.BinarySearchFunc(distinct, numbers[part*len(numbers)/parts], results.CompareValues)
+		}
+		if from < to {
+			f.Low, f.high, from = append(f.Low, distinct[from]), append(f.high, distinct[to-1]), to
+		}
+	}
+	f.Low, f.high = append(f.Low, distinct[from:]...), append(f.high, distinct[from:]...)
+}
+
+// Difference estimates by how much the objective is larger at level a than at level b, on average over the other parameters.
+func (f *Factor) Difference(a, b int) Estimate {
+	n := f.c.noise
+	if f.pairs == nil { // Welch's test, in which a configuration counts once
+		side := func(list []*Setting, sign float64) Estimate {
+			means, last := make([]float64, len(list)), 0.0
+			for i, s := range list {
+				means[i], last = sign*float64(s.Mean), last+sign*s.last/float64(len(list))
+			}
+			e := sampleMean(means, "configuration", n.floor)
+			e.last = last
+			return e
+		}
+		return side(f.levels[a], 1).plus(side(f.levels[b], -1))
+	}
+	var each []float64
+	var terms []term
+	for _, row := range f.pairs {
+		if row[a] != nil && row[b] != nil {
+			each, terms = append(each, float64(row[a].Mean-row[b].Mean)), append(terms, term{row[a], 1}, term{row[b], -1})
+		}
+	}
+	for i := range terms {
+		terms[i].weight /= float64(len(each))
+	}
+	e := sum(terms...)
+	if len(each) > 0 && !f.bySeeds(len(each)-1) {
+		last := e.last
+		e = sampleMean(each, "pair", 2*n.floor)
+		e.last = last
+	}
+	return e
+}
+
+// bySeeds reports whether repeated seeds tell more about the noise than the scatter of configurations, which has so many degrees of freedom.
+func (f *Factor) bySeeds(freedom int) bool { return f.c.noise.freedom >= float64(max(freedom, 1)) }
+
+// Pair is the difference between two configurations that differ in one parameter.
+type Pair struct {
+	Estimate
+	A, B *Setting
+}
+
+// Pairs returns the differences between levels a and b for each combination of the other parameters.
+func (f *Factor) Pairs(a, b int) (list []Pair) {
+	for _, row := range f.pairs {
+		if row[a] != nil && row[b] != nil {
+			list = append(list, Pair{gap(row[a], row[b]), row[a], row[b]})
+		}
+	}
+	return list
+}
+
+// Tuned returns the difference between levels a and b if the other parameters are tuned for each. candidates is the number of
+// configurations from which the two were selected.
+func (f *Factor) Tuned(a, b int) (p Pair, candidates int) {
+	x, y := f.best(a), f.best(b)
+	return Pair{gap(x, y), x, y}, len(f.levels[a]) + len(f.levels[b]) - 1
+}
+
+// best returns the best configuration of a level.
+func (f *Factor) best(level int) *Setting { return slices.MinFunc(f.levels[level], f.c.rank) }
+
+// Slope estimates how the objective changes from the first level to the last, by linear regression on the index of the level.
+// Each combination of the other parameters has its own intercept.
+func (f *Factor) Slope() Estimate {
+	rows := f.pairs
+	if rows == nil {
+		rows = [][]*Setting{slices.Concat(f.levels...)}
+	}
+	var terms []term // with the centered index as weight
+	var centered []float64
+	for _, row := range rows {
+		from, x, y := len(terms), 0.0, 0.0
+		for _, s := range row {
+			if s != nil {
+				v, _ := s.Params.Get(f.Name)
+				terms = append(terms, term{s, float64(f.Level(v))})
+				x, y = x+terms[len(terms)-1].weight, y+float64(s.Mean)
+			}
+		}
+		n := float64(len(terms) - from)
+		for i := from; i < len(terms); i++ {
+			terms[i].weight -= x / n
+			centered = append(centered, float64(terms[i].Mean)-y/n)
+		}
+	}
+	var xx, xy, yy float64
+	for i, t := range terms {
+		xx, xy, yy = xx+t.weight*t.weight, xy+t.weight*centered[i], yy+centered[i]*centered[i]
+	}
+	steps, freedom := float64(len(f.Low)-1), len(terms)-len(rows)-1
+	if f.pairs == nil || !f.bySeeds(freedom) {
+		variance := math.Max((yy-xy*xy/xx)/float64(freedom), f.c.noise.floor)
+		return Estimate{Value: steps * xy / xx, N: len(terms), Unit: "configuration", variance: steps * steps * variance / xx, freedom: float64(freedom)}
+	}
+	for i := range terms {
+		terms[i].weight *= steps / xx
+	}
+	return sum(terms...)
+}
+
+func count[T any](list []T, is func(T) bool) (n int) {
+	for _, v := range list {
+		if is(v) {
+			n++
+		}
+	}
+	return n
+}
+
+// labelOf formats a value for a sentence. Configurations without the parameter count as having null.
+func labelOf(v any) string {
+	if v == nil {
+		return "null"
+	}
+	return brief(v)
+}
+
+// rangeLabel formats a range of numbers with three digits.
+func rangeLabel(low, high any) string {
+	x, _ := results.AsNumber(low)
+	y, _ := results.AsNumber(high)
+	return results.FormatDigits(x, 3) + " to " + results.FormatDigits(y, 3)
+}

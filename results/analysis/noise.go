@@ -1,0 +1,203 @@
+package analysis
+
+import (
+	"math"
+	"strconv"
+	"strings"
+
+	"gonum.org/v1/gonum/mat"
+	"gonum.org/v1/gonum/mathext"
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"swath/results"
+)
+
+// noise models how the trials of a configuration vary: a value is the configuration's mean, plus the shift of its seed, plus an error.
+type noise struct {
+	pooled, freedom float64 // the variance of the errors over all configurations, and its degrees of freedom
+	// If the variances differ, each is a mix of the configuration's own and a prior, which counts for weight degrees of freedom
+	// (moderated variances, Smyth 2004). weight is 0 if the variances are pooled.
+	prior, weight float64
+	// floor is the variance that rounding alone causes. Rounded values are often equal by chance, which does not make them certain.
+	floor  float64
+	blocks *blocks // nil unless the seeds shift all configurations alike
+}
+
+// fitNoise fits the model to configurations that have a result, and attaches it to them. seeds is the number of distinct seeds.
+func fitNoise(list []*Setting, seeds int) *noise {
+	n := &noise{floor: roundingVariance(list)}
+	squares := 0.0
+	for _, s := range list {
+		s.noise, s.squares, s.freedom = n, 0, float64(len(s.values)-1)
+		if _, sd, _ := results.Interval(s.values); s.freedom > 0 {
+			s.squares = sd * sd * s.freedom
+		}
+		squares, n.freedom = squares+s.squares, n.freedom+s.freedom
+	}
+	n.pooled = squares / n.freedom
+	n.block(list, seeds)
+	n.moderate(list)
+	return n
+}
+
+// identical reports whether configurations were repeated, and every repetition gave the same value.
+func (n *noise) identical() bool {
+	return n != nil && n.freedom > 0 && n.pooled == 0 && n.blocks == nil
+}
+
+func (n *noise) moderated() bool { return n.weight > 0 }
+
+// of returns the variance of one trial of a configuration, and its degrees of freedom.
+func (n *noise) of(s *Setting) (variance, freedom float64) {
+	switch {
+	case !n.moderated():
+		return max(n.pooled, n.floor), n.freedom
+	case s.freedom == 0: // a single trial may be of the noisy kind
+		return max(n.pooled, n.floor), max(n.weight, 2)
+	}
+	return max((n.weight*n.prior+s.squares)/(n.weight+s.freedom), n.floor), n.weight + s.freedom
+}
+
+// roundingVariance returns the variance of the rounding error of numbers with as many decimals as the values have.
+func roundingVariance(list []*Setting) float64 {
+	const mostPlaces = 15
+	places := 0
+	for _, s := range list {
+		for _, v := range s.values {
+			_, decimals, _ := strings.Cut(strconv.FormatFloat(v, 'f', -1, 64), ".")
+			places = max(places, len(decimals))
+		}
+	}
+	step := max(math.Pow10(-places), math.Pow10(-mostPlaces)*math.Abs(float64(list[0].Mean)))
+	return step * step / 12
+}
+
+// moderate gives each configuration its own variance if Bartlett's test rejects equal variances. The prior and its weight follow from the
+// mean and the spread of the log variances.
+func (n *noise) moderate(list []*Setting) {
+	trigamma := func(x float64) float64 { return mathext.Zeta(2, x) }
+	logVariance := func(s *Setting) float64 { return math.Log(max(s.squares/s.freedom, n.floor)) }
+	var repeated []*Setting
+	var weighted, inverse float64
+	for _, s := range list {
+		if s.freedom > 0 {
+			repeated, weighted, inverse = append(repeated, s), weighted+s.freedom*logVariance(s), inverse+1/s.freedom
+		}
+	}
+	k := float64(len(repeated) - 1)
+	bartlett := (n.freedom*math.Log(n.pooled) - weighted) / (1 + (inverse-1/n.freedom)/3/k)
+	if k < 1 || !(bartlett > 0) || (distuv.ChiSquared{K: k}).Survival(bartlett) > chance {
+		return
+	}
+	logs, expected := make([]float64, len(repeated)), 0.0
+	for i, s := range repeated {
+		logs[i] = logVariance(s) - mathext.Digamma(s.freedom/2) + math.Log(s.freedom/2)
+		expected += trigamma(s.freedom/2) / (k + 1)
+	}
+	mean, sd, _ := results.Interval(logs)
+	// The upper bound keeps a single unstable configuration among many from being treated like the others.
+	low, high := 0.1, 8.0
+	for range 12 {
+		if n.weight = math.Sqrt(low * high); trigamma(n.weight/2) > sd*sd-expected {
+			low = n.weight
+		} else {
+			high = n.weight
+		}
+	}
+	n.prior = math.Exp(mean + mathext.Digamma(n.weight/2) - math.Log(n.weight/2))
+}
+
+// blocks describes seeds that shift all configurations alike, as when the seed also selects the data split. The shifts cancel in differences.
+type blocks struct {
+	half float64 // of the confidence interval of the mean shift
+	// covariance is that of the estimated shifts, in units of the error variance. It is nil if all configurations ran with all seeds.
+	covariance *mat.SymDense
+}
+
+// maxBlocks limits the number of seeds for which shifts are estimated, because the cost is cubic.
+const maxBlocks = 128
+
+// block fits a two-way analysis of variance with seeds as blocks, and adopts it if the F-test finds the shifts significant. It then
+// replaces the means by least-squares means, which differ only for configurations that lack some seeds.
+func (n *noise) block(list []*Setting, seeds int) {
+	freedom := n.freedom - float64(seeds-1)
+	if seeds < 2 || seeds > maxBlocks || freedom < 1 || n.pooled == 0 {
+		return
+	}
+	// These are the normal equations of the shifts after the means are eliminated. Adding 1 to each entry makes the shifts sum to zero.
+	normal, totals, sizes := make([]float64, seeds*seeds), make([]float64, seeds), make([]float64, seeds)
+	for i := range normal {
+		normal[i] = 1
+	}
+	balanced := true
+	for _, s := range list {
+		balanced = balanced && len(s.seeds) == seeds
+		for i, a := range s.seeds {
+			normal[a*seeds+a]++
+			totals[a], sizes[a] = totals[a]+s.values[i]-float64(s.Mean), sizes[a]+1
+			for _, b := range s.seeds {
+				normal[a*seeds+b] -= 1 / float64(len(s.seeds))
+			}
+		}
+	}
+	var factors mat.Cholesky
+	var shifts mat.VecDense
+	if !factors.Factorize(mat.NewSymDense(seeds, normal)) || factors.Cond() > 1e9 || factors.SolveVecTo(&shifts, mat.NewVecDense(seeds, totals)) != nil {
+		return // some configurations share no seed with the others
+	}
+	explained := mat.Dot(&shifts, mat.NewVecDense(seeds, totals))
+	residual := max(n.pooled*n.freedom-explained, 0) / freedom
+	f := explained / float64(seeds-1) / max(residual, n.floor)
+	if !(f > 1) || !isFinite(f) || (distuv.F{D1: float64(seeds - 1), D2: freedom}).Survival(f) > chance {
+		return
+	}
+	b := &blocks{half: MeanOf(shifts.RawVector().Data, "").Half(1)}
+	if !balanced {
+		b.covariance = &mat.SymDense{}
+		if factors.InverseTo(b.covariance) != nil {
+			return
+		}
+	}
+	n.blocks, n.pooled, n.freedom = b, residual, freedom
+	all := 0.0
+	for _, s := range list {
+		shift, count := 0.0, float64(len(s.seeds))
+		for _, a := range s.seeds {
+			shift += shifts.AtVec(a) / count
+		}
+		if len(s.seeds) != seeds {
+			s.Mean, s.last = s.Mean-NullFloat(shift), s.last-shift
+		}
+		s.squares, s.freedom = 0, 0
+		for i, a := range s.seeds {
+			off := s.values[i] - float64(s.Mean) - shifts.AtVec(a)
+			s.squares, s.freedom = s.squares+off*off, s.freedom+(1-1/sizes[a])*(1-1/count)
+		}
+		all += s.freedom
+	}
+	for _, s := range list {
+		s.freedom *= freedom / all
+	}
+}
+
+// leverage returns what the estimated shifts add to the variance of a sum, in units of the error variance.
+func (b *blocks) leverage(n *noise, terms []term) float64 {
+	if b.covariance == nil {
+		return 0
+	}
+	seeds := b.covariance.SymmetricDim()
+	weights := make([]float64, seeds)
+	for _, t := range terms {
+		if t.noise != n {
+			continue
+		}
+		for a := range weights {
+			weights[a] -= t.weight / float64(seeds)
+		}
+		for _, a := range t.seeds {
+			weights[a] += t.weight / float64(len(t.seeds))
+		}
+	}
+	v := mat.NewVecDense(seeds, weights)
+	return mat.Inner(v, b.covariance, v)
+}

@@ -1,0 +1,199 @@
+package analysis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
+func (c *Conclusion) notes() (said []string) {
+	for _, note := range []func() string{c.inferredRoles, c.unevenFolds, c.identicalSeeds, c.luckySeeds, c.crashed, c.lastValues, c.edges} {
+		if text := note(); text != "" {
+			said = append(said, text)
+		}
+	}
+	return said
+}
+
+// inferredRoles reports the roles that swath inferred from the names of parameters.
+func (c *Conclusion) inferredRoles() string {
+	var names, actions []string
+	for _, p := range c.roles.named {
+		action := "averaged over "
+		if p.Role == spec.Separate {
+			action = "kept separate for each "
+		}
+		if !p.Stated {
+			names, actions = append(names, p.Name), append(actions, action+c.called(p.Name))
+		}
+	}
+	if names == nil || c.For != "" {
+		return ""
+	}
+	return fmt.Sprintf("Results are %s (inferred from the name; to override, set `role: tune` on %s).", strings.Join(actions, " and "), strings.Join(names, " or "))
+}
+
+// unevenFolds warns if the ranked configurations ran on different folds or seeds, or reports that their means are adjusted for that.
+func (c *Conclusion) unevenFolds() string {
+	if len(c.compared) < 2 {
+		return ""
+	}
+	if b := c.noise.blocks; b != nil && b.covariance != nil {
+		return fmt.Sprintf("Means are adjusted for the %s that some configurations did not run.", c.repetitions())
+	}
+	first := slices.Sorted(slices.Values(c.compared[0].seeds))
+	if len(c.Averaged) == 0 || !slices.ContainsFunc(c.compared, func(s *Setting) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
+		return ""
+	}
+	return fmt.Sprintf("The configurations ran with different %s, which may affect the ranking.", c.repetitions())
+}
+
+// repetitions names what the means are over.
+func (c *Conclusion) repetitions() string {
+	if len(c.Averaged) == 0 {
+		return "seeds"
+	}
+	return c.labels.Each(strings.Join(c.Averaged, ", ")) + " values"
+}
+
+func (c *Conclusion) identicalSeeds() string {
+	if !c.noise.identical() {
+		return ""
+	}
+	return fmt.Sprintf("All %s gave identical results, so the noise is unknown. Check that the script uses them.", c.repetitions())
+}
+
+// luckySeeds warns if early stopping judged the seeds of a configuration one by one.
+func (c *Conclusion) luckySeeds() string {
+	if c.Short || !slices.ContainsFunc(c.compared, func(s *Setting) bool { return s.Stopped > 0 }) {
+		return ""
+	}
+	return "Early stopping kept only the better seeds, so the means are optimistic."
+}
+
+// bestCrash returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.
+func (c *Conclusion) bestCrash(rows []results.Row) (found *results.Row) {
+	if len(c.compared) == 0 || len(c.Tradeoffs) > 0 {
+		return nil
+	}
+	leader := c.compared[0]
+	best := float64(leader.Mean)
+	for i := range rows {
+		r := &rows[i]
+		if r.State == sweeps.TrialFailed && r.Class != sweeps.ClassDiverged && r.Qualifies(c.Metric) && c.Goal.Better(r.Best[c.Metric], best) &&
+			!slices.Contains(leader.Trials, r.Index) {
+			row := *r // a copy does not keep all rows in memory
+			found, best = &row, r.Best[c.Metric]
+		}
+	}
+	return found
+}
+
+func (c *Conclusion) crashed() string {
+	if c.crash == nil {
+		return ""
+	}
+	_, factor := c.labels.Of(c.Metric)
+	return fmt.Sprintf("Trial %d reached %s %s and could have won, but it failed and is excluded.",
+		c.crash.Index, c.called(c.Metric), results.FormatNumber(factor*c.crash.Best[c.Metric]))
+}
+
+// lastValues warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value
+// than a smooth curve at the same level.
+func (c *Conclusion) lastValues() string {
+	if !c.peaks || c.Goal == "" || len(c.compared) < 2 || len(c.Tradeoffs) > 0 {
+		return ""
+	}
+	leader := c.compared[0]
+	winner := leader
+	for _, s := range c.compared {
+		if c.Goal.Better(s.last, winner.last) {
+			winner = s
+		}
+	}
+	_, factor := c.labels.Of(c.Metric)
+	ahead, behind := results.FormatNumber(factor*winner.last), results.FormatNumber(factor*leader.last)
+	if ahead == behind {
+		return ""
+	}
+	return fmt.Sprintf("By last value instead of best value, %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: true}]`.",
+		c.name(winner), ahead, behind, sweeps.Quoted(c.Metric))
+}
+
+// edge is a parameter whose best value is at an end of the range that was tried.
+type edge struct {
+	name, end string
+	value     any
+}
+
+// findEdges returns the parameters for which the results still improve at an end of the range.
+func (c *Conclusion) findEdges() (found []edge) {
+	if len(c.compared) < 3 || len(c.Tradeoffs) > 0 {
+		return nil
+	}
+	tried := inOrder(c.Settings)
+	for _, name := range c.Names {
+		values := make([]any, len(tried))
+		for i, s := range tried {
+			values[i], _ = s.Params.Get(name)
+		}
+		best, _ := c.compared[0].Params.Get(name)
+		position := c.scale(name, values)
+		x, _ := results.AsNumber(best)
+		at, end := position(best), "upper"
+		distance := func(v any) float64 { return 1 - position(v) }
+		if at < 0.5 {
+			end, distance = "lower", position
+		}
+		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
+		if !(distance(best) <= 0.05) || x == 0 || !c.Adaptive && c.noise.freedom > 0 && slices.Contains(c.Unclear, name) {
+			continue
+		}
+		if c.improvesToward(name, distance, values) {
+			found = append(found, edge{name, end, best})
+		}
+	}
+	return found
+}
+
+// improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
+// order if there are few values, and three close to the end otherwise. distance is that of a value from the end.
+func (c *Conclusion) improvesToward(name string, distance func(any) float64, values []any) bool {
+	var all, best []float64
+	for _, v := range values {
+		if d := distance(v); isFinite(d) {
+			all = append(all, d)
+		}
+	}
+	slices.Sort(all)
+	all = slices.Compact(all)
+	previous := c.compared[0]
+	for _, s := range c.compared {
+		v, _ := s.Params.Get(name)
+		if d := distance(v); isFinite(d) && !slices.Contains(best, d) {
+			if len(best) > 0 && s.Mean == previous.Mean {
+				return false
+			}
+			if best, previous = append(best, d), s; len(best) == 3 {
+				return len(all) <= few && slices.Equal(best, all[:3]) || len(all) > few && slices.Max(best) <= 0.25
+			}
+		}
+	}
+	return false
+}
+
+func (c *Conclusion) edges() string {
+	var each []string
+	for _, e := range c.atEdge {
+		each = append(each, fmt.Sprintf("%s %s (%s end)", c.called(e.name), labelOf(e.value), e.end))
+	}
+	if each == nil {
+		return ""
+	}
+	return "Consider a wider range, because the best value is at its edge: " + strings.Join(each, ", ") + "."
+}

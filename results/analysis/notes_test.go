@@ -1,0 +1,163 @@
+package analysis
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+// seeded returns three trials around a mean. params are names and values.
+func seeded(mean float64, params ...any) (rows []results.Row) {
+	for seed := range int64(3) {
+		noise := 0.002 * math.Sin(1000*mean+float64(seed*seed)*mean*77)
+		rows = append(rows, tried(mean+noise, append(slices.Clone(params), "seed", seed)...))
+	}
+	return rows
+}
+
+func TestNotes(t *testing.T) {
+	single := func(values ...float64) (rows []results.Row) {
+		for i, v := range values {
+			rows = append(rows, tried(v, "x", int64(i+1)))
+		}
+		return rows
+	}
+	with := func(rows []results.Row, change func([]results.Row)) []results.Row { change(rows); return rows }
+	crash := func(rows []results.Row) { rows[2].State, rows[2].Class = sweeps.TrialFailed, sweeps.ClassExit }
+	for name, c := range map[string]struct {
+		rows []results.Row
+		note string
+	}{
+		"a peak inside the range": {single(0.5, 0.7, 0.6), ""},
+		"the upper end":           {single(0.5, 0.6, 0.7), "Consider a wider range, because the best value is at its edge: x 3 (upper end)."},
+		"the lower end":           {single(0.7, 0.6, 0.5), "Consider a wider range, because the best value is at its edge: x 1 (lower end)."},
+		"an end without a trend":  {single(0.6, 0.5, 0.7), ""},
+		"zero is a natural bound": {with(single(0.7, 0.6, 0.5), func(rows []results.Row) { rows[0].Params["x"] = int64(0) }), ""},
+		"a crash of the best":     {with(single(0.6, 0.7, 0.9), crash), "Trial 2 reached acc 0.9 and could have won, but it failed and is excluded."},
+		"a crash of the worst":    {with(single(0.6, 0.7, 0.1), crash), ""},
+		"another winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.3} }),
+			"By last value instead of best value, x 2 wins (0.8 vs. 0.3). To rank by it, set `metrics: [{name: acc, last: true}]`."},
+		"the same winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.85} }), ""},
+		"identical seeds": {slices.Concat(single(0.811237, 0.813158), single(0.811237, 0.813158)),
+			"All seeds gave identical results, so the noise is unknown. Check that the script uses them."},
+		"a stopped seed": {with(slices.Concat(seeded(0.8, "x", int64(1)), seeded(0.7, "x", int64(2))), func(rows []results.Row) { rows[5].Class = sweeps.ClassStopped }),
+			"Early stopping kept only the better seeds, so the means are optimistic."},
+	} {
+		found := concluded(t, "method: grid\n", c.rows)
+		if got := strings.Join(found.Notes, " "); got != c.note || !strings.HasSuffix(found.Answer, c.note) {
+			t.Errorf("%s: the notes are %q, and the summary is %q", name, got, found.Answer)
+		}
+		if found.IdenticalSeeds && strings.Contains(found.Answer+strings.Join(found.Told(), ""), "±") {
+			t.Errorf("%s: identical seeds give an interval: %s %q", name, found.Answer, found.Told())
+		}
+	}
+}
+
+func TestEdgeOfAContinuousRange(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var rows []results.Row
+	for range 40 {
+		lr, decay := math.Pow(10, -1-4*random.Float64()), random.Float64()
+		rows = append(rows, tried(math.Log(lr)-(decay-0.5)*(decay-0.5), "lr", lr, "decay", decay))
+	}
+	c := Conclude(parsed(t, "method: random\nrun_cap: 40\nparameters: {lr: {min: 1e-5, max: 0.1, distribution: log_uniform_values}, decay: {min: 0.0, max: 1.0}}\n", rows), rows)
+	if len(c.atEdge) != 1 || c.atEdge[0].name != "lr" || c.atEdge[0].end != "upper" {
+		t.Errorf("at an edge are %+v, want the upper end of lr", c.atEdge)
+	}
+}
+
+func TestSummaryNamesTheRule(t *testing.T) {
+	rows := []results.Row{tried(0.9, "x", int64(1)), tried(0.8, "x", int64(2))}
+	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, last: true}]\n", rows).Answer, "A trial's result is its last value.")
+	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, mean: true}]\n", rows).Answer, "A trial's result is the mean of all values.")
+	rows[0].Metrics = map[string]float64{"acc": 0.85}
+	contains(t, concluded(t, "method: grid\n", rows).Answer, "A trial's result is its best value.")
+}
+
+func TestWinnerContradictsTheAverage(t *testing.T) {
+	var rows []results.Row
+	for i, mean := range []float64{0.85, 0.86, 0.80, 0.55, 0.75, 0.91} {
+		rows = append(rows, seeded(mean, "optimizer", []string{"adam", "sgd"}[i/3], "lr", []float64{0.001, 0.01, 0.1}[i%3])...)
+	}
+	c := concluded(t, "method: grid\n", rows)
+	e := c.Effects[slices.IndexFunc(c.Effects, func(e Effect) bool { return e.Parameter == "optimizer" })]
+	contains(t, e.Sentence, "optimizer: adam is 0.", " better than sgd on average, but the parameters interact, and the best configuration has sgd")
+	if !e.Interacts || e.Levels[1].Best != c.Settings[0].Mean {
+		t.Errorf("the effect is %+v", e)
+	}
+}
+
+// A seed that selects the data split shifts all configurations, and must not hide a gap that every seed shows.
+func TestSeedsAreBlocks(t *testing.T) {
+	var rows []results.Row
+	for seed, level := range []float64{0.71, 0.78, 0.74, 0.81, 0.76} {
+		gain := 0.02 + 0.0004*float64(seed*3%5-2)
+		rows = append(rows, tried(level, "x", int64(0), "seed", int64(seed)), tried(level+gain, "x", int64(1), "seed", int64(seed)))
+	}
+	// The paired t-test: the gains have a standard deviation of 0.0004 × √2.5, and t is 2.776445 for 4 degrees of freedom.
+	worse := concluded(t, "method: grid\n", rows).Settings[1]
+	expect(t, "the interval of the gap", worse.BehindCI, 2.776445105*0.0004*math.Sqrt(2.5/5))
+	// More seeds for only one configuration add no pair, so the gap and its interval stay.
+	rows = append(rows, tried(0.5, "x", int64(1), "seed", int64(5)), tried(0.6, "x", int64(1), "seed", int64(6)))
+	again := concluded(t, "method: grid\n", rows).Settings[1]
+	expect(t, "the gap with unpaired seeds", again.Behind, 0.02)
+	expect(t, "its interval", again.BehindCI, float64(worse.BehindCI))
+}
+
+func TestUnstableConfigurationHidesNoWinner(t *testing.T) {
+	rows := slices.Concat(seeded(0.8, "x", int64(1)), seeded(0.9, "x", int64(2)))
+	for seed, acc := range []float64{0.1512, 0.5533, 0.8471} {
+		rows = append(rows, tried(acc, "x", int64(3), "seed", int64(seed)))
+	}
+	if c := concluded(t, "method: grid\n", rows); c.Settings[1].Rival || c.Settings[0].CI > 0.02 {
+		t.Errorf("the summary is %q", c.Answer)
+	}
+}
+
+// The batch size has no effect, but the widest model runs out of memory with the large batch.
+func TestGroupsAreComparedOnSharedCombinations(t *testing.T) {
+	var rows []results.Row
+	for i, mean := range []float64{0.7, 0.8, 0.9, 0.701, 0.801} {
+		rows = append(rows, seeded(mean, "batch", []int64{32, 512}[i/3], "width", int64(i%3))...)
+	}
+	file := parsed(t, "method: grid\nrepeat: 3\nparameters: {batch: {values: [32, 512]}, width: {values: [0, 1, 2]}}\n", rows)
+	ask := func(agg string) sweeps.TrialGroups {
+		s, err := datasetFor(file, rows).Select(results.Question{GroupBy: "batch", Agg: agg})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s.Groups
+	}
+	table, note := Conclude(file, rows).Groups(ask(""), GroupOptions{})
+	contains(t, note, "only 2 of 3 combinations of width have a result in all groups, and the groups are compared on these")
+	first, second := table.Groups[0].Aggregates, table.Groups[1].Aggregates // count, mean, sd, ci
+	if first[0] != 6 || second[0] != 6 || first[1] < second[1] || first[1]-second[1] > 0.003 {
+		t.Errorf("the groups are %+v", table)
+	}
+	table, note = Conclude(file, rows).Groups(ask("mean(best.acc)"), GroupOptions{Chosen: true})
+	if contains(t, note, "not directly comparable"); table.Groups[0].Aggregates[0] < 0.79 {
+		t.Errorf("a chosen aggregate was changed: %+v", table)
+	}
+}
+
+// Without repeated seeds, a run ends with the best trial, because the caller adds a hint.
+func TestOneSeedNeedsNoStatistics(t *testing.T) {
+	var rows []results.Row
+	for i, r := range gridRows() {
+		if i%3 == 0 {
+			rows = append(rows, r)
+		}
+	}
+	file := parsed(t, "method: grid\nparameters: {x: {value: 1}}\n", rows)
+	lines := strings.Split(strings.TrimSpace(printed(t, file, rows, ReportOptions{SeedHint: true})), "\n")
+	if last := lines[len(lines)-1]; !strings.HasPrefix(last, "best trial: ") {
+		t.Errorf("the summary ends with %q", last)
+	}
+	contains(t, printed(t, file, rows, ReportOptions{}), oneSeed)
+	contains(t, Conclude(file, rows).Told()[0], "better than 0.01 (across 4 pairs)")
+}

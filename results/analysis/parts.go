@@ -1,0 +1,107 @@
+package analysis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/results"
+)
+
+// Each returns the summary for each value of the separate parameters, or c itself if there are none.
+func (c *Conclusion) Each() []*Conclusion {
+	if c.Parts != nil {
+		return c.Parts
+	}
+	return []*Conclusion{c}
+}
+
+// Rows returns the trials that are summarized.
+func (c *Conclusion) Rows() []results.Row { return c.rows }
+
+// concludeParts summarizes each value of the separate parameters on its own.
+func (c *Conclusion) concludeParts(parts [][]results.Row) {
+	for _, rows := range parts {
+		c.Parts = append(c.Parts, conclude(c.Metric, c.file, rows, c.roles, c.describe(rows[0].Params, c.Separate())))
+	}
+	c.joinParts()
+}
+
+// joinParts collects the results of the parts.
+func (c *Conclusion) joinParts() {
+	c.Settings, c.Tradeoffs, c.compared = nil, nil, nil
+	for _, part := range c.Parts {
+		for _, s := range part.Settings {
+			copied := *s // the copy's name includes the separate parameters
+			if c.Settings = append(c.Settings, &copied); slices.Contains(part.Tradeoffs, s) {
+				c.Tradeoffs = append(c.Tradeoffs, &copied)
+			}
+		}
+		c.peaks, c.Adaptive = c.peaks || part.peaks, c.Adaptive || part.Adaptive
+	}
+	c.Names, c.Count = append([]string{}, c.varying()...), len(c.Settings)
+	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
+		s.Name = c.name(s)
+	}
+	c.collectEffects()
+	if len(withResult(c.Settings)) > 0 {
+		c.say()
+	}
+}
+
+// collectEffects collects the effects of the parts. A parameter is unclear if no part shows anything about it.
+func (c *Conclusion) collectEffects() {
+	if c.Parts == nil {
+		return
+	}
+	c.Effects, c.Unclear = []Effect{}, nil
+	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
+		for _, e := range part.Effects {
+			e.For = part.For
+			e.Sentence = part.told(&e)
+			c.Effects = append(c.Effects, e)
+		}
+		for _, name := range part.Unclear {
+			if !slices.Contains(c.Unclear, name) {
+				c.Unclear = append(c.Unclear, name)
+			}
+		}
+	}
+	c.Unclear = slices.DeleteFunc(c.Unclear, func(name string) bool {
+		return slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == name && e.Sentence != "" })
+	})
+}
+
+// mostParts limits the parts that the text covers.
+const mostParts = 12
+
+// partSentences names the best configuration of each part.
+func (c *Conclusion) partSentences() (said []string) {
+	single := false
+	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
+		if part.lead == "" {
+			said = append(said, part.prefixed("No trial has a result."))
+			continue
+		}
+		said = append(said, part.prefixed(part.lead))
+		for _, remark := range part.remarks {
+			if remark == oneSeed {
+				single = true
+			} else {
+				said = append(said, remark)
+			}
+		}
+	}
+	if more := len(c.Parts) - mostParts; more > 0 {
+		said = append(said, fmt.Sprintf("%d more values of %s are not shown.", more, strings.Join(c.Separate(), ", ")))
+	}
+	if single {
+		said = append(said, oneSeed)
+	}
+	return said
+}
+
+// prefixed returns a sentence about a part with the name of the part: "For dataset mnist, best is lr 0.1."
+func (c *Conclusion) prefixed(sentence string) string {
+	return "For " + c.For + ", " + strings.ToLower(sentence[:1]) + sentence[1:]
+}

@@ -1,0 +1,175 @@
+package analysis
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// roles lists the parameters that are not tuned.
+type roles struct {
+	average  []string // seeds and folds: trials that differ only in these are repetitions of a configuration
+	separate []string // datasets: each value has its own ranking
+	// progress has the budget of a multi-fidelity search, followed by the derived parameters, which may depend on it.
+	progress []string
+	named    []spec.ParameterRole // those that the summary reports: all that vary, except the seed and parameters that follow another
+}
+
+// rolesOf returns the roles of the parameters that vary among the rows. The parameters in tuned are tuned regardless of their roles.
+func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
+	names := []string{results.SeedParam}
+	if file.Budget != nil && !slices.Contains(tuned, file.Budget.Parameter) {
+		r.progress = []string{file.Budget.Parameter}
+	}
+	for _, p := range file.Space.Parameters() {
+		if p.Name != results.SeedParam {
+			names = append(names, p.Name)
+		}
+		if p.Distribution == spec.Derived && r.progress != nil {
+			r.progress = append(r.progress, p.Name)
+		}
+	}
+	for _, name := range names {
+		role := file.RoleOf(name)
+		if role.Role == spec.Tune || slices.Contains(tuned, name) || role.Follows != "" && slices.Contains(tuned, role.Follows) {
+			continue
+		}
+		if name != results.SeedParam || role.Role != spec.Average {
+			if !differ(rows, name) {
+				continue
+			}
+			if role.Follows == "" {
+				r.named = append(r.named, role)
+			}
+		}
+		if role.Role == spec.Average {
+			r.average = append(r.average, name)
+		} else {
+			r.separate = append(r.separate, name)
+		}
+	}
+	return r
+}
+
+// differ reports whether the rows differ in a parameter.
+func differ(rows []results.Row, name string) bool {
+	for i := range rows {
+		if pointKey(rows[i].Params, name) != pointKey(rows[0].Params, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// pointKey identifies the values of the named parameters.
+func pointKey(params sweeps.Params, names ...string) string {
+	var key []byte
+	for _, name := range names {
+		v, _ := params.Get(name)
+		key = append(sweeps.AppendPoint(key, v), ',')
+	}
+	return string(key)
+}
+
+// key identifies the configuration of a trial.
+func (r roles) key(params sweeps.Params) string {
+	return string(sweeps.AppendPoint(make([]byte, 0, 256), without(without(params, r.average), r.progress)))
+}
+
+// without returns the parameters without those that have the given dotted names. It copies only the maps that change.
+func without(params map[string]any, names []string) map[string]any {
+	for _, name := range names {
+		if _, has := params[name]; has {
+			params = maps.Clone(params)
+			delete(params, name)
+			continue
+		}
+		if _, has := sweeps.Params(params).Get(name); !has {
+			continue
+		}
+		params = maps.Clone(params)
+		for group, v := range params {
+			inner, isGroup := v.(map[string]any)
+			if rest, inside := strings.CutPrefix(name, group+"."); isGroup && inside {
+				if params[group] = without(inner, []string{rest}); len(params[group].(map[string]any)) == 0 {
+					delete(params, group)
+				}
+			}
+		}
+	}
+	return params
+}
+
+// ofRole returns the names of the reported parameters that have a role.
+func (r roles) ofRole(role spec.Role) (names []string) {
+	for _, p := range r.named {
+		if p.Role == role {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// budget returns how long a trial of a multi-fidelity search trained, and 0 for other methods.
+func (r roles) budget(row *results.Row) float64 {
+	if r.progress == nil {
+		return 0
+	}
+	v, _ := row.Params.Get(r.progress[0])
+	n, _ := results.AsNumber(v)
+	return n
+}
+
+// latest drops the trials of a multi-fidelity search that a longer finished trial of the same configuration supersedes.
+func (r roles) latest(rows []results.Row) []results.Row {
+	if r.progress == nil {
+		return rows
+	}
+	reached := map[string]float64{}
+	for i := range rows {
+		if row := &rows[i]; row.State == sweeps.TrialFinished {
+			key := r.key(row.Params)
+			reached[key] = math.Max(reached[key], r.budget(row))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool { return r.budget(&row) < reached[r.key(row.Params)] })
+}
+
+// split groups the rows by the values of the separate parameters, in ascending order. It returns nil if there is only one group.
+func (r roles) split(rows []results.Row) [][]results.Row {
+	if r.separate == nil {
+		return nil
+	}
+	parts := groupBy(rows, func(row results.Row) string { return pointKey(row.Params, r.separate...) })
+	if len(parts) < 2 {
+		return nil
+	}
+	slices.SortStableFunc(parts, func(a, b []results.Row) int {
+		return slices.CompareFunc(r.separate, r.separate, func(name, _ string) int {
+			x, _ := a[0].Params.Get(name)
+			y, _ := b[0].Params.Get(name)
+			return results.CompareValues(x, y)
+		})
+	})
+	return parts
+}
+
+// groupBy groups the items that have the same key, in order of first appearance.
+func groupBy[T any](items []T, key func(T) string) (groups [][]T) {
+	place := map[string]int{}
+	for _, item := range items {
+		k := key(item)
+		at, known := place[k]
+		if !known {
+			at = len(groups)
+			place[k], groups = at, append(groups, nil)
+		}
+		groups[at] = append(groups[at], item)
+	}
+	return groups
+}

@@ -1,0 +1,290 @@
+package analysis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// say writes the summary as text.
+func (c *Conclusion) say() {
+	said := c.sentences()
+	c.lead, c.remarks, c.Notes = said[0], said[1:], c.notes()
+	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
+		for _, note := range part.Notes {
+			c.Notes = append(c.Notes, part.prefixed(note))
+		}
+	}
+	if c.Moving = c.convergenceWarning(); c.Moving != "" {
+		c.Notes = append(c.Notes, c.Moving)
+	}
+	c.Answer = strings.Join(slices.Concat(said, c.Notes), " ")
+}
+
+// Headline returns the summary's text without its notes.
+func (c *Conclusion) Headline() string {
+	return strings.Join(append([]string{c.lead}, c.remarks...), " ")
+}
+
+// bestValue is the default of [Conclusion.Rule].
+const bestValue = "best value"
+
+// RuleOf names the value of a curve that counts for a metric with a goal.
+func RuleOf(file *spec.Spec, metric string) string {
+	for _, m := range file.MetricRules() {
+		switch {
+		case m.Name != metric:
+		case m.Mean:
+			return "mean of all values"
+		case m.Last:
+			return "last value"
+		}
+	}
+	return bestValue
+}
+
+// name lists a configuration's values of the parameters that vary.
+func (c *Conclusion) name(s *Setting) string { return c.describe(s.Params, c.Names) }
+
+// describe lists the values of the named parameters.
+func (c *Conclusion) describe(params sweeps.Params, names []string) string {
+	var parts []string
+	for _, name := range names {
+		if v, _ := params.Get(name); v == nil {
+			parts = append(parts, "no "+c.called(name))
+		} else {
+			parts = append(parts, c.called(name)+" "+brief(v))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// sentences returns the main sentences of the summary.
+func (c *Conclusion) sentences() (said []string) {
+	say := func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }
+	best := c.Settings[0]
+	metric := c.called(c.Metric)
+	reached := fmt.Sprintf("%s %s (%s)", metric, best.reached(), best.counted())
+	extreme := "lowest"
+	if c.Goal == sweeps.Maximize {
+		extreme = "highest"
+	}
+	switch {
+	case c.Goal == "":
+		say("The sweep file does not specify whether to minimize or maximize %s.", metric)
+	case c.Parts != nil:
+		said = c.partSentences()
+	case len(c.Names) == 0:
+		say("The trials reach %s.", reached)
+	case len(c.compared) == 0:
+		say("No configuration meets the metric constraints. The closest is %s, with %s.", best.Name, reached)
+	case len(c.Tradeoffs) > 0:
+		say("%s", c.traded())
+	case len(c.compared) > 1 && c.compared[0].Mean == c.compared[len(c.compared)-1].Mean:
+		say("No configuration is best: all %d have the same %s, %s.", len(c.compared), metric, results.FormatNumber(float64(best.Mean)))
+	case c.limits != "":
+		say("Best is %s, with the %s %s among the configurations that meet the constraint %s.", best.Name, extreme, reached, c.limits)
+		said = append(said, c.rivals()...)
+	default:
+		say("Best is %s, with the %s %s.", best.Name, extreme, reached)
+		said = append(said, c.rivals()...)
+	}
+	if c.For != "" { // the rest is said once for all parts
+		return said
+	}
+	return append(said, c.general()...)
+}
+
+// general returns the sentences about which values count.
+func (c *Conclusion) general() (said []string) {
+	say := func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }
+	if c.Goal != "" && (c.peaks || c.Rule != bestValue) {
+		say("%s", c.ruleSentence())
+	}
+	if c.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.Unpromoted(&r) }) {
+		say("Only configurations that reached %s %s are ranked.", c.called(c.roles.progress[0]), results.FormatNumber(c.budget))
+	}
+	switch {
+	case c.Short:
+		say("All trials were stopped early, so their values are from shorter training runs.")
+	case c.Stopped == 1:
+		say("1 of %d trials was stopped early and is excluded.", c.Trials)
+	case c.Stopped > 1:
+		say("%d of %d trials were stopped early and are excluded.", c.Stopped, c.Trials)
+	}
+	return said
+}
+
+// ruleSentence names the value of a curve that counts.
+func (c *Conclusion) ruleSentence() string {
+	if strings.HasPrefix(c.Rule, "mean") {
+		return "A trial's result is the " + c.Rule + "."
+	}
+	return "A trial's result is its " + c.Rule + "."
+}
+
+// oneSeed is the sentence about a ranking without repeated seeds.
+const oneSeed = "Only one seed was run, so the ranking may be due to noise."
+
+// survived is the sentence about a leader of which some seeds diverged or were stopped.
+const survived = "The leading mean has only the seeds that survived, so it is optimistic and has no interval."
+
+// rivals returns the sentences about the configurations that are not significantly worse than the best.
+func (c *Conclusion) rivals() (said []string) {
+	best := c.compared[0]
+	if best.Diverged+best.Failed > 0 {
+		if i := slices.IndexFunc(c.compared, func(s *Setting) bool { return s.Diverged+s.Failed == 0 }); i > 0 {
+			said = append(said, fmt.Sprintf("The best configuration without a diverged or failed trial is %s.", c.name(c.compared[i])))
+		}
+	}
+	others := c.compared[1:]
+	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Rival })
+	switch {
+	case len(others) == 0 || c.IdenticalSeeds:
+		return said
+	case best.survivors:
+		return append(said, survived)
+	case !(c.noise.freedom > 0):
+		return append(said, oneSeed)
+	case len(rivals) == 0 && len(others) == len(c.Settings)-1:
+		return append(said, "All other configurations are significantly worse.")
+	case len(rivals) == 0:
+		return append(said, "All other configurations with a result are significantly worse.")
+	case len(rivals) == 1:
+		return append(said, fmt.Sprintf("The difference from %s is not statistically significant.", c.name(rivals[0])))
+	default:
+		return append(said, fmt.Sprintf("%d of %d other configurations are not significantly worse. The next best is %s.", len(rivals), len(others), c.name(rivals[0])))
+	}
+}
+
+// Standing compares the configuration of a trial with the best one. It is empty if the configuration has no result.
+func (c *Conclusion) Standing(index int64) string {
+	for _, part := range c.Parts {
+		if said := part.Standing(index); said != "" {
+			return "for " + part.For + ", " + said
+		}
+	}
+	at := slices.IndexFunc(c.Settings, func(s *Setting) bool { return slices.Contains(s.Trials, index) })
+	if at < 0 || c.Settings[at].Count == 0 || c.Goal == "" || len(c.Names) == 0 || len(c.Tradeoffs) > 0 || c.Parts != nil {
+		return ""
+	}
+	s, best := c.Settings[at], c.Settings[0]
+	said := fmt.Sprintf("%s reaches %s %s (%s)", c.name(s), c.Metric, s.reached(), s.counted())
+	switch {
+	case s == best:
+		return said + ", the best of all configurations"
+	case s.Over > 0:
+		return said + ", and violates a metric constraint"
+	case !isFinite(float64(s.BehindCI)) || c.IdenticalSeeds:
+		return said + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Name)
+	case s.Rival:
+		return said + fmt.Sprintf(", not significantly worse than the best configuration, %s", best.Name)
+	default:
+		return said + fmt.Sprintf(", %s worse than the best configuration, %s", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Name)
+	}
+}
+
+// reached formats the mean, with its interval if that is known.
+func (s *Setting) reached() string {
+	if s.CI > 0 {
+		return Means([]*Setting{s})[0]
+	}
+	return results.FormatNumber(float64(s.Mean))
+}
+
+// counted describes the trials in the mean.
+func (s *Setting) counted() string {
+	said := "mean of " + s.Of() + " trials"
+	if len(s.Trials) == 1 {
+		said = "one trial"
+	}
+	if s.CI > 0 {
+		said += ", 95% confidence interval"
+	}
+	if lost := s.Lost(); lost != "" {
+		said += "; " + lost
+	}
+	return said
+}
+
+// Of returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
+func (s *Setting) Of() string {
+	if s.Count < len(s.Trials) {
+		return fmt.Sprintf("%d of %d", s.Count, len(s.Trials))
+	}
+	return strconv.Itoa(s.Count)
+}
+
+// Lost returns why trials are missing from the mean: "1 diverged, 1 stopped early". It is empty if none is.
+func (s *Setting) Lost() string {
+	var said []string
+	for _, c := range []struct {
+		n    int
+		what string
+	}{{s.Diverged, "diverged"}, {s.Failed, "failed"}, {s.Stopped, "stopped early"}} {
+		if c.n > 0 {
+			said = append(said, fmt.Sprintf("%d %s", c.n, c.what))
+		}
+	}
+	return strings.Join(said, ", ")
+}
+
+// mostTraded is how many trade-offs a sentence has.
+const mostTraded = 7
+
+// traded lists the Pareto front, or an evenly spaced sample of a large front.
+func (c *Conclusion) traded() string {
+	var goals, each []string
+	for _, goal := range c.Goals {
+		goals = append(goals, c.called(goal.Name))
+	}
+	n := min(len(c.Tradeoffs), mostTraded)
+	for i := range n {
+		s := c.Tradeoffs[i*(len(c.Tradeoffs)-1)/max(n-1, 1)]
+		var values []string
+		for j, goal := range c.Goals {
+			values = append(values, goals[j]+" "+results.FormatNumber(float64(s.Goals[goal.Name])))
+		}
+		if lost := s.Lost(); lost != "" {
+			values = append(values, lost)
+		}
+		each = append(each, fmt.Sprintf("%s (%s)", s.Name, strings.Join(values, ", ")))
+	}
+	if len(c.Tradeoffs) == 1 {
+		return fmt.Sprintf("Best in %s is %s.", strings.Join(goals, " and "), each[0])
+	}
+	some := ""
+	if n < len(c.Tradeoffs) {
+		some = fmt.Sprintf(", %d of %d", n, len(c.Tradeoffs))
+	}
+	return fmt.Sprintf("Pareto front of %s%s: %s.", strings.Join(goals, " and "), some, strings.Join(each, "; "))
+}
+
+// PlusMinus formats a difference with half of its interval for a sentence: 0.065 ± 0.003. The interval has one digit, or two if the first is 1.
+// It is left out if it is unknown, or 0 but for rounding errors.
+func PlusMinus(v, half float64) string {
+	if !(half > 1e-9*math.Abs(v)) || !isFinite(half) {
+		return results.FormatNumber(v)
+	}
+	places := -int(math.Floor(math.Log10(half)))
+	if half*math.Pow10(places) < 1.95 {
+		places++
+	}
+	places = min(max(places, 0), 12)
+	return strconv.FormatFloat(v, 'f', places, 64) + " ± " + strconv.FormatFloat(half, 'f', places, 64)
+}
+
+// Means formats the means of a column of configurations alike, with their intervals.
+func Means(list []*Setting) []string {
+	means, around := make([]float64, len(list)), make([]float64, len(list))
+	for i, s := range list {
+		means[i], around[i] = float64(s.Mean), float64(s.CI)
+	}
+	return results.FormatMeans(means, around)
+}
