@@ -231,7 +231,11 @@ func (s *Scanner) byPattern(p *pattern, line string, step Step) {
 		if n, ok := readStep(m.step); ok {
 			step = Step{n, assigned}
 		}
+		from := len(s.found)
 		s.byMatch(unclear{m, line, step})
+		if len(s.found) > from && s.found[from].mean && step.Says != nothing && hasDigit(s.state.Block) {
+			s.found[from].Label = s.state.Block // the epochs of a fold are one part of the mean
+		}
 	}
 	if len(s.unclear) > 0 && s.state.Marks == 0 {
 		s.learnMarks(line)

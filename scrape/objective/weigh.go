@@ -362,7 +362,27 @@ func (r *reading) show(trials []Trial, goal sweeps.Goal) (shown sweeps.Reading, 
 			break
 		}
 	}
+	if ok && shown.Mean {
+		shown = asRecorded(shown, trials, goal)
+	}
 	return shown, ok
+}
+
+// asRecorded gives a mean the value that its entry in the sweep file would record, in which only the last value of each fold counts.
+func asRecorded(shown sweeps.Reading, trials []Trial, goal sweeps.Goal) sweeps.Reading {
+	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.LinePattern(shown.Read), Mean: true}}
+	values := slices.Repeat([]float64{math.NaN()}, len(trials))
+	for i, t := range trials {
+		if points, _, err := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")); err == nil && len(points) > 0 {
+			values[i] = points[len(points)-1].Value
+		}
+	}
+	if best := []rune(winners(values, goal)); len(best) > 0 {
+		shown.Trial, shown.Value = trials[best[0]].Index, values[best[0]]
+	} else if !math.IsNaN(values[0]) {
+		shown.Trial, shown.Value = -1, values[0]
+	}
+	return shown
 }
 
 // seriesOf returns what a line as people write it finds in each trial.
