@@ -3,13 +3,13 @@ package coordinator
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 	"swath/sweeps/search"
+	"swath/sweeps/spec"
 )
 
 // earlyStoppers holds the early-stopping state of each sweep. The entry is nil for a sweep without a pruner or a target. Only the
@@ -18,38 +18,27 @@ type earlyStoppers map[sweeps.SweepID]*earlyStopper
 
 // earlyStopper applies a sweep's pruner and target to the points of its trials.
 type earlyStopper struct {
-	search.Pruner // nil if the sweep only has a target
-	target        *float64
-	objective     sweeps.Objective
-	limits        sweeps.Limits          // the metric constraints that a trial must meet to reach the target
-	attempts      map[int64]seen         // by the index of the trial
-	reached       map[int64]string       // trials that reached the target, even if they violate the constraints
-	last          map[lastKey]float64    // the last values of metrics with a limit
-	lastReported  map[int64]sweeps.Point // the last value of each trial that the pruner received
-	lengths       lengths
+	file     *spec.Spec
+	pruner   *search.Pruner      // nil if the sweep only has a target
+	attempts map[int64]seen      // by the index of the trial
+	reached  map[int64]string    // trials that reached the target, even if they violate the constraints
+	last     map[lastKey]float64 // the last values of constrained metrics
 }
 
-// lengths tracks how many values each trial has reported, in order to recognize the end of a training.
-type lengths struct {
-	of       map[int64]int          // the number of values that the pruner received, by trial
-	result   map[int64]bool         // trials whose last value is their result
-	open     map[int]map[int64]bool // by number of values, the trials that are not yet known to have ended
-	complete map[int]bool           // numbers of values after which a trial ended by itself
+func earlyStopperOf(file *spec.Spec) *earlyStopper {
+	e := &earlyStopper{file: file, attempts: map[int64]seen{}, reached: map[int64]string{}, last: map[lastKey]float64{}}
+	if file.EarlyStop != nil {
+		e.pruner = search.NewPruner(file.EarlyStop)
+	}
+	return e
 }
 
-// set records that a trial has n values.
-func (l *lengths) set(trial int64, n int) {
-	if l.of == nil {
-		l.of, l.result, l.open, l.complete = map[int64]int{}, map[int64]bool{}, map[int]map[int64]bool{}, map[int]bool{}
+// limits returns the metric constraints that a trial must meet to reach the target.
+func (e *earlyStopper) limits() sweeps.Limits {
+	if e.file.Target == nil {
+		return nil
 	}
-	before := l.of[trial]
-	if delete(l.open[before], trial); len(l.open[before]) == 0 {
-		delete(l.open, before)
-	}
-	if l.open[n] == nil {
-		l.open[n] = map[int64]bool{}
-	}
-	l.of[trial], l.open[n][trial] = n, true
+	return e.file.Limits
 }
 
 // lastKey names a metric of a trial.
@@ -73,12 +62,12 @@ func (c *Coordinator) addEarlyStoppers(batches []Batch) {
 		if _, known := c.earlyStoppers[b.Ref.Sweep]; known {
 			continue
 		}
+		c.dropEarlyStoppers()
 		e, err := c.newEarlyStopper(b.Ref.Sweep)
 		if err != nil { // the next points try again
 			c.cfg.Log.Error("early stopping waits until the sweep can be read", "sweep", b.Ref.Sweep, "err", err)
 			continue
 		}
-		c.dropEarlyStoppers()
 		c.earlyStoppers[b.Ref.Sweep] = e
 	}
 }
@@ -88,6 +77,7 @@ func (c *Coordinator) dropEarlyStoppers() {
 	for id := range c.earlyStoppers {
 		if sw, err := c.store.Sweep(string(id)); isNotFound(err) || err == nil && sw.State.Terminal() {
 			delete(c.earlyStoppers, id)
+			c.trialEnds.forget(id)
 		}
 	}
 }
@@ -106,14 +96,11 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 	if err != nil || l.spec.EarlyStop == nil && l.spec.Target == nil {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
-	e := &earlyStopper{target: l.spec.Target, objective: l.spec.Objective, attempts: map[int64]seen{}}
-	if e.target != nil {
-		e.limits, e.reached, e.last = l.spec.Limits, map[int64]string{}, map[lastKey]float64{}
-	}
-	if l.spec.EarlyStop == nil {
+	e := earlyStopperOf(l.spec)
+	if e.pruner == nil {
 		return e, nil
 	}
-	e.Pruner = l.spec.EarlyStop.NewPruner()
+	c.trialEnds.collect(id)
 	trials, err := c.rows(id)
 	if err != nil {
 		return nil, err
@@ -126,15 +113,19 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 		if err != nil {
 			return nil, err
 		}
+		e.pruner.Begin(t.Index, l.spec.Entrant(t.Index, t.Params))
 		e.observe(t.Index, points)
+		if t.State.Terminal() {
+			e.end(t)
+		}
 	}
 	return e, nil
 }
 
 // earlyStopPoints reads an attempt's recorded points of the objective and of the constrained metrics.
 func (c *Coordinator) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
-	metrics := []string{e.objective.Name}
-	for _, l := range e.limits {
+	metrics := []string{e.file.Objective.Name}
+	for _, l := range e.limits() {
 		if !slices.Contains(metrics, l.Metric) {
 			metrics = append(metrics, l.Metric)
 		}
@@ -154,6 +145,11 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 		if e == nil || next[i] < b.First+int64(len(b.Points)) {
 			continue // a gap: nothing was recorded
 		}
+		for _, t := range c.trialEnds.take(b.Ref.Sweep) {
+			if t.Attempt >= e.attempts[t.Index].attempt {
+				e.end(t)
+			}
+		}
 		known := e.attempts[b.Ref.Index]
 		if b.Ref.Attempt < known.attempt || b.Ref.Attempt == known.attempt && next[i] <= known.points {
 			continue
@@ -163,6 +159,9 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 			points = points[max(known.points-b.First, 0):]
 		} else { // its series may begin with points of the attempt before
 			recorded, err := c.earlyStopPoints(e, b.Ref)
+			if err == nil {
+				err = c.beginAttempt(e, b.Ref.TrialKey)
+			}
 			if err != nil { // the next points try again
 				c.cfg.Log.Error("early stopping waits until the points can be read", "attempt", b.Ref, "err", err)
 				continue
@@ -173,14 +172,10 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 				}
 			}
 			points = recorded
-			e.restart(b.Ref.Index)
-			for _, l := range e.limits {
-				delete(e.last, lastKey{b.Ref.Index, l.Metric})
-			}
 		}
 		e.attempts[b.Ref.Index] = seen{b.Ref.Attempt, have}
 		stop, enough := e.observe(b.Ref.Index, points)
-		if stop != "" && !c.atEnd(e, b.Ref.TrialKey) {
+		if stop != "" {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
 		if enough != "" {
@@ -190,91 +185,72 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 	return stops
 }
 
-// atEnd reports whether a trial that a rule wants to stop has finished its training anyway. The ingest loop is not told when trials
-// end, so atEnd reads the records of the trials of the same length. If that fails, the trial keeps running until its next value.
-func (c *Coordinator) atEnd(e *earlyStopper, trial sweeps.TrialKey) bool {
-	l := &e.lengths
-	if l.result[trial.Index] {
-		return true
+// beginAttempt forgets the values of a trial's earlier attempts.
+func (c *Coordinator) beginAttempt(e *earlyStopper, trial sweeps.TrialKey) error {
+	delete(e.reached, trial.Index)
+	for _, l := range e.limits() {
+		delete(e.last, lastKey{trial.Index, l.Metric})
 	}
-	own, err := c.store.Rows(trial.Sweep, []int64{trial.Index})
-	completed := func(n int) bool {
-		if l.complete[n] || n < 1 {
-			return l.complete[n]
-		}
-		rows, readErr := c.store.Rows(trial.Sweep, slices.Collect(maps.Keys(l.open[n])))
-		err = cmp.Or(err, readErr)
-		for _, t := range rows {
-			if t != nil && t.State.Terminal() {
-				delete(l.open[n], t.Index)
-				l.complete[n] = l.complete[n] || t.State == sweeps.TrialFinished && t.Outcome.OK()
-			}
-		}
-		return l.complete[n]
+	if e.pruner == nil {
+		return nil
 	}
-	atEnd := err == nil && own[0] != nil && search.AtEnd(own[0].Params, l.of[trial.Index], e.lastReported[trial.Index].Step, completed)
-	if err != nil {
-		c.cfg.Log.Error("early stopping waits until the trials can be read", "sweep", trial.Sweep, "err", err)
+	rows, err := c.store.Rows(trial.Sweep, []int64{trial.Index})
+	if err == nil && rows[0] != nil {
+		e.pruner.Begin(trial.Index, e.file.Entrant(trial.Index, rows[0].Params))
 	}
-	return atEnd || err != nil
+	return err
 }
 
-// restart forgets the values of a trial.
-func (e *earlyStopper) restart(trial int64) {
-	e.lengths.set(trial, 0)
-	delete(e.lengths.result, trial)
-	delete(e.reached, trial)
-	delete(e.lastReported, trial)
-	if e.Pruner != nil {
-		e.Restart(trial)
+// end tells the pruner how a trial has ended.
+func (e *earlyStopper) end(t *sweeps.Trial) {
+	switch {
+	case e.pruner == nil: // an edit has removed the rule
+	case t.Discarded():
+		e.pruner.Drop(t.Index)
+	default:
+		e.pruner.End(t.Index, t.State == sweeps.TrialFinished && t.Outcome.OK())
 	}
 }
 
 // observe processes new points of a trial. It returns the reason to stop the trial and the reason why the sweep needs no more
-// trials; either may be empty. The first value that meets a rule decides, regardless of how the points were batched.
+// trials; either may be empty. The first value that meets a rule decides, unless the trial has meanwhile finished its training.
 func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (stop, enough string) {
-	if e.lastReported == nil {
-		e.lastReported = map[int64]sweeps.Point{}
-	}
-	count, hasResult := e.lengths.of[trial], e.lengths.result[trial]
+	objective := e.file.Objective
 	for _, p := range points {
 		if p.Partial {
 			continue
 		}
-		if slices.ContainsFunc(e.limits, func(l sweeps.Limit) bool { return l.Metric == p.Metric }) {
+		if slices.ContainsFunc(e.limits(), func(l sweeps.Limit) bool { return l.Metric == p.Metric }) {
 			e.last[lastKey{trial, p.Metric}] = p.Value
 			if enough == "" {
 				enough = e.keeping(trial)
 			}
 		}
-		if p.Metric != e.objective.Name {
+		if p.Metric != objective.Name {
 			continue
 		}
 		if p.Anew { // a better source of the metric was found: values read before do not count
-			e.restart(trial)
-			stop, enough, count = "", "", 0
+			delete(e.reached, trial)
+			stop, enough = "", ""
 		}
-		if why := reaches(trial, e.objective, p.Value, e.target); why != "" && enough == "" {
+		if why := reaches(trial, objective, p.Value, e.file.Target); why != "" && enough == "" {
 			e.reached[trial] = why
 			enough = e.keeping(trial)
 		}
-		last, has := e.lastReported[trial]
-		isRepeated := has && search.Repeats(p, last)
-		hasResult = p.Result // with its result the trial ends by itself
-		if e.Pruner != nil && !isRepeated && !p.Result {
-			e.lastReported[trial] = p
-			count++
-			if v := e.Report(trial, e.objective.Goal.Cost(p.Value)); stop == "" {
-				stop = v.Why(e.objective.Goal)
+		if e.pruner != nil {
+			p.Value = objective.Goal.Cost(p.Value)
+			if v := e.pruner.Report(trial, p); stop == "" {
+				stop = v.Why(objective.Goal)
 			}
 		}
 	}
-	e.lengths.set(trial, count)
-	e.lengths.result[trial] = hasResult
+	if stop != "" && e.pruner.AtEnd(trial) {
+		stop = ""
+	}
 	return stop, enough
 }
 
-// keeping says that a trial reached the target, if it keeps the limits on results.
+// keeping returns the reason to end the sweep if a trial has reached the target and meets the metric constraints.
 func (e *earlyStopper) keeping(trial int64) string {
 	value := func(metric string) float64 {
 		if v, has := e.last[lastKey{trial, metric}]; has {
@@ -282,7 +258,7 @@ func (e *earlyStopper) keeping(trial int64) string {
 		}
 		return math.NaN()
 	}
-	if e.limits.Violation(value) > 0 {
+	if e.limits().Violation(value) > 0 {
 		return ""
 	}
 	return e.reached[trial]

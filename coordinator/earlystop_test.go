@@ -1,77 +1,50 @@
 package coordinator
 
 import (
-	"slices"
 	"testing"
 
 	"swath/sweeps"
 	"swath/sweeps/search"
+	"swath/sweeps/spec"
 )
 
-// remembers is a judge that stops nothing.
-type remembers struct{ values []float64 }
-
-func (r *remembers) Restart(int64) { r.values = nil }
-func (r *remembers) Report(_ int64, value float64) search.Verdict {
-	r.values = append(r.values, value)
-	return search.Verdict{}
+// stopperOf returns an earlyStopper that stops trial 0 at its third value if that is above 1, and has a target of 0.2.
+func stopperOf(limits ...sweeps.Limit) *earlyStopper {
+	target := 0.2
+	e := earlyStopperOf(&spec.Spec{
+		Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, Target: &target, Limits: limits, EarlyStop: search.Threshold{Limit: 1, MinIter: 3},
+	})
+	e.pruner.Begin(0, search.Entrant{})
+	return e
 }
 
-// A running mean decides nothing: neither that the trial lags behind nor that the target is reached.
-func TestJudgeWaitsForAFullBar(t *testing.T) {
-	judge, target := &remembers{}, 0.2
-	j := &earlyStopper{Pruner: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
-	if _, enough := j.observe(0, []sweeps.Point{{Metric: "loss", Value: 0.1, Partial: true}, {Metric: "loss", Value: 0.3}}); enough != "" || !slices.Equal(judge.values, []float64{0.3}) {
-		t.Errorf("the judge knows %v, and says %q", judge.values, enough)
+func TestValuesThatCountForEarlyStopping(t *testing.T) {
+	loss := func(step int64, value float64) sweeps.Point {
+		return sweeps.Point{Metric: "loss", Step: step, Value: value}
 	}
-}
-
-// A running mean that was read off a progress bar is no value of the trial once the program prints
-// the metric itself.
-func TestJudgeForgetsWhatDoesNotCount(t *testing.T) {
-	judge := &remembers{}
-	j := &earlyStopper{Pruner: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
-	j.observe(0, []sweeps.Point{{Metric: "loss", Value: 0.1}, {Metric: "acc", Value: 7, Anew: true}, {Metric: "loss", Value: 0.2}})
-	if !slices.Equal(judge.values, []float64{0.1, 0.2}) {
-		t.Errorf("the judge knows %v, want 0.1 and 0.2", judge.values)
-	}
-	j.observe(0, []sweeps.Point{{Metric: "loss", Value: 0.5, Anew: true}, {Metric: "loss", Value: 0.4}})
-	if !slices.Equal(judge.values, []float64{0.5, 0.4}) {
-		t.Errorf("the judge knows %v, want 0.5 and 0.4", judge.values)
-	}
-}
-
-// Each process of a trial on several GPUs may print the value of each epoch. These are no further epochs.
-func TestJudgeCountsAStepOnce(t *testing.T) {
-	judge := &remembers{}
-	j := &earlyStopper{Pruner: judge, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}}
-	for step := range int64(3) {
-		for range 4 {
-			j.observe(0, []sweeps.Point{{Metric: "loss", Step: step, Value: float64(9 - step)}})
+	for _, c := range []struct {
+		name         string
+		points       []sweeps.Point
+		counted      int
+		stop, enough bool
+	}{
+		{"ordinary values", []sweeps.Point{loss(1, 5), loss(2, 5), loss(3, 5)}, 3, true, false},
+		{"a running mean decides nothing", []sweeps.Point{{Metric: "loss", Value: 0.1, Partial: true}, loss(0, 0.3)}, 1, false, false},
+		{"another metric begins anew", []sweeps.Point{loss(0, 3), {Metric: "acc", Value: 7, Anew: true}, loss(0, 2)}, 2, false, false},
+		{"a better source replaces the values", []sweeps.Point{loss(1, 0.1), loss(2, 5), loss(3, 5), {Metric: "loss", Value: 5, Anew: true}, loss(1, 4)}, 2, false, false},
+		{"several processes print each step", []sweeps.Point{loss(0, 9), loss(0, 9), loss(1, 8), loss(1, 8.1), loss(1, 8)}, 2, false, false},
+		{"a result may reach the target", []sweeps.Point{loss(1, 5), loss(2, 5), loss(3, 5), {Metric: "loss", Step: 4, Value: 0.1, Result: true}}, 3, false, true},
+	} {
+		e := stopperOf()
+		if stop, enough := e.observe(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || (enough != "") != c.enough {
+			t.Errorf("%s: %d values count, the reason to stop is %q, and to end the sweep %q", c.name, e.pruner.Reported(0), stop, enough)
 		}
 	}
-	if !slices.Equal(judge.values, []float64{9, 8, 7}) {
-		t.Errorf("the judge knows %v, want one value of each step", judge.values)
-	}
 }
 
-// A trial that has its result is not stopped any more, but its result may reach the target.
-func TestJudgeLeavesAResultAlone(t *testing.T) {
-	judge, target := &remembers{}, 0.2
-	j := &earlyStopper{Pruner: judge, target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, attempts: map[int64]seen{}, reached: map[int64]string{}}
-	_, enough := j.observe(0, []sweeps.Point{{Metric: "loss", Step: 1, Value: 0.5}, {Metric: "loss", Step: 2, Value: 0.1, Result: true}})
-	if !slices.Equal(judge.values, []float64{0.5}) || enough == "" {
-		t.Errorf("the judge knows %v, and says %q", judge.values, enough)
-	}
-}
-
-// A trial reaches the target once it keeps the limits on results, too, whichever metric comes last.
+// A trial reaches the target once it also meets the metric constraints, whichever metric comes last.
 func TestJudgeTargetWithLimits(t *testing.T) {
-	target := 0.2
-	j := &earlyStopper{
-		target: &target, objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, limits: sweeps.Limits{{Metric: "ms", Bound: 10}},
-		reached: map[int64]string{}, last: map[lastKey]float64{},
-	}
+	j := stopperOf(sweeps.Limit{Metric: "ms", Bound: 10})
 	for i, c := range []struct {
 		trial  int64
 		metric string

@@ -231,6 +231,7 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 	if s.Values == 0 {
 		s.Unit = cmp.Or(c.units[v.Metric], v.Unit)
 	}
+	rewound := v.Step.Says != nothing && s.Values > 0 && v.Step.N < s.Step
 	s.Values++
 	s.Step, s.Guess = v.Step.N, s.Guess || v.guess
 	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: inUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial || v.guess}
@@ -238,6 +239,7 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 		return p
 	}
 	p.Step = c.next(v.Metric, v.Step, v.Form)
+	p.Rewound = rewound && p.Step != v.Step.N
 	s.Shown.add(p)
 	s.Shown.OnBar = s.Shown.OnBar || v.onBar
 	s.Shown.Chosen = s.Shown.Chosen || v.last || v.matched

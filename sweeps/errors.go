@@ -43,3 +43,8 @@ var (
 	// sent over the wire.
 	ErrNotYet = errors.New("not yet")
 )
+
+// StalledError says that a search proposes no more trials, because its results have stopped improving.
+type StalledError struct{ Reason string }
+
+func (e *StalledError) Error() string { return e.Reason }

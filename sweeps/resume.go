@@ -12,7 +12,8 @@ type Resumption struct {
 	Warnings []Warning `json:"warnings,omitempty"`
 }
 
-// Warning says that an interruption may have changed the result of a trial, or has cost it work.
+// Warning says that an interruption may have changed the result of a trial, or has cost it work, or that a key of the
+// sweep file does not have its intended effect.
 type Warning struct {
 	Kind    WarningKind `json:"kind"`
 	Trial   int64       `json:"trial"` // the index
@@ -31,6 +32,10 @@ const (
 	WarnMissing   WarningKind = "missing"   // the worker could not restore the checkpoint
 	WarnUnsaved   WarningKind = "unsaved"   // the script was killed while it saved a checkpoint
 	WarnOldCode   WarningKind = "old-code"  // another version of the script wrote the checkpoint
+
+	WarnFewValues   WarningKind = "few-values"   // the early-stopping rule needs more values than the trial reported
+	WarnUnevenSteps WarningKind = "uneven-steps" // the early-stopping rule compares values of different steps
+	WarnColdStart   WarningKind = "cold-start"   // the search cannot use the trials of warm_start
 )
 
 // String returns the problem and its fix on two lines.

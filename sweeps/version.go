@@ -14,11 +14,14 @@ type Version struct {
 	// Begun is how many trials had begun at the edit.
 	Begun int64     `json:"begun"`
 	Until time.Time `json:"until"` // when the file was edited
+	// IncludesLead says that a grid continued with the items of include that the edit added. Released versions ran them last,
+	// and the trials of their sweeps keep these indices.
+	IncludesLead bool `json:"includes_lead,omitempty"`
 }
 
 // Revise gives the sweep another version of its file, and keeps the version before.
 func (s *Sweep) Revise(source []byte, file string, now time.Time) {
-	s.Versions = append(slices.Clip(s.Versions), Version{Source: s.Source, File: s.File, Next: s.Next, Begun: s.Dispatched, Until: now})
+	s.Versions = append(slices.Clip(s.Versions), Version{Source: s.Source, File: s.File, Next: s.Next, Begun: s.Dispatched, Until: now, IncludesLead: true})
 	s.Source, s.File = source, file
 }
 

@@ -186,7 +186,7 @@ func (c *comparison) search(p *Problem, s searchKey) (at [3]float64, err error) 
 	case propose != nil:
 		regret = Run(p, propose, s.Trials, s.Parallel, s.Seed)
 	case own(s.Method):
-		regret, err = runShort(p, s.Method, s.Trials, s.Seed)
+		regret, err = RunEpochs(p, s.Method, s.Trials, s.Seed)
 	case c.rival == nil:
 		known := slices.DeleteFunc(spec.Methods(), func(m spec.Method) bool { return !own(string(m)) })
 		err = fmt.Errorf("method %q: swath has %v; a rival may have others", s.Method, known)

@@ -48,6 +48,8 @@ def pruner(method: str, epochs: int) -> optuna.pruners.BasePruner:
         return optuna.pruners.MedianPruner()
     if method == "optuna-halving":
         return optuna.pruners.SuccessiveHalvingPruner()
+    if method == "optuna-asha":  # the same rungs as swath's asha
+        return optuna.pruners.SuccessiveHalvingPruner(min_resource=1, reduction_factor=3)
     if method == "optuna-hyperband":
         return optuna.pruners.HyperbandPruner(max_resource=epochs)
     return optuna.pruners.NopPruner()
@@ -72,6 +74,7 @@ def main() -> None:
         elif "space" in message:
             space, running, worst = message["space"], [], 0.0
             study = optuna.create_study(
+                study_name=str(message["seed"]),  # Hyperband assigns brackets by the name, which is random by default
                 sampler=sampler(message["method"], message["seed"], message["parallel"]),
                 pruner=pruner(message["method"], message["epochs"]),
             )

@@ -95,16 +95,17 @@ func nullable(p search.Point) []*float64 {
 
 // dimension is a dimension as the rival reads it.
 type dimension struct {
-	Name    string                `json:"name"`
-	Choices int                   `json:"choices,omitempty"`
-	Integer bool                  `json:"integer,omitempty"`
-	Log     bool                  `json:"log,omitempty"`
-	Low     float64               `json:"low"`
-	High    float64               `json:"high"`
-	Cell    func(float64) float64 `json:"-"` // no problem has it
-	Aim     float64               `json:"-"` // nor this
-	Parent  int                   `json:"parent,omitempty"`
-	When    []int                 `json:"when,omitempty"`
+	Name    string                  `json:"name"`
+	Choices int                     `json:"choices,omitempty"`
+	Integer bool                    `json:"integer,omitempty"`
+	Log     bool                    `json:"log,omitempty"`
+	Low     float64                 `json:"low"`
+	High    float64                 `json:"high"`
+	Cell    func(float64) float64   `json:"-"` // no problem has it
+	Aim     float64                 `json:"-"` // nor this
+	Parent  int                     `json:"parent,omitempty"`
+	When    []int                   `json:"when,omitempty"`
+	Exists  func(search.Point) bool `json:"-"`
 }
 
 // Run is [Run] with the proposals of one of the rival's methods. If the problem has learning curves, the rival may stop

@@ -12,9 +12,13 @@ import (
 	"swath/sweeps/spec"
 )
 
-// shortFirst has the methods that begin with short trainings. Each has its part of a sweep file.
+// shortFirst has the methods that are measured in epochs instead of trials. Each has its part of a sweep file.
 var shortFirst = map[string]map[string]any{
 	"asha":            {"method": "asha", "budget": map[string]any{"parameter": "epochs"}},
+	"asha-guard":      {"method": "asha", "budget": map[string]any{"parameter": "epochs", "guard": true}},
+	"bayes-full":      {"method": "bayes"},
+	"bayes-stop":      {"method": "bayes", "early_terminate": map[string]any{"type": "asha"}},
+	"bayes-guard":     {"method": "bayes", "early_terminate": map[string]any{"type": "asha", "guard": true}},
 	"hyperband":       {"method": "hyperband", "budget": map[string]any{"parameter": "epochs", "passes": 100}},
 	"hyperband-bayes": {"method": "hyperband", "budget": map[string]any{"parameter": "epochs", "passes": 100, "sampler": "bayes"}},
 }
@@ -45,18 +49,25 @@ func (p *Problem) epochs() int {
 	return len(p.Curve(search.Random(p.Space, search.History{}, 0).Point))
 }
 
-// runShort is [Run] for a method that begins with short trainings. The search has the epochs of as many full trainings as
+// RunEpochs is [Run] for a method that stops trials early or begins with short trainings. The search has the epochs of as many full trainings as
 // trials says.
-func runShort(p *Problem, method string, trials int, seed uint64) ([]float64, error) {
+func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, error) {
 	if p.Curve == nil {
 		return nil, fmt.Errorf("method %s: problem %s has no learning curves; the models in bench/search/models/curves have them", method, p.Name)
 	}
+	if shortFirst[method] == nil {
+		return nil, fmt.Errorf("unknown method %q: want one of %v", method, slices.Sorted(maps.Keys(shortFirst)))
+	}
 	e := newEpochs(p)
-	plan, err := sweepOf(p.Space, method, e.full, seed)
+	file, plan, err := sweepOf(p.Space, method, e.full, seed)
 	if err != nil {
 		return nil, err
 	}
 	var rows []*sweeps.Trial
+	var pruner *search.Pruner
+	if file.EarlyStop != nil {
+		pruner = search.NewPruner(file.EarlyStop)
+	}
 	for index := int64(0); len(e.regret) < trials; index++ {
 		planned, err := plan.Propose(index, rows, nil)
 		if err != nil {
@@ -64,25 +75,39 @@ func runShort(p *Problem, method string, trials int, seed uint64) ([]float64, er
 		}
 		length := func(t sweeps.Params) int { v, _ := t.Get("epochs"); return int(v.(int64)) }
 		from := 0
-		if parent := planned.Lineage.Parent; parent != index {
-			from = length(rows[parent].Params)
+		if l := planned.Lineage; l != nil && l.Parent != index {
+			from = length(rows[l.Parent].Params)
+		}
+		if pruner != nil {
+			pruner.Begin(index, file.Entrant(index, planned.Params))
 		}
 		var sum sweeps.Summary
+		class := sweeps.ClassOK
 		for k, loss := range p.Curve(pointOf(p.Space, planned.Params))[from:length(planned.Params)] {
 			e.add(loss)
-			sum = sum.Add(sweeps.Point{Step: int64(from + k), Value: loss})
+			point := sweeps.Point{Step: int64(from + k + 1), Value: loss}
+			if sum = sum.Add(point); pruner != nil && pruner.Report(index, point).Stop {
+				class = sweeps.ClassStopped
+				break
+			}
+		}
+		if pruner != nil {
+			pruner.End(index, class == sweeps.ClassOK)
 		}
 		rows = append(rows, &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: index}, Params: planned.Params, Lineage: planned.Lineage,
-			State: sweeps.TrialFinished, Metrics: map[string]sweeps.Summary{"loss": sum},
+			State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: class}, Metrics: map[string]sweeps.Summary{"loss": sum},
 		})
 	}
 	return e.regret[:trials], nil
 }
 
 // sweepOf plans a sweep over a space.
-func sweepOf(space search.Space, method string, full int, seed uint64) (*spec.Plan, error) {
+func sweepOf(space search.Space, method string, full int, seed uint64) (*spec.Spec, *spec.Plan, error) {
 	parameters := map[string]any{"epochs": map[string]any{"min": 1, "max": full}}
+	if shortFirst[method]["budget"] == nil {
+		parameters["epochs"] = map[string]any{"value": full}
+	}
 	for _, d := range space {
 		p := map[string]any{"min": d.Low, "max": d.High, "distribution": "uniform"}
 		switch {
@@ -101,10 +126,9 @@ func sweepOf(space search.Space, method string, full int, seed uint64) (*spec.Pl
 	maps.Copy(sweep, shortFirst[method])
 	text, err := json.Marshal(sweep)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	_, plan, err := spec.Read(text, "sweep.yaml")
-	return plan, err
+	return spec.Read(text, "sweep.yaml")
 }
 
 // choices names the choices of a dimension.

@@ -77,7 +77,7 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 	if err != nil {
 		return err
 	}
-	r := analysis.ReplayStops(rule, file.Objective, file.Limits, trials)
+	r := analysis.ReplayStops(rule, file, trials)
 	if a.JSON {
 		return a.PrintJSON(r)
 	}

@@ -23,13 +23,13 @@ import (
 //	uvarint  number of exceptions: values that do not become an integer that way
 //	         each: uvarint distance from the one before, 8 bytes
 //	column   the other values' integers
-//	column   only in version 2: 1 for a partial point, 2 for a trial's result, 0 for any other
+//	column   only in version 2: 1 for a partial point, 2 for a trial's result, 3 for a rewound point, 0 for any other
 //
 // Steps and values are restored bit for bit, also a NaN. Times are kept to the
 // millisecond, rounded down.
 const (
 	blockVersion   = 1
-	partialVersion = 2 // of blocks with partial points or results
+	partialVersion = 2 // of blocks with such points
 	// maxBlock is how many points a block may have; a decoder refuses more.
 	maxBlock = 4096
 	// decimals is the greatest e.
@@ -40,19 +40,20 @@ const (
 
 // point is a measurement as a block holds it.
 type point struct {
-	step  int64
-	ms    int64
-	value float64
-	part  bool
-	final bool // the trial's result
+	step    int64
+	ms      int64
+	value   float64
+	part    bool
+	final   bool // the trial's result
+	rewound bool
 }
 
 func fromPoint(p sweeps.Point) point {
-	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result}
+	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result, rewound: p.Rewound}
 }
 
 func (p point) point(metric string) sweeps.Point {
-	return sweeps.Point{Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final}
+	return sweeps.Point{Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final, Rewound: p.rewound}
 }
 
 // blockEncoder encodes blocks and reuses its memory.
@@ -64,7 +65,7 @@ type blockEncoder struct {
 
 // append encodes up to maxBlock points.
 func (e *blockEncoder) append(b []byte, points []point) []byte {
-	partial := slices.ContainsFunc(points, func(p point) bool { return p.part || p.final })
+	partial := slices.ContainsFunc(points, func(p point) bool { return p.part || p.final || p.rewound })
 	if partial {
 		b = append(b, partialVersion)
 	} else {
@@ -92,6 +93,8 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 			n = 1
 		} else if p.final {
 			n = 2
+		} else if p.rewound {
+			n = 3
 		}
 		e.ints = append(e.ints, n)
 	}
@@ -189,7 +192,7 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 		return nil, errCorrupt
 	}
 	for i, n := range partial {
-		block[i].part, block[i].final = n != 0 && n != 2, n == 2
+		block[i].part, block[i].final, block[i].rewound = n != 0 && n != 2 && n != 3, n == 2, n == 3
 	}
 	for i := range block {
 		if at[i] {

@@ -15,6 +15,8 @@ import (
 type proposal struct {
 	question int64 // its number; 0 if nothing was asked
 	answer   *candidate
+	// exhausted says that a search that promotes has nothing to run, unless another trial ends.
+	exhausted bool
 }
 
 // proposed returns the trial that was proposed for the cursor; false if there is none yet.
@@ -54,6 +56,14 @@ func (s *State) dropProposal(sw *sweep) {
 	}
 }
 
+// noteRerun lets a search that promotes go beyond its planned number of trials. A trial that ran again may now be among the
+// best of a rung whose promotions are used up.
+func (sw *sweep) noteRerun(t *sweeps.Trial) {
+	if sw.policy.Promotes && t.State == sweeps.TrialFinished && (t.Attempt > 1 || t.Index >= sw.plan.Size()) {
+		sw.overtime = true
+	}
+}
+
 func (s *State) onProposed(now time.Time, e Proposed) {
 	sw := s.sweeps[e.Sweep]
 	if sw == nil || sw.proposal.question != e.Question || e.Index != sw.Next {
@@ -63,10 +73,16 @@ func (s *State) onProposed(now time.Time, e Proposed) {
 	if errors.Is(e.Err, sweeps.ErrNotYet) && busy {
 		return // asked again after the next end of a trial
 	}
-	if errors.Is(e.Err, sweeps.ErrNotYet) || errors.Is(e.Err, sweeps.ErrExcluded) { // no point is left: the sweep ends with what runs
+	var stalled *sweeps.StalledError
+	switch {
+	case errors.As(e.Err, &stalled):
+		s.closeSweep(now, sw, stalled.Reason)
+	case errors.Is(e.Err, sweeps.ErrExcluded) && sw.policy.Promotes: // not closed, because the result of a rerun may deserve a promotion
+		sw.proposal = proposal{exhausted: true}
+	case errors.Is(e.Err, sweeps.ErrNotYet), errors.Is(e.Err, sweeps.ErrExcluded): // no point is left: the sweep ends with what runs
 		sw.close()
 		s.markDirty(sw)
-	} else {
+	default:
 		sw.proposal.answer = &candidate{planned: e.Trial, err: e.Err}
 	}
 	s.advance(now, sw)

@@ -489,7 +489,7 @@ func (s *sim) propose(q Propose) {
 		s.failf("trial %d of %s is asked for before those ahead of it are on the disk", q.Index, q.Sweep)
 	}
 	p := Proposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question}
-	if p.Trial, p.Err = s.plans[q.Sweep].At(q.Index); s.rng.IntN(60) == 0 {
+	if p.Trial, p.Err = s.plans[q.Sweep].At(q.Index); s.rng.IntN(60) == 0 || q.Index >= s.plans[q.Sweep].Size() {
 		p.Err = fmt.Errorf("%w: all were tried", sweeps.ErrExcluded)
 	}
 	if p.Err == nil && s.subs[q.Sweep].Policy.Promotes {

@@ -94,7 +94,7 @@ func samePoints(t *testing.T, what string, got, want []sweeps.Point) {
 	for i, g := range got {
 		w := want[i]
 		if g.Metric != w.Metric || g.Step != w.Step || math.Float64bits(g.Value) != math.Float64bits(w.Value) || !g.Time.Equal(w.Time) ||
-			g.Partial != w.Partial || g.Result != w.Result {
+			g.Partial != w.Partial || g.Result != w.Result || g.Rewound != w.Rewound {
 			t.Errorf("%s: point %d is %+v, want %+v", what, i, g, w)
 			return
 		}
@@ -154,7 +154,7 @@ func testPoints(t *testing.T, s coordinator.MetricStore) {
 	}
 	points = append(points, sweeps.Point{Metric: "no time", Value: 1})
 	for i := range 20 {
-		points = append(points, sweeps.Point{Metric: "bar", Step: int64(i), Value: 0.5, Time: epoch.Truncate(time.Millisecond), Partial: i%3 > 0})
+		points = append(points, sweeps.Point{Metric: "bar", Step: int64(i), Value: 0.5, Time: epoch.Truncate(time.Millisecond), Partial: i%3 > 0, Rewound: i%6 == 3})
 	}
 	points = append(points, sweeps.Point{Metric: "returned", Value: 1, Time: epoch.Truncate(time.Millisecond), Result: true})
 	appendPoints(t, s, int64(len(points)), attemptOne, 0, points)

@@ -53,34 +53,26 @@ type ReplayedStop struct {
 
 // ReplayStops applies a rule to recorded curves, in the order in which their points were reported. It cannot
 // know which other trials would have started in the time that is saved.
-func ReplayStops(rule spec.EarlyStop, o sweeps.Objective, limits sweeps.Limits, curves []Reported) Replay {
+func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay {
 	type report struct {
 		curve, value int
-		judged       bool // false for a result, and for a step that several processes printed
+		ends         bool // it is no point, but the end of the trial
 		sweeps.Point
 	}
 	var reports []report
 	r := Replay{Stopped: []ReplayedStop{}}
-	ofLength := map[int][]int{} // the curves of complete trials, by their number of values
+	o, limits, pruner := file.Objective, file.Limits, search.NewPruner(rule)
 	for i, c := range curves {
-		n, before := 0, len(reports)
-		var last sweeps.Point
+		n := 0
 		for _, p := range c.Points {
-			if p.Partial {
-				continue
-			}
-			judged := !p.Result && (n == 0 || !search.Repeats(p, last))
-			reports = append(reports, report{i, n, judged, p})
-			if judged {
-				n, last = n+1, p
+			if !p.Partial {
+				reports, n = append(reports, report{i, n, false, p}), n+1
 			}
 		}
-		if len(reports) == before {
+		if n == 0 {
 			continue
 		}
-		if c.Trial.Outcome.OK() {
-			ofLength[n] = append(ofLength[n], i)
-		}
+		reports = append(reports, report{i, n, true, sweeps.Point{Time: c.end()}})
 		r.Trials++
 		r.Seconds += c.end().Sub(c.begin()).Seconds()
 		if c.Trial.Outcome.Class == sweeps.ClassStopped {
@@ -90,30 +82,32 @@ func ReplayStops(rule spec.EarlyStop, o sweeps.Objective, limits sweeps.Limits, 
 	slices.SortStableFunc(reports, func(a, b report) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.value, b.value))
 	})
-	judge := rule.NewPruner()
 	stopped := make([]bool, len(curves))
 	all, left := make([]*Scored, len(curves)), make([]*Scored, len(curves))
 	for _, p := range reports {
 		t := curves[p.curve].Trial
+		if p.ends {
+			pruner.End(t.Index, t.Outcome.OK())
+			continue
+		}
+		if p.value == 0 {
+			pruner.Begin(t.Index, file.Entrant(t.Index, t.Params))
+		}
 		all[p.curve] = all[p.curve].better(t, o.Goal, p.Value)
 		if stopped[p.curve] {
 			continue
 		}
 		left[p.curve] = left[p.curve].better(t, o.Goal, p.Value)
-		if !p.judged {
+		p.Value = o.Goal.Cost(p.Value)
+		v := pruner.Report(t.Index, p.Point)
+		if !v.Stop {
 			continue
 		}
-		completed := func(n int) bool {
-			return slices.ContainsFunc(ofLength[n], func(i int) bool { return i != p.curve && !stopped[i] && !curves[i].end().After(p.Time) })
-		}
-		v := judge.Report(t.Index, o.Goal.Cost(p.Value))
-		if !v.Stop || search.AtEnd(t.Params, p.value+1, p.Step, completed) {
-			continue
-		}
+		pruner.End(t.Index, false)
 		saved := max(curves[p.curve].end().Sub(p.Time).Seconds(), 0)
 		stopped[p.curve] = true
 		r.Saved += saved
-		r.Stopped = append(r.Stopped, ReplayedStop{Scored: Scored{Index: t.Index}, Values: p.value + 1, Step: p.Step, Saved: saved, Why: v.Why(o.Goal)})
+		r.Stopped = append(r.Stopped, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.Reported(t.Index), Step: p.Step, Saved: saved, Why: v.Why(o.Goal)})
 	}
 	slices.SortFunc(r.Stopped, func(a, b ReplayedStop) int { return cmp.Compare(a.Index, b.Index) })
 	best := -1

@@ -31,7 +31,7 @@ func TestReplayStops(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := ReplayStops(rule, objective, nil, trials)
+		r := ReplayStops(rule, &spec.Spec{Objective: objective}, trials)
 		if _, err := json.Marshal(r); err != nil {
 			t.Error(err)
 		}
@@ -41,13 +41,13 @@ func TestReplayStops(t *testing.T) {
 	if len(r.Stopped) != 1 || r.Stopped[0].Index != 2 || r.Stopped[0].Values != 2 || r.Stopped[0].Step != 1 || r.Stopped[0].Value != 0.9 || r.Saved != 118 || r.Seconds != 720 {
 		t.Errorf("threshold: %+v", r)
 	}
-	if !r.BestStopped || r.Best.Index != 2 || r.Left.Index != 0 || r.Left.Value != 0.6 || !strings.Contains(r.Stopped[0].Why, "value 2 is 0.2, beyond the limit of 0.3") {
+	if !r.BestStopped || r.Best.Index != 2 || r.Left.Index != 0 || r.Left.Value != 0.6 || !strings.Contains(r.Stopped[0].Why, ", 0.2 is worse than the threshold of 0.3") {
 		t.Errorf("threshold: the best is %+v, and %+v is left: %+v", r.Best, r.Left, r.Stopped)
 	}
 	if r := replay("early_terminate: {type: plateau, patience: 5}"); len(r.Stopped) != 0 || r.BestStopped || r.Left.Value != 0.9 || r.Saved != 0 {
 		t.Errorf("plateau: %+v", r)
 	}
-	if r := ReplayStops(search.Plateau{Patience: 1}, objective, nil, nil); r.Best != nil || r.Trials != 0 {
+	if r := ReplayStops(search.Plateau{Patience: 1}, &spec.Spec{Objective: objective}, nil); r.Best != nil || r.Trials != 0 {
 		t.Errorf("of no trials: %+v", r)
 	}
 }
@@ -68,7 +68,7 @@ func TestReplaySparesCompleteTrials(t *testing.T) {
 	}
 	trials[0].Trial.Params = sweeps.Params{"epochs": int64(2)}
 	trials[4].Points[0].Result = true
-	r := ReplayStops(search.Threshold{Limit: 5}, sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, nil, trials)
+	r := ReplayStops(search.Threshold{Limit: 5}, &spec.Spec{Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}}, trials)
 	if len(r.Stopped) != 1 || r.Stopped[0].Index != 3 || r.Stopped[0].Values != 4 {
 		t.Errorf("stopped %+v, want only trial 3, at its fourth value", r.Stopped)
 	}

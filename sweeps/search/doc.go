@@ -1,10 +1,10 @@
 // Package search proposes the next point of a search space from the results so far, and says
-// which running trials to stop early.
+// which running trials to stop early ([Pruner]).
 //
 // # Vocabulary
 //
 //   - A [Space] is a list of dimensions: numbers, whole numbers and choices. A dimension may
-//     exist only where another one has certain choices.
+//     exist only where other ones have certain values.
 //   - A [Point] has one value for each dimension. A dimension that does not exist has NaN.
 //   - A [Result] is a point and its value. Smaller is better; NaN is a training that diverged. Result.Over says whether it
 //     keeps limits on other numbers.

@@ -87,7 +87,7 @@ func (g *process) scoreGradient(x, gradient []float64) float64 {
 func (s Space) leave(best Point, r *rand.Rand) (dimension int, choice float64) {
 	var parents []int
 	for i := range s {
-		if p := s[i].Parent; len(s[i].When) > 0 && s[p].Choices > 1 && !math.IsNaN(best[p]) && !slices.Contains(parents, p) {
+		if p := s[i].Parent; (len(s[i].When) > 0 || s[i].Exists != nil) && s[p].Choices > 1 && !math.IsNaN(best[p]) && !slices.Contains(parents, p) {
 			parents = append(parents, p)
 		}
 	}
@@ -192,6 +192,7 @@ func (g *process) climb(c candidate, closed closed) candidate {
 	for i, d := range free {
 		p[d] = g.space[d].value(at[i])
 	}
+	g.space.settle(p) // a condition may read a real number
 	if score := g.score(g.space.features(p)); score > c.score && !closed.has(p) {
 		return candidate{p, score}
 	}

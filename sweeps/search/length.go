@@ -2,6 +2,7 @@ package search
 
 import (
 	"regexp"
+	"strings"
 
 	"swath/sweeps"
 )
@@ -19,17 +20,58 @@ func Lengths(params sweeps.Params) map[string]int64 {
 	return lengths
 }
 
-// AtEnd reports whether a trial that has reported count values, the last one at step, has probably finished its training. No rule should
-// stop such a trial: that saves nothing, and loses what follows the last epoch, such as the test evaluation. A wrong guess is cheap, because
-// the trial is checked again at its next value.
-//
-// completed reports whether another trial ended by itself after exactly n values.
-func AtEnd(params sweeps.Params, count int, step int64, completed func(n int) bool) bool {
-	for _, length := range Lengths(params) {
-		if length > 0 && (length == int64(count) || length == step) {
+// OnePerEpoch reports whether a complete trial with these length parameters has reported one value per epoch.
+func OnePerEpoch(lengths map[string]int64, values int64) bool {
+	for name, length := range lengths {
+		if length == values && strings.Contains(strings.ToLower(name), "epoch") {
+			return true
+		}
+	}
+	return false
+}
+
+// lengths describes the curves of the complete trials.
+type lengths struct {
+	complete map[int]bool // the numbers of values after which a trial ended by itself
+	step     int64        // the last step of the first complete trial
+	// epochs and others record whether a trial did, or did not, report once per epoch. uneven records different last steps.
+	epochs, others, uneven bool
+}
+
+func (l *lengths) add(t *training) {
+	if l.complete == nil {
+		l.complete, l.step = map[int]bool{}, t.latest.step
+	}
+	l.complete[t.reported] = true
+	l.uneven = l.uneven || l.step != t.latest.step
+	if !OnePerEpoch(t.Lengths, int64(t.latest.n)) {
+		l.others = true
+	} else if t.latest.step > int64(t.latest.n) {
+		l.epochs = true
+	}
+}
+
+// perEpoch reports whether trials report once per epoch, with a step that counts batches. The n-th values are then at equal
+// progress, even if the batch size gives them different steps. The evidence is a parameter for the epochs, or complete trials
+// that all have the same number of values but end at different steps.
+func (l *lengths) perEpoch() bool {
+	return l.epochs && !l.others || l.uneven && len(l.complete) == 1
+}
+
+// AtEnd reports whether a trial has probably finished its training. No rule stops such a trial: that saves nothing, and loses
+// what follows the last epoch, such as the test evaluation. A wrong guess is cheap, because the trial is checked again at its
+// next value.
+func (p *Pruner) AtEnd(trial int64) bool {
+	t := p.trials[trial]
+	if t == nil {
+		return false
+	}
+	for _, length := range t.Lengths {
+		if length > 0 && (length == int64(t.reported) || length == t.last.Step) {
 			return true
 		}
 	}
 	// Scripts with their own early stopping end after any number of values. If all of these lengths counted, no trial could be stopped.
-	return completed(count) && !(completed(count-1) && completed(count+1))
+	complete, n := p.lengths.complete, t.reported
+	return t.result || complete[n] && !(complete[n-1] && complete[n+1])
 }

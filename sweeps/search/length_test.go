@@ -1,7 +1,6 @@
 package search
 
 import (
-	"slices"
 	"testing"
 
 	"swath/sweeps"
@@ -23,7 +22,15 @@ func TestAtEnd(t *testing.T) {
 		{"the longest of many lengths", nil, []int{7, 8, 9}, true},
 		{"among many lengths", nil, []int{8, 9, 10}, false},
 	} {
-		if got := AtEnd(c.params, 9, 900, func(n int) bool { return slices.Contains(c.completed, n) }); got != c.want {
+		p := NewPruner(Plateau{Patience: 1})
+		for i, n := range c.completed {
+			train(p, int64(i+1), Entrant{}, falling(100, int64(100*n), 0))
+		}
+		p.Begin(0, Entrant{Lengths: Lengths(c.params)})
+		for _, point := range falling(100, 900, 0) {
+			p.Report(0, point)
+		}
+		if got := p.AtEnd(0); got != c.want {
 			t.Errorf("%s: AtEnd after 9 values is %v, want %v", c.name, got, c.want)
 		}
 	}

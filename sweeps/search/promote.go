@@ -95,6 +95,8 @@ func succeeded(runs []Run) []bool {
 type ASHA struct {
 	Rungs int
 	Eta   float64
+	// Guard has the budget of each rung if the guard is on; see guard.go.
+	Guard []float64
 }
 
 // Next implements [Promoter].
@@ -109,8 +111,11 @@ func (a ASHA) Next(runs []Run, fresh bool) (Turn, bool) {
 			}
 		}
 	}
+	if turn, is := a.guarded(runs, rungs, went); is {
+		return turn, true
+	}
 	if fresh {
-		return start(0, "a new point"), true
+		return start(0, "a new configuration"), true
 	}
 	top := 0
 	for rung, t := range rungs {
@@ -214,7 +219,7 @@ func (b Brackets) Next(runs []Run, fresh bool) (Turn, bool) {
 		bracket := all[number*b.Rungs : (number+1)*b.Rungs]
 		expected := bracket[first].began
 		if fresh && expected < b.points(first) {
-			return start(first, fmt.Sprintf("a new point of bracket %d of %d", number+1, b.Rungs*b.passes())), true
+			return start(first, fmt.Sprintf("a new configuration in bracket %d of %d", number+1, b.Rungs*b.passes())), true
 		}
 		if expected == 0 {
 			continue // no new points were left for this bracket
@@ -227,8 +232,8 @@ func (b Brackets) Next(runs []Run, fresh bool) (Turn, bool) {
 					break
 				}
 				good++
-				// All runs that have not ended yet may still turn out better.
-				if sure := rank+expected-len(list) < goOn; sure && !went[i] {
+				// All runs that have not ended yet may still turn out better. After a rerun, a rung may have more runs than expected.
+				if sure := rank+max(expected-len(list), 0) < goOn; sure && !went[i] {
 					return promotion(i, rung+1, rank, len(list), b.Eta), true
 				}
 			}

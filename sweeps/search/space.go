@@ -27,6 +27,8 @@ type Dimension struct {
 	// any it always exists.
 	Parent int
 	When   []int
+	// Exists replaces When for any other condition. Parent is then one of the dimensions that it reads.
+	Exists func(Point) bool
 }
 
 // Space is a search space.
@@ -164,9 +166,22 @@ func (d *Dimension) random(r *rand.Rand) float64 {
 	return d.value(r.Float64())
 }
 
+// Has reports whether a point has values for exactly the dimensions that exist at it.
+func (s Space) Has(p Point) bool {
+	for i := range s {
+		if s.exists(p, i) == math.IsNaN(p[i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // exists says whether a dimension exists at a point.
 func (s Space) exists(p Point, i int) bool {
 	d := &s[i]
+	if d.Exists != nil {
+		return d.Exists(p)
+	}
 	if len(d.When) == 0 {
 		return true
 	}
@@ -175,6 +190,12 @@ func (s Space) exists(p Point, i int) bool {
 
 // settle puts NaN where a dimension does not exist, and the aim where there is one. It returns p.
 func (s Space) settle(p Point) Point {
+	// A dimension that has just come into existence needs a value before other conditions read it.
+	for i := range s {
+		if d := &s[i]; d.Exists != nil && math.IsNaN(p[i]) {
+			p[i] = d.value(0.5)
+		}
+	}
 	for i := range s {
 		switch {
 		case !s.exists(p, i):

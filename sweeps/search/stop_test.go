@@ -36,14 +36,18 @@ func TestHyperbandBands(t *testing.T) {
 
 // play reports the values of all trials in turn and returns the trials that are stopped, each with
 // the number of its last value.
-func play(j Pruner, trials ...[]float64) map[int]int {
+func play(rule Rule, trials ...[]float64) map[int]int {
+	j := NewPruner(rule)
+	for trial := range trials {
+		j.Begin(int64(trial), Entrant{})
+	}
 	stopped := map[int]int{}
 	for n := range slices.MaxFunc(trials, func(a, b []float64) int { return len(a) - len(b) }) {
 		for trial, values := range trials {
 			if _, over := stopped[trial]; over || n >= len(values) {
 				continue
 			}
-			if v := j.Report(int64(trial), values[n]); v.Stop {
+			if v := j.Report(int64(trial), sweeps.Point{Step: int64(n), Value: values[n]}); v.Stop {
 				if v.Why(sweeps.Minimize) == "" {
 					panic("a trial is stopped without a reason")
 				}
@@ -58,23 +62,23 @@ func TestJudges(t *testing.T) {
 	nan := math.NaN()
 	for _, c := range []struct {
 		name   string
-		judge  Pruner
+		judge  Rule
 		trials [][]float64
 		want   map[int]int
 	}{
-		{"hyperband: of three, the best goes on", Hyperband{MinIter: 2, Eta: 3, Strict: true}.NewPruner(),
+		{"hyperband: of three, the best goes on", Hyperband{MinIter: 2, Eta: 3, Strict: true},
 			[][]float64{{9, 1, 1}, {9, 2, 2}, {9, 3, 3}}, map[int]int{1: 2, 2: 2}},
-		{"hyperband: alone, or as good as the best", Hyperband{MinIter: 2, Eta: 3, Strict: true}.NewPruner(),
+		{"hyperband: alone, or as good as the best", Hyperband{MinIter: 2, Eta: 3, Strict: true},
 			[][]float64{{1, 1, 1}, {1, 1, 1}}, map[int]int{}},
-		{"hyperband: NaN is no value", Hyperband{MinIter: 2, Eta: 3, Strict: true}.NewPruner(),
+		{"hyperband: NaN is no value", Hyperband{MinIter: 2, Eta: 3, Strict: true},
 			[][]float64{{1, 1, 1}, {nan, 5, 5, 5}}, map[int]int{1: 3}},
-		{"hyperband, not strict: the best value so far counts", Hyperband{MinIter: 2, Eta: 3}.NewPruner(),
+		{"hyperband, not strict: the best value so far counts", Hyperband{MinIter: 2, Eta: 3},
 			[][]float64{{5, 4}, {3, 9}, {9, 5}, {9, 6}}, map[int]int{3: 2}},
-		{"median", Median{MinIter: 2, MinTrials: 2}.NewPruner(),
+		{"median", Median{MinIter: 2, MinTrials: 2},
 			[][]float64{{1, 1, 1}, {2, 2, 2}, {0, 9, 9}, {9, 9, 9}}, map[int]int{3: 2}},
-		{"threshold", Threshold{Limit: 3, MinIter: 2}.NewPruner(),
+		{"threshold", Threshold{Limit: 3, MinIter: 2},
 			[][]float64{{9, 1, 1}, {1, 9, 1}, {3, 3, 3}}, map[int]int{1: 2}},
-		{"plateau", Plateau{Patience: 2, MinDelta: 0.1}.NewPruner(),
+		{"plateau", Plateau{Patience: 2, MinDelta: 0.1},
 			[][]float64{{5, 4, 3, 2}, {5, 4.95, 4.92, 1}, {5, 6, 4, 4, 4}}, map[int]int{1: 3, 2: 5}},
 	} {
 		got := play(c.judge, c.trials...)
@@ -92,10 +96,11 @@ func TestJudges(t *testing.T) {
 
 // A trial that begins anew must not be compared with its own earlier values.
 func TestRestart(t *testing.T) {
-	j := Hyperband{MinIter: 1, Eta: 2, Strict: true}.NewPruner()
-	j.Report(1, 5)
-	j.Restart(1)
-	if v := j.Report(1, 6); v.Stop {
+	j := NewPruner(Hyperband{MinIter: 1, Eta: 3, Strict: true})
+	j.Begin(1, Entrant{})
+	j.Report(1, sweeps.Point{Value: 5})
+	j.Begin(1, Entrant{})
+	if v := j.Report(1, sweeps.Point{Value: 6}); v.Stop {
 		t.Errorf("a restarted trial is stopped by its own earlier value: %s", v.Why(sweeps.Minimize))
 	}
 }
@@ -138,20 +143,21 @@ func TestHyperbandAsWandB(t *testing.T) {
 			if variant != "as_given" {
 				rule.Strict = variant == "True"
 			}
-			j := rule.NewPruner().(*hyperband)
+			j := NewPruner(rule)
 			for i, run := range answer.Runs {
-				for _, row := range run.History {
+				j.Begin(int64(i), Entrant{})
+				for n, row := range run.History {
 					if v, ok := row[answer.Metric.Name].(float64); ok {
 						if answer.Metric.Goal == "maximize" {
 							v = -v
 						}
-						j.add(int64(i), v)
+						j.Report(int64(i), sweeps.Point{Step: int64(n), Value: v})
 					}
 				}
 			}
 			var got []string
 			for i, run := range answer.Runs {
-				if c := j.trials[int64(i)]; c != nil && run.State == "running" && j.verdict(c).Stop {
+				if run.State == "running" && rule.judge(j, j.trials[int64(i)]).Stop {
 					got = append(got, run.Name)
 				}
 			}
@@ -168,25 +174,26 @@ func TestHyperbandAsWandB(t *testing.T) {
 func TestReasonsOfStops(t *testing.T) {
 	for goal, want := range map[sweeps.Goal][]string{
 		sweeps.Minimize: {
-			"hyperband: at value 2, 5 is rank 3 of 3; only the best 1/3 continue, with values of 4 or better",
-			"median: at value 1 the best is 5, the median of 3 trials 4",
-			"threshold: value 1 is 5, beyond the limit of 4.5",
-			"plateau: 1 values without an improvement on 5",
+			"hyperband: at iteration 2, 5 ranks 3 of 3; only the best 1/3 continue, with 4 or better",
+			"median: at step 1, the best value so far is 5, and the median of 3 trials is 4",
+			"threshold: at step 1, 5 is worse than the threshold of 4.5",
+			"plateau: no improvement on 5 for 1 iterations",
 		},
 		sweeps.Maximize: {
-			"hyperband: at value 2, -5 is rank 3 of 3; only the best 1/3 continue, with values of -4 or better",
-			"median: at value 1 the best is -5, the median of 3 trials -4",
-			"threshold: value 1 is -5, beyond the limit of -4.5",
-			"plateau: 1 values without an improvement on -5",
+			"hyperband: at iteration 2, -5 ranks 3 of 3; only the best 1/3 continue, with -4 or better",
+			"median: at step 1, the best value so far is -5, and the median of 3 trials is -4",
+			"threshold: at step 1, -5 is worse than the threshold of -4.5",
+			"plateau: no improvement on -5 for 1 iterations",
 		},
 	} {
-		for i, rule := range []interface{ NewPruner() Pruner }{
+		for i, rule := range []Rule{
 			Hyperband{MinIter: 2, Eta: 3, Strict: true}, Median{MinIter: 1, MinTrials: 2}, Threshold{Limit: 4.5, MinIter: 1}, Plateau{Patience: 1},
 		} {
-			judge, why := rule.NewPruner(), ""
+			judge, why := NewPruner(rule), ""
 			for trial, value := range []float64{3, 4, 5} {
-				for range 2 {
-					if v := judge.Report(int64(trial), value); trial == 2 && why == "" {
+				judge.Begin(int64(trial), Entrant{})
+				for step := range int64(2) {
+					if v := judge.Report(int64(trial), sweeps.Point{Step: step + 1, Value: value}); trial == 2 && why == "" {
 						why = v.Why(goal)
 					}
 				}

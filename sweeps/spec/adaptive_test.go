@@ -242,7 +242,7 @@ func TestEarlyTerminate(t *testing.T) {
 	for text, want := range map[string]EarlyStop{
 		"{type: hyperband, min_iter: 3}":                  search.Hyperband{MinIter: 3, Eta: 3, Strict: true},
 		"{type: hyperband, max_iter: 27, s: 2, eta: 2.5}": search.Hyperband{MaxIter: 27, S: 2, Eta: 2.5, Strict: true},
-		"{type: asha, strict: false}":                     search.Hyperband{Name: "asha", MinIter: 1, Eta: 3, Strict: true},
+		"{type: asha, strict: false}":                     search.Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true},
 		"{type: median}":                                  search.Median{MinIter: 1, MinTrials: 5},
 		"{type: threshold, value: 0.3, min_iter: 2}":      search.Threshold{Limit: -0.3, MinIter: 2},
 		"{type: plateau, patience: 4, min_delta: 0.01}":   search.Plateau{Patience: 4, MinDelta: 0.01},

@@ -29,6 +29,8 @@ type Budget struct {
 	Population int
 	// Passes is how often Hyperband runs all its rounds.
 	Passes int
+	// Guard says that ASHA checks whether short trainings predict long ones, and promotes more if they do not.
+	Guard bool
 
 	param int // index of Parameter in Space.params
 }
@@ -61,7 +63,11 @@ func (s *Spec) promoter() search.Promoter {
 	case PBT:
 		return search.Population{Members: b.Population, Generations: len(b.Rungs), Seed: s.Seed}
 	default:
-		return search.ASHA{Rungs: len(b.Rungs), Eta: b.Eta}
+		asha := search.ASHA{Rungs: len(b.Rungs), Eta: b.Eta}
+		for i := 0; b.Guard && i < len(b.Rungs); i++ {
+			asha.Guard = append(asha.Guard, asNumber(b.Rungs[i]))
+		}
+		return asha
 	}
 }
 
@@ -114,7 +120,7 @@ func (b *Budget) rung(params sweeps.Params) (int, bool) {
 
 // budgetKeys are the keys of a budget, by method.
 var budgetKeys = map[Method][]string{
-	ASHA:      {"parameter", "eta", "sampler", "resume"},
+	ASHA:      {"parameter", "eta", "sampler", "resume", "guard"},
 	Hyperband: {"parameter", "eta", "sampler", "resume", "passes"},
 	PBT:       {"parameter", "population"},
 }
@@ -150,6 +156,8 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 				b.Sampler = d.sampler(e.value)
 			case e.key == "resume":
 				b.Resume = d.boolean(e.value, "budget.resume")
+			case e.key == "guard":
+				b.Guard = d.boolean(e.value, "budget.guard")
 			case e.key == "passes":
 				passes, _ := d.whole(e.value, "budget.passes", 1, maxPasses)
 				b.Passes = int(passes)

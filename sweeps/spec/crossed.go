@@ -68,7 +68,7 @@ func (p *Plan) cross() {
 	if b := p.spec.Budget; b != nil {
 		size := min(b.size(p.spec.Method), math.MaxInt64/p.crossed.problems)
 		if size < math.MaxInt64/p.crossed.problems {
-			p.size = min(size*p.crossed.problems, cmp.Or(p.spec.RunCap, math.MaxInt64))
+			p.size = min((size+p.spec.baselines())*p.crossed.problems, cmp.Or(p.spec.RunCap, math.MaxInt64))
 		}
 	}
 }
@@ -211,6 +211,10 @@ func (p *Plan) proposeCrossed(index int64, trials, earlier []*sweeps.Trial) (swe
 			return p.inBlock(index, planned)
 		case errors.Is(err, sweeps.ErrNotYet):
 			none = err
+		case errors.As(err, new(*sweeps.StalledError)): // the other problems may still improve
+			if !errors.Is(none, sweeps.ErrNotYet) {
+				none = err
+			}
 		case !errors.Is(err, sweeps.ErrExcluded):
 			return sweeps.Planned{}, err
 		}

@@ -28,26 +28,29 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 			s.Name = sw.Name
 		}
 		if plan.ownSeed = sw.Code.Seed; i > 0 {
-			plan.Follow(before, sw.Versions[i-1].Next, sw.Versions[i-1].Begun)
+			plan.Follow(before, sw.Versions[i-1])
 		}
 		last, before = s, plan
 	}
 	return last, before, nil
 }
 
-// Follow lets the plan of a new version of a sweep's file continue where the plan before it ended. next is the first
-// index that had no trial, and begun is how many trials there were. The plan must not have been used.
-func (p *Plan) Follow(before *Plan, next, begun int64) {
+// Follow lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
+// must not have been used.
+func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 	p.ownSeed = before.ownSeed
-	if next == 0 || !p.draws && !p.renumbers(before) {
-		if before.before != nil { // p takes over the range of the version that it replaces
-			p.before, p.from, p.offset, p.begun, p.shift = before.before, before.from, before.offset, before.begun, before.shift
+	switch {
+	case v.Next == 0:
+	case p.draws: // draws continue to be counted from the sweep's first trial
+		p.before, p.from, p.begun = before, v.Next, v.Begun
+	case !p.renumbers(before): // p takes over the range of the version that it replaces
+		p.before, p.from, p.offset, p.begun, p.shift = before.before, before.from, before.offset, before.begun, before.shift
+	default:
+		p.before, p.from, p.begun, p.offset, p.shift = before, v.Next, v.Begun, v.Next, v.Next
+		p.leadBaseline()
+		if v.IncludesLead {
+			p.leadIncluded(before.spec)
 		}
-		return
-	}
-	p.before, p.from, p.begun = before, next, begun
-	if !p.draws { // draws continue to be counted from the sweep's first trial
-		p.offset, p.shift = next, next
 	}
 }
 

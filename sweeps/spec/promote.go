@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -26,8 +27,8 @@ func (p *Plan) promote(index int64, trials, earlier []*sweeps.Trial) (sweeps.Pla
 			number++
 		}
 		rung, has := b.rung(t.Params)
-		if t.Lineage == nil || !has {
-			continue // the trial is from another version of the file
+		if t.Lineage == nil || !has || t.Lineage.First == t.Index && p.spec.IsBaseline(t.Params) {
+			continue // the trial is from another version of the file, or is the baseline, which has its full budget at once
 		}
 		first, known := at[t.Lineage.First]
 		if t.Lineage.First == t.Index {
@@ -41,12 +42,18 @@ func (p *Plan) promote(index int64, trials, earlier []*sweeps.Trial) (sweeps.Pla
 		outstanding = outstanding || !ended
 		rows, runs = append(rows, t), append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.Limits.Violation(t.LastValue)})
 	}
-	turn, is := p.spec.promoter().Next(runs, true)
+	var stalled error // a search without patience starts no new configurations, but still promotes
+	if p.nextStart(trials) == nil {
+		stalled = p.stalled(trials)
+	}
+	turn, is := p.spec.promoter().Next(runs, stalled == nil)
 	if is && turn.From < 0 {
 		planned, err := p.entry(index, turn.Rung, number, trials, earlier)
 		if !errors.Is(err, ErrSearched) {
 			planned.Lineage = &sweeps.Lineage{First: index, Parent: index}
-			planned.Why = turn.Why + planned.Why
+			if planned.Why = turn.Why + planned.Why; p.spec.IsBaseline(planned.Params) {
+				planned.Why = whyBaseline
+			}
 			return planned, err
 		}
 		turn, is = p.spec.promoter().Next(runs, false)
@@ -55,7 +62,7 @@ func (p *Plan) promote(index int64, trials, earlier []*sweeps.Trial) (sweeps.Pla
 		return sweeps.Planned{}, sweeps.ErrNotYet
 	}
 	if !is {
-		return sweeps.Planned{}, ErrSearched
+		return sweeps.Planned{}, cmp.Or(stalled, ErrSearched)
 	}
 	return p.continueTrial(index, turn, rows[turn.Of], rows[turn.From])
 }
@@ -91,7 +98,7 @@ func (p *Plan) entry(index int64, rung int, number int64, trials, earlier []*swe
 	failed := func(err error) (sweeps.Planned, error) {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
-	why := ", drawn at random"
+	why := ", sampled at random"
 	var point search.Point
 	var axes []axis
 	if propose := searches[b.Sampler]; propose != nil {
@@ -163,7 +170,7 @@ func (p *Plan) lengths(trials []*sweeps.Trial) ([]axis, search.Space) {
 
 // expectEntry computes the trial with this index as if no trial before it were promoted.
 func (p *Plan) expectEntry(index int64) (sweeps.Planned, error) {
-	rung, is := p.spec.Budget.entry(p.spec.Method, index)
+	rung, is := p.spec.Budget.entry(p.spec.Method, max(index-p.spec.baselines(), 0))
 	if !is {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w: it continues an earlier trial", index, p.spec.Name, sweeps.ErrExcluded)
 	}

@@ -53,6 +53,8 @@ type param struct {
 	absent   []int    // for a coupled parameter: the rows in which it does not exist, in ascending order
 	couples  []*param // for a hidden parameter: the parameters that follow it, see zip.go
 
+	omitted bool // a constant of the baseline's plan that trials do not get
+
 	included []any // values that include adds
 
 	lo, hi       float64 // bounds of uniform and log_uniform_values
@@ -260,7 +262,7 @@ func (s *Space) names() []string {
 func (s *Space) assemble(values []any, known []bool) sweeps.Params {
 	out := sweeps.Params{}
 	for i, p := range s.params {
-		if !known[i] || p.couples != nil {
+		if !known[i] || p.couples != nil || p.omitted {
 			continue
 		}
 		group := map[string]any(out)

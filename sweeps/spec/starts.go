@@ -8,12 +8,19 @@ import (
 	"swath/sweeps"
 )
 
-// A method that chooses its points itself begins with the points of include. A point need not have all parameters: the
+// A method that chooses its points itself begins with the baseline and the points of include. A point need not have all parameters: the
 // others are drawn at random. Each item of include is a file of its own, in which the given parameters are fixed, as
 // for a grid. Its first draw is the point.
 
 // starts makes the plans of the points with which the sweep begins.
 func (p *Plan) starts() error {
+	if p.spec.Baseline != nil {
+		q, err := p.spec.baselinePlan()
+		if err != nil {
+			return err
+		}
+		p.more = append(p.more, q)
+	}
 	for _, block := range p.spec.Include {
 		q, err := block.plan()
 		if err != nil {
@@ -27,7 +34,7 @@ func (p *Plan) starts() error {
 // checkStarts checks that there are trials at the points with which the sweep begins, and that the search can learn
 // from them.
 func (p *Plan) checkStarts() error {
-	for _, q := range p.more {
+	for _, q := range p.more[p.spec.baselines():] {
 		at := q.spec.places.keys["include"]
 		planned, err := p.begin(q, 0, 0)
 		if none := (*exhausted)(nil); errors.As(err, &none) && none.alone {
@@ -57,7 +64,11 @@ func (p *Plan) begin(q *Plan, index int64, rung int) (sweeps.Planned, error) {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	params := q.params(e, index)
-	return sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: "a configuration from include"}, nil
+	planned := sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: "a configuration from include"}
+	if q.baseline {
+		planned.Why = whyBaseline
+	}
+	return planned, nil
 }
 
 // nextStart returns the first point of include that none of the trials has; nil if there is none.
@@ -72,6 +83,9 @@ func (p *Plan) nextStart(trials []*sweeps.Trial) *Plan {
 
 // fixes reports whether a trial has the values that are fixed in the plan's file.
 func (p *Plan) fixes(params sweeps.Params) bool {
+	if p.baseline {
+		return p.spec.IsBaseline(params)
+	}
 	for i, q := range p.spec.Space.params {
 		if q.dist != Constant || p.spec.Budget != nil && p.spec.Budget.param == i {
 			continue

@@ -3,6 +3,7 @@ package spec
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -12,13 +13,13 @@ import (
 )
 
 // EarlyStop is the rule by which trials are stopped early.
-type EarlyStop interface{ NewPruner() search.Pruner }
+type EarlyStop = search.Rule
 
 // stopKeys are the keys of each type of early_terminate, apart from type.
 var stopKeys = map[string][]string{
-	"hyperband": {"min_iter", "max_iter", "s", "eta", "strict"},
-	"asha":      {"min_iter", "eta"},
-	"median":    {"min_iter", "min_trials"},
+	"hyperband": {"min_iter", "max_iter", "s", "eta", "strict", "guard"},
+	"asha":      {"min_iter", "eta", "guard"},
+	"median":    {"min_iter", "min_trials", "guard"},
 	"threshold": {"value", "min_iter"},
 	"plateau":   {"patience", "min_delta"},
 }
@@ -33,7 +34,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 		return nil
 	}
 	if o.Name == "" {
-		d.unstoppedf(n, "early_terminate compares trials by the metric, and the file has none: add metric: {name: loss, goal: minimize}")
+		d.unstoppedf(n, "early_terminate needs an objective; hint: add metric: {name: loss, goal: minimize}")
 		return nil
 	}
 	entries, ok := d.entries(n, "early_terminate")
@@ -48,7 +49,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	}
 	kind := given["type"]
 	if kind == nil {
-		d.unstoppedf(n, "early_terminate has no type: use one of %s", strings.Join(stopTypes, ", "))
+		d.unstoppedf(n, "early_terminate has no type; hint: use one of %s", strings.Join(stopTypes, ", "))
 		return nil
 	}
 	name, ok := d.text(kind, "type")
@@ -57,7 +58,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	}
 	keys := stopKeys[name]
 	if keys == nil {
-		d.unstoppedf(kind, "unknown type %q of early_terminate: use one of %s", shorten(name), strings.Join(stopTypes, ", "))
+		d.unstoppedf(kind, "unknown type %q of early_terminate; hint: use one of %s", shorten(name), strings.Join(stopTypes, ", "))
 		return nil
 	}
 	for _, e := range entries {
@@ -79,12 +80,13 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 		v, _ := d.number(given[key], "early_terminate."+key)
 		return v.f
 	}
+	guard := given["guard"] != nil && slices.Contains(keys, "guard") && d.boolean(given["guard"], "early_terminate.guard")
 	switch name {
 	case "median":
-		return search.Median{MinIter: whole("min_iter", 1), MinTrials: whole("min_trials", 5)}
+		return search.Median{MinIter: whole("min_iter", 1), MinTrials: whole("min_trials", 5), Guard: guard}
 	case "threshold":
 		if given["value"] == nil {
-			d.errorf(n, "early_terminate of type threshold has no value: say beyond which %s a trial is stopped", o.Name)
+			d.errorf(n, "early_terminate of type threshold has no value; hint: add the worst %s at which a trial may continue, as in value: 0.5", o.Name)
 		}
 		limit := real("value", 0)
 		if o.Goal == sweeps.Maximize {
@@ -95,25 +97,25 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 		return search.Plateau{Patience: whole("patience", 10), MinDelta: real("min_delta", 0)}
 	}
 	mistakes := len(d.errs)
-	h := search.Hyperband{Eta: real("eta", 3), Strict: true}
+	h := search.Hyperband{Eta: real("eta", 3), Strict: true, Guard: guard}
 	if h.Eta <= 1 {
 		d.errorf(given["eta"], "early_terminate.eta must be greater than 1, not %g", h.Eta)
 	}
 	switch {
 	case name == "asha":
-		h.Name = name
+		h.ASHA = true
 		h.MinIter = whole("min_iter", 1)
 	case given["max_iter"] != nil:
 		h.MaxIter = whole("max_iter", 0)
 		if given["s"] == nil {
-			d.unstoppedf(given["max_iter"], "early_terminate has max_iter without s: say how many times max_iter is divided by eta, or use min_iter")
+			d.unstoppedf(given["max_iter"], "early_terminate has max_iter without s; hint: add the number of brackets, as in s: 2, or use min_iter")
 			return nil
 		}
 		h.S = whole("s", 1)
 	case given["min_iter"] != nil:
 		h.MinIter = whole("min_iter", 1)
 	default:
-		d.unstoppedf(n, "early_terminate of type hyperband has neither min_iter nor max_iter: say after how many reported values trials are compared first")
+		d.unstoppedf(n, "early_terminate of type hyperband has neither min_iter nor max_iter; hint: add the first iteration at which trials are compared, as in min_iter: 3")
 		return nil
 	}
 	if name == "hyperband" && given["strict"] != nil {
@@ -130,6 +132,40 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 		return nil
 	}
 	return h
+}
+
+// Entrant describes a trial to a pruner.
+func (s *Spec) Entrant(index int64, params sweeps.Params) search.Entrant {
+	e := search.Entrant{Lengths: search.Lengths(params), Baseline: s.IsBaseline(params)}
+	if s.DefineByRun { // its parameters are not known yet
+		e.Configuration = strconv.FormatInt(index/int64(max(s.Repeat, 1)), 10)
+		return e
+	}
+	var key []byte
+	for _, leaf := range params.Leaves() {
+		if s.RoleOf(leaf.Path).Role != Average {
+			key = sweeps.AppendPoint(strconv.AppendQuote(key, leaf.Path), leaf.Value)
+		}
+	}
+	e.Configuration = string(key)
+	return e
+}
+
+// HasGuard reports whether a rule checks itself on complete trials.
+func HasGuard(rule EarlyStop) bool {
+	h, _ := rule.(search.Hyperband)
+	m, _ := rule.(search.Median)
+	return h.Guard || m.Guard
+}
+
+// warnOfSeeds warns of a rule that compares the seeds of repeat one by one.
+func (d *decoder) warnOfSeeds(s *Spec, n *yaml.Node) {
+	switch s.EarlyStop.(type) {
+	case search.Hyperband, search.Median:
+		if s.Repeat > 1 && !HasGuard(s.EarlyStop) {
+			d.warnf(n, "early_terminate stops unlucky seeds, which biases the means over repeat; hint: add guard: true to stop whole configurations")
+		}
+	}
 }
 
 const unstopped = "no trial is stopped early: "
@@ -149,7 +185,7 @@ func ParseEarlyStop(source []byte, file string, o sweeps.Objective) (EarlyStop, 
 		if rule := valueOf(entries, "early_terminate"); rule != nil {
 			n = rule
 		} else if valueOf(entries, "parameters") != nil {
-			d.errorf(n, "the file has no early_terminate: add early_terminate: {type: hyperband, min_iter: 3}")
+			d.errorf(n, "the file has no early_terminate; hint: add early_terminate: {type: hyperband, min_iter: 3}")
 			n = nil
 		}
 	}

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"swath/sweeps"
@@ -94,6 +95,58 @@ func TestWhenOfAConstant(t *testing.T) {
 			if len(row.Params) != want+1 {
 				t.Errorf("%s: %s", optimizer, row.Params.JSON())
 			}
+		}
+	}
+}
+
+// Conditions may read conditional parameters, ranges, formulas and several parameters, in every method.
+func TestNestedConditions(t *testing.T) {
+	const source = `
+program: a
+metric: {name: acc, goal: maximize}
+parameters:
+  model: {values: [svm, mlp]}
+  kernel: {values: [poly, rbf], when: model == "svm"}
+  degree: {values: [2, 3], when: kernel == "poly"}
+  cache: {value: 1, when: degree != 2}
+  layers: {min: 1, max: 3, when: model == "mlp"}
+  units_2: {values: [8, 16], when: layers >= 2}
+`
+	check := func(method string, params sweeps.Params, wide bool) {
+		t.Helper()
+		for name, want := range map[string]bool{
+			"kernel": params["model"] == "svm", "degree": params["kernel"] == "poly", "cache": params["degree"] == int64(3),
+			"layers": params["model"] == "mlp", "units_2": asNumber(params["layers"]) >= 2, "clip": wide && asNumber(params["lr"]) > 0.5 && params["model"] == "mlp",
+		} {
+			if _, has := params[name]; has != want {
+				t.Errorf("%s: %s is wrong in %s", method, name, params.JSON())
+			}
+		}
+	}
+	grid := mustRead(t, source+"method: grid")
+	if got := gridTrials(t, grid, 0); len(got) != 8 || grid.Count().Trials != 8 {
+		t.Errorf("the grid has %v, counted as %d, want 8 trials", got, grid.Count().Trials)
+	}
+	for i := range grid.Size() {
+		if planned, err := grid.At(i); err == nil {
+			check("grid", planned.Params, false)
+		}
+	}
+	const ranges = "  lr: {min: 0.0, max: 1.0}\n  high: {expr: lr > 0.5}\n  clip: {min: 0.0, max: 1.0, when: high and model == 'mlp'}\n  epochs: {min: 1, max: 3}\nrun_cap: 16\n"
+	for _, method := range Methods()[1:] {
+		text := source + ranges + "method: " + string(method)
+		if method.Promotes() {
+			text += "\nbudget: epochs"
+		} else if method == NSGA2 {
+			text += "\nmetrics: [{name: size, goal: minimize}]"
+		}
+		p := mustRead(t, strings.Replace(text, "{name: acc, goal: maximize}", "{name: loss}", 1))
+		trials := runTrials(t, p, int(min(16, p.Size())))
+		for _, trial := range trials {
+			check(string(method), trial.Params, true)
+		}
+		if h := p.History(trials); h.Usable != len(trials) {
+			t.Errorf("%s learns from %d of %d trials, because %s", method, h.Usable, len(trials), h.Why)
 		}
 	}
 }

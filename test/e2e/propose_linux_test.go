@@ -103,7 +103,7 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Swath(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 0).
-		Stdout(t, "best trial 0   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
+		Stdout(t, "best trial 1   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
 }
 
 // All trials may have ended before swath chooses the objective. It still sees that another printed number may be meant.
@@ -139,7 +139,7 @@ func TestRunOfAProgramThatNeedsHelp(t *testing.T) {
 		}
 	}
 	harness.SwathWith(t, answering(t, "faces\ny"), "run", "scripts/train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Stdout(t, "best trial: 1 ").
+		Stdout(t, "baseline: defaults", "best trial: 0 ").
 		Stderr(t, "scripts/train.py needs a value for data:", "+lr = args.lr", "change scripts/train.py, write the sweep to train.yaml, and start it?")
 	changed, err := os.ReadFile("scripts/train.py")
 	if err != nil || !strings.Contains(string(changed), `parser.add_argument("--device", type=str, default='cuda')`) {
@@ -166,7 +166,7 @@ func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
 		}
 	}
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Stdout(t, "metric: {name: loss, goal: minimize}", "best trial: 1 ", "loss 0 at", "lr=0.5").
+		Stdout(t, "metric: {name: loss, goal: minimize}", "best trial: 0 ", "loss 0 at", "lr=0.5").
 		Stderr(t, `+with open(os.environ.get("CONFIG", 'config.json')) as f:`)
 	if config, err := os.ReadFile("config.json"); err != nil || string(config) != `{"lr": 0.5, "device": "cuda"}` {
 		t.Errorf("%v, the program's own file is %s", err, config)

@@ -101,6 +101,9 @@ func AppendPrinted(b []byte, p Point) []byte {
 	if p.Partial {
 		b = append(b, `,"partial":true`...)
 	}
+	if p.Rewound {
+		b = append(b, `,"rewound":true`...)
+	}
 	return append(b, "}\n"...)
 }
 

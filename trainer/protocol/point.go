@@ -18,6 +18,8 @@ type Point struct {
 	Partial bool
 	// Result says that the trial is ranked by this value, whatever it reported on the way.
 	Result bool
+	// Rewound says that the printed epoch went back, although Step keeps counting.
+	Rewound bool
 }
 
 // Position is how far a file has been read, with the state that a [Reader] needs to

@@ -143,6 +143,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 			r.Points = append(r.Points, Point{
 				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at,
 				Partial: r.Printed && string(fields["partial"]) == "true",
+				Rewound: r.Printed && string(fields["rewound"]) == "true",
 				Result:  !flat && string(fields["result"]) == "true",
 			})
 		}

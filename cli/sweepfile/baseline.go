@@ -1,0 +1,44 @@
+package sweepfile
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+
+	"swath/sweeps/spec"
+	"swath/worker/code"
+)
+
+// scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
+func scriptDefaults(file string, s *spec.Spec) map[string]string {
+	cwd, err := os.Getwd()
+	if err != nil || s.Trainer != "" {
+		return nil
+	}
+	f := &File{Path: file, Spec: s, WorkDir: cwd}
+	f.chooseWorkDir()
+	program := code.Values(f.WorkDir, s.Task()).Program
+	if program == nil {
+		return nil
+	}
+	read := func(name string) ([]byte, error) {
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(f.WorkDir, name)
+		}
+		return os.ReadFile(name)
+	}
+	var fixed []string // one of them may select a config file
+	for _, p := range s.Space.Parameters() {
+		if p.Distribution == spec.Constant {
+			fixed = append(fixed, p.Name+"="+p.Text)
+		}
+	}
+	if program.ConfigFlag() != "" && s.Command != nil {
+		return nil // the command may name a config file with other defaults
+	}
+	defaults := map[string]string{}
+	for _, o := range slices.Concat(program.Offers(read), program.Configured(s.Program, fixed, read)) {
+		defaults[o.Parameter] = o.Value()
+	}
+	return defaults
+}

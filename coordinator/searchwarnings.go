@@ -1,0 +1,150 @@
+package coordinator
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"swath/sweeps"
+	"swath/sweeps/search"
+	"swath/sweeps/spec"
+)
+
+// searchWarnings say that early_terminate or warm_start does not do what the user expects. They follow from the sweep file and
+// the stored trials, so they are not stored themselves, and an edit that fixes the file removes them.
+type searchWarnings struct {
+	finished int64 // how many trials had finished
+	warm     []sweeps.Warning
+	stopping []sweeps.Warning
+}
+
+// withSearchWarnings returns the record of a sweep with these warnings added.
+func (c *Coordinator) withSearchWarnings(sw *sweeps.Sweep) *sweeps.Sweep {
+	l, err := c.specs.get(sw)
+	if err != nil || l.spec.EarlyStop == nil && len(l.spec.WarmStart) == 0 {
+		return sw
+	}
+	known, cached := c.searchWarnings.Get(sw.ID)
+	if !cached && l.spec.Method.Searches() {
+		known.warm, err = c.warmStartWarnings(l)
+	}
+	if err == nil && l.spec.EarlyStop != nil && known.finished != sw.Counts.Finished {
+		known.finished = sw.Counts.Finished
+		known.stopping, err = c.stoppingWarnings(sw, l.spec)
+	}
+	if err != nil {
+		c.cfg.Log.Warn("cannot check early_terminate and warm_start", "sweep", sw.Name, "err", err)
+		return sw
+	}
+	c.searchWarnings.Put(sw.ID, known)
+	sw = sw.Clone()
+	sw.Warnings = slices.Concat(sw.Warnings, known.warm, known.stopping)
+	return sw
+}
+
+// warmStartWarnings warns of each sweep of warm_start whose results the search mostly cannot use.
+func (c *Coordinator) warmStartWarnings(l *parsedSpec) (list []sweeps.Warning, err error) {
+	for _, name := range l.spec.WarmStart {
+		trials, err := c.earlier([]string{name})
+		if err != nil {
+			return nil, err
+		}
+		if h := l.plan.History(trials); h.Lost() {
+			list = append(list, sweeps.Warning{
+				Kind: sweeps.WarnColdStart,
+				Problem: fmt.Sprintf("starts the search without most of its warm_start: %d of the %d finished trials of %q can be used, because %s",
+					h.Usable, h.Finished, name, h.Why),
+				Fix: "use the metric and the parameters of that sweep, or add its best configuration to `include`",
+			})
+		}
+	}
+	return list, nil
+}
+
+// stoppingWarnings checks the early-stopping rule against the first and the latest finished trials. Watchers ask whenever a trial
+// ends, so it does not read all of them.
+func (c *Coordinator) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.Warning, error) {
+	const sample = 16
+	found := map[int64]*sweeps.Trial{}
+	for _, from := range []int64{0, max(sw.Next-sample, 0)} {
+		seen := 0
+		err := c.store.Trials(sw.ID, from, func(t *sweeps.Trial) bool {
+			if t.State == sweeps.TrialFinished && t.Metrics[file.Objective.Name].Count > 0 {
+				found[t.Index] = t
+			}
+			seen++
+			return seen < sample
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	var curves []sampledCurve
+	for _, index := range slices.Sorted(maps.Keys(found)) {
+		curve := sampledCurve{trial: found[index]}
+		err := c.metrics.Read(curve.trial.Latest(), file.Objective.Name, func(p sweeps.Point) bool {
+			if n := len(curve.points); !p.Partial && !p.Result && (n == 0 || !search.Repeats(p, curve.points[n-1])) {
+				curve.points = append(curve.points, p)
+			}
+			return len(curve.points) <= file.EarlyStop.Needs()
+		})
+		if err != nil {
+			return nil, err
+		}
+		curves = append(curves, curve)
+	}
+	return slices.Concat(tooFewValues(file, curves), unevenSteps(file, curves)), nil
+}
+
+// sampledCurve is a finished trial with its first values: up to one more than the early-stopping rule needs.
+type sampledCurve struct {
+	trial  *sweeps.Trial
+	points []sweeps.Point
+}
+
+// tooFewValues warns if no trial has any training left when the rule can first judge it.
+func tooFewValues(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
+	needs := file.EarlyStop.Needs()
+	if len(curves) == 0 || slices.ContainsFunc(curves, func(c sampledCurve) bool { return len(c.points) > needs || !c.trial.Outcome.OK() }) {
+		return nil
+	}
+	reported := fmt.Sprintf("%d times", len(curves[0].points))
+	if len(curves[0].points) <= 1 {
+		reported = "once"
+	}
+	return []sweeps.Warning{{
+		Kind: sweeps.WarnFewValues, Trial: curves[0].trial.Index,
+		Problem: fmt.Sprintf("reported %s only %s, too rarely for early_terminate, which needs at least %d values to stop a trial", file.Objective.Name, reported, needs+1),
+		Fix:     fmt.Sprintf("report %s after every epoch; with the Hugging Face Trainer, set eval_strategy to epoch or steps", file.Objective.Name),
+	}}
+}
+
+// unevenSteps warns if W&B's rule, which counts values, compares values of different steps.
+func unevenSteps(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
+	if rule, is := file.EarlyStop.(search.Hyperband); !is || rule.ASHA {
+		return nil
+	}
+	n := file.EarlyStop.Needs()
+	curves = slices.DeleteFunc(slices.Clone(curves), func(c sampledCurve) bool { return len(c.points) < n })
+	perEpoch := func(c sampledCurve) bool {
+		return c.trial.Outcome.OK() && search.OnePerEpoch(search.Lengths(c.trial.Params), c.trial.Metrics[file.Objective.Name].Count)
+	}
+	if len(curves) < 2 || slices.ContainsFunc(curves, perEpoch) {
+		return nil
+	}
+	// The value after the first band tells the intervals apart even if every trial starts at step 0.
+	for _, c := range curves[1:] {
+		first := curves[0]
+		k := min(len(c.points), len(first.points)) - 1
+		a, b := first.points[k].Step, c.points[k].Step
+		if float64(max(a, b)) > 1.1*float64(min(a, b))+1 {
+			return []sweeps.Warning{{
+				Kind: sweeps.WarnUnevenSteps, Trial: c.trial.Index,
+				Problem: fmt.Sprintf("reports %s at different steps than trial %d, but hyperband counts values: value %d is at step %d in one, and at step %d in the other",
+					file.Objective.Name, first.trial.Index, k+1, b, a),
+				Fix: "use `early_terminate: {type: asha}`, which compares trials at equal progress",
+			}}
+		}
+	}
+	return nil
+}

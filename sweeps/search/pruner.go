@@ -1,0 +1,290 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+
+	"swath/sweeps"
+)
+
+// Pruner applies an early-stopping rule to the learning curves of a sweep's trials. Values of stopped and ended trials
+// still count.
+//
+// Trials are compared at equal progress, which is the step of a value. A step that goes back begins a new curve, such as
+// the next fold of a cross-validation, and that curve is compared with the same curve of the other trials.
+type Pruner struct {
+	rule   Rule
+	bands  []int // of a Hyperband rule
+	counts bool  // the rule is W&B's, which ignores steps
+	guard  *guard
+	trials map[int64]*training
+	// ladder caches the sorted values of all trials that have reached a position. rungs are its keys, in order.
+	ladder  map[position][]float64
+	rungs   []position
+	lengths lengths
+}
+
+// position is a point of progress that is comparable between trials.
+type position struct {
+	curve int
+	step  int64
+}
+
+func (a position) compare(b position) int {
+	return cmp.Or(cmp.Compare(a.curve, b.curve), cmp.Compare(a.step, b.step))
+}
+
+// sample is a finite value of a learning curve.
+type sample struct {
+	curve, n    int // n counts the values of the curve, from 1
+	step        int64
+	value, best float64 // best is the best value of the curve so far
+}
+
+// Entrant is what a pruner knows about a trial before its first value.
+type Entrant struct {
+	Lengths       map[string]int64 // see [Lengths]
+	Baseline      bool             // it is never stopped
+	Configuration string           // equal for trials that differ only in their seed or fold
+}
+
+// training is a pruner's state for one trial.
+type training struct {
+	Entrant
+
+	last     sweeps.Point // as reported
+	reported int          // the number of values, including NaN and infinities
+	result   bool         // the last value was the trial's result
+	curve    int
+	origin   int64 // the step before the current curve, if the steps were numbered across curves
+
+	// samples has every value up to the 40th, then one per 5 %, and those at bands, so that long curves stay small.
+	samples []sample
+	next    int    // the number of the next sample on this schedule
+	sampled bool   // latest is on the schedule
+	latest  sample // n is 0 before the first value
+	band    sample // at the last band that the current curve has reached
+	// improved is the last value that Plateau counted as an improvement.
+	improved sample
+
+	ended bool
+	seeds *seeds // nil without a guard
+	audit bool   // the guard lets the trial run to the end
+}
+
+// NewPruner returns a pruner that applies a rule.
+func NewPruner(rule Rule) *Pruner {
+	p := &Pruner{rule: rule, trials: map[int64]*training{}, ladder: map[position][]float64{}}
+	guarded := false
+	switch r := rule.(type) {
+	case Hyperband:
+		p.bands, p.counts, guarded = r.Bands(), !r.ASHA, r.Guard
+	case Median:
+		guarded = r.Guard
+	}
+	if guarded {
+		p.guard = &guard{configurations: map[string]*seeds{}}
+	}
+	return p
+}
+
+// Begin announces a trial that starts from scratch, and drops its earlier values.
+func (p *Pruner) Begin(trial int64, e Entrant) {
+	p.Drop(trial)
+	t := &training{Entrant: e}
+	p.trials[trial] = t
+	if p.guard != nil {
+		p.guard.add(t)
+	}
+}
+
+// Drop removes a trial and its values.
+func (p *Pruner) Drop(trial int64) {
+	t := p.trials[trial]
+	if t == nil {
+		return
+	}
+	delete(p.trials, trial)
+	if t.latest.n > 0 {
+		p.clearLadder()
+	}
+	if p.guard != nil {
+		p.guard.remove(t)
+	}
+}
+
+// End records that a trial has ended. It is complete if it succeeded without being stopped.
+func (p *Pruner) End(trial int64, complete bool) {
+	t := p.trials[trial]
+	if t == nil || t.ended {
+		return
+	}
+	t.ended = true
+	if !complete || t.latest.n == 0 {
+		return
+	}
+	before := p.lengths.perEpoch()
+	if p.lengths.add(t); p.lengths.perEpoch() != before {
+		p.clearLadder()
+	}
+	if p.guard != nil {
+		p.guard.addComplete(t)
+	}
+}
+
+// Report records a trial's next value, of which smaller is better, and decides whether to stop the trial. It ignores
+// trials that have not begun.
+func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
+	t := p.trials[trial]
+	if t == nil || point.Partial {
+		return Verdict{}
+	}
+	if point.Anew && t.reported > 0 { // a better source of the metric was found
+		p.clearLadder()
+		*t = training{Entrant: t.Entrant, seeds: t.seeds, audit: t.audit}
+	}
+	if t.result = point.Result; t.result || t.reported > 0 && Repeats(point, t.last) {
+		return Verdict{}
+	}
+	if t.reported > 0 && !p.counts && (point.Rewound || point.Step < t.last.Step) {
+		t.curve, t.origin = t.curve+1, 0
+		if point.Step > t.last.Step {
+			t.origin = t.last.Step
+		}
+	}
+	t.last = point
+	t.reported++
+	if p.guard != nil {
+		p.guard.count(t)
+	}
+	if !usable(point.Value) {
+		return Verdict{}
+	}
+	p.record(t, point)
+	if t.Baseline || t.audit {
+		return Verdict{}
+	}
+	if p.guard != nil {
+		return p.judgeGuarded(trial, t)
+	}
+	if v := p.rule.judge(p, t); v.Stop && !p.AtEnd(trial) {
+		return v
+	}
+	return Verdict{}
+}
+
+// Reported returns how many values a trial has reported, without repetitions and its result.
+func (p *Pruner) Reported(trial int64) int {
+	if t := p.trials[trial]; t != nil {
+		return t.reported
+	}
+	return 0
+}
+
+// Repeats reports whether a point only repeats the previous one. Several processes of a trial may print each step.
+func Repeats(p, previous sweeps.Point) bool {
+	return p.Step == previous.Step && (p.Step > 0 || p.Value == previous.Value)
+}
+
+// record adds a finite value to a trial's curve.
+func (p *Pruner) record(t *training, point sweeps.Point) {
+	previous := t.latest
+	s := sample{curve: t.curve, n: 1, step: point.Step - t.origin, value: point.Value, best: point.Value}
+	if previous.n > 0 && previous.curve == s.curve {
+		s.n, s.best = previous.n+1, min(s.best, previous.best)
+	} else {
+		t.next, t.band = 1, sample{}
+	}
+	t.latest, t.sampled = s, s.n == t.next
+	if t.sampled {
+		t.next += max(1, s.n/20)
+	}
+	_, atBand := slices.BinarySearch(p.bands, s.n)
+	if atBand {
+		t.band = s
+	}
+	if t.sampled || atBand {
+		t.samples = append(t.samples, s)
+	}
+	// The trial has now reached the rungs since its previous value.
+	first, now := 0, p.position(s)
+	if previous.n > 0 {
+		first = sort.Search(len(p.rungs), func(i int) bool { return p.rungs[i].compare(p.position(previous)) > 0 })
+	}
+	for _, rung := range p.rungs[first:] {
+		if rung.compare(now) > 0 {
+			break
+		}
+		if value, has := p.valueAt(t, rung); has {
+			i, _ := slices.BinarySearch(p.ladder[rung], value)
+			p.ladder[rung] = slices.Insert(p.ladder[rung], i, value)
+		}
+	}
+}
+
+// byCount reports whether progress is the number of values instead of the step.
+func (p *Pruner) byCount() bool { return p.counts || p.lengths.perEpoch() }
+
+func (p *Pruner) position(s sample) position {
+	if p.byCount() {
+		return position{s.curve, int64(s.n)}
+	}
+	return position{s.curve, s.step}
+}
+
+func (p *Pruner) describe(at position) string {
+	unit := "step"
+	if p.byCount() {
+		unit = "iteration"
+	}
+	if at.curve > 0 {
+		return fmt.Sprintf("%s %d of curve %d", unit, at.step, at.curve+1)
+	}
+	return fmt.Sprintf("%s %d", unit, at.step)
+}
+
+// valueAt returns a trial's last value up to a position. It is false if the trial has not reached the position, or had
+// not yet reported on that curve.
+func (p *Pruner) valueAt(t *training, at position) (float64, bool) {
+	switch order := p.position(t.latest).compare(at); {
+	case t.latest.n == 0, order < 0:
+		return 0, false
+	case order == 0:
+		return t.latest.value, true
+	}
+	i := sort.Search(len(t.samples), func(i int) bool { return p.position(t.samples[i]).compare(at) > 0 })
+	if i == 0 || t.samples[i-1].curve != at.curve {
+		return 0, false
+	}
+	return t.samples[i-1].value, true
+}
+
+// maxRungs bounds the ladder. Only trials that all report at different steps need more.
+const maxRungs = 1024
+
+// valuesAt returns the sorted values at a position of all trials that have one.
+func (p *Pruner) valuesAt(at position) []float64 {
+	values, cached := p.ladder[at]
+	if cached {
+		return values
+	}
+	for _, t := range p.trials {
+		if value, has := p.valueAt(t, at); has {
+			values = append(values, value)
+		}
+	}
+	slices.Sort(values)
+	if len(p.rungs) == maxRungs {
+		p.clearLadder()
+	}
+	i, _ := slices.BinarySearchFunc(p.rungs, at, position.compare)
+	p.rungs, p.ladder[at] = slices.Insert(p.rungs, i, at), values
+	return values
+}
+
+func (p *Pruner) clearLadder() {
+	clear(p.ladder)
+	p.rungs = nil
+}

@@ -1,0 +1,168 @@
+package spec
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps"
+)
+
+// Baseline is the configuration that a sweep runs first, never stops early, and compares its best result with. It is a
+// reference and not a point of the search space, so ranges and constraints do not apply to it.
+//
+// It runs with every value of the parameters that are averaged or separate, such as seeds and datasets.
+type Baseline struct {
+	given map[string]any // by dotted name; includes the full budget of a method that promotes
+	// omitted are the other tuned parameters. The script does not receive them, and uses its own defaults.
+	omitted []string
+}
+
+// Omits reports whether the baseline leaves a parameter to the script's default.
+func (b *Baseline) Omits(name string) bool { return slices.Contains(b.omitted, name) }
+
+// IsBaseline reports whether a trial with these parameters runs the baseline.
+func (s *Spec) IsBaseline(params sweeps.Params) bool {
+	if s == nil || s.Baseline == nil {
+		return false
+	}
+	for _, p := range s.Space.params {
+		want, isGiven := s.Baseline.given[p.name()]
+		if !isGiven && !s.Baseline.Omits(p.name()) {
+			continue
+		}
+		v, has := params.Get(p.name())
+		if has && (!isGiven || !same(sweeps.Whole(v), sweeps.Whole(want))) || !has && isGiven && p.when == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// whyBaseline explains the parameters of a baseline trial.
+const whyBaseline = "the baseline"
+
+// baselines is 1 if the sweep has a baseline, and otherwise 0.
+func (s *Spec) baselines() int64 {
+	if s.Baseline == nil {
+		return 0
+	}
+	return 1
+}
+
+// baseline decodes the baseline key: the word defaults, or values of parameters.
+func (d *decoder) baseline(s *Spec, n *yaml.Node) {
+	var point []given
+	switch {
+	case n.Kind == yaml.MappingNode:
+		point, _ = d.partial(s, n, "", "baseline")
+	case n.Kind != yaml.ScalarNode || n.Value != "defaults":
+		d.errorf(n, "baseline must be defaults, or a mapping such as {lr: 0.001}, not %s", describe(n))
+	}
+	if s.Continue != "" {
+		d.errorf(n, "baseline cannot be combined with continue, which runs the trials in its own order; hint: remove one of them")
+	}
+	if s.DefineByRun {
+		d.errorf(n, "baseline cannot be combined with define_by_run; hint: list the configuration under include")
+	}
+	if len(d.errs) > 0 {
+		return
+	}
+	b := &Baseline{given: map[string]any{}}
+	if s.Budget != nil {
+		b.given[s.Budget.Parameter] = s.Budget.Rungs[len(s.Budget.Rungs)-1]
+	}
+	for _, g := range point {
+		p := s.Space.params[g.param]
+		if s.variesInBaseline(p) {
+			d.errorf(g.node, "the baseline runs with every value of %s, because its role is %s; hint: remove it from baseline", p.name(), s.Space.roleOf(p).Role)
+		}
+		b.given[p.name()], _ = d.value(g.node)
+	}
+	for _, p := range s.Space.params {
+		_, isGiven := b.given[p.name()]
+		if isGiven || p.couples != nil || p.dist == Constant || p.dist == Derived && p.row == nil || s.variesInBaseline(p) {
+			continue
+		}
+		b.omitted = append(b.omitted, p.name())
+	}
+	s.Baseline = b
+	q, err := s.baselinePlan()
+	if err == nil {
+		_, err = q.At(0)
+	}
+	if err != nil {
+		d.errorf(n, "baseline: %v", err)
+		return
+	}
+	for _, p := range q.spec.Space.params {
+		if p.omitted && p.when == nil && slices.ContainsFunc(s.Command, regexp.MustCompile(`\$\{?`+regexp.QuoteMeta(p.name())+`([^\w.:?]|$)`).MatchString) {
+			d.refusef(n, "baseline has no value for %s, which the command needs; hint: add it, as in baseline: {%[1]s: VALUE}", p.name())
+		}
+	}
+}
+
+// variesInBaseline reports whether the baseline runs with every value of a parameter, as all other configurations do.
+func (s *Spec) variesInBaseline(p *param) bool {
+	r := s.Space.roleOf(p)
+	return p.dist != Constant && r.Role != Tune && (r.Stated || s.Method == Grid)
+}
+
+// WithDefaults returns a sweep file whose baseline has the script's defaults for the parameters that it omits. Tables and
+// figures can then show these values, and a search can learn from them. defaults returns them by parameter, as YAML. It is
+// called only if one is needed.
+func WithDefaults(source []byte, file string, defaults func(*Spec) map[string]string) []byte {
+	written := topLevel(source)["baseline"]
+	if written == nil {
+		return source
+	}
+	s, err := Parse(source, file)
+	if err != nil || s.Baseline == nil || len(s.Baseline.omitted) == 0 {
+		return source
+	}
+	values := inFlow(nil)
+	if written.Kind == yaml.MappingNode {
+		values = inFlow(written)
+	}
+	known, before := defaults(s), len(values.Content)
+	for _, name := range s.Baseline.omitted {
+		if value := known[strings.ReplaceAll(name, "-", "_")]; value != "" {
+			setEntry(values, name, inFlow(nodeOf(value)))
+		}
+	}
+	if len(values.Content) == before {
+		return source
+	}
+	return withKey(source, "baseline", onLine(values))
+}
+
+// baselinePlan returns the plan of a grid that has only the baseline.
+func (s *Spec) baselinePlan() (*Plan, error) {
+	only, space := *s, *s.Space
+	only.Method, only.Space, only.Budget, only.Include, only.First = Grid, &space, nil, nil, nil
+	space.params, space.constraints, space.conditional = slices.Clone(space.params), nil, nil
+	needsOmitted := func(x *expression) bool {
+		return x != nil && slices.ContainsFunc(s.Space.inputs(x), func(i int) bool { return s.Baseline.Omits(s.Space.params[i].name()) })
+	}
+	for i, original := range s.Space.params {
+		p := *original
+		v, isGiven := s.Baseline.given[p.name()]
+		omitted := !isGiven && (s.Baseline.Omits(p.name()) || needsOmitted(p.expr) || p.dist == Constant && needsOmitted(p.when))
+		if isGiven || omitted || p.couples != nil && !s.variesInBaseline(original) {
+			p = param{path: p.path, at: p.at, dist: Constant, values: []any{v}, kind: p.kind, couples: p.couples, when: p.when, omitted: omitted}
+		}
+		if p.when != nil && !p.omitted && needsOmitted(p.when) {
+			p.when = nil // whether it exists is up to the script
+		}
+		if space.params[i] = &p; p.when != nil && !p.omitted {
+			space.conditional = append(space.conditional, i)
+		}
+	}
+	q, err := only.plan()
+	if err == nil {
+		q.baseline = true
+	}
+	return q, err
+}

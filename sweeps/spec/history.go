@@ -1,0 +1,52 @@
+package spec
+
+import (
+	"fmt"
+	"math"
+
+	"swath/sweeps"
+)
+
+// History says how many earlier trials an adaptive search can learn from.
+type History struct {
+	Finished, Usable int
+	Why              string // the most common reason why a finished trial is not usable
+}
+
+// Lost reports whether the search cannot use most of the trials.
+func (h History) Lost() bool { return 2*h.Usable < h.Finished }
+
+// History checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
+func (p *Plan) History(trials []*sweeps.Trial) (h History) {
+	axes, space := p.spec.Space.axes()
+	reasons := map[string]int{}
+	for _, t := range trials {
+		if t.State != sweeps.TrialFinished || p.spec.IsBaseline(t.Params) {
+			continue
+		}
+		h.Finished++
+		why := "their conditional parameters differ"
+		if value, _ := p.result(t); math.IsNaN(value) {
+			why = "they have no value of " + p.spec.Objective.Name
+		} else if _, inside := p.locate(axes, space, t.Params); inside {
+			h.Usable++
+			continue
+		}
+		for i, a := range axes {
+			q := p.spec.Space.params[a.param]
+			if x, ok := a.coordinate(q, t.Params); ok && (space[i].Choices > 0 || !(x < space[i].Low || x > space[i].High)) {
+				continue
+			}
+			if _, has := t.Params.Get(q.name()); has || q.couples != nil {
+				why = fmt.Sprintf("their %s is outside the search space", q.name())
+			} else {
+				why = "they have no parameter " + q.name()
+			}
+			break
+		}
+		if reasons[why]++; reasons[why] > reasons[h.Why] {
+			h.Why = why
+		}
+	}
+	return h
+}

@@ -1,0 +1,70 @@
+package spec
+
+import (
+	"fmt"
+	"math"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps"
+)
+
+// patience decodes after how many trials without improvement a search ends.
+func (d *decoder) patience(s *Spec, n *yaml.Node) {
+	s.Patience, _ = d.whole(n, "patience", 1, math.MaxInt32)
+	switch {
+	case s.Method == Grid, s.Method == Random && s.Unique:
+		d.errorf(n, "patience ends a search, but this sweep runs each configuration of a grid; hint: remove it, or use method: bayes")
+	case s.Method == NSGA2, s.Method == PBT:
+		d.errorf(n, "patience does not apply to method %s; hint: remove it, and limit the sweep with run_cap", s.Method)
+	case s.Objective.Name == "":
+		d.errorf(n, "patience needs an objective; hint: add metric: {name: loss, goal: minimize}")
+	case !s.Method.Searches() && s.crossing() != nil && s.crossing().problems > 1:
+		d.errorf(n, "with a separate parameter, patience needs an adaptive method; hint: use method: bayes")
+	case s.Reuse:
+		d.errorf(n, "patience cannot be combined with reuse; hint: remove one of them")
+	}
+}
+
+// Proposes reports whether each trial is computed by [Plan.Propose], because it depends on the results so far.
+func (s *Spec) Proposes() bool { return s.Method.Searches() || s.DefineByRun || s.Patience > 0 }
+
+// stalled returns a *[sweeps.StalledError] if the search has run out of patience, and [sweeps.ErrNotYet] if only a running
+// trial can prevent that. The seeds of a configuration count once, with their mean.
+func (p *Plan) stalled(trials []*sweeps.Trial) error {
+	if p.spec.Patience == 0 {
+		return nil
+	}
+	best, since, running := math.Inf(1), int64(0), false
+	for len(trials) > 0 {
+		first := trials[0].Index
+		sum, n, feasible, ended := 0.0, 0.0, true, true
+		for ; len(trials) > 0 && trials[0].Index/p.repeat == first/p.repeat; trials = trials[1:] {
+			value, over := p.result(trials[0])
+			if ended = ended && over; over && !math.IsNaN(value) {
+				sum, n = sum+value, n+1
+				feasible = feasible && p.spec.Limits.Violation(trials[0].LastValue) == 0
+			}
+		}
+		switch {
+		case !ended:
+			running = true
+		case n == 0: // a failure says nothing about the progress of the search
+		case feasible && sum/n < best:
+			best, since = sum/n, 0
+		default:
+			since++
+		}
+	}
+	switch {
+	case math.IsInf(best, 1) || since < p.spec.Patience:
+		return nil
+	case running:
+		return sweeps.ErrNotYet
+	}
+	unit := "trials"
+	if p.repeat > 1 {
+		unit = "configurations"
+	}
+	return &sweeps.StalledError{Reason: fmt.Sprintf("%s has not improved in the last %d %s (patience: %d)", p.spec.Objective.Name, since, unit, p.spec.Patience)}
+}
