@@ -83,7 +83,7 @@ func (k Kubernetes) Job(id string, n Need) (object, error) {
 		command = append(command, "--home", "/tmp/swath")
 	}
 	container["name"], container["image"] = "worker", k.Image
-	container["command"] = append(command, "--name", n.workerName("kubernetes")+id)
+	container["command"] = append(command, "--name", n.WorkerName("kubernetes")+id)
 	if k.Join != "" {
 		env, _ := container["env"].([]any)
 		container["env"] = append(slices.Clip(env), object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secret(), "key": "join"}}})
@@ -172,7 +172,10 @@ func (k Kubernetes) Jobs(ctx context.Context) (list []Job, err error) {
 		if j.has("Complete") || j.has("Failed") {
 			continue
 		}
-		job := Job{ID: j.Metadata.Name, Waits: pods[j.Metadata.Name].waits()}
+		job := Job{ID: j.Metadata.Name, State: Running, Reason: pods[j.Metadata.Name].waits()}
+		if job.Reason != "" {
+			job.State = Waiting
+		}
 		_ = json.Unmarshal([]byte(j.Metadata.Annotations[needAnnotation]), &job.Need) // a job without it matches no need
 		list = append(list, job)
 	}
@@ -180,7 +183,11 @@ func (k Kubernetes) Jobs(ctx context.Context) (list []Job, err error) {
 }
 
 // Submit is part of [Queue]. The cluster may add machines for the job, so the job is submitted whatever machines there are now.
-func (k Kubernetes) Submit(ctx context.Context, n Need) (string, error) {
+func (k Kubernetes) Submit(ctx context.Context, n Need, join string) (string, error) {
+	k.Join = join
+	if err := k.Prepare(ctx); err != nil {
+		return "", fmt.Errorf("copy the workers' token to the cluster: %w", err)
+	}
 	id := "swath-" + k.Name + "-" + strings.ToLower(rand.Text()[:8])
 	job, err := k.Job(id, n)
 	if err != nil {
@@ -239,38 +246,40 @@ func (p podStatus) waits() string {
 // Largest is part of [Queue]. The cluster may add machines of any size.
 func (k Kubernetes) Largest(context.Context) int64 { return 0 }
 
-// Failed is part of [Queue].
-func (k Kubernetes) Failed(ctx context.Context, id string) (bool, error) {
-	out, err := k.run(ctx, nil, "get", "job", id, "--output=json")
-	if err != nil {
-		return false, err
-	}
+// Result implements [Queue].
+func (k Kubernetes) Result(ctx context.Context, id string) Result {
 	var j kubernetesJob
-	err = json.Unmarshal(out, &j)
-	return j.has("Failed"), err
-}
-
-// OutOfMemory is part of [Queue].
-func (k Kubernetes) OutOfMemory(ctx context.Context, id string) bool {
+	if out, err := k.run(ctx, nil, "get", "job", id, "--output=json"); err == nil && json.Unmarshal(out, &j) == nil && !j.has("Failed") {
+		return Result{}
+	}
 	pods, _ := k.pods(ctx) // without the right to list them, it is not known
 	for _, c := range pods[id].Status.ContainerStatuses {
 		if t := c.State.Terminated; t != nil && t.Reason == "OOMKilled" {
-			return true
+			return Result{Failed: true, OutOfMemory: true, Message: "its container ran out of memory"}
 		}
-	}
-	return false
-}
-
-// Output is part of [Queue].
-func (k Kubernetes) Output(id string) string {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	if k.OutOfMemory(ctx, id) {
-		return "its container ran out of memory"
 	}
 	out, err := k.run(ctx, nil, "logs", "job/"+id, "--tail=3")
 	if err != nil {
-		return "kubectl could not read its output"
+		return Result{Failed: true, Message: "kubectl could not read its output"}
 	}
-	return lastError(string(out))
+	return Result{Failed: true, Message: lastError(string(out))}
+}
+
+// Cancel implements [Queue].
+func (k Kubernetes) Cancel(ctx context.Context, id string) error {
+	_, err := k.run(ctx, nil, "delete", "job", id, "--ignore-not-found", "--wait=false")
+	return err
+}
+
+// Template implements [Queue].
+func (k Kubernetes) Template() string { return Fingerprint(k.Image, k.Worker, k.GPU, k.Pod) }
+
+// Describe implements [Queue].
+func (k Kubernetes) Describe(_ context.Context, n Need) (string, error) {
+	job, err := k.Job("swath-"+k.Name+"-ID", n)
+	if err != nil {
+		return "", err
+	}
+	text, err := json.MarshalIndent(job, "", "  ")
+	return string(text) + "\n", err
 }

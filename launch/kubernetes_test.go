@@ -209,7 +209,7 @@ func TestKubernetes(t *testing.T) {
 		t.Errorf("the token is not in a secret: %v", s)
 	}
 	need := Need{CPUs: 4, Memory: 8 << 30, GPUs: 1, Time: time.Hour}
-	id, err := k.Submit(t.Context(), need)
+	id, err := k.Submit(t.Context(), need, k.Join)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -253,13 +253,10 @@ func TestKubernetes(t *testing.T) {
 	}
 	const full = "0/3 nodes are available: 3 Insufficient nvidia.com/gpu."
 	status(object{"conditions": []object{{"type": "PodScheduled", "status": "False", "message": full}}})
-	if jobs, err = k.Jobs(t.Context()); err != nil || jobs[0].Waits != full {
+	if jobs, err = k.Jobs(t.Context()); err != nil || jobs[0].Reason != full {
 		t.Errorf("the job waits, and the queue says %+v, %v", jobs, err)
 	}
 	status(object{"containerStatuses": []object{{"state": object{"terminated": object{"reason": "OOMKilled"}}}}})
-	if said := k.Output(id); !k.OutOfMemory(t.Context(), id) || !strings.Contains(said, "ran out of memory") {
-		t.Errorf("the container ran out of memory, and the output is %q", said)
-	}
 
 	api.mu.Lock()
 	job["status"] = object{"conditions": []object{{"type": "Failed", "status": "True"}}}
@@ -267,11 +264,11 @@ func TestKubernetes(t *testing.T) {
 	if jobs, err = k.Jobs(t.Context()); err != nil || len(jobs) != 0 {
 		t.Errorf("a job that failed is still there: %+v, %v", jobs, err)
 	}
-	if failed, err := k.Failed(t.Context(), id); err != nil || !failed {
-		t.Errorf("the job did not fail: %v, %v", failed, err)
+	if r := k.Result(t.Context(), id); !r.Failed || !r.OutOfMemory || !strings.Contains(r.Message, "ran out of memory") {
+		t.Errorf("the container ran out of memory, and the result is %+v", r)
 	}
 	k.Pod = map[string]any{"nodeSelektor": map[string]any{"zone": "lab"}}
-	if _, err := k.Submit(t.Context(), need); err == nil || !strings.Contains(err.Error(), "BadRequest") {
+	if _, err := k.Submit(t.Context(), need, ""); err == nil || !strings.Contains(err.Error(), "BadRequest") {
 		t.Errorf("a field that pods do not have: %v", err)
 	}
 }

@@ -19,13 +19,13 @@ func TestMissing(t *testing.T) {
 		"as many as the limit allows": {waiting: []Demand{{Need: small, Waiting: 30}}, slots: 1, limit: 9, small: 9},
 		"several trials share one":    {waiting: []Demand{{Need: small, Waiting: 5}}, slots: 2, limit: 9, small: 3},
 		"those on their way count":    {waiting: []Demand{{Need: small, Waiting: 3}}, jobs: []Job{{ID: "1", Need: small}, {ID: "2", Need: small}}, slots: 1, limit: 9, small: 1},
-		"the busy do not":             {waiting: []Demand{{Need: small, Waiting: 1}}, jobs: []Job{{ID: "1", Need: small, Busy: true}}, slots: 1, limit: 9, small: 1},
-		"but take from the limit":     {waiting: []Demand{{Need: small, Waiting: 1}}, jobs: []Job{{ID: "1", Need: small, Busy: true}}, slots: 1, limit: 1},
+		"the busy do not":             {waiting: []Demand{{Need: small, Waiting: 1}}, jobs: []Job{{ID: "busy", Need: small}}, slots: 1, limit: 9, small: 1},
+		"but take from the limit":     {waiting: []Demand{{Need: small, Waiting: 1}}, jobs: []Job{{ID: "busy", Need: small}}, slots: 1, limit: 1},
 		"no sweep takes all":          {waiting: []Demand{{Need: small, Waiting: 100}, {Need: big, Waiting: 100}}, slots: 1, limit: 4, small: 2, big: 2},
 		"others' workers are no use":  {waiting: []Demand{{Need: big, Waiting: 1}}, jobs: []Job{{ID: "1", Need: small}}, slots: 1, limit: 9, big: 1},
 	} {
 		got := map[Need]int{}
-		for _, d := range Missing(c.waiting, c.jobs, c.slots, c.limit) {
+		for _, d := range Missing(c.waiting, c.jobs, map[string]bool{"busy": true}, c.slots, c.limit) {
 			got[d.Need]++
 		}
 		if got[small] != c.small || got[big] != c.big {
@@ -55,7 +55,7 @@ func TestOutgrown(t *testing.T) {
 		if n.Memory != c.want || n.More != (c.want > c.asked) {
 			t.Errorf("%+v: the next job gets %+v", c, n)
 		}
-		if again := (Need{Memory: c.asked}).Outgrown(n.workerName("slurm")+"14", 0); c.want > c.asked && again.Memory != min(2*c.want, 8*c.asked) {
+		if again := (Need{Memory: c.asked}).Outgrown(n.WorkerName("slurm")+"14", 0); c.want > c.asked && again.Memory != min(2*c.want, 8*c.asked) {
 			t.Errorf("%+v: after a job with %+v comes one with %+v", c, n, again)
 		}
 	}

@@ -22,7 +22,6 @@ import (
 	"swath/launch"
 	"swath/launch/autoscale"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -31,7 +30,11 @@ type queueOptions struct {
 	limit, slots int
 	idle         time.Duration
 	dryRun, once bool
-	args         []string // for sbatch or kubectl
+	args         []string // for the scheduler's commands
+
+	// The fields below are set by each launcher, not by flags.
+	singleUseTokens bool // each job gets its own token, because other users of the scheduler can read jobs
+	ownGPUs         bool // the user's options request GPUs for every job, whatever the sweep file says
 }
 
 func (a *commands) slurmCommand() *cobra.Command {
@@ -125,28 +128,25 @@ func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetes
 			return fmt.Errorf("--pod %s: expected a JSON object with pod spec fields: %w", opt.pod, console.WithoutPath(err))
 		}
 	}
-	return a.launchKubernetes(ctx, queue, opt.queueOptions)
+	return a.runLauncher(ctx, "kubernetes", opt.queueOptions, func(c *cluster) (launch.Queue, error) {
+		queue.Name, queue.Worker = c.name, append([]string{"swath"}, c.worker...)
+		return queue, nil
+	})
 }
 
-func (a *commands) launchKubernetes(ctx context.Context, queue launch.Kubernetes, opt queueOptions) error {
-	c, err := a.cluster(ctx, "kubernetes", opt)
+// runLauncher runs `swath launch KIND` with the queue that newQueue returns.
+func (a *commands) runLauncher(ctx context.Context, kind string, opt queueOptions, newQueue func(*cluster) (launch.Queue, error)) error {
+	c, err := a.cluster(ctx, kind, opt)
 	if err != nil {
 		return err
 	}
 	defer c.cl.Close()
-	queue.Name, queue.Join, queue.Worker = c.name, c.join, append([]string{"swath"}, c.worker...)
-	if opt.dryRun {
-		return a.showJobs(ctx, c.cl, queue, opt, func(n launch.Need) (string, error) {
-			job, err := queue.Job("swath-"+c.name+"-ID", n)
-			if err != nil {
-				return "", err
-			}
-			text, err := json.MarshalIndent(job, "", "  ")
-			return string(text) + "\n", err
-		})
+	queue, err := newQueue(c)
+	if err != nil {
+		return err
 	}
-	if err := queue.Prepare(ctx); err != nil {
-		return fmt.Errorf("copy the workers' token to the cluster: %w", err)
+	if opt.dryRun {
+		return a.showJobs(ctx, c.cl, queue, opt)
 	}
 	return a.autoscale(ctx, c, queue, opt)
 }
@@ -154,10 +154,10 @@ func (a *commands) launchKubernetes(ctx context.Context, queue launch.Kubernetes
 // cluster is what all kinds of cluster need.
 type cluster struct {
 	cl     *home.Client
-	name   string // of the home
-	dir    string
+	name   string   // of the home
+	dir    string   // in the swath home, for the files of this kind of launcher; "name", "token" and "jobs" are taken
 	worker []string // the command line of a worker, without the program's name
-	join   string   // address and token with which workers join; empty if none is needed
+	addr   string   // of the coordinator, for workers
 }
 
 // cluster prepares the directory, the command line and the token for jobs of a kind.
@@ -184,35 +184,36 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	if server.IsLoopbackAddress(addr) {
 		a.Warn("other machines cannot reach the coordinator at %s\nhint: start it with --listen 0.0.0.0:7420", addr)
 	}
-	c := &cluster{cl: cl, name: name, dir: dir, worker: []string{
+	c := &cluster{cl: cl, name: name, dir: dir, addr: addr, worker: []string{
 		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idle.String(),
 	}}
 	for _, l := range a.Config.Labels {
 		c.worker = append(c.worker, "--label", l)
 	}
-	if cl.Member && !opt.dryRun {
-		if err := c.makeToken(ctx, addr); err != nil {
-			cl.Close()
-			return nil, err
-		}
-	}
 	return c, nil
 }
 
-// makeToken sets what workers join with. A token serves all calls of half a month, or cron would make thousands.
-func (c *cluster) makeToken(ctx context.Context, addr string) error {
+// join returns the SWATH_JOIN of the next job. A shared token serves all jobs of half a month, or cron would create thousands.
+func (c *cluster) join(ctx context.Context, singleUse bool) (string, error) {
 	const life = 30 * 24 * time.Hour
+	if !c.cl.Member {
+		return "", nil
+	}
+	if singleUse {
+		_, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Uses: 1}, life)
+		return c.addr + "/" + secret, err
+	}
 	file := filepath.Join(c.dir, "token")
 	var kept struct{ ID, Secret string }
 	tokens, _, err := c.cl.Access(ctx)
 	if err != nil {
-		return err
+		return "", err
 	}
 	_ = fileio.ReadJSON(file, &kept) // there may be none yet
 	if !slices.ContainsFunc(tokens, func(t sweeps.JoinToken) bool { return t.ID == kept.ID && t.Expires.After(console.Now().Add(life/2)) }) {
 		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker}, life)
 		if err != nil {
-			return err
+			return "", err
 		}
 		kept.ID, kept.Secret = t.ID, secret
 		text, err := json.Marshal(kept)
@@ -220,11 +221,10 @@ func (c *cluster) makeToken(ctx context.Context, addr string) error {
 			err = fileio.ReplaceSecretly(file, text)
 		}
 		if err != nil {
-			return fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
+			return "", fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
 		}
 	}
-	c.join = addr + "/" + kept.Secret
-	return nil
+	return c.addr + "/" + kept.Secret, nil
 }
 
 func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
@@ -232,29 +232,13 @@ func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
 	}
-	c, err := a.cluster(ctx, "slurm", opt)
-	if err != nil {
-		return err
-	}
-	defer c.cl.Close()
-	queue := launch.Slurm{Name: c.name, Dir: c.dir, Args: opt.args, Worker: append(append([]string{program}, c.worker...), "--data", a.Config.Data)}
-	if c.join != "" {
-		queue.Env = []string{"SWATH_JOIN=" + c.join}
-	}
-	if opt.dryRun {
-		return a.showJobs(ctx, c.cl, queue, opt, func(n launch.Need) (string, error) {
-			args, script := queue.Command(ctx, n)
-			for i, word := range args {
-				args[i] = command.Quoted(word)
-			}
-			return strings.Join(args, " ") + " <<'END'\n" + script + "END\n", nil
-		})
-	}
-	return a.autoscale(ctx, c, queue, opt)
+	return a.runLauncher(ctx, "slurm", opt, func(c *cluster) (launch.Queue, error) {
+		return launch.Slurm{Name: c.name, Dir: c.dir, Args: opt.args, Worker: slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data})}, nil
+	})
 }
 
 // showJobs prints the jobs that would be submitted, each kind once.
-func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Queue, opt queueOptions, text func(launch.Need) (string, error)) error {
+func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Queue, opt queueOptions) error {
 	demands, unmet, err := autoscale.Demands(ctx, cl.Client, queue, opt.slots, a.Config.WorkerLabels(), nil)
 	if err != nil {
 		return err
@@ -266,13 +250,13 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 		a.Note("no trials are waiting for a worker")
 	}
 	counts := map[launch.Need]int{}
-	missing := launch.Missing(demands, nil, opt.slots, opt.limit)
+	missing := launch.Missing(demands, nil, nil, opt.slots, opt.limit)
 	for _, d := range missing {
 		counts[d.Need]++
 	}
 	for _, d := range missing {
 		if n := counts[d.Need]; n > 0 {
-			job, err := text(d.Need)
+			job, err := queue.Describe(ctx, d.Need)
 			if err != nil {
 				return err
 			}
@@ -292,6 +276,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue, opt queueOptions) error {
 	scaler := autoscale.New(c.cl.Client, queue, autoscale.Options{
 		Slots: opt.slots, Limit: opt.limit, Labels: a.Config.WorkerLabels(), Note: a.Note, Message: console.OneLine,
+		Join: func(ctx context.Context) (string, error) { return c.join(ctx, opt.singleUseTokens) },
 	})
 	if opt.once {
 		return scaler.RunOnce(ctx, filepath.Join(c.dir, "jobs"))

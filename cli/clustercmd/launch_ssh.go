@@ -31,7 +31,8 @@ func (a *commands) launchCommand() *cobra.Command {
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		Args:    app.ExactArgs(0, "a subcommand (slurm or kubernetes)"),
 	}
-	cmd.AddCommand(a.slurmCommand(), a.kubernetesCommand(), &cobra.Command{
+	cmd.AddCommand(a.launchers()...)
+	cmd.AddCommand(&cobra.Command{
 		Use: "here", Short: "Start or stop a worker in the background, as requested on standard input", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.launchHere(cmd.Context()) },
 	}, &cobra.Command{

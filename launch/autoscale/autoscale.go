@@ -29,6 +29,8 @@ type Options struct {
 	Limit  int               // the maximum number of jobs
 	Labels map[string]string // of the jobs' workers
 	Note   func(format string, args ...any)
+	// Join returns the SWATH_JOIN of the next job, or "" if workers need no token.
+	Join func(context.Context) (string, error)
 	// Message formats an error for Note.
 	Message func(error) string
 }
@@ -117,7 +119,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	there, waits := map[string]bool{}, ""
+	there, busy, waits := map[string]bool{}, map[string]bool{}, ""
 	for i := range jobs {
 		j := &jobs[i]
 		there[j.ID] = true
@@ -127,12 +129,12 @@ func (k *Autoscaler) reconcile(ctx context.Context) error {
 		for _, w := range workers {
 			if w.Connected && strings.HasSuffix(w.Name, "-"+j.ID) {
 				k.jobs[j.ID].Met = true
-				j.Busy = w.Running > 0
-				k.jobs[j.ID].Busy = k.jobs[j.ID].Busy || j.Busy
+				busy[j.ID] = w.Running > 0
+				k.jobs[j.ID].Busy = k.jobs[j.ID].Busy || busy[j.ID]
 			}
 		}
 		if !k.jobs[j.ID].Met && waits == "" {
-			waits = j.Waits
+			waits = j.Reason
 		}
 	}
 	if waits != "" {
@@ -152,8 +154,12 @@ func (k *Autoscaler) reconcile(ctx context.Context) error {
 	}
 	k.unmet = unmet
 	var refused error
-	for _, d := range launch.Missing(demands, jobs, k.options.Slots, k.options.Limit) {
-		id, err := k.queue.Submit(ctx, d.Need)
+	for _, d := range launch.Missing(demands, jobs, busy, k.options.Slots, k.options.Limit) {
+		join, err := k.options.Join(ctx)
+		if err != nil {
+			return err
+		}
+		id, err := k.queue.Submit(ctx, d.Need, join)
 		if err != nil {
 			refused = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
@@ -181,21 +187,21 @@ func (k *Autoscaler) reap(ctx context.Context, there map[string]bool) error {
 		if there[id] {
 			continue
 		}
-		failed, err := k.queue.Failed(ctx, id) // clusters soon forget the jobs that have ended
-		if err == nil && failed && k.queue.OutOfMemory(ctx, id) {
+		result := k.queue.Result(ctx, id)
+		if result.OutOfMemory {
 			k.ranOut = append(k.ranOut[max(0, len(k.ranOut)-100):], id)
 		}
 		switch {
-		case err == nil && failed && job.Met:
-			k.say("job %s has failed: %s", id, k.queue.Output(id))
+		case result.OutOfMemory || result.Failed && result.Message != "" && job.Met:
+			k.say("job %s has failed: %s", id, result.Message)
 		case job.Met && !job.Busy && k.waitsIn(ctx, job.Sweep):
 			k.failed++ // or there would be another such job for ever
 			last = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
-		case err == nil && !failed || job.Met:
+		case !result.Failed || job.Met:
 			k.say("job %s has ended", id)
 		default:
 			k.failed++
-			last = fmt.Errorf("job %s ended before its worker was ready: %s", id, k.queue.Output(id))
+			last = fmt.Errorf("job %s ended before its worker was ready: %s", id, result.Message)
 		}
 	}
 	return last
