@@ -69,7 +69,7 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 		return a.PrintJSON(e)
 	}
 	for _, line := range e.Lines {
-		fmt.Fprintln(a.Stdout, tabular.Clean(line))
+		fmt.Fprintln(a.Stdout, sweeps.MessageLines(tabular.Clean(line)))
 	}
 	return nil
 }

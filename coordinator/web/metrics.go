@@ -52,11 +52,11 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request, c *coordinator.
 	if err != nil {
 		return err
 	}
-	e.family("swath_person_slots", "Slots that the running trials of a person have.")
+	e.family("swath_person_slots", "Slots that the running trials of a user have.")
 	for _, u := range people {
 		e.value("swath_person_slots", float64(u.SlotsNow), "person", u.By)
 	}
-	e.family("swath_person_gpus", "GPUs that the running trials of a person have.")
+	e.family("swath_person_gpus", "GPUs that the running trials of a user have.")
 	for _, u := range people {
 		e.value("swath_person_gpus", u.GPUsNow, "person", u.By)
 	}

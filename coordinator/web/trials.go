@@ -22,7 +22,7 @@ func number(r *http.Request, name string) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("%w: %s=%s: want a whole number", sweeps.ErrInvalid, name, text)
+		return 0, fmt.Errorf("%w: %s=%s: expected an integer", sweeps.ErrInvalid, name, text)
 	}
 	return n, nil
 }

@@ -112,11 +112,11 @@ func TestExcludeInDraws(t *testing.T) {
 func TestMistakesInPoints(t *testing.T) {
 	const base = "program: a\nmethod: grid\nparameters: {a: {values: [1, 2]}, b: {values: [1, 2]}}\n"
 	for keys, want := range map[string]string{
-		"exclude: {a: 1}":                         `f.yaml:4:10: exclude must be a list of points, as in exclude: [{lr: 0.1, optimizer: sgd}], not a mapping`,
+		"exclude: {a: 1}":                         `f.yaml:4:10: exclude must be a list of configurations, as in exclude: [{lr: 0.1, optimizer: sgd}], not a mapping`,
 		"exclude: [{aa: 1}]":                      `f.yaml:4:12: exclude: there is no parameter "aa"; did you mean "a"?`,
-		"exclude: [{}]":                           `f.yaml:4:11: exclude: the point has no parameter`,
+		"exclude: [{}]":                           `f.yaml:4:11: exclude: the configuration is empty`,
 		"exclude: [{a: 1}, {a: 2}]":               `exclude`,
-		"include: [{a: 3}]\nzip: [a, b]":          `f.yaml:4:11: include: zip couples a, b: give each of them a value`,
+		"include: [{a: 3}]\nzip: [a, b]":          `f.yaml:4:11: include: zip couples a, b; hint: specify a value for each of them`,
 		"include: [{a: 3}]\nconstraints: [a < 3]": `f.yaml:4:11: include: constraint "a < 3" excludes every configuration`,
 	} {
 		_, _, err := Read([]byte(base+keys), "f.yaml")

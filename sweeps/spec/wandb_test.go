@@ -116,7 +116,7 @@ func TestNearKeysAreMistakes(t *testing.T) {
 		{ours + "retries: many\n", "sweep.yaml:4:10: retries must be an integer"},
 		{strings.Replace(base, "grid", "sobol", 1) + "constrains: [lr > 0.05]\n", `did you mean "constraints"?`},
 		{base + "timeout: 2 hours\n", "timeout must be a duration"},
-		{base + "exclude: {lr: 0.1}\n", "exclude must be a list of points"},
+		{base + "exclude: {lr: 0.1}\n", "exclude must be a list of configurations"},
 		{strings.Replace(base, "method: grid", "method: bayes\nmetric: loss", 1), "metric must have a name and a goal"},
 	} {
 		_, err := Parse([]byte(c.file), "sweep.yaml")

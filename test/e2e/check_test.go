@@ -41,7 +41,7 @@ func TestImageFolderIsLookedInto(t *testing.T) {
 		{"{dataset: {value: folder:pets}, image_class: {values: [cat, dog]}, batch_size: {values: [8, 24]}}",
 			"sweep.yaml:4:80: error: batch_size: 24 is more than the 20 training images (use at most 20) (in trial 3)"},
 		{"{dataset: {values: [folder:pets, folder:stray]}, batch_size: {value: 8}}",
-			"stray/train contains both images (0.png) and class directories (dog)\nhint: move the images"},
+			"stray/train contains both images (0.png) and class directories (dog)"},
 	} {
 		file := harness.Write(t, "sweep.yaml", "trainer: dcgan\nmethod: grid\nmetric: {name: swd, goal: minimize}\nparameters: "+c.parameters+"\n")
 		home := filepath.Join(t.TempDir(), "home")

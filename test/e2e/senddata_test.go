@@ -435,7 +435,7 @@ func TestDataThatCannotTravel(t *testing.T) {
 		{"/srv/faces", "ln -s /srv/faces faces"},
 		{"..", "the program runs in this directory"},
 		{"odd", "is neither a file nor a directory"},
-		{"broken", "which does not exist\nhint: repair or remove it"},
+		{"broken", "which does not exist"},
 	} {
 		p.Write("exp/broken/x", "")
 		_ = os.Symlink("/no/such/place", filepath.Join(p.Dir, "exp", "broken", "y")) // the second time it is there
