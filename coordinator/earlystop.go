@@ -163,7 +163,7 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 				err = c.beginAttempt(e, b.Ref.TrialKey)
 			}
 			if err != nil { // the next points try again
-				c.cfg.Log.Error("early stopping waits until the points can be read", "attempt", b.Ref, "err", err)
+				c.cfg.Log.Error("early stopping waits until the metrics can be read", "attempt", b.Ref, "err", err)
 				continue
 			}
 			for k := range batches {

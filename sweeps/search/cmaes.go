@@ -47,10 +47,10 @@ func CMAES(s Space, h History, seed uint64) Proposal {
 	r, closed := generator(seed, number, 'c'), h.closed(s)
 	for range draws {
 		if p := c.draw(r); !closed.has(p) {
-			return Proposal{Point: p, Why: "distribution that follows the better results"}
+			return Proposal{Point: p, Why: "sampled from the distribution that CMA-ES fitted to the better results"}
 		}
 	}
-	return Proposal{Point: closed.open(s.Random(r), r), Why: "random: all likely points were tried"}
+	return Proposal{Point: closed.open(s.Random(r), r), Why: "random: all likely configurations were tried"}
 }
 
 func newCloud(s Space) *cloud {

@@ -27,10 +27,10 @@ func NSGA2(s Space, h History, seed uint64) Proposal {
 		step := 0.3 * math.Pow(0.1, r.Float64()) // mostly small, sometimes a jump
 		p := s.Near(s.cross(parent(), parent(), r), step, 1/float64(len(s)), r)
 		if !closed.has(p) {
-			return Proposal{Point: p, Why: "a mix of two of the best trade-offs so far"}
+			return Proposal{Point: p, Why: "a crossover of two configurations from the Pareto front"}
 		}
 	}
-	return Proposal{Point: closed.open(s.Random(r), r), Why: "random: the mixes of the best trade-offs were tried"}
+	return Proposal{Point: closed.open(s.Random(r), r), Why: "random: the crossovers of the Pareto front were tried"}
 }
 
 // survivors returns the best points, front by front. Within a front, points with a larger crowding distance come

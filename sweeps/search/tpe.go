@@ -217,7 +217,7 @@ func TPE(s Space, h History, seed uint64) Proposal {
 		}
 	}
 	if best == nil {
-		return Proposal{Point: closed.open(s.Random(r), r), Why: "random: all likely points were tried"}
+		return Proposal{Point: closed.open(s.Random(r), r), Why: "random: all likely configurations were tried"}
 	}
 	return Proposal{Point: best, Why: "density of the best results"}
 }

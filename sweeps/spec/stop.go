@@ -63,7 +63,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	}
 	for _, e := range entries {
 		if e.key != "type" && !slices.Contains(keys, e.key) {
-			d.warnf(e.at, "%s has no effect with early_terminate of type %s: the keys of this type are %s", e.key, name, strings.Join(keys, ", "))
+			d.warnf(e.at, "%s has no effect with early_terminate of type %s; hint: the keys of this type are %s", e.key, name, strings.Join(keys, ", "))
 		}
 	}
 	whole := func(key string, unless int64) int {
@@ -128,7 +128,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 		return nil
 	}
 	if len(h.Bands()) == 0 {
-		d.unstoppedf(n, "early_terminate never compares trials: max_iter %d divided by eta is less than 1; use a larger max_iter", h.MaxIter)
+		d.unstoppedf(n, "early_terminate never compares trials: max_iter %d divided by eta is less than 1; hint: use a larger max_iter", h.MaxIter)
 		return nil
 	}
 	return h

@@ -83,7 +83,7 @@ func run(names []string) (err error) {
 			}
 		}
 	}
-	fmt.Printf("%s after the epochs of %d full trainings: mean of %d searches ± 2 standard errors\n", measure, trainings, len(scores[0]))
+	fmt.Printf("%s after the epochs of %d full training runs: mean of %d searches ± 2 standard errors\n", measure, trainings, len(scores[0]))
 	for m, name := range names {
 		mean, deviation := stat.MeanStdDev(scores[m], nil)
 		fmt.Printf("%-18s %.4f ± %.4f\n", name, mean, 2*deviation/math.Sqrt(float64(len(scores[m]))))
