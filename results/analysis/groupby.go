@@ -68,7 +68,7 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	for _, list := range groupBy(valued, func(s *Setting) string { return pointKey(s.Params, separate...) }) {
 		// Groups of single configurations agree with the summary. Other groups are read as effects, so all their pairs count.
 		comparisons := len(list) - 1
-		if !single {
+		if len(others) > 0 {
 			comparisons = len(list) * (len(list) - 1) / 2
 		}
 		compare(list, c.Goal, comparisons, 0)
