@@ -21,7 +21,7 @@ type markup struct {
 	units                map[string]string // what stands behind the name of a metric, by the function of the uncertainty
 }
 
-var units = map[string]string{"sd(": " ± sd", "ci(": " ± 95 %"}
+var units = map[string]string{"sd(": " ± sd", "ci(": " ± 95%"}
 
 // measured returns the columns. A mean and the deviation or interval in the next column become one column, as papers have them: 0.941 ± 0.002.
 // So do those of each value of a pivot, whose name comes before them. The best mean is bold, and so are its equals.

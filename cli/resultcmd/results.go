@@ -162,7 +162,7 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		}
 		if opt.pivot != "" {
 			if cells != "" && len(groups.Aggregates) > 1 {
-				cells += " with its 95 % confidence interval"
+				cells += " with its 95% confidence interval"
 			}
 			if cells != "" {
 				a.Note("%s", cells)

@@ -115,7 +115,10 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Set
 	}
 	// loses reports whether level a is significantly worse than level b with some values of the other parameters.
 	loses := func(a, b, among int) bool {
-		return slices.ContainsFunc(f.Pairs(a, b), func(p Pair) bool { return c.Goal.Cost(p.Value) > 0 && p.significant(among*len(f.pairs)) })
+		return c.noise.freedom > 0 && slices.ContainsFunc(f.pairs, func(row []*Setting) bool {
+			x, y := row[a], row[b]
+			return x != nil && y != nil && c.Goal.Better(float64(y.Mean), float64(x.Mean)) && gap(x, y).significant(among*len(f.pairs))
+		})
 	}
 	if better < 0 {
 		e.same = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Setting) bool {
@@ -124,7 +127,7 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Set
 		})
 		for a := range f.Labels {
 			for b := range a {
-				e.Interacts = e.Interacts || c.noise.freedom > 0 && loses(a, b, 1) && loses(b, a, 1) && (loses(a, b, comparisons) || loses(b, a, comparisons))
+				e.Interacts = e.Interacts || loses(a, b, comparisons) && loses(b, a, 1) || loses(b, a, comparisons) && loses(a, b, 1)
 			}
 		}
 		return

@@ -65,6 +65,9 @@ func gap(a, b *Setting) Estimate { return sum(term{a, 1}, term{b, -1}) }
 
 // sum estimates a weighted sum of means. The configurations are fixed, and only their seeds are random.
 func sum(terms ...term) (total Estimate) {
+	if len(terms) > 0 && !slices.ContainsFunc(terms, func(t term) bool { return t.parts != nil || t.noise != terms[0].noise }) {
+		return terms[0].noise.sum(terms)
+	}
 	for i := 0; i < len(terms); i++ { // a group stands for its configurations
 		for _, part := range terms[i].parts {
 			terms = append(terms, term{part, terms[i].weight / float64(len(terms[i].parts))})

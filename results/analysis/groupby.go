@@ -61,9 +61,14 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	if sampled {
 		fitNoise(valued, 0)
 	}
-	if c.Adaptive && !paired && !single {
-		g.grouping = fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", "))
+	var notes []string
+	if g.grouping != "" {
+		notes = append(notes, g.grouping)
 	}
+	if c.Adaptive && !paired && !single {
+		notes = append(notes, fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", ")))
+	}
+	onlyAtBest := false
 	separate := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(c.roles.separate, name) })
 	for _, list := range groupBy(valued, func(s *Setting) string { return pointKey(s.Params, separate...) }) {
 		// Groups of single configurations agree with the summary. Other groups are read as effects, so all their pairs count.
@@ -72,10 +77,12 @@ func (c *Conclusion) By(names []string) *Conclusion {
 			comparisons = len(list) * (len(list) - 1) / 2
 		}
 		compare(list, c.Goal, comparisons, 0)
-		if c.peaks && g.grouping == "" && slices.ContainsFunc(list[1:], func(s *Setting) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() }) {
-			g.grouping = "the groups differ in the best values of their trials, but much less in the last values"
-		}
+		onlyAtBest = onlyAtBest || c.peaks && slices.ContainsFunc(list[1:], func(s *Setting) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
 	}
+	if onlyAtBest {
+		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
+	}
+	g.grouping = strings.Join(notes, "; ")
 	return &g
 }
 
@@ -103,7 +110,7 @@ func (c *Conclusion) match(groups [][]*Setting, others []string) (counts func(*S
 	case shared == 0 && c.grid:
 		c.grouping = fmt.Sprintf("no combination of %s occurs in all groups, so their means are not directly comparable", names)
 	case shared > 0 && (c.grid || 2*shared*compared >= total):
-		c.grouping = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups", shared, len(found), names)
+		c.grouping = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups, and the groups are compared on these", shared, len(found), names)
 		c.matched = true
 		return func(s *Setting) bool { return found[pointKey(s.Params, others...)] == compared }, true
 	}
@@ -143,12 +150,14 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 	if groups == nil || c.Goal == "" {
 		return t, ""
 	}
-	switch note = groups.grouping; {
-	case groups.matched && opt.Chosen:
-		return t, note + ", so these aggregates are not directly comparable"
-	case groups.matched:
-		note += ", and the groups are compared on these"
+	notes := []string{groups.grouping}
+	switch {
+	case opt.Chosen && (groups.matched || groups.budget > 0):
+		return t, "the groups have different configurations or budgets, so these aggregates are not directly comparable; omit --agg to compare them"
+	case groups.budget > 0:
+		notes = append(notes, fmt.Sprintf("only the trials that reached %s %s count", groups.roles.progress[0], results.FormatNumber(groups.budget)))
 	}
+	note = strings.Trim(strings.Join(notes, "; "), "; ")
 	place := map[string]*Setting{}
 	for _, s := range groups.Settings {
 		place[pointKey(s.Params, t.By...)] = s

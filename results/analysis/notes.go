@@ -12,7 +12,7 @@ import (
 
 // notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
 func (c *Conclusion) notes() (said []string) {
-	for _, note := range []func() string{c.inferredRoles, c.unevenFolds, c.identicalSeeds, c.luckySeeds, c.crashed, c.lastValues, c.edges} {
+	for _, note := range []func() string{c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.luckySeeds, c.crashed, c.lastValues, c.edges} {
 		if text := note(); text != "" {
 			said = append(said, text)
 		}
@@ -36,6 +36,19 @@ func (c *Conclusion) inferredRoles() string {
 		return ""
 	}
 	return fmt.Sprintf("Results are %s (inferred from the name; to override, set `role: tune` on %s).", strings.Join(actions, " and "), strings.Join(names, " or "))
+}
+
+// sharedShifts explains why a configuration is significantly worse although its mean is inside the leader's interval.
+func (c *Conclusion) sharedShifts() string {
+	if c.For != "" {
+		return ""
+	}
+	for _, part := range c.Each() {
+		if part.noise != nil && part.noise.blocks != nil && slices.ContainsFunc(part.compared, func(s *Setting) bool { return !s.Rival && s.Behind < part.compared[0].CI }) {
+			return fmt.Sprintf("The intervals include the variation between %s, which cancels in comparisons.", c.repetitions())
+		}
+	}
+	return ""
 }
 
 // unevenFolds warns if the ranked configurations ran on different folds or seeds, or reports that their means are adjusted for that.

@@ -75,6 +75,7 @@ func TestSummaryNamesTheRule(t *testing.T) {
 	rows := []results.Row{tried(0.9, "x", int64(1)), tried(0.8, "x", int64(2))}
 	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, last: true}]\n", rows).Answer, "A trial's result is its last value.")
 	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, mean: true}]\n", rows).Answer, "A trial's result is the mean of all values.")
+	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, last: 5}]\n", rows).Answer, "A trial's result is the mean of the last 5 values.")
 	rows[0].Metrics = map[string]float64{"acc": 0.85}
 	contains(t, concluded(t, "method: grid\n", rows).Answer, "A trial's result is its best value.")
 }
@@ -100,7 +101,9 @@ func TestSeedsAreBlocks(t *testing.T) {
 		rows = append(rows, tried(level, "x", int64(0), "seed", int64(seed)), tried(level+gain, "x", int64(1), "seed", int64(seed)))
 	}
 	// The paired t-test: the gains have a standard deviation of 0.0004 × √2.5, and t is 2.776445 for 4 degrees of freedom.
-	worse := concluded(t, "method: grid\n", rows).Settings[1]
+	c := concluded(t, "method: grid\n", rows)
+	contains(t, c.Answer, "All other configurations are significantly worse. The intervals include the variation between seeds, which cancels in comparisons.")
+	worse := c.Settings[1]
 	expect(t, "the interval of the gap", worse.BehindCI, 2.776445105*0.0004*math.Sqrt(2.5/5))
 	// More seeds for only one configuration add no pair, so the gap and its interval stay.
 	rows = append(rows, tried(0.5, "x", int64(1), "seed", int64(5)), tried(0.6, "x", int64(1), "seed", int64(6)))

@@ -156,6 +156,14 @@ func TestBudgetIsProgress(t *testing.T) {
 	if told := strings.Join(c.Told(), "\n"); strings.Contains(told, "better") {
 		t.Errorf("the effects are %q", told)
 	}
+	table, err := datasetFor(file, rows).Select(results.Question{GroupBy: "batch"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	groups, note := c.Groups(table.Groups, GroupOptions{})
+	if contains(t, note, "only the trials that reached epochs 9 count"); groups.Groups[0].Aggregates[0] != 3 {
+		t.Errorf("the groups are %+v, want three trials in the first", groups)
+	}
 	if list := ImportancesOf(file, rows); list.Trials != 27 || len(list.Parameters) != 2 {
 		t.Errorf("the importances are %+v", list)
 	}

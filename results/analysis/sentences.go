@@ -42,7 +42,9 @@ func RuleOf(file *spec.Spec, metric string) string {
 		case m.Name != metric:
 		case m.Mean:
 			return "mean of all values"
-		case m.Last:
+		case m.Window > 1:
+			return fmt.Sprintf("mean of the last %d values", m.Window)
+		case m.Last || m.Window == 1:
 			return "last value"
 		}
 	}

@@ -166,7 +166,7 @@ func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 func (d Data) Apart() []string {
 	names := d.Ranked()
 	if len(names) > 1 && len(d.distinct(names[0])) <= few && len(d.unsorted(d.Varying())) > few/2 {
-		return names[:1]
+		return append(names[:1], slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return name == names[0] })...)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (d Data) basis(by ...string) (text string) {
 func (d Data) Varying() []string { return slices.Clone(d.answer().Names) }
 
 // Ranked returns the parameters that differ, the most important first. Few trials give no importances. Then parameters with a larger effect come
-// first.
+// first. Separate parameters come second, so that figures of two parameters do not mix datasets.
 func (d Data) Ranked() []string {
 	names, share, place := d.Varying(), map[string]float64{}, map[string]int{}
 	for _, p := range d.Importances().Parameters {
@@ -223,7 +223,9 @@ func (d Data) Ranked() []string {
 		place[e.Parameter] = i - len(effects)
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(share[b], share[a]), cmp.Compare(place[a], place[b])) })
-	return names
+	separate := slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return !slices.Contains(names, name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(separate, name) })
+	return slices.Insert(names, min(len(names), 1), separate...)
 }
 
 // distinct returns the values of a parameter in their order.

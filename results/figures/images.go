@@ -190,9 +190,11 @@ func (d Data) bestFirst(settings []setting, by []string) []setting {
 	}
 	place := make(map[int64]int, len(d.Rows))
 	if answer != nil {
-		for i, s := range answer.Settings {
-			for _, index := range s.Trials {
-				place[index] = i
+		for _, part := range answer.Each() { // the best configuration of each dataset comes first
+			for i, s := range part.Settings {
+				for _, index := range s.Trials {
+					place[index] = i
+				}
 			}
 		}
 	}
