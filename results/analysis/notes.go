@@ -134,7 +134,7 @@ func (c *Conclusion) lastValues() string {
 	if ahead == behind {
 		return ""
 	}
-	return fmt.Sprintf("By last value instead of best value, %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: true}]`.",
+	return fmt.Sprintf("By last value instead of best value, %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
 		c.name(winner), ahead, behind, sweeps.Quoted(c.Metric))
 }
 

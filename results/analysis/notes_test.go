@@ -41,7 +41,7 @@ func TestNotes(t *testing.T) {
 		"a crash of the best":     {with(single(0.6, 0.7, 0.9), crash), "Trial 2 reached acc 0.9 and could have won, but it failed and is excluded."},
 		"a crash of the worst":    {with(single(0.6, 0.7, 0.1), crash), ""},
 		"another winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.3} }),
-			"By last value instead of best value, x 2 wins (0.8 vs. 0.3). To rank by it, set `metrics: [{name: acc, last: true}]`."},
+			"By last value instead of best value, x 2 wins (0.8 vs. 0.3). To rank by it, set `metrics: [{name: acc, last: 1}]`."},
 		"the same winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.85} }), ""},
 		"identical seeds": {slices.Concat(single(0.811237, 0.813158), single(0.811237, 0.813158)),
 			"All seeds gave identical results, so the noise is unknown. Check that the script uses them."},
