@@ -30,6 +30,11 @@ type Conclusion struct {
 	Unclear   []string   `json:"unclear,omitempty"` // the parameters about which the trials show nothing
 	Trials    int        `json:"trials"`
 	Stopped   int        `json:"stopped"` // trials that were stopped early
+	// Saved is what early stopping saved. Misleading warns that early ranks do not predict final ranks.
+	Saved      *Saving `json:"saved,omitempty"`
+	Misleading string  `json:"misleading,omitempty"`
+	// Baseline is nil if no trial has run one. With separate parameters, each part has its own.
+	Baseline *Baseline `json:"baseline,omitempty"`
 	// Short is true if all trials with a result were stopped early. Only then do their values count.
 	Short bool `json:"short,omitempty"`
 	// Adaptive is true if a search chose the configurations from earlier results.
@@ -116,6 +121,7 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 		c.Rule = RuleOf(file, metric)
 	}
 	c.countTrials()
+	c.Saved = c.estimateSaving()
 	if parts := r.split(rows); parts != nil {
 		c.concludeParts(parts)
 		return c
@@ -125,6 +131,7 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
 		s.Name = c.name(s)
 	}
+	c.Baseline = c.findBaseline()
 	valued := withResult(c.Settings)
 	if len(valued) == 0 {
 		return c
@@ -133,6 +140,8 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 	c.compared = slices.DeleteFunc(slices.Clone(valued), func(s *Setting) bool { return s.Over > 0 })
 	if c.Goal != "" {
 		compare(valued, c.Goal, len(valued)-1, count(c.Settings, func(s *Setting) bool { return s.Count == 0 && s.Stopped > 0 }))
+		c.compareBaseline()
+		c.checkBudgetRanks()
 		c.tradeoffs()
 		c.effects(valued[0])
 		c.crash, c.atEdge = c.bestCrash(rows), c.findEdges()
@@ -177,9 +186,9 @@ const mostListed = 100
 const maxCurves = 4000
 
 // Early returns the value by which all trials can be compared if some were stopped early: acc.at(3), for the last step that all reached.
-// It is empty if there is none, if no effects are estimated, or if so many curves would take long to read.
+// It is empty if there is none, if nothing needs it, or if so many curves would take long to read.
 func (c *Conclusion) Early() string {
-	if c.common == 0 || c.Goal == "" || c.Adaptive || c.Trials > maxCurves {
+	if c.common == 0 || c.Goal == "" || c.Adaptive && c.file.EarlyStop == nil || c.Trials > maxCurves {
 		return ""
 	}
 	return fmt.Sprintf("%s.at(%d)", c.Metric, c.common)
@@ -189,8 +198,11 @@ func (c *Conclusion) Early() string {
 func (c *Conclusion) Common() int64 { return c.common }
 
 // Compare estimates the effects again, from the values of [Conclusion.Early] by trial. The complete trials alone would not show why
-// the others were stopped.
+// the others were stopped. It also checks whether these values predict the final ranks.
 func (c *Conclusion) Compare(values map[int64]float64) {
+	if c.checkStoppedRanks(values); c.Adaptive {
+		return
+	}
 	for _, part := range c.Each() {
 		early := &Conclusion{Metric: c.Metric, Goal: c.Goal, Names: part.Names, Short: true, at: values, file: c.file, roles: part.roles, grid: c.grid}
 		if early.Settings = early.settings(part.rows); early.noise == nil {

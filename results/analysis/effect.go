@@ -64,7 +64,7 @@ func inOrder(all []*Setting) []*Setting {
 // effects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
 func (c *Conclusion) effects(winner *Setting) {
 	tried := inOrder(c.Settings)
-	list := slices.DeleteFunc(slices.Clone(tried), func(s *Setting) bool { return s.Count == 0 || s.survivors })
+	list := slices.DeleteFunc(slices.Clone(tried), func(s *Setting) bool { return s.Count == 0 || s.survivors || c.usesDefaults(s) })
 	var factors []*Factor
 	comparisons := 0
 	for _, name := range slices.Sorted(slices.Values(c.Names)) {

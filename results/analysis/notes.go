@@ -12,7 +12,7 @@ import (
 
 // notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
 func (c *Conclusion) notes() (said []string) {
-	for _, note := range []func() string{c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.luckySeeds, c.crashed, c.lastValues, c.edges} {
+	for _, note := range []func() string{c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.luckySeeds, c.misleadingRanks, c.crashed, c.lastValues, c.edges} {
 		if text := note(); text != "" {
 			said = append(said, text)
 		}

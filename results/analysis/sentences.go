@@ -52,7 +52,12 @@ func RuleOf(file *spec.Spec, metric string) string {
 }
 
 // name lists a configuration's values of the parameters that vary.
-func (c *Conclusion) name(s *Setting) string { return c.describe(s.Params, c.Names) }
+func (c *Conclusion) name(s *Setting) string {
+	if c.usesDefaults(s) {
+		return "the baseline"
+	}
+	return c.describe(s.Params, c.Names)
+}
 
 // describe lists the values of the named parameters.
 func (c *Conclusion) describe(params sweeps.Params, names []string) string {
@@ -97,6 +102,7 @@ func (c *Conclusion) sentences() (said []string) {
 		say("Best is %s, with the %s %s.", best.Name, extreme, reached)
 		said = append(said, c.rivals()...)
 	}
+	said = slices.Insert(said, min(1, len(said)), c.baselineSentences()...)
 	if c.For != "" { // the rest is said once for all parts
 		return said
 	}
@@ -120,7 +126,7 @@ func (c *Conclusion) general() (said []string) {
 	case c.Stopped > 1:
 		say("%d of %d trials were stopped early and are excluded.", c.Stopped, c.Trials)
 	}
-	return said
+	return append(said, c.savingSentences()...)
 }
 
 // ruleSentence names the value of a curve that counts.

@@ -30,6 +30,7 @@ type Setting struct {
 	BehindCI NullFloat `json:"behind_ci"`
 	Rival    bool      `json:"rival"`
 	Over     int       `json:"over,omitempty"` // trials that violate a metric constraint
+	Baseline bool      `json:"baseline,omitempty"`
 	// Goals has the mean of each objective of a multi-objective sweep.
 	Goals map[string]NullFloat `json:"goals,omitempty"`
 	Time  time.Duration        `json:"-"` // the mean duration of the trials in the mean

@@ -112,13 +112,16 @@ func (d Data) Scatter(x, by string) Figure {
 	caption += d.counted("; ring: stopped early, at its last step (%s)", d.early)
 	caption += d.counted("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.Unpromoted(r) })
 	caption += d.counted("; cross: diverged (%s)", d.diverged)
+	if d.addBaseline(&f) {
+		caption += "; dashed line: baseline"
+	}
 	return Figure{f, caption + "."}
 }
 
 // Dots shows the metric against a parameter, with a dot for each trial, whether it finished or not. lacking counts the
 // trials that lack one of the two values.
 func (d Data) Dots(x string) (f plot.Figure, lacking int) {
-	all := len(d.Rows)
+	whole, all := d, len(d.Rows)
 	d.Rows = slices.DeleteFunc(slices.Clone(d.Rows), func(r results.Row) bool {
 		_, has := r.Params.Get(x) // null is a value
 		_, ok := d.reported(&r)
@@ -137,6 +140,7 @@ func (d Data) Dots(x string) (f plot.Figure, lacking int) {
 		f.Series[0].Points, values = append(f.Series[0].Points, plot.Point{X: place(at), Y: y}), append(values, y)
 	}
 	f.Y.Log = d.decades(values)
+	whole.addBaseline(&f)
 	return f, all - len(d.Rows)
 }
 

@@ -42,9 +42,11 @@ type Series struct {
 	Dots   bool   // the points of a line are marked
 	Spread []Span // the uncertainty of the points: a band around a line, a bar at a dot
 	Behind bool   // the series is there for comparison, behind the others and without a label
-	Style  int    // selects the dashes and the shape of the dots; 0 is solid and round
-	Hue    int    // series of the same hue share a colour; 0 for a colour of its own
-	Mark   Mark   // how dots are drawn
+	// Reference marks a level to compare with, such as a baseline. It is dark gray, and takes no color from the others.
+	Reference bool
+	Style     int  // selects the dashes and the shape of the dots; 0 is solid and round
+	Hue       int  // series of the same hue share a colour; 0 for a colour of its own
+	Mark      Mark // how dots are drawn
 }
 
 // Mark says how the trials ended that the dots of a series stand for.

@@ -1,0 +1,85 @@
+package analysis
+
+import (
+	"fmt"
+	"slices"
+
+	"swath/results"
+)
+
+// Baseline compares the best configuration with the sweep file's baseline.
+type Baseline struct {
+	Trials []int64   `json:"trials"` // the indices of the baseline's trials, one for each seed
+	Mean   NullFloat `json:"mean"`   // null until it has a result
+	// Gain is how much better the best configuration is, and 0 if none beat the baseline. GainCI is half of its 95% confidence
+	// interval, and null without repeated seeds.
+	Gain   NullFloat `json:"gain"`
+	GainCI NullFloat `json:"gain_ci"`
+
+	setting *Setting
+}
+
+// findBaseline marks the baseline among the ranked configurations. It returns nil if no trial has run it.
+func (c *Conclusion) findBaseline() *Baseline {
+	if c.file.Baseline == nil {
+		return nil
+	}
+	var found *Setting
+	for _, s := range c.Settings { // a baseline that was extended is another configuration, with later trials
+		if c.file.IsBaseline(s.Params) && (found == nil || s.Trials[0] < found.Trials[0]) {
+			found = s
+		}
+	}
+	if found == nil {
+		return nil
+	}
+	found.Baseline = true
+	return &Baseline{Trials: found.Trials, Mean: found.Mean, Gain: found.Behind, GainCI: found.BehindCI, setting: found}
+}
+
+// compareBaseline completes the comparison, once the configurations have been compared with the best one.
+func (c *Conclusion) compareBaseline() {
+	b := c.Baseline
+	if b == nil || b.setting.Count == 0 {
+		return
+	}
+	if b.Gain, b.GainCI = b.setting.Behind, b.setting.BehindCI; b.setting.leader {
+		b.Gain = 0
+	}
+}
+
+// usesDefaults reports whether a configuration is a baseline for which the script chose a value that swath does not know.
+func (c *Conclusion) usesDefaults(s *Setting) bool {
+	return c.file.IsBaseline(s.Params) && slices.ContainsFunc(c.Names, func(name string) bool {
+		_, has := s.Params.Get(name)
+		return !has && c.file.Baseline.Omits(name)
+	})
+}
+
+// baselineSentences says how the best configuration compares with the baseline.
+func (c *Conclusion) baselineSentences() []string {
+	b := c.Baseline
+	if b == nil || c.Goal == "" || len(c.Tradeoffs) > 0 || len(c.compared) == 0 || len(c.Settings) < 2 {
+		return nil
+	}
+	s := b.setting
+	_, factor := c.labels.Of(c.Metric)
+	name := fmt.Sprintf("the baseline (trial %d, %s %s)", s.Trials[0], c.called(c.Metric), results.FormatNumber(factor*float64(b.Mean)))
+	gain := PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI))
+	var said string
+	switch {
+	case s.Count == 0 && s.Lost() == "":
+		said = fmt.Sprintf("The baseline (trial %d) has no result yet.", s.Trials[0])
+	case s.Count == 0:
+		said = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.Lost())
+	case s.Over > 0:
+		said = fmt.Sprintf("A metric constraint excludes %s.", name)
+	case !(b.Gain > 0):
+		said = fmt.Sprintf("No configuration beat %s.", name)
+	case s.Rival && isFinite(float64(b.GainCI)):
+		said = fmt.Sprintf("The best configuration is %s better than %s, which is not statistically significant.", gain, name)
+	default:
+		said = fmt.Sprintf("The best configuration is %s better than %s.", gain, name)
+	}
+	return []string{said}
+}

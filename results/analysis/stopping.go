@@ -1,0 +1,202 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/search"
+	"swath/sweeps/spec"
+)
+
+// Saving estimates the compute that early stopping or successive halving saved, compared with training the same configurations
+// to the end.
+type Saving struct {
+	Share   float64 `json:"share"` // of the steps or epochs, from 0 to 1
+	Seconds float64 `json:"seconds"`
+}
+
+// halves reports whether the sweep trains most configurations only for a small budget.
+func (c *Conclusion) halves() bool {
+	return c.roles.progress != nil && c.file.Method != spec.PBT
+}
+
+// estimateSaving returns nil if nothing was saved, or if no trial shows how long a full training is.
+func (c *Conclusion) estimateSaving() *Saving {
+	var spent, full float64 // in steps or units of the budget
+	var elapsed time.Duration
+	finished := slices.DeleteFunc(slices.Clone(c.rows), func(r results.Row) bool { return r.State != sweeps.TrialFinished })
+	switch {
+	case c.halves():
+		for i := range finished { // a promoted trial may have started from scratch, so it counts in full
+			spent += c.roles.budget(&finished[i])
+		}
+		full = c.budget * float64(len(c.roles.latest(finished)))
+	case c.file.EarlyStop != nil && c.Stopped > 0:
+		var steps []float64 // of the complete trials, per unit of their length parameter
+		for i := range finished {
+			if r := &finished[i]; !r.Stopped() && r.Reached > 0 {
+				steps = append(steps, float64(r.Reached)/lengthOf(r))
+			}
+		}
+		if steps == nil {
+			return nil
+		}
+		typical := results.Quantile(steps, 0.5)
+		for i := range finished {
+			r := &finished[i]
+			reached := float64(max(r.Reached, 1))
+			if spent += reached; r.Stopped() {
+				reached = max(reached, typical*lengthOf(r))
+			}
+			full += reached
+		}
+	}
+	if !(full > spent) {
+		return nil
+	}
+	// The time per step comes from the longest trials, of which startup is the smallest part.
+	units := 0.0
+	for i := range finished {
+		if r := &finished[i]; c.halves() && !c.Unpromoted(r) {
+			elapsed, units = elapsed+r.Duration, units+c.budget
+		} else if !c.halves() && !r.Stopped() {
+			elapsed, units = elapsed+r.Duration, units+float64(r.Reached)
+		}
+	}
+	return &Saving{Share: 1 - spent/full, Seconds: elapsed.Seconds() / max(units, 1) * (full - spent)}
+}
+
+// lengthOf returns the value of a trial's length parameter, such as epochs, and 1 if it has none or several.
+func lengthOf(r *results.Row) float64 {
+	if lengths := search.Lengths(r.Params); len(lengths) == 1 {
+		for _, n := range lengths {
+			return float64(max(n, 1))
+		}
+	}
+	return 1
+}
+
+// savingSentences says what early stopping saved.
+func (c *Conclusion) savingSentences() []string {
+	s := c.Saved
+	if s == nil || s.Share < 0.01 {
+		return nil
+	}
+	said := fmt.Sprintf("Early stopping saved about %.0f%% of the training", min(100*s.Share, 99))
+	if c.halves() {
+		said = fmt.Sprintf("Successive halving saved at least %.0f%% of the training", math.Floor(100*s.Share))
+	}
+	switch {
+	case s.Seconds >= 2*3600:
+		said += fmt.Sprintf(" (%.0f hours of trial time)", s.Seconds/3600)
+	case s.Seconds >= 120:
+		said += fmt.Sprintf(" (%.0f minutes of trial time)", s.Seconds/60)
+	}
+	return []string{said + "."}
+}
+
+// ranked is a configuration's early value and, if it was trained to the end, its result. Smaller is better.
+type ranked struct {
+	trial        int64
+	early, final float64 // final is NaN if it is unknown
+}
+
+// checkStoppedRanks compares the values by trial at the first step where a trial was stopped with the final results.
+func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
+	switch c.file.EarlyStop.(type) {
+	case search.Hyperband, search.Median:
+	default:
+		return // the other rules do not compare trials
+	}
+	fix := "set `guard: true` or a larger `min_iter` in `early_terminate`"
+	if spec.HasGuard(c.file.EarlyStop) {
+		fix = "the guard limits this risk, and a larger `min_iter` reduces it further"
+	}
+	for _, part := range append(slices.Clip(c.Parts), c) {
+		if part.Parts == nil {
+			part.Misleading = misleading(part.earlyRanks(values), fmt.Sprint("step ", c.common), fix)
+		}
+		if part.lead != "" {
+			part.say()
+		}
+	}
+}
+
+// earlyRanks returns the mean early value and the result of each configuration.
+func (c *Conclusion) earlyRanks(values map[int64]float64) (list []ranked) {
+	for _, s := range c.Settings {
+		r, n := ranked{trial: s.Trials[0], final: math.NaN()}, 0.0
+		for _, index := range s.Trials {
+			if v, has := values[index]; has && isFinite(v) {
+				r.early, n = r.early+c.Goal.Cost(v), n+1
+			}
+		}
+		if s.Count > 0 && !c.Short {
+			r.final = c.Goal.Cost(float64(s.Mean))
+		}
+		if r.early /= n; n > 0 {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// checkBudgetRanks compares the results at the smallest budget of a multi-fidelity search with those at the largest.
+func (c *Conclusion) checkBudgetRanks() {
+	if !c.halves() || c.Goal == "" {
+		return
+	}
+	smallest, _ := results.AsNumber(c.file.Budget.Rungs[0])
+	var list []ranked
+	for _, rows := range groupBy(c.rows, func(r results.Row) string { return c.roles.key(r.Params) }) {
+		line := ranked{early: math.NaN(), final: math.NaN()}
+		for i := range rows {
+			switch v, ok := c.value(&rows[i]); {
+			case !ok:
+			case c.roles.budget(&rows[i]) == smallest:
+				line.early = c.Goal.Cost(v)
+			case c.roles.budget(&rows[i]) == c.budget:
+				line.trial, line.final = rows[i].Index, c.Goal.Cost(v)
+			}
+		}
+		if isFinite(line.early) {
+			list = append(list, line)
+		}
+	}
+	fix := "raise the minimum of " + c.roles.progress[0]
+	if c.file.Method == spec.ASHA && !c.file.Budget.Guard {
+		fix = "set `guard: true` in `budget`, or " + fix
+	}
+	c.Misleading = misleading(list, c.called(c.roles.progress[0])+" "+results.FormatNumber(smallest), fix)
+}
+
+// misleading returns a warning if early ranks do not predict final ranks: the winner was in the worse half early on, or the
+// complete configurations were mostly in the reverse order. The complete ones are a narrow selection, so a merely weak
+// correlation is normal.
+func misleading(list []ranked, when, fix string) string {
+	complete := slices.DeleteFunc(slices.Clone(list), func(r ranked) bool { return math.IsNaN(r.final) })
+	if len(complete) < 2 || len(list) < 5 {
+		return ""
+	}
+	slices.SortStableFunc(complete, func(a, b ranked) int { return cmp.Compare(a.final, b.final) })
+	early := make([]float64, len(complete))
+	for i, r := range complete {
+		early[i] = r.early
+	}
+	winner, n := complete[0], float64(len(complete))
+	ahead := count(list, func(r ranked) bool { return r.early < winner.early })
+	chance := 1.64 * math.Sqrt(2*(2*n+5)/(9*n*(n-1))) // the one-sided 5% bound of Kendall's τ for unrelated ranks
+	overtook := winner.final < complete[len(complete)-1].final && winner.early > slices.Min(early)
+	if !overtook || 2*ahead < len(list) && search.Concordance(early) > -chance {
+		return ""
+	}
+	return fmt.Sprintf("Early ranks do not predict final ranks: trial %d ranked %d of %d at %s, but is the best at the end. Better configurations may have been stopped; %s.",
+		winner.trial, ahead+1, len(list), when, fix)
+}
+
+func (c *Conclusion) misleadingRanks() string { return c.Misleading }

@@ -1,0 +1,50 @@
+package figures
+
+import (
+	"math"
+	"slices"
+
+	"swath/results"
+	"swath/results/plot"
+)
+
+// isBaseline reports whether all trials of a curve run the sweep's baseline.
+func (d Data) isBaseline(rows ...*results.Row) bool {
+	return len(rows) > 0 && !slices.ContainsFunc(rows, func(r *results.Row) bool { return !d.File.IsBaseline(r.Params) })
+}
+
+// markBaseline adds to the label of the baseline's curve. A baseline with the script's own defaults has no values to show.
+func (d Data) markBaseline(label string, values []any, rows ...*results.Row) string {
+	switch {
+	case !d.isBaseline(rows...):
+		return label
+	case label == "" || slices.Contains(values, nil):
+		return "baseline"
+	}
+	return label + " (baseline)"
+}
+
+// addBaseline draws a dashed line across a scatter plot at the baseline's result, and reports whether there is one.
+func (d Data) addBaseline(f *plot.Figure) bool {
+	if d.File.Baseline == nil {
+		return false
+	}
+	var values []float64
+	for i := range d.Rows {
+		if v, ok := d.value(&d.Rows[i]); ok && d.isBaseline(&d.Rows[i]) {
+			values = append(values, v)
+		}
+	}
+	left, right := math.Inf(1), math.Inf(-1)
+	for _, s := range f.Series {
+		for _, p := range s.Points {
+			left, right = min(left, p.X), max(right, p.X)
+		}
+	}
+	if values == nil || !(left < right) {
+		return false
+	}
+	mean, _, _ := results.Interval(values)
+	f.Series = append(f.Series, plot.Series{Label: "baseline", Line: true, Style: 1, Reference: true, Points: []plot.Point{{X: left, Y: mean}, {X: right, Y: mean}}})
+	return true
+}
