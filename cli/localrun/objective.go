@@ -55,9 +55,10 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 		return err
 	}
 	entry := choice.Entry(objective)
-	more := fmt.Appendf(bytes.TrimRight(bytes.Clone(f.Source), "\n"), "\n%s\n", entry)
+	written, unchanged := f.AsWritten()
+	more := fmt.Appendf(bytes.TrimRight(written, "\n"), "\n%s\n", entry)
 	var err error
-	if _, unread := spec.Parse(more, f.Path); unread == nil && len(f.Spec.Metrics) == 0 && f.IsUnchanged() {
+	if _, unread := spec.Parse(more, f.Path); unread == nil && len(f.Spec.Metrics) == 0 && unchanged {
 		err = fileio.Replace(f.Path, more)
 		a.Note("added to %s: %s", f.DisplayName(), entry)
 	} else {

@@ -9,6 +9,11 @@ import (
 	"swath/worker/code"
 )
 
+// withDefaults returns a sweep file whose baseline has the defaults that can be read from the script.
+func withDefaults(source []byte, file string) []byte {
+	return spec.WithDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
+}
+
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
 func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	cwd, err := os.Getwd()

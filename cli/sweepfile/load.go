@@ -114,7 +114,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if opt.runCap != 0 {
 		source = spec.WithRunCap(source, opt.runCap)
 	}
-	source = spec.WithDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
+	source = withDefaults(source, file)
 	written := source
 	source = spec.WithUsualGoal(source)
 	s, plan, err := spec.Read(source, file)

@@ -225,10 +225,10 @@ func (c adaptation) apply() error {
 	return nil
 }
 
-// IsUnchanged reports whether the sweep file still has the text that was read.
-func (f *File) IsUnchanged() bool {
-	now, err := os.ReadFile(f.Path)
-	return err == nil && bytes.Equal(now, f.Source)
+// AsWritten returns the text of the sweep file, and reports whether it still gives the sweep that was read.
+func (f *File) AsWritten() (text []byte, unchanged bool) {
+	text, err := os.ReadFile(f.Path)
+	return text, err == nil && bytes.Equal(withDefaults(text, f.Path), f.Source)
 }
 
 // ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most
@@ -261,13 +261,14 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		return false
 	}
 	aimed := spec.WithObjective(f.Source, o)
-	if !f.IsUnchanged() {
+	written, unchanged := f.AsWritten()
+	if !unchanged {
 		a.Note("the objective may be %s\nhint: if so, write `metric: {name: %[1]s, goal: %s}` in %s, and repeat the command", o.Name, o.Goal, f.Path)
 		return false // the user has changed the file, or the command line does
 	}
 	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: aimed, File: f.Path, Resumes: true})
 	if err == nil {
-		err = fileio.Replace(f.Path, aimed)
+		err = fileio.Replace(f.Path, spec.WithObjective(written, o))
 	}
 	if err != nil {
 		a.Warn("cannot make %s the objective: %s", o.Name, console.OneLine(err))

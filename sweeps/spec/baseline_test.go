@@ -33,6 +33,7 @@ func gridTrials(t *testing.T, p *Plan, from int64) (list []string) {
 func TestBaselineInAGrid(t *testing.T) {
 	for _, c := range []struct{ parameters, keys, want string }{
 		{"a: {values: [1, 2, 3]}", "baseline: {a: 2}", "a:2* a:1 a:3"},
+		{"a: {values: [1, 2, 3, 4]}", "baseline: {a: 2}\nfirst: [{a: 4}, {a: 2}]", "a:2* a:4 a:1 a:3"},
 		{"a: {values: [1, 2]}", "baseline: {a: 9}\nconstraints: [a < 2]", "a:9* a:1"},
 		{"a: {values: [1, 2]}, b: {expr: a * 2}, c: {value: 5}", "baseline: defaults", "c:5* a:1,b:2,c:5 a:2,b:4,c:5"},
 		{"a: {values: [1, 2]}, b: {expr: a * 2}", "baseline: {a: 3}", "a:3,b:6* a:1,b:2 a:2,b:4"},
@@ -46,6 +47,12 @@ func TestBaselineInAGrid(t *testing.T) {
 		if n := p.Count(); strings.Join(got, " ") != c.want || n.Trials != int64(len(got)) {
 			t.Errorf("%s, %s: trials %v, counted as %d, want %s", c.parameters, c.keys, got, n.Trials, c.want)
 		}
+	}
+}
+
+func TestBaselineOfTheGridLeavesNoGap(t *testing.T) {
+	if p := mustRead(t, "program: a\nmethod: grid\nparameters: {a: {values: [1, 2, 3]}}\nrepeat: 2\nbaseline: {a: 2}"); p.Size() != 6 {
+		t.Errorf("6 trials have %d indices", p.Size())
 	}
 }
 
@@ -130,6 +137,8 @@ func TestIncludeLeadsAfterAnEdit(t *testing.T) {
 		{"include: [{x: 8}]", "include: [{x: 8}, {x: 9}]", true, "x:9 x:3 x:4 x:5 x:8"},
 		{"", "baseline: {x: 7}", true, "x:7* x:3 x:4 x:5"},
 		{"baseline: {x: 7}", "baseline: {x: 7}\ninclude: [{x: 5}]", true, "x:5 x:2 x:3 x:4"},
+		{"baseline: {x: 4}", "baseline: {x: 4}\nretries: 1", true, "x:2 x:3 x:5"},
+		{"baseline: {x: 4}", "baseline: {x: 4}\ninclude: [{x: 9}]", true, "x:9 x:2 x:3 x:5"},
 		{"baseline: {x: 7}", "baseline: {x: 7}\nretries: 1", true, "x:2 x:3 x:4 x:5"},
 	} {
 		_, p, err := ReadSweep(&sweeps.Sweep{Source: []byte(file + c.after), Versions: []sweeps.Version{{Source: []byte(file + c.before), Next: 2, Begun: 2, IncludesLead: c.lead}}})

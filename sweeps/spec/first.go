@@ -92,12 +92,18 @@ func (p *Plan) advance() error {
 			return p.spec.errorAt(at, "first: the grid has no trial with these values")
 		}
 	}
-	for number, point := range list {
-		p.first.sorted = append(p.first.sorted, movedPoint{point, int64(number)})
-	}
-	p.first.points = list
-	slices.SortFunc(p.first.sorted, func(a, b movedPoint) int { return cmp.Compare(a.point, b.point) })
+	p.first = movedTo(list)
 	return nil
+}
+
+// movedTo returns the order in which these points come first.
+func movedTo(points []int64) moved {
+	m := moved{points: points}
+	for number, point := range points {
+		m.sorted = append(m.sorted, movedPoint{point, int64(number)})
+	}
+	slices.SortFunc(m.sorted, func(a, b movedPoint) int { return cmp.Compare(a.point, b.point) })
+	return m
 }
 
 // eachOf calls fn with the points of the grid that may have the values of a partial point, until fn returns false. number has the

@@ -25,9 +25,33 @@ func (p *Plan) leadBaseline() {
 	if p.spec.Baseline == nil || p.draws {
 		return
 	}
-	if q, err := p.spec.baselinePlan(); err == nil { // the decoder has checked it
+	if q, err := p.spec.baselinePlan(); err == nil && !p.moveToFront(q) { // the decoder has checked it
 		p.lead(q)
 	}
+}
+
+// moveToFront moves the points of q to the front of the grid, if the grid has all of them. Unlike lead, it leaves no gap in the indices.
+func (p *Plan) moveToFront(q *Plan) bool {
+	if p.before != nil || p.order != 0 || q.points > maxFirst {
+		return false
+	}
+	var points []int64
+	for n := range q.points {
+		wanted, err := q.own(n * q.repeat)
+		number, found := p.find(wanted.Params)
+		if err != nil || !found {
+			return false
+		}
+		if own, err := p.own(number * p.repeat); err != nil || own.ID != wanted.ID {
+			return false
+		}
+		if point := p.first.point(number); !slices.Contains(points, point) {
+			points = append(points, point)
+		}
+	}
+	others := slices.DeleteFunc(slices.Clone(p.first.points), func(point int64) bool { return slices.Contains(points, point) })
+	p.first = movedTo(append(points, others...))
+	return true
 }
 
 // leadIncluded makes a grid continue with the items of include that the previous version of its file did not have.

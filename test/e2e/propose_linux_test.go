@@ -69,7 +69,8 @@ func TestRunOfAProgram(t *testing.T) {
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
 		Stdout(t, "best trial: 2 ").Stderr(t, "the objective is to maximize val_acc, because train.py prints loss, val_acc")
 	written, err := os.ReadFile("train-2.yaml")
-	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") {
+	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") ||
+		!strings.Contains(string(written), "\nbaseline: defaults") {
 		t.Errorf("%v, the file is\n%s", err, written)
 	}
 	if mine, _ := os.ReadFile("train.yaml"); string(mine) != "mine" {
