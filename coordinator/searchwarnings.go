@@ -108,6 +108,9 @@ func tooFewValues(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	if len(curves) == 0 || slices.ContainsFunc(curves, func(c sampledCurve) bool { return len(c.points) > needs || !c.trial.Outcome.OK() }) {
 		return nil
 	}
+	if file.DefineByRun && len(curves[0].points) == 0 {
+		return nil // the rule is a default, and the objective does not call should_prune
+	}
 	reported := fmt.Sprintf("%d times", len(curves[0].points))
 	if len(curves[0].points) <= 1 {
 		reported = "once"

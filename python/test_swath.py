@@ -353,7 +353,9 @@ class Objectives(InDirectory):
             print(repr(trial.params))
             return outer
 
-        s = swath.run(objective, {"rows": [3]}, n_trials=8, direction="maximize", home=self.home)
+        with contextlib.redirect_stderr(io.StringIO()) as shown:
+            s = swath.run(objective, {"rows": [3]}, n_trials=8, direction="maximize", home=self.home)
+        self.assertNotIn("warning", shown.getvalue(), "the default pruner has nothing to judge, which is fine")
         rows = s.results()
         self.assertEqual(max(row["outer"] for row in rows), s.best["value"])
         self.assertEqual(typed(ast.literal_eval(s.logs(s.best))), typed(s.best.params))
@@ -540,6 +542,17 @@ class Notebook(InDirectory):
         self.assertFalse(os.path.exists(self.home))
         with self.assertRaisesRegex(TypeError, "only one of goal and direction"):
             swath.run(lambda x: x, {"x": 1}, goal="minimize", direction="maximize", home=self.home)
+
+    def test_a_worker_with_an_older_module_uses_the_copy(self):
+        Path("old/swath").mkdir(parents=True)
+        Path("old/swath/__init__.py").touch()
+        Path("old/swath/_trial.py").write_text("def run(program):\n    print('old')\n")
+        how = {"name": "f", "metric": "value", "takes": [], "python": sys.version_info[:2], "cwd": "."}
+        folder = _function.save(lambda: print("new"), how, {}, Path(self.home), True)
+        _function.keys("f", folder, True)
+        env = {**os.environ, "PYTHONPATH": "old"}
+        done = subprocess.run([sys.executable, folder / "trial.py"], env=env, capture_output=True, text=True)
+        self.assertEqual("new\n", done.stdout, done.stderr)
 
     def test_large_collections_bypass_the_slow_pickler(self):
         def saved(words):

@@ -61,6 +61,7 @@ class Call:
         self.spec: dict[str, Any] = {}
         self.choices: _choices.Table = {}
         self.folder: str | None = None  # of a function that is copied to workers
+        self._noise = [r'warning: \W?metric\W? appears twice']  # swath appends the key when it infers the goal
         keys = _without_aliases(keys)
         self.slots = max(keys.pop("slots", 0), 0)  # Optuna's n_jobs=-1 is swath's default
         if not isinstance(what, Mapping) and not callable(what) and parameters is None:
@@ -149,8 +150,10 @@ class Call:
             "include": spec.get("include") or [],
         }
         spec["define_by_run"] = True
-        if len(goals) == 1:
-            spec.setdefault("early_terminate", {"type": "median"})
+        if len(goals) == 1 and "early_terminate" not in spec:
+            repeated = settings["repetitions"] != 1  # the guard prunes whole configurations, and not unlucky seeds
+            spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
+            self._noise.append("warning: early_terminate compares")  # the objective may not prune at all
         return settings
 
     @property
@@ -178,6 +181,7 @@ class Call:
         """Make a message of the command line speak of this call's arguments."""
         if self.file != "-" or isinstance(self._what, Mapping):
             return text
+        text = re.sub(f"(?m)^.*({'|'.join(self._noise)}).*\n(hint: .*\n)*", "", text)
         for pattern, replacement in WORDS[: None if callable(self._what) else -1]:
             text = re.sub(pattern, replacement, text)
         return text

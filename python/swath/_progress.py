@@ -109,7 +109,7 @@ class Progress:
             parts.append(f"about {_duration(self._left)} left")
         line = ", ".join(parts)
         if self._best:
-            settings = ", ".join(f"{name}={short(value)}" for name, value in self._best["params"].items())
+            settings = ", ".join(f"{name}={short(value) or value}" for name, value in self._best["params"].items())
             value = (self._best.get("best") or {}).get(self._metric)
             line += f"; best {self._metric} {short(value)} with {settings}" if value not in (None, "NaN") else ""
         elif event["event"] == "end" and event["finished"] and self._metric:

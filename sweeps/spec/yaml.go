@@ -55,6 +55,7 @@ type decoder struct {
 	idle []entry
 	// foreignGoal is the goal that another tool's key specifies, as in mode: max. Only hints use it.
 	foreignGoal sweeps.Goal
+	byRun       bool // the file has define_by_run, so it may have no parameters
 }
 
 func (d *decoder) errorf(n *yaml.Node, format string, args ...any) {
