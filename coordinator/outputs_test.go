@@ -39,7 +39,7 @@ func TestOutputOfTheBestTrialIsKept(t *testing.T) {
 		{"a trial that breaks a constraint loses", "constraints: [metrics.loss >= 2]", [][]float64{{1}, {3}, {2}}, "2 at 1", 2},
 		{"all stay while none is better", "", [][]float64{{}, {}, {}}, "0 at 1, 1 at 1, 2 at 1", -1},
 		{"keep_last keeps all", "checkpoints: {keep_last: 1}", [][]float64{{3}, {1}, {2}}, "0 at 1, 1 at 1, 2 at 1", 1},
-		{"keep_best keeps the output as well", "checkpoints: {keep_best: 1}", [][]float64{{3}, {1}, {2}}, "1 at 1", 1},
+		{"keep_best ranks an output by the result", "checkpoints: {keep_best: 2}", [][]float64{{3}, {1}, {2}}, "1 at 1 best, 2 at 1 best", 1},
 		{"keep_best 0 keeps none", "checkpoints: {keep_best: 0}", [][]float64{{3}, {1}, {2}}, "", 1},
 	} {
 		t.Run(test.name, func(t *testing.T) {

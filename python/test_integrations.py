@@ -97,7 +97,7 @@ class PruningCallbacks(unittest.TestCase):
             self.assertEqual([{"rate": 0.9, "class": "ok"}, {"rate": 1e-6, "class": "stopped"}], rows)
             self.assertEqual([0, 1, 2], [p["step"] for p in s.series("value", trial=s.best["index"])][:3])
 
-    @needs("lightgbm")
+    @needs("lightgbm", "sklearn")
     def test_lightgbm(self):
         self.check(with_lightgbm)
 

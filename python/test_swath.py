@@ -309,7 +309,9 @@ class Run(InDirectory):
                 swath.run(train, {"lr": rates}, home=self.home)
         with self.assertRaisesRegex(TypeError, "train needs lr"):
             swath.run(train, {}, home=self.home)
-        with self.assertRaisesRegex(swath.Error, r"^swath.run\(train, …\): lr: min 2 is not less than max 1[^\n]*$"):
+        with self.assertRaisesRegex(
+            swath.Error, r"^swath.run\(train, …\): lr: min 2 is not less than max 1\nhint: [^\n]*$"
+        ):
             swath.run(train, {"lr": {"min": 2, "max": 1}}, home=self.home)
         with self.assertRaisesRegex(swath.Error, "train.py: no such file"):
             swath.run({"program": "train.py", "method": "grid", "parameters": {"a": {"value": 1}}}, home=self.home)

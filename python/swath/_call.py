@@ -61,7 +61,7 @@ class Call:
         self.spec: dict[str, Any] = {}
         self.choices: _choices.Table = {}
         self.folder: str | None = None  # of a function that is copied to workers
-        self._noise = [r'warning: \W?metric\W? appears twice']  # swath appends the key when it infers the goal
+        self._noise = [r"warning: \W?metric\W? appears twice"]  # swath appends the key when it infers the goal
         keys = _without_aliases(keys)
         self.slots = max(keys.pop("slots", 0), 0)  # Optuna's n_jobs=-1 is swath's default
         if not isinstance(what, Mapping) and not callable(what) and parameters is None:

@@ -86,7 +86,7 @@ func (c *Conclusion) scale(name string, values []any) func(any) float64 {
 	if low > 0 && slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
 		return p.Name == name && (strings.Contains(string(p.Distribution), "log") || p.Distribution == spec.Categorical && high >= 10*low ||
 			c.file.Trainer == spec.Imported && high >= 100*low)
-	}) {
+	}) || low > 0 && c.definedByTrials(name) && high >= 100*low {
 		transform = math.Log
 	}
 	return func(v any) float64 {
@@ -96,4 +96,9 @@ func (c *Conclusion) scale(name string, values []any) func(any) float64 {
 		}
 		return (transform(x) - transform(low)) / (transform(high) - transform(low))
 	}
+}
+
+// definedByTrials reports whether a parameter's range is missing from the sweep file, because the sweep is define-by-run.
+func (c *Conclusion) definedByTrials(name string) bool {
+	return c.file.DefineByRun && !slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name })
 }

@@ -151,6 +151,9 @@ func (c *Conclusion) findEdges() (found []edge) {
 	}
 	tried := inOrder(c.Settings)
 	for _, name := range c.Names {
+		if c.definedByTrials(name) {
+			continue // its range may be wider than the values that were tried
+		}
 		values := make([]any, len(tried))
 		for i, s := range tried {
 			values[i], _ = s.Params.Get(name)

@@ -58,6 +58,13 @@ func TestNotes(t *testing.T) {
 	}
 }
 
+func TestNoEdgeOfARangeThatTrialsDefine(t *testing.T) {
+	rows := []results.Row{tried(0.5, "drawn", 0.2), tried(0.6, "drawn", 0.3), tried(0.7, "drawn", 0.4)}
+	if notes := concluded(t, "method: random\ndefine_by_run: true\n", rows).Notes; len(notes) > 0 {
+		t.Errorf("the notes are %q", notes)
+	}
+}
+
 func TestEdgeOfAContinuousRange(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var rows []results.Row

@@ -150,9 +150,8 @@ func (d Data) counted(words string, is func(*results.Row) bool) string {
 // reported is the value of the metric that the trial has reached, whether it finished or not: the best if the metric has
 // a goal, else the last. ok is false if there is no finite value.
 func (d Data) reported(r *results.Row) (v float64, ok bool) {
-	if d.goal() != "" {
-		v, ok = r.Best[d.Metric]
-	} else {
+	v, ok = r.Best[d.Metric]
+	if d.goal() == "" || r.Stopped() && math.IsNaN(v) { // a pruned trial of a define-by-run sweep has no best value
 		v, ok = r.Metrics[d.Metric]
 	}
 	return v, ok && finite(v)
