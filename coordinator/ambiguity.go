@@ -35,7 +35,7 @@ func (c *Coordinator) objectiveCandidates(sw *sweeps.Sweep) []sweeps.Reading {
 	}
 	metric := l.spec.Objective
 	if slices.ContainsFunc(append(l.spec.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-		return (r.Name == metric.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean)
+		return (r.Name == metric.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean || r.Window > 0)
 	}) {
 		return nil
 	}

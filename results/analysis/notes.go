@@ -208,7 +208,7 @@ func (c *Conclusion) edges() string {
 	for _, e := range c.atEdge {
 		each = append(each, fmt.Sprintf("%s %s (%s end)", c.called(e.name), labelOf(e.value), e.end))
 	}
-	if each == nil {
+	if each == nil || c.lastValues() != "" { // the trend may be that of the best values alone
 		return ""
 	}
 	return "Consider a wider range, because the best value is at its edge: " + strings.Join(each, ", ") + "."

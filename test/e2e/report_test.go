@@ -44,7 +44,7 @@ func TestReportOfATrialWithTwoAttempts(t *testing.T) {
 	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	text := filepath.Join(dir, "r.md")
 	harness.Swath(t, "report", "s", "-o", text, "--home", home).Want(t, 0)
-	const want = "1 earlier attempt (1 exit): the times of the trials include all attempts"
+	const want = "1 earlier attempt (1 exit): trial times include all attempts"
 	if b, err := os.ReadFile(text); err != nil || !strings.Contains(string(b), want) {
 		t.Errorf("the report does not say %q: %v\n%s", want, err, b)
 	}
