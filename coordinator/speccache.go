@@ -50,7 +50,7 @@ func (ps *parsedSpec) policy() dispatch.Policy {
 		Priority: ps.spec.Priority, After: ps.spec.After, TimeLimit: ps.spec.TimeLimit, Timeouts: ps.spec.Timeouts, TrainTime: ps.spec.TrainTime, Unqueued: ps.spec.Target != nil,
 		Chained: ps.spec.Continue != "", Searches: ps.spec.Proposes(), Promotes: ps.spec.Method.Promotes(), Retention: ps.spec.Retention, Goal: ps.spec.Objective.Goal, Measured: ps.measured,
 		ProposesAhead: ps.spec.Method == spec.Bayes, DefineByRun: ps.spec.DefineByRun, Declared: ps.spec.Declared(), Objective: ps.spec.Objective.Name, Limits: ps.spec.Limits,
-		KeepsOutput: !ps.spec.DiscardOutput,
+		KeepsOutput: !ps.spec.DiscardOutput, Settles: ps.spec.Settle != nil,
 	}
 }
 

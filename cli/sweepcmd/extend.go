@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,50 +19,126 @@ import (
 	"swath/cli/sweepfile"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // extendOptions are the flags of `swath extend`.
 type extendOptions struct {
-	best   int
-	seeds  int
-	where  string
-	asJSON bool
+	best     int
+	seeds    int
+	where    string
+	settle   bool
+	within   float64
+	maxSeeds int
 }
 
 func (a *commands) extendCommand() *cobra.Command {
 	var opt extendOptions
 	cmd := &cobra.Command{
-		Use:         "extend (SWEEP --best N | SWEEP/INDEX...) NAME=VALUE...",
-		Short:       "Train trials of a sweep on, or repeat them with other seeds",
+		Use:         "extend (SWEEP --best N | SWEEP/INDEX...) (NAME=VALUE... | --seeds N) | extend SWEEP --settle",
+		Short:       "Continue training completed trials, or add seeds",
 		Annotations: app.ServingAnnotation,
-		Long: `Extend trains trials that have ended on, with other values of some parameters. Each gets a new trial of
-the sweep, with the parameters of the earlier one but for the changes. The new trial begins with the last
-checkpoint that is kept of the earlier one, and without a checkpoint from the beginning. To keep
-the checkpoints of more than the best trial,
-write checkpoints: {keep_last: 1} or {keep_best: 3} into the sweep file before the sweep
-runs.
+		Long: `Extend continues training completed trials with changed parameters, such as more epochs. Each one gets a
+new trial, which resumes from its last checkpoint, or starts from the beginning if none was kept. By default only
+the best trial keeps a checkpoint. To keep more, set checkpoints: {keep_best: 3} before the sweep runs.
 
---seeds N repeats the settings of the trials with other seeds, until each has N trials. Repetitions train
-from the beginning.
+--best N selects the N best configurations, with all of their seeds and folds.
 
---best N selects the N best trials; with repeats, all seeds of the N points with the best mean. --where
-selects among the trials that match.
+--seeds N repeats the selected configurations with other seeds, until each has N.
 
-If no coordinator runs on the home, this process works on the sweep to its end, as swath run does.
-The flags for slots, resources, disk and dashboard have an effect only then.`,
+--settle adds seeds to the best configuration and its rivals until no other can be better by more than
+--within. Three fresh seeds then give an unbiased value. It adds the key settle to the sweep's stored file.
+
+If no coordinator is running, this process runs the new trials, as swath run does. The flags for slots,
+resources, disk and dashboard apply only then.`,
 		Example: `  swath extend vit-heads --best 3 epochs=100
   swath extend vit-heads/4 vit-heads/9 epochs=100 lr=1e-4
-  swath extend vit-heads --best 3 --seeds 5`,
+  swath extend vit-heads --best 3 --seeds 5
+  swath extend vit-heads --settle --within 0.005`,
 		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.extendTrials(cmd.Context(), args, opt) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			changed := cmd.Flags().Changed
+			switch {
+			case !opt.settle && (changed("within") || changed("max-seeds")):
+				return errors.New("--within and --max-seeds need --settle")
+			case changed("within") && !(opt.within > 0 && opt.within <= math.MaxFloat64):
+				return fmt.Errorf("--within must be greater than 0, not %v", opt.within)
+			case changed("max-seeds") && opt.maxSeeds < spec.MinSeeds:
+				return fmt.Errorf("--max-seeds must be at least %d, not %d", spec.MinSeeds, opt.maxSeeds)
+			case opt.settle:
+				return a.settle(cmd.Context(), args, opt)
+			}
+			return a.extendTrials(cmd.Context(), args, opt)
+		},
 	}
-	cmd.Flags().IntVar(&opt.best, "best", 0, "select the N best trials")
-	cmd.Flags().IntVar(&opt.seeds, "seeds", 0, "repeat the settings of the trials with other seeds, until each has N trials")
+	cmd.Flags().IntVar(&opt.best, "best", 0, "select the N best configurations")
+	cmd.Flags().IntVar(&opt.seeds, "seeds", 0, "repeat the selected configurations with other seeds, until each has N")
 	cmd.Flags().StringVar(&opt.where, "where", "", "with --best: consider only the trials that match this expression (as for swath results)")
-	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print the events of the trials that this process runs as JSON, one per line")
+	cmd.Flags().BoolVar(&opt.settle, "settle", false, "add seeds until the best configuration is settled")
+	cmd.Flags().Float64Var(&opt.within, "within", 0, "with --settle: the difference that does not matter (default: the standard deviation between seeds)")
+	cmd.Flags().IntVar(&opt.maxSeeds, "max-seeds", 0, "with --settle: the maximum number of seeds of one configuration (default 40)")
+	a.AddJSONFlag(cmd.Flags(), "print JSON lines: the number of new trials, and the events of those that this process runs")
 	a.local.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
 	return cmd
+}
+
+// extended is the line that `swath extend --json` prints when the coordinator has accepted the request.
+type extended struct {
+	Event string            `json:"event"`
+	Sweep string            `json:"sweep"`
+	ID    sweeps.SweepID    `json:"id"`
+	State sweeps.SweepState `json:"state"`
+	Added int64             `json:"added"` // with --settle, the trials of the first round
+}
+
+// extendSweep runs a request that adds trials to a sweep. The request writes its messages to told.
+func (a *commands) extendSweep(ctx context.Context, sweep string,
+	request func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error),
+) error {
+	told := a.Stdout
+	if a.JSON {
+		told = a.Stderr
+	}
+	return a.local.OnSweep(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+		before, err := cl.Sweep(ctx, sweep)
+		if err != nil {
+			return nil, err
+		}
+		st, err := request(ctx, cl, told, before)
+		if err != nil || !a.JSON {
+			return st, err
+		}
+		return st, a.PrintJSON(extended{"extend", st.Name, st.ID, st.State, st.Dispatched - before.Dispatched})
+	})
+}
+
+// settle makes a sweep add seeds until its best configuration is settled.
+func (a *commands) settle(ctx context.Context, args []string, opt extendOptions) error {
+	sweep, _, namesTrial := strings.Cut(args[0], "/")
+	if len(args) > 1 || namesTrial || opt.best != 0 || opt.seeds != 0 || opt.where != "" {
+		return fmt.Errorf("--settle chooses the trials itself, so it takes only a sweep\nhint: run `swath extend %s --settle`", sweep)
+	}
+	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
+		st, err := cl.Settle(ctx, string(before.ID), opt.within, opt.maxSeeds)
+		if err != nil {
+			return nil, err
+		}
+		f, err := sweepfile.ParseRecorded(st)
+		switch {
+		case err != nil:
+			return nil, err
+		case f.Spec.Settle == nil: // a released coordinator ignores the request
+			return nil, errors.New("the coordinator does not support --settle\nhint: upgrade it, or add seeds with --best and --seeds")
+		case st.State.Terminal():
+			fmt.Fprintf(told, "%s gets no more seeds; `swath results %[1]s` has its summary\n", st.Name)
+		case st.State == sweeps.SweepPaused:
+			fmt.Fprintf(told, "%s is paused, and settles after `swath resume %[1]s`\n", st.Name)
+		default:
+			fmt.Fprintf(told, "%s adds seeds until its best configuration is settled, at most %d for each configuration\n", st.Name, f.Spec.Settle.MaxSeeds)
+		}
+		return st, nil
+	})
 }
 
 // extendTrials continues training the selected trials, or repeats them with more seeds.
@@ -72,7 +149,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 	}
 	changes := args[split:]
 	if split == 0 || len(changes) > 0 == (opt.seeds > 0) {
-		return errors.New("extend: say what changes, either as in `swath extend SWEEP --best 3 epochs=100`, or as in `swath extend SWEEP --best 3 --seeds 5`")
+		return errors.New("extend needs a sweep, and exactly one of NAME=VALUE, --seeds N and --settle")
 	}
 	sweep, indices, err := a.namedTrials(ctx, "extend", args[:split])
 	if err != nil {
@@ -81,23 +158,15 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 	if len(indices) > 0 == (opt.best > 0) || opt.best == 0 && opt.where != "" {
 		return errors.New("extend: select trials with --best N, or name them as SWEEP/INDEX")
 	}
-	told := a.Stdout
-	if opt.asJSON { // which has the events only
-		told = a.Stderr
-	}
-	return a.local.OnSweep(ctx, sweep, opt.asJSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
-		if opt.best > 0 {
-			if indices, err = a.bestOf(ctx, cl, sweep, opt.where, opt.best); err != nil {
-				return nil, err
-			}
-		}
-		before, err := cl.Sweep(ctx, sweep)
-		if err != nil {
-			return nil, err
-		}
+	return a.extendSweep(ctx, sweep, func(ctx context.Context, cl *home.Client, told io.Writer, before *sweeps.SweepStatus) (*sweeps.SweepStatus, error) {
 		f, err := sweepfile.ParseRecorded(before)
 		if err != nil {
 			return nil, err
+		}
+		if opt.best > 0 {
+			if indices, err = a.bestOf(ctx, cl, f.Spec, sweep, opt.where, opt.best); err != nil {
+				return nil, err
+			}
 		}
 		if opt.seeds > 0 {
 			return a.repeat(ctx, cl, told, f, before, indices, opt.seeds)
@@ -124,7 +193,7 @@ func (a *commands) extend(ctx context.Context, cl *home.Client, told io.Writer, 
 	return st, nil
 }
 
-// repeat adds trials with other seeds to the settings of trials, until each setting has so many trials.
+// repeat adds trials with other seeds to the configurations of some trials, until each configuration has want trials.
 func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.File, sw *sweeps.SweepStatus, indices []int64, want int) (*sweeps.SweepStatus, error) {
 	own, _ := f.ParameterDefault(sweeps.SeedParam) // a trial without a seed had this one
 	seeds, first, chosen := map[string][]string{}, map[string]int64{}, []string(nil)
@@ -155,47 +224,59 @@ func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, 
 		}
 	}
 	if st == sw {
-		return nil, fmt.Errorf("extend: each of these settings of %s has %d trials already", sw.Name, want)
+		return nil, fmt.Errorf("each selected configuration of sweep %q has %d trials already", sw.Name, want)
 	}
 	return st, nil
 }
 
-// bestOf returns the indices of the best trials of a sweep that keep its limits and did not diverge. Trials that differ only in
-// their seed count as one, with their mean.
-func (a *commands) bestOf(ctx context.Context, cl *home.Client, sweep, where string, most int) (indices []int64, err error) {
+// bestOf returns the trials of the best configurations that satisfy the metric constraints and did not diverge. A configuration is
+// ranked by its mean over seeds and folds, and each value of a separate parameter has its own best configurations.
+func (a *commands) bestOf(ctx context.Context, cl *home.Client, file *spec.Spec, sweep, where string, most int) (indices []int64, err error) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {
 		return nil, err
 	}
 	objective := found.Objective
 	if objective.Name == "" {
-		return nil, fmt.Errorf("extend: sweep %s has no metric that says which trials are the best: name the trials, as in %s/0", sweep, sweep)
+		return nil, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
 	}
-	type point struct {
+	type key struct{ problem, tuned string }
+	type configuration struct {
+		key
 		cost    float64 // the sum over its trials
 		indices []int64
 	}
-	points := map[string]*point{}
+	all, roles := map[key]*configuration{}, map[string]spec.Role{}
 	for _, r := range found.Rows {
 		v, ok := r.Contends(objective.Name)
 		if !ok {
 			continue
 		}
-		key := r.Params.Setting()
-		if points[key] == nil {
-			points[key] = &point{}
+		parts := map[spec.Role][]byte{}
+		for _, leaf := range r.Params.Leaves() {
+			if roles[leaf.Path] == "" {
+				roles[leaf.Path] = file.RoleOf(leaf.Path).Role
+			}
+			role := roles[leaf.Path]
+			parts[role] = sweeps.AppendPoint(append(parts[role], leaf.Path...), leaf.Value)
 		}
-		points[key].cost += objective.Goal.Cost(v)
-		points[key].indices = append(points[key].indices, r.Index)
+		k := key{string(parts[spec.Separate]), string(parts[spec.Tune])}
+		if all[k] == nil {
+			all[k] = &configuration{key: k}
+		}
+		all[k].cost += objective.Goal.Cost(v)
+		all[k].indices = append(all[k].indices, r.Index)
 	}
-	ranked := slices.SortedFunc(maps.Values(points), func(a, b *point) int {
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q", sweep, objective.Name)
+	}
+	taken := map[string]int{}
+	for _, c := range slices.SortedFunc(maps.Values(all), func(a, b *configuration) int {
 		return cmp.Or(cmp.Compare(a.cost/float64(len(a.indices)), b.cost/float64(len(b.indices))), cmp.Compare(a.indices[0], b.indices[0]))
-	})
-	if len(ranked) == 0 {
-		return nil, fmt.Errorf("extend: no trial of sweep %s has finished with a value of %s", sweep, objective.Name)
-	}
-	for _, p := range ranked[:min(most, len(ranked))] {
-		indices = append(indices, p.indices...)
+	}) {
+		if taken[c.problem]++; taken[c.problem] <= most {
+			indices = append(indices, c.indices...)
+		}
 	}
 	return indices, nil
 }

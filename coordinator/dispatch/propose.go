@@ -50,6 +50,7 @@ func (sw *sweep) proposesAhead(running int) bool {
 
 // dropProposal drops a proposal that does not consider the trial that has just ended.
 func (s *State) dropProposal(sw *sweep) {
+	sw.round = 0
 	if sw.policy.Searches {
 		sw.proposal, sw.head = proposal{}, nil
 		s.settled = false

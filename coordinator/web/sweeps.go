@@ -133,6 +133,8 @@ type details struct {
 	Notes       []string               `json:"notes"`
 	Next        []string               `json:"next"`  // why the next trial waits; empty for a sweep that has ended
 	Alive       bool                   `json:"alive"` // whether a coordinator runs
+	// CanSettle says whether the action settle applies to the sweep's file.
+	CanSettle bool `json:"can_settle"`
 }
 
 // parameter is a parameter as the sweep file has it.
@@ -177,6 +179,7 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file), results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
+		d.CanSettle = file.CannotSettle() == ""
 	}
 	if !st.State.Terminal() {
 		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {

@@ -43,6 +43,8 @@ type Conclusion struct {
 	IdenticalSeeds bool `json:"identical_seeds,omitempty"`
 	// Moving warns that training has not converged, so that the ranking may change; empty if the curves were not read, or are flat.
 	Moving string `json:"moving,omitempty"`
+	// Settle is nil unless the sweep has added seeds to settle its best configuration.
+	Settle *Settlement `json:"settle,omitempty"`
 	// Names are the parameters in which configurations differ, and Averaged those that are averaged over, other than the seed.
 	Names    []string `json:"names"`
 	Averaged []string `json:"averaged,omitempty"`
@@ -54,6 +56,7 @@ type Conclusion struct {
 	file     *spec.Spec
 	rows     []results.Row
 	roles    roles
+	race     *race             // nil unless settling has added trials
 	lead     string            // the first sentence
 	remarks  []string          // the sentences between the first and the notes
 	common   int64             // the last step that all trials reached, if some were stopped early; else 0
@@ -126,7 +129,7 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 		c.concludeParts(parts)
 		return c
 	}
-	c.Settings = append(c.Settings, c.settings(r.latest(rows))...)
+	c.Settings = append(c.Settings, c.settings(c.findRace(r.latest(rows)))...)
 	c.Names, c.Count = append(c.Names, c.varying()...), len(c.Settings)
 	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
 		s.Name = c.name(s)
@@ -144,6 +147,7 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 		c.checkBudgetRanks()
 		c.tradeoffs()
 		c.effects(valued[0])
+		c.adoptRace()
 		c.crash, c.atEdge = c.bestCrash(rows), c.findEdges()
 	}
 	c.say()

@@ -53,7 +53,7 @@ func (c *Conclusion) sharedShifts() string {
 
 // unevenFolds warns if the ranked configurations ran on different folds or seeds, or reports that their means are adjusted for that.
 func (c *Conclusion) unevenFolds() string {
-	if len(c.compared) < 2 {
+	if len(c.compared) < 2 || c.raced() {
 		return ""
 	}
 	if b := c.noise.blocks; b != nil && b.covariance != nil {

@@ -14,6 +14,7 @@ import (
 
 // say writes the summary as text.
 func (c *Conclusion) say() {
+	c.Settle = c.settlement()
 	said := c.sentences()
 	c.lead, c.remarks, c.Notes = said[0], said[1:], c.notes()
 	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
@@ -36,20 +37,7 @@ func (c *Conclusion) Headline() string {
 const bestValue = "best value"
 
 // RuleOf names the value of a curve that counts for a metric with a goal.
-func RuleOf(file *spec.Spec, metric string) string {
-	for _, m := range file.MetricRules() {
-		switch {
-		case m.Name != metric:
-		case m.Mean:
-			return "mean of all values"
-		case m.Window > 1:
-			return fmt.Sprintf("mean of the last %d values", m.Window)
-		case m.Last || m.Window == 1:
-			return "last value"
-		}
-	}
-	return bestValue
-}
+func RuleOf(file *spec.Spec, metric string) string { return file.Counting(metric).String() }
 
 // name lists a configuration's values of the parameters that vary.
 func (c *Conclusion) name(s *Setting) string {
@@ -103,6 +91,9 @@ func (c *Conclusion) sentences() (said []string) {
 		said = append(said, c.rivals()...)
 	}
 	said = slices.Insert(said, min(1, len(said)), c.baselineSentences()...)
+	if c.Settle != nil {
+		said = append(said, c.Settle.Text)
+	}
 	if c.For != "" { // the rest is said once for all parts
 		return said
 	}
@@ -145,6 +136,9 @@ const survived = "The leading mean has only the seeds that survived, so it is op
 
 // rivals returns the sentences about the configurations that are not significantly worse than the best.
 func (c *Conclusion) rivals() (said []string) {
+	if c.raced() { // the settlement compares the configurations
+		return nil
+	}
 	best := c.compared[0]
 	if best.Diverged+best.Failed > 0 {
 		if i := slices.IndexFunc(c.compared, func(s *Setting) bool { return s.Diverged+s.Failed == 0 }); i > 0 {

@@ -143,7 +143,7 @@ func (p *Plan) inBlock(index int64, t sweeps.Planned) (sweeps.Planned, error) {
 	if p.spec.Repeat > 0 {
 		values[seedParameter] = int64(p.spec.Seed) + place/p.crossed.runs
 	}
-	params, err := p.spec.Space.vary(t.Params, values)
+	params, err := p.spec.vary(t.Params, values)
 	if err != nil {
 		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
@@ -152,9 +152,17 @@ func (p *Plan) inBlock(index int64, t sweeps.Planned) (sweeps.Planned, error) {
 }
 
 // vary returns the parameters of a trial with some other values, by dotted name. Expressions are computed again.
-func (s *Space) vary(from sweeps.Params, values map[string]any) (sweeps.Params, error) {
-	e := newEvaluator(s)
-	for i, p := range s.params {
+func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, error) {
+	space := s.Space
+	if s.IsBaseline(from) { // expressions must not read the parameters that it omits
+		baseline, err := s.baselinePlan()
+		if err != nil {
+			return nil, err
+		}
+		space = baseline.spec.Space
+	}
+	e := newEvaluator(space)
+	for i, p := range space.params {
 		if p.dist == Derived && p.row == nil {
 			continue
 		}
@@ -167,13 +175,13 @@ func (s *Space) vary(from sweeps.Params, values map[string]any) (sweeps.Params, 
 	if err := e.deriveAll(); err != nil {
 		return nil, err
 	}
-	params := s.assemble(e.values, e.known)
+	params := space.assemble(e.values, e.known)
 	for name, v := range from {
-		if s.lacks(name) {
+		if space.lacks(name) {
 			params[name] = v
 		}
 	}
-	if seed, is := values[seedParameter]; is && s.lacks(seedParameter) {
+	if seed, is := values[seedParameter]; is && space.lacks(seedParameter) {
 		params[seedParameter] = seed
 	}
 	return params, nil
@@ -201,12 +209,11 @@ func (p *Plan) proposeCrossed(index int64, trials, earlier []*sweeps.Trial) (swe
 		if err != nil {
 			return sweeps.Planned{}, err
 		}
-		for i, t := range next.trials { // the search averages the trials of one of its own blocks
-			renumbered := *t
-			renumbered.Index = t.Index / p.repeat * search.repeat
-			next.trials[i] = &renumbered
+		own := index // promotions refer to other trials by their real indices
+		if p.spec.Budget == nil {
+			own = p.renumber(next.trials, search.repeat)
 		}
-		switch planned, err := search.Propose(block*search.repeat, next.trials, having(earlier, values)); {
+		switch planned, err := search.Propose(own, next.trials, having(earlier, values)); {
 		case err == nil:
 			return p.inBlock(index, planned)
 		case errors.Is(err, sweeps.ErrNotYet):
@@ -220,6 +227,21 @@ func (p *Plan) proposeCrossed(index int64, trials, earlier []*sweeps.Trial) (swe
 		}
 	}
 	return sweeps.Planned{}, none
+}
+
+// renumber replaces the trials of a problem with copies that have the indices of the problem's own search, whose blocks have a
+// given size. It returns the first index of the next block.
+func (p *Plan) renumber(trials []*sweeps.Trial, size int64) int64 {
+	numbers := map[int64]int64{}
+	for i, t := range trials {
+		block := t.Index / p.repeat
+		if _, known := numbers[block]; !known {
+			numbers[block] = int64(len(numbers))
+		}
+		renumbered := *t
+		renumbered.Index, trials[i] = numbers[block]*size, &renumbered
+	}
+	return int64(len(numbers)) * size
 }
 
 // having returns the trials that have no other values than the given ones.

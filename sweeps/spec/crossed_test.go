@@ -101,6 +101,18 @@ parameters: {depth: {values: [1, 2, 3, 4]}, dataset: {values: [a, b], role: sepa
 	}
 }
 
+func TestBaselineRunsWithEveryFold(t *testing.T) {
+	trials := searchAll(t, `method: tpe
+run_cap: 4
+baseline: defaults
+parameters: {lr: {min: 0.0, max: 1.0}, decay: {expr: lr / 10}, fold: {values: [0, 1], role: average}}`, func(sweeps.Params) float64 { return 0 })
+	for i, trial := range trials {
+		if want := []int{1, 3}[i/2]; len(trial.Params) != want || trial.Params["fold"] != int64(i%2) {
+			t.Errorf("trial %d has %v", i, trial.Params)
+		}
+	}
+}
+
 func TestInferredRoleKeepsTheTrialsAndWarns(t *testing.T) {
 	const file = "method: bayes\nrun_cap: 12\nparameters: {lr: {min: 0.0, max: 1.0}, %s: {values: [1, 2, 3]%s}}"
 	loss := func(p sweeps.Params) float64 { return asNumber(p["lr"]) }

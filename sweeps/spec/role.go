@@ -87,8 +87,7 @@ func InferRole(name string, values []any) Role {
 	if name == seedParameter {
 		return Average
 	}
-	name = strings.ToLower(strings.ReplaceAll(wordBoundary().ReplaceAllString(name, "${1}_$2"), "-", "_"))
-	last := name[strings.LastIndexByte(name, '.')+1:]
+	name, last := inSnakeCase(name)
 	switch {
 	case countOrSwitch().MatchString(last) || slices.ContainsFunc(values, isAmountOrSwitch):
 		return Tune
@@ -100,6 +99,17 @@ func InferRole(name string, values []any) Role {
 		return Separate
 	}
 	return Tune
+}
+
+// inSnakeCase returns a dotted name in lowercase with underscores, and its last part.
+func inSnakeCase(dotted string) (name, last string) {
+	name = strings.ToLower(strings.ReplaceAll(wordBoundary().ReplaceAllString(dotted, "${1}_$2"), "-", "_"))
+	return name, name[strings.LastIndexByte(name, '.')+1:]
+}
+
+func isSeedName(name string) bool {
+	_, last := inSnakeCase(name)
+	return seedName().MatchString(last)
 }
 
 // isAmountOrSwitch reports whether a value is a fraction or a boolean, and so cannot identify a seed, a fold or a dataset.
@@ -160,15 +170,14 @@ func (s *Space) roleOf(p *param) ParameterRole {
 		var separate []ParameterRole
 		tuned := false
 		for _, i := range p.expr.refers {
-			if q := s.params[i]; q.dist != Constant {
-				switch r := s.roleOf(q); r.Role {
-				case Average:
-					return follow(r)
-				case Separate:
-					separate = append(separate, r)
-				default:
-					tuned = true
-				}
+			switch r := s.roleOf(s.params[i]); {
+			case r.Role == Average: // settling changes even a constant seed
+				return follow(r)
+			case s.params[i].dist == Constant:
+			case r.Role == Separate:
+				separate = append(separate, r)
+			default:
+				tuned = true
 			}
 		}
 		if len(separate) > 0 && !tuned {

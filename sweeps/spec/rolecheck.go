@@ -25,7 +25,7 @@ func (d *decoder) checkRoles(s *Spec) {
 			continue
 		}
 		if _, compares := s.places.keys["early_terminate"]; compares && s.EarlyStop != nil && r.Role == Separate {
-			warn(s.places.keys["early_terminate"], "early_terminate judges the trials of all values of %q alike, so it may stop those of a harder one: run a sweep for each value", r.Name)
+			warn(s.places.keys["early_terminate"], "early_terminate judges the trials of all values of %q alike, so it may stop those of a harder one; hint: run a sweep for each value", r.Name)
 		}
 		switch {
 		case s.Method == Grid:
@@ -33,16 +33,18 @@ func (d *decoder) checkRoles(s *Spec) {
 			warn(p.at, "%s", tunesRole(s, p, r))
 		case !r.Stated:
 		case crossed == nil && s.Unique && s.RunCap > 0:
-			d.errorAt(p.at, "role: %s of %q cannot be combined with unique and run_cap, which run arbitrary combinations: remove unique", r.Role, r.Name)
+			d.errorAt(p.at, "role: %s of %q cannot be combined with unique and run_cap, which run arbitrary combinations; hint: remove unique", r.Role, r.Name)
 		case crossed == nil && s.Unique:
 		case p.row != nil && space.roleOf(p.row).Role != r.Role:
-			d.errorAt(p.at, "role: %s needs a different value of %q in each row of zip: take the parameter out of zip, or use method: grid", r.Role, r.Name)
+			d.errorAt(p.at, "role: %s needs a different value of %q in each row of zip; hint: take the parameter out of zip, or use method: grid", r.Role, r.Name)
 		case r.Role == Average && s.Method.Promotes():
-			d.errorAt(p.at, "role: average cannot be combined with method %s: use method: bayes, or fix %q to one value", s.Method, r.Name)
+			d.errorAt(p.at, "role: average cannot be combined with method %s; hint: use method: bayes, or fix %q to one value", s.Method, r.Name)
+		case r.Role == Average && s.DefineByRun:
+			d.errorAt(p.at, "role: average cannot be combined with define_by_run; hint: loop over %q in the trial, and report the mean", r.Name)
 		case p.when != nil:
-			d.errorAt(p.at, "role: %s cannot be combined with when: remove the condition of %q, or use method: grid", r.Role, r.Name)
+			d.errorAt(p.at, "role: %s cannot be combined with when; hint: remove the condition of %q, or use method: grid", r.Role, r.Name)
 		case p.gridSize() == 0 || crossed.runs > maxCrossed || crossed.problems > maxCrossed:
-			d.errorAt(p.at, "role: %s runs every value of %q, which allows at most %d combinations: list a few values", r.Role, r.Name, maxCrossed)
+			d.errorAt(p.at, "role: %s runs every value of %q, which allows at most %d combinations; hint: list a few values", r.Role, r.Name, maxCrossed)
 		}
 	}
 	if crossed == nil || len(d.errs) > 0 {
@@ -55,12 +57,12 @@ func (d *decoder) checkRoles(s *Spec) {
 	for _, x := range conditions {
 		for _, i := range x.refers {
 			if r := space.roleOf(space.params[i]); r.Stated && r.Role == Average && space.params[i].dist != Constant {
-				d.errorAt(x.at, "%s reads %q, but each configuration runs with all of its values: remove the condition, or use method: grid", x.owner, r.Name)
+				d.errorAt(x.at, "%s reads %q, but each configuration runs with all of its values; hint: remove the condition, or use method: grid", x.owner, r.Name)
 			}
 		}
 	}
 	if each := s.trialsPerConfiguration(); crossed.runs > 1 && s.RunCap%each != 0 {
-		warn(s.places.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete: write run_cap: %d", each, (s.RunCap/each+1)*each)
+		warn(s.places.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete; hint: write run_cap: %d", each, (s.RunCap/each+1)*each)
 	}
 }
 
@@ -68,7 +70,7 @@ func (d *decoder) checkRoles(s *Spec) {
 func tunesRole(s *Spec, p *param, r ParameterRole) string {
 	const keep = "role: tune keeps the search as it is"
 	if r.Role == Separate {
-		return fmt.Sprintf("method %s tunes %q, so it favors the easiest value: add role: separate to the parameter to find the best configuration for each value; %s", s.Method, r.Name, keep)
+		return fmt.Sprintf("method %s tunes %q, so it favors the easiest value; hint: add role: separate to the parameter to find the best configuration for each value; %s", s.Method, r.Name, keep)
 	}
 	fix := "add role: average to the parameter to run each configuration with all of its values"
 	switch listed := p.row != nil || p.gridSize() > 0 && p.gridSize() <= 20; {
@@ -81,7 +83,7 @@ func tunesRole(s *Spec, p *param, r ParameterRole) string {
 	case !listed:
 		fix = "list a few values, and " + fix
 	}
-	return fmt.Sprintf("method %s tunes %q, so it favors lucky values: %s; %s", s.Method, r.Name, fix, keep)
+	return fmt.Sprintf("method %s tunes %q, so it favors lucky values; hint: %s; %s", s.Method, r.Name, fix, keep)
 }
 
 // RoleNotes describes the parameters that are not tuned, one sentence for each. It omits seed, which is always a repetition.

@@ -58,7 +58,7 @@ func TestExtend(t *testing.T) {
 		Stdout(t, "5: it continues training trial 0 with epochs=3, from the beginning, because none of its checkpoints was kept", "6 trials: 6 finished")
 
 	for _, c := range []struct{ args, says string }{
-		{"e --best 1", "say what changes"},
+		{"e --best 1", "exactly one of"},
 		{"e epochs=9", "select trials with --best N"},
 		{"e/1 --best 1 epochs=9", "select trials with --best N"},
 		{"e/1 epochs=2", "it already had these values"},

@@ -120,6 +120,7 @@ var sweepKinds = []sweepKind{
 	{"method: tpe\nearly_terminate: {type: median, min_iter: 2, min_trials: 3}", "{value: 4}", 10, false},
 	{"method: hyperband\nbudget: {parameter: epochs, eta: 2}", "{min: 1, max: 4}", 0, false},
 	{"method: pbt\nbudget: {parameter: epochs, population: 4}", "{min: 1, max: 3}", 0, false},
+	{"method: grid\nsettle: {within: 0.01, max_seeds: 4}", "{value: 3}", 0, true},
 	{"method: nsga2\nmetrics: [{name: size, goal: minimize}]", "{value: 3}", 8, false},
 }
 
@@ -128,6 +129,7 @@ var sweepKinds = []sweepKind{
 var sequenceChanges = []string{
 	"pause s", "pause s --now", "resume s", "resume s", "resume s", "cancel s", "stop s/INDEX", "rerun s --failed", "rerun s/INDEX",
 	"extend s --best 2 --seeds 3", "extend s/INDEX epochs=6", "extend s --best 1 epochs=6", "extend s/INDEX epochs=2",
+	"extend s --settle", "extend s --settle --within 0.01 --max-seeds 4", `POST /api/sweeps/s/settle {"max_seeds":3}`,
 	"discard s/INDEX", "discard s/INDEX --undo", "tag s/INDEX keep", "reread s --metrics size=size=([0-9.]+)", "drain w", "drain w --undo",
 	"import DIR/runs.csv --name imported",
 	"POST /api/sweeps/s/pause {}", "POST /api/sweeps/s/resume {}", `POST /api/sweeps/s/rerun {"failed":true,"unbegun":true}`,

@@ -9,6 +9,7 @@ import { type Model } from './model'
 import { Ask, useChanges } from './parts'
 import { linear } from './scale'
 import { Scatter } from './scatter'
+import { Settle, offersSettle } from './settle'
 
 const deciding = 5 // at most so many settings are run again to find the best one
 
@@ -81,10 +82,12 @@ function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDet
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name} ${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
-      {others > 0 && !found.identical_seeds && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : `Not significantly worse: ${whole(rivals.length)} of ${plural(others, 'other configuration')}.`}</p>}
+      {found.settle && <p>{found.settle.text}</p>}
+      {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : `Not significantly worse: ${whole(rivals.length)} of ${plural(others, 'other configuration')}.`}</p>}
       {found.notes?.map((note) => <p key={note}>{note}</p>)}
       <p class="buttons">
-        {sweep.alive && mayChange() && <Decide sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
+        {sweep.alive && mayChange() && offersSettle(sweep, found) && <Settle sweep={sweep} />}
+        {sweep.alive && mayChange() && !found.settle && <Decide sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
       {sweep.method !== 'grid' && !found.for && <History model={model} />}
@@ -103,7 +106,7 @@ function Decide({ sweep, settings, single }: { sweep: SweepDetails; settings: Se
   const these = few.length === settings.length && !single ? `these ${['two', 'three', 'four', 'five'][few.length - 2]}` : `the best ${few.length}`
   return (
     <Ask
-      main
+      main={!sweep.can_settle}
       by={sweep.by}
       title={`Run ${these} with ${seeds} more seeds`}
       action={`Run ${few.length * seeds} trials`}

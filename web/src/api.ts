@@ -77,6 +77,7 @@ export interface SweepDetails extends Sweep {
   notes: string[]
   next: string[]
   alive: boolean
+  can_settle: boolean
 }
 
 // Num is a number, or a string for a value that JSON has no number for: "NaN", "Infinity" or "-Infinity".
@@ -184,6 +185,7 @@ export interface Answer {
   rule?: string // the value of a curve that counts
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean
+  settle?: { settled: boolean; unfinished: boolean; text: string } // once the sweep has added seeds to settle its best configuration
   parts?: Answer[] // one for each value of the separate parameters
   for?: string // in a part: "dataset mnist"
   metric: string

@@ -284,6 +284,25 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     await page.locator('.edit').getByRole('alert').waitFor()
   })
 
+  test('settling the winner', async (t) => {
+    const { dir, home, page, errors } = await open(t, '127.0.0.1:0')
+    const worker = start(['worker', ...home, '--slots', '4', '--cpus', '4'])
+    t.after(() => worker.stop())
+    const file = join(dir, 'close.yaml')
+    writeFileSync(file, `method: grid\nrepeat: 3\nmetric: {name: loss, goal: minimize}\nparameters: {x: {values: [1, 5]}}\ncommand: [sh, -c, 'echo loss=$((x * 100 + seed * x % 7))']\n`)
+    run(['submit', file, ...home])
+    const sweep = async () => (await page.request.get('/api/sweeps/close')).json()
+    await until(sweep, { state: 'finished', finished: 6 })
+    await page.goto('/sweep/close')
+    await page.getByRole('button', { name: 'Settle the winner' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Add seeds' }).click()
+    await until(sweep, { state: 'finished', finished: 9 })
+    await page.reload() // an open page may delay its summary by 15 s
+    await page.getByText(/Settled after 3 seeds.*3 fresh seeds/).waitFor()
+    assert.equal(await page.getByRole('button', { name: 'Settle the winner' }).count(), 0)
+    assert.deepEqual(errors, [])
+  })
+
   test('logging in', async (t) => {
     const { home, page, errors } = await open(t, '0.0.0.0:0') // on loopback, the dashboard asks for no token
     const token = run(['token', 'create', '--role', 'user', ...home]).trim().split('/').at(-1) // from "swath login HOST:PORT/TOKEN"

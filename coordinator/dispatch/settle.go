@@ -1,0 +1,61 @@
+package dispatch
+
+import (
+	"time"
+
+	"swath/sweeps"
+)
+
+// A sweep with Policy.Settles does not end with its last trial. The dispatcher asks for another round of trials (NextRound), and ends
+// the sweep when the answer (Round) has none. The question is only in memory: after a crash it is asked again.
+
+// NextRound asks for the trials that a sweep needs to settle its best configuration, from an index on. Round answers.
+type NextRound struct {
+	Sweep    sweeps.SweepID
+	Index    int64
+	Question int64
+}
+
+// To implements Effect.
+func (NextRound) To() sweeps.WorkerID { return "" }
+
+// Round answers a NextRound.
+type Round struct {
+	Sweep    sweeps.SweepID
+	Question int64
+	Trials   []*sweeps.Trial // ownership passes to the dispatcher
+	// Reason says why the sweep ends although it is not settled; empty for most.
+	Reason string
+}
+
+func (Round) event() {}
+
+// awaitsRound reports whether a sweep without work must wait for its next round, and asks for it.
+func (s *State) awaitsRound(sw *sweep) bool {
+	if !sw.policy.Settles || sw.State == sweeps.SweepCancelling {
+		return false
+	}
+	if sw.round == 0 && !sw.policy.Dormant {
+		s.questions++
+		sw.round = s.questions
+		s.send(NextRound{Sweep: sw.ID, Index: sw.Next, Question: sw.round})
+	}
+	return true
+}
+
+func (s *State) onRound(now time.Time, e Round) {
+	sw := s.sweeps[e.Sweep]
+	switch {
+	case sw == nil:
+	case sw.round != e.Question: // the sweep or its results have changed since the question
+		s.endIfDone(now, sw)
+	case len(e.Trials) > 0:
+		sw.round = 0
+		sw.extend(s, e.Trials)
+	default:
+		if e.Reason != "" {
+			sw.Reason = e.Reason
+		}
+		s.endSweep(now, sw)
+	}
+}

@@ -1,0 +1,136 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"swath/coordinator/dispatch"
+	"swath/results"
+	"swath/results/analysis"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// Settle adds the key settle to the file of a sweep, and starts the first round if the sweep has ended. A zero field of the options
+// keeps the file's value, or else the default.
+func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.Settle) (*sweeps.SweepStatus, error) {
+	sw, err := c.find(nameOrID)
+	if err != nil {
+		return nil, err
+	}
+	l, err := c.specs.get(sw)
+	if err != nil {
+		return nil, err
+	}
+	if why := l.spec.CannotSettle(); why != "" {
+		return nil, fmt.Errorf("%w: cannot settle sweep %q: settle %s", sweeps.ErrConflict, sw.Name, why)
+	}
+	if sw.State.Terminal() && l.displacesGrid(sw.Next) {
+		return nil, fmt.Errorf("%w: cannot settle sweep %q, because a part of its grid has not run; hint: finish it with `swath resume %[2]s`", sweeps.ErrConflict, sw.Name)
+	}
+	if old := l.spec.Settle; old != nil {
+		options = spec.Settle{Within: cmp.Or(options.Within, old.Within), MaxSeeds: cmp.Or(options.MaxSeeds, old.MaxSeeds)}
+	}
+	if old := l.spec.Settle; old == nil || *old != options {
+		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, Of: len(sw.Versions) + 1}
+		if _, _, err := c.Edit(ctx, string(sw.ID), edit); err != nil {
+			if wrong := (*spec.FileError)(nil); errors.As(err, &wrong) { // its position is in a line that the user has not written
+				err = fmt.Errorf("%w: cannot settle sweep %q: %s", sweeps.ErrInvalid, sw.Name, wrong.Message)
+			}
+			return nil, err
+		}
+	}
+	c.reruns.Lock()
+	defer c.reruns.Unlock()
+	if err := c.resumeSettling(ctx, sw.ID); err != nil {
+		return nil, err
+	}
+	return c.Sweep(string(sw.ID))
+}
+
+// resumeSettling starts the next round of a sweep that has ended, if it needs one. The dispatcher asks for the rounds of any other
+// sweep. The caller holds c.reruns.
+func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) error {
+	sw, err := c.find(string(id))
+	if err != nil {
+		return err
+	}
+	if sw.State.Terminal() {
+		l, err := c.specs.get(sw)
+		if err != nil {
+			return err
+		}
+		trials, err := c.rows(id)
+		if err != nil {
+			return err
+		}
+		round, err := c.round(l, sw.Next, trials)
+		if err != nil || len(round) == 0 {
+			return err
+		}
+		if err := c.apply(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: l.plan, Policy: l.policy()}, Further: round}); err != nil {
+			return err
+		}
+	}
+	return c.wake(ctx, sw)
+}
+
+// displacesGrid reports whether a trial that is added at an index would take the place of a configuration of a grid.
+func (ps *parsedSpec) displacesGrid(index int64) bool {
+	return ps.spec.Method == spec.Grid && ps.plan.Displaces(index)
+}
+
+// round computes the trials of the next round, from an index on.
+func (c *Coordinator) round(l *parsedSpec, index int64, trials []*sweeps.Trial) (round []*sweeps.Trial, err error) {
+	if l.displacesGrid(index) { // the sweep was canceled, and only some of its trials were rerun
+		return nil, nil
+	}
+	if slices.ContainsFunc(trials, l.spec.ReplacedSeed) {
+		return nil, fmt.Errorf("%w: the trials choose their own seed; hint: let them use the parameter seed that swath passes", sweeps.ErrConflict)
+	}
+	rows, objectives, now := make([]results.Row, len(trials)), results.ObjectivesOf(l.spec), c.cfg.Now()
+	for i, t := range trials {
+		rows[i] = results.FromTrial(t, objectives, now)
+	}
+	for i, r := range analysis.NextRound(l.spec, rows) {
+		planned, err := l.plan.Repeat(index+int64(i), r)
+		if err != nil {
+			return nil, err
+		}
+		round = append(round, &sweeps.Trial{ID: planned.ID, Params: planned.Params, Why: planned.Why})
+	}
+	return round, nil
+}
+
+// answerRound answers a NextRound effect of the dispatcher, outside the loop.
+func (c *Coordinator) answerRound(ctx context.Context, q dispatch.NextRound) {
+	for {
+		var trials []*sweeps.Trial
+		sw, err := c.store.Sweep(string(q.Sweep))
+		if err == nil {
+			trials, err = c.trialCache.trials(q.Sweep, c.rows)
+		}
+		if isNotFound(err) {
+			return // the sweep was removed
+		}
+		if err == nil {
+			answer := dispatch.Round{Sweep: q.Sweep, Question: q.Question}
+			l, err := c.specs.get(sw)
+			if err == nil {
+				answer.Trials, err = c.round(l, q.Index, trials)
+			}
+			if err != nil {
+				answer.Reason = "settling failed: " + err.Error()
+			}
+			c.enqueue(answer)
+			return
+		}
+		c.cfg.Log.Error("cannot read the trials of a sweep that settles; retrying", "sweep", q.Sweep, "err", err)
+		if pause(ctx, retryLookup); ctx.Err() != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,223 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// Settle is the file's settle key: after its own trials, the sweep adds seeds until its best configuration is certain enough.
+// Package analysis decides which trials to add.
+type Settle struct {
+	// Within is the difference in the objective that does not matter. If it is 0, the standard deviation between seeds is used.
+	Within float64
+	// MaxSeeds limits the seeds of one configuration, not counting the fresh ones.
+	MaxSeeds int
+}
+
+// The bounds and the default of Settle.MaxSeeds.
+const (
+	MinSeeds        = 3
+	DefaultMaxSeeds = 40
+	maxMaxSeeds     = 1000
+)
+
+var settleKeys = []string{"within", "max_seeds"}
+
+// Phase says why a trial of a sweep that settles was run.
+type Phase int
+
+// The trials that settling adds are recognized by their seeds alone, so settling needs no stored state. These seeds are far from
+// those that users write, so that a later edit of repeat does not run them again.
+const (
+	// Planned is a trial of the sweep's method, or one that a user added.
+	Planned Phase = iota
+	// Race is a repetition that decides between the leader and its rivals.
+	Race
+	// Fresh is a repetition of the winner that decides nothing, so its result is unbiased.
+	Fresh
+
+	phaseStride   = 100_000
+	seedsPerPhase = 2 * maxMaxSeeds
+)
+
+// Seed returns the n-th seed of a phase, from 0. ok is false if the phase has no more seeds.
+func (p Phase) Seed(n int) (seed int64, ok bool) {
+	return int64(p)*phaseStride + 1 + int64(n), n < seedsPerPhase
+}
+
+// PhaseOf returns the phase of a trial. seeds are the file's [Spec.SeedParameters].
+func PhaseOf(params sweeps.Params, seeds []string) Phase {
+	if len(seeds) > 0 {
+		v, _ := params.Get(seeds[0])
+		seed, _ := sweeps.Whole(v).(int64)
+		for _, p := range []Phase{Race, Fresh} {
+			if first, _ := p.Seed(0); seed >= first && seed < first+seedsPerPhase {
+				return p
+			}
+		}
+	}
+	return Planned
+}
+
+// SeedParameters returns the parameters that a repetition changes: the seeds that the file varies, or else a constant seed, or else
+// the parameter that repeat would add. It is empty if the file has a parameter seed that cannot be changed.
+func (s *Spec) SeedParameters() (names []string) {
+	if s.Repeat > 0 {
+		names = append(names, seedParameter)
+	}
+	constant := ""
+	for _, p := range s.Space.params {
+		switch {
+		case p.dist == Derived && p.row == nil, p.couples != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
+		case p.dist != Constant:
+			names = append(names, p.name())
+		case constant == "" || p.name() == seedParameter:
+			constant = p.name()
+		}
+	}
+	switch {
+	case names != nil:
+		return names
+	case constant != "":
+		return []string{constant}
+	case s.Space.lacks(seedParameter):
+		return []string{seedParameter}
+	}
+	return nil
+}
+
+// Repetition is a trial that settling adds.
+type Repetition struct {
+	Of     int64          // the index of an earlier trial of the configuration
+	Params sweeps.Params  // of that trial
+	Values map[string]any // the averaged parameters that get another value, by dotted name
+	Phase  Phase
+	Seed   int64
+}
+
+// Repeat computes a repetition as the trial with this index.
+func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
+	values := map[string]any{}
+	maps.Copy(values, r.Values)
+	for _, name := range p.spec.SeedParameters() {
+		values[name] = r.Seed
+	}
+	params, err := p.spec.vary(r.Params, values)
+	if err != nil {
+		return sweeps.Planned{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Of, p.spec.Name, err)
+	}
+	why := fmt.Sprintf("%s repeats trial %d with another seed, to compare it with its rivals", bySettling, r.Of)
+	if r.Phase == Fresh {
+		why = fmt.Sprintf("%s repeats trial %d with a fresh seed, to measure the winner without selection bias", bySettling, r.Of)
+	}
+	return sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Why: why, Anew: true}, nil
+}
+
+// bySettling begins the Why of a repetition.
+const bySettling = "settling"
+
+// ReplacedSeed reports whether a repetition ran with another seed than it was given, as a define-by-run trial may. Such a trial is not
+// recognized as a repetition, so settling would ask for it again and again.
+func (s *Spec) ReplacedSeed(t *sweeps.Trial) bool {
+	return s.DefineByRun && strings.HasPrefix(t.Why, bySettling) && PhaseOf(t.Params, s.SeedParameters()) == Planned
+}
+
+// withoutSettling removes the trials that settling added. A search must not learn from them, because it takes neighboring
+// indices for repetitions of one configuration.
+func (s *Spec) withoutSettling(trials []*sweeps.Trial) []*sweeps.Trial {
+	if s.Settle == nil {
+		return trials
+	}
+	seeds := s.SeedParameters()
+	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return PhaseOf(t.Params, seeds) != Planned })
+}
+
+// WithSettle returns a sweep file with the key settle. Zero fields are left to their defaults.
+func WithSettle(source []byte, s Settle) []byte {
+	var parts []string
+	if s.Within != 0 {
+		parts = append(parts, "within: "+command.Python(s.Within))
+	}
+	if s.MaxSeeds != 0 {
+		parts = append(parts, fmt.Sprint("max_seeds: ", s.MaxSeeds))
+	}
+	if parts == nil {
+		return withKey(source, "settle", "true")
+	}
+	return withKey(source, "settle", "{"+strings.Join(parts, ", ")+"}")
+}
+
+// settle decodes the settle key. The rest of the file must have been decoded.
+func (d *decoder) settle(s *Spec, n *yaml.Node) *Settle {
+	out := &Settle{MaxSeeds: DefaultMaxSeeds}
+	if n.Kind == yaml.ScalarNode {
+		v, _ := scalar(n)
+		on, is := v.(bool)
+		if !is {
+			d.errorf(n, "settle must be true, false or a mapping such as {within: 0.005}, not %s", describe(n))
+		}
+		if !on {
+			return nil
+		}
+	} else {
+		entries, _ := d.entries(n, "settle")
+		for _, e := range entries {
+			switch e.key {
+			case "within":
+				x, ok := d.number(e.value, "settle.within")
+				if out.Within = x.f; ok && (!(x.f > 0) || math.IsInf(x.f, 0)) {
+					d.errorf(e.value, "settle.within must be greater than 0, not %s", x.text)
+				}
+			case "max_seeds":
+				most, _ := d.whole(e.value, "settle.max_seeds", MinSeeds, maxMaxSeeds)
+				out.MaxSeeds = int(most)
+			default:
+				d.unknownKey(e, "settle", settleKeys)
+			}
+		}
+	}
+	if why := s.CannotSettle(); why != "" && len(d.errs) == 0 {
+		d.errorf(n, "settle %s", why)
+	}
+	return out
+}
+
+// CannotSettle says why the file cannot have the key settle, as the rest of a sentence about it. It is empty if the file can.
+func (s *Spec) CannotSettle() string {
+	switch {
+	case s.Trainer == Imported:
+		return "cannot run trials of an imported sweep"
+	case s.Front() != nil || len(s.Objectives()) > 1:
+		return "needs a single objective, but several metrics have a goal"
+	case s.Objective.Name == "" && !LeavesObjective(s.source):
+		return "needs an objective, such as metric: {name: loss, goal: minimize}"
+	case s.Method.Promotes():
+		return fmt.Sprintf("compares complete training runs, so it cannot be combined with method %s", s.Method)
+	case s.EarlyStop != nil:
+		return "compares complete training runs, so it cannot be combined with early_terminate"
+	case s.Continue != "":
+		return "cannot be combined with continue, because such trials are not independent"
+	case s.Target != nil:
+		return "cannot be combined with metric.target, which ends the sweep at the first good trial"
+	case s.SeedParameters() == nil:
+		return `changes the parameter "seed", so it cannot be an expression or have another role than average`
+	}
+	return ""
+}
+
+// checkSettle refuses a grid that stops before its end, because the added trials would take the indices of the remaining ones.
+func (p *Plan) checkSettle() error {
+	s := p.spec
+	if s.Settle == nil || s.Method != Grid || s.RunCap == 0 || s.RunCap >= p.end {
+		return nil
+	}
+	return s.errorAt(s.places.keys["settle"], "settle needs the whole grid, so it cannot be combined with run_cap: %d", s.RunCap)
+}
