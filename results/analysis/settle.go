@@ -188,7 +188,12 @@ func (r *race) decide() {
 	field := r.all
 	if r.file.Method != spec.Grid {
 		field = r.rank(r.eligible(field, spec.Planned), spec.Planned)
-		field = field[:min(len(field), finalists)]
+		cut := min(len(field), finalists)
+		if at := slices.IndexFunc(field, func(e *entrant) bool { return r.file.IsBaseline(e.first.Params) }); at >= cut {
+			field[cut] = field[at] // the summary compares the winner with the baseline, so it needs the same seeds
+			cut++
+		}
+		field = field[:cut]
 	}
 	field = r.eligible(field, spec.Planned, spec.Race)
 	r.ranked = r.rank(field, r.evidence()...)

@@ -53,6 +53,8 @@ func (c *Conclusion) adoptRace() {
 	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
 		s.Name = c.name(s)
 	}
+	c.Baseline = c.findBaseline()
+	c.compareBaseline()
 }
 
 // Settlement is the state of a sweep that adds seeds until its best configuration is settled.
