@@ -214,9 +214,8 @@ class Run(InDirectory):
             found = list(Path(self.home, "functions").glob("*/*"))
             return sum(p.name == "trial.py" for p in found), sum(p.parent.name == "arrays" for p in found)
 
-        arrays = int(importlib.util.find_spec("numpy") is not None)
-        self.assertEqual((2, arrays), saved())
-        for sweep, left in ("train-2", (1, arrays)), ("train", (1, arrays)), (also.name, (0, 0)):
+        self.assertEqual((2, 1), saved())
+        for sweep, left in ("train-2", (1, 1)), ("train", (1, 1)), (also.name, (0, 0)):
             remove = [sys.executable, "-m", "swath", "rm", sweep, "--yes", "--home", self.home]
             subprocess.run(remove, check=True, capture_output=True)
             self.assertEqual(left, saved(), f"after the removal of {sweep}")
