@@ -1,6 +1,7 @@
 """Serve the learning curves of LCBench from YAHPO Gym's surrogate model.
 
-The argument is a directory with model.onnx and encoding.json. Each input line is {"task": ID, "point": [7 hyperparameters]}.
+The argument is a directory with model.onnx and encoding.json.
+Each input line is {"task": ID, "point": [7 hyperparameters]}.
 The reply is a JSON list of the validation errors, in percent, after each of 50 epochs.
 """
 
