@@ -107,6 +107,9 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 		a.Note("%s, the latest sweep of this directory%s:", last.Name, place)
 		return last.Name, nil
 	}
+	if len(all) == 0 && !cl.Offline { // swath run cannot use a home that has a coordinator
+		return "", fmt.Errorf("%w: there are no sweeps yet\nhint: start one with `swath submit FILE`", sweeps.ErrNotFound)
+	}
 	if len(all) == 0 {
 		return "", fmt.Errorf("%w: there are no sweeps yet\nhint: start one with `swath run FILE`", sweeps.ErrNotFound)
 	}

@@ -47,6 +47,16 @@ func SplitList(s string) (names []string) {
 	return names
 }
 
+// SomeArgs returns an error if there is no argument. what describes the arguments in the message.
+func SomeArgs(what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return ExactArgs(1, what)(cmd, args)
+		}
+		return nil
+	}
+}
+
 // HelpArgs returns the arguments with which swath prints the help of a command.
 func HelpArgs(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath()+" --help", cmd.Root().Name()+" ")

@@ -159,7 +159,7 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 func (a *commands) restore(restore func(dir, from string) (asOf time.Time, err error), from string) error {
 	asOf, err := restore(a.Config.Home, from)
 	if err == nil && !asOf.IsZero() {
-		a.Warn("users and workers that were revoked after %s have access again\nhint: list them with `swath token ls`, and revoke them again",
+		a.Warn("users and workers that were revoked after %s have access again\nhint: when the coordinator is running, list them with `swath token ls`, and revoke them again",
 			asOf.Local().Format(time.DateTime))
 	}
 	return err

@@ -64,7 +64,7 @@ func (a *commands) moveLogin(ctx context.Context, addr string) error {
 		return cmp.Or(refusal, fmt.Errorf("%w: no coordinator responds at %s", sweeps.ErrUnavailable, addr))
 	}
 	if !cl.Member {
-		return fmt.Errorf("%w: you have not logged in to the coordinator at %s before\nhint: use HOST:PORT/TOKEN, which `swath token create --role user` prints on its machine", sweeps.ErrInvalid, addr)
+		return fmt.Errorf("%w: the coordinator at %s accepts you without a login\nhint: select it with --coordinator %[2]s, or with SWATH_COORDINATOR", sweeps.ErrInvalid, addr)
 	}
 	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err

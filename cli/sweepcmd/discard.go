@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
 )
@@ -28,7 +29,7 @@ and output are kept, so --undo can restore it; swath rerun runs it again.
 TRIAL is SWEEP/INDEX or SWEEP/best. All trials must belong to the same sweep.`,
 		Example: `  swath discard vit-heads/3
   swath discard vit-heads/3 --undo`,
-		Args: cobra.MinimumNArgs(1),
+		Args: app.SomeArgs("at least one trial"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.discard(cmd.Context(), args, opt) },
 	}
 	a.AddYesFlag(cmd.Flags())

@@ -40,7 +40,7 @@ and the dashboard apply only in that case.`,
 		Example: `  swath rerun quickstart --failed
   swath rerun quickstart --where 'class == "oom" and embed_dim == 64'
   swath rerun quickstart/3 quickstart/7`,
-		Args: cobra.MinimumNArgs(1),
+		Args: app.SomeArgs("a sweep or trials"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.rerunTrials(cmd.Context(), args, opt) },
 	}
 	cmd.Flags().BoolVar(&opt.failed, "failed", false, "rerun the failed trials")

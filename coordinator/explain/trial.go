@@ -31,7 +31,7 @@ func End(t *sweeps.Trial) string {
 		s = fmt.Sprintf("it %s without an attempt", t.State)
 	}
 	if t.Discarded() {
-		return fmt.Sprintf("it finished with attempt %d%s, and its result was discarded; hint: `swath discard --undo` brings it back", t.Attempt, where(t.WorkerName))
+		return fmt.Sprintf("it finished with attempt %d%s, and its result was discarded", t.Attempt, where(t.WorkerName))
 	}
 	if t.State == sweeps.TrialCancelled {
 		s = "it was cancelled"

@@ -71,7 +71,7 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	}
 	harness.Swath(t, "ls", "--home", person, "--coordinator", other).Want(t, 2).Stderr(t, "swath token create")
 	harness.Swath(t, "ls", "--home", person, "--coordinator", open).Want(t, 0)
-	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Stderr(t, "have not logged in")
+	harness.Swath(t, "login", open, "--home", person).Want(t, 2).Stderr(t, "accepts you without a login")
 	c.Stop()
 }
 
