@@ -150,7 +150,7 @@ class Call:
             "include": spec.get("include") or [],
         }
         spec["define_by_run"] = True
-        if len(goals) == 1 and "early_terminate" not in spec:
+        if len(goals) == 1 and "early_terminate" not in spec and not spec.get("settle"):  # it needs complete runs
             repeated = settings["repetitions"] != 1  # the guard prunes whole configurations, and not unlucky seeds
             spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
             self._noise.append("warning: early_terminate compares")  # the objective may not prune at all

@@ -201,6 +201,9 @@ func (s *Spec) CannotSettle() string {
 		return "needs an objective, such as metric: {name: loss, goal: minimize}"
 	case s.Method.Promotes():
 		return fmt.Sprintf("compares complete training runs, so it cannot be combined with method %s", s.Method)
+	case s.EarlyStop != nil && s.DefineByRun: // swath.run gives an objective a pruner by default
+		return "compares complete training runs, so it cannot be combined with early_terminate; " +
+			"hint: remove the key, or in Python pass settle without early_terminate"
 	case s.EarlyStop != nil:
 		return "compares complete training runs, so it cannot be combined with early_terminate"
 	case s.Continue != "":
