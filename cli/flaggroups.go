@@ -24,7 +24,7 @@ var (
 			"workdir", "checkpoint-every", "checkpoint-quota", "artifact-quota", "log-quota", "data-quota", "disk-reserve", "disk-wait",
 			"backup-to", "backup-every", "restore",
 		}},
-		{"Network flags", []string{"http", "insecure", "address", "lease", "channel"}},
+		{"Network flags", []string{"advertise", "http", "insecure", "hide-tokens", "address", "lease", "channel"}},
 	}
 )
 

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,11 +40,14 @@ authentication, and prints the command with which workers join. swath token crea
 commands.`,
 		Example: `  swath coordinator
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
-  swath coordinator --listen 0.0.0.0:7420`,
+  swath coordinator --listen 0.0.0.0:7420
+  swath coordinator --listen 0.0.0.0:7420 --advertise swath.lab:7420 --hide-tokens`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
 	cmd.Flags().String("listen", home.DefaultAddress, "listen on `HOST:PORT`; port 0 picks a free port")
+	cmd.Flags().String("advertise", "", "give tokens and jobs the address `HOST:PORT`, such as that of a Kubernetes Service or a TLS router (default detected)")
+	cmd.Flags().BoolVar(&a.host.HideTokens, "hide-tokens", false, "print no join token or dashboard key, for logs that others can read")
 	a.host.AddInsecureFlag(cmd.Flags())
 	cmd.Flags().String("backup-to", "", "write scheduled incremental backups to `DIR`, ideally on another disk or machine")
 	cmd.Flags().Duration("backup-every", home.DefaultBackupEvery, "interval between scheduled backups")
@@ -59,6 +63,12 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 	reach, err := server.IsExposed(a.Config.Listen)
 	if err != nil {
 		return err
+	}
+	if a.host.Advertise = a.Config.Advertise; a.host.Advertise != "" {
+		if err := home.CheckAdvertised(a.host.Advertise); err != nil {
+			return err
+		}
+		reach = true // a router on this machine may forward to a loopback address
 	}
 	if opt.restore != "" && !home.Exists(a.Config.Home) {
 		if err := a.restore(home.TakeOver, opt.restore); err != nil {
@@ -80,14 +90,14 @@ func (a *commands) coordinate(ctx context.Context, members bool) error {
 		ready["page"] = url
 	}
 	switch {
-	case s.Members != nil && server.InJournal():
+	case s.Members != nil && !a.host.PrintsTokens():
 		join = "other machines join with the command that `swath token create` prints"
 	case s.Members != nil:
 		t, secret, err := s.Members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, server.TokenLifetime)
 		if err != nil {
 			return errors.Join(err, s.Stop())
 		}
-		addr := server.ReachableAddress(s.Addr)
+		addr := cmp.Or(a.host.Advertise, server.ReachableAddress(s.Addr))
 		ready["join"] = addr + "/" + secret
 		join = fmt.Sprintf("other machines join until %s with: %s", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, addr, secret))
 	}

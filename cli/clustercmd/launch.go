@@ -180,7 +180,7 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	if err != nil {
 		return nil, err
 	}
-	addr := server.ReachableAddress(cl.Addr)
+	addr := server.PublicAddress(cl)
 	if server.IsLoopbackAddress(addr) {
 		a.Warn("other machines cannot reach the coordinator at %s\nhint: start it with --listen 0.0.0.0:7420", addr)
 	}

@@ -29,7 +29,8 @@ func (a *commands) loginCommand() *cobra.Command {
 Commands then use this coordinator. If a sweep is not found there, they look in your local swath home.
 --coordinator, --home, and a coordinator that is running on your swath home take precedence.
 
-If the coordinator's address changes, log in with the new address and no token.`,
+If the coordinator's address changes, log in with the new address and no token. If you are already logged
+in, a used-up or expired token is only a warning.`,
 		Example: `  swath login gpu-box:7420/` + exampleToken + `
   swath login new-box:7420`,
 		Args: app.ExactArgs(1, "one HOST:PORT/TOKEN"),
@@ -38,19 +39,43 @@ If the coordinator's address changes, log in with the new address and no token.`
 				return a.moveLogin(cmd.Context(), strings.TrimSpace(args[0]))
 			}
 			addr, i, err := a.Config.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
+			if errors.Is(err, sweeps.ErrUnknown) {
+				return a.keepLogin(cmd.Context(), addr, err)
+			}
 			if err != nil {
 				return err
 			}
 			if i.Role() == sweeps.RoleWorker {
 				return fmt.Errorf("%w: the token is for workers\nhint: pass it to a worker's --join flag, or create a user token with `swath token create --role user`", sweeps.ErrInvalid)
 			}
-			if err := home.SaveLogin(a.Config.Home, addr); err != nil {
-				return err
-			}
-			return a.printResult(object{"user": i.Name(), "role": i.Role(), "coordinator": addr},
-				"%s is %s of the coordinator at %s", i.Name(), article(i.Role()), addr)
+			return a.saveLogin(addr, i.Name(), i.Role())
 		},
 	})
+}
+
+func (a *commands) saveLogin(addr, user string, role sweeps.Role) error {
+	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
+		return err
+	}
+	return a.printResult(object{"user": user, "role": role, "coordinator": addr}, "%s is %s of the coordinator at %s", user, article(role), addr)
+}
+
+// keepLogin handles a rejected token. If the coordinator still accepts the home's certificate, the login succeeds, so that a script or
+// an init container can run the same command at every start.
+func (a *commands) keepLogin(ctx context.Context, addr string, rejection error) error {
+	cl, err := a.Config.Dial(addr)
+	if err != nil {
+		return rejection
+	}
+	defer cl.Close()
+	if role := cl.Role(); role == sweeps.RoleWorker || !slices.Contains(sweeps.JoinRoles, role) {
+		return rejection
+	}
+	if answers, refusal := cl.Answers(ctx); !answers || refusal != nil {
+		return rejection
+	}
+	a.Warn("the token is not valid (it may be used up or expired), so the existing login is kept")
+	return a.saveLogin(addr, cl.User(), cl.Role())
 }
 
 // moveLogin changes the address of the last login: the coordinator that the home has joined has a new one.
@@ -157,7 +182,7 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 	if err != nil {
 		return err
 	}
-	addr := cmp.Or(opt.address, server.ReachableAddress(cl.Addr))
+	addr := cmp.Or(opt.address, server.PublicAddress(cl))
 	line := joinLine(t.Role, addr, secret)
 	if err := a.printResult(object{"id": t.ID, "role": t.Role, "expires": t.Expires, "join": addr + "/" + secret, "command": line}, "%s", line); err != nil {
 		return err

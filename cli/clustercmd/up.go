@@ -219,7 +219,7 @@ func (s *upSession) start(ctx context.Context, h upHost) (string, error) {
 	r := hereRequest{Name: s.name, Worker: append([]string{"--name", host}, h.Args...)}
 	through := throughSSH
 	var said string
-	if addr := server.ReachableAddress(s.cl.Addr); !server.IsLoopbackAddress(addr) {
+	if addr := server.PublicAddress(s.cl); !server.IsLoopbackAddress(addr) {
 		if said, err = s.ask(ctx, host, p, r, addr); err == nil {
 			through = addr
 		} else if ended := (*launch.EndedError)(nil); !errors.As(err, &ended) || ended.Code != app.ExitUnavailable {

@@ -34,6 +34,7 @@ type Config struct {
 	Data        string   // the dataset directory; may be empty
 	Join        string   // HOST:PORT/TOKEN with which a worker joins
 	Listen      string   // HOST:PORT that the coordinator listens on
+	Advertise   string   // HOST:PORT at which other machines reach the coordinator; empty to detect it
 	Slots       int      // of a worker
 	SlotsGiven  bool     // the number of slots was set, not guessed
 	CPUs        float64  // of a worker; 0 for what the machine has
@@ -75,7 +76,7 @@ var Keys = []string{
 	"home", "data", "coordinator", "proxy", "join", "listen", "slots", "cpus", "memory", "gpus", "label", "name",
 	"address", "workdir", "lease", "grace", "verbose", "checkpoint-every", "checkpoint-quota", "artifact-quota",
 	"log-quota", "data-quota", "disk-reserve", "disk-wait", "idle-exit", "time-left", "http", "channel", "quota",
-	"shared-priorities", "backup-to", "backup-every",
+	"shared-priorities", "backup-to", "backup-every", "advertise",
 }
 
 // KeysWithoutEnv are the keys that have no environment variable, because it would collide with a variable that trainers
@@ -163,7 +164,7 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 			Home: r.text("home"), Coordinator: strings.TrimSpace(r.text("coordinator")), Proxy: r.yes("proxy"),
 			HomeFirst: flags.Changed("home") && !flags.Changed("coordinator"),
 		},
-		Data: r.text("data"), Join: r.text("join"),
+		Data: r.text("data"), Join: r.text("join"), Advertise: r.text("advertise"),
 		Listen: r.text("listen"), Slots: r.whole("slots"), CPUs: r.cores("cpus"), Memory: r.bytes("memory"), GPUs: r.text("gpus"), Labels: r.list("label"),
 		Name: r.text("name"), WorkDir: r.text("workdir"),
 		Lease: r.duration("lease"), Grace: r.duration("grace"), Verbose: r.yes("verbose"),

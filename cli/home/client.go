@@ -21,6 +21,8 @@ type Client struct {
 	Addr    string // HOST:PORT; empty if Offline
 	Offline bool   // reads the home's files, because no coordinator runs there
 	Member  bool   // the coordinator answers members only
+	// Advertised is the address to give to other machines instead of Addr. It is set only for the home's own coordinator.
+	Advertised string
 
 	identity *wire.Identity // of a member
 	file     string         // of the identity
@@ -41,6 +43,14 @@ func (c *Client) User() string {
 		return c.identity.Name()
 	}
 	return UserName()
+}
+
+// Role returns the role of the client's certificate; empty if it has none.
+func (c *Client) Role() sweeps.Role {
+	if c.identity == nil {
+		return ""
+	}
+	return c.identity.Role()
 }
 
 func dial(addr string, opts ...grpc.DialOption) (*Client, error) {

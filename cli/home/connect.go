@@ -202,6 +202,9 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 	}
 	c.Member = i != nil
 	c.identity, c.file = i, file
+	if file == ownerFile(r.Home) || isOwnAddress(r.Home, addr) {
+		c.Advertised = advertised(r.Home, addr)
+	}
 	_ = c.KeepMember(context.Background()) // there is a month left to try again
 	return c, nil
 }

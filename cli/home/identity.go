@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,21 +43,27 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}
 	}
 	var list []string
-	if reached, _ := Reach(dir); addr == Address(dir) || addr == reached { // the home may be shared with the coordinator's machine
-		list = append(list, ownerFile(dir))
-	}
 	for _, role := range roles {
 		list = append(list, identityFile(dir, addr, role))
 	}
+	own := isOwnAddress(dir, addr)
+	if own {
+		list = slices.Insert(list, 0, ownerFile(dir))
+	} else { // addr may be another name of the home's coordinator
+		list = slices.Insert(list, 1, ownerFile(dir))
+	}
 	for _, file := range list {
 		text, err := os.ReadFile(file)
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) || err != nil && file == ownerFile(dir) && !own {
 			continue
 		}
 		if err != nil {
 			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %w", addr, err)
 		}
 		i, err := wire.ParseIdentity(text)
+		if file == ownerFile(dir) && !own && (err != nil || wire.Whose(addr, []*wire.Identity{i}) < 0) {
+			continue
+		}
 		if err != nil {
 			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %s: %w\nhint: remove the file and join again", addr, file, err)
 		}
@@ -109,7 +116,8 @@ func moved(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error
 
 // JoinWith makes the home a member of a coordinator, as a user or a worker, with the text HOST:PORT/TOKEN. A name in the
 // token has precedence over name. A worker that is already a member keeps its certificate. So a service needs the token
-// only at its first start, and can be restarted with the same command line.
+// only at its first start, and can be restarted with the same command line. If the coordinator rejects the token, the
+// address is returned with the error.
 func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name string) (addr string, i *wire.Identity, err error) {
 	addr, token, err := splitJoin(text)
 	if err != nil {
@@ -134,7 +142,7 @@ func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name
 	}
 	i, err = wire.Join(ctx, addr, token, name, r.dialOptions()...)
 	if err != nil {
-		return "", nil, err
+		return addr, nil, err
 	}
 	return addr, i, saveIdentity(file, i)
 }

@@ -27,6 +27,7 @@ import (
 // Options say how a coordinator serves a home.
 type Options struct {
 	Listen    string        // HOST:PORT
+	Advertise string        // HOST:PORT at which other machines reach the coordinator; empty to detect it
 	Members   bool          // encrypts connections, and answers members only; else only the account of this process is answered
 	Everybody bool          // answers everybody who can reach the addresses
 	Dashboard Dashboard     // nil for none
@@ -120,6 +121,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	_ = os.Remove(ownerFile(dir)) // left by a coordinator that was killed
 	_ = os.Remove(runFile(dir))   // likewise
 	_ = os.Remove(pageFile(dir))  // likewise, and this coordinator may serve no dashboard
+	_ = os.Remove(advertiseFile(dir))
 	ofCalls, ofPages, err := o.members(dir)
 	if err != nil {
 		unlisten()
@@ -168,6 +170,9 @@ func Serve(dir string, o Options) (*Server, error) {
 	go func() { s.ended <- s.grpc.Serve(listener) }()
 	s.dashboard = o.Dashboard
 	err = writeLine(machineFile(dir), fileio.Machine(), "write the name of the coordinator's machine")
+	if err == nil && o.Advertise != "" {
+		err = writeLine(advertiseFile(dir), o.Advertise, "write the advertised address")
+	}
 	if err == nil && o.Dormant != nil {
 		err = writeLine(runFile(dir), s.Addr, "write the address of this run")
 	}

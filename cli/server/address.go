@@ -1,9 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
+
+	"swath/cli/home"
 )
 
 // IsExposed reports whether other machines can reach a listen address.
@@ -48,6 +51,9 @@ func TrialAddress(coordinator string) string {
 	host, _, _ := net.SplitHostPort(ReachableAddress("0.0.0.0:0"))
 	return host
 }
+
+// PublicAddress returns the address of a client's coordinator for tokens, jobs and other machines.
+func PublicAddress(cl *home.Client) string { return cmp.Or(cl.Advertised, ReachableAddress(cl.Addr)) }
 
 // ReachableAddress returns the address at which other machines most likely reach a listener.
 func ReachableAddress(listener string) string {

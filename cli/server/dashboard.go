@@ -97,6 +97,9 @@ func (p *Dashboard) build(members *access.Authority, open func(context.Context) 
 	host, _, _ := net.SplitHostPort(p.Config.HTTP) // Listen has checked the address
 	at := p.listener.Addr().String()
 	hosts := append(web.Hostname(), strings.ToLower(host))
+	if name, _, err := net.SplitHostPort(p.Advertise); err == nil {
+		hosts = append(hosts, strings.ToLower(name))
+	}
 	p.members, p.url = members, "http://"+at
 	p.server = web.New(web.Options{
 		Open: open, Prepare: prepare, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
@@ -153,7 +156,7 @@ func (p *Dashboard) key() (string, error) {
 	switch {
 	case p.members == nil || !p.HasMembers() && access.KnowsAccounts(p.listener):
 		return "", nil
-	case InJournal():
+	case !p.PrintsTokens():
 		return " (`swath ui` prints the address with a key)", nil
 	}
 	_, secret, err := p.members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleAdmin}, TokenLifetime)

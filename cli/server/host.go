@@ -5,8 +5,10 @@ import "swath/cli/app"
 // Host starts servers in this process.
 type Host struct {
 	*app.App
-	Insecure bool   // serve without TLS and authentication
-	Restored string // the backup of --restore; empty for none
+	Insecure   bool   // serve without TLS and authentication
+	HideTokens bool   // print no tokens, because others can read the output
+	Advertise  string // the address of --advertise; empty for none
+	Restored   string // the backup of --restore; empty for none
 }
 
 // NewHost returns the Host of an invocation.

@@ -19,9 +19,12 @@ var DefaultLease = coordinator.DefaultDispatch().Lease
 // TokenLifetime is the default lifetime of a token. It is short, because machines usually join at once.
 const TokenLifetime = 24 * time.Hour
 
-// InJournal reports whether systemd records this process's output. Many users may be able to read the journal, so
+// PrintsTokens reports whether servers may print tokens when they start.
+func (a *Host) PrintsTokens() bool { return !a.HideTokens && !inJournal() }
+
+// inJournal reports whether systemd records this process's output. Many users may be able to read the journal, so
 // tokens must not be printed.
-func InJournal() bool {
+func inJournal() bool {
 	_, inode, _ := strings.Cut(os.Getenv("JOURNAL_STREAM"), ":")
 	to, _ := os.Readlink("/proc/self/fd/2") // empty on other systems
 	return os.Getenv("NOTIFY_SOCKET") != "" || inode != "" && to == "socket:["+inode+"]"
@@ -46,7 +49,7 @@ func (a *Host) closeHome() {
 func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *Dashboard, error) {
 	app.GCBallast()
 	o := home.Options{
-		Listen: listen, Members: members, Everybody: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
+		Listen: listen, Advertise: a.Advertise, Members: members, Everybody: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
 		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, Restored: a.Restored,
 		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota,
 		ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota,

@@ -22,6 +22,7 @@ const (
 	Admin                      // does all of that, and decides about workers
 	Worker                     // runs trials: what it is given, and what it reports
 	Stranger                   // has no certificate yet
+	Anyone                     // needs neither a certificate nor TLS, like a Kubernetes probe
 )
 
 const (
@@ -81,7 +82,7 @@ var callers = map[string]Roles{
 	pb.AccessService_ListAccess_FullMethodName:  Admin,
 	pb.AccessService_Revoke_FullMethodName:      Admin,
 
-	healthpb.Health_Check_FullMethodName:                              readers | Worker,
+	healthpb.Health_Check_FullMethodName:                              readers | Worker | Anyone,
 	healthpb.Health_List_FullMethodName:                               readers | Worker,
 	healthpb.Health_Watch_FullMethodName:                              readers | Worker,
 	reflectionpb.ServerReflection_ServerReflectionInfo_FullMethodName: readers,
@@ -120,6 +121,8 @@ func rolesOf(r sweeps.Role) Roles {
 func (o Options) allow(ctx context.Context, method string) error {
 	may, who := callers[method], callerOf(ctx)
 	switch {
+	case may&Anyone != 0:
+		return nil
 	case o.Access == nil && o.OwnAccount:
 		return who.err
 	case o.Access == nil:

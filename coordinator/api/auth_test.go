@@ -175,7 +175,7 @@ func TestEveryMethodRefuses(t *testing.T) {
 					method := "/" + service + "/" + m.Name
 					err := call(t.Context(), conn, method)
 					got := status.Convert(err)
-					if callers[method]&try.role != 0 {
+					if callers[method]&try.role != 0 || method == "/grpc.health.v1.Health/Check" {
 						if got.Code() == codes.Unauthenticated || got.Code() == codes.PermissionDenied {
 							t.Errorf("%s is refused: %v", method, err)
 						}

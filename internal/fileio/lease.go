@@ -42,6 +42,8 @@ type Holder struct {
 	// Device and Node identify the lease file. A copy of the directory has a different file, which is never renewed.
 	Device uint64 `json:"device"`
 	Node   uint64 `json:"node"`
+	// Locked means that the process holds the file's lock for as long as it lives.
+	Locked bool `json:"locked,omitempty"`
 	copied bool
 }
 
@@ -96,6 +98,22 @@ func (h Holder) gone() bool {
 	return err == nil && len(command) == 0 // it has ended, and nobody has asked how
 }
 
+// boot identifies the running kernel of the process's machine, which containers share. It is empty if it is not known.
+func (h Holder) boot() string {
+	boot, _, _ := strings.Cut(h.Place, "pid:")
+	return boot
+}
+
+// lostLock reports whether the kernel has released the holder's lock of the lease file, which proves that the holder has ended, even
+// if it ran in another container. The proof needs the same kernel and the same file system instance: two mounts of a network
+// file system may not share locks.
+func (h Holder) lostLock(path string, device, node uint64) bool {
+	if !h.Locked || h.boot() == "" || h.boot() != me().boot() || h.Process == me().Process || h.Device != device || h.Node != node {
+		return false
+	}
+	return probeLock(path) == nil
+}
+
 // leaseNumbers returns the numbers of the lease files in a directory, in ascending order.
 func leaseNumbers(dir string) (list []int) {
 	found, _ := filepath.Glob(filepath.Join(dir, leasePrefix+"*")) // the pattern has no mistake
@@ -128,7 +146,7 @@ func readLease(path string) (h Holder, renewed time.Time, err error) {
 	_ = json.NewDecoder(f).Decode(&h) // an unknown holder counts, too: the disk may have been full
 	device, node := inode(info)
 	h.copied = h.Node != 0 && h.Node != node
-	if h.gone() || h.copied && h.Place == me().Place && h.Device == device {
+	if h.gone() || h.lostLock(path, device, node) || h.copied && h.Place == me().Place && h.Device == device {
 		return h, renewed, nil
 	}
 	return h, info.ModTime(), nil
@@ -201,7 +219,7 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	if info, err := f.Stat(); err == nil {
 		mine.Device, mine.Node = inode(info)
 	}
-	_ = TryLock(f)                      // the lease is valid without the lock,
+	mine.Locked = TryLock(f) == nil     // the lease is valid without the lock,
 	_ = json.NewEncoder(f).Encode(mine) // and without its content
 	for _, n := range leaseNumbers(dir) {
 		if n > last+1 { // other processes took and released the lease meanwhile
@@ -218,14 +236,17 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	return l, nil
 }
 
-// Locked reports whether a process holds the lock of a file. Network file systems only lock a file that is open for writing.
-func Locked(path string) bool {
+// Locked reports whether a process holds the lock of a file.
+func Locked(path string) bool { return errors.Is(probeLock(path), ErrLocked) }
+
+// probeLock takes and releases the lock of a file. Network file systems only lock a file that is open for writing.
+func probeLock(path string) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return false
+		return err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
-	return errors.Is(TryLock(f), ErrLocked)
+	return TryLock(f)
 }
 
 func (l *DirLease) renew() {

@@ -90,6 +90,55 @@ func TestClaimOfADeadProcess(t *testing.T) {
 	}
 }
 
+// A restarted container cannot see the previous process, but it shares that process's kernel and locks.
+func TestLeaseOfAnotherContainer(t *testing.T) {
+	if me().boot() == "" {
+		t.Skip("this system does not tell")
+	}
+	for name, c := range map[string]struct {
+		change      func(*Holder)
+		alive, free bool
+	}{
+		"crashed":         {change: func(*Holder) {}, free: true},
+		"running":         {change: func(*Holder) {}, alive: true},
+		"without a lock":  {change: func(h *Holder) { h.Locked = false }},
+		"another mount":   {change: func(h *Holder) { h.Device++ }},
+		"another machine": {change: func(h *Holder) { h.Place = "another boot" }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			first, err := Take(dir, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer first.Release()
+			var h Holder
+			if err := ReadJSON(first.path, &h); err != nil {
+				t.Fatal(err)
+			}
+			h.Place, h.Process = me().boot()+"pid:[1]", "another one"
+			c.change(&h)
+			text, err := json.Marshal(h)
+			if err := errors.Join(err, os.WriteFile(first.path, text, 0o644)); err != nil {
+				t.Fatal(err)
+			}
+			if !c.alive {
+				_ = first.file.Close() // as the kernel does when a process dies
+			}
+			if _, renewed, err := readLease(first.path); err != nil || renewed.IsZero() != c.free {
+				t.Fatalf("the last heartbeat is %v, %v; want a free lease: %t", renewed, err, c.free)
+			}
+			if c.free {
+				next, err := Take(dir, func(Holder) { t.Error("it waits") })
+				if err != nil || next.Forced {
+					t.Fatalf("got %+v, %v", next, err)
+				}
+				next.Release()
+			}
+		})
+	}
+}
+
 // TestClaimOfAnotherMachine: whatever its clock says, a machine that shows signs of life keeps the folder. One that is silent loses it, and
 // notices that when it wakes up.
 func TestClaimOfAnotherMachine(t *testing.T) {

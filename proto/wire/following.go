@@ -13,11 +13,14 @@ import (
 // coordinator, as its certificate shows, the next connection begins with the next address.
 func Following(addresses func() []string) grpc.DialOption {
 	var tries atomic.Int64
-	return grpc.WithContextDialer(func(ctx context.Context, _ string) (conn net.Conn, err error) {
+	return grpc.WithContextDialer(func(ctx context.Context, target string) (conn net.Conn, err error) {
 		list := addresses()
 		first := int((tries.Add(1) - 1) % int64(len(list)))
 		for _, addr := range append(list[first:], list[:first]...) {
 			if conn, err = (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", addr); err == nil {
+				if addr != target {
+					conn = movedConn{conn, addr}
+				}
 				break
 			}
 		}

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	pb "swath/proto/swath/v1"
 	"swath/sweeps"
@@ -142,12 +141,9 @@ func (i *Identity) Due(now time.Time) bool {
 
 // As is an option of [Dial]: the connection is encrypted, and the caller authenticates as the member.
 func As(i *Identity) grpc.DialOption {
-	roots := x509.NewCertPool()
-	roots.AddCert(i.authority)
-	return grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{
-		MinVersion: tls.VersionTLS13, ServerName: sweeps.CoordinatorName, RootCAs: roots,
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.current(), nil },
-	}))
+	c := clientTLS(func(chain []*x509.Certificate) error { return issuedBy(i.authority, chain) })
+	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.current(), nil }
+	return withTLS(c)
 }
 
 // BetweenWorkers returns the configuration of connections between workers, for both sides. Each side shows its certificate, and
@@ -181,22 +177,18 @@ func Whose(addr string, identities []*Identity) int {
 	if len(identities) == 0 {
 		return -1
 	}
-	roots := x509.NewCertPool()
-	for _, i := range identities {
-		roots.AddCert(i.authority)
-	}
-	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 3 * time.Second}, "tcp", addr, &tls.Config{
-		MinVersion: tls.VersionTLS13, ServerName: sweeps.CoordinatorName, RootCAs: roots,
+	var found int
+	c := clientTLS(func(chain []*x509.Certificate) error {
+		found = slices.IndexFunc(identities, func(i *Identity) bool { return issuedBy(i.authority, chain) == nil })
+		return nil
 	})
+	c.ServerName = serverName(addr)
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 3 * time.Second}, "tcp", addr, c)
 	if err != nil {
 		return -1 // the call that follows says what is wrong at the address
 	}
-	defer func() { _ = conn.Close() }() // nothing was sent
-	return slices.IndexFunc(identities, func(i *Identity) bool {
-		return slices.ContainsFunc(conn.ConnectionState().VerifiedChains, func(chain []*x509.Certificate) bool {
-			return chain[len(chain)-1].Equal(i.authority)
-		})
-	})
+	_ = conn.Close() // nothing was sent
+	return found
 }
 
 // DialAs is [Dial] as a member. A nil identity is for a coordinator without members.
@@ -215,16 +207,12 @@ func Join(ctx context.Context, addr, secret, name string, opts ...grpc.DialOptio
 	}
 	var authority []byte
 	var mismatch atomic.Bool
-	transport := credentials.NewTLS(&tls.Config{
-		MinVersion: tls.VersionTLS13, ServerName: sweeps.CoordinatorName,
-		InsecureSkipVerify: true, //nolint:gosec // the token says which authority is the right one, and VerifyConnection asks for it
-		VerifyConnection: func(s tls.ConnectionState) (err error) {
-			authority, err = verify(s.PeerCertificates, fingerprint)
-			mismatch.Store(errors.Is(err, errOtherCoordinator))
-			return err
-		},
+	config := clientTLS(func(chain []*x509.Certificate) (err error) {
+		authority, err = verify(chain, fingerprint)
+		mismatch.Store(errors.Is(err, errOtherCoordinator))
+		return err
 	})
-	c, err := Dial(addr, append(opts, grpc.WithTransportCredentials(transport))...)
+	c, err := Dial(addr, append(opts, withTLS(config))...)
 	if err != nil {
 		return nil, err
 	}
@@ -251,10 +239,7 @@ func verify(chain []*x509.Certificate, fingerprint string) ([]byte, error) {
 	if len(chain) < 2 || sweeps.Fingerprint(chain[1].Raw) != fingerprint {
 		return nil, errOtherCoordinator
 	}
-	roots := x509.NewCertPool()
-	roots.AddCert(chain[1])
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, DNSName: sweeps.CoordinatorName})
-	return chain[1].Raw, err
+	return chain[1].Raw, issuedBy(chain[1], chain)
 }
 
 // Renew gives the identity a new key, and a certificate for it.
