@@ -13,7 +13,7 @@ func Brief(d *results.Dataset, rows []results.Row) string {
 	summary := results.Summarise(rows, d.Objective)
 	b := bytes.NewBufferString(summary.Sentence() + "\n")
 	if file := d.Source().File; len(file.Front()) == 0 {
-		Conclude(file, rows).reportResult(b, d, summary, false)
+		Conclude(file, rows).reportResult(b, d, rows, summary, false)
 	}
 	return strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n", "\n"))
 }

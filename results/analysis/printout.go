@@ -70,7 +70,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		}
 	} else {
 		if len(opt.MayBe) == 0 || summary.Alike {
-			found.reportResult(&b, d, summary, opt.SeedHint)
+			found.reportResult(&b, d, rows, summary, opt.SeedHint)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
 	}
@@ -153,7 +153,7 @@ func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Object
 }
 
 // reportResult prints the best trial, for each value of the separate parameters, with the sentences that qualify it.
-func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, summary results.Summary, seedHint bool) {
+func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary, seedHint bool) {
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(c.roles.separate, name) })
 	printed := 0
 	say := func(sentences []string) {
@@ -166,7 +166,10 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, summary r
 	}
 	for _, part := range c.Each()[:min(len(c.Each()), mostParts)] {
 		if c.Parts != nil {
-			summary = results.Summarise(part.rows, d.Objective)
+			// The part's own rows may come from a query that omits the steps of the best values.
+			key := pointKey(part.rows[0].Params, c.roles.separate...)
+			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
+			summary = results.Summarise(own, d.Objective)
 		}
 		if reportBest(b, names, d.Objective, summary, part) {
 			printed++

@@ -244,3 +244,17 @@ func TestLimitedReport(t *testing.T) {
 		}
 	}
 }
+
+func TestBestTrialOfEachDatasetHasItsStep(t *testing.T) {
+	s := newSettlingSweep(t, "method: grid\nparameters: {x: {values: [1, 2]}, dataset: {values: [a, b]}}").
+		run(func(p sweeps.Params) float64 { return numberOf(p, "x") })
+	withSteps := slices.Clone(s.rows)
+	for i := range withSteps {
+		withSteps[i].BestStep = map[string]int64{"loss": 7}
+	}
+	var b bytes.Buffer
+	Conclude(s.file, s.rows).reportResult(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{}, false)
+	if strings.Count(b.String(), "loss 1 at step 7") != 2 {
+		t.Errorf("want the step of both best trials:\n%s", &b)
+	}
+}
