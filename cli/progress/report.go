@@ -70,7 +70,7 @@ func (e *ending) worthRepeating(file *spec.Spec) int {
 	if !plain || e.State != sweeps.SweepFinished || len(e.MayBe) > 0 || file.Front() != nil || results.Summarise(e.rows, file.Objective).Alike {
 		return 0
 	}
-	if task := file.Task(); task.Trainer == "" && !command.Passes(task) && !command.Mentions(task.Command, "seed") {
+	if !file.CanSet("seed") {
 		return 0 // swath extend would refuse, because the script cannot get a seed
 	}
 	for _, name := range results.Varying(file) {

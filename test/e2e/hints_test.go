@@ -82,6 +82,13 @@ var hintScenarios = map[string]string{
 		sed -i.old 's/1, 2/1, 2, 3, 4, 5, 6/' sweep.yaml` + interrupt + `
 		swath cancel s --yes
 		! swath rerun s/0`,
+	"settle a trial": `
+		swath run sweep.yaml
+		! swath extend s/0 --settle`,
+	"settle an incomplete grid": `
+		sed -i.old 's/1, 2/1, 2, 3, 4, 5, 6/' sweep.yaml` + interrupt + `
+		swath cancel s --yes
+		! swath extend s --settle`,
 	"restored sweep": interrupt + `
 		swath backup backup.tar; swath cancel s --yes; swath rm s --yes
 		! swath restore backup.tar --sweep s`,

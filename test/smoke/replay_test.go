@@ -21,7 +21,7 @@ func TestReplay(t *testing.T) {
 	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stopped) < 4 || r.Best == nil || r.Stopped[0].Values != 4 {
 		t.Errorf("%v, %s", err, o.Out)
 	}
-	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).Stdout(t, "of 5 trials would have been stopped: ", "threshold: value 4 is ")
+	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).Stdout(t, "of 5 trials would have been stopped: ", "threshold: at step 4, ")
 	replay("--early-terminate", "{type: plateau, patience: 1000}").Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ", "would have run to its end")
 	file := harness.FakeSweep(t, "other", "method: grid\nearly_terminate: {type: plateau, patience: 1000}\nparameters: {x: {values: [1]}}")
 	replay("--early-terminate", file).Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ")

@@ -37,7 +37,7 @@ func TestKilledWorkerLosesNoTrial(t *testing.T) {
 func TestRun(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "bowl", "method: grid\nparameters: {x: {values: [0.9, 0.5, 0.1]}, depth: {value: 0.5}}")
+	file := harness.FakeSweep(t, "bowl", "method: grid\nparameters: {x: {values: [0.9, 0.5, 0.1]}, depth: {value: 0.5}, seed: {value: 0}}")
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
 
 	for _, line := range []string{"bowl: 3 trials: 3 finished in ", "\nbest trial: 1 (x=0.5), loss 0 at step "} {
