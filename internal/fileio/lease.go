@@ -111,8 +111,16 @@ func (h Holder) lostLock(path string, device, node uint64) bool {
 	if !h.Locked || h.boot() == "" || h.boot() != me().boot() || h.Process == me().Process || h.Device != device || h.Node != node {
 		return false
 	}
-	return probeLock(path) == nil
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // nothing was written
+	return lockExclusively(f)
 }
+
+// lockExclusively locks a file, and reports whether the lock keeps others out. Some file systems grant every lock.
+func lockExclusively(f *os.File) bool { return TryLock(f) == nil && Locked(f.Name()) }
 
 // leaseNumbers returns the numbers of the lease files in a directory, in ascending order.
 func leaseNumbers(dir string) (list []int) {
@@ -219,7 +227,7 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	if info, err := f.Stat(); err == nil {
 		mine.Device, mine.Node = inode(info)
 	}
-	mine.Locked = TryLock(f) == nil     // the lease is valid without the lock,
+	mine.Locked = lockExclusively(f)    // the lease is valid without the lock,
 	_ = json.NewEncoder(f).Encode(mine) // and without its content
 	for _, n := range leaseNumbers(dir) {
 		if n > last+1 { // other processes took and released the lease meanwhile
@@ -236,17 +244,14 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	return l, nil
 }
 
-// Locked reports whether a process holds the lock of a file.
-func Locked(path string) bool { return errors.Is(probeLock(path), ErrLocked) }
-
-// probeLock takes and releases the lock of a file. Network file systems only lock a file that is open for writing.
-func probeLock(path string) error {
+// Locked reports whether a process holds the lock of a file. Network file systems only lock a file that is open for writing.
+func Locked(path string) bool {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return err
+		return false
 	}
 	defer func() { _ = f.Close() }() // nothing was written
-	return TryLock(f)
+	return errors.Is(TryLock(f), ErrLocked)
 }
 
 func (l *DirLease) renew() {
