@@ -1,129 +1,103 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
-// Kubernetes is the queue of a Kubernetes cluster, through the user's kubectl and its settings. Kubectl knows how to log
-// in, and reads the token of a service account again for each call.
+// Kubernetes is the queue of a Kubernetes cluster, accessed through the user's kubectl and its configuration. kubectl handles
+// authentication, and rereads the token of a service account for each call.
 type Kubernetes struct {
-	Name   string         // of the home
-	Image  string         // has swath and what trials need
-	Worker []string       // the command line that a job runs
-	Join   string         // token that the worker joins with; empty if it needs none
-	GPU    string         // the resource that stands for a GPU
-	Pod    map[string]any // more of the pod's specification, such as volumes
-	Args   []string       // for kubectl, such as --namespace
+	Name           string   // of the home
+	Image          string   // contains swath and the trials' dependencies
+	Worker         []string // the command line that a job runs
+	Slots          int      // of the worker
+	KeepEntrypoint bool     // pass the command line to the image's entry point, instead of replacing it
+	GPU            string   // the name of the GPU resource
+	Pod            Pod
+	Args           []string // for kubectl, such as --namespace
 }
 
 const (
-	homeLabel      = "swath-home"
-	needAnnotation = "swath-need"
+	homeLabel          = "swath-home"
+	needAnnotation     = "swath-need"
+	templateAnnotation = "swath-template"
 )
 
-// object is a part of a Kubernetes object, with the keys of its API.
-type object = map[string]any
-
-// secret is the name of the Secret that has the token. The token is not in the job, because more people can read jobs.
+// secret is the name of the Secret that holds the token. The token is not in the job, because more users can read jobs.
 func (k Kubernetes) secret() string { return "swath-" + k.Name }
 
-// Job returns the job for a need.
-func (k Kubernetes) Job(id string, n Need) (object, error) {
-	need, err := json.Marshal(n)
-	if err != nil {
-		return nil, err
-	}
-	pod := object{}
-	maps.Copy(pod, k.Pod)
-	container, others := object{}, []any(nil)
-	if list, _ := pod["containers"].([]any); len(list) > 0 { // the first is the worker's: its mounts and variables, for example
-		own, _ := list[0].(object)
-		maps.Copy(container, own)
-		others = list[1:]
-	}
-	resources, limits := object{}, object{}
-	if own, is := container["resources"].(object); is { // clusters may demand others, such as ephemeral-storage
-		maps.Copy(resources, own)
-		own, _ = own["limits"].(object)
-		maps.Copy(limits, own)
-	}
-	if n.CPUs > 0 {
-		limits["cpu"] = strconv.Itoa(n.CPUs)
-	}
-	if n.Memory > 0 {
-		limits["memory"] = strconv.FormatInt(n.Memory, 10)
-	}
-	if n.GPUs > 0 {
-		limits[k.GPU] = strconv.Itoa(n.GPUs)
-	}
-	if len(limits) > 0 {
-		resources["limits"] = limits
-		container["resources"] = resources
-	}
-	command := slices.Clone(k.Worker)
-	if _, given := pod["activeDeadlineSeconds"]; n.Time > 0 && !given { // of the pod: a job's counts while it waits for a machine
-		pod["activeDeadlineSeconds"] = int64((n.Time + time.Second - 1) / time.Second)
-	}
-	if pod["activeDeadlineSeconds"] != nil {
-		seconds, err := json.Marshal(pod["activeDeadlineSeconds"])
-		if err != nil {
-			return nil, err
-		}
-		command = append(command, "--time-left", string(seconds)+"s")
-	}
-	if !hasVariable(container, "SWATH_HOME") { // the pod may run as a user without a folder
-		command = append(command, "--home", "/tmp/swath")
-	}
-	container["name"], container["image"] = "worker", k.Image
-	container["command"] = append(command, "--name", n.WorkerName("kubernetes")+id)
-	if k.Join != "" {
-		env, _ := container["env"].([]any)
-		container["env"] = append(slices.Clip(env), object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secret(), "key": "join"}}})
-	}
-	pod["restartPolicy"], pod["containers"] = "Never", append([]any{container}, others...)
-	labels := object{homeLabel: k.Name}
-	spec := object{
-		"backoffLimit": 0, "ttlSecondsAfterFinished": 600,
-		// A pod that the cluster evicts is no failure.
-		"podFailurePolicy": object{"rules": []object{{"action": "Ignore", "onPodConditions": []object{{"type": "DisruptionTarget", "status": "True"}}}}},
-		"template":         object{"metadata": object{"labels": labels}, "spec": pod},
-	}
+// Template implements [Queue].
+func (k Kubernetes) Template() string { return Fingerprint(k.podSpec("", Need{}, false), k.GPU, k.Pod) }
+
+// manifest returns the job for a need.
+func (k Kubernetes) manifest(id string, n Need, withToken bool) object {
+	need, _ := json.Marshal(n) // it has only numbers and booleans
+	labels := map[string]string{}
+	maps.Copy(labels, k.Pod.Labels)
+	labels[homeLabel] = k.Name
+	annotations := map[string]string{}
+	maps.Copy(annotations, k.Pod.Annotations)
+	annotations[needAnnotation], annotations[templateAnnotation] = string(need), k.Template()
 	return object{
 		"apiVersion": "batch/v1", "kind": "Job",
-		"metadata": object{"name": id, "labels": labels, "annotations": object{needAnnotation: string(need)}},
-		"spec":     spec,
-	}, nil
+		"metadata": object{"name": id, "labels": labels, "annotations": annotations},
+		"spec": object{
+			"backoffLimit": 0, "ttlSecondsAfterFinished": 600,
+			// An eviction is not a failure.
+			"podFailurePolicy": object{"rules": []object{{"action": "Ignore", "onPodConditions": []object{{"type": "DisruptionTarget", "status": "True"}}}}},
+			"template":         object{"metadata": object{"labels": labels, "annotations": annotations}, "spec": k.podSpec(id, n, withToken)},
+		},
+	}
 }
 
-// hasVariable reports whether a container's specification sets a variable of the environment.
-func hasVariable(container object, name string) bool {
-	env, _ := container["env"].([]any)
-	return slices.ContainsFunc(env, func(v any) bool {
-		variable, _ := v.(object)
-		return variable["name"] == name
-	})
+// Describe implements [Queue].
+func (k Kubernetes) Describe(_ context.Context, n Need) (string, error) {
+	text, err := json.MarshalIndent(k.manifest("swath-"+k.Name+"-ID", n, false), "", "  ")
+	return string(text) + "\n", err
 }
 
-// Prepare stores the token in the cluster.
-func (k Kubernetes) Prepare(ctx context.Context) error {
-	if k.Join == "" {
-		return nil
+// Check has the API server validate a job without creating it, so that mistakes are reported before any trial waits for a worker.
+func (k Kubernetes) Check(ctx context.Context) error {
+	_, err := k.run(ctx, k.manifest("swath-"+k.Name+"-check", Need{}, false), "create", "--dry-run=server", "--filename=-")
+	if err != nil && (strings.Contains(err.Error(), "denied") || strings.Contains(err.Error(), "quota")) {
+		return nil // admission rules may accept a real job, which has resources
 	}
-	secret := object{
-		"apiVersion": "v1", "kind": "Secret", "metadata": object{"name": k.secret(), "labels": object{homeLabel: k.Name}},
-		"stringData": object{"join": k.Join},
-	}
-	_, err := k.run(ctx, secret, "apply", "--validate=false", "--filename=-")
 	return err
 }
+
+// Submit implements [Queue]. The cluster may add nodes for the job, so the job is submitted even if no current node fits.
+func (k Kubernetes) Submit(ctx context.Context, n Need, join string) (string, error) {
+	if join != "" { // the token changes over time
+		secret := object{
+			"apiVersion": "v1", "kind": "Secret", "metadata": object{"name": k.secret(), "labels": object{homeLabel: k.Name}},
+			"stringData": object{"join": join},
+		}
+		if _, err := k.run(ctx, secret, "apply", "--validate=false", "--filename=-"); err != nil {
+			return "", fmt.Errorf("copy the workers' token to the cluster: %w", err)
+		}
+	}
+	id := "swath-" + k.Name + "-" + strings.ToLower(rand.Text()[:8])
+	_, err := k.run(ctx, k.manifest(id, n, join != ""), "create", "--filename=-")
+	return id, err
+}
+
+// Cancel implements [Queue].
+func (k Kubernetes) Cancel(ctx context.Context, id string) error {
+	_, err := k.run(ctx, nil, "delete", "job", id, "--ignore-not-found", "--wait=false")
+	return err
+}
+
+// Largest implements [Queue]. The cluster may add nodes of any size.
+func (k Kubernetes) Largest(context.Context) int64 { return 0 }
 
 func (k Kubernetes) run(ctx context.Context, input any, args ...string) ([]byte, error) {
 	var stdin []byte
@@ -133,153 +107,109 @@ func (k Kubernetes) run(ctx context.Context, input any, args ...string) ([]byte,
 			return nil, err
 		}
 	}
-	return call(ctx, nil, stdin, append(append([]string{"kubectl"}, args...), k.Args...)...)
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute) // kubectl has no timeout by default
+	defer cancel()
+	return call(ctx, nil, stdin, slices.Concat([]string{"kubectl"}, args, k.Args)...)
 }
 
-// kubernetesJob has the fields of a job that are read.
-type kubernetesJob struct {
-	Metadata struct {
-		Name        string
-		Annotations map[string]string
-	}
-	Status struct {
-		Conditions []struct{ Type, Status string }
-	}
-}
-
-// has reports whether the job has a condition.
-func (j kubernetesJob) has(condition string) bool {
-	for _, c := range j.Status.Conditions {
-		if c.Type == condition && c.Status == "True" {
-			return true
-		}
-	}
-	return false
-}
-
-// Jobs is part of [Queue].
-func (k Kubernetes) Jobs(ctx context.Context) (list []Job, err error) {
-	out, err := k.run(ctx, nil, "get", "jobs", "--selector="+homeLabel+"="+k.Name, "--output=json")
+// get decodes the output of kubectl get.
+func (k Kubernetes) get(ctx context.Context, into any, args ...string) error {
+	out, err := k.run(ctx, nil, slices.Concat([]string{"get"}, args, []string{"--output=json"})...)
 	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(out, into); err != nil {
+		return fmt.Errorf("read the output of kubectl get %s: %w", args[0], err)
+	}
+	return nil
+}
+
+// Jobs implements [Queue].
+func (k Kubernetes) Jobs(ctx context.Context) (list []Job, err error) {
+	var jobs struct{ Items []kubernetesJob }
+	if err := k.get(ctx, &jobs, "jobs", "--selector="+homeLabel+"="+k.Name); err != nil {
 		return nil, err
 	}
-	var jobs struct{ Items []kubernetesJob }
-	if err := json.Unmarshal(out, &jobs); err != nil {
-		return nil, fmt.Errorf("read the jobs that kubectl lists: %w", err)
+	live := slices.DeleteFunc(jobs.Items, func(j kubernetesJob) bool {
+		return j.condition("Complete") != nil || j.condition("Failed") != nil || j.Metadata.DeletionTimestamp != ""
+	})
+	if len(live) == 0 {
+		return nil, nil
 	}
-	pods, _ := k.pods(ctx) // without the right to list them, nobody hears why jobs wait
-	for _, j := range jobs.Items {
-		if j.has("Complete") || j.has("Failed") {
-			continue
+	slices.SortStableFunc(live, func(a, b kubernetesJob) int {
+		return cmp.Compare(a.Metadata.CreationTimestamp, b.Metadata.CreationTimestamp)
+	})
+	pods, podsErr := k.pods(ctx)
+	warnings := sync.OnceValues(func() (map[string]kubernetesEvent, error) { return k.warnings(ctx) })
+	for _, j := range live {
+		job := Job{ID: j.Metadata.Name, Template: j.Metadata.Annotations[templateAnnotation]}
+		_ = json.Unmarshal([]byte(j.Metadata.Annotations[needAnnotation]), &job.Need) // every job of a launcher has it
+		switch pod := pods[job.ID]; {
+		case podsErr != nil && j.Status.Ready > 0:
+			job.State = Running
+		case podsErr != nil:
+			job.State, job.Reason = Waiting, "cannot list pods: "+podsErr.Error()
+		case pod != nil:
+			job.State, job.Reason = pod.state(warnings)
+		default:
+			job.State, job.Reason = j.stateWithoutPod(warnings)
 		}
-		job := Job{ID: j.Metadata.Name, State: Running, Reason: pods[j.Metadata.Name].waits()}
-		if job.Reason != "" {
-			job.State = Waiting
-		}
-		_ = json.Unmarshal([]byte(j.Metadata.Annotations[needAnnotation]), &job.Need) // a job without it matches no need
 		list = append(list, job)
 	}
 	return list, nil
 }
 
-// Submit is part of [Queue]. The cluster may add machines for the job, so the job is submitted whatever machines there are now.
-func (k Kubernetes) Submit(ctx context.Context, n Need, join string) (string, error) {
-	k.Join = join
-	if err := k.Prepare(ctx); err != nil {
-		return "", fmt.Errorf("copy the workers' token to the cluster: %w", err)
-	}
-	id := "swath-" + k.Name + "-" + strings.ToLower(rand.Text()[:8])
-	job, err := k.Job(id, n)
-	if err != nil {
-		return "", err
-	}
-	_, err = k.run(ctx, job, "create", "--validate=false", "--filename=-")
-	return id, err
-}
-
-// podStatus has the fields of a pod that are read.
-type podStatus struct {
-	Metadata struct{ Labels map[string]string }
-	Status   struct {
-		Conditions        []struct{ Type, Status, Message string }
-		ContainerStatuses []struct {
-			State struct {
-				Waiting    *struct{ Reason, Message string }
-				Terminated *struct{ Reason string }
-			}
-		}
-	}
-}
-
-// pods returns the pods of this home's jobs, by the name of the job.
-func (k Kubernetes) pods(ctx context.Context) (map[string]podStatus, error) {
-	out, err := k.run(ctx, nil, "get", "pods", "--selector="+homeLabel+"="+k.Name, "--output=json")
-	if err != nil {
-		return nil, err
-	}
-	var pods struct{ Items []podStatus }
-	if err := json.Unmarshal(out, &pods); err != nil {
-		return nil, fmt.Errorf("read the pods that kubectl lists: %w", err)
-	}
-	byJob := map[string]podStatus{}
+// pods returns the latest pod of each job, by the name of the job.
+func (k Kubernetes) pods(ctx context.Context) (map[string]*kubernetesPod, error) {
+	var pods struct{ Items []*kubernetesPod }
+	err := k.get(ctx, &pods, "pods", "--selector="+homeLabel+"="+k.Name)
+	byJob := map[string]*kubernetesPod{}
 	for _, p := range pods.Items {
-		byJob[p.Metadata.Labels["job-name"]] = p
-	}
-	return byJob, nil
-}
-
-// waits says why a pod does not run yet; empty if it runs.
-func (p podStatus) waits() string {
-	for _, c := range p.Status.Conditions {
-		if c.Type == "PodScheduled" && c.Status == "False" {
-			return c.Message
+		if job := p.Metadata.Labels["job-name"]; byJob[job] == nil || byJob[job].Metadata.CreationTimestamp <= p.Metadata.CreationTimestamp {
+			byJob[job] = p
 		}
 	}
-	for _, c := range p.Status.ContainerStatuses {
-		if w := c.State.Waiting; w != nil && w.Message != "" { // such as an image that cannot be pulled
-			return w.Reason + ": " + w.Message
-		}
-	}
-	return ""
+	return byJob, err
 }
 
-// Largest is part of [Queue]. The cluster may add machines of any size.
-func (k Kubernetes) Largest(context.Context) int64 { return 0 }
+// warnings returns the latest warning event of each object in the namespace, by the name of the object.
+func (k Kubernetes) warnings(ctx context.Context) (map[string]kubernetesEvent, error) {
+	var events struct{ Items []kubernetesEvent }
+	err := k.get(ctx, &events, "events", "--field-selector=type=Warning")
+	latest := map[string]kubernetesEvent{}
+	for _, e := range events.Items {
+		if name := e.InvolvedObject.Name; latest[name].LastTimestamp <= e.LastTimestamp {
+			latest[name] = e
+		}
+	}
+	return latest, err
+}
 
 // Result implements [Queue].
 func (k Kubernetes) Result(ctx context.Context, id string) Result {
-	var j kubernetesJob
-	if out, err := k.run(ctx, nil, "get", "job", id, "--output=json"); err == nil && json.Unmarshal(out, &j) == nil && !j.has("Failed") {
+	var job kubernetesJob
+	if err := k.get(ctx, &job, "job", id); err != nil {
+		return Result{Failed: true, Forgotten: true, Message: err.Error()}
+	}
+	failed := job.condition("Failed")
+	if job.condition("Complete") != nil {
 		return Result{}
 	}
-	pods, _ := k.pods(ctx) // without the right to list them, it is not known
-	for _, c := range pods[id].Status.ContainerStatuses {
-		if t := c.State.Terminated; t != nil && t.Reason == "OOMKilled" {
-			return Result{Failed: true, OutOfMemory: true, Message: "its container ran out of memory"}
-		}
+	pods, _ := k.pods(ctx) // without permission to list them, the job's condition must do
+	pod := cmp.Or(pods[id], &kubernetesPod{})
+	end := pod.failure()
+	switch {
+	case failed == nil && end == nil: // the worker succeeded, and another container is still running
+		return Result{}
+	case end != nil && end.Reason == "OOMKilled":
+		return Result{Failed: true, OutOfMemory: true, Message: "its container ran out of memory"}
+	case pod.Status.Message != "": // such as an eviction
+		return Result{Failed: true, Message: explanation{pod.Status.Reason, pod.Status.Message}.String()}
+	case end != nil && end.Message != "": // such as a missing executable
+		return Result{Failed: true, Message: end.String()}
+	case end != nil:
+		out, _ := k.run(ctx, nil, "logs", pod.Metadata.Name, "--container="+end.container, "--tail=3") // the node may be gone
+		return Result{Failed: true, Message: cmp.Or(lastError(string(out)), fmt.Sprintf("container %s exited with code %d", end.container, end.ExitCode))}
 	}
-	out, err := k.run(ctx, nil, "logs", "job/"+id, "--tail=3")
-	if err != nil {
-		return Result{Failed: true, Message: "kubectl could not read its output"}
-	}
-	return Result{Failed: true, Message: lastError(string(out))}
-}
-
-// Cancel implements [Queue].
-func (k Kubernetes) Cancel(ctx context.Context, id string) error {
-	_, err := k.run(ctx, nil, "delete", "job", id, "--ignore-not-found", "--wait=false")
-	return err
-}
-
-// Template implements [Queue].
-func (k Kubernetes) Template() string { return Fingerprint(k.Image, k.Worker, k.GPU, k.Pod) }
-
-// Describe implements [Queue].
-func (k Kubernetes) Describe(_ context.Context, n Need) (string, error) {
-	job, err := k.Job("swath-"+k.Name+"-ID", n)
-	if err != nil {
-		return "", err
-	}
-	text, err := json.MarshalIndent(job, "", "  ")
-	return string(text) + "\n", err
+	return Result{Failed: true, Message: failed.String()}
 }

@@ -120,6 +120,8 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path := strings.TrimPrefix(r.URL.Path, "/apis/batch/v1/namespaces/default/jobs")
 	secret := strings.TrimPrefix(r.URL.Path, "/api/v1/namespaces/default/secrets")
 	switch {
+	case r.URL.Path == "/openapi/v2": // an empty schema leaves validation to the server
+		w.Header().Set("Content-Type", "application/octet-stream")
 	case r.URL.Path == "/api":
 		answer(object{"kind": "APIVersions", "versions": []string{"v1"}})
 	case r.URL.Path == "/apis":
@@ -148,7 +150,10 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		answer(object{"kind": "JobList", "apiVersion": "batch/v1", "items": items})
 	case s.jobs[strings.TrimPrefix(path, "/")] != nil:
-		answer(s.jobs[strings.TrimPrefix(path, "/")])
+		answer(s.jobs[path[1:]])
+		if r.Method == http.MethodDelete {
+			delete(s.jobs, path[1:])
+		}
 	default:
 		refuse(http.StatusNotFound, "NotFound", "there is no "+r.URL.Path)
 	}
@@ -182,9 +187,10 @@ func TestKubernetes(t *testing.T) {
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	const join = "machine:7420/secret"
 	k := Kubernetes{
-		Name: "abc", Image: "train:7", Worker: []string{"swath", "worker"}, Join: "machine:7420/secret", GPU: "nvidia.com/gpu",
-		Pod: map[string]any{
+		Name: "abc", Image: "train:7", Worker: []string{"swath", "worker"}, GPU: "nvidia.com/gpu",
+		Pod: Pod{Labels: map[string]string{"kueue.x-k8s.io/queue-name": "lab"}, Spec: map[string]any{
 			"nodeSelector": map[string]any{"zone": "lab"},
 			"volumes":      []any{map[string]any{"name": "data", "persistentVolumeClaim": map[string]any{"claimName": "faces"}}},
 			"containers": []any{map[string]any{
@@ -195,23 +201,20 @@ func TestKubernetes(t *testing.T) {
 					"limits":   map[string]any{"cpu": "2", "ephemeral-storage": "50Gi"},
 				},
 			}},
-		},
+		}},
 		Args: []string{"--kubeconfig=" + config, "--cache-dir=" + dir},
 	}
-	if err := k.Prepare(t.Context()); err != nil {
+	need := Need{CPUs: 4, Memory: 8 << 30, GPUs: 1, Time: time.Hour}
+	id, err := k.Submit(t.Context(), need, join)
+	if err != nil {
 		t.Fatal(err)
 	}
 	// Between two commands the server rests, and its objects can be read.
 	api.mu.Lock()
 	s := api.secrets["swath-abc"]
 	api.mu.Unlock()
-	if part(s, "stringData", "join") != k.Join {
+	if part(s, "stringData", "join") != join {
 		t.Errorf("the token is not in a secret: %v", s)
-	}
-	need := Need{CPUs: 4, Memory: 8 << 30, GPUs: 1, Time: time.Hour}
-	id, err := k.Submit(t.Context(), need, k.Join)
-	if err != nil {
-		t.Fatal(err)
 	}
 	api.mu.Lock()
 	job := api.jobs[id]
@@ -220,6 +223,8 @@ func TestKubernetes(t *testing.T) {
 	command, _ := part(pod, "containers", "command").([]any)
 	variables, _ := part(pod, "containers", "env").([]any)
 	for _, c := range []struct{ got, want any }{
+		{part(job, "metadata", "labels", "kueue.x-k8s.io/queue-name"), "lab"},
+		{part(job, "spec", "template", "metadata", "labels", "kueue.x-k8s.io/queue-name"), "lab"},
 		{part(pod, "containers", "image"), "train:7"},
 		{command[len(command)-1], "kubernetes-" + id},
 		{part(pod, "containers", "env", "value"), "/data"},
@@ -241,7 +246,7 @@ func TestKubernetes(t *testing.T) {
 		t.Errorf("the worker does not know when its pod ends, or needs a user's folder: %s", line)
 	}
 	jobs, err := k.Jobs(t.Context())
-	if err != nil || len(jobs) != 1 || jobs[0].ID != id || jobs[0].Need != need {
+	if err != nil || len(jobs) != 1 || jobs[0].ID != id || jobs[0].Need != need || jobs[0].Template != k.Template() {
 		t.Errorf("the queue has %+v, %v", jobs, err)
 	}
 
@@ -256,7 +261,7 @@ func TestKubernetes(t *testing.T) {
 	if jobs, err = k.Jobs(t.Context()); err != nil || jobs[0].Reason != full {
 		t.Errorf("the job waits, and the queue says %+v, %v", jobs, err)
 	}
-	status(object{"containerStatuses": []object{{"state": object{"terminated": object{"reason": "OOMKilled"}}}}})
+	status(object{"containerStatuses": []object{{"name": "worker", "state": object{"terminated": object{"reason": "OOMKilled"}}}}})
 
 	api.mu.Lock()
 	job["status"] = object{"conditions": []object{{"type": "Failed", "status": "True"}}}
@@ -267,24 +272,16 @@ func TestKubernetes(t *testing.T) {
 	if r := k.Result(t.Context(), id); !r.Failed || !r.OutOfMemory || !strings.Contains(r.Message, "ran out of memory") {
 		t.Errorf("the container ran out of memory, and the result is %+v", r)
 	}
-	k.Pod = map[string]any{"nodeSelektor": map[string]any{"zone": "lab"}}
+	for range 2 { // the second time, the job is gone
+		if err := k.Cancel(t.Context(), id); err != nil {
+			t.Error(err)
+		}
+	}
+	if r := k.Result(t.Context(), id); !r.Forgotten {
+		t.Errorf("the job was not deleted: %+v", r)
+	}
+	k.Pod.Spec = map[string]any{"nodeSelektor": map[string]any{"zone": "lab"}}
 	if _, err := k.Submit(t.Context(), need, ""); err == nil || !strings.Contains(err.Error(), "BadRequest") {
 		t.Errorf("a field that pods do not have: %v", err)
-	}
-}
-
-// What --pod says of the worker's home and of the pod's end counts.
-func TestPodDecides(t *testing.T) {
-	t.Parallel()
-	var pod object
-	if err := json.Unmarshal([]byte(`{"activeDeadlineSeconds": 10000000, "containers": [{"env": [{"name": "SWATH_HOME", "value": "/scratch"}]}]}`), &pod); err != nil {
-		t.Fatal(err)
-	}
-	job, err := Kubernetes{Pod: pod, Worker: []string{"worker"}}.Job("a", Need{Time: time.Hour})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if command := fmt.Sprint(part(job, "spec", "template", "spec", "containers", "command")); command != "[worker --time-left 10000000s --name kubernetes-a]" {
-		t.Errorf("the command is %s", command)
 	}
 }

@@ -52,6 +52,7 @@ const (
 // Result describes how a job ended.
 type Result struct {
 	Failed      bool   // also if the scheduler has forgotten the job; false if it was canceled or preempted
+	Forgotten   bool   // the scheduler no longer knows how the job ended
 	OutOfMemory bool   // the scheduler killed the job, so its worker could not report why the trial ended
 	Message     string // for a failed job: the scheduler's reason, or the job's last error line
 }

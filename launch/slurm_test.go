@@ -6,11 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
 
-// A job asks for the time of its trials and a minute for checkpoints, and for no more than its partition allows.
+// A job asks for the time of its trials and two minutes for the signal and checkpoints, and for no more than its partition allows.
 func TestTimeOfAJob(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "sinfo"), []byte("#!/bin/sh\necho 'long*|1-00:00:00'\necho 'short|1:00:00'\n"), 0o700); err != nil {
@@ -23,10 +24,10 @@ func TestTimeOfAJob(t *testing.T) {
 		time     time.Duration
 		want     string
 	}{
-		{"", nil, 20 * time.Second, "--time=2"},
-		{"", nil, 6 * time.Hour, "--time=361"},
+		{"", nil, 20 * time.Second, "--time=3"},
+		{"", nil, 6 * time.Hour, "--time=362"},
 		{"short", nil, 6 * time.Hour, "--time=60"},
-		{"short", []string{"-p", "long"}, 6 * time.Hour, "--time=361"},
+		{"short", []string{"-p", "long"}, 6 * time.Hour, "--time=362"},
 	} {
 		t.Setenv("SBATCH_PARTITION", c.variable)
 		if args, _ := (Slurm{Args: c.args}).Command(t.Context(), Need{Time: c.time}); !slices.Contains(args, c.want) {
@@ -50,6 +51,76 @@ func TestLargestMachine(t *testing.T) {
 		}
 		if got := (Slurm{}).Largest(t.Context()); got != want {
 			t.Errorf("%q: the largest machine has %d bytes, want %d", lines, got, want)
+		}
+	}
+}
+
+// fakeSlurm puts scripts on the PATH in place of Slurm's commands.
+func fakeSlurm(t *testing.T, scripts map[string]string) {
+	t.Helper()
+	dir := t.TempDir()
+	for name, script := range scripts {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+}
+
+func TestUserOptionsOfAJob(t *testing.T) {
+	fakeSlurm(t, map[string]string{"sinfo": "echo 'main*|infinite'; echo 'debug|2:00'"})
+	t.Setenv("SWATH_GPUS", "")
+	const hidden = "'--gpus' 'none'"
+	for _, c := range []struct {
+		args       string
+		need       Need
+		has, lacks string
+	}{
+		{"", Need{Memory: 1 << 30}, "--mem=1024M", "--gres"},
+		{"--mem-per-cpu=2G", Need{Memory: 1 << 30}, "--mem-per-cpu=2G", "--mem="},
+		{"--mem-per-gpu 2G", Need{Memory: 1 << 30}, "--mem-per-gpu", "--mem="},
+		{"", Need{}, hidden, "--gres"},
+		{"--gres=tmp:9G", Need{}, hidden, "gpu:"},
+		{"--gres=gpu:h100:1", Need{}, "--gres=gpu:h100:1", hidden},
+		{"--exclusive", Need{}, "--exclusive", hidden},
+		{"", Need{GPUs: 2}, "--gres=gpu:2", hidden},
+		{"--gres=tmp:9G", Need{GPUs: 2}, "--gres=tmp:9G,gpu:2 <<", hidden},
+		{"-G1", Need{GPUs: 2}, "-G1", "--gres"},
+		{"--time=3", Need{}, "--signal=B:TERM@60", "--gres"},
+		{"--time=2", Need{Time: time.Hour}, "--time=2", "--signal"},
+		{"-p debug", Need{Time: time.Hour}, "--time=2", "--signal"},
+	} {
+		job, err := Slurm{Args: strings.Fields(c.args)}.Describe(t.Context(), c.need)
+		if err != nil || !strings.Contains(job, c.has) || strings.Contains(job, c.lacks) {
+			t.Errorf("%q and %+v: want %q and not %q (%v):\n%s", c.args, c.need, c.has, c.lacks, err, job)
+		}
+	}
+	for _, args := range []string{"--job-name=a", "-J a", "--array=1-3", "--clusters=a,b", "-Mall"} {
+		if (Slurm{Args: strings.Fields(args)}).Check() == nil {
+			t.Errorf("%s is accepted", args)
+		}
+	}
+}
+
+// Jobs are found on the cluster that they were submitted to, and in hidden partitions.
+func TestJobsOfAnotherCluster(t *testing.T) {
+	fakeSlurm(t, map[string]string{
+		"squeue": `case "$*" in --clusters=gpu*--all*) ;; *) exit;; esac
+echo 'CLUSTER: gpu'; echo '1|train|RUNNING|a|None'
+i=1; for job in 'RUNNING|a|None' 'PENDING|a|None' 'PENDING|a|Priority' 'PENDING|b|PartitionDown'; do echo "$((i += 1))|swath-h-0c-0m-0g-0t|$job"; done`,
+		"scancel": `test "$*" = '--clusters=gpu 2'`,
+	})
+	want := []Job{
+		{ID: "2", State: Running}, {ID: "3", State: Waiting},
+		{ID: "4", State: Waiting, Reason: "Priority (partition a)"}, {ID: "5", State: Stuck, Reason: "PartitionDown (partition b)"},
+	}
+	for _, args := range []string{"--clusters=gpu", "--cluster gpu", "-Mgpu"} {
+		s := Slurm{Name: "h", Args: strings.Fields(args)}
+		if jobs, err := s.Jobs(t.Context()); err != nil || !slices.Equal(jobs, want) {
+			t.Errorf("%s: the jobs are %+v (%v), want %+v", args, jobs, err, want)
+		}
+		if err := s.Cancel(t.Context(), "2"); err != nil {
+			t.Errorf("%s: %v", args, err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -44,8 +45,9 @@ func (a *commands) slurmCommand() *cobra.Command {
 		Short: "Start workers as Slurm jobs while trials are waiting",
 		Long: `Submit a Slurm job for each worker that waiting trials need, until the command is stopped. Each job
 requests the CPUs, memory, GPUs and time in the sweep file. Jobs that no node could run are not
-submitted. An idle worker exits and releases its allocation. Preempted trials resume elsewhere, which
-does not count as a retry. With --once, submit the missing jobs and exit, for example from cron.
+submitted. Pending jobs are canceled if no trial needs them, or if they have outdated options. An idle
+worker exits and releases its allocation. Preempted trials resume elsewhere, which does not count as a
+retry. With --once, update the jobs and exit, for example from cron.
 
 The nodes must be able to reach the coordinator, and share a file system with the swath binary and the
 swath home. Arguments after -- are passed to sbatch.`,
@@ -85,9 +87,10 @@ func onlyAfterDashes(program string) cobra.PositionalArgs {
 // kubernetesOptions are the flags of `swath launch kubernetes`.
 type kubernetesOptions struct {
 	queueOptions
-	image       string
-	gpuResource string
-	pod         string
+	image          string
+	gpuResource    string
+	pod            string
+	keepEntrypoint bool
 }
 
 func (a *commands) kubernetesCommand() *cobra.Command {
@@ -99,16 +102,18 @@ func (a *commands) kubernetesCommand() *cobra.Command {
 		Long: `Create a Kubernetes job for each worker that waiting trials need, until the command is stopped. Each job
 requests the CPUs, memory and GPUs in the sweep file. An idle worker exits. The pods must be able to
 reach the coordinator, and the image must contain swath and the trials' dependencies. Arguments after --
-are passed to kubectl, whose configuration selects the cluster.`,
+are passed to kubectl, whose configuration selects the cluster. Jobs that have not started are deleted if
+no trial needs them, or if they have an outdated image or pod template.`,
 		Example: `  swath launch kubernetes --image registry.lab/train:7 --max 20 -- --namespace=lab
-  swath launch kubernetes --image registry.lab/train:7 --pod volumes.json --dry-run`,
+  swath launch kubernetes --image registry.lab/train:7 --pod pod.yaml --dry-run`,
 		Args: onlyAfterDashes("kubectl"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.kubernetes(cmd.Context(), args, opt) },
 	}
 	opt.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.image, "image", "", "container `IMAGE` with swath and the trials' dependencies")
 	cmd.Flags().StringVar(&opt.gpuResource, "gpu-resource", "nvidia.com/gpu", "`NAME` of the cluster's GPU resource")
-	cmd.Flags().StringVar(&opt.pod, "pod", "", "JSON `FILE` with additional pod spec fields, such as volumes, tolerations and nodeSelector")
+	cmd.Flags().StringVar(&opt.pod, "pod", "", "YAML or JSON `FILE` with a Pod or its spec, for labels, volumes, tolerations and the like")
+	cmd.Flags().BoolVar(&opt.keepEntrypoint, "keep-entrypoint", false, "start the worker through the image's entry point, which may activate an environment")
 	return a.withJSON("one line per kind of job with --dry-run", cmd)
 }
 
@@ -118,18 +123,28 @@ func (a *commands) kubernetes(ctx context.Context, args []string, opt kubernetes
 	if opt.image == "" {
 		return errors.New("--image is required\nhint: use a container image with swath and the trials' dependencies (packaging/Containerfile shows how to add swath)")
 	}
-	queue := launch.Kubernetes{Image: opt.image, GPU: opt.gpuResource, Args: args}
+	queue := launch.Kubernetes{Image: opt.image, Slots: opt.slots, KeepEntrypoint: opt.keepEntrypoint, GPU: opt.gpuResource, Args: args}
 	if opt.pod != "" {
+		var ignored []string
 		text, err := os.ReadFile(opt.pod)
 		if err == nil {
-			err = json.Unmarshal([]byte(spec.Decoded(text)), &queue.Pod)
+			queue.Pod, ignored, err = launch.ParsePod([]byte(spec.Decoded(text)))
 		}
 		if err != nil {
-			return fmt.Errorf("--pod %s: expected a JSON object with pod spec fields: %w", opt.pod, console.WithoutPath(err))
+			return fmt.Errorf("--pod %s: %w", opt.pod, console.WithoutPath(err))
+		}
+		if ignored = append(ignored, queue.Overridden()...); len(ignored) > 0 {
+			a.Warn("--pod %s: ignoring %s\nhint: the flags --image, --keep-entrypoint and -- --namespace set the image, the command and the namespace", opt.pod, strings.Join(ignored, ", "))
 		}
 	}
+	opt.ownGPUs = queue.Pod.HasGPUs(queue.GPU)
 	return a.runLauncher(ctx, "kubernetes", opt.queueOptions, func(c *cluster) (launch.Queue, error) {
 		queue.Name, queue.Worker = c.name, append([]string{"swath"}, c.worker...)
+		if !opt.dryRun {
+			if err := queue.Check(ctx); err != nil {
+				return nil, fmt.Errorf("validate the job with kubectl: %w", err)
+			}
+		}
 		return queue, nil
 	})
 }
@@ -154,6 +169,7 @@ func (a *commands) runLauncher(ctx context.Context, kind string, opt queueOption
 // cluster is what all kinds of cluster need.
 type cluster struct {
 	cl     *home.Client
+	kind   string
 	name   string   // of the home
 	dir    string   // in the swath home, for the files of this kind of launcher; "name", "token" and "jobs" are taken
 	worker []string // the command line of a worker, without the program's name
@@ -184,7 +200,7 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	if server.IsLoopbackAddress(addr) {
 		a.Warn("other machines cannot reach the coordinator at %s\nhint: start it with --listen 0.0.0.0:7420", addr)
 	}
-	c := &cluster{cl: cl, name: name, dir: dir, addr: addr, worker: []string{
+	c := &cluster{cl: cl, kind: kind, name: name, dir: dir, addr: addr, worker: []string{
 		"worker", "--coordinator", addr, "--slots", strconv.Itoa(opt.slots), "--idle-exit", opt.idle.String(),
 	}}
 	for _, l := range a.Config.Labels {
@@ -193,27 +209,36 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	return c, nil
 }
 
-// join returns the SWATH_JOIN of the next job. A shared token serves all jobs of half a month, or cron would create thousands.
-func (c *cluster) join(ctx context.Context, singleUse bool) (string, error) {
+// tokens lists the coordinator's tokens, which also shows whether this user may create them.
+func (c *cluster) tokens(ctx context.Context) ([]sweeps.JoinToken, error) {
+	tokens, _, err := c.cl.Access(ctx)
+	if errors.Is(err, sweeps.ErrForbidden) {
+		return nil, fmt.Errorf("%w: launching workers requires the admin role, because it creates their tokens\nhint: run the launcher in the coordinator's swath home, or log in with an admin token", sweeps.ErrForbidden)
+	}
+	return tokens, err
+}
+
+// token returns the token for the next job. A shared token serves all jobs of half a month, or cron would create thousands.
+func (c *cluster) token(ctx context.Context, singleUse bool) (none autoscale.Token, err error) {
 	const life = 30 * 24 * time.Hour
 	if !c.cl.Member {
-		return "", nil
+		return none, nil
 	}
 	if singleUse {
-		_, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Uses: 1}, life)
-		return c.addr + "/" + secret, err
+		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Uses: 1}, life)
+		return autoscale.Token{Join: c.addr + "/" + secret, ID: t.ID}, err
 	}
 	file := filepath.Join(c.dir, "token")
 	var kept struct{ ID, Secret string }
-	tokens, _, err := c.cl.Access(ctx)
+	tokens, err := c.tokens(ctx)
 	if err != nil {
-		return "", err
+		return none, err
 	}
 	_ = fileio.ReadJSON(file, &kept) // there may be none yet
 	if !slices.ContainsFunc(tokens, func(t sweeps.JoinToken) bool { return t.ID == kept.ID && t.Expires.After(console.Now().Add(life/2)) }) {
 		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker}, life)
 		if err != nil {
-			return "", err
+			return none, err
 		}
 		kept.ID, kept.Secret = t.ID, secret
 		text, err := json.Marshal(kept)
@@ -221,10 +246,10 @@ func (c *cluster) join(ctx context.Context, singleUse bool) (string, error) {
 			err = fileio.ReplaceSecretly(file, text)
 		}
 		if err != nil {
-			return "", fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
+			return none, fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
 		}
 	}
-	return c.addr + "/" + kept.Secret, nil
+	return autoscale.Token{Join: c.addr + "/" + kept.Secret}, nil
 }
 
 func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
@@ -232,8 +257,14 @@ func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
 	}
+	queue := launch.Slurm{Args: opt.args}
+	if err := queue.Check(); err != nil {
+		return err
+	}
+	opt.ownGPUs = queue.HasGPUs()
 	return a.runLauncher(ctx, "slurm", opt, func(c *cluster) (launch.Queue, error) {
-		return launch.Slurm{Name: c.name, Dir: c.dir, Args: opt.args, Worker: slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data})}, nil
+		queue.Name, queue.Dir, queue.Worker = c.name, c.dir, slices.Concat([]string{program}, c.worker, []string{"--data", a.Config.Data})
+		return queue, nil
 	})
 }
 
@@ -243,14 +274,14 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 	if err != nil {
 		return err
 	}
-	for _, text := range unmet {
-		a.Note("%s", text)
+	for _, sweep := range slices.Sorted(maps.Keys(unmet)) {
+		a.Warn("%s", unmet[sweep])
 	}
 	if len(demands) == 0 {
 		a.Note("no trials are waiting for a worker")
 	}
 	counts := map[launch.Need]int{}
-	missing := launch.Missing(demands, nil, nil, opt.slots, opt.limit)
+	missing := launch.Policy{Slots: opt.slots, Limit: opt.limit}.Decide(demands, nil).Submit
 	for _, d := range missing {
 		counts[d.Need]++
 	}
@@ -267,6 +298,9 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 			if d.Note != "" {
 				a.Note("%s: %s", d.Sweep, d.Note)
 			}
+			if d.MayUseGPU && !opt.ownGPUs {
+				a.Note("%s", autoscale.NoGPUWarning(d.Sweep))
+			}
 			counts[d.Need] = 0
 		}
 	}
@@ -274,9 +308,15 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 }
 
 func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue, opt queueOptions) error {
+	if c.cl.Member {
+		if _, err := c.tokens(ctx); err != nil {
+			return err
+		}
+	}
 	scaler := autoscale.New(c.cl.Client, queue, autoscale.Options{
-		Slots: opt.slots, Limit: opt.limit, Labels: a.Config.WorkerLabels(), Note: a.Note, Message: console.OneLine,
-		Join: func(ctx context.Context) (string, error) { return c.join(ctx, opt.singleUseTokens) },
+		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.limit, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
+		Token: func(ctx context.Context) (autoscale.Token, error) { return c.token(ctx, opt.singleUseTokens) },
+		Now:   console.Now, Note: a.Note, Message: console.OneLine,
 	})
 	if opt.once {
 		return scaler.RunOnce(ctx, filepath.Join(c.dir, "jobs"))

@@ -64,6 +64,8 @@ var callers = map[string]Roles{
 	pb.SweepService_Backup_FullMethodName:        Admin,
 	pb.SweepService_AdmitWorker_FullMethodName:   Admin,
 
+	pb.SweepService_ReportLauncher_FullMethodName: Admin,
+
 	pb.WorkerService_Session_FullMethodName:              Worker,
 	pb.CheckpointService_UploadCheckpoint_FullMethodName: Worker,
 	pb.CheckpointService_ReadCheckpoint_FullMethodName:   readers | Worker,

@@ -1,230 +1,285 @@
-// Package autoscale keeps as many worker jobs in the queue of a cluster as waiting trials need. It asks the coordinator for the demand,
-// and the [launch.Queue] for the jobs. Workers exit by themselves when they are idle, so it never cancels a job.
+// Package autoscale is the reconciliation loop that all launchers share. It asks the coordinator for the waiting trials and a
+// [launch.Queue] for its jobs, carries out what [launch.Policy] decides, and reports to the coordinator why jobs have not started.
 package autoscale
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"swath/internal/fileio"
 	"swath/launch"
-	"swath/proto/wire"
 	"swath/sweeps"
 )
 
-// jobState is what is known of a job.
-type jobState struct {
-	Met   bool   `json:"met,omitempty"`   // its worker was ever connected
-	Busy  bool   `json:"busy,omitempty"`  // and had a trial
-	Sweep string `json:"sweep,omitempty"` // for which it was submitted; empty if another call did that
+// Coordinator is the part of the coordinator's client that a launcher uses.
+type Coordinator interface {
+	Sweeps(ctx context.Context) ([]*sweeps.SweepStatus, error)
+	Sweep(ctx context.Context, name string) (*sweeps.SweepStatus, error)
+	Workers(ctx context.Context) ([]sweeps.WorkerStatus, error)
+	QueryTrials(ctx context.Context, sweep, where, sort string, limit int, fn func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error)
+	ReportLauncher(ctx context.Context, r sweeps.LauncherReport) error
+	Revoke(ctx context.Context, name string) ([]sweeps.JoinToken, []sweeps.Member, error)
+}
+
+// Token is how the worker of a job authenticates.
+type Token struct {
+	Join string // the value of SWATH_JOIN; empty if workers need no token
+	ID   string // set if the token is for this job only, so that it is revoked if the job does not use it
 }
 
 // Options configure the autoscaler.
 type Options struct {
-	Slots  int               // of each job's worker
-	Limit  int               // the maximum number of jobs
-	Labels map[string]string // of the jobs' workers
-	Note   func(format string, args ...any)
-	// Join returns the SWATH_JOIN of the next job, or "" if workers need no token.
-	Join func(context.Context) (string, error)
-	// Message formats an error for Note.
+	Kind    string            // of the scheduler, such as "slurm"
+	Name    string            // distinguishes the launcher from others of its kind
+	Slots   int               // of each job's worker
+	Limit   int               // the maximum number of jobs
+	Labels  map[string]string // of the jobs' workers
+	OwnGPUs bool              // every job has GPUs, whatever the sweep file says
+	Token   func(context.Context) (Token, error)
+	Now     func() time.Time
+	Note    func(format string, args ...any)
+	// Message formats an error as one line.
 	Message func(error) string
 }
 
-// Autoscaler keeps as many jobs in a cluster's queue as waiting trials need.
+// state is what the autoscaler remembers between passes. With --once it is kept in a file.
+type state struct {
+	Jobs     map[string]*jobState `json:"jobs"`               // by id
+	RanOut   []string             `json:"ran_out"`            // the latest jobs that the scheduler killed for lack of memory
+	Failed   int                  `json:"failed"`             // consecutive jobs that ran no trial
+	Failures map[string]string    `json:"failures,omitempty"` // the latest such failure, by sweep
+	Template string               `json:"template,omitempty"` // of the jobs that failed
+	NoGPU    []string             `json:"no_gpu,omitempty"`   // sweeps about whose lack of GPUs the user was warned
+}
+
+// Autoscaler keeps as many jobs in a scheduler's queue as waiting trials need.
 type Autoscaler struct {
-	cl      *wire.Client
+	cl      Coordinator
 	queue   launch.Queue
 	options Options
-	jobs    map[string]*jobState // the queue's jobs, by id
-	ranOut  []string             // the latest jobs that the cluster ended because their memory ran out
-	failed  int                  // jobs in a row that ended before their worker was connected, or whose worker was of no use
-	unmet   []string             // was said already
-	said    string
+	state
+	listed     bool     // this process has listed the queue before
+	said, says []string // the lasting conditions that were printed in the previous pass, and in this one
 }
 
 const (
-	lookEvery   = 5 * time.Second
-	tooManyJobs = 5 // that failed in a row
+	interval    = 5 * time.Second
+	maxInterval = time.Minute
+	maxFailed   = 5
+
+	// How long the coordinator shows a report that is not renewed.
+	reportLife     = 3 * time.Minute
+	cronReportLife = 20 * time.Minute
+	lastReportLife = 24 * time.Hour
 )
 
-// New returns an autoscaler for the sweeps of the coordinator behind cl.
-func New(cl *wire.Client, queue launch.Queue, options Options) *Autoscaler {
-	return &Autoscaler{cl: cl, queue: queue, options: options, jobs: map[string]*jobState{}}
+// New returns an autoscaler for the sweeps of a coordinator.
+func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
+	return &Autoscaler{cl: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, Failures: map[string]string{}}}
 }
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
 func (k *Autoscaler) Run(ctx context.Context) error {
-	k.say("starting workers as trials need them (Ctrl-C stops this; started workers keep running)")
-	wait := lookEvery
-	for {
-		err := k.reconcile(ctx)
+	k.options.Note("starting workers as trials need them (Ctrl-C stops this; started workers keep running)")
+	wait := interval
+	for ctx.Err() == nil {
+		status, err := k.reconcile(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return nil //nolint:nilerr // it was stopped, which is how it ends
-		case k.failed >= tooManyJobs:
-			return fmt.Errorf("%d jobs in a row ran no trial; the last error: %w", k.failed, err)
+			continue
+		case k.Failed >= maxFailed:
+			err = fmt.Errorf("%d jobs in a row ran no trial; the last error: %w", k.Failed, err)
+			for sweep := range status {
+				status[sweep] = k.problem("has exited", err)
+			}
+			k.report(ctx, status, lastReportLife)
+			return err
 		case err != nil:
-			k.say("%s", k.options.Message(err))
-			wait = min(2*wait, 5*time.Minute)
+			k.sayOnce("%s", k.options.Message(err))
+			wait = min(2*wait, maxInterval)
 		default:
-			wait = lookEvery << k.failed
+			wait = min(interval<<k.Failed, maxInterval)
 		}
+		k.report(ctx, status, reportLife)
 		select {
 		case <-ctx.Done():
-			return nil
 		case <-time.After(wait):
 		}
 	}
+	k.report(context.WithoutCancel(ctx), nil, 0)
+	return nil
 }
 
-// RunOnce submits the jobs that are missing now. The file keeps the state of the jobs between calls.
+// RunOnce makes one pass. The file keeps the state between calls.
 func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
-	kept := struct {
-		Jobs   map[string]*jobState `json:"jobs"`
-		RanOut []string             `json:"ran_out"`
-		Failed int                  `json:"failed"`
-	}{Jobs: k.jobs}
-	_ = fileio.ReadJSON(file, &kept) // the first call has none
-	if k.jobs, k.ranOut, k.failed = kept.Jobs, kept.RanOut, kept.Failed; k.failed >= tooManyJobs {
-		k.options.Limit = 1 // which shows whether jobs work again
+	_ = fileio.ReadJSON(file, &k.state) // the first call has none
+	if k.Template != "" && k.Template != k.queue.Template() {
+		k.Failed = 0 // the user may have corrected the cause
+		clear(k.Failures)
 	}
-	err := k.reconcile(ctx)
-	kept.Jobs, kept.RanOut, kept.Failed = k.jobs, k.ranOut, k.failed
-	if saved := fileio.ReplaceJSON(file, kept); saved != nil {
+	if k.Template = k.queue.Template(); k.Failed >= maxFailed {
+		k.options.Limit = 1 // enough to find out whether jobs work again
+	}
+	status, err := k.reconcile(ctx)
+	k.report(ctx, status, cronReportLife)
+	if saved := fileio.ReplaceJSON(file, k.state); saved != nil {
 		err = errors.Join(err, fmt.Errorf("%w: save the job list: %w", sweeps.ErrStorage, saved))
 	}
 	return err
 }
 
-// say prints a message, unless it was the last one printed.
-func (k *Autoscaler) say(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); text != k.said {
-		k.said = text
+// sayOnce prints a condition when it begins, and not again while it lasts.
+func (k *Autoscaler) sayOnce(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if !slices.Contains(k.said, text) && !slices.Contains(k.says, text) {
 		k.options.Note("%s", text)
 	}
+	k.says = append(k.says, text)
 }
 
-// reconcile submits the missing jobs.
-func (k *Autoscaler) reconcile(ctx context.Context) error {
-	jobs, err := k.queue.Jobs(ctx)
-	if err != nil {
-		return fmt.Errorf("list the queue's jobs: %w", err)
-	}
+// reconcile makes one pass, and returns the status of the jobs of each sweep that has waiting trials.
+func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchStatus, error) {
+	k.said, k.says = k.says, nil
+	status := map[string]sweeps.LaunchStatus{}
+	listed, listErr := k.queue.Jobs(ctx)
 	workers, err := k.cl.Workers(ctx)
 	if err != nil {
-		return err
-	}
-	there, busy, waits := map[string]bool{}, map[string]bool{}, ""
-	for i := range jobs {
-		j := &jobs[i]
-		there[j.ID] = true
-		if k.jobs[j.ID] == nil { // the job is from an earlier call
-			k.jobs[j.ID] = &jobState{}
+		for _, job := range k.Jobs { // workers cannot connect either
+			job.AbsentSince = time.Time{}
 		}
-		for _, w := range workers {
-			if w.Connected && strings.HasSuffix(w.Name, "-"+j.ID) {
-				k.jobs[j.ID].Met = true
-				busy[j.ID] = w.Running > 0
-				k.jobs[j.ID].Busy = k.jobs[j.ID].Busy || busy[j.ID]
-			}
-		}
-		if !k.jobs[j.ID].Met && waits == "" {
-			waits = j.Reason
-		}
+		return nil, err
 	}
-	if waits != "" {
-		k.say("jobs are waiting: %s", k.options.Message(errors.New(waits)))
+	var jobs []launch.Observed
+	var failure error
+	if listErr == nil {
+		jobs = k.observe(listed, workers)
+		failure = k.reap(ctx, listed) // before Demands, which needs the jobs that ran out of memory
 	}
-	if err := k.reap(ctx, there); err != nil {
-		return err
-	}
-	demands, unmet, err := Demands(ctx, k.cl, k.queue, k.options.Slots, k.options.Labels, k.ranOut)
+	demands, unmet, err := Demands(ctx, k.cl, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
 	if err != nil {
-		return err
+		return nil, errors.Join(failure, err)
 	}
-	for _, text := range unmet {
-		if !slices.Contains(k.unmet, text) {
-			k.say("%s", text)
+	if listErr != nil {
+		for _, d := range demands {
+			status[d.Sweep] = k.problem("cannot list its jobs", listErr)
+		}
+		return status, fmt.Errorf("list the queue's jobs: %w", listErr)
+	}
+	for _, sweep := range slices.Sorted(maps.Keys(unmet)) {
+		k.sayOnce("warning: %s", unmet[sweep])
+		status[sweep] = sweeps.LaunchStatus{Text: k.options.Message(errors.New(unmet[sweep]))}
+	}
+
+	plan := launch.Policy{Template: k.queue.Template(), Slots: k.options.Slots, Limit: k.options.Limit}.Decide(demands, jobs)
+	jobs, err = k.cancel(ctx, jobs, plan.Cancel)
+	if err != nil {
+		failure = err
+	}
+	refused := map[launch.Need]error{}
+	if failure == nil { // otherwise, back off first
+		jobs, failure = k.submit(ctx, jobs, plan.Submit, refused)
+	}
+
+	waits := func(sweep string) bool {
+		return slices.ContainsFunc(demands, func(d launch.Demand) bool { return d.Sweep == sweep })
+	}
+	maps.DeleteFunc(k.Failures, func(sweep, _ string) bool { return !waits(sweep) })
+	for _, d := range demands {
+		if s := k.status(d, jobs, refused[d.Need]); s.Text != "" && !status[d.Sweep].Notable {
+			status[d.Sweep] = s
 		}
 	}
-	k.unmet = unmet
-	var refused error
-	for _, d := range launch.Missing(demands, jobs, busy, k.options.Slots, k.options.Limit) {
-		join, err := k.options.Join(ctx)
-		if err != nil {
-			return err
+	for _, j := range jobs {
+		if j.State == launch.Stuck && !j.Present {
+			k.sayOnce("warning: jobs cannot start%s", because(j.Reason))
+		} else if j.State == launch.Waiting && j.Reason != "" {
+			k.sayOnce("jobs are waiting%s", because(j.Reason))
 		}
-		id, err := k.queue.Submit(ctx, d.Need, join)
-		if err != nil {
-			refused = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
+	}
+	return status, failure
+}
+
+// cancel cancels jobs, and returns the remaining ones. The error is the last failure of a job that was canceled for lack of a worker.
+func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.Observed, causes map[string]launch.Cause) (left []launch.Observed, failure error) {
+	for _, j := range jobs {
+		cause, obsolete := causes[j.ID]
+		if !obsolete {
+			left = append(left, j)
 			continue
 		}
-		k.jobs[id] = &jobState{Sweep: d.Sweep}
-		if k.say("job %s is queued for %s", id, d.Sweep); d.Note != "" {
-			k.say("%s: %s", d.Sweep, d.Note)
+		result := launch.Result{Failed: true, Message: string(cause)}
+		if cause == launch.WorkerExited {
+			result = k.queue.Result(ctx, j.ID) // canceling may delete the job's output
 		}
-	}
-	return refused
-}
-
-// reap removes the jobs that have ended. It counts the jobs that failed before their worker connected, or whose worker got no trial, and
-// returns the last failure.
-func (k *Autoscaler) reap(ctx context.Context, there map[string]bool) error {
-	var last error
-	for id, job := range k.jobs {
-		if !there[id] {
-			delete(k.jobs, id)
-			job.Busy = job.Busy || k.hadTrial(ctx, id, job.Sweep)
-		}
-		if job.Busy {
-			job.Met, k.failed = true, 0
-		}
-		if there[id] {
+		if err := k.queue.Cancel(ctx, j.ID); err != nil {
+			k.sayOnce("warning: cannot cancel job %s, although %s: %s", j.ID, cause, k.options.Message(err))
+			left = append(left, j)
 			continue
 		}
-		result := k.queue.Result(ctx, id)
-		if result.OutOfMemory {
-			k.ranOut = append(k.ranOut[max(0, len(k.ranOut)-100):], id)
-		}
-		switch {
-		case result.OutOfMemory || result.Failed && result.Message != "" && job.Met:
-			k.say("job %s has failed: %s", id, result.Message)
-		case job.Met && !job.Busy && k.waitsIn(ctx, job.Sweep):
-			k.failed++ // or there would be another such job for ever
-			last = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
-		case !result.Failed || job.Met:
-			k.say("job %s has ended", id)
-		default:
-			k.failed++
-			last = fmt.Errorf("job %s ended before its worker was ready: %s", id, result.Message)
+		job := k.Jobs[j.ID]
+		job.Canceled = true
+		k.options.Note("canceled job %s, because %s", j.ID, cause)
+		if cause != launch.WorkerExited && cause != launch.WorkerLost {
+			k.revoke(ctx, job.Token)
+		} else if err := k.ended(ctx, j.ID, job, result); err != nil {
+			failure = err
 		}
 	}
-	return last
+	return left, failure
 }
 
-// waitsIn reports whether trials of a sweep wait for a worker, and none runs.
-func (k *Autoscaler) waitsIn(ctx context.Context, sweep string) bool {
-	if sweep == "" {
-		return false
+// submit submits jobs and appends them to the list. It records in refused why the scheduler rejected a need, and returns the last such
+// error.
+func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing []launch.Demand, refused map[launch.Need]error) (_ []launch.Observed, last error) {
+	for _, d := range missing {
+		if refused[d.Need] != nil || len(jobs) >= k.options.Limit { // the plan assumes that all cancellations succeed
+			continue
+		}
+		var id string
+		token, err := k.options.Token(ctx)
+		if err == nil {
+			id, err = k.queue.Submit(ctx, d.Need, token.Join)
+		}
+		if err != nil {
+			k.revoke(ctx, token.ID)
+			refused[d.Need], last = err, fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
+			continue
+		}
+		k.Jobs[id] = &jobState{Sweep: d.Sweep, Token: token.ID}
+		jobs = append(jobs, launch.Observed{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
+		if k.options.Note("job %s is queued for %s", id, d.Sweep); d.Note != "" {
+			k.sayOnce("%s: %s", d.Sweep, d.Note)
+		}
+		if d.MayUseGPU && !k.options.OwnGPUs && !slices.Contains(k.NoGPU, d.Sweep) {
+			k.NoGPU = appendRecent(k.NoGPU, d.Sweep)
+			k.options.Note("%s", NoGPUWarning(d.Sweep))
+		}
 	}
-	st, err := k.cl.Sweep(ctx, sweep)
-	return err == nil && st.State == sweeps.SweepRunning && st.Counts.Running+st.Counts.Retrying == 0
+	return jobs, last
 }
 
-// hadTrial reports whether the worker of a job had a trial of the sweep. A worker may come and go between two looks.
-func (k *Autoscaler) hadTrial(ctx context.Context, id, sweep string) (had bool) {
-	if sweep == "" {
-		return false
+// revoke invalidates a single-use token that is no longer needed.
+func (k *Autoscaler) revoke(ctx context.Context, id string) {
+	if id == "" {
+		return
 	}
-	// Without an answer nothing is known of the job.
-	_, _, _ = k.cl.QueryTrials(ctx, sweep, fmt.Sprintf("worker endsWith %q", "-"+id), "", 1, func(*sweeps.Trial) bool {
-		had = true
-		return false
-	})
-	return had
+	if _, _, err := k.cl.Revoke(ctx, id); err != nil && !errors.Is(err, sweeps.ErrNotFound) {
+		k.options.Note("warning: cannot revoke the unused token %s: %s", id, k.options.Message(err))
+	}
+}
+
+// appendRecent appends to a list that keeps only its latest elements.
+func appendRecent(list []string, s string) []string { return append(list[max(0, len(list)-100):], s) }
+
+// because formats a scheduler's reason as the end of a sentence.
+func because(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return ": " + strings.Join(strings.Fields(reason), " ")
 }

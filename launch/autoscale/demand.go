@@ -12,20 +12,21 @@ import (
 
 	"swath/internal/bytesize"
 	"swath/launch"
-	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/worker/exec"
 )
 
-// Demands returns the workers that waiting trials need, the highest priority first. It also says which sweeps no job can serve.
+// Demands returns the workers that waiting trials need, the highest priority first. unmet explains, by name, the sweeps that no job can
+// serve.
 func Demands(
-	ctx context.Context, cl *wire.Client, queue launch.Queue, slots int, labels map[string]string, ranOut []string,
-) (list []launch.Demand, unmet []string, err error) {
+	ctx context.Context, cl Coordinator, queue launch.Queue, slots int, labels map[string]string, ranOut []string,
+) (list []launch.Demand, unmet map[string]string, err error) {
 	all, err := cl.Sweeps(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+	unmet = map[string]string{}
 	for _, sw := range all {
 		if sw.State != sweeps.SweepRunning {
 			continue
@@ -57,10 +58,10 @@ func Demands(
 			continue
 		}
 		if never := s.NeverMet(labels); never != "" {
-			unmet = append(unmet, fmt.Sprintf("warning: %s gets no jobs, because it requires %s\nhint: label the workers with --label NAME=VALUE", full.Name, never))
+			unmet[full.Name] = fmt.Sprintf("%s gets no jobs, because it requires %s\nhint: label the workers with --label NAME=VALUE", full.Name, never)
 			continue
 		}
-		d := launch.Demand{Need: needOf(s, slots), Waiting: left, Sweep: full.Name}
+		d := launch.Demand{Need: needOf(s, slots), Waiting: left, Sweep: full.Name, MayUseGPU: !s.Needs().WantsGPU() && !s.Needs().NoGPU}
 		if full.Counts.Retrying > 0 {
 			larger, err := outgrown(ctx, cl, queue, d, ranOut)
 			if err != nil {
@@ -80,7 +81,7 @@ func Demands(
 
 // outgrown returns the part of a sweep's demand that needs more memory: its trials that wait for another attempt since they ran out of it.
 // ranOut are jobs that the cluster ended for lack of memory, with the worker. Their trials count as lost.
-func outgrown(ctx context.Context, cl *wire.Client, queue launch.Queue, all launch.Demand, ranOut []string) (list []launch.Demand, err error) {
+func outgrown(ctx context.Context, cl Coordinator, queue launch.Queue, all launch.Demand, ranOut []string) (list []launch.Demand, err error) {
 	largest := sync.OnceValue(func() int64 { return queue.Largest(ctx) })
 	left := all.Waiting
 	_, _, err = cl.QueryTrials(ctx, all.Sweep, `state == "pending" && class in ["oom", "lost"]`, "", 0, func(t *sweeps.Trial) bool {
@@ -108,13 +109,32 @@ func outgrown(ctx context.Context, cl *wire.Client, queue launch.Queue, all laun
 	return list, err
 }
 
+// NoGPUWarning is the message about a demand whose trials may expect a GPU that their jobs do not request.
+func NoGPUWarning(sweep string) string {
+	return fmt.Sprintf("warning: %s requests no GPU, so its trials see none\nhint: add resources: {gpus: 1} to the sweep file, or {gpus: 0} to silence this warning", sweep)
+}
+
+// gpusFor returns the number of devices for slots concurrent trials.
+func gpusFor(r sweeps.Resources, slots int) int {
+	switch {
+	case r.GPUs >= 1:
+		return int(r.GPUs) * slots
+	case r.GPUs > 0: // a share cannot span devices
+		perDevice := int(1/r.GPUs + 1e-9)
+		return (slots + perDevice - 1) / perDevice
+	case r.GPUMemory > 0: // the size of a device is unknown; trials that do not fit get another job
+		return 1
+	}
+	return 0
+}
+
 // needOf returns the resources of a job whose worker runs slots trials at a time. The job's time limit is enough for
 // three trials in a row that use up their time.
 func needOf(s *spec.Spec, slots int) launch.Need {
 	r, least, n := s.Needs(), s.Least(), float64(slots)
 	// In whole MiB and minutes, as clusters count.
 	return launch.Need{
-		CPUs: int(math.Ceil(max(r.CPUs*n, least.CPUs))), Memory: max((r.Memory*int64(slots)+1<<20-1)>>20<<20, least.Memory), GPUs: int(math.Ceil(r.GPUs * n)),
+		CPUs: int(math.Ceil(max(r.CPUs*n, least.CPUs))), Memory: max((r.Memory*int64(slots)+1<<20-1)>>20<<20, least.Memory), GPUs: gpusFor(r, slots),
 		Time: (3*cmp.Or(s.TrainTime, s.Timeout()) + time.Minute - 1).Truncate(time.Minute),
 	}
 }

@@ -21,34 +21,35 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	SweepService_Submit_FullMethodName        = "/swath.v1.SweepService/Submit"
-	SweepService_FindReusable_FullMethodName  = "/swath.v1.SweepService/FindReusable"
-	SweepService_ListSweeps_FullMethodName    = "/swath.v1.SweepService/ListSweeps"
-	SweepService_GetSweep_FullMethodName      = "/swath.v1.SweepService/GetSweep"
-	SweepService_WatchSweep_FullMethodName    = "/swath.v1.SweepService/WatchSweep"
-	SweepService_CancelSweep_FullMethodName   = "/swath.v1.SweepService/CancelSweep"
-	SweepService_PauseSweep_FullMethodName    = "/swath.v1.SweepService/PauseSweep"
-	SweepService_ResumeSweep_FullMethodName   = "/swath.v1.SweepService/ResumeSweep"
-	SweepService_StopTrials_FullMethodName    = "/swath.v1.SweepService/StopTrials"
-	SweepService_DiscardTrials_FullMethodName = "/swath.v1.SweepService/DiscardTrials"
-	SweepService_TagTrials_FullMethodName     = "/swath.v1.SweepService/TagTrials"
-	SweepService_RerunSweep_FullMethodName    = "/swath.v1.SweepService/RerunSweep"
-	SweepService_ExtendTrials_FullMethodName  = "/swath.v1.SweepService/ExtendTrials"
-	SweepService_RereadSweep_FullMethodName   = "/swath.v1.SweepService/RereadSweep"
-	SweepService_EditSweep_FullMethodName     = "/swath.v1.SweepService/EditSweep"
-	SweepService_RemoveSweep_FullMethodName   = "/swath.v1.SweepService/RemoveSweep"
-	SweepService_ListTrials_FullMethodName    = "/swath.v1.SweepService/ListTrials"
-	SweepService_QueryTrials_FullMethodName   = "/swath.v1.SweepService/QueryTrials"
-	SweepService_FindTrials_FullMethodName    = "/swath.v1.SweepService/FindTrials"
-	SweepService_ReadSeries_FullMethodName    = "/swath.v1.SweepService/ReadSeries"
-	SweepService_ReadLog_FullMethodName       = "/swath.v1.SweepService/ReadLog"
-	SweepService_ListWorkers_FullMethodName   = "/swath.v1.SweepService/ListWorkers"
-	SweepService_AdmitWorker_FullMethodName   = "/swath.v1.SweepService/AdmitWorker"
-	SweepService_ListPeople_FullMethodName    = "/swath.v1.SweepService/ListPeople"
-	SweepService_ListActs_FullMethodName      = "/swath.v1.SweepService/ListActs"
-	SweepService_ExplainTrial_FullMethodName  = "/swath.v1.SweepService/ExplainTrial"
-	SweepService_Backup_FullMethodName        = "/swath.v1.SweepService/Backup"
-	SweepService_RestoreSweep_FullMethodName  = "/swath.v1.SweepService/RestoreSweep"
+	SweepService_Submit_FullMethodName         = "/swath.v1.SweepService/Submit"
+	SweepService_FindReusable_FullMethodName   = "/swath.v1.SweepService/FindReusable"
+	SweepService_ListSweeps_FullMethodName     = "/swath.v1.SweepService/ListSweeps"
+	SweepService_GetSweep_FullMethodName       = "/swath.v1.SweepService/GetSweep"
+	SweepService_WatchSweep_FullMethodName     = "/swath.v1.SweepService/WatchSweep"
+	SweepService_CancelSweep_FullMethodName    = "/swath.v1.SweepService/CancelSweep"
+	SweepService_PauseSweep_FullMethodName     = "/swath.v1.SweepService/PauseSweep"
+	SweepService_ResumeSweep_FullMethodName    = "/swath.v1.SweepService/ResumeSweep"
+	SweepService_StopTrials_FullMethodName     = "/swath.v1.SweepService/StopTrials"
+	SweepService_DiscardTrials_FullMethodName  = "/swath.v1.SweepService/DiscardTrials"
+	SweepService_TagTrials_FullMethodName      = "/swath.v1.SweepService/TagTrials"
+	SweepService_RerunSweep_FullMethodName     = "/swath.v1.SweepService/RerunSweep"
+	SweepService_ExtendTrials_FullMethodName   = "/swath.v1.SweepService/ExtendTrials"
+	SweepService_RereadSweep_FullMethodName    = "/swath.v1.SweepService/RereadSweep"
+	SweepService_EditSweep_FullMethodName      = "/swath.v1.SweepService/EditSweep"
+	SweepService_RemoveSweep_FullMethodName    = "/swath.v1.SweepService/RemoveSweep"
+	SweepService_ListTrials_FullMethodName     = "/swath.v1.SweepService/ListTrials"
+	SweepService_QueryTrials_FullMethodName    = "/swath.v1.SweepService/QueryTrials"
+	SweepService_FindTrials_FullMethodName     = "/swath.v1.SweepService/FindTrials"
+	SweepService_ReadSeries_FullMethodName     = "/swath.v1.SweepService/ReadSeries"
+	SweepService_ReadLog_FullMethodName        = "/swath.v1.SweepService/ReadLog"
+	SweepService_ListWorkers_FullMethodName    = "/swath.v1.SweepService/ListWorkers"
+	SweepService_AdmitWorker_FullMethodName    = "/swath.v1.SweepService/AdmitWorker"
+	SweepService_ReportLauncher_FullMethodName = "/swath.v1.SweepService/ReportLauncher"
+	SweepService_ListPeople_FullMethodName     = "/swath.v1.SweepService/ListPeople"
+	SweepService_ListActs_FullMethodName       = "/swath.v1.SweepService/ListActs"
+	SweepService_ExplainTrial_FullMethodName   = "/swath.v1.SweepService/ExplainTrial"
+	SweepService_Backup_FullMethodName         = "/swath.v1.SweepService/Backup"
+	SweepService_RestoreSweep_FullMethodName   = "/swath.v1.SweepService/RestoreSweep"
 )
 
 // SweepServiceClient is the client API for SweepService service.
@@ -125,6 +126,9 @@ type SweepServiceClient interface {
 	// AdmitWorker says whether a worker may get new trials. Its running trials go on either
 	// way.
 	AdmitWorker(ctx context.Context, in *AdmitWorkerRequest, opts ...grpc.CallOption) (*AdmitWorkerResponse, error)
+	// ReportLauncher replaces a launcher's account of why sweeps are waiting for its jobs. GetSweep
+	// and ExplainTrial repeat it until it expires. It does not survive a restart of the coordinator.
+	ReportLauncher(ctx context.Context, in *ReportLauncherRequest, opts ...grpc.CallOption) (*ReportLauncherResponse, error)
 	// ListPeople says what each person uses of the workers now, and used in a span of days.
 	ListPeople(ctx context.Context, in *ListPeopleRequest, opts ...grpc.CallOption) (*ListPeopleResponse, error)
 	// ListActs lists what people did to sweeps, workers and members, the latest act first.
@@ -422,6 +426,16 @@ func (c *sweepServiceClient) AdmitWorker(ctx context.Context, in *AdmitWorkerReq
 	return out, nil
 }
 
+func (c *sweepServiceClient) ReportLauncher(ctx context.Context, in *ReportLauncherRequest, opts ...grpc.CallOption) (*ReportLauncherResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportLauncherResponse)
+	err := c.cc.Invoke(ctx, SweepService_ReportLauncher_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sweepServiceClient) ListPeople(ctx context.Context, in *ListPeopleRequest, opts ...grpc.CallOption) (*ListPeopleResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListPeopleResponse)
@@ -555,6 +569,9 @@ type SweepServiceServer interface {
 	// AdmitWorker says whether a worker may get new trials. Its running trials go on either
 	// way.
 	AdmitWorker(context.Context, *AdmitWorkerRequest) (*AdmitWorkerResponse, error)
+	// ReportLauncher replaces a launcher's account of why sweeps are waiting for its jobs. GetSweep
+	// and ExplainTrial repeat it until it expires. It does not survive a restart of the coordinator.
+	ReportLauncher(context.Context, *ReportLauncherRequest) (*ReportLauncherResponse, error)
 	// ListPeople says what each person uses of the workers now, and used in a span of days.
 	ListPeople(context.Context, *ListPeopleRequest) (*ListPeopleResponse, error)
 	// ListActs lists what people did to sweeps, workers and members, the latest act first.
@@ -645,6 +662,9 @@ func (UnimplementedSweepServiceServer) ListWorkers(context.Context, *ListWorkers
 }
 func (UnimplementedSweepServiceServer) AdmitWorker(context.Context, *AdmitWorkerRequest) (*AdmitWorkerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method AdmitWorker not implemented")
+}
+func (UnimplementedSweepServiceServer) ReportLauncher(context.Context, *ReportLauncherRequest) (*ReportLauncherResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportLauncher not implemented")
 }
 func (UnimplementedSweepServiceServer) ListPeople(context.Context, *ListPeopleRequest) (*ListPeopleResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListPeople not implemented")
@@ -1061,6 +1081,24 @@ func _SweepService_AdmitWorker_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SweepService_ReportLauncher_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportLauncherRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SweepServiceServer).ReportLauncher(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SweepService_ReportLauncher_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SweepServiceServer).ReportLauncher(ctx, req.(*ReportLauncherRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SweepService_ListPeople_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ListPeopleRequest)
 	if err := dec(in); err != nil {
@@ -1222,6 +1260,10 @@ var SweepService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AdmitWorker",
 			Handler:    _SweepService_AdmitWorker_Handler,
+		},
+		{
+			MethodName: "ReportLauncher",
+			Handler:    _SweepService_ReportLauncher_Handler,
 		},
 		{
 			MethodName: "ListPeople",

@@ -1,0 +1,220 @@
+package autoscale
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/launch"
+	"swath/sweeps"
+)
+
+// cluster is a coordinator with one sweep, and a scheduler.
+type cluster struct {
+	t       *testing.T
+	file    string
+	now     time.Time
+	printed string
+
+	sweep   sweeps.SweepStatus
+	workers []sweeps.WorkerStatus
+	down    error // of the coordinator
+	old     bool  // the coordinator accepts no reports
+	report  sweeps.LauncherReport
+	tokens  []string // that are valid
+
+	template        string
+	jobs            []launch.Job
+	serial          int
+	refusal, denial error // of Submit and of Cancel
+}
+
+func newCluster(t *testing.T, trials int64, resources string) *cluster {
+	source := "method: grid\nmetric: {name: loss}\ncommand: [echo]\nparameters: {x: {values: [1, 2]}}\n" + resources
+	return &cluster{
+		t: t, file: filepath.Join(t.TempDir(), "jobs"), now: time.Unix(1e9, 0), template: "a",
+		sweep: sweeps.SweepStatus{Total: trials, Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepRunning, Source: []byte(source), File: "s.yaml"}},
+	}
+}
+
+func (c *cluster) Sweeps(context.Context) ([]*sweeps.SweepStatus, error) {
+	return []*sweeps.SweepStatus{&c.sweep}, nil
+}
+func (c *cluster) Sweep(context.Context, string) (*sweeps.SweepStatus, error) { return &c.sweep, nil }
+func (c *cluster) Workers(context.Context) ([]sweeps.WorkerStatus, error)     { return c.workers, c.down }
+
+func (c *cluster) QueryTrials(context.Context, string, string, string, int, func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error) {
+	return sweeps.TrialNames{}, nil, nil
+}
+
+func (c *cluster) ReportLauncher(_ context.Context, r sweeps.LauncherReport) error {
+	if c.old {
+		return errors.ErrUnsupported
+	}
+	c.report = r
+	return nil
+}
+
+func (c *cluster) Revoke(_ context.Context, id string) ([]sweeps.JoinToken, []sweeps.Member, error) {
+	c.tokens = slices.DeleteFunc(c.tokens, func(t string) bool { return t == id })
+	return nil, nil, nil
+}
+
+func (c *cluster) Jobs(context.Context) ([]launch.Job, error)            { return slices.Clone(c.jobs), nil }
+func (c *cluster) Template() string                                      { return c.template }
+func (c *cluster) Describe(context.Context, launch.Need) (string, error) { return "", nil }
+func (c *cluster) Largest(context.Context) int64                         { return 0 }
+
+func (c *cluster) Result(context.Context, string) launch.Result {
+	return launch.Result{Failed: true, Message: "no such executable"}
+}
+
+func (c *cluster) Submit(_ context.Context, n launch.Need, _ string) (string, error) {
+	if c.refusal != nil {
+		return "", c.refusal
+	}
+	c.serial++
+	c.jobs = append(c.jobs, launch.Job{ID: strconv.Itoa(c.serial), Need: n, Template: c.template, State: launch.Waiting})
+	return strconv.Itoa(c.serial), nil
+}
+
+func (c *cluster) Cancel(_ context.Context, id string) error {
+	if c.denial == nil {
+		c.jobs = slices.DeleteFunc(c.jobs, func(j launch.Job) bool { return j.ID == id })
+	}
+	return c.denial
+}
+
+func (c *cluster) autoscaler() *Autoscaler {
+	return New(c, c, Options{
+		Kind: "test", Slots: 1, Limit: 2, Message: error.Error, Now: func() time.Time { return c.now },
+		Note: func(format string, args ...any) { c.printed += fmt.Sprintf(format+"\n", args...) },
+		Token: func(context.Context) (Token, error) {
+			c.tokens = append(c.tokens, fmt.Sprint("t", c.serial+1))
+			return Token{ID: c.tokens[len(c.tokens)-1]}, nil
+		},
+	})
+}
+
+// pass runs a new launcher process with --once, and checks the ids in the queue and the sweep's status afterward.
+func (c *cluster) pass(jobs, status string) {
+	c.t.Helper()
+	err := c.autoscaler().RunOnce(c.t.Context(), c.file)
+	var ids []string
+	for _, j := range c.jobs {
+		ids = append(ids, j.ID)
+	}
+	if got := c.report.Sweeps["s"].Text; strings.Join(ids, " ") != jobs || got != status {
+		c.t.Fatalf("the jobs are %v and the status is %q, want %q and %q; error: %v\n%s", ids, got, jobs, status, err, c.printed)
+	}
+}
+
+func TestCorrectingAMistake(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 5, "")
+	c.pass("1 2", "2 test jobs are waiting")
+	c.jobs[0].State, c.jobs[0].Reason = launch.Stuck, "wrong\nimage"
+	c.pass("1 2", "1 test job cannot start: wrong image")
+	c.template, c.denial = "b", errors.New("forbidden")
+	c.pass("1 2", "1 test job cannot start: wrong image") // the limit holds
+	c.denial = nil
+	c.pass("3 4", "2 test jobs are waiting")
+	c.sweep.State = sweeps.SweepCancelled
+	c.pass("", "")
+	if len(c.tokens) > 0 {
+		t.Errorf("the unused tokens %v are still valid", c.tokens)
+	}
+	for _, text := range []string{"s requests no GPU", "cannot cancel job 1", "canceled job 1, because it was submitted with other options", "canceled job 4, because no trial needs it"} {
+		if n := strings.Count(c.printed, text); n != 1 {
+			t.Errorf("%q is printed %d times:\n%s", text, n, c.printed)
+		}
+	}
+}
+
+func TestFailuresReachTheStatus(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "resources: {gpus: 0}")
+	c.refusal = errors.New("invalid partition")
+	c.pass("", "the test launcher cannot submit a job: invalid partition")
+	c.refusal = nil
+	c.pass("1", "1 test job is waiting")
+	c.jobs = nil
+	const failure = "test launcher: job 1 ended before its worker was ready: no such executable"
+	c.pass("", failure)
+	c.pass("2", failure)
+	c.template = "b"
+	c.pass("3", "1 test job is waiting")
+	if !slices.Equal(c.tokens, []string{"t3"}) || strings.Contains(c.printed, "GPU") {
+		t.Errorf("the valid tokens are %v, and the output is:\n%s", c.tokens, c.printed)
+	}
+}
+
+// The time during which the coordinator is down does not count against a worker.
+func TestLostWorker(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.pass("1", "1 test job is waiting")
+	c.jobs[0].State, c.sweep.Begun = launch.Running, 1
+	c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{Name: "test-1"}, Connected: true, Running: 1}}
+	c.pass("1", "")
+	c.workers, c.sweep.Begun = nil, 0
+	const absent = "1 test job has started, but its worker is not connected"
+	c.pass("1", absent)
+	c.down, c.now = errors.New("down"), c.now.Add(time.Hour)
+	c.pass("1", "")
+	c.down = nil
+	c.pass("1", absent)
+	c.now = c.now.Add(6 * time.Minute)
+	c.pass("2", "1 test job is waiting")
+}
+
+func TestOlderCoordinator(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.old = true
+	if err := c.autoscaler().RunOnce(t.Context(), c.file); err != nil || len(c.jobs) != 1 {
+		t.Errorf("the jobs are %v; error: %v", c.jobs, err)
+	}
+}
+
+// A launcher leaves the jobs of a later one alone, and does not repeat why they wait.
+func TestTwoLaunchers(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	k := c.autoscaler()
+	for range 3 {
+		if _, err := k.reconcile(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		c.jobs = []launch.Job{{ID: "other", Template: "b", State: launch.Waiting, Reason: "Priority"}}
+		delete(k.Jobs, "1") // the other launcher has canceled it
+	}
+	if c.serial != 1 || strings.Contains(c.printed, "canceled") || strings.Count(c.printed, "Priority") != 1 {
+		t.Errorf("it submitted %d jobs:\n%s", c.serial, c.printed)
+	}
+}
+
+func TestGPUsOfAJob(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		r           sweeps.Resources
+		slots, want int
+	}{
+		{sweeps.Resources{}, 2, 0},
+		{sweeps.Resources{GPUs: 2}, 2, 4},
+		{sweeps.Resources{GPUs: 0.5}, 3, 2},
+		{sweeps.Resources{GPUs: 0.6}, 3, 3},
+		{sweeps.Resources{GPUs: 0.1}, 10, 1},
+		{sweeps.Resources{GPUMemory: 10 << 30}, 1, 1},
+	} {
+		if got := gpusFor(c.r, c.slots); got != c.want {
+			t.Errorf("%+v in %d slots: %d GPUs, want %d", c.r, c.slots, got, c.want)
+		}
+	}
+}

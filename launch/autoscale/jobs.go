@@ -1,0 +1,139 @@
+package autoscale
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/launch"
+	"swath/sweeps"
+)
+
+// jobState is the history of a job.
+type jobState struct {
+	Met         bool      `json:"met,omitempty"`         // its worker has been connected
+	Busy        bool      `json:"busy,omitempty"`        // its worker has had a trial
+	Sweep       string    `json:"sweep,omitempty"`       // for which it was submitted; empty if another process did that
+	Token       string    `json:"token,omitempty"`       // the id of its single-use token
+	Canceled    bool      `json:"canceled,omitempty"`    // the scheduler may list it for a while longer
+	AbsentSince time.Time `json:"absent_since,omitzero"` // when it was first seen running without its worker
+	foreign     bool
+}
+
+// observe matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
+func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus) (jobs []launch.Observed) {
+	now := k.options.Now()
+	for _, j := range listed {
+		job := k.Jobs[j.ID]
+		if job == nil {
+			// A job with other options that appears while this launcher runs is from a second launcher. If each replaced the other's
+			// jobs, none would ever start.
+			job = &jobState{foreign: k.listed && j.Template != k.queue.Template()}
+			k.Jobs[j.ID] = job
+		}
+		if job.Canceled {
+			continue
+		}
+		o := launch.Observed{Job: j, Foreign: job.foreign}
+		for _, w := range workers {
+			if strings.HasSuffix(w.Name, "-"+j.ID) && (w.Connected || w.Running > 0) {
+				o.Present, o.Busy = true, o.Busy || w.Running > 0
+			}
+		}
+		if job.Met = job.Met || o.Present; o.Busy {
+			k.worked(job)
+		}
+		switch {
+		case o.Present || j.State != launch.Running:
+			job.AbsentSince = time.Time{}
+		case job.AbsentSince.IsZero():
+			job.AbsentSince = now
+		default:
+			o.Absent = now.Sub(job.AbsentSince)
+		}
+		o.Met = job.Met
+		jobs = append(jobs, o)
+	}
+	k.listed = true
+	return jobs
+}
+
+// worked records that the worker of a job has had a trial.
+func (k *Autoscaler) worked(job *jobState) {
+	if !job.Busy {
+		delete(k.Failures, job.Sweep)
+	}
+	job.Met, job.Busy, k.Failed = true, true, 0
+}
+
+// reap forgets the jobs that the queue no longer lists, and returns the last failure among them.
+func (k *Autoscaler) reap(ctx context.Context, listed []launch.Job) (last error) {
+	for _, id := range slices.Sorted(maps.Keys(k.Jobs)) {
+		if slices.ContainsFunc(listed, func(j launch.Job) bool { return j.ID == id }) {
+			continue
+		}
+		job := k.Jobs[id]
+		if delete(k.Jobs, id); job.Canceled || job.foreign {
+			continue
+		}
+		if err := k.ended(ctx, id, job, k.queue.Result(ctx, id)); err != nil {
+			last = err
+		}
+	}
+	return last
+}
+
+// ended accounts for the end of a job. It returns an error if the job failed before its worker connected, or if its worker got no trial.
+func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result launch.Result) (err error) {
+	if job.Busy || k.hadTrial(ctx, id, job.Sweep) {
+		k.worked(job)
+	}
+	if !job.Met {
+		k.revoke(ctx, job.Token)
+	}
+	if result.OutOfMemory {
+		k.RanOut = appendRecent(k.RanOut, id)
+	}
+	switch {
+	case job.Met && result.Failed && !result.Forgotten:
+		k.options.Note("job %s has failed%s", id, because(result.Message))
+	case job.Met && !job.Busy && k.waitsIn(ctx, job.Sweep): // its replacement would be of no use either
+		err = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
+	case job.Met || !result.Failed:
+		k.options.Note("job %s has ended", id)
+	case result.Message == "":
+		err = fmt.Errorf("job %s ended before its worker was ready, and left no output", id)
+	default:
+		err = fmt.Errorf("job %s ended before its worker was ready: %s", id, result.Message)
+	}
+	if err != nil {
+		k.Failed++
+		k.Failures[job.Sweep] = k.options.Message(err)
+	}
+	return err
+}
+
+// waitsIn reports whether trials of a sweep are waiting for a worker, and none is running.
+func (k *Autoscaler) waitsIn(ctx context.Context, sweep string) bool {
+	if sweep == "" {
+		return false
+	}
+	st, err := k.cl.Sweep(ctx, sweep)
+	return err == nil && st.State == sweeps.SweepRunning && st.Counts.Running+st.Counts.Retrying == 0
+}
+
+// hadTrial reports whether the worker of a job had a trial of the sweep. A worker may start and exit between two passes.
+func (k *Autoscaler) hadTrial(ctx context.Context, id, sweep string) (had bool) {
+	if sweep == "" {
+		return false
+	}
+	// After an error, nothing is known about the job.
+	_, _, _ = k.cl.QueryTrials(ctx, sweep, fmt.Sprintf("worker endsWith %q", "-"+id), "", 1, func(*sweeps.Trial) bool {
+		had = true
+		return false
+	})
+	return had
+}

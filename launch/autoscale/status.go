@@ -1,0 +1,62 @@
+package autoscale
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"swath/launch"
+	"swath/sweeps"
+)
+
+// status explains why the trials of a demand have no worker yet. refused is the scheduler's answer to a job for them, if it was an error.
+func (k *Autoscaler) status(d launch.Demand, jobs []launch.Observed, refused error) sweeps.LaunchStatus {
+	count, reason := map[launch.State]int{}, map[launch.State]string{}
+	for _, j := range jobs {
+		if j.Need != d.Need || j.Present {
+			continue
+		}
+		if count[j.State]++; reason[j.State] == "" {
+			reason[j.State] = j.Reason
+		}
+	}
+	describe := func(s launch.State, one, many string) sweeps.LaunchStatus {
+		text := fmt.Sprintf("%d %s jobs %s", count[s], k.options.Kind, many)
+		if count[s] == 1 {
+			text = fmt.Sprintf("1 %s job %s", k.options.Kind, one)
+		}
+		return sweeps.LaunchStatus{Text: text + because(reason[s]), Notable: s == launch.Stuck || reason[s] != ""}
+	}
+	switch {
+	case refused != nil:
+		return k.problem("cannot submit a job", refused)
+	case count[launch.Stuck] > 0:
+		return describe(launch.Stuck, "cannot start", "cannot start")
+	case k.Failures[d.Sweep] != "":
+		return sweeps.LaunchStatus{Text: k.options.Kind + " launcher: " + k.Failures[d.Sweep], Notable: true}
+	case count[launch.Waiting] > 0:
+		return describe(launch.Waiting, "is waiting", "are waiting")
+	case count[launch.Running] > 0:
+		return describe(launch.Running, "has started, but its worker is not connected", "have started, but their workers are not connected")
+	case len(jobs) >= k.options.Limit:
+		return sweeps.LaunchStatus{Text: fmt.Sprintf("the %s launcher has reached its job limit (--max %d)", k.options.Kind, k.options.Limit)}
+	}
+	return sweeps.LaunchStatus{}
+}
+
+// problem describes an error of the launcher itself.
+func (k *Autoscaler) problem(what string, err error) sweeps.LaunchStatus {
+	return sweeps.LaunchStatus{Text: fmt.Sprintf("the %s launcher %s: %s", k.options.Kind, what, k.options.Message(err)), Notable: true}
+}
+
+// report replaces the launcher's report at the coordinator, because researchers do not see the launcher's output.
+func (k *Autoscaler) report(ctx context.Context, status map[string]sweeps.LaunchStatus, life time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	err := k.cl.ReportLauncher(ctx, sweeps.LauncherReport{Launcher: k.options.Kind + "-" + k.options.Name, Sweeps: status, Life: life})
+	// Launching works without reports, and other errors also occur in the next pass.
+	if errors.Is(err, errors.ErrUnsupported) && len(status) > 0 {
+		k.sayOnce("the coordinator is older than this launcher, so the status of a sweep does not show why its jobs are waiting")
+	}
+}

@@ -1,0 +1,156 @@
+package launch
+
+import (
+	"slices"
+	"time"
+)
+
+// Observed is a job together with the coordinator's view of its worker.
+type Observed struct {
+	Job
+	Present bool          // the worker is connected, or still has a lease on trials
+	Busy    bool          // the worker is running trials
+	Met     bool          // the worker has been present
+	Absent  time.Duration // how long the job has been running without its worker being present
+	Foreign bool          // another launcher, with other options, is managing the job
+}
+
+// unstarted reports whether canceling the job interrupts nothing.
+func (j Observed) unstarted() bool { return (j.State == Waiting || j.State == Stuck) && !j.Present }
+
+// How long a running job may be without its worker. The first connection gets more time, because an image's entry point may install
+// packages.
+const (
+	reconnectLimit = 5 * time.Minute
+	connectLimit   = 15 * time.Minute
+)
+
+// Cause is the reason for canceling a job.
+type Cause string
+
+// The causes, worded for messages.
+const (
+	Unneeded     Cause = "no trial needs it"
+	Outdated     Cause = "it was submitted with other options"
+	Yielded      Cause = "it cannot start, and another sweep needs its place"
+	WorkerExited Cause = "its worker has exited"
+	WorkerLost   Cause = "its worker is not connected to the coordinator"
+)
+
+// Plan is what brings a queue in line with the waiting trials.
+type Plan struct {
+	Cancel map[string]Cause // by job id
+	Submit []Demand         // one element for each job
+}
+
+// Policy is the configuration of a launcher.
+type Policy struct {
+	Template string // of new jobs
+	Slots    int    // concurrent trials per worker
+	Limit    int    // the maximum number of jobs
+}
+
+// Decide returns the jobs to cancel and to submit so that all waiting trials can run concurrently. The jobs are ordered oldest first.
+// A job whose worker is present is never canceled: an idle worker exits automatically.
+func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
+	plan := Plan{Cancel: map[string]Cause{}}
+	uncovered := map[Need]int64{}
+	for _, d := range demands {
+		uncovered[d.Need] += d.Waiting
+	}
+	var kept []Observed
+	// Trials go to the jobs that are closest to running them, so the surplus is those that are stuck or were submitted last.
+	for _, j := range slices.SortedStableFunc(slices.Values(jobs), func(a, b Observed) int { return a.distance() - b.distance() }) {
+		if cause := p.obsolete(j, uncovered[j.Need] > 0); cause != "" {
+			plan.Cancel[j.ID] = cause
+			continue
+		}
+		kept = append(kept, j)
+		if !j.Busy {
+			uncovered[j.Need] -= int64(p.Slots)
+		}
+	}
+	plan.Submit = p.missing(demands, kept)
+	// Stuck jobs may never end, so they must not take all places from a sweep that has no job.
+	for _, d := range demands {
+		if slices.ContainsFunc(kept, func(j Observed) bool { return j.Need == d.Need }) ||
+			slices.ContainsFunc(plan.Submit, func(s Demand) bool { return s.Need == d.Need }) {
+			continue
+		}
+		if i := spare(kept); i >= 0 && len(kept) <= p.Limit {
+			plan.Cancel[kept[i].ID] = Yielded
+			kept, plan.Submit = slices.Delete(kept, i, i+1), append(plan.Submit, d)
+		}
+	}
+	return plan
+}
+
+// distance orders jobs by how soon they can run a trial.
+func (j Observed) distance() int {
+	switch {
+	case !j.unstarted():
+		return 0
+	case j.State == Waiting:
+		return 1
+	}
+	return 2
+}
+
+// obsolete returns why a job is to be canceled, or "" to keep it.
+func (p Policy) obsolete(j Observed, needed bool) Cause {
+	switch {
+	case j.Present, j.Foreign:
+	case j.State == Exited:
+		return WorkerExited
+	case j.State == Running:
+		if j.Absent >= connectLimit || j.Met && j.Absent >= reconnectLimit {
+			return WorkerLost
+		}
+	case !needed:
+		return Unneeded
+	// Jobs of earlier versions have no template. They keep their place in the queue unless they are stuck.
+	case j.Template != p.Template && (j.Template != "" || j.State == Stuck):
+		return Outdated
+	}
+	return ""
+}
+
+// spare returns the index of the last stuck job that is not the only job for its need, or -1.
+func spare(jobs []Observed) int {
+	for i, j := range slices.Backward(jobs) {
+		if j.State == Stuck && j.unstarted() && !j.Foreign && slices.ContainsFunc(jobs[:i], func(o Observed) bool { return o.Need == j.Need }) {
+			return i
+		}
+	}
+	return -1
+}
+
+// missing returns the jobs to submit, one element each. Jobs whose workers have yet to start, or are idle, count as available.
+func (p Policy) missing(waiting []Demand, jobs []Observed) (missing []Demand) {
+	demands := slices.Clone(waiting)
+	open := map[Need]int64{}
+	for _, j := range jobs {
+		if !j.Busy {
+			open[j.Need] += int64(p.Slots)
+		}
+	}
+	room := p.Limit - len(jobs)
+	for again := true; again; { // round robin, so that no sweep takes all places
+		again = false
+		for i := range demands {
+			d := &demands[i]
+			covered := min(open[d.Need], d.Waiting)
+			open[d.Need] -= covered
+			d.Waiting -= covered
+			if d.Waiting <= 0 || room <= 0 {
+				continue
+			}
+			room--
+			open[d.Need] += max(0, int64(p.Slots)-d.Waiting) // another sweep can use the remaining slots
+			d.Waiting -= int64(p.Slots)
+			missing = append(missing, *d)
+			again = true
+		}
+	}
+	return missing
+}

@@ -1,0 +1,248 @@
+package launch
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// object is a part of a Kubernetes object, with the keys of its API.
+type object = map[string]any
+
+// Pod is the user's template for the pods of workers.
+type Pod struct {
+	Labels, Annotations map[string]string // for both the job and the pod
+	Spec                map[string]any
+}
+
+// workerContainer is the name of the container that runs the worker.
+const workerContainer = "worker"
+
+// ParsePod reads a Pod manifest, or only its spec, in YAML or JSON. The API server validates the fields of the spec. ignored lists the
+// fields that have no effect.
+func ParsePod(text []byte) (pod Pod, ignored []string, err error) {
+	if !json.Valid(text) {
+		if text, err = yamlToJSON(text); err != nil {
+			return pod, nil, err
+		}
+	}
+	var top object
+	if json.Unmarshal(text, &top) != nil || top == nil {
+		return pod, nil, errors.New("expected a Pod manifest, or the fields of its spec")
+	}
+	if kind, given := top["kind"]; given && kind != "Pod" {
+		return pod, nil, fmt.Errorf("expected a Pod, not a %v\nhint: use only the part under spec.template", kind)
+	}
+	var head struct {
+		Metadata struct{ Labels, Annotations map[string]string }
+	}
+	if json.Unmarshal(text, &head) != nil {
+		return pod, nil, errors.New("the values of labels and annotations must be strings\nhint: put numbers and booleans in quotes")
+	}
+	pod.Labels, pod.Annotations = head.Metadata.Labels, head.Metadata.Annotations
+	metadata, _ := top["metadata"].(object)
+	for _, key := range slices.Sorted(maps.Keys(metadata)) {
+		if !slices.Contains([]string{"labels", "annotations", "name", "generateName", "creationTimestamp"}, key) {
+			ignored = append(ignored, "metadata."+key)
+		}
+	}
+	for _, key := range []string{"apiVersion", "kind", "metadata", "status"} {
+		delete(top, key)
+	}
+	pod.Spec = top
+	if spec, given := top["spec"]; given {
+		if delete(top, "spec"); len(top) > 0 {
+			return pod, nil, fmt.Errorf("unknown field %q\nhint: move it under spec", slices.Min(slices.Collect(maps.Keys(top))))
+		}
+		if pod.Spec, given = spec.(object); !given {
+			return pod, nil, errors.New("spec must be a mapping")
+		}
+	}
+	// The launcher edits these fields, so the server would not see a mistake in them.
+	var shape struct {
+		Volumes    []object
+		Containers []struct {
+			Env, VolumeMounts []object
+			Args              []string
+			Resources         struct{ Limits, Requests object }
+		}
+	}
+	text, _ = json.Marshal(pod.Spec) // it was decoded from JSON
+	if wrong := (*json.UnmarshalTypeError)(nil); errors.As(json.Unmarshal(text, &shape), &wrong) {
+		return pod, nil, fmt.Errorf("unexpected %s in the field %s", wrong.Value, strings.ToLower(wrong.Field))
+	}
+	return pod, ignored, nil
+}
+
+func yamlToJSON(text []byte) ([]byte, error) {
+	var documents []any
+	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
+		var v any
+		if err := d.Decode(&v); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, err
+		} else if v != nil {
+			documents = append(documents, v)
+		}
+	}
+	if len(documents) != 1 {
+		return nil, fmt.Errorf("expected one Pod, found %d YAML documents", len(documents))
+	}
+	return json.Marshal(documents[0])
+}
+
+// containers returns a copy of the worker's container, which is the one named "worker" or else the first, and the other containers.
+func (p Pod) containers() (worker object, others []any) {
+	list := items(p.Spec, "containers")
+	if len(list) == 0 {
+		return object{}, nil
+	}
+	i := max(0, index(list, "name", workerContainer))
+	return copyOf(list[i]), slices.Delete(slices.Clone(list), i, i+1)
+}
+
+// HasGPUs reports whether the template itself gives the worker GPUs. resource is the name of the cluster's GPU resource.
+func (p Pod) HasGPUs(resource string) bool {
+	worker, _ := p.containers()
+	resources := copyOf(worker["resources"])
+	for name, amount := range copyOf(resources["limits"]) {
+		if (name == resource || strings.Contains(name, "gpu") || strings.HasPrefix(name, "nvidia.com/")) && fmt.Sprint(amount) != "0" {
+			return true
+		}
+	}
+	env := items(worker, "env")
+	return len(items(resources, "claims")) > 0 || index(env, "name", "NVIDIA_VISIBLE_DEVICES") >= 0 || index(env, "name", "SWATH_GPUS") >= 0
+}
+
+// Overridden lists the fields of the template that the launcher replaces.
+func (k Kubernetes) Overridden() (fields []string) {
+	worker, _ := k.Pod.containers()
+	if image, given := worker["image"]; given && image != k.Image {
+		fields = append(fields, "the worker's image")
+	}
+	if worker["command"] != nil && !k.KeepEntrypoint {
+		fields = append(fields, "the worker's command")
+	}
+	return fields
+}
+
+// podSpec returns the spec of the pod of a job.
+func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
+	pod := copyOf(k.Pod.Spec)
+	worker, others := k.Pod.containers()
+	command := slices.Clone(k.Worker)
+	add := func(to object, key string, v object) { to[key] = append(slices.Clip(items(to, key)), v) }
+	mounted := func(path string) bool { return index(items(worker, "volumeMounts"), "mountPath", path) >= 0 }
+	mount := func(name, path string, emptyDir object) {
+		add(pod, "volumes", object{"name": name, "emptyDir": emptyDir})
+		add(worker, "volumeMounts", object{"name": name, "mountPath": path})
+	}
+
+	command = append(command, k.setResources(worker, n)...)
+	if n.GPUs == 0 && !k.Pod.HasGPUs(k.GPU) {
+		command = append(command, n.HideGPUs()...)
+		add(worker, "env", object{"name": "NVIDIA_VISIBLE_DEVICES", "value": "void"}) // CUDA images set it to "all"
+	}
+	// The deadline is the pod's, because a job's includes the time in the queue.
+	seconds, _ := pod["activeDeadlineSeconds"].(float64)
+	if pod["activeDeadlineSeconds"] == nil && n.Time > 0 {
+		seconds = float64((n.Time + time.Second - 1) / time.Second)
+		pod["activeDeadlineSeconds"] = int64(seconds)
+	}
+	if seconds > 0 {
+		command = append(command, "--time-left", fmt.Sprintf("%.0fs", seconds))
+	}
+	if !mounted("/dev/shm") && pod["hostIPC"] != true { // the default of 64 MiB is too small for PyTorch's DataLoader
+		mount("swath-shm", "/dev/shm", object{"medium": "Memory"})
+	}
+	switch {
+	case index(items(worker, "env"), "name", "SWATH_HOME") >= 0:
+	case mounted("/tmp"), mounted("/tmp/swath"):
+		command = append(command, "--home", "/tmp/swath")
+	default: // the image may have no directory that the pod's user can write to
+		mount("swath-home", "/tmp/swath", object{})
+		command = append(command, "--home", "/tmp/swath/home")
+	}
+	if withToken {
+		add(worker, "env", object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secret(), "key": "join"}}})
+	}
+	command = append(command, "--name", n.WorkerName("kubernetes")+id)
+	if worker["command"] != nil { // its arguments are not worker flags
+		if k.KeepEntrypoint {
+			worker["command"] = slices.Concat(items(worker, "command"), items(worker, "args"))
+		}
+		delete(worker, "args")
+	}
+	if k.KeepEntrypoint {
+		for _, flag := range items(worker, "args") {
+			command = append(command, fmt.Sprint(flag))
+		}
+		worker["args"] = command
+	} else {
+		worker["command"] = command
+	}
+	worker["name"], worker["image"] = workerContainer, k.Image
+	pod["restartPolicy"], pod["containers"] = "Never", append([]any{worker}, others...)
+	return pod
+}
+
+// setResources adds a need to the resources of the worker's container, and returns any flags that the worker needs to stay within them.
+func (k Kubernetes) setResources(worker object, n Need) (flags []string) {
+	resources := copyOf(worker["resources"]) // clusters may require others, such as ephemeral-storage
+	limits, requests := copyOf(resources["limits"]), copyOf(resources["requests"])
+	if n.CPUs > 0 {
+		limits["cpu"] = strconv.Itoa(n.CPUs)
+	}
+	if n.Memory > 0 {
+		limits["memory"] = strconv.FormatInt(n.Memory, 10)
+	}
+	if n.GPUs > 0 {
+		limits[k.GPU] = strconv.Itoa(n.GPUs)
+		delete(requests, k.GPU) // it would have to equal the limit
+	}
+	// Without a request, all pods could land on one node, and each worker would offer all of the node's CPUs.
+	if limits["cpu"] == nil && requests["cpu"] == nil {
+		cpus := strconv.Itoa(cmp.Or(k.Slots, 1))
+		requests["cpu"], flags = cpus, []string{"--cpus", cpus}
+	}
+	for key, amounts := range map[string]object{"limits": limits, "requests": requests} {
+		if delete(resources, key); len(amounts) > 0 {
+			resources[key] = amounts
+		}
+	}
+	worker["resources"] = resources
+	return flags
+}
+
+// copyOf returns a shallow copy of an object, or an empty object for any other value.
+func copyOf(v any) object {
+	out := object{}
+	from, _ := v.(object)
+	maps.Copy(out, from)
+	return out
+}
+
+// items returns the list under a key, or nil.
+func items(o object, key string) []any {
+	list, _ := o[key].([]any)
+	return list
+}
+
+// index returns the position of the first object in a list that has the value under the key, or -1.
+func index(list []any, key, value string) int {
+	return slices.IndexFunc(list, func(v any) bool {
+		o, _ := v.(object)
+		return o[key] == value
+	})
+}

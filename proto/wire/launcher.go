@@ -1,0 +1,31 @@
+package wire
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	pb "swath/proto/swath/v1"
+	"swath/sweeps"
+)
+
+// ReportLauncher replaces a launcher's report. The error wraps errors.ErrUnsupported if the coordinator is too old for reports.
+func (c *Client) ReportLauncher(ctx context.Context, r sweeps.LauncherReport) error {
+	q := &pb.ReportLauncherRequest{Launcher: r.Launcher, Seconds: uint32(r.Life / time.Second), Sweeps: map[string]*pb.LaunchStatus{}}
+	for name, s := range r.Sweeps {
+		q.Sweeps[name] = &pb.LaunchStatus{Text: strings.ToValidUTF8(s.Text, "?"), Notable: s.Notable} // the text may quote a job's output
+	}
+	if _, err := c.sweeps.ReportLauncher(ctx, q); err != nil {
+		return c.explain(err)
+	}
+	return nil
+}
+
+// LauncherReportFromProto converts a launcher's report.
+func LauncherReportFromProto(q *pb.ReportLauncherRequest) sweeps.LauncherReport {
+	r := sweeps.LauncherReport{Launcher: q.GetLauncher(), Life: time.Duration(q.GetSeconds()) * time.Second, Sweeps: map[string]sweeps.LaunchStatus{}}
+	for name, s := range q.GetSweeps() {
+		r.Sweeps[name] = sweeps.LaunchStatus{Text: s.GetText(), Notable: s.GetNotable()}
+	}
+	return r
+}

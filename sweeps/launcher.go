@@ -1,0 +1,16 @@
+package sweeps
+
+import "time"
+
+// LauncherReport is a launcher's account of why sweeps are still waiting for its jobs.
+type LauncherReport struct {
+	Launcher string                  // identifies the launcher; a report replaces the previous one of the same launcher
+	Sweeps   map[string]LaunchStatus // by the sweep's name
+	Life     time.Duration           // how long the report is valid
+}
+
+// LaunchStatus describes the jobs that a launcher has for one sweep.
+type LaunchStatus struct {
+	Text    string // one line, such as "2 slurm jobs are waiting: Priority"
+	Notable bool   // worth showing even while other trials of the sweep are running
+}
