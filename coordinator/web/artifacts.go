@@ -121,5 +121,5 @@ func rangesOf(list string) (indexRanges, error) {
 }
 
 func wrongTrials(list string) error {
-	return fmt.Errorf("%w: trials=%s: want indices and ranges, such as 1,4-9", sweeps.ErrInvalid, list)
+	return fmt.Errorf("%w: trials=%s: expected indices and ranges, such as 1,4-9", sweeps.ErrInvalid, list)
 }

@@ -47,7 +47,7 @@ func (s *Server) curves(w http.ResponseWriter, r *http.Request, c *coordinator.C
 	var indices []int64
 	for _, x := range wanted {
 		if x.last-x.first >= maxCurves-int64(len(indices)) {
-			return fmt.Errorf("%w: more than %d curves: choose some with trials=1,4-9", sweeps.ErrInvalid, maxCurves)
+			return fmt.Errorf("%w: more than %d curves; select some with trials=1,4-9", sweeps.ErrInvalid, maxCurves)
 		}
 		for i := x.first; i <= x.last; i++ {
 			indices = append(indices, i)

@@ -84,7 +84,7 @@ func (s *Server) members(least sweeps.Role, next http.Handler) http.Handler {
 			err = nil
 		}
 		if err == nil && slices.Index(ranks, m.Role) < slices.Index(ranks, least) {
-			err = fmt.Errorf("%w: %s joined as %s, but this action needs the role %s", sweeps.ErrForbidden, m.Name, m.Role, least)
+			err = fmt.Errorf("%w: %s joined as %s, but this action requires the role %s", sweeps.ErrForbidden, m.Name, m.Role, least)
 		}
 		if err != nil {
 			fail(w, statusOf(err), plain(err))
@@ -121,7 +121,7 @@ func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 	var in login
 	err := body(r, &in)
 	if err == nil && s.opt.Access == nil {
-		err = fmt.Errorf("%w: this dashboard serves its own machine, and has no members", sweeps.ErrConflict)
+		err = fmt.Errorf("%w: this dashboard is local and does not use authentication", sweeps.ErrConflict)
 	}
 	if in.Name == "" {
 		in.Name = "browser"

@@ -82,14 +82,14 @@ func TestMembers(t *testing.T) {
 	guest("POST", "/api/login", login(sweeps.RoleViewer, "anna"), 200, "viewer")
 	guest("GET", "/api/sweeps/shapes", "", 200, "shapes")
 	guest("POST", "/api/sweeps/shapes/resume", "", 403, "anna joined as viewer")
-	guest("POST", "/api/plan", `{"source": ""}`, 403, "needs the role user")
+	guest("POST", "/api/plan", `{"source": ""}`, 403, "requires the role user")
 
 	person := browser()
 	person("POST", "/api/login", login(sweeps.RoleUser, "ben"), 200, "ben")
 	if name := person("POST", "/api/sweeps/shapes/resume", "", 200, "running"); name != "ben" {
 		t.Errorf("the page is told that %q uses it", name)
 	}
-	person("POST", "/api/workers/box/drain", "", 403, "needs the role admin")
+	person("POST", "/api/workers/box/drain", "", 403, "requires the role admin")
 
 	if _, _, err := members.Revoke("anna"); err != nil {
 		t.Fatal(err)

@@ -143,12 +143,20 @@ type parameter struct {
 	Distribution string `json:"distribution"`
 	Values       string `json:"values"` // the values, the bounds, or the expression
 	Varies       bool   `json:"varies"`
+	Role         string `json:"role"` // a [spec.Role], or "budget" for the parameter that a multi-fidelity search raises
+}
+
+func parameterRole(file *spec.Spec, name string) string {
+	if file.Budget != nil && file.Budget.Parameter == name {
+		return "budget"
+	}
+	return string(file.RoleOf(name).Role)
 }
 
 func parametersOf(file *spec.Spec) []parameter {
 	list := []parameter{}
 	for _, p := range file.Space.Parameters() {
-		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Distribution != spec.Constant && p.Size != 1})
+		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Distribution != spec.Constant && p.Size != 1, parameterRole(file, p.Name)})
 	}
 	return list
 }
@@ -161,7 +169,7 @@ func suggestedParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *sp
 		return nil
 	}
 	for _, p := range file.SuggestedParameters(trials) {
-		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Size != 1})
+		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Size != 1, parameterRole(file, p.Name)})
 	}
 	return list
 }

@@ -2,11 +2,14 @@
 
 import { type ComponentChildren } from 'preact'
 import { type Answer, type Effect, type Setting, type SweepDetails, mayChange, post, sweepPath, trialPath } from './api'
-import { apart, flat, number, plural, shortNames, telling, value, whole, within } from './format'
-import { called } from './labels'
+import { nameOf } from './column'
+import { apart, duration, flat, number, plural, shortNames, telling, value, whole, within } from './format'
+import { called, factorOf } from './labels'
 import { Link } from './link'
-import { type Model } from './model'
-import { Ask, useChanges } from './parts'
+import { Kind, type Model } from './model'
+import { painterOf } from './paint'
+import { Ask, useChanges, useTheme } from './parts'
+import { SearchProgress } from './progress'
 import { linear } from './scale'
 import { Scatter } from './scatter'
 import { Settle, offersSettle } from './settle'
@@ -15,40 +18,67 @@ const deciding = 5 // at most so many settings are run again to find the best on
 
 const title = (found: Answer | null, text = 'Best configuration') => (found?.for ? `${text} for ${found.for}` : text)
 
-export function AnswerCards({ model, sweep, found }: { model: Model; sweep: SweepDetails; found: Answer | null }) {
-  useChanges(model, ['data', 'filter'])
+// ranking returns the configurations that have a result, the best first. It is empty if none can be called the best.
+function ranking(found: Answer | null): Setting[] {
   const settings = (found?.settings ?? []).filter((s) => s.mean !== null && !s.over)
-  const best = settings[0]
-  const same = settings.length > 1 && settings.every((s) => s.mean === best!.mean)
+  const same = settings.length > 1 && settings.every((s) => s.mean === settings[0]!.mean)
+  return !found?.goal || same || found.tradeoffs || found.parts ? [] : settings
+}
+
+interface Props {
+  model: Model
+  sweep: SweepDetails
+  found: Answer | null
+}
+
+// Summary is the card with the main result.
+export function Summary({ model, sweep, found }: Props) {
+  useChanges(model, ['data', 'filter'])
+  const settings = ranking(found)
   if (sweep.in_doubt) {
-    return <div class="answer"><section><h2>Best configuration</h2><p>The metric is ambiguous: several printed numbers could be {sweep.metric}. The command <code>swath results {sweep.name}</code> lists the candidates.</p></section></div>
+    return <section><h2>Best configuration</h2><p>The metric is ambiguous: several printed numbers could be {sweep.metric}. The command <code>swath results {sweep.name}</code> lists the candidates.</p></section>
   }
   if (found?.parts) {
+    const line = (part: Answer, [best] = ranking(part)) => <p key={part.for}>{part.for}: {best ? <><b>{within(best.mean!, best.ci ?? NaN)}</b> <span class="quiet">{best.name}</span></> : 'see below'}</p>
     const inferred = found.notes?.filter((note) => !note.startsWith('For ')) // the parts show their own notes
-    return <>{found.parts.map((part) => <AnswerCards key={part.for} model={model} sweep={sweep} found={part} />)}{inferred?.map((note) => <p key={note} class="quiet unclear">{note}</p>)}</>
+    return <section><h2>Best configurations</h2>{found.parts.slice(0, deciding).map((part) => line(part))}{inferred?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
   }
-  if (!found || !best || !found.goal || same || found.tradeoffs) {
-    return (
-      <>
-        <div class="answer">
-          {found?.tradeoffs ? (
-            <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><Tradeoffs model={model} found={found} /></section>
-          ) : (
-            <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} />}</section>
-          )}
-          {found?.tradeoffs && <Scatter model={model} important={[]} />}
-        </div>
-        {found?.tradeoffs && <Effects found={found} />}
-      </>
-    )
+  if (found?.tradeoffs) {
+    return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><div class="scroll"><Tradeoffs model={model} found={found} /></div></section>
   }
+  if (found && settings.length > 0) return <Best model={model} sweep={sweep} found={found} settings={settings} />
+  return <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} />}</section>
+}
+
+// Details has the cards below the summary: the runners-up, the progress of a search, and the effects of the parameters.
+export function Details({ model, sweep, found, important }: Props & { important: string[] }) {
+  useChanges(model, ['data', 'filter'])
+  useTheme()
+  if (!found || sweep.in_doubt) return null
+  if (found.parts) return <>{found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} important={important} />)}</>
+  const settings = ranking(found)
+  const effects = settings.length > 0 || found.tradeoffs ? found.effects.filter((e) => e.sentence) : []
+  const short = shortNames(found.names)
+  const card = (e: Effect) => <EffectCard key={e.parameter} model={model} effect={e} name={short.get(e.parameter) ?? e.parameter} />
+  const [main, rest] = [effects.slice(0, strips), effects.slice(strips)]
   return (
     <>
-      <div class="answer">
-        <Best model={model} sweep={sweep} found={found} settings={settings} />
-        {settings.length > 1 && <section><h2>{settings.length > 5 ? 'Top five configurations' : 'Configurations'}{best.ci !== null && <span>shaded: not significantly worse</span>}</h2><Intervals settings={settings.slice(0, 5)} names={found.names} effects={found.effects} /></section>}
+      <div class="answer cards">
+        {found.for && <Summary model={model} sweep={sweep} found={found} />}
+        {found.tradeoffs && <Scatter model={model} important={[]} />}
+        {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && <SearchProgress model={model} />}
+        {settings.length > 1 && <section><h2>{settings.length > 5 ? 'Top five configurations' : 'Configurations'}{settings[0]!.ci !== null && <span>shaded: not significantly worse</span>}</h2><Intervals model={model} settings={settings.slice(0, 5)} names={found.names} important={important} /></section>}
+        {!found.adaptive && main.map(card)}
+        {found.adaptive && effects.length > 0 && (
+          <section>
+            <h2>Where the search settled</h2>
+            {effects.map((e) => <p key={e.parameter}>{e.sentence}</p>)}
+            <p class="quiet">An adaptive search also settles on parameters that have no effect.</p>
+          </section>
+        )}
       </div>
-      <Effects found={found} />
+      {!found.adaptive && rest.length > 0 && <details class="more"><summary>{plural(rest.length, 'other parameter')}: {rest.map((e) => short.get(e.parameter) ?? e.parameter).join(', ')}</summary><div class="answer cards">{rest.map(card)}</div></details>}
+      {!found.adaptive && settings.length > 0 && found.unclear?.length ? <p class="quiet unclear">Too few trials to estimate the effect of {found.unclear.map((n) => short.get(n) ?? n).join(', ')}.</p> : null}
     </>
   )
 }
@@ -67,6 +97,7 @@ function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDet
   const [mean, around] = within(best.mean!, best.ci ?? NaN).split(' ± ')
   const rivals = settings.filter((s) => s.rival)
   const lost = [[best.diverged, 'diverged'], [best.failed, 'failed'], [best.stopped, 'stopped early']].filter(([n]) => n).map(([n, how]) => `${n} ${how}`)
+  const { budget } = model
   const lucky = model.leader
   const values = flat(best.params).filter(([name]) => found.names.includes(name))
   const short = shortNames(values.map(([name]) => name))
@@ -81,28 +112,32 @@ function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDet
         {best.count === 1 ? <Link to={trialPath(model.sweep, best.trials[0]!)}>trial {best.trials[0]}</Link> : <span class="quiet"> {plural(best.count, 'trial')}</span>}
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name} ${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
+      {found.baseline && others > 0 && <Baseline model={model} found={found} rivals={rivals} />}
+      {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(best.trials[0]!))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
       {found.settle && <p>{found.settle.text}</p>}
       {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : `Not significantly worse: ${whole(rivals.length)} of ${plural(others, 'other configuration')}.`}</p>}
       {found.notes?.map((note) => <p key={note}>{note}</p>)}
       <p class="buttons">
         {sweep.alive && mayChange() && offersSettle(sweep, found) && <Settle sweep={sweep} />}
-        {sweep.alive && mayChange() && !found.settle && <Decide sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
+        {sweep.alive && mayChange() && !found.settle && <Decide model={model} sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
-      {sweep.method !== 'grid' && !found.for && <History model={model} />}
       {best.count > 1 && lucky >= 0 && !found.for && <p class="quiet">Mean of each trial's {found.rule}{around && ', with its 95% confidence interval'}. Best single trial: {model.text(model.result, lucky)}, <Link to={trialPath(model.sweep, model.index(lucky))}>trial {model.index(lucky)}</Link>.</p>}
       {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early, so their values are from shorter training runs.' : `${plural(found.stopped, 'trial')} stopped early and excluded from means.`}</p>}
+      {found.saved && found.saved.share >= 0.01 && <p class="quiet">Early stopping saved about {Math.min(99, Math.round(100 * found.saved.share))}% of the training{found.saved.seconds >= 1 && ` (${duration(found.saved.seconds)} of trial time)`}.</p>}
     </section>
   )
 }
 
 // Decide runs the settings again that may be the best one, with other seeds.
-function Decide({ sweep, settings, single }: { sweep: SweepDetails; settings: Setting[]; single: boolean }) {
+function Decide({ model, sweep, settings, single }: { model: Model; sweep: SweepDetails; settings: Setting[]; single: boolean }) {
   const over = ['finished', 'cancelled'].includes(sweep.state)
   if (!over || settings.length < 2 || /^trainer: imported$/m.test(sweep.source)) return null
   const few = settings.slice(0, deciding)
   const seeds = single ? 2 : 3
+  const took = model.column('duration_s').values
+  const seconds = seeds * few.reduce((sum, s) => sum + (took[model.row(s.trials[0]!)] || 0), 0)
   const these = few.length === settings.length && !single ? `these ${['two', 'three', 'four', 'five'][few.length - 2]}` : `the best ${few.length}`
   return (
     <Ask
@@ -110,39 +145,29 @@ function Decide({ sweep, settings, single }: { sweep: SweepDetails; settings: Se
       by={sweep.by}
       title={`Run ${these} with ${seeds} more seeds`}
       action={`Run ${few.length * seeds} trials`}
-      text={`This adds ${few.length * seeds} trials to the sweep: ${seeds} for each of the settings ${few.map((s) => s.name).join('; ')}. Then their means are surer.`}
+      text={`This adds ${few.length * seeds} trials to the sweep: ${seeds} new seeds for each of ${few.length} configurations.${seconds >= 1 ? ` They need about ${duration(seconds)} of trial time in total.` : ''}`}
       run={() => post(`${sweepPath(sweep.id)}/repeat`, { indices: few.map((s) => s.trials[0]), seeds })}
     />
   )
 }
 
-// History is the best result so far over the trials: whether the search still finds better ones.
-function History({ model }: { model: Model }) {
-  const v = model.result.values
-  const better = (a: number, b: number) => (model.maximize ? a > b : a < b)
-  const steps: [number, number][] = []
-  let [n, last] = [0, 0]
-  for (let r = 0; r < model.rows; r++) {
-    if (model.barred[r] || v[r]! - v[r]! !== 0) continue
-    n++
-    if (steps.length === 0 || better(v[r]!, steps[steps.length - 1]![1])) steps.push([(last = n), v[r]!])
-  }
-  if (n < 3) return null
-  const y = linear(...(model.maximize ? [steps[0]![1], steps[steps.length - 1]![1]] : [steps[steps.length - 1]![1], steps[0]![1]]) as [number, number])
-  const path = steps.map(([x, v], i) => `${i ? 'H' : 'M'}${(220 * x) / n}${i ? 'V' : ' '}${45 - 42 * y.at(v)}`).join('') + 'H220'
-  return (
-    <p class="history">
-      <svg viewBox="0 0 220 48" width="220" height="48" role="img" aria-label="the best result so far over the trials"><path d={path} /></svg>
-      <span class="quiet">Best so far, over {plural(n, 'trial')}. {n > last ? `The last ${whole(n - last)} did not improve on it.` : 'The last one is the best.'}</span>
-    </p>
-  )
+// Baseline compares the best configuration with the baseline.
+function Baseline({ model, found, rivals }: { model: Model; found: Answer; rivals: Setting[] }) {
+  const { trials, mean, gain, gain_ci } = found.baseline!
+  const link = <Link to={trialPath(model.sweep, trials[0]!)}>baseline</Link>
+  if (mean === null) return <p>The {link} has no result.</p>
+  if (found.settings.some((s) => s.over && s.trials[0] === trials[0])) return <p>The {link} violates a metric constraint.</p>
+  if (!gain) return <p class="warning">No configuration beat the {link}.</p>
+  const factor = factorOf(found.metric) // a label's factor is not applied to the baseline in the JSON
+  const chance = gain_ci !== null && rivals.some((s) => s.trials[0] === trials[0])
+  return <p><b>{within(gain * factor, (gain_ci ?? NaN) * factor)}</b> better than the {link} ({number(mean * factor)}){chance && ', which is not statistically significant'}.</p>
 }
 
 // Intervals shows settings with their means on one axis.
-function Intervals({ settings, names, effects }: { settings: Setting[]; names: string[]; effects: Effect[] }) {
+function Intervals({ model, settings, names, important }: { model: Model; settings: Setting[]; names: string[]; important: string[] }) {
   const known = settings.map((s) => new Map(flat(s.params)))
-  const order = [...effects.map((e) => e.parameter), ...names]
-  const shown = names.filter((n) => new Set(known.map((k) => value(k.get(n)))).size > 1).sort((a, b) => order.indexOf(a) - order.indexOf(b)).slice(0, 3)
+  const order = [...important, ...names]
+  const shown = names.filter((n) => new Set(known.map((k) => value(k.get(n)))).size > 1).sort((a, b) => order.indexOf(a) - order.indexOf(b)).slice(0, innerWidth < 600 ? 2 : 3)
   const short = shortNames(names)
   const cells = shown.map((n) => apart(known.map((k) => (typeof k.get(n) === 'number' ? number(k.get(n) as number, 3) : value(k.get(n))))))
   const ends = settings.flatMap((s) => [s.mean! - (s.ci ?? 0), s.mean! + (s.ci ?? 0)])
@@ -151,6 +176,7 @@ function Intervals({ settings, names, effects }: { settings: Setting[]; names: s
   const at = (v: number) => `${100 * Math.min(1, Math.max(0, x.at(v)))}%`
   const rivals = settings.filter((s, i) => i === 0 || s.rival).map((s) => s.mean!)
   const band = settings[0]!.ci !== null && { left: at(Math.min(...rivals) - (high - low) * 0.02), right: `calc(100% - ${at(Math.max(...rivals) + (high - low) * 0.02)})` }
+  const color = painterOf(model)
   const single = telling(settings.map((s) => s.mean!))
   const places = settings[0]!.ci ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(settings[0]!.ci)))) : null
   return (
@@ -161,35 +187,31 @@ function Intervals({ settings, names, effects }: { settings: Setting[]; names: s
           <tr key={i} title={s.name}>
             {shown.map((n, k) => <td key={n}>{cells[k]![i]}</td>)}
             <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}</td>
-            <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!) }} /></td>
+            <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!), background: color(model.row(s.trials[0]!)) }} /></td>
           </tr>
         ))}
       </tbody>
-      <tfoot><tr><td colSpan={shown.length + 1} /><td class="ticks">{x.ticks(4).map((t) => <span key={t.text} style={{ left: `${100 * t.at}%` }}>{t.text}</span>)}</td></tr></tfoot>
+      <tfoot><tr><td colSpan={shown.length + 1} /><td class="ticks">{x.ticks(x.ticks(3).length > 1 ? 3 : 5).map((t) => <span key={t.text} style={{ left: `${100 * t.at}%` }}>{t.text}</span>)}</td></tr></tfoot>
     </table>
   )
 }
 
 const strips = 2 // until the user asks for all
 
-// Effects shows what each parameter does, the largest effect first.
-function Effects({ found }: { found: Answer }) {
-  const clear = found.effects.filter((e) => e.sentence)
-  const short = shortNames(found.names)
-  const strip = (e: Effect) => <section key={e.parameter}><h2>{e.sentence.startsWith(e.parameter) ? e.sentence.replace(e.parameter, short.get(e.parameter) ?? e.parameter) : e.sentence}</h2>{e.interacts && <p class="quiet">Each value with its best configuration:</p>}{!found.adaptive && <Strip effect={e} />}</section>
-  const rest = clear.slice(strips)
-  const unclear = found.adaptive ? clear.length > 0 && <p class="quiet unclear">An adaptive search also settles on parameters that have no effect.</p> : found.unclear?.length ? <p class="quiet unclear">Too few trials to tell what {found.unclear.map((n) => short.get(n) ?? n).join(', ')} {found.unclear.length === 1 ? 'does' : 'do'}.</p> : null
+// EffectCard shows what a parameter does.
+function EffectCard({ model, effect: e, name }: { model: Model; effect: Effect; name: string }) {
   return (
-    <>
-      {clear.length > 0 && <div class={clear.length === 1 ? 'answer effects alone' : 'answer effects'}>{clear.slice(0, strips).map(strip)}</div>}
-      {rest.length > 0 && <details class="more"><summary>{plural(rest.length, 'other parameter')}: {rest.map((e) => short.get(e.parameter) ?? e.parameter).join(', ')}</summary><div class="answer effects">{rest.map(strip)}</div></details>}
-      {unclear}
-    </>
+    <section>
+      <h2>{e.sentence.startsWith(e.parameter) ? e.sentence.replace(e.parameter, name) : e.sentence}</h2>
+      {e.step ? <p class="quiet">This measures early progress, not the final result.</p> : e.interacts && <p class="quiet">Each value with its best configuration:</p>}
+      <Strip effect={e} ordered={model.parameters.some((p) => (p.label === e.parameter || called(p.label) === e.parameter) && !p.texts)} />
+    </section>
   )
 }
 
 // Strip has the mean for each value of a parameter. If parameters interact, the mean misleads, so it has the best configuration of each value.
-function Strip({ effect }: { effect: Effect }) {
+// A line joins the values only if they have an order.
+function Strip({ effect, ordered }: { effect: Effect; ordered: boolean }) {
   const levels = effect.levels.map((l) => ({ ...l, mean: effect.interacts ? l.best : l.mean })).filter((l) => l.mean !== null)
   const labels = apart(levels.map((l) => l.label))
   const means = levels.map((l) => l.mean!)
@@ -199,8 +221,8 @@ function Strip({ effect }: { effect: Effect }) {
   const text = within(0, effect.ci ?? NaN).split(' ± ')[1] // means have as many places as the interval
   const places = text?.includes('.') ? text.split('.')[1]!.length : -1
   return (
-    <div class="strip">
-      <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true"><path d={'M' + means.map((m, i) => `${x(i)} ${100 - up(m)}`).join('L')} /></svg>
+    <div class="levels">
+      {ordered && <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true"><path d={'M' + means.map((m, i) => `${x(i)} ${100 - up(m)}`).join('L')} /></svg>}
       {levels.map((l, i) => [
         <b key={l.label} style={{ left: `${x(i)}%`, bottom: `${up(l.mean!)}%` }}><span>{places < 0 ? number(l.mean!) : l.mean!.toFixed(places)}</span></b>,
         <small key={`${l.label} name`} title={l.label} style={{ left: `${x(i)}%`, maxWidth: `${96 / levels.length}%` }}>{labels[i]}</small>,

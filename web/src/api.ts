@@ -62,6 +62,7 @@ export interface Parameter {
   distribution: string
   values: string
   varies: boolean
+  role: 'tune' | 'average' | 'separate' | 'budget'
 }
 
 export interface SweepDetails extends Sweep {
@@ -91,7 +92,7 @@ export interface Row {
   params: Record<string, unknown>
   metrics: Record<string, Num>
   best: Record<string, Num>
-  breaks?: string[] // the limits on results that the trial breaks
+  breaks?: string[] // the metric constraints that the trial breaks
   attempts: number
   worker: string
   duration_s: number
@@ -163,7 +164,7 @@ export interface Setting {
   stopped?: number
   diverged?: number
   failed?: number
-  over?: number // that break a limit on results
+  over?: number // that break a metric constraint
   mean: number | null
   ci: number | null // half the width of its 95 % confidence interval
   rival: boolean // whether it may be as good as the best one
@@ -175,6 +176,7 @@ export interface Effect {
   parameter: string
   sentence: string // empty if there are too few trials to tell
   ci: number | null
+  step?: number // at which the trials were compared, if some were stopped early
   interacts?: boolean // which level is better depends on the other parameters
   levels: { label: string; mean: number | null; best: number | null; count: number }[]
 }
@@ -186,6 +188,8 @@ export interface Answer {
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean
   settle?: { settled: boolean; unfinished: boolean; text: string } // once the sweep has added seeds to settle its best configuration
+  baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null } // gain is the lead of the best configuration
+  saved?: { share: number; seconds: number } // by early stopping
   parts?: Answer[] // one for each value of the separate parameters
   for?: string // in a part: "dataset mnist"
   metric: string
@@ -199,6 +203,10 @@ export interface Answer {
   stopped: number
   short?: boolean // all trials were stopped early
   names: string[] // the parameters in which settings differ
+}
+
+export interface Importances {
+  parameters: { parameter: string; importance: number }[] // the most important first
 }
 
 export interface Mistake {
@@ -248,7 +256,7 @@ async function ask(path: string, init?: RequestInit): Promise<Response> {
   try {
     r = await fetch(path, init)
   } catch {
-    throw new Error('The coordinator does not answer.')
+    throw new Error('The coordinator is not responding.')
   }
   role = (r.headers.get('Swath-Role') as Role | null) ?? role
   person = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || person

@@ -1,4 +1,4 @@
-// The colours of the drawings. They differ in lightness, so that colour-blind people and readers of grey prints can tell them apart.
+// The colors of the drawings. They differ in lightness, so that color-blind people and readers of gray prints can tell them apart.
 
 export interface Colors {
   paper: string
@@ -7,11 +7,12 @@ export interface Colors {
   line: string // grids and frames
   faint: string // backgrounds, and cells without a trial
   accent: string // the trial under the pointer, and selected trials
+  muted: string // trials that are not among the best
   running: string
   diverged: string
   failed: string
   ramp: [number, number, number][] // from the worst to the best
-  series: string[] // for a few trials side by side: the colours of Okabe and Ito
+  series: string[] // for a few trials side by side: the colors of Okabe and Ito
 }
 
 const light: Colors = {
@@ -21,6 +22,7 @@ const light: Colors = {
   line: '#e3e5e7',
   faint: '#e9ebed',
   accent: '#d1490c',
+  muted: '#a6adb4',
   running: '#4686ac',
   diverged: '#c2410c',
   failed: '#b3300c',
@@ -35,6 +37,7 @@ const dark: Colors = {
   line: '#303438',
   faint: '#26292c',
   accent: '#ff9d5c',
+  muted: '#5a6168',
   running: '#4b93bb',
   diverged: '#ff9d5c',
   failed: '#ff9075',
@@ -65,7 +68,7 @@ export const theme = {
 export let colors: Colors = light
 wantsDark.addEventListener('change', () => theme.apply())
 
-// onPaper runs draw with the light colours, for files that are saved.
+// onPaper runs draw with the light colors, for files that are saved.
 export function onPaper(draw: () => void): void {
   const now = colors
   colors = light
@@ -76,7 +79,7 @@ export function onPaper(draw: () => void): void {
   }
 }
 
-// rampAt is the colour at a place of the ramp, from 0 for the worst to 1 for the best.
+// rampAt is the color at a place of the ramp, from 0 for the worst to 1 for the best.
 export function rampAt(part: number): [number, number, number] {
   const at = Math.min(1, Math.max(0, part)) * (colors.ramp.length - 1)
   const i = Math.min(Math.floor(at), colors.ramp.length - 2)
@@ -84,13 +87,13 @@ export function rampAt(part: number): [number, number, number] {
   return [mix(0), mix(1), mix(2)]
 }
 
-// hueAt is the colour of a category. The colours are of one weight, so that none seems better than another.
+// hueAt is the color of a category. The colors are of one weight, so that none seems better than another.
 export function hueAt(category: number): [number, number, number] {
   const hex = parseInt((colors.series[category] ?? colors.quiet).slice(1), 16)
   return [hex >> 16, (hex >> 8) & 255, hex & 255]
 }
 
-// onTop is the colour for text on a colour: black or white, whichever has more contrast.
+// onTop is the color for text on a color: black or white, whichever has more contrast.
 export function onTop(color: [number, number, number]): string {
   const [r, g, b] = color.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as [number, number, number]
   return 0.2126 * r + 0.7152 * g + 0.0722 * b > 0.179 ? '#000000' : '#ffffff'
@@ -98,7 +101,7 @@ export function onTop(color: [number, number, number]): string {
 
 export const css = ([r, g, b]: [number, number, number]): string => `rgb(${r},${g},${b})`
 
-// steps returns n colours of the ramp as CSS texts. Making a text for each of thousands of lines would take too long.
+// steps returns n colors of the ramp as CSS texts. Making a text for each of thousands of lines would take too long.
 export function steps(n = 64): string[] {
   return Array.from({ length: n }, (_, i) => css(rampAt(i / (n - 1))))
 }

@@ -27,6 +27,7 @@ function whereOf(sweep: string, numbers: number[]): string {
 
 interface Compared extends Row {
   error: string
+  stopped: boolean
 }
 
 export function ComparePage({ sweep }: { sweep: string }) {
@@ -44,11 +45,12 @@ export function ComparePage({ sweep }: { sweep: string }) {
   const load = async () => {
     try {
       const found = numbers.length > 0 ? await get<Row[]>(`${sweepPath(sweep)}/trials${query({ where: whereOf(sweep, numbers) })}`) : []
+      const stopped = found.length > 0 ? await get<Row[]>(`${sweepPath(sweep)}/trials${query({ where: `(${whereOf(sweep, numbers)}) && class == "stopped"` })}`) : []
       const errors = await Promise.all(found.map((r) => (r.state === 'failed' ? get<TrialDetails>(`${sweepPath(r.sweep ?? sweep)}/trials/${r.index}`).then((t) => t.error ?? '') : '')))
       const all = await Promise.all(names.map((n) => get<SweepDetails>(sweepPath(n))))
       take(Object.assign({}, ...all.map((s) => s.labels)))
       setAbout(all[0]!)
-      setRows(found.map((r, i) => ({ ...r, error: errors[i]!, index: r.sweep ? numberOf(names.indexOf(r.sweep), r.index) : r.index })))
+      setRows(found.map((r, i) => ({ ...r, error: errors[i]!, stopped: r.state === 'finished' && stopped.some((s) => s.trial === r.trial), index: r.sweep ? numberOf(names.indexOf(r.sweep), r.index) : r.index })))
       setStamp((n) => n + 1)
       setError('')
     } catch (e) {
@@ -108,7 +110,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
     <Page path={path} live={live}>
       <section>
         <header class="head">
-          <h1>Side by side</h1>
+          <h1>Trial comparison</h1>
           <Check label="show equal values" value={all !== ''} choose={(v) => setAll(v ? 'yes' : '')} />
           {!isJoint(sweep) && <Add sweep={sweep} numbers={numbers} choose={(n) => setList([...new Set([...numbers, n])].join())} />}
         </header>
@@ -133,8 +135,8 @@ export function ComparePage({ sweep }: { sweep: string }) {
               </tr>
             </thead>
             <tbody>
-              {rows.length > 1 && <tr><th scope="row">differences to</th>{rows.map((r, i) => <td key={r.index}><input type="radio" name="to" checked={i === to} aria-label={`differences to ${trialName(sweep, r.index)}`} onChange={() => setReference(String(r.index))} /></td>)}</tr>}
-              <tr><th scope="row">state</th>{rows.map((r) => <td key={r.index}><State state={r.state} /></td>)}</tr>
+              {rows.length > 1 && <tr><th scope="row">reference</th>{rows.map((r, i) => <td key={r.index}><input type="radio" name="to" checked={i === to} aria-label={`compare with ${trialName(sweep, r.index)}`} onChange={() => setReference(String(r.index))} /></td>)}</tr>}
+              <tr><th scope="row">state</th>{rows.map((r) => <td key={r.index}><State state={r.stopped ? 'stopped early' : r.state} /></td>)}</tr>
               {rows.some((r) => r.error) && line('error', rows.map((r) => r.error), true)}
               {metrics.filter((m) => m === objective).map(measured)}
               {parameters.map((p) => line(p, rows.map((r) => param(r, p))))}
@@ -162,7 +164,7 @@ function Add({ sweep, numbers, choose }: { sweep: string; numbers: number[]; cho
   }
   return (
     <form class="controls" onSubmit={add}>
-      <input type="text" inputMode="numeric" size={6} aria-label="Number of a trial to add" placeholder="number" value={text} onInput={(e) => setText(e.currentTarget.value)} />
+      <input type="text" inputMode="numeric" size={6} aria-label="Index of a trial to add" placeholder="index" value={text} onInput={(e) => setText(e.currentTarget.value)} />
       <button>Add</button>
       <button type="button" onClick={() => void next()}>Add the next best</button>
     </form>

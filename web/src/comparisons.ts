@@ -70,8 +70,13 @@ function compare(a: Part, sign: string, b: Part): Part {
   return join(a, { ...b, of: b.of.fill(place) }, 'text', 'truth', signs[sign]!)
 }
 
-// meant reads a single = as ==, which it can only mean. Texts in quotes stay as they are.
-export const meant = (where: string): string => where.replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|[<>=!]=|=/g, (part) => (part === '=' ? '==' : part))
+// meant reads a single = as ==, which it can only mean. It also quotes a word that is a value of the column it is compared with, as in
+// optimizer = adamw. Strings in quotes stay as they are.
+export const meant = (where: string, columns?: Map<string, Column>): string =>
+  where
+    .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|[<>=!]=|=/g, (part) => (part === '=' ? '==' : part))
+    .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|([\p{L}_][\p{L}\p{N}_.]*)(\s*[=!]=\s*)([\p{L}_][\p{L}\p{N}_./-]*)/gu, (all, name?: string, sign?: string, word = '') =>
+      name && columns?.get(name)?.texts?.includes(word) && !columns.has(word) && !['true', 'false', 'null', 'nil'].includes(word) ? `${name}${sign}"${word}"` : all)
 
 // compared returns a 1 for each row for which the expression is true. It returns null if the page cannot evaluate the expression.
 export function compared(where: string, columns: Map<string, Column>, rows: number): Uint8Array | null {

@@ -9,9 +9,9 @@ import { Density, pictureOf } from './density'
 import { Check, type Drag, Figure, type Frame, Over, Select, Smoothing, axes, bubble, cut, letter, placeOn, told } from './figure'
 import { number, plural, whole } from './format'
 import { called } from './labels'
-import { Kind, type Model } from './model'
+import { Kind, type Model, byBest } from './model'
 import { Pace } from './pace'
-import { layersOf, mark, painterOf } from './paint'
+import { backToFront, baselineDash, layersOf, mark, painterOf, standsOut } from './paint'
 import { type Pen } from './pen'
 import { type Scale, extent, linear, logarithmic } from './scale'
 import { useView } from './view'
@@ -20,6 +20,7 @@ import { useView } from './view'
 const mostDrawn = 2000
 const mostPoints = 500_000 // of all curves together
 const fewNames = 8 // up to this many curves are named
+const bySeeds = 'but seed' // a mean for each configuration
 const narrow = () => innerWidth < 600
 const fewCurves = 300 // up to this many curves are drawn as lines, more as a density
 
@@ -32,7 +33,9 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
   const usual = metrics.includes(model.objective) ? model.objective : (metrics[0] ?? '')
   const [metric, setMetric] = useView('metric', usual)
   const [axis, setAxis] = useView('x', 'step')
-  const [by, setBy] = useView('mean', '')
+  const [opensOnMeans] = useState(() => model.rows <= mostDrawn && model.repeated) // decided once, so that the view does not switch while it is watched
+  const [grouping, setBy] = useView('mean', opensOnMeans ? bySeeds : 'none')
+  const by = grouping === 'none' ? '' : grouping
   const [and, setAnd] = useView('and', '')
   const [middle, setMiddle] = useView('middle', 'mean')
   const [weight, setWeight] = useView('smooth', '0')
@@ -46,7 +49,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
   const shown = useRef('') // what the loaded curves are of
   const means = useRef<Means & { by: Column[] }>({ means: [], of: 0, left: 0, by: [] })
   const [where] = useView('where', '')
-  const groupedBy = model.parameters.filter((p) => (by === 'but seed' ? p.label !== 'seed' : p.label === by || p.label === and))
+  const groupedBy = model.parameters.filter((p) => (by === bySeeds ? !model.averaged.includes(p) : p.label === by || p.label === and))
   const drawn = useRef<{ frame: Frame; x: Scale; y: Scale; curves: Curve[]; bands: Group[] } | null>(null)
 
   // Load the curves that are missing, and load those of running trials again when there is new data.
@@ -112,20 +115,20 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
       const row = model.row(c.index)
       if (model.mask[row]) list.push(c)
     }
-    if (list.length > fewCurves && list.length <= mostDrawn) return list // the order does not matter in a density
+    if (list.length <= mostDrawn) return list
     return list.sort((a, b) => shade[model.row(a.index)]! - shade[model.row(b.index)]!).slice(-mostDrawn)
   }
 
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
       const list = by ? [] : visible().map((c) => smooth(c, Number(weight)))
-      const bands = by ? groupsOf(model, means.current.means, means.current.by, Number(weight)) : []
+      const bands = by ? groupsOf(model, means.current.means, means.current.by, Number(weight), by === bySeeds) : []
       const { x, y, beyond } = scales(list, bands, zoom, log === 'y')
       if (list.length + bands.length === 0) {
         drawn.current = null
         pen.fillStyle = colors.quiet
         pen.textAlign = 'center'
-        pen.fillText(model.rows === 0 ? 'No trial has started yet.' : !loaded ? 'Loading…' : `No points of ${cut(metric || 'a metric', 30)} yet.`, width / 2, height / 2)
+        pen.fillText(model.rows === 0 ? 'No trial has started yet.' : !loaded ? 'Loading…' : `No values of ${cut(metric || 'a metric', 30)} yet.`, width / 2, height / 2)
         return
       }
       const color = painterOf(model)
@@ -134,28 +137,30 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
         : list.length > 1 && list.length <= fewNames && !narrow()
           ? list.map((c) => ({ text: trialName(model.sweep, c.index), color: color(model.row(c.index)), dash: [], end: c.y }))
           : []
-      const letters = Math.min(Math.max(0, ...names.map((n) => n.text.length)), Math.floor(width / 4 / letter))
+      const letters = Math.min(Math.max(0, ...names.map((n) => n.text.length)), Math.floor(width / (narrow() ? 3 : 4) / letter))
       const frame = axes(pen, width - (letters ? letters * letter + sample + 8 : 0), height, x, y, axis === 'time' ? 'seconds since the start' : called(axis), called(metric))
       drawn.current = { frame, x, y, curves: list, bands }
       pen.save()
       pen.beginPath()
-      pen.rect(frame.x, frame.y - 2, frame.w + 2, frame.h + 4)
+      pen.rect(frame.x - 4, frame.y - 2, frame.w + 8, frame.h + 4) // with room for rings at both ends
       pen.clip()
       pen.lineJoin = 'round'
       if (bands.length) drawBands(pen, frame, x, y, bands)
-      else if (list.length > fewCurves) crowd(pen, model, list, frame, x, y)
       else {
-        pen.lineWidth = list.length > 200 ? 1 : 1.5
-        pen.globalAlpha = list.length > 100 ? 0.7 : 1
-        for (const c of list) {
-          pen.strokeStyle = color(model.row(c.index))
+        if (list.length > fewCurves) crowd(pen, model, list, frame, x, y)
+        const of = new Map(list.map((c) => [model.row(c.index), c]))
+        for (const row of backToFront(model, [...of.keys()].filter((r) => list.length <= fewCurves || standsOut(model, r)))) {
+          const [c, front] = [of.get(row)!, standsOut(model, row)]
+          pen.lineWidth = front ? 2 : list.length > 200 || model.color === byBest ? 1 : 1.5
+          pen.globalAlpha = list.length > 100 && !front ? 0.7 : 1
+          pen.strokeStyle = color(row)
+          pen.setLineDash(model.isBaseline(row) ? baselineDash : [])
           line(pen, frame, x, y, c.x, c.y)
-        }
-        for (const c of list) {
-          const [row, end] = [model.row(c.index), c.x.length - 1]
-          if (model.kinds[row] !== Kind.stopped || end < 0) continue
+          pen.setLineDash([])
+          const end = c.x.length - 1
+          if ((model.kinds[row] !== Kind.stopped && model.kinds[row] !== Kind.short) || end < 0) continue
           const at = [frame.x + frame.w * x.at(c.x[end]!), frame.y + frame.h * (1 - y.at(c.y[end]!))] as const
-          mark(pen, Kind.finished, colors.paper, ...at, 3) // the ring is open, also on the lines of others
+          mark(pen, Kind.finished, colors.paper, ...at, 3) // hides the lines inside the ring
           mark(pen, Kind.stopped, color(row), ...at, 3)
         }
       }
@@ -181,7 +186,8 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
       pen.globalAlpha = 1
       return
     }
-    const named = d.curves.filter((c) => model.selected.has(c.index) || model.row(c.index) === model.hover)
+    const chosen = (index: number) => model.selected.has(index) || model.row(index) === model.hover
+    const named = [...d.curves.filter((c) => chosen(c.index)), ...d.bands.filter((b) => b.trials.some(chosen)).map((b) => b.mean)]
     for (const c of named) {
       pen.strokeStyle = colors.paper
       pen.lineWidth = 5
@@ -246,8 +252,8 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
     <Figure
       title="Curves"
       name={`${model.sweep}-${metric}`}
-      label={`${metric} over ${axis} of ${plural(Math.min(model.passing, mostDrawn), 'trial')}`}
-      height={300}
+      label={`${by ? 'mean ' : ''}${metric} over ${axis} of ${plural(Math.min(model.passing, mostDrawn), 'trial')}`}
+      height={narrow() ? 260 : 320}
       model={model}
       draw={paint}
       over={over}
@@ -263,12 +269,12 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
           {varying.length > 0 && (
             <Select
               label="mean by"
-              value={by}
-              options={[['', 'none'], ...(varying.includes('seed') && varying.length > 1 ? [['but seed', 'all but seed'] as [string, string]] : []), ...named]}
+              value={grouping}
+              options={['none', ...(model.averaged.length > 0 && model.tuned.length > 0 ? [[bySeeds, 'configuration'] as [string, string]] : []), ...named]}
               choose={setBy}
             />
           )}
-          {by !== '' && by !== 'but seed' && varying.length > 2 && <Select label="and" value={and} options={[['', 'nothing else'], ...named.filter(([v]) => v !== by)]} choose={setAnd} />}
+          {by !== '' && by !== bySeeds && varying.length > 2 && <Select label="and" value={and} options={[['', 'nothing else'], ...named.filter(([v]) => v !== by)]} choose={setAnd} />}
           {by !== '' && <Check label="median" value={middle === 'median'} choose={(v) => setMiddle(v ? 'median' : 'mean')} />}
           <Smoothing weight={weight} choose={setWeight} />
           <Check label="log" value={log === 'y'} choose={(v) => setLog(v ? 'y' : '')} />
@@ -278,14 +284,14 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
       note={
         error ||
         (others <= 0 ? '' : by ? `The means are of a random sample of ${whole(mostDrawn)} of ${whole(means.current.of)} trials.` : `Only the best ${whole(mostDrawn)} of ${whole(model.passing)} trials are drawn. Use the filter to see others.`) +
-          (lost > 0 ? ` ${plural(lost, 'trial')} diverged${by ? ' or ended early, and count in no mean' : ': a cross marks where'}.` : '') +
-          (thinned ? ' Long curves are drawn with fewer points, which include their extremes.' : '')
+          (lost > 0 ? ` ${plural(lost, 'trial')} diverged${by ? ' or ended early (excluded from the means)' : ' (marked with a cross)'}.` : '') +
+          (thinned ? ' Long curves are downsampled, keeping their extremes.' : '')
       }
     />
   )
 }
 
-// crowd draws hundreds of curves as a density. A pixel is stronger if more curves pass through it, and has their mean colour.
+// crowd draws hundreds of curves as a density. A pixel is stronger if more curves pass through it, and has their mean color.
 function crowd(pen: Pen, model: Model, curves: Curve[], f: Frame, x: Scale, y: Scale): void {
   const shade = model.shade
   const [low, high] = y.log ? [Math.log(y.low), Math.log(y.high)] : [y.low, y.high]
@@ -335,29 +341,32 @@ interface Group extends Mean {
   text: string // its name, and the number of its trials
   color: string
   dash: number[]
-  behind: boolean // it has no name, and is grey
+  behind: boolean // it has no name, and is gray
 }
 
 const dashes = [[], [6, 3], [2, 2], [8, 3, 2, 3]]
-const mostStyled = 16 // up to this many groups are told apart by colours and dashes
-const fewest = 6 // of more groups, the best so many have a colour
+const mostStyled = 16 // up to this many groups are told apart by colors and dashes
+const fewest = 6 // of more groups, the best so many have a color
 
 // groupsOf names and styles means. The controls name the parameters.
-function groupsOf(model: Model, means: Mean[], columns: Column[], weight: number): Group[] {
+function groupsOf(model: Model, means: Mean[], columns: Column[], weight: number, configurations: boolean): Group[] {
   const rows = means.map((m) => m.trials.map((t) => model.row(t)))
-  const style = stylesOf(model, columns, rows)
+  const color = painterOf(model)
+  // A configuration has the same color as its trials have in the other views.
+  const asTrial = (row: number) => ({ color: standsOut(model, row) ? color(row) : colors.quiet, dash: model.isBaseline(row) ? baselineDash : [], behind: !standsOut(model, row) })
+  const style = configurations && model.color === byBest ? (i: number) => asTrial(rows[i]![0]!) : stylesOf(model, columns, rows)
   return means.map((m, i) => ({
     ...m,
     ...style(i),
-    text: `${columns.map((p) => model.text(p, rows[i]![0]!)).join(', ')} (${m.count})`,
+    text: `${configurations && model.isBaseline(rows[i]![0]!) ? 'baseline' : columns.map((p) => model.text(p, rows[i]![0]!)).join(', ')}${narrow() ? '' : ` (${m.count})`}`,
     mean: smooth(m.mean, weight),
     low: smooth(m.low, weight),
     high: smooth(m.high, weight),
   }))
 }
 
-// stylesOf chooses colours and dashes that tell groups apart. Up to eight groups have a colour each. Of more groups, one parameter has
-// the colours and the other one the dashes. If that is not enough, the best groups have colours, and the others are grey.
+// stylesOf chooses colors and dashes that tell groups apart. Up to eight groups have a color each. Of more groups, one parameter has
+// the colors and the other one the dashes. If that is not enough, the best groups have colors, and the others are gray.
 function stylesOf(model: Model, columns: Column[], groups: number[][]): (i: number) => Pick<Group, 'color' | 'dash' | 'behind'> {
   const { series } = colors
   if (groups.length <= series.length) return (i) => ({ color: series[i]!, dash: [], behind: false })
@@ -374,7 +383,7 @@ function stylesOf(model: Model, columns: Column[], groups: number[][]): (i: numb
 
 function drawBands(pen: Pen, f: Frame, x: Scale, y: Scale, all: Group[]): void {
   const bands = [...all].sort((a, b) => Number(b.behind) - Number(a.behind))
-  const few = bands.length <= colors.series.length
+  const few = bands.filter((b) => !b.behind).length <= colors.series.length
   bands.forEach((b) => {
     if (b.behind) return
     pen.fillStyle = b.color

@@ -90,7 +90,7 @@ export class Density {
     if (x >= 0 && y >= 0 && x < this.width && y < this.height) this.cells[(y | 0) * this.width + (x | 0)]! += weigh(shade)
   }
 
-  // picture colours each cell by the mean shade of its trials. Cells with more trials are more opaque. Draw the picture at
+  // picture colors each cell by the mean shade of its trials. Cells with more trials are more opaque. Draw the picture at
   // once: the next picture of the same size overwrites its canvas.
   picture(): HTMLCanvasElement {
     const cells = this.sums()
@@ -127,10 +127,10 @@ const strengths = (most: number): Uint8Array => Uint8Array.from({ length: 1025 }
 
 export interface Layer {
   rows: Int32Array
-  hue?: [number, number, number] // if categories colour the trials
+  hue?: [number, number, number] // if categories color the trials
 }
 
-// pictureOf draws layers, of which fill makes the densities. A cell has the mean colour of its trials, so no hue covers another.
+// pictureOf draws layers, of which fill makes the densities. A cell has the mean color of its trials, so no hue covers another.
 export function pictureOf(layers: Layer[], fill: (rows: Int32Array) => Density): HTMLCanvasElement {
   if (!layers[0]?.hue) return fill(layers[0]!.rows).picture()
   let [width, height] = [0, 0]

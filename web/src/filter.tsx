@@ -2,12 +2,13 @@
 
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { isJoint } from './api'
-import { css, hueAt, steps } from './colors'
+import { colors, css, hueAt, steps } from './colors'
 import { type Column, nameOf, textsOf } from './column'
 import { meant } from './comparisons'
 import { Select, cut } from './figure'
 import { plural, telling, whole } from './format'
-import { Kind, type Model, byRank } from './model'
+import { highlighted } from './highlight'
+import { Kind, type Model, byBest, byRank } from './model'
 import { Pace, usePaced } from './pace'
 import { useChanges, useTheme } from './parts'
 import { huesOf } from './paint'
@@ -20,7 +21,7 @@ const begunWord = /"[^"]*$|[\p{L}_][\p{L}\p{N}_.]*$/u // before the cursor: a na
 export function Filter({ model }: { model: Model }) {
   const [where, setWhere] = useView('where', '')
   const [text, setText] = useState(where)
-  const expression = meant(text)
+  const expression = meant(text, model.byName)
   const [error, setError] = useState('')
   const [offers, setOffers] = useState<string[]>([])
   const [chosen, setChosen] = useState(0)
@@ -45,7 +46,7 @@ export function Filter({ model }: { model: Model }) {
         setError('')
         setWhere((told.current = expression.trim()))
       },
-      (e: Error) => { complaint.current = window.setTimeout(() => setError(e.message.replace(/^filter ".*?": /, '')), 800) },
+      (e: Error) => { complaint.current = window.setTimeout(() => setError(e.message.replace(/^(--where: )?(filter ".*?": )?/, '')), 800) },
     )
   }
   const [moved, setMoved] = useState(0)
@@ -135,10 +136,10 @@ export function Filter({ model }: { model: Model }) {
       ))}
       {model.hidden.size > 0 && <button class="chip" onClick={() => model.hide([])} aria-label="show the hidden trials">{plural(model.hidden.size, 'trial')} hidden ×</button>}
       <Marks model={model} />
-      <Colours model={model} />
+      <Colors model={model} />
       <span class="count" role="status">{model.passing === model.rows ? plural(model.rows, 'trial') : `${whole(model.passing)} of ${plural(model.rows, 'trial')}`}</span>
       {whole_ && (
-        <button class="quiet" title="Copy a command that lists these trials on a terminal" onClick={() => void navigator.clipboard.writeText(`swath results ${isJoint(model.sweep) ? '--sweeps ' : ''}${model.sweep} --where '${whole_.replaceAll("'", `'\\''`)}'`)}>
+        <button class="quiet" title="Copy a command that lists these trials in a terminal" onClick={() => void navigator.clipboard.writeText(`swath results ${isJoint(model.sweep) ? '--sweeps ' : ''}${model.sweep} --where '${whole_.replaceAll("'", `'\\''`)}'`)}>
           copy as command
         </button>
       )}
@@ -147,10 +148,10 @@ export function Filter({ model }: { model: Model }) {
   )
 }
 
-// Colours chooses the column that colours the trials in all views, and shows a legend.
-function Colours({ model }: { model: Model }) {
-  const [name, setName] = useView('colour', usualColour(model))
-  useEffect(() => model.colourBy(name), [model, name])
+// Colors chooses the column that colors the trials in all views, and shows a legend.
+function Colors({ model }: { model: Model }) {
+  const [name, setName] = useView('colour', defaultColor(model))
+  useEffect(() => model.colorBy(name), [model, name])
   useTheme()
   if (!model.judged && model.parameters.length === 0) return null
   const by = model.byName.get(name)
@@ -158,22 +159,28 @@ function Colours({ model }: { model: Model }) {
   const texts = (by && textsOf(by)) ?? []
   const [low, high] = by || model.judged ? ends(model, by) : ['', '']
   return (
-    <span class="colours">
-      <Select label="colour" value={by || name === byRank ? name : byObjective} options={[[byObjective, model.judged ? nameOf(model.best) : 'none'], ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []), ...model.parameters.map((p): [string, string] => [p.name, nameOf(p)])]} choose={setName} />
-      {!by && !model.judged ? null : huesOf(model) > 0 ? (
+    <span class="colors">
+      <Select label="color" value={by || name === byRank || name === byBest ? name : byObjective} options={[...(model.judged ? [[byBest, 'best five'] as [string, string]] : []), [byObjective, model.judged ? nameOf(model.best) : 'none'], ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []), ...model.parameters.map((p): [string, string] => [p.name, nameOf(p)])]} choose={setName} />
+      {!by && !model.judged ? null : name === byBest ? (
+        <>
+          <span class="legend">{colors.series.slice(0, highlighted).map((color) => <i key={color} class="swatch" style={{ background: color }} />)}</span>
+          <span class="legend"><i class="swatch" style={{ background: colors.muted }} />others</span>
+        </>
+      ) : huesOf(model) > 0 ? (
         texts.map((t, i) => <span key={t}><i class="swatch" style={{ background: css(hueAt(i)) }} />{cut(t, 14)}</span>)
       ) : (
         <>{low}<i class="ramp" style={{ background: `linear-gradient(90deg, ${ramp.join()})` }} />{high}</>
       )}
+      {model.baseline.size > 0 && <span class="legend"><i class="line dashed" /> baseline</span>}
     </span>
   )
 }
 
-// ends are the texts at the ends of the colour scale.
+// ends are the texts at the ends of the color scale.
 function ends(model: Model, by: Column | undefined): [string, string] {
   const texts = by && textsOf(by)
   if (texts) return [texts[0]!, texts[texts.length - 1]!]
-  if (model.colour === byRank) return ['worst', 'best']
+  if (model.color === byRank) return ['worst', 'best']
   const { from: low, to: high, beyond } = model.rampOf(by)
   const [from, to] = [low, high].map((v) => v * ((by ?? model.best).factor ?? 1)) as [number, number]
   const format = telling([from, to], undefined, 2, 3)
@@ -187,27 +194,27 @@ function Marks({ model }: { model: Model }) {
     model.leaveStopped(early === 'hidden')
     void model.compareAt(early === 'same').catch(() => undefined) // then the rings stay
   }, [model, early])
-  const names = ['finished', 'stopped early', 'running', 'diverged', 'failed']
+  const names = ['finished', 'stopped early', 'running', 'diverged', 'failed', 'smaller budget']
   const { counts } = model
   if (names.filter((_, kind) => counts[kind]).length < 2 && early !== 'same') return null
   return (
     <span class="kinds">
-      {names.map((name, kind) => counts[kind]! > 0 && <span key={name} class={`state ${name}`}>{name}</span>)}
-      {(counts[Kind.stopped]! > 0 || early === 'same') && <Select label="stopped early" value={early} options={[['rings', 'as rings'], 'hidden', ...(isJoint(model.sweep) || counts[Kind.running] ? [] : [['same', 'at the same step'] as [string, string]])]} choose={setEarly} />}
+      {names.map((name, kind) => counts[kind]! > 0 && <span key={name} class={`state ${kind === Kind.short ? 'stopped' : name}`}>{name}</span>)}
+      {(counts[Kind.stopped]! > 0 || early === 'same') && <Select label="stopped early" value={early} options={[['rings', 'shown'], 'hidden', ...(isJoint(model.sweep) || counts[Kind.running] ? [] : [['same', 'at the same step'] as [string, string]])]} choose={setEarly} />}
     </span>
   )
 }
 
-// usualColour is the colour of the trials until the user chooses one: by the objective, or of several sweeps, by the sweep.
+// defaultColor is the color of the trials until the user chooses one. Among thousands of trials, five would be lost, so they get a scale.
 const byObjective = '-' // no column has this name
-const usualColour = (model: Model): string => (isJoint(model.sweep) ? 'sweep' : byObjective)
+const defaultColor = (model: Model): string => (isJoint(model.sweep) ? 'sweep' : model.judged && model.rows <= 1000 ? byBest : byObjective)
 
 // brushText has the brushes for the address, as name:low:high, separated by semicolons.
 const brushText = (model: Model): string => [...model.brushes].map(([n, r]) => [encodeURIComponent(n), r.low, r.high].join(':')).join(';')
 
-// restore applies the brushes and the colour in the address to the model.
+// restore applies the brushes and the color in the address to the model.
 export function restore(model: Model): void {
-  model.colourBy(view.get('colour') ?? usualColour(model))
+  model.colorBy(view.get('colour') ?? defaultColor(model))
   model.leaveStopped(view.get('stopped') === 'hidden')
   const hidden = view.get('hide')
   if (hidden) model.hide(hidden.split(',').map(Number))

@@ -103,6 +103,11 @@ export function duration(s: number): string {
   return `${Math.floor(h / 24)} days`
 }
 
+const timeUnits: [string, number][] = [['days', 86_400], ['hours', 3600], ['minutes', 60]]
+
+// timeUnit returns the unit for an axis that spans a length of time, and its size in seconds.
+export const timeUnit = (seconds: number): [string, number] => timeUnits.find(([, size]) => seconds > 2 * size) ?? ['seconds', 1]
+
 export function bytes(n: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   let i = 0

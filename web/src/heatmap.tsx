@@ -58,6 +58,8 @@ function hatch(pen: Pen, x: number, y: number, w: number, h: number): void {
   if (w > 4 * letter && h > 14) pen.fillText('div.', x + w / 2, y + h / 2)
 }
 
+const partial = (model: Model, row: number): boolean => model.kinds[row] === Kind.stopped || model.kinds[row] === Kind.short
+
 interface Field {
   count: number
   weight: number // of the trials: those of one setting weigh as much as the single one of another
@@ -66,7 +68,7 @@ interface Field {
   best: number
 }
 
-export function HeatMap({ model, important }: { model: Model; important: string[] }) {
+export function HeatMap({ model, important, wide }: { model: Model; important: string[]; wide: boolean }) {
   const order = byImportance(model.axes, important)
   const [xName, setX] = useView('hx', order[0]?.name ?? '')
   const [yName, setY] = useView('hy', order[1]?.name ?? '')
@@ -84,7 +86,7 @@ export function HeatMap({ model, important }: { model: Model; important: string[
       const fields: Field[] = Array.from({ length: nx * ny }, () => ({ count: 0, weight: 0, lost: 0, sum: 0, best: NaN }))
       const v = model.best.values
       const { barred, kinds } = model
-      const counts = (r: number) => !barred[r] && (kinds[r] !== Kind.stopped || model.levelled) && v[r]! - v[r]! === 0
+      const counts = (r: number) => !barred[r] && (!partial(model, r) || model.levelled) && v[r]! - v[r]! === 0
       const seeds = seedsOf(model, counts)
       for (const r of model.shown) {
         const i = bx.of[r]!
@@ -137,10 +139,11 @@ export function HeatMap({ model, important }: { model: Model; important: string[
   }
 
   if (!x || !y) return null
-  const early = model.levelled ? 0 : model.shown.reduce((n, r) => n + Number(model.kinds[r] === Kind.stopped), 0)
+  const early = model.levelled ? 0 : model.shown.reduce((n, r) => n + Number(partial(model, r)), 0)
   const names = model.parameters.map((p): [string, string] => [p.name, nameOf(p)])
   return (
     <Figure
+      wide={wide}
       title="Heat map"
       name={`${model.sweep}-heatmap`}
       label={`${show} ${model.best.label} by ${x.label} and ${y.label}`}
@@ -179,7 +182,7 @@ export function HeatMap({ model, important }: { model: Model; important: string[
           <Select label="show" value={show} options={['best', 'mean', 'trials']} choose={setShow} />
         </>
       }
-      note={`Click a cell to filter.${early > 0 ? ` Without ${plural(early, 'trial')} stopped early.` : ''}`}
+      note={`Click a cell to filter.${early > 0 ? ` Excluded: ${plural(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}`}
     />
   )
 }

@@ -1,7 +1,7 @@
 // The first page: the sweeps with their progress, and the workers.
 
 import { useEffect, useState } from 'preact/hooks'
-import { type Home, type Row, type Sweep, type Worker, get, mayAdmit, mayChange, plainNumber, post, query, sweepPath } from './api'
+import { type Answer, type Home, type Row, type Setting, type Sweep, type Worker, get, mayAdmit, mayChange, plainNumber, post, query, sweepPath } from './api'
 import { bytes, number, plural, when, whole } from './format'
 import { called, factorOf } from './labels'
 import { Link } from './link'
@@ -22,7 +22,7 @@ export function HomePage() {
       <section aria-label="Sweeps">
         <header class="head"><h1>Sweeps</h1><span class="quiet">{home.home}</span></header>
         {home.sweeps.length === 0 ? (
-          <p class="empty">No sweeps yet. {home.running && mayChange() ? <><Link to="/new">Submit a sweep here</Link>, or run</> : 'Run'} <code>swath run @quickstart</code> on a terminal.</p>
+          <p class="empty">No sweeps yet. {home.running && mayChange() ? <><Link to="/new">Submit a sweep here</Link>, or run</> : 'Run'} <code>swath run @quickstart</code> in a terminal.</p>
         ) : (
           <Sweeps sweeps={home.sweeps} alive={home.running} known={live.link === 'gone' ? live.since : undefined} />
         )}
@@ -78,7 +78,7 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
         <p class="find">
           <input type="search" aria-label="Search the sweeps" placeholder={`name, ${owned ? 'owner, ' : ''}state`} value={find} onInput={(e) => setFind(e.currentTarget.value)} />
           {chosen.length > 1 && <Link class="button main" to={`/sweep/${encodeURIComponent(chosen.join())}`}>Compare {plural(chosen.length, 'sweep')}</Link>}
-          {chosen.length < 2 && <span class="quiet">Tick sweeps to see their trials together.</span>}
+          {chosen.length < 2 && <span class="quiet">Select sweeps to compare their trials.</span>}
           {shown.length < sweeps.length && <span class="quiet" role="status">{whole(shown.length)} of {plural(sweeps.length, 'sweep')}</span>}
         </p>
       )}
@@ -100,20 +100,25 @@ const load_ = (workers: Worker[]): string => {
   return `${sum((w) => w.running)} of ${plural(sum((w) => w.slots), 'slot')} in use`
 }
 
+const mostSummarized = 1000 // finished trials; summarizing every larger sweep would slow down the list
+
 function SweepRow({ sweep: s, alive, known, owned, chosen, choose }: { sweep: Sweep; alive: boolean; known: number | undefined; owned: boolean; chosen: boolean | undefined; choose(): void }) {
   const [best, setBest] = useState<Row | null>(null)
+  const [mean, setMean] = useState<Setting | undefined>() // the best configuration, if it has several seeds
   const ended = s.finished
   useEffect(() => {
     if (!s.metric || ended === 0) return
     get<Row[]>(sweepPath(s.id) + '/trials' + query({ limit: 1, where: 'state in ["finished", "running"]' })).then((rows) => setBest(rows[0] ?? null), () => setBest(null))
+    if (ended > mostSummarized) setMean(undefined)
+    else get<Answer>(sweepPath(s.id) + '/answer').then((a) => setMean(a.parts ? undefined : a.settings.slice(0, 1).find((c) => c.count > 1 && c.mean !== null)), () => setMean(undefined))
   }, [s.id, ended])
-  const value = best && s.metric ? plainNumber(best.best[s.metric]) : NaN
+  const value = mean ? mean.mean! : best && s.metric ? plainNumber(best.best[s.metric]) : NaN
   return (
     <tr>
       <td>{chosen !== undefined && <input type="checkbox" checked={chosen} onChange={choose} aria-label={`Compare ${s.name}`} />}<Link to={`/sweep/${encodeURIComponent(s.name)}`} title={s.name}>{s.name}</Link></td>
       <td><SweepState sweep={s} alive={alive} />{(s.reason || s.why) && <span class="quiet" title={s.reason || s.why}> {s.reason || s.why}</span>}</td>
       <td><Progress sweep={s} />{s.failed > 0 && <span class="bad"> {s.failed} failed</span>}</td>
-      <td>{best?.breaks?.length ? <span class="quiet">none keeps the limits</span> : Number.isNaN(value) ? '' : <><b>{number(value * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}</span></>}</td>
+      <td>{best?.breaks?.length ? <span class="quiet">no trial meets the constraints</span> : Number.isNaN(value) ? '' : <><b>{number(value * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}, {mean ? `mean of ${mean.count} trials` : `trial ${best!.index}`}</span></>}</td>
       <td>{took(s, alive, known)}</td>
       <td>{when(s.created)}</td>
       {owned && <td>{s.by}</td>}

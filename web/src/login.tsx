@@ -27,7 +27,7 @@ export function LoginPage() {
     <Page path={[]}>
       <form class="login" onSubmit={submit}>
         <h1>Log in</h1>
-        <p>Only members can see this dashboard. To open it on the coordinator's machine, run <code>swath ui</code> there. To invite others, run <code>swath token create --role viewer</code>.</p>
+        <p>This dashboard requires authentication. To open it on the coordinator's machine, run <code>swath ui</code> there. To invite others, run <code>swath token create --role viewer</code>.</p>
         <label><span>Token</span><input type="password" autocomplete="off" required value={key} onInput={(e) => setKey(e.currentTarget.value)} /></label>
         {error && <Problem error={error} />}
         <button class="main">Log in</button>

@@ -8,10 +8,10 @@ const star = 'star'
 
 export const starred = (tags: string[]): boolean => tags.includes(star)
 
-// Star shows whether a trial has a star. A click changes that, if change is given. It is called once the new tags are recorded.
+// Star shows whether a trial starred. A click changes that, if change is given. It is called once the new tags are recorded.
 export function Star({ sweep, index, tags, change }: { sweep: string; index: number; tags: string[]; change: ((index: number, tags: string[]) => void) | undefined }) {
   const on = starred(tags)
-  if (!change) return on ? <span class="star" title="has a star">★</span> : null
+  if (!change) return on ? <span class="star" title="starred">★</span> : null
   const click = (e: Event) => {
     e.stopPropagation() // a click on a row selects the trial
     const now = on ? tags.filter((t) => t !== star) : [...tags, star].sort()

@@ -11,7 +11,7 @@ import { called } from './labels'
 import { type Model } from './model'
 import { usePaced } from './pace'
 import { useChanges } from './parts'
-import { painterOf } from './paint'
+import { painterOf, standsOut } from './paint'
 import { type Pen } from './pen'
 import { type Scale, extent, linear, logarithmic } from './scale'
 import { useView } from './view'
@@ -24,10 +24,10 @@ interface Props {
   indices: number[]
   stamp: unknown
   first: number // how many metrics are shown until the user asks for all
-  pointed?: number | undefined // of many trials that are compared, the one whose curve has a colour
+  pointed?: number | undefined // of many trials that are compared, the one whose curve has a color
 }
 
-// seriesOf gives each of a few trials a colour. More trials could not be told apart.
+// seriesOf gives each of a few trials a color. More trials could not be told apart.
 export const seriesOf = (indices: number[]) => (index: number): string | undefined =>
   indices.length <= colors.series.length ? colors.series[indices.indexOf(index)] : undefined
 
@@ -44,14 +44,14 @@ export function Metrics({ metrics, first, objective, model, ...p }: Props & { ob
       <header>
         <h2>{model ? 'Other metrics' : 'Metrics'}</h2>
         <div class="controls">
-          {metrics.length > 6 && <input type="text" value={part} placeholder="part of a name" aria-label="Metrics whose name contains" onInput={(e) => setPart(e.currentTarget.value)} />}
+          {metrics.length > 6 && <input type="text" value={part} placeholder="filter by name" aria-label="Metrics whose name contains" onInput={(e) => setPart(e.currentTarget.value)} />}
           {!model && <Over axis={axis} metrics={metrics} choose={setAxis} />}
           {!model && <Smoothing weight={weight} choose={setWeight} />}
         </div>
       </header>
       <div class="views small">{shown.map((m) => <SmallCurve key={m} {...p} metric={m} axis={axis === m ? 'step' : axis} weight={Number(weight)} model={model} />)}</div>
       <p class="note">
-        {found.length === 0 && 'No metric has this text in its name. '}
+        {found.length === 0 && 'No metric name contains this text. '}
         {model && model.passing > mostCompared && `Only the best ${mostCompared} trials are drawn. `}
         {found.length > first && <button class="quiet" onClick={() => setAll(!all)}>{all ? 'show fewer' : `show all ${whole(found.length)}`}</button>}
       </p>
@@ -81,8 +81,8 @@ export function SweepMetrics({ model, metrics }: { model: Model; metrics: string
 export function Machine({ series, ...p }: { sweep: string; indices: number[]; stamp: unknown; series: { name: string; unit: string; about: string }[] }) {
   if (series.length === 0) return null
   return (
-    <section class="figure wide" aria-label="Machine">
-      <header><h2>Machine</h2></header>
+    <section class="figure wide" aria-label="System usage">
+      <header><h2>System usage</h2></header>
       <div class="views small">{series.map((s) => <SmallCurve key={s.name} {...p} metric={s.name} axis="time" weight={0} used={s} />)}</div>
     </section>
   )
@@ -95,8 +95,8 @@ function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, 
   const having = model?.having(metric, indices) ?? indices
   usePaced(() => (having.length ? loadCurves(sweep, metric, having, used ? 'step' : axis).then(set) : Promise.resolve()), [sweep, metric, axis, having.join(), stamp], model ? 500 : 50, model ? 'all' : 'points')
   const curves = useMemo(() => (loaded ?? []).map((c) => smooth(c, weight)), [loaded, weight])
-  const shade = (c: Curve) => model?.shade[model.row(c.index)] ?? 0
-  const painted = useMemo(() => model && painterOf(model), [model, model?.version, model?.colour, colors])
+  const shade = (c: Curve) => (model ? model.shade[model.row(c.index)]! + 2 * Number(standsOut(model, model.row(c.index))) : 0)
+  const painted = useMemo(() => model && painterOf(model), [model, model?.version, model?.color, colors])
   const color = (c: Curve) =>
     painted ? painted(model!.row(c.index)) : c.index === pointed ? colors.accent : (seriesOf(indices)(c.index) ?? colors.quiet)
   const line = (pen: Pen, { frame, x, y }: { frame: Frame; x: Scale; y: Scale }, c: Curve, color: string, width: number) => {
@@ -113,7 +113,7 @@ function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, 
       if (curves.length === 0) {
         pen.fillStyle = colors.quiet
         pen.textAlign = 'center'
-        return pen.fillText(loaded ? 'No points yet.' : 'Loading…', width / 2, height / 2)
+        return pen.fillText(loaded ? 'No values yet.' : 'Loading…', width / 2, height / 2)
       }
       const [xs, ys] = [curves.flatMap((c) => [c.x[0] ?? 0, c.x[c.x.length - 1] ?? 1]), curves.flatMap((c) => extent(c.y))]
       const [low, high] = extent(used ? [0, ...ys] : ys)
@@ -123,7 +123,7 @@ function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, 
       const above = (c: Curve) => (c.index === pointed ? Infinity : shade(c))
       for (const c of [...curves].sort((a, b) => above(a) - above(b))) line(pen, d, c, color(c), c.index === pointed ? 2.4 : 1.6) // the best above the others
     },
-    [curves, model?.colour, indices.join(), pointed],
+    [curves, painted, indices.join(), pointed],
   )
   return (
     <Figure

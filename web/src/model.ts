@@ -1,10 +1,11 @@
 // The trials of a sweep as columns of numbers, the trials that pass the filters, and the trial under the pointer.
 // All views of a page share one Model, which notifies them of changes.
 
-import { type Num, type Row, isJoint, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
+import { type Answer, type Num, type Parameter, type Row, isJoint, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
 import { type Column, telling as important, textsOf } from './column'
 import { compared } from './comparisons'
 import { alike, flat, number, shortNames, telling } from './format'
+import { placesOf } from './highlight'
 import { called, factorOf, times } from './labels'
 import { orderOf } from './order'
 import { distinct, extent, isGeometric, once } from './scale'
@@ -22,17 +23,21 @@ export interface Range {
   high: number
 }
 
-// Kind says how a trial ended. It chooses the trial's mark in all views.
-export const Kind = { finished: 0, stopped: 1, running: 2, diverged: 3, failed: 4, none: 5 } as const
+// Kind says how a trial ended. It chooses the trial's mark in all views. A short trial of a multi-fidelity search finished with
+// a smaller budget than others.
+export const Kind = { finished: 0, stopped: 1, running: 2, diverged: 3, failed: 4, short: 5, none: 6 } as const
 
-// byRank is the colour of trials by their rank, instead of a column.
+// byRank is the color of trials by their rank, instead of a column.
 export const byRank = '-rank' // no column has this name
 
-// Ramp is the colour scale of the trials: the values that have its palest and its strongest colour.
+// byBest colors only the best configurations.
+export const byBest = '-best'
+
+// Ramp is the color scale of the trials: the values that have its palest and its strongest color.
 export interface Ramp {
   from: number
   to: number
-  beyond: boolean // whether worse values have the palest colour, too
+  beyond: boolean // whether worse values have the palest color, too
   at(v: number): number // from 0 for the palest to 1
 }
 
@@ -51,7 +56,11 @@ export class Model {
   hover = -1 // the row under the pointer
   selected = new Set<number>() // numbers of trials
   hidden = new Set<number>() // numbers of trials that the user has hidden
-  colour = '' // the column that colours the trials, or byRank; empty for the objective
+  color = '' // the column that colors the trials, byRank or byBest; empty for the objective
+  baseline = new Set<number>() // numbers of the trials that run the baseline
+  baselineResult = NaN // their mean; NaN if there is none, or one for each dataset
+  private winners: number[] = [] // a trial of each configuration that the summary ranks, the best first
+  private podium: { version: number; places: Int8Array } | null = null
   whole = false // whether the views leave out trials that were stopped early
   private level: Column | null = null // has the objective at a step that all trials reached, while the views compare them there
   private matched: Uint8Array | null = null // 1 for the rows that match the expression; null if all match
@@ -71,7 +80,7 @@ export class Model {
     readonly sweep: string, // or several, with commas
     readonly objective: string,
     readonly maximize: boolean,
-    private distributions = new Map<string, string>(), // of the parameters in the sweep file
+    private declared: Parameter[] = [], // the parameters in the sweep file
   ) {}
 
   on(listener: (what: Change) => void): () => void {
@@ -97,7 +106,7 @@ export class Model {
     this.names = header.names
     this.columns = header.columns.map((c, i) => ({ ...c, values: data.subarray(i * header.rows, (i + 1) * header.rows) }))
     for (const c of this.columns) {
-      const distribution = c.of === 'parameter' ? (this.distributions.get(c.label) ?? '') : ''
+      const distribution = c.of === 'parameter' ? (this.declaration(c)?.distribution ?? '') : ''
       if (distribution.startsWith('categorical')) c.choices = true
       if (distribution.includes('log')) c.log = true
       if (c.label === this.objective && c.of !== 'parameter') c.worst = this.maximize ? 'low' : 'high'
@@ -119,6 +128,29 @@ export class Model {
     this.ends = null
     this.sift()
     this.tell('data')
+  }
+
+  private declaration(c: Column): Parameter | undefined {
+    return this.declared.find((p) => p.name === c.label)
+  }
+
+  // summarize takes the best configurations and the baseline from the sweep's summary.
+  summarize(found: Answer | null): void {
+    const ranked = found && !found.parts ? (found.tradeoffs ?? found.settings).filter((s) => s.mean !== null && !s.over) : []
+    this.winners = ranked.map((s) => s.trials[0]!)
+    this.baseline = new Set((found?.parts ?? [found]).flatMap((part) => part?.baseline?.trials ?? []))
+    this.baselineResult = found?.baseline?.mean ?? NaN
+    this.tell('filter')
+  }
+
+  isBaseline(row: number): boolean {
+    return this.baseline.size > 0 && this.baseline.has(this.index(row))
+  }
+
+  // standings has the place of each trial among the best configurations, or -1; see placesOf.
+  get standings(): Int8Array {
+    if (this.podium?.version !== this.version) this.podium = { version: this.version, places: placesOf(this, this.winners) }
+    return this.podium.places
   }
 
   private numbered(): Map<number, number> {
@@ -195,12 +227,17 @@ export class Model {
       if (kind <= Kind.stopped && last && last[r]! - last[r]! !== 0 && (best[r]! - best[r]! === 0 || (steps && steps[r]! >= 0))) kind = Kind.diverged
       out[r] = kind
     }
+    const budget = this.budget?.values
+    if (budget) {
+      const full = out.reduce((most, kind, r) => (kind === Kind.finished && budget[r]! > most ? budget[r]! : most), 0)
+      out.forEach((kind, r) => { if (kind === Kind.finished && budget[r]! < full) out[r] = Kind.short })
+    }
     return (this.ends = out)
   }
 
   // counts has the number of trials of each Kind.
   get counts(): number[] {
-    const out = [0, 0, 0, 0, 0, 0]
+    const out = Object.values(Kind).map(() => 0)
     for (const kind of this.kinds) out[kind]!++
     return out
   }
@@ -230,10 +267,31 @@ export class Model {
     return this.columns.filter((c) => c.of === 'parameter')
   }
 
-  // axes has the parameters that are worth an axis. A seed that was drawn at random is not: it explains nothing.
+  // budget is the parameter that a multi-fidelity search raises, such as the epochs. It measures progress, and is no hyperparameter.
+  get budget(): Column | undefined {
+    return this.parameters.find((c) => this.declaration(c)?.role === 'budget')
+  }
+
+  // averaged has the sources of noise, such as seeds and folds.
+  get averaged(): Column[] {
+    return this.parameters.filter((c) => (this.declaration(c)?.role ?? (c.label === 'seed' ? 'average' : 'tune')) === 'average')
+  }
+
+  // tuned has the parameters that identify a configuration. A derived one may follow the budget, and adds nothing.
+  get tuned(): Column[] {
+    const { averaged, budget } = this
+    return this.parameters.filter((c) => !averaged.includes(c) && c !== budget && !(budget && this.declaration(c)?.distribution === 'derived'))
+  }
+
+  // repeated reports whether several configurations each run with the same few seeds.
+  get repeated(): boolean {
+    return this.tuned.length > 0 && this.averaged.some((c) => c.values.subarray(0, this.rows).every((v) => v === v) && 2 * new Set(c.values.subarray(0, this.rows)).size <= this.rows)
+  }
+
+  // axes has the parameters that are worth an axis. The budget is not, nor is a seed that was drawn at random.
   get axes(): Column[] {
-    const all = this.parameters
-    return all.length > 1 ? all.filter((c) => c.label !== 'seed' || distinct(c, this.rows)) : all
+    const { parameters: all, budget } = this
+    return all.length > 1 ? all.filter((c) => c !== budget && (c.label !== 'seed' || distinct(c, this.rows))) : all
   }
 
   get metrics(): Column[] {
@@ -242,7 +300,7 @@ export class Model {
     return list.sort((a, b) => order.indexOf(a.label) - order.indexOf(b.label))
   }
 
-  // limits has the limits on results that each trial breaks, as a text; undefined if the sweep has no limits.
+  // limits has the metric constraints that each trial breaks, as a text; undefined if the sweep has no limits.
   get limits(): Column | undefined {
     const c = this.byName.get('breaks')
     return c?.of === 'trial' ? c : undefined // a parameter may have the name
@@ -289,14 +347,14 @@ export class Model {
     return (this.fails = out)
   }
 
-  // barred has a 1 for each trial that is never among the best, whatever its value: it failed, diverged, or breaks a limit on results.
+  // barred has a 1 for each trial that is never among the best, whatever its value: it failed, diverged, or breaks a metric constraint.
   get barred(): Uint8Array {
     if (this.bars) return this.bars
     const [best, last, limited] = [this.best.values, this.last?.values, this.limits !== undefined] // once, not for each of a million trials
     return (this.bars = this.failed.map((bad, row) => bad || Number((last && last[row]! - last[row]! !== 0 && best[row]! - best[row]! === 0) || (limited && this.breaks(row) !== ''))))
   }
 
-  // rampOf is the colour scale of a column, or of the objective. That of the objective begins where a twentieth of the trials is worse:
+  // rampOf is the color scale of a column, or of the objective. That of the objective begins where a twentieth of the trials is worse:
   // otherwise a few very bad trials would make all others look alike.
   rampOf(by?: Column): Ramp {
     const c = by ?? this.best
@@ -316,11 +374,11 @@ export class Model {
     return { from, to, beyond, at: (x) => (width === 0 ? 1 : Math.min(1, Math.max(0, (on(x) - low) / width))) }
   }
 
-  // shade has the place of each row on the colour scale, from 0 to 1; -1 if the trial has no value or is barred.
+  // shade has the place of each row on the color scale, from 0 to 1; -1 if the trial has no value or is barred.
   get shade(): Float32Array {
     if (this.shades) return this.shades
     const out = new Float32Array(this.rows).fill(-1)
-    const by = this.byName.get(this.colour)
+    const by = this.byName.get(this.color)
     if (!by && this.objective === '') return (this.shades = out.fill(0.6)) // no trial is better than another
     if (by?.texts) {
       const last = Math.max(1, by.texts.length - 1)
@@ -329,7 +387,7 @@ export class Model {
     }
     const v = (by ?? this.best).values
     const left = by ? new Uint8Array(this.rows) : this.barred
-    if (this.colour !== byRank) {
+    if (this.color !== byRank) {
       const { at } = this.rampOf(by)
       for (let r = 0; r < this.rows; r++) if (v[r]! - v[r]! === 0 && left[r] === 0) out[r] = at(v[r]!)
       return (this.shades = out)
@@ -378,7 +436,10 @@ export class Model {
   }
 
   text(c: Column, row: number): string {
-    const v = c.values[row]!
+    return this.format(c, c.values[row]!)
+  }
+
+  format(c: Column, v: number): string {
     return c.texts ? (textsOf(c)![v] ?? '–') : this.formatOf(c)(v)
   }
 
@@ -551,9 +612,9 @@ export class Model {
     return `${name} >= ${least()} && ${name} <= ${most()}`
   }
 
-  colourBy(name: string): void {
-    if (name === this.colour) return
-    this.colour = name
+  colorBy(name: string): void {
+    if (name === this.color) return
+    this.color = name
     this.shades = null
     this.tell('filter')
   }

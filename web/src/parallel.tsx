@@ -9,7 +9,7 @@ import { Density, pictureOf, weigh } from './density'
 import { type Drag, Figure, bubble, cut, cutName, font, letter, told } from './figure'
 import { plural, whole } from './format'
 import { type Model } from './model'
-import { layersOf, painterOf } from './paint'
+import { backToFront, layersOf, painterOf } from './paint'
 import { type Pen } from './pen'
 import { type Placed, between, once, placed } from './scale'
 
@@ -24,7 +24,7 @@ interface Axis extends Placed {
 
 const top = 34
 const bottom = 14
-const most = () => (innerWidth < 600 ? 6 : 12) // axes that fit beside each other
+const most = () => (innerWidth < 600 ? 4 : 12) // axes that fit beside each other
 const fewLines = 1200 // up to this many trials are drawn as lines, more as a density
 const wide = 3 // width of a cell of the density in pixels; the height is one pixel
 
@@ -37,7 +37,7 @@ export function Parallel({ model, important }: { model: Model; important: string
     const letters = Math.max(4, Math.floor(width / (columns.length + 1) / 2 / letter)) // of a value's name: at most half of the width is for names
     const list = [...columns, model.best].map((column) => {
       const place = placed(model, column)
-      const ticks = place.scale.ticks(Math.floor(height / 28)).map((t) => ({ ...t, text: cut(t.text, letters) }))
+      const ticks = place.scale.ticks(Math.floor(height / 28)).map((t) => ({ ...t, text: column.texts ? cut(t.text, letters) : t.text }))
       return { ...place, column, ticks, wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12 }
     })
     const room = (width - list.reduce((sum, a) => sum + a.wide, 0)) / (list.length - 1)
@@ -57,8 +57,7 @@ export function Parallel({ model, important }: { model: Model; important: string
       const y = (at: number) => top + h * (1 - at)
       const lines = model.passing
       if (lines <= fewLines) {
-        const shade = model.shade
-        const rows = model.shown.slice().sort((a, b) => shade[a]! - shade[b]!)
+        const rows = backToFront(model, model.shown)
         const color = painterOf(model)
         pen.lineWidth = lines > 200 ? 1 : 1.4
         pen.globalAlpha = lines > 400 ? 0.5 : lines > 60 ? 0.75 : 1
@@ -84,7 +83,7 @@ export function Parallel({ model, important }: { model: Model; important: string
         pen.fillStyle = colors.ink
         pen.font = font(12, last)
         const room = (axes[1]!.x - axes[0]!.x) / letter
-        pen.fillText(cutName(nameOf(a.column), Math.floor(i === 0 || last ? room * 0.7 : room - 2)), i === 0 ? a.x : last ? a.end : middle, 8)
+        pen.fillText(cutName(width < 600 && last ? a.column.label : nameOf(a.column), Math.floor(i === 0 || last ? room * 0.7 : room - 2)), i === 0 ? a.x : last ? a.end : middle, 8)
         pen.font = font()
         pen.textAlign = 'center'
         pen.textBaseline = 'middle'
@@ -198,8 +197,8 @@ export function Parallel({ model, important }: { model: Model; important: string
       }}
       drop={drop}
       note={
-        'Drag along an axis to filter. Click the mark to remove the filter.' +
-        (model.passing > fewLines ? ` All ${whole(model.passing)} trials are drawn. Stronger lines stand for more trials, and have their mean colour.` : '') +
+        'Drag along an axis to filter. Click the range to remove it.' +
+        (model.passing > fewLines ? ` All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.` : '') +
         (left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : '')
       }
     />

@@ -16,9 +16,9 @@ export function Page({ path, live, actions, children }: { path: [string, string]
   })
   return (
     <>
-      <a class="skip" href="#main">Skip to the content</a>
+      <a class="skip" href="#main">Skip to content</a>
       <header class="top">
-        <nav aria-label="Where you are">
+        <nav aria-label="Breadcrumb">
           <Link to="/" class="brand">swath</Link>
           {path.map(([name, to], i) => (
             <span key={to}>
@@ -34,12 +34,12 @@ export function Page({ path, live, actions, children }: { path: [string, string]
       </header>
       {live?.link === 'gone' && (
         <p class="banner" role="alert">
-          The coordinator has not answered since {when(new Date(live.since).toISOString())}. This page shows the data from then, and reconnects by itself.
+          The coordinator has not responded since {when(new Date(live.since).toISOString())}. This page shows the data from then, and reconnects automatically.
           If the run has ended, <code>swath ui</code> shows its results.
         </p>
       )}
       {live?.link === 'records' && (
-        <p class="banner calm" role="status">No coordinator is running on this home, so you can only view past sweeps. To start a coordinator, run <code>swath coordinator</code> or <code>swath run FILE</code>.</p>
+        <p class="banner calm" role="status">No coordinator is running, so you can only view past sweeps. To start a coordinator, run <code>swath coordinator</code> or <code>swath run FILE</code>.</p>
       )}
       <main id="main">{children}</main>
     </>
@@ -49,9 +49,9 @@ export function Page({ path, live, actions, children }: { path: [string, string]
 function ThemeButton() {
   const [chosen, set] = useState(theme.chosen)
   const next: Record<Theme, Theme> = { auto: 'dark', dark: 'light', light: 'auto' }
-  const name = { auto: 'as the system', dark: 'dark', light: 'light' }[chosen]
+  const name = { auto: 'system', dark: 'dark', light: 'light' }[chosen]
   return (
-    <button class="quiet theme" title={`Colours: ${name}`} aria-label={`Colours: ${name}`} onClick={() => { theme.choose(next[chosen]); set(next[chosen]) }}>
+    <button class="quiet theme" title={`Theme: ${name}`} aria-label={`Theme: ${name}`} onClick={() => { theme.choose(next[chosen]); set(next[chosen]) }}>
       <i class={chosen} />
     </button>
   )
@@ -80,7 +80,7 @@ export function useChanges(model: Model, changes: Change[]): void {
   }, [model])
 }
 
-// useTheme renders a component again when the colours change. Figures do this themselves.
+// useTheme renders a component again when the colors change. Figures do this themselves.
 export function useTheme(): void {
   const [, again] = useState(0)
   useEffect(() => {
@@ -154,7 +154,7 @@ function Question({ title, text, action, danger, main, by, run }: Asked) {
         <p>{ownerNote(by)}{text}</p>
         {error && <p class="error" role="alert">{error}</p>}
         <div class="buttons">
-          <button onClick={() => dialog.current?.close()}>Not now</button>
+          <button onClick={() => dialog.current?.close()}>Close</button>
           <button class={danger ? 'danger' : 'main'} disabled={busy} onClick={() => void go()}>{action}</button>
         </div>
       </dialog>

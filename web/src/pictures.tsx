@@ -23,7 +23,7 @@ export function useArtifacts(sweep: string, indices: number[], stamp: unknown): 
 
 // seriesName shortens the name of a series for people: samples-epoch-*.png becomes samples.
 const seriesName = (series: string): string =>
-  series.replace(/\.[^./]+$/, '').replace(/[-_ .]*(epoch|step|iteration|iter|ep)s?[-_= .]*\*\/?/i, '') || 'pictures'
+  series.replace(/\.[^./]+$/, '').replace(/[-_ .]*(epoch|step|iteration|iter|ep)s?[-_= .]*\*\/?/i, '') || 'images'
 
 // atStep returns each trial's picture at a step, or its last picture before this step.
 function atStep(pictures: Artifact[], step: number): Map<number, Artifact> {
@@ -67,9 +67,9 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
   })
   const without = p.trials.length - tiles.length
   return (
-    <section class="figure wide" aria-label="Pictures">
+    <section class="figure wide" aria-label="Images">
       <header>
-        <h2>Pictures</h2>
+        <h2>Images</h2>
         <div class="controls">
           {kinds.length > 1 && <Select label="of" value={series} options={kinds.map((k): [string, string] => [k, seriesName(k)])} choose={choose} />}
           {places.length > 1 && <Steps unit={unit} places={places} place={place} choose={(v) => setAt(v === last ? '' : String(v))} />}
@@ -87,10 +87,10 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
           </li>
         ))}
       </ul>
-      {tiles.length === 0 && <p class="empty">None of these trials has a picture yet.</p>}
+      {tiles.length === 0 && <p class="empty">None of these trials has an image yet.</p>}
       <p class="note">
         {p.more ? `The best ${whole(p.trials.length)} of ${plural(p.trials.length + p.more, 'trial')}. ` : ''}
-        {without > 0 && tiles.length > 0 ? `Not shown: ${plural(without, 'trial')} without a picture. ` : ''}
+        {without > 0 && tiles.length > 0 ? `Not shown: ${plural(without, 'trial')} without an image. ` : ''}
         {p.more && p.showMore ? <button class="quiet" onClick={p.showMore}>show more</button> : null}
       </p>
       {large >= 0 && tiles[large] && (
@@ -169,7 +169,7 @@ const shape = (i: HTMLImageElement) => {
   if (ratio) i.closest('ul')?.style.setProperty('--ratio', String(ratio))
 }
 
-// Large shows one picture as large as the window allows. The arrow keys show the previous and the next picture.
+// Large shows one picture as large as the window allows. The arrow keys show the previous and next image.
 function Large(p: { sweep: string; picture: Artifact; title: string; text: string; move(by: number): void; close(): void; children?: ComponentChildren }) {
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => dialog.current?.showModal(), [])
@@ -186,8 +186,8 @@ function Large(p: { sweep: string; picture: Artifact; title: string; text: strin
         <span class="quiet">{p.text}</span>
         <div class="controls">
           {p.children}
-          <button onClick={() => p.move(-1)} aria-label="the picture before">←</button>
-          <button onClick={() => p.move(1)} aria-label="the next picture">→</button>
+          <button onClick={() => p.move(-1)} aria-label="previous image">←</button>
+          <button onClick={() => p.move(1)} aria-label="next image">→</button>
           <button onClick={() => dialog.current?.close()}>Close</button>
         </div>
       </header>

@@ -9,7 +9,7 @@ import { type Drag, Figure, type Frame, Select, axes, bubble, told } from './fig
 import { plural, whole } from './format'
 import { called } from './labels'
 import { Kind, type Model } from './model'
-import { layersOf, mark, painterOf } from './paint'
+import { backToFront, baselineAcross, layersOf, mark, painterOf } from './paint'
 import { type Pen } from './pen'
 import { type Placed, between, placed } from './scale'
 import { useView } from './view'
@@ -58,11 +58,11 @@ const heightOf = (kind: number, up: number): number => (kind === Kind.failed || 
 
 const fewDots = 2000 // up to this many trials are drawn as dots, more as a density
 
-export function Scatter({ model, important }: { model: Model; important: string[] }) {
+export function Scatter({ model, important, wide = false }: { model: Model; important: string[]; wide?: boolean }) {
   const goals = model.columns.filter((c) => c.goal)
   const first = goals.length > 1 && !model.objective ? goals[0]! : model.best
   const second = goals.find((c) => c !== first && c.label !== model.objective) // a sweep with several goals
-  const across = second ?? model.parameters.find((p) => p.label === important[0]) ?? model.parameters[0] ?? model.column('index')
+  const across = second ?? model.parameters.find((p) => p.label === important[0]) ?? model.tuned[0] ?? model.parameters[0] ?? model.column('index')
   const [xName, setX] = useView('sx', across.name)
   const [yName, setY] = useView('sy', first.name)
   const drawn = useRef<{ frame: Frame; x: Placed; y: Placed } | null>(null)
@@ -76,6 +76,7 @@ export function Scatter({ model, important }: { model: Model; important: string[
       const [px, py] = [placed(model, x), placed(model, y)]
       const f = axes(pen, width, height, px.scale, py.scale, nameOf(x), nameOf(y))
       drawn.current = { frame: f, x: px, y: py }
+      if (y === model.result) baselineAcross(pen, f, py.scale.at(model.baselineResult))
       const { shade, shown } = model
       if (model.passing > fewDots) {
         const picture = pictureOf(layersOf(model, shown), (rows) => {
@@ -92,7 +93,7 @@ export function Scatter({ model, important }: { model: Model; important: string[
       pen.globalAlpha = 0.9
       const { kinds } = model
       const size = model.passing > 300 ? 2.2 : 3.5
-      for (const r of shown) {
+      for (const r of backToFront(model, shown)) {
         const [left, top] = [f.x + f.w * px.at[r]!, f.y + f.h * heightOf(kinds[r]!, py.at[r]!)]
         if (left - left + top - top === 0) mark(pen, kinds[r]!, color(r), left, top, size)
       }
@@ -166,6 +167,7 @@ export function Scatter({ model, important }: { model: Model; important: string[
   }, [model, model.version, x, y])
   return (
     <Figure
+      wide={wide}
       title="Scatter"
       name={`${model.sweep}-scatter`}
       label={`${nameOf(y)} against ${nameOf(x)} of ${plural(model.passing, 'trial')}`}
@@ -184,8 +186,8 @@ export function Scatter({ model, important }: { model: Model; important: string[
         </>
       }
       note={
-        (model.passing > fewDots ? `All ${whole(model.passing)} trials are drawn. Stronger dots stand for more trials.` : 'Drag over dots to filter.') +
-        (searches ? ' The line is the best result so far.' : tradeOff ? ' The line joins the best trade-offs: no other trial is better in both.' : '') +
+        (model.passing > fewDots ? `All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.` : 'Drag over dots to filter.') +
+        (searches ? ' The line is the best result so far.' : tradeOff ? ' The line is the Pareto front.' : '') +
         (without > 0 ? ` Not shown: ${plural(without, 'trial')} without both values.` : '')
       }
     />

@@ -7,14 +7,14 @@ import { Density, pictureOf } from './density'
 import { Figure, cut, cutName, font, fitting, letter } from './figure'
 import { number, plural } from './format'
 import { type Model } from './model'
-import { layersOf, mark, painterOf } from './paint'
+import { backToFront, layersOf, mark, painterOf } from './paint'
 import { type Pen } from './pen'
 import { extent, placed } from './scale'
 
 const most = 12
 const fewDots = 1000 // up to this many trials are drawn as dots, more as a density
 
-export function Slices({ model, important, wide }: { model: Model; important: string[]; wide: boolean }) {
+export function Slices({ model, important }: { model: Model; important: string[] }) {
   const columns = byImportance(model.axes, important).slice(0, most)
 
   const paint = useMemo(
@@ -39,7 +39,7 @@ export function Slices({ model, important, wide }: { model: Model; important: st
         pen.fillRect(x0, y0, fw, fh)
         pen.globalAlpha = 0.9
         if (model.passing > fewDots) spots.push({ x: x0, y: y0, w: fw, h: fh, at: x.at })
-        else for (const r of model.shown) {
+        else for (const r of backToFront(model, model.shown)) {
           const px = fw * x.at[r]!
           const py = fh * (1 - y.at[r]!)
           if (px - px + py - py === 0) mark(pen, kinds[r]!, color(r), x0 + px, y0 + py, size)
@@ -77,14 +77,14 @@ export function Slices({ model, important, wide }: { model: Model; important: st
   const left = model.axes.length - columns.length
   return (
     <Figure
-      wide={wide}
+      wide
       title={`${nameOf(model.best)} by parameter`}
       name={`${model.sweep}-slices`}
       label={`${model.best.label} against each of ${plural(columns.length, 'parameter')}`}
-      height={328}
+      height={columns.length * 130 > innerWidth - 120 ? 328 : 200}
       model={model}
       draw={paint}
-      note={`${model.passing > fewDots ? 'Stronger dots stand for more trials. ' : ''}${model.judged ? 'The most important parameter is first.' : ''}${left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : ''}`}
+      note={`${model.passing > fewDots ? 'Denser areas have stronger colors. ' : ''}${model.judged ? 'The most important parameter is first.' : ''}${left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : ''}`}
     />
   )
 }

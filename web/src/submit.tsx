@@ -84,7 +84,7 @@ export function SubmitPage() {
           />
           <div class="fields">
             <label><span>Name</span><input type="text" value={name} placeholder={plan?.name || 'as in the file'} onInput={(e) => setName(e.currentTarget.value)} /></label>
-            <label><span>Folder of the program</span><input type="text" value={dir} onInput={(e) => setDir(e.currentTarget.value)} /></label>
+            <label><span>Working directory</span><input type="text" value={dir} onInput={(e) => setDir(e.currentTarget.value)} /></label>
           </div>
         </section>
         <section aria-live="polite">
@@ -96,11 +96,11 @@ export function SubmitPage() {
           {fine && (
             <>
               <p class="headline"><b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${whole(plan.trials)}`}</b> {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}{plan.metric && `, ${plan.goal} ${plan.metric}`}</p>
-              {plan.excluded > 0 && <p class="quiet">{plural(plan.excluded, 'point')} excluded by constraints.</p>}
+              {plan.excluded > 0 && <p class="quiet">{plural(plan.excluded, 'configuration')} excluded by constraints.</p>}
               <Pairs list={plan.parameters.map((p) => [p.name, p.values])} />
               {plan.notes.map((n) => <p class="quiet" key={n}>{n}</p>)}
               <button class="main" disabled={busy} onClick={() => void submit()}>Submit{plan.trials > 0 ? ` ${plural(plan.trials, 'trial')}` : ''}</button>
-              <h2>The first trials</h2>
+              <h2>First trials</h2>
               <div class="scroll"><First plan={plan} /></div>
             </>
           )}

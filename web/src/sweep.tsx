@@ -1,13 +1,15 @@
 // The page of a sweep: first the results, then the views of its trials.
 
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Answer, type Edited, type Progress as Message, Refused, type Row, type SweepDetails, get, isJoint, mayChange, post, query, remove, sweepPath } from './api'
-import { AnswerCards } from './answer'
+import { type ComponentChildren } from 'preact'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { type Answer, type Edited, type Importances, type Progress as Message, Refused, type Row, type SweepDetails, get, isJoint, mayChange, post, query, remove, sweepPath } from './api'
+import { Details, Summary } from './answer'
 import { Curves } from './curves'
 import { Filter, restore } from './filter'
 import { plural, whole } from './format'
 import { HeatMap } from './heatmap'
 import { take } from './labels'
+import { Leaderboard } from './leaderboard'
 import { Link } from './link'
 import { useLive } from './live'
 import { SweepMetrics } from './metrics'
@@ -47,7 +49,7 @@ export function SweepPage({ name }: { name: string }) {
     let pace: Pace | undefined
     details()
       .then(async (s) => {
-        const m = new Model(s.name, s.metric ?? '', s.goal === 'maximize', new Map(s.parameters.map((p) => [p.name, p.distribution])))
+        const m = new Model(s.name, s.metric ?? '', s.goal === 'maximize', s.parameters)
         // The views show important parameters first.
         const matters = hasGoal(s) && get<Answer>(sweepPath(name) + '/answer?labelled=true').then((a) => { if (!gone) setFound(a) }, () => undefined)
         // The columns may be a moment old. If trials are missing that the stream has reported, the columns are loaded again.
@@ -127,7 +129,7 @@ export function SweepPage({ name }: { name: string }) {
         {sweep.read_from && <Origin from={sweep.read_from} sweep={sweep} />}
         {sweep.notes.map((n) => <p class="about" key={n}>{n}</p>)}
         {!sweep.alive && sweep.state === 'running' && <p class="about">To continue the sweep, run <code>swath resume {sweep.name}</code>.</p>}
-        {sweep.alive && sweep.running === 0 && sweep.state === 'running' && sweep.next.length > 0 && <p class="about">The next trial waits: {sweep.next.join('; ')}</p>}
+        {sweep.alive && sweep.running === 0 && sweep.state === 'running' && sweep.next.length > 0 && <p class="about">The next trial is waiting: {sweep.next.join('; ')}</p>}
       </section>
       {error && <Problem error={error} />}
       {!model ? <Loading trials={sweep.finished + sweep.failed + sweep.cancelled} come={come} /> : <Views model={model} sweep={sweep} first={found} />}
@@ -141,8 +143,8 @@ function Origin({ from, sweep }: { from: NonNullable<SweepDetails['read_from']>;
   return (
     <details class="origin" open={sweep.finished < 3 || sweep.in_doubt}>
       <summary>where {from.metric} comes from</summary>
-      <p>{from.metric} {from.line ? <>is read from lines such as <code>{from.line}</code></> : from.logger ? `comes from ${from.logger}, not from what the program prints` : 'is what the program reports, not what it prints'} ({plural(from.values, 'value')} in <Link to={`/sweep/${encodeURIComponent(sweep.name)}/${from.index}`}>trial {from.index}</Link>)</p>
-      {from.others && <p>The program also prints {from.others.join(', ')}. <code>metrics: all</code> in the sweep file records them. <code>swath reread {sweep.name} --metrics all</code> adds them to trials that have ended.</p>}
+      <p>{from.metric} {from.line ? <>is read from lines such as <code>{from.line}</code></> : from.logger ? `comes from ${from.logger}, not from the script's output` : 'is reported by the script, not read from its output'} ({plural(from.values, 'value')} in <Link to={`/sweep/${encodeURIComponent(sweep.name)}/${from.index}`}>trial {from.index}</Link>)</p>
+      {from.others && <p>The script also prints {from.others.join(', ')}. <code>metrics: all</code> in the sweep file records them. <code>swath reread {sweep.name} --metrics all</code> adds them to trials that have ended.</p>}
     </details>
   )
 }
@@ -185,12 +187,20 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
     setFound(await get<Answer>(sweepPath(model.sweep) + '/answer' + query({ where, labelled: 'true' })).catch((e: Error) => { if (e instanceof Refused) return null; throw e }))
   }
   usePaced(ask, [progress, where], 2000)
+  // What an adaptive search settled on says little about importance, so the views open on the parameters that separate its best trials.
+  const [separating, setSeparating] = useState<string[]>([])
+  usePaced(async () => {
+    if (!found?.adaptive) return
+    const { parameters } = await get<Importances>(sweepPath(model.sweep) + '/importance').catch(() => ({ parameters: [] }))
+    setSeparating(parameters.filter((p) => p.importance > 0).map((p) => p.parameter))
+  }, [found?.trials], 500)
+  const important = [...separating, ...importantOf(found)]
+  useLayoutEffect(() => model.summarize(found), [model, found])
   return (
-    <>
-      <AnswerCards model={model} sweep={sweep} found={found} />
+    <Figures model={model} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} />}>
       <Failures model={model} />
-      <Figures model={model} important={importantOf(found)} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} />
-    </>
+      <Details model={model} sweep={sweep} found={found} important={important} />
+    </Figures>
   )
 }
 
@@ -200,21 +210,36 @@ const hasGoal = (s: SweepDetails): boolean => Object.keys(s.goals).length > 0
 // importantOf has the parameters with the largest effects first.
 const importantOf = (found: Answer | null): string[] => (found?.effects ?? []).map((e) => e.parameter)
 
-// Figures has the filter and all views of the trials.
-export function Figures({ model, important, running, alive, scatter = true }: { model: Model; important: string[]; running: boolean; alive: boolean; scatter?: boolean }) {
+interface FiguresProps {
+  model: Model
+  important: string[]
+  running: boolean
+  alive: boolean
+  scatter?: boolean
+  summary?: ComponentChildren // shown beside the curves
+  children?: ComponentChildren // shown below the curves
+}
+
+// Figures has the filter and all views of the trials. The curves are beside the summary, so a long summary cannot push them off the first screen.
+export function Figures({ model, important, running, alive, scatter = true, summary, children }: FiguresProps) {
   const metrics = model.metrics.map((m) => m.label)
   const { judged, measured } = model
-  const heat = judged && model.rows > 2 && model.axes.filter((p) => p.label !== 'seed').length > 1
+  const heat = judged && model.rows > 2 && (!model.budget || model.counts[Kind.finished]! > 2) && model.axes.filter((p) => p.label !== 'seed').length > 1
   const several = model.rows > 1 // one trial has only its curves to show
   return (
     <>
       <Filter model={model} />
-      <div class={several ? 'views' : 'views alone'}>
+      <div class="answer overview">
+        {summary}
         {(running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}
-        {scatter && measured && model.rows > 2 && <Scatter model={model} important={important} />}
+        {several && <Leaderboard model={model} />}
+      </div>
+      {children}
+      <div class={several ? 'views' : 'views alone'}>
+        {scatter && measured && model.rows > 2 && <Scatter model={model} important={important} wide={!heat} />}
+        {heat && <HeatMap model={model} important={important} wide={!scatter} />}
         {measured && several && model.axes.length > 1 && <Parallel model={model} important={important} />}
-        {heat && <HeatMap model={model} important={important} />}
-        {measured && model.rows > 2 && model.axes.length > 1 && <Slices model={model} important={important} wide={!heat} />}
+        {measured && model.rows > 2 && model.axes.length > 1 && <Slices model={model} important={important} />}
         {several && model.columns.some((c) => c.of === 'start' && c.values.some((v) => v > 0)) && <Timeline model={model} />}
         {metrics.filter((m) => m !== 'epoch').length > 1 && <SweepMetrics model={model} metrics={metrics} />}
         {!isJoint(model.sweep) && <SweepGallery model={model} important={important} />}
@@ -266,13 +291,13 @@ function Actions({ sweep: s }: { sweep: SweepDetails }) {
   const rest = left > 0 ? `The remaining ${plural(left, 'trial')}` : 'The remaining trials'
   return (
     <>
-      {s.state === 'running' && <Ask by={s.by} title="Pause" action="Pause" text={`No more trials start.${s.running ? ` The ${plural(s.running, 'running trial')} can finish.` : ''}`} run={act('pause')} />}
+      {s.state === 'running' && <Ask by={s.by} title="Pause" action="Pause" text={`No new trials will start.${s.running ? ` The ${plural(s.running, 'running trial')} can finish.` : ''}`} run={act('pause')} />}
       {s.state === 'paused' && <Ask by={s.by} title="Resume" action="Resume" text={`${rest} can start again.`} run={act('resume')} />}
       {!over && <Ask by={s.by} title="Cancel" danger action="Cancel the sweep" text={`${s.running ? `This stops ${plural(s.running, 'running trial')}. ` : ''}${rest} will not start, unless you resume the sweep. Finished trials keep their results.`} run={act('cancel')} />}
       {s.failed > 0 && <Ask by={s.by} title="Rerun failed" action="Rerun" text={`This runs ${plural(s.failed, 'failed trial')} again with the same parameters.`} run={act('rerun', { failed: true })} />}
       {/* The total of a cancelled sweep counts only the trials that started, so the number of remaining trials is unknown. */}
       {s.state === 'cancelled' && <Ask by={s.by} title="Resume" action="Resume" text={`${s.cancelled > 0 ? `This runs ${plural(s.cancelled, 'stopped trial')} again. ` : ''}Any remaining trials can start.`} run={act('resume')} />}
-      {over && s.running === 0 && <Ask by={s.by} title="Remove" danger action="Remove for good" text={`This deletes ${s.name} and its ${plural(ended, 'trial')}, with all results, output, checkpoints and artifacts. It cannot be undone.`} run={() => remove(sweepPath(s.id)).then(() => go('/'))} />}
+      {over && s.running === 0 && <Ask by={s.by} title="Remove" danger action="Remove permanently" text={`This deletes ${s.name} and its ${plural(ended, 'trial')}, with all results, output, checkpoints and artifacts. It cannot be undone.`} run={() => remove(sweepPath(s.id)).then(() => go('/'))} />}
     </>
   )
 }
@@ -294,7 +319,7 @@ function Source({ sweep, changed }: { sweep: SweepDetails; changed(): void }) {
     }, (e: Error) => setError(e.message))
   return (
     <section class="source">
-      {same.length > 0 && <p class="quiet">The same in all trials: {same.map((p) => `${p.name} = ${p.values}`).join(', ')}</p>}
+      {same.length > 0 && <p class="quiet">Constant in all trials: {same.map((p) => `${p.name} = ${p.values}`).join(', ')}</p>}
       <details>
         <summary>{sweep.file || 'Sweep file'}</summary>
         {text === null ? (
@@ -308,11 +333,11 @@ function Source({ sweep, changed }: { sweep: SweepDetails; changed(): void }) {
             <div aria-live="polite">
               {error && <Problem error={error} />}
               {found?.mistakes.map((m, i) => <p class="error" key={i}>{m.line > 0 && `line ${m.line}: `}{m.message}</p>)}
-              {found && found.mistakes.length === 0 && (found.differences.length === 0 ? <p class="quiet">You have not changed anything yet. Changes do not affect trials that have already started.</p> : <pre>{found.differences.join('\n')}</pre>)}
+              {found && found.mistakes.length === 0 && (found.differences.length === 0 ? <p class="quiet">No changes yet. Changes do not affect trials that have already started.</p> : <pre>{found.differences.join('\n')}</pre>)}
               {found?.mistakes.length === 0 && found.effects.map((e, i) => <p key={i}>{e}</p>)}
               <div class="buttons">
-                <button onClick={() => setText(null)}>Not now</button>
-                <button class="main" disabled={!found || found.mistakes.length > 0 || found.differences.length === 0} onClick={() => void save()}>Change the sweep</button>
+                <button onClick={() => setText(null)}>Close</button>
+                <button class="main" disabled={!found || found.mistakes.length > 0 || found.differences.length === 0} onClick={() => void save()}>Apply changes</button>
               </div>
             </div>
           </div>

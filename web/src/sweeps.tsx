@@ -25,9 +25,8 @@ export function SweepsPage({ names }: { names: string }) {
       .then(async (list) => {
         const [first] = list
         const shared = list.every((s) => s.metric === first!.metric && s.goal === first!.goal) // else no trial is better than one of another sweep
-        const distributions = new Map(list.flatMap((s) => s.parameters.map((p): [string, string] => [p.name, p.distribution])))
         take(Object.assign({}, ...list.map((s) => s.labels)))
-        const m = new Model(list.map((s) => s.name).join(), shared ? (first!.metric ?? '') : '', first!.goal === 'maximize', distributions)
+        const m = new Model(list.map((s) => s.name).join(), shared ? (first!.metric ?? '') : '', first!.goal === 'maximize', list.flatMap((s) => s.parameters))
         reload.current = new Pace(() => m.load().then(() => setError(''), (e: Error) => setError(e.message)), 1000)
         await reload.current.run()
         restore(m)

@@ -37,7 +37,9 @@ export function Table({ model, alive }: { model: Model; alive: boolean }) {
     const parameters = rest.filter((c) => c.of === 'parameter')
     const metrics = model.metrics.filter((c) => c !== last && !(model.judged && c === best))
     const tail = ['duration_s', 'worker', 'attempts'].map((n) => model.column(n)).filter((c) => c.name !== 'attempts' || many(c, model.rows))
-    return [model.column('index'), model.column('state'), ...(model.judged ? [best] : []), ...parameters, ...metrics, ...marks, ...tail, ...(limits?.texts?.some(Boolean) ? [limits] : []), ...(failed.texts?.some(Boolean) ? [failed] : [])]
+    const outcome = [model.column('state'), ...(model.judged ? [best] : [])]
+    if (innerWidth < 600) outcome.reverse() // the result must be visible without scrolling
+    return [model.column('index'), ...outcome, ...parameters, ...metrics, ...marks, ...tail, ...(limits?.texts?.some(Boolean) ? [limits] : []), ...(failed.texts?.some(Boolean) ? [failed] : [])]
   }, [model, model.dataVersion])
 
   const key = sort.replace(/^-/, '')
@@ -82,14 +84,14 @@ export function Table({ model, alive }: { model: Model; alive: boolean }) {
   }
 
   return (
-    <section class="figure wide" aria-label="Trials" onPointerEnter={enter('pointer')} onPointerLeave={leave('pointer')} onFocusIn={enter('focus')} onFocusOut={leave('focus')}>
+    <section class="figure wide" id="trials" aria-label="Trials" onPointerEnter={enter('pointer')} onPointerLeave={leave('pointer')} onFocusIn={enter('focus')} onFocusOut={leave('focus')}>
       <header>
         <h2>Trials</h2>
-        <span class="quiet">{model.passing === model.rows ? whole(model.rows) : `${whole(model.passing)} of ${whole(model.rows)}`}, {by ? `by ${nameOf(by)}` : model.judged ? 'the best first' : 'in their order'}{all.length > rows.length && `; only the first ${whole(rows.length)} are listed, use the filter to see others`}</span>
+        <span class="quiet">{model.passing === model.rows ? whole(model.rows) : `${whole(model.passing)} of ${whole(model.rows)}`}, {by ? `by ${nameOf(by)}` : model.judged ? 'best first' : 'by index'}{all.length > rows.length && `; only the first ${whole(rows.length)} are listed, use the filter to see others`}</span>
         {changed && <button class="quiet" onClick={changed}>The order has changed: sort again</button>}
         <a class="save" download={`${model.sweep}.csv`} href={`${sweepPath(model.sweep)}/trials${query({ format: 'csv', where: model.expression(meant(where)), sort: by ? sort : '' })}`}>CSV</a>
       </header>
-      <div class="table" ref={box} tabIndex={0} role="region" aria-label="Trials, with the arrow keys" onScroll={(e) => setTop(e.currentTarget.scrollTop)} onKeyDown={keys}>
+      <div class="table" ref={box} tabIndex={0} role="region" aria-label="Trials, navigable with the arrow keys" onScroll={(e) => setTop(e.currentTarget.scrollTop)} onKeyDown={keys}>
         <table aria-rowcount={rows.length + 1} style={{ width: `calc(${widths.reduce((sum, w) => sum + w, 0)}ch + ${widths.length * 16}px)` }}>
           <colgroup>{widths.map((w, i) => <col key={i} style={{ width: `calc(${w}ch + 16px)` }} />)}</colgroup>
           <thead>
@@ -157,6 +159,7 @@ const many = (c: Column, rows: number) => {
 function cell(model: Model, c: Column, row: number) {
   const v = c.values[row]!
   if (c.name === 'index') return <Link to={trialPath(model.sweep, model.index(row))}>{v}</Link>
+  if (c.name === 'state' && model.isBaseline(row) && model.kinds[row] === Kind.finished) return <span class="state finished">baseline</span>
   if (c.name === 'state') return <State state={model.kinds[row] === Kind.diverged ? 'diverged' : model.state(row)} at={model.kinds[row] === Kind.stopped ? model.lastStep?.values[row] : undefined} />
   if (c.name === 'duration_s') return duration(v)
   return model.text(c, row)
@@ -179,7 +182,7 @@ export const State = ({ state, at }: { state: string; at?: number | undefined })
 
 // Selection has the actions for the selected trials.
 function Selection({ model, alive }: { model: Model; alive: boolean }) {
-  if (model.selected.size === 0) return <p class="note">Click a row, a line or a dot to select trials. Then you can compare or hide them. A click with shift selects all rows up to the previous click.</p>
+  if (model.selected.size === 0) return <p class="note">Click rows, lines or dots to select trials, then compare or hide them. Shift-click selects a range of rows.</p>
   const list = [...model.selected].sort((a, b) => a - b)
   return (
     <p class="note selection">

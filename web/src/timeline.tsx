@@ -4,7 +4,7 @@ import { useMemo, useRef } from 'preact/hooks'
 import { trialName } from './api'
 import { colors } from './colors'
 import { Figure, type Frame, axes, bubble } from './figure'
-import { duration, plural } from './format'
+import { duration, plural, timeUnit } from './format'
 import { Kind, type Model } from './model'
 import { orderOf } from './order'
 import { painterOf } from './paint'
@@ -13,9 +13,6 @@ import { type Scale, linear } from './scale'
 
 const fewBars = 2000 // up to this many trials have a bar each
 const mostLanes = 50
-
-const units: [number, string][] = [[172_800, 'days'], [7200, 'hours'], [120, 'minutes'], [0, 'seconds']]
-const sizes: Record<string, number> = { days: 86_400, hours: 3600, minutes: 60, seconds: 1 }
 
 interface Bar {
   row: number
@@ -63,13 +60,13 @@ export function Timeline({ model }: { model: Model }) {
       const found = barsOf(model)
       const many = !found
       const { running, bars, workers, end } = found ? { ...found, running: new Float64Array(0) } : { ...atOnce(model, 500), bars: [], workers: [] }
-      const unit = units.find(([least]) => end > least)![1]
+      const [unit, size] = timeUnit(end)
       const lanes = workers.reduce((n, w) => n + w.lanes, 0)
-      const x = linear(0, end / sizes[unit]!)
+      const x = linear(0, end / size)
       let top = 0
       const names = workers.map((w) => ({ text: w.name, at: 1 - ((top += w.lanes) - w.lanes / 2) / lanes }))
       const y: Scale = many ? linear(0, Math.max(...running)) : { ...linear(0, 1), texts: [], ticks: (most) => names.filter((_, i) => i % Math.ceil(names.length / most) === 0) }
-      const frame = axes(pen, width, height, x, y, `${unit} since the first start`, many ? 'trials at once' : 'machine')
+      const frame = axes(pen, width, height, x, y, `${unit} since the first start`, many ? 'concurrent trials' : 'machine')
       drawn.current = many ? null : { frame, bars, end, lanes }
       if (many) {
         pen.fillStyle = colors.running
@@ -95,7 +92,7 @@ export function Timeline({ model }: { model: Model }) {
   return (
     <Figure
       wide
-      title="When trials ran"
+      title="Timeline"
       name={`${model.sweep}-times`}
       label={`when ${plural(model.passing, 'trial')} ran`}
       height={190}

@@ -59,23 +59,25 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const state = t?.state
   const objective = Object.keys(t?.best ?? {})[0]
   const over = state && isOver(state)
+  const stopped = state === 'finished' && trial.class === 'stopped'
   const marks = live.link === 'live' && mayChange()
   return (
     <Page
       path={path}
       live={live}
       actions={live.link === 'live' && mayChange() && state && !over ? (
-        <Ask by={owner} title="Stop" action="Stop" text={state === 'running' ? `Trial ${index} ends now, and is finished with the metrics that it has reported. The sweep goes on.` : `Trial ${index} has not started yet, and will not start. The sweep goes on.`} run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)} />
+        <Ask by={owner} title="Stop" action="Stop" text={state === 'running' ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.` : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`} run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)} />
       ) : over && live.link === 'live' && mayChange() && <Ask by={owner} title="Rerun" action="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
     >
       <section class="status">
         <h1>Trial {index}</h1>
         {t && <Star sweep={sweep} index={index} tags={t.tags ?? []} change={marks ? () => void load() : undefined} />}
-        {state ? <State state={state} /> : <span class="quiet">not started</span>}
+        {stopped ? <span class="state stopped">stopped early</span> : state ? <State state={state} /> : <span class="quiet">not started</span>}
         {t && t.duration_s > 0 && <span>{duration(t.duration_s)}</span>}
         {t?.worker && <span class="quiet">on {t.worker}</span>}
         {t && <code class="quiet">{t.trial}</code>}
-        {trial.error && <p class="about bad" title={trial.class}>{trial.error}</p>}
+        {stopped && !trial.error && <p class="about">{trial.attempts[0]?.message}</p>}
+        {trial.error && <p class={stopped ? 'about' : 'about bad'} title={trial.class}>{trial.error}</p>}
         {t && <Marks sweep={sweep} trial={t} changed={marks ? load : undefined} />}
       </section>
       <div class="answer two">
@@ -98,7 +100,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
       <Output pieces={output} attempts={trial.attempts.length} attempt={attempt} choose={setAttempt} href={`${sweepPath(sweep)}/log/${index}${query({ attempt: attempt || undefined })}`} />
       {trial.command && (
         <section>
-          <header class="head"><h2>Run by hand</h2><button class="quiet" onClick={() => void navigator.clipboard.writeText(trial.command!)}>copy</button></header>
+          <header class="head"><h2>Command line</h2><button class="quiet" onClick={() => void navigator.clipboard.writeText(trial.command!)}>copy</button></header>
           <pre>{trial.command}</pre>
         </section>
       )}
@@ -110,13 +112,13 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
               <thead><tr><th>attempt</th><th>worker</th><th>started</th><th>time</th><th>result</th></tr></thead>
               <tbody>
                 {trial.attempts.map((a) => (
-                  <tr key={a.attempt}><td>{a.attempt}</td><td>{a.worker}</td><td>{a.started ? when(a.started) : '–'}</td><td>{a.started ? duration(since(a.started, a.ended)) : '–'}</td><td title={a.message}>{a.ended ? (a.message || a.class) : 'running'}</td></tr>
+                  <tr key={a.attempt}><td>{a.attempt}</td><td>{a.worker}</td><td>{a.started ? when(a.started) : '–'}</td><td>{a.started ? duration(since(a.started, a.ended)) : '–'}</td><td title={a.message}>{!a.ended ? 'running' : stopped && a === trial.attempts[0] ? 'stopped early' : a.message || a.class}</td></tr>
                 ))}
               </tbody>
             </table>
           </div>
         )}
-        <h3>What happened</h3>
+        <h3>History</h3>
         <ul class="plain">{trial.explained.map((s, i) => <li key={i}>{s}</li>)}</ul>
         {trial.checkpoints.length > 0 && <p class="quiet">Checkpoints: {trial.checkpoints.map((k) => `step ${whole(k.step)} (${bytes(k.size)})`).join(', ')}</p>}
       </section>
@@ -165,27 +167,27 @@ function Output({ pieces, attempts, attempt, choose, href }: { pieces: Piece[]; 
           {attempts > 1 && (
             <label class="select"><span>attempt</span>
               <select value={attempt} onChange={(e) => choose(Number(e.currentTarget.value))}>
-                <option value={0}>the latest</option>
+                <option value={0}>latest</option>
                 {Array.from({ length: attempts - 1 }, (_, i) => <option key={i} value={attempts - 1 - i}>{attempts - 1 - i}</option>)}
               </select>
             </label>
           )}
-          <a href={href}>as a file</a>
+          <a href={href}>Download</a>
         </div>
       </header>
       {pieces.length === 0 ? (
-        <p class="empty">Nothing was printed{attempts ? '' : ' yet'}.</p>
+        <p class="empty">No output{attempts ? '' : ' yet'}.</p>
       ) : (
         <pre class="output" ref={box} tabIndex={0} aria-label="Output" onScroll={(e) => { const b = e.currentTarget; stay.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30 }}>
           {pieces.map((p, i) => (p.stream === 'stderr' ? <span key={i} class="stderr">{plainText(p.text)}</span> : <span key={i}>{plainText(p.text)}</span>))}
         </pre>
       )}
-      {pieces.length > 0 && pieces.some((p) => p.stream === 'stderr') && <p class="note">Standard error is shown in another colour.</p>}
+      {pieces.length > 0 && pieces.some((p) => p.stream === 'stderr') && <p class="note">Standard error is shown in a different color.</p>}
     </section>
   )
 }
 
-// plainText removes the colour codes of a terminal, and all states of a progress bar but the last.
+// plainText removes the color codes of a terminal, and all states of a progress bar but the last.
 function plainText(text: string): string {
   return text.replace(/\x1b\[[0-9;?]*[ -/]*[@-~]/g, '').replace(/\r\n/g, '\n').replace(/[^\n]*\r(?!$)/g, '')
 }

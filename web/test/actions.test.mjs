@@ -157,8 +157,8 @@ async function clickAll(t, { source, edit }, free) {
 
   await step('Submit', async () => {
     await page.goto('/new')
-    await until(async () => ({ loaded: (await page.getByLabel('Folder of the program').inputValue()) !== '' }), { loaded: true })
-    await page.getByLabel('Folder of the program').fill(dir)
+    await until(async () => ({ loaded: (await page.getByLabel('Working directory').inputValue()) !== '' }), { loaded: true })
+    await page.getByLabel('Working directory').fill(dir)
     await page.getByLabel('Name').fill('clicks')
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source)
     await button('Submit 6 trials').click()
@@ -223,12 +223,12 @@ async function clickAll(t, { source, edit }, free) {
   })
   await interrupt('additional seeds', 10)
 
-  await step('Change the sweep', async () => {
+  await step('Apply changes', async () => {
     const { edition } = await sweep()
     await page.locator('.source summary').click()
     await button('Edit').click()
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source.replace(...edit))
-    await button('Change the sweep').click()
+    await button('Apply changes').click()
     const changed = await until(sweep, { edition: edition + 1, state: 'running' })
     assert.ok(changed.source.includes(edit[1]) && changed.total > 16, JSON.stringify(changed))
     await button('Edit').waitFor()
@@ -252,7 +252,7 @@ async function clickAll(t, { source, edit }, free) {
     await until(sweep, { state: 'finished', finished: total })
     if (!free) await worker.stop()
     await page.getByRole('link', { name: 'clicks' }).click()
-    await confirm('Remove', 'Remove for good')
+    await confirm('Remove', 'Remove permanently')
     await page.getByRole('heading', { name: 'Sweeps' }).waitFor()
     assert.deepEqual((await api('/sweeps')).map((s) => s.name), ['probe'])
   })

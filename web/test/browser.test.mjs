@@ -100,7 +100,7 @@ test('a sweep file is planned as it is typed, its mistakes are shown, and it is 
   await page.getByRole('alert').filter({ hasText: 'grit' }).waitFor()
   await editor.fill(file)
   await page.getByLabel('Name').fill('descent')
-  await page.getByLabel('Folder of the program').fill(dir)
+  await page.getByLabel('Working directory').fill(dir)
   await button('Submit 24 trials').waitFor()
   await accessible('a new sweep')
   await button('Submit 24 trials').click()
@@ -147,7 +147,7 @@ test('means of curves follow the filter', async () => {
   await page.getByLabel('Filter').fill('width < 64')
   await until('two means', () => lines.at(-1) === 2)
   await page.getByLabel('Filter').fill('')
-  await curves.getByRole('combobox', { name: 'mean by' }).selectOption('')
+  await curves.getByRole('combobox', { name: 'mean by' }).selectOption('none')
   await until('all trials', async () => !(await filtered()))
 })
 
@@ -189,7 +189,7 @@ test('an expression filters as on the command line, and a wrong name is explaine
 })
 
 test('one slider moves the pictures of all trials', async () => {
-  const gallery = page.getByRole('region', { name: 'Pictures' })
+  const gallery = page.getByRole('region', { name: 'Images' })
   const slider = gallery.getByRole('slider')
   await slider.focus()
   await slider.press('Home')
@@ -212,7 +212,7 @@ test('trials are compared side by side', async () => {
   await rows().nth(0).locator('td:nth-child(2)').click()
   await rows().nth(1).locator('td:nth-child(2)').click()
   await page.getByRole('link', { name: 'Compare' }).click()
-  await page.getByRole('heading', { name: 'Side by side' }).waitFor()
+  await page.getByRole('heading', { name: 'Trial comparison' }).waitFor()
   await page.getByRole('img', { name: 'loss over the steps' }).waitFor()
   await accessible('two trials')
   // Others are added, and the differences are to the trial that is chosen.
@@ -252,9 +252,9 @@ test('a trial gets a star, a tag and a note, and the filter finds it', async () 
 
 test('one trial is stopped, and keeps its results', async () => {
   await rows().filter({ hasText: 'running' }).first().getByRole('link').click()
-  assert.match(await confirm('Stop', 'Stop'), /finished with the metrics that it has reported/)
-  await until('the end', async () => (await page.locator('.status .state').innerText()) === 'finished')
-  await page.getByText('stopped by a user').first().waitFor()
+  assert.match(await confirm('Stop', 'Stop'), /keeps the metrics that it has reported/)
+  await until('the end', async () => (await page.locator('.status .state').innerText()) === 'stopped early')
+  await page.locator('.status').getByText('stopped by a user').waitFor()
   await page.getByRole('heading', { name: 'Results' }).waitFor()
   await page.goBack()
   await until('the next trial', async () => (await rows().filter({ hasText: 'running' }).count()) === 3)
@@ -281,7 +281,7 @@ test('the sweep is cancelled, resumed, and its failures rerun', async () => {
 test('a trial tells what it printed, drew and was given, and runs again', async () => {
   await rows().first().getByRole('link').click()
   await page.getByText('epoch=6 loss=').waitFor()
-  await page.getByText('What happened').waitFor()
+  await page.getByRole('heading', { name: 'History' }).waitFor()
   await until('six pictures', async () => (await page.getByRole('region', { name: 'Artifacts' }).locator('img').count()) === 6)
   await accessible('a trial')
   await confirm('Rerun', 'Rerun')
@@ -351,7 +351,7 @@ test('the trials of two sweeps are seen together', async () => {
 
 test('the rows of the table stay in their places while the pointer is there', async () => {
   const jump = join(dir, 'jump')
-  writeFileSync(`${jump}.sh`, `case $1 in a=0) echo epoch=1 acc=0.5;; *) echo epoch=1 acc=0.1; while [ ! -e "${jump}" ]; do sleep 0.1; done; echo epoch=2 acc=0.9;; esac`)
+  writeFileSync(`${jump}.sh`, `case $1 in a=0) echo epoch=1 acc=0.5;; *) echo epoch=1 acc=0.1; while [ ! -e "${jump}" ]; do sleep 0.1; done; echo epoch=2 acc=0.9; while [ ! -e "${jump}.end" ]; do sleep 0.1; done;; esac`)
   writeFileSync(`${jump}.yaml`, 'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: jump.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {values: [0, 1]}}\n')
   run(['submit', `${jump}.yaml`, '--home', join(dir, 'home')])
   await page.goto('/sweep/jump')
@@ -365,6 +365,7 @@ test('the rows of the table stay in their places while the pointer is there', as
   assert.equal(await first.innerText(), '0')
   await again.click()
   await until('the new order', async () => (await first.innerText()) === '1')
+  writeFileSync(`${jump}.end`, '') // not earlier, because the new summary would move the table away from the pointer
 })
 
 test('the settings that decide run again with other seeds, and then have intervals', async () => {
@@ -382,7 +383,7 @@ test('an enlarged part of a long curve has more points', async () => {
   writeFileSync(long, 'method: grid\nmetric: {name: y, goal: minimize}\nparameters: {a: {value: 1}}\ncommand: [awk, "BEGIN { srand(1); for (i = 1; i <= 3000; i++) print \\"step=\\" i \\" y=\\" rand() }"]\n')
   run(['submit', long, '--home', join(dir, 'home')])
   await page.goto('/sweep/long')
-  const thinned = page.getByText('Long curves are drawn with fewer points')
+  const thinned = page.getByText('Long curves are downsampled')
   await thinned.waitFor()
   const box = await page.getByRole('img', { name: /^y over step/ }).boundingBox()
   await page.mouse.move(box.x + 300, box.y + 40)
@@ -419,7 +420,7 @@ test('a page whose coordinator has gone says so, and comes back by itself with w
   const { host } = new URL(site.address)
   await site.stop()
   site = null
-  const gone = page.getByRole('alert').filter({ hasText: 'has not answered since' })
+  const gone = page.getByRole('alert').filter({ hasText: 'has not responded since' })
   await gone.waitFor()
   assert.equal(await count(), '24 trials')
   site = await serve(join(dir, 'home'), 3, { GATE: gate }, host)

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { compared, meant } from '../src/comparisons'
 import { columnsOf, diverged, smooth } from '../src/curvedata'
 import { alike, apart, duration, number, shortNames, whole, within } from '../src/format'
+import { historyOf } from '../src/history'
 import { Kind, Model, seedsOf } from '../src/model'
 import { nameOf } from '../src/column'
 import { take } from '../src/labels'
@@ -138,7 +139,7 @@ test('colours are by value: results that hardly differ look alike, and a few ver
   const { from, to, beyond } = m.rampOf()
   assert.deepEqual([from, to, beyond, m.shade[7], m.shade[0]], [1.38, 1, true, 0, 1])
   assert.ok(Math.abs(m.shade[19] - 0.5) < 0.01)
-  m.colourBy('-rank')
+  m.colorBy('-rank')
   assert.ok(m.shade[7] === 0 && m.shade[39] > 0)
 })
 
@@ -206,4 +207,33 @@ test('no trial is the best if the parameters had no effect', () => {
   assert.ok(!alike([0.5, 0.5], [1, 1]), 'repeats of one setting')
   assert.ok(!alike([0.5], [1]))
   assert.ok(!alike([NaN, NaN], [1, 2]), 'no results')
+})
+
+test('a filter may compare a column with one of its values without quotes', () => {
+  const columns = new Map([['opt', { texts: ['adamw', 'lr', 'true'] }], ['lr', {}]])
+  assert.equal(meant('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns), 'opt == "adamw" && opt != lr && opt == true && opt == sgd && note == "opt == adamw"')
+})
+
+test('the summary decides which configurations have a color, and the best other trials fill the remaining places', () => {
+  const m = modelOf('acc', true, [
+    ['index', 'trial', [0, 1, 2, 3, 4, 5, 6, 7]],
+    ['lr', 'parameter', [1, 1, 2, 2, 3, 4, 5, 6]],
+    ['seed', 'parameter', [0, 1, 0, 1, 0, 0, 0, 0]],
+    ['acc', 'best', [0.9, 0.1, 0.8, 0.8, 0.2, 0.5, 0.4, 0.3]],
+  ])
+  assert.deepEqual([...m.standings], [0, 0, 1, 1, -1, 2, 3, 4])
+  m.summarize({ settings: [{ mean: 0.8, trials: [2, 3] }], baseline: { trials: [4], mean: 0.2 } })
+  assert.deepEqual([...m.standings], [1, 1, 0, 0, -1, 2, 3, 4])
+  assert.deepEqual([m.isBaseline(4), m.isBaseline(0), m.baselineResult], [true, false, 0.2])
+})
+
+test('the best result so far follows the order in which trials ended, and failed trials cost compute', () => {
+  const m = modelOf('loss', false, [
+    ['state', 'trial', [0, 0, 1, 0, 2], ['finished', 'failed', 'running']],
+    ['started', 'start', [1e9, 1e9, 3e9, 12e9, 12e9]],
+    ['duration_s', 'trial', [10, 2, 3, 4, 1]],
+    ['loss', 'best', [0.3, 0.5, 0.1, 0.4, 0.2]],
+  ])
+  const { spent, records, total, since } = historyOf(m)
+  assert.deepEqual([[...spent], records, total, since], [[15, 2, 5, 19, NaN], [1, 0], 19, 1])
 })
