@@ -25,7 +25,11 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	if err != nil {
 		return nil, err
 	}
-	if why := l.spec.CannotSettle(); why != "" {
+	source, file, err := c.withoutIdlePruner(sw, l.spec)
+	if err != nil {
+		return nil, err
+	}
+	if why := file.CannotSettle(); why != "" {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q: settle %s", sweeps.ErrConflict, sw.Name, why)
 	}
 	if sw.State.Terminal() && l.displacesGrid(sw.Next) {
@@ -35,7 +39,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 		options = spec.Settle{Within: cmp.Or(options.Within, old.Within), MaxSeeds: cmp.Or(options.MaxSeeds, old.MaxSeeds)}
 	}
 	if old := l.spec.Settle; old == nil || *old != options {
-		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, Of: len(sw.Versions) + 1}
+		edit := sweeps.Edit{Source: spec.WithSettle(source, options), File: sw.File, Of: len(sw.Versions) + 1}
 		if _, _, err := c.Edit(ctx, string(sw.ID), edit); err != nil {
 			if wrong := (*spec.FileError)(nil); errors.As(err, &wrong) { // its position is in a line that the user has not written
 				err = fmt.Errorf("%w: cannot settle sweep %q: %s", sweeps.ErrInvalid, sw.Name, wrong.Message)
@@ -49,6 +53,25 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 		return nil, err
 	}
 	return c.Sweep(string(sw.ID))
+}
+
+// withoutIdlePruner returns the file of a sweep, without the default pruner of an Optuna objective if the sweep has ended and no trial
+// was stopped. All training runs are complete then, as settling requires.
+func (c *Coordinator) withoutIdlePruner(sw *sweeps.Sweep, file *spec.Spec) ([]byte, *spec.Spec, error) {
+	source, has := file.WithoutDefaultPruner()
+	if !has || !sw.State.Terminal() {
+		return sw.Source, file, nil
+	}
+	stopped := false
+	err := c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
+		stopped = t.Outcome.Class == sweeps.ClassStopped
+		return !stopped
+	})
+	if err != nil || stopped {
+		return sw.Source, file, err
+	}
+	file, err = spec.Parse(source, sw.File)
+	return source, file, err
 }
 
 // resumeSettling starts the next round of a sweep that has ended, if it needs one. The dispatcher asks for the rounds of any other

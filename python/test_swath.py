@@ -408,7 +408,84 @@ class Objectives(InDirectory):
         s = swath.run(objective, home=self.home)
         for row in s.results():
             curve = [point["value"] for point in s.series("value", trial=row["index"])]
-            self.assertEqual(([5, 6, 1], None) if row["prunes"] else ([1], 6), (curve, row.get("intermediate")))
+            self.assertEqual(([5, 6, 1], None if row["prunes"] else 6), (curve, row.get("intermediate")))
+
+    def test_early_terminate_needs_no_should_prune(self):
+        def objective(trial):
+            x = trial.suggest_categorical("x", [0, 1, 2, 3, 9])
+            for step in range(12):
+                trial.report(x, step)
+                if (x, step) == (9, 5) and os.path.exists("wait"):
+                    time.sleep(60)
+
+        s = swath.run(objective, slots=1, home=self.home)
+        self.assertEqual([0, 1, 2, 3, 9], [row["best.value"] for row in s.results()], "none was pruned")
+        Path("wait").touch()
+        rule = {"type": "hyperband", "min_iter": 2, "eta": 2}
+        s = swath.run(objective, {"x": [0, 1, 2, 3, 9]}, early_terminate=rule, slots=1, home=self.home)
+        self.assertEqual([{"class": "stopped"}], s.results(where="x == 9", columns="class"))
+
+    def test_constraints_name_suggested_parameters(self):
+        def objective(trial):
+            width, heads = trial.suggest_int("width", 8, 64), trial.suggest_categorical("heads", [3, 7])
+            assert width % heads == 0
+            assert trial.suggest_categorical("act", [None, abs, max]) is max
+            return trial.suggest_float("x", 0, 1)
+
+        constraints = ["width % heads == 0", "act != 'None'", '$env["act"] != "abs"', "widht < 3"]
+        with self.assertWarnsRegex(UserWarning, "does not suggest widht"):
+            s = swath.run(objective, trials=5, slots=2, constraints=constraints, home=self.home)
+        self.assertEqual([{"class": "ok"}] * 5, s.results(columns="class"))
+        self.assertIs(max, s.best.params["act"])
+        with self.assertRaisesRegex(swath.Error, "(?s)failed before it suggested x.*ZeroDivisionError"):
+            swath.run(lambda trial: 1 / 0, trials=1, constraints=["x > 0"], home=self.home)
+
+    def test_a_constrained_value_is_never_replaced(self):
+        def objective(trial):
+            top = trial.suggest_categorical("top", [1, 5])
+            return trial.suggest_int("x", top, top + 1)
+
+        s = swath.run(objective, {"top": [1, 5]}, constraints=["x > 1"], home=self.home)
+        self.assertEqual(["finished", "failed"], [row["state"] for row in s.results()])
+        self.assertIn("hint: declare x in parameters", s.logs(1))
+
+    def test_exclude_names_a_conditional_parameter(self):
+        def objective(trial):
+            sgd = trial.suggest_categorical("optimizer", ["adam", "sgd"]) == "sgd"
+            return trial.suggest_int("momentum", 1, 3) if sgd else 0
+
+        rows = swath.run(objective, exclude=[{"momentum": 2}], home=self.home).results()
+        self.assertEqual([("adam", None), ("sgd", 1), ("sgd", 3)], [(r["optimizer"], r.get("momentum")) for r in rows])
+
+    def test_budget_names_a_suggested_parameter(self):
+        def objective(trial):
+            return trial.suggest_float("x", 0, 1) + 1 / trial.suggest_int("epochs", 1, 3)
+
+        rows = swath.run(objective, trials=4, method="asha", budget="epochs", slots=1, home=self.home).results()
+        self.assertEqual([3, 1, 1, 1], [row["epochs"] for row in rows])
+        self.assertEqual(min(row["x"] for row in rows[1:]), rows[0]["x"])
+
+    def test_extend_outside_the_range(self):
+        def objective(trial):
+            return len(trial.suggest_categorical("size", ["s"])) - trial.suggest_int("epochs", 1, 2)
+
+        s = swath.run(objective, home=self.home).extend(epochs=100, size="xl")
+        self.assertEqual(({"epochs": 100, "size": "xl"}, -98), (s.best.params, s.best["value"]))
+        self.extend(s, "--best=1", "--seeds=2")
+        self.assertEqual([-98, -98, -1, 0], [row["value"] for row in s.results()])
+
+    def test_seeds_are_added_later(self):
+        s = swath.run(lambda x, seed=9: x + seed, {"x": [1]}, home=self.home)
+        self.extend(s, "--best=1", "--seeds=2")
+        self.assertEqual([1, 10], [row["value"] for row in s.results()])
+        s = swath.run(lambda trial: trial.suggest_int("x", 0, 1), home=self.home)
+        self.extend(s, "--settle", "--max-seeds=3")
+        self.assertGreater(len(s.results(where="x == 0 && value == 0")), 1)
+
+    def extend(self, sweep, *flags):
+        command = [sys.executable, "-m", "swath", "extend", sweep.name, *flags, "--home", self.home]
+        done = subprocess.run(command, capture_output=True, text=True)
+        self.assertEqual(0, done.returncode, done.stderr)
 
     def test_several_values(self):
         def objective(trial):

@@ -8,6 +8,13 @@ import (
 	"swath/sweeps"
 )
 
+func (p *Policy) startParams(t *sweeps.Trial) sweeps.Params {
+	if p.StartParams == nil {
+		return t.Params
+	}
+	return p.StartParams(t)
+}
+
 // takeSuggestions moves what an attempt suggested from its outcome to its trial. Of several machines, only the first one counts.
 func (p *Policy) takeSuggestions(t *sweeps.Trial, e *Exited) {
 	if p.DefineByRun && t.Worker == e.Worker && (e.Outcome.Suggested != "" || e.Outcome.OK()) {

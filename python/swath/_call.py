@@ -89,7 +89,7 @@ class Call:
             self.spec = script | self.spec
 
     def _function(self, function: Callable[..., Any], parameters: Mapping[str, Any] | None, several: bool) -> None:
-        from . import _function, _optuna, _released, _state  # training scripts import swath too, and need none of them
+        from . import _function, _optuna, _probe, _released, _state  # training scripts need none of them
 
         spec, travels, name = self.spec, self._verb == "submit", _function.name_of(function)
         self.is_objective = _optuna.is_objective(function, parameters is not None)
@@ -123,9 +123,12 @@ class Call:
             )
             self.choices = {}
             return
+        named = _probe.names(spec, declared) if self.is_objective else []
         if self.is_objective:
-            how["objective"] = self._objective(declared, goals)
+            how["objective"] = self._objective(declared, goals) | ({"probed": named} if named else {})
         folder = _function.save(function, how, self.choices, self._home, travels)
+        if named:
+            _probe.declare(spec, declared, named, folder / "trial.py")
         self.spec = _function.keys(name, folder, travels) | {"parameters": declared or None} | spec
         self.folder = str(folder) if travels else None
 

@@ -97,22 +97,29 @@ func (p *Plan) proposeByRun(index, number int64, rung int, trials, earlier []*sw
 	return sweeps.Planned{Index: index, ID: p.id(params, index/p.repeat), Params: params, Why: why}, nil
 }
 
-// enqueued sets an evaluator to a configuration of include, and returns the values that the sweep file does not declare.
+// enqueued sets an evaluator to a configuration of include, and returns the values that the sweep file does not declare. The
+// declared parameters that the configuration leaves open are drawn until the constraints hold.
 func (p *Plan) enqueued(e *evaluator, number int64) (sweeps.Params, error) {
-	if err := p.drawTo(e, number); err != nil {
-		return nil, err
-	}
-	e.invalidate()
 	point := p.spec.Enqueued[number]
 	values := maps.Clone(point)
-	for i, q := range p.spec.Space.params {
-		if v, has := point.Get(q.name()); has {
-			e.set(i, v)
-			delete(values, q.name())
-			delete(values, q.path[0])
+	var by *expression
+	for try := range maxTries {
+		e.invalidate()
+		for i, q := range p.spec.Space.params {
+			if v, has := point.Get(q.name()); has {
+				e.set(i, v)
+				delete(values, q.name())
+				delete(values, q.path[0])
+			} else if q.dist != Constant && q.dist != Derived {
+				e.set(i, q.quantile(p.spread(i, number, try)))
+			}
+		}
+		var err error
+		if by, err = e.firstFalse(p.spec.Space.constraints); by == nil {
+			return values, err
 		}
 	}
-	return values, nil
+	return nil, fmt.Errorf("%w: item %d of include is ruled out by %s", sweeps.ErrInvalid, number+1, by.owner)
 }
 
 // searchByRun proposes a point of the declared and the learned dimensions. It sets the evaluator to the declared part.
@@ -222,14 +229,14 @@ func (p *Plan) inherit(params sweeps.Params, from *sweeps.Trial, explore bool, i
 }
 
 // extendSuggested moves the changes of suggested parameters from changed to params, and reports whether any of them differs. It
-// rejects a value outside the range, because the trial would replace that value.
-func extendSuggested(from *sweeps.Trial, changed map[string]any, params sweeps.Params) (differs bool, err error) {
+// rejects a value outside the range if the trial would replace that value; see [Spec.StartParams].
+func (p *Plan) extendSuggested(from *sweeps.Trial, changed map[string]any, params sweeps.Params) (differs bool, err error) {
 	for _, s := range sweeps.ParseSuggestions(from.Suggested) {
 		v, has := changed[s.Name]
-		if !has {
+		if !has || !p.spec.Space.lacks(s.Name) {
 			continue
 		}
-		if r := rangeOf(s); math.IsNaN(r.coordinate(v)) {
+		if r := rangeOf(s); math.IsNaN(r.coordinate(v)) && !p.spec.runsFunction() {
 			return false, fmt.Errorf("%s=%s is outside the range that the trial defines (%s)\nhint: declare %[1]s in the parameters of the sweep",
 				s.Name, sweeps.FormatValue(v), r.describe().Text)
 		}

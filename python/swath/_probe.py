@@ -1,0 +1,227 @@
+"""Declares the parameters of an Optuna objective that other arguments name, such as `constraints` and `budget`.
+
+swath must know their ranges before it proposes the first trial. So the objective is started in a separate process,
+which ends as soon as it has suggested them. All other parameters stay define-by-run.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any
+
+from . import _choices, _optuna, _released
+from ._call import _plain, warn
+from ._program import Error, environment
+
+Suggestions = dict[str, dict[str, Any]]  # by name, in the order of the calls
+
+MAX_BRANCHES = 24  # that are tried to find one name
+MAX_INTEGERS = 10  # a longer range is assumed not to select a branch
+PATIENCE = 10.0  # seconds without a suggestion, after which the objective is assumed to be training
+TOKEN = re.compile(r"""\$env\[\s*["'](.*?)["']\s*\]|"[^"]*"|'[^']*'|(?<![\w.#$])([^\W\d]\w*)\b(?!\s*\()""")
+KEYWORDS = {"and", "or", "not", "in", "true", "false", "nil", "matches", "contains", "startsWith", "endsWith"}
+KEYWORDS |= {"let", "if", "else", "metrics", "True", "False", "None"}
+
+
+def names(spec: Mapping[str, Any], declared: Mapping[str, Any]) -> list[str]:
+    """Return the names that a call uses as parameters, but does not declare."""
+    found = _read(spec, declared) + [name for point in _exclusions(spec) for name in point]
+    found += [name for group in _listed(spec.get("zip")) for name in _listed(group)] + [_budget(spec)]
+    return [n for n in dict.fromkeys(found) if n and n not in declared and n.partition(".")[0] not in declared]
+
+
+def declare(spec: dict[str, Any], declared: dict[str, Any], wanted: list[str], program: Path) -> None:
+    """Add the wanted parameters to `declared`, and adapt the constraints and exclusions of `spec` to them."""
+    probe, read = _Probe(program, wanted, declared), _read(spec, declared)
+    missing = [name for name in wanted if probe.find(name) is None]
+    if missing and len(probe.errors) == len(probe.runs):
+        raise Error(
+            f"the objective failed before it suggested {missing[0]}, whose range is needed in advance\n"
+            f"{probe.errors[0]}\nhint: fix the error, or declare {missing[0]} in parameters"
+        )
+    for name in wanted:
+        if not (found := probe.find(name)) or name in declared:
+            continue
+        suggestion = found[name]
+        parent, values = ("", []) if name in read else probe.condition(name, found)  # expressions need a value
+        if parent and parent not in declared:
+            declared[parent] = {"values": _branches(found[parent])}
+            _translate_labels(spec, parent, found[parent].get("choices", []))
+        declared[name] = _parameter(suggestion, name == _budget(spec))
+        if parent and "when" not in declared[parent]:
+            declared[name]["when"] = f"$env[{json.dumps(parent)}] in [{', '.join(map(_literal, values))}]"
+        _translate_labels(spec, name, suggestion.get("choices", []))
+    for name in missing:
+        constraints = [c for c in _listed(spec.get("constraints")) if name not in _names_in(c)]
+        exclude = [p for p in _listed(spec.get("exclude")) if not isinstance(p, Mapping) or name not in p]
+        for key, kept in ("constraints", constraints), ("exclude", exclude):
+            if len(kept) < len(_listed(spec.get(key))):
+                spec[key] = kept or None
+                warn(
+                    f"the objective does not suggest {name}, so the items of {key} that name it have no effect\n"
+                    f"hint: check the name, or declare it in parameters; write a metric as metrics.{name}"
+                )
+
+
+class _Probe:
+    """Runs an objective until it has suggested the wanted names."""
+
+    def __init__(self, program: Path, wanted: list[str], declared: Mapping[str, Any]) -> None:
+        self._program, self._wanted = program, wanted
+        self._declared = {name: dict(parameter) for name, parameter in declared.items()}
+        self.runs: dict[str, Suggestions] = {}
+        self.errors: list[str] = []
+
+    def find(self, name: str) -> Suggestions | None:
+        """Search the branches of the objective, breadth first, for a run that suggests a name."""
+        queue: list[dict[str, Any]] = [{}]
+        for _ in range(MAX_BRANCHES):
+            if not queue:
+                break
+            fixed = queue.pop(0)
+            found = self._run(fixed)
+            if name in found:
+                return found
+            before: dict[str, Any] = {}
+            for other, suggestion in found.items():
+                if other not in fixed:
+                    queue += [{**before, other: v} for v in self._values(suggestion) if v != suggestion["value"]]
+                before[other] = suggestion["value"]
+        return None
+
+    def condition(self, name: str, found: Suggestions) -> tuple[str, list[Any]]:
+        """Return the first parameter that decides whether a name is suggested, and the values with which it is."""
+        earlier = {other: found[other]["value"] for other in list(found)[: list(found).index(name)]}
+        for parent, value in earlier.items():
+            values = self._values(found[parent])
+            having = [v for v in values if v == value or name in self._run({**earlier, parent: v}, name)]
+            if len(having) < len(values):
+                return parent, having
+        return "", []
+
+    def _values(self, suggestion: Mapping[str, Any]) -> list[Any]:
+        own = self._declared.get(suggestion["name"])
+        return _branches(suggestion) if own is None else list(own.get("values", []))
+
+    def _run(self, fixed: dict[str, Any], until: str = "") -> Suggestions:
+        key = json.dumps([fixed, until], default=_plain)
+        if key not in self.runs:
+            firsts = {name: p.get("values") or [p.get("value", p.get("min"))] for name, p in self._declared.items()}
+            params = {name: values[0] for name, values in firsts.items() if values[0] is not None}
+            with tempfile.TemporaryDirectory() as directory:
+                self.runs[key] = self._start(Path(directory), params | fixed, [until] if until else self._wanted)
+        return self.runs[key]
+
+    def _start(self, directory: Path, params: dict[str, Any], until: list[str]) -> Suggestions:
+        given, report, log = directory / "params", directory / "report", directory / "log"
+        given.write_text(json.dumps({"seed": 0} | params, default=_plain), encoding="utf-8")
+        report.touch()
+        env = environment() | {"SWATH_PARAMS": str(given), "SWATH_REPORT": str(report)}
+        env |= {"SWATH_CHECKPOINT_DIR": str(directory), _optuna.PROBE: json.dumps(until)}
+        found: Suggestions = {}
+        with open(log, "wb") as output:
+            began = latest = time.monotonic()
+            command = [sys.executable, os.fspath(self._program)]
+            process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            try:
+                while True:
+                    code, known = process.poll(), len(found)
+                    lines = report.read_text(encoding="utf-8").split("\n")[:-1]
+                    suggestions = [json.loads(line)["suggest"] for line in lines if line.startswith('{"suggest"')]
+                    found = {suggestion["name"]: suggestion for suggestion in suggestions}
+                    latest = time.monotonic() if len(found) > known else latest
+                    if code is not None or (found and time.monotonic() > latest + PATIENCE + latest - began):
+                        break
+                    time.sleep(0.02)
+            finally:
+                process.kill()
+                process.wait()
+        if code:
+            self.errors.append("\n".join(log.read_text(encoding="utf-8", errors="replace").splitlines()[-20:]))
+        return found
+
+
+def _branches(suggestion: Mapping[str, Any]) -> list[Any]:
+    """Return the values of a parameter that may select a branch of the objective."""
+    if not suggestion.get("integer"):
+        return list(suggestion.get("choices", []))
+    values = range(suggestion["min"], suggestion["max"] + 1, suggestion["step"])
+    return list(values) if len(values) <= MAX_INTEGERS else []
+
+
+def _parameter(suggestion: Mapping[str, Any], is_budget: bool) -> dict[str, Any]:
+    """Return a suggested range as a parameter of a sweep file."""
+    if "choices" in suggestion:
+        return {"values": suggestion["choices"]}
+    bounds, step = {"min": suggestion["min"], "max": suggestion["max"]}, suggestion["step"]
+    if bounds["min"] == bounds["max"]:
+        return {"value": bounds["min"]}
+    if suggestion["integer"] and suggestion["log"] and not is_budget:
+        return {**bounds, "distribution": "q_log_uniform_values", "q": 1}
+    if suggestion["integer"] and step == 1:
+        return bounds
+    if step:
+        return {**bounds, "step": step}
+    return {**bounds, "distribution": "log_uniform_values" if suggestion["log"] else "uniform"}
+
+
+def _translate_labels(spec: dict[str, Any], name: str, choices: list[Any]) -> None:
+    """Let constraints and exclusions refer to an object by its name or text, such as "None" or "relu"."""
+    labels = _released.labels(map(_choices.decode, choices))
+    renamed = {label: c for label, c in zip(labels, choices) if isinstance(label, str) and label not in choices}
+
+    def value(given: Any) -> Any:
+        return renamed.get(given, given) if isinstance(given, str) else _choices.encode([given])[0]
+
+    def text(token: re.Match[str]) -> str:
+        is_label = token[0][0] in "\"'" and token[0][1:-1] in renamed
+        return _literal(renamed[token[0][1:-1]]) if is_label else token[0]
+
+    if _exclusions(spec):
+        spec["exclude"] = [
+            {**p, name: value(p[name])} if isinstance(p, Mapping) and name in p else p for p in spec["exclude"]
+        ]
+    if renamed and spec.get("constraints"):
+        spec["constraints"] = [TOKEN.sub(text, c) if name in _names_in(c) else c for c in _listed(spec["constraints"])]
+
+
+def _literal(value: Any) -> str:
+    return "nil" if value is None else json.dumps(value, ensure_ascii=False)
+
+
+def _read(spec: Mapping[str, Any], declared: Mapping[str, Any]) -> list[str]:
+    """Return the names that expressions read, except for metrics and the seed of `repeat`."""
+    metrics = [spec.get("metric"), *_listed(spec.get("metrics"))]
+    others = {str(m.get("name") if isinstance(m, Mapping) else m).partition(".")[0] for m in metrics}
+    others |= {"seed"} if spec.get("repeat") else set()
+    texts = _listed(spec.get("constraints")) + [p.get(key) for p in declared.values() for key in ("expr", "when")]
+    return [name for text in texts for name in _names_in(text) if name not in others]
+
+
+def _names_in(expression: Any) -> list[str]:
+    if not isinstance(expression, str):
+        return []
+    ignored = {"", *KEYWORDS, *re.findall(r"\blet\s+(\w+)", expression)}
+    return [quoted or plain for quoted, plain in TOKEN.findall(expression) if quoted or plain not in ignored]
+
+
+def _exclusions(spec: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    points: Iterable[Any] = spec["exclude"] if isinstance(spec.get("exclude"), (list, tuple)) else []
+    return [point for point in points if isinstance(point, Mapping)]
+
+
+def _budget(spec: Mapping[str, Any]) -> str:
+    budget = spec.get("budget")
+    return str((budget.get("parameter") if isinstance(budget, Mapping) else budget) or "")
+
+
+def _listed(value: Any) -> list[Any]:
+    return list(value) if isinstance(value, (list, tuple)) else [] if value is None else [value]

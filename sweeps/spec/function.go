@@ -1,0 +1,46 @@
+package spec
+
+import (
+	"bytes"
+	"maps"
+	"path/filepath"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// This file has what is special about the sweep files that the Python module writes for a function.
+
+// runsFunction reports whether the program is a saved Python function. It reads its parameters from SWATH_PARAMS, and not from the
+// command line.
+func (s *Spec) runsFunction() bool {
+	return filepath.Base(s.Program) == "trial.py" && len(s.Command) == 2 && bytes.HasPrefix(s.source, []byte(`{"name": `))
+}
+
+// exactParameter tells an Optuna objective not to fit its values to the ranges that it suggests; see python/swath/_optuna.py.
+const exactParameter = "swath:exact"
+
+// StartParams returns the parameters that an attempt receives. The values of a trial that extends or repeats another one are not
+// proposals, so an objective must use them even if they are outside its ranges.
+func (s *Spec) StartParams(t *sweeps.Trial) sweeps.Params {
+	derived := strings.HasPrefix(t.Why, byExtending) || strings.HasPrefix(t.Why, byRepeating) || strings.HasPrefix(t.Why, bySettling)
+	if !derived || !s.DefineByRun || !s.runsFunction() {
+		return t.Params
+	}
+	params := sweeps.Params{exactParameter: true}
+	maps.Copy(params, t.Params)
+	return params
+}
+
+// WithoutDefaultPruner returns the sweep file without the pruner that the Python module gives every Optuna objective. It reports
+// false if the file has no such pruner.
+func (s *Spec) WithoutDefaultPruner() (source []byte, ok bool) {
+	if s.DefineByRun && s.runsFunction() {
+		for _, pruner := range []string{`{"type": "median"}`, `{"type": "median", "guard": true}`} {
+			if before, after, found := bytes.Cut(s.source, []byte(`, "early_terminate": `+pruner)); found {
+				return bytes.Join([][]byte{before, after}, nil), true
+			}
+		}
+	}
+	return nil, false
+}
