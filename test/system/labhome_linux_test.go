@@ -133,7 +133,7 @@ func TestLabTakeover(t *testing.T) {
 	harness.Swath(t, "login", addr, "--home", box).Want(t, 0)
 	harness.Swath(t, "submit", sweep("tuesday", "2"), "--home", next).Want(t, 0)
 	harness.Swath(t, "watch", "tuesday", "--home", next).Want(t, 0)
-	harness.Swath(t, "log", "--home", next).Want(t, 0).Stdout(t, "restore", "from the backup of", "is missing")
+	harness.Swath(t, "log", "--home", next).Want(t, 0).Stdout(t, "restore", "from the backup of", "are missing")
 
 	// The first machine is back, with the folder of its backups and without it. A worker's service has the old address.
 	harness.Start(t, append([]string{"coordinator", "--home", old, "--listen", "0.0.0.0:0"}, toNAS...)...).Wait().Want(t, 3).
