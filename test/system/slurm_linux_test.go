@@ -60,6 +60,7 @@ KillWait=5
 NodeName=node1 NodeHostname=%[1]s NodeAddr=127.0.0.1 Port=%[4]d CPUs=2 State=UNKNOWN
 NodeName=node2 NodeHostname=%[1]s NodeAddr=127.0.0.1 Port=%[5]d CPUs=2 State=UNKNOWN
 PartitionName=main Nodes=node1,node2 Default=YES State=UP MaxTime=20
+PartitionName=closed Nodes=node1 State=DOWN Hidden=YES
 `, host, dir, freePort(t), freePort(t), freePort(t), socket)
 	if err := os.WriteFile(conf, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
@@ -171,6 +172,32 @@ func TestLaunchSlurm(t *testing.T) {
 	}
 	testutil.Until(t, "the queue to be empty again", empty)
 	l.Stop().Want(t, 0)
+}
+
+// The status shows why Slurm does not start a job, and corrected options replace the job.
+func TestCorrectingSlurmOptions(t *testing.T) {
+	t.Parallel()
+	s := harness.Slurm{T: t, Env: []string{startSlurm(t)}}
+	home := t.TempDir()
+	harness.Coordinator(t, home, "--http", "off")
+	file := "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nresources: {memory: 1MiB}\nparameters: {x: {value: 1}}\n"
+	harness.Swath(t, "submit", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0)
+	once := func(args ...string) harness.Outcome {
+		return s.Launch(append([]string{"--home", home, "--once", "--", "--mem-per-cpu=1M"}, args...)...).Wait()
+	}
+	once("--partition=typo").Want(t, 2)
+	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, "the slurm launcher cannot submit a job", "nvalid partition")
+	once("--partition=closed").Want(t, 0).Stderr(t, "is queued")
+	const reason = "1 slurm job cannot start: PartitionDown (partition closed)"
+	testutil.Until(t, "the status to show the reason", func() bool {
+		once("--partition=closed").Want(t, 0)
+		return strings.Contains(harness.Swath(t, "status", "s", "--home", home, "--json").Out, `"waiting":["`+reason)
+	})
+	once().Want(t, 0).Stderr(t, "because it was submitted with other options", "is queued")
+	harness.Swath(t, "watch", "s", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+	if jobs := s.Run("squeue", "--noheader", "--all", "--partition=closed"); jobs != "" {
+		t.Errorf("the outdated job remains:\n%s", jobs)
+	}
 }
 
 // People also start workers with a job array. The jobs share a home, and each is a member. When Slurm ends them at their time limit, their
