@@ -51,6 +51,7 @@ type Options struct {
 type state struct {
 	Jobs     map[string]*jobState `json:"jobs"`               // by id
 	RanOut   []string             `json:"ran_out"`            // the latest jobs that the scheduler killed for lack of memory
+	Killed   map[string]string    `json:"killed,omitempty"`   // the sweeps of those jobs, by id, while their workers still hold trials
 	Failed   int                  `json:"failed"`             // consecutive jobs that ran no trial
 	Failures map[string]string    `json:"failures,omitempty"` // the latest such failure, by sweep
 	Template string               `json:"template,omitempty"` // of the jobs that failed
@@ -80,7 +81,7 @@ const (
 
 // New returns an autoscaler for the sweeps of a coordinator.
 func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
-	return &Autoscaler{cl: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, Failures: map[string]string{}}}
+	return &Autoscaler{cl: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, Killed: map[string]string{}, Failures: map[string]string{}}}
 }
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
@@ -176,6 +177,13 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	}
 
 	plan := launch.Policy{Template: k.queue.Template(), Slots: k.options.Slots, Limit: k.options.Limit}.Decide(demands, jobs)
+	// Until a killed worker's lease has expired, its trials do not count as out of memory, and would get another job that is too small.
+	maps.DeleteFunc(k.Killed, func(id, _ string) bool {
+		return !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return strings.HasSuffix(w.Name, "-"+id) })
+	})
+	for _, sweep := range k.Killed {
+		plan.Submit = slices.DeleteFunc(plan.Submit, func(d launch.Demand) bool { return d.Sweep == sweep && !d.More })
+	}
 	jobs, err = k.cancel(ctx, jobs, plan.Cancel)
 	if err != nil {
 		failure = err

@@ -32,6 +32,7 @@ type cluster struct {
 	template        string
 	jobs            []launch.Job
 	serial          int
+	killed          bool  // jobs end for lack of memory
 	refusal, denial error // of Submit and of Cancel
 }
 
@@ -72,7 +73,7 @@ func (c *cluster) Describe(context.Context, launch.Need) (string, error) { retur
 func (c *cluster) Largest(context.Context) int64                         { return 0 }
 
 func (c *cluster) Result(context.Context, string) launch.Result {
-	return launch.Result{Failed: true, Message: "no such executable"}
+	return launch.Result{Failed: true, OutOfMemory: c.killed, Message: "no such executable"}
 }
 
 func (c *cluster) Submit(_ context.Context, n launch.Need, _ string) (string, error) {
@@ -171,6 +172,21 @@ func TestLostWorker(t *testing.T) {
 	c.down = nil
 	c.pass("1", absent)
 	c.now = c.now.Add(6 * time.Minute)
+	c.pass("2", "1 test job is waiting")
+}
+
+// A job is not replaced before the coordinator knows what became of its trial.
+func TestKilledJob(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.pass("1", "1 test job is waiting")
+	c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{Name: "test-1"}, Connected: true, Running: 1}}
+	c.sweep.Begun = 1
+	c.pass("1", "")
+	c.jobs, c.killed, c.sweep.Begun = nil, true, 0
+	c.pass("", "")
+	c.pass("", "")
+	c.workers = nil
 	c.pass("2", "1 test job is waiting")
 }
 

@@ -95,7 +95,7 @@ func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result
 		k.revoke(ctx, job.Token)
 	}
 	if result.OutOfMemory {
-		k.RanOut = appendRecent(k.RanOut, id)
+		k.RanOut, k.Killed[id] = appendRecent(k.RanOut, id), job.Sweep
 	}
 	switch {
 	case job.Met && result.Failed && !result.Forgotten:
