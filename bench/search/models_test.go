@@ -86,7 +86,7 @@ func TestBadModels(t *testing.T) {
 		space + `[[0.5, 1, 3], [2, 1, 3]]}`:   "trial 1: lr is 2, outside of its range",
 		space + `[[0.5, 2, 3]]}`:              "trial 0: kernel is 2, outside of its range",
 		space + `[[0.5, 1, 3], [0.6, 1, 3]]}`: "a typical random trial has the best loss",
-		"":                                    "there is no .json.gz file in the folder",
+		"":                                    "there is no .json.gz file in the directory",
 	} {
 		folder := t.TempDir()
 		if text != "" {
