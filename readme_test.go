@@ -511,6 +511,9 @@ func testManualSweepFiles(t *testing.T, blocks []block) {
 				file += line + "\n"
 			}
 		}
+		if key == "patience" { // only a search can end early
+			file = strings.Replace(file, "method: grid", "method: bayes", 1)
+		}
 		plan("the example of "+key, file)
 	}
 }
