@@ -45,6 +45,7 @@ func (a *invocation) addCommands(root *cobra.Command) {
 			cmd := commands[name]
 			cmd.GroupID, cmd.Aliases = g.title, append(cmd.Aliases, commandAliases[name]...)
 			a.defaultSweepArg(cmd)
+			a.sweepFileArgs(cmd)
 			root.AddCommand(cmd)
 		}
 		root.SetHelpCommandGroupID(g.title)

@@ -2,7 +2,11 @@ package cli
 
 import (
 	"io"
+	"regexp"
+	"slices"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
 // A word of another program leads to commands that exist, and is no command itself: its entry would never be read.
@@ -32,4 +36,25 @@ func TestEveryCommandHasAGroup(t *testing.T) {
 			t.Errorf("add the command %s to groups", cmd.Name())
 		}
 	}
+}
+
+// Cobra's own messages, such as "requires at least 1 arg(s)", do not say which arguments a command takes.
+func TestWrongNumberOfArguments(t *testing.T) {
+	t.Parallel()
+	raw := regexp.MustCompile(`arg\(s\)|^unknown command`)
+	var visit func(parent *cobra.Command)
+	visit = func(parent *cobra.Command) {
+		for _, cmd := range parent.Commands() {
+			if cmd.Hidden {
+				continue
+			}
+			for n := range 4 {
+				if err := cmd.ValidateArgs(slices.Repeat([]string{"x"}, n)); err != nil && raw.MatchString(err.Error()) {
+					t.Errorf("%s with %d arguments: %v", cmd.CommandPath(), n, err)
+				}
+			}
+			visit(cmd)
+		}
+	}
+	visit(newInvocation(nil, io.Discard, io.Discard).root())
 }

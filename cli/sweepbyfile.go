@@ -8,11 +8,30 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
+
+// sweepFileArgs lets the commands that read any number of sweeps accept sweep files in place of names.
+func (a *invocation) sweepFileArgs(cmd *cobra.Command) {
+	if !slices.Contains([]string{"report", "compare", "ui"}, cmd.Name()) {
+		return
+	}
+	cmd.Long += "\n\nSWEEP may be the path of a sweep file."
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		for i := range args {
+			if args[i], err = a.sweepOfFile(cmd.Context(), args[i]); err != nil {
+				return err
+			}
+		}
+		return run(cmd, args)
+	}
+}
 
 // sweepOfFile returns the name of the latest sweep that was started from a sweep file. It returns any other argument unchanged.
 func (a *invocation) sweepOfFile(ctx context.Context, arg string) (string, error) {

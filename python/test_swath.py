@@ -319,6 +319,11 @@ class Run(InDirectory):
 class Saved(unittest.TestCase):
     """Functions as they are saved for trials."""
 
+    def test_old_cloudpickle(self):
+        code = "import cloudpickle; del cloudpickle.cloudpickle.Pickler; import swath._function"
+        done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
+        self.assertIn("pip install --upgrade cloudpickle", done.stderr)
+
     def test_function(self):
         import cloudpickle
 

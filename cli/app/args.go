@@ -57,6 +57,16 @@ func SomeArgs(what string) cobra.PositionalArgs {
 	}
 }
 
+// OptionalArg returns an error if there is more than one argument. what describes the argument in the message.
+func OptionalArg(what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) > 1 {
+			return ExactArgs(1, what)(cmd, args)
+		}
+		return nil
+	}
+}
+
 // HelpArgs returns the arguments with which swath prints the help of a command.
 func HelpArgs(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath()+" --help", cmd.Root().Name()+" ")

@@ -31,6 +31,7 @@ type warnings struct {
 	mu      sync.Mutex
 	pending []Message
 	stream  func(Message)
+	notes   *[]Message // receives the other messages while [App.PrintRows] runs
 }
 
 // warningLabel matches the start of a warning, which may follow a position in a file.
@@ -40,12 +41,18 @@ var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 func (a *App) Note(format string, args ...any) {
 	text := console.Sanitize(a.WithConnFlags(sweeps.MessageLines(fmt.Sprintf(format, args...))))
 	fmt.Fprintln(a.Stderr, text)
-	if !a.JSON || !warningLabel.MatchString(text) {
+	if !a.JSON {
+		return
+	}
+	a.warnings.mu.Lock()
+	defer a.warnings.mu.Unlock()
+	if !warningLabel.MatchString(text) {
+		if notes := a.warnings.notes; notes != nil {
+			*notes = append(*notes, ParseMessage(strings.TrimPrefix(text, "note: ")))
+		}
 		return
 	}
 	m := ParseMessage(warningLabel.ReplaceAllString(text, "$1"))
-	a.warnings.mu.Lock()
-	defer a.warnings.mu.Unlock()
 	if a.warnings.stream != nil {
 		a.warnings.stream(m)
 	} else {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/app"
 	"swath/cli/config"
 	"swath/cli/home"
 	"swath/coordinator/notify"
@@ -25,7 +26,7 @@ first trial fails.`,
 		Example: `  swath notify
   swath notify lab-chat
   swath notify phone --channel phone=https://ntfy.sh/my-secret-topic`,
-		Args: cobra.MaximumNArgs(1),
+		Args: app.OptionalArg("at most one channel"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			names := slices.Sorted(maps.Keys(a.Config.Channels))
 			if len(args) == 0 {

@@ -21,21 +21,30 @@ var RestartWait = 10 * time.Second
 
 const retryInterval = 200 * time.Millisecond
 
-type noRetryKey struct{}
+type retryUntilKey struct{}
 
 // WithoutRetry returns a context whose calls fail immediately if the coordinator is unreachable. It is for callers that have an
 // alternative, or their own loop.
 func WithoutRetry(ctx context.Context) context.Context {
-	return context.WithValue(ctx, noRetryKey{}, true)
+	return RetryUntil(ctx, time.Time{})
+}
+
+// RetryUntil returns a context whose calls are not retried after a deadline. The first try is always made.
+func RetryUntil(ctx context.Context, deadline time.Time) context.Context {
+	return context.WithValue(ctx, retryUntilKey{}, deadline)
 }
 
 // Retry calls try until it returns false, for at most RestartWait. It tells the user if that takes more than a second.
 func (r Route) Retry(ctx context.Context, try func() (again bool)) {
 	began, announced := time.Now(), false
-	for try() && ctx.Value(noRetryKey{}) == nil && time.Since(began) < RestartWait {
+	wait := RestartWait
+	if deadline, has := ctx.Value(retryUntilKey{}).(time.Time); has {
+		wait = min(wait, deadline.Sub(began))
+	}
+	for try() && time.Since(began) < wait {
 		if !announced && time.Since(began) > time.Second {
 			announced = true
-			r.say("the coordinator does not respond; retrying for up to %s in case it is restarting", RestartWait)
+			r.say("the coordinator does not respond; retrying for up to %s in case it is restarting", wait.Round(time.Second))
 		}
 		select {
 		case <-ctx.Done():

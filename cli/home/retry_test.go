@@ -80,6 +80,18 @@ func TestRetryEnds(t *testing.T) {
 	}
 }
 
+func TestRetryEndsAtTheDeadline(t *testing.T) {
+	defer func(d time.Duration) { RestartWait = d }(RestartWait)
+	RestartWait = time.Hour
+	for deadline, want := range map[time.Duration]int{-time.Second: 1, time.Hour: 2} {
+		tries := 0
+		Route{}.Retry(RetryUntil(t.Context(), time.Now().Add(deadline)), func() bool { tries++; return tries < 2 })
+		if tries != want {
+			t.Errorf("%d tries with a deadline in %s, want %d", tries, deadline, want)
+		}
+	}
+}
+
 func TestOnlySafeCallsAreRepeated(t *testing.T) {
 	for _, c := range []struct {
 		method string

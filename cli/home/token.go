@@ -6,14 +6,24 @@ import (
 	"unicode"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
 )
 
 // wholeToken matches a secret and the fingerprint of the coordinator that created it.
 var wholeToken = lazyregexp.New(`^[a-z2-7]{32}\.[a-z2-7]{32}$`)
 
+var wholeFingerprint = lazyregexp.New(`^[a-z2-7]{32}$`)
+
+// fingerprintError marks a token whose fingerprint matches no coordinator. It has the exit code of an unreachable coordinator, like
+// any other wrong fingerprint.
+type fingerprintError struct{ error }
+
+func (fingerprintError) Is(target error) bool { return target == sweeps.ErrUnavailable }
+
 // splitJoin splits HOST:PORT/TOKEN. Users copy that text from terminals, chats and files, so it may come with the command that
 // `swath token create` printed, with quotes or punctuation around it, and with spaces, line breaks or invisible characters.
 func splitJoin(text string) (addr, token string, err error) {
+	endsInDot := strings.HasSuffix(text, ".") // punctuation, or a token without its fingerprint
 	text = strings.TrimFunc(text, func(r rune) bool { return isBlank(r) || strings.ContainsRune("\"'`“”‘’<>().,;", r) })
 	for _, command := range []string{"swath login ", "swath worker --join "} {
 		text = strings.TrimPrefix(text, command)
@@ -26,7 +36,11 @@ func splitJoin(text string) (addr, token string, err error) {
 	case !isAddress(addr):
 		return "", "", fmt.Errorf("%q is not an address with a token\n%s", shorten(text), hint)
 	case !wholeToken().MatchString(token):
-		return "", "", fmt.Errorf("the token is incomplete or mistyped: expected two parts of 32 letters and digits, separated by a dot\n%s", hint)
+		err = fmt.Errorf("the token is incomplete or mistyped: expected two parts of 32 letters and digits, separated by a dot\n%s", hint)
+		if _, fingerprint, has := strings.Cut(token, "."); (has || endsInDot) && !wholeFingerprint().MatchString(fingerprint) {
+			err = fingerprintError{err}
+		}
+		return "", "", err
 	}
 	return addr, token, nil
 }

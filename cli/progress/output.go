@@ -40,7 +40,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 		}
 		lines = append(lines, "its checkpoint was not kept; see the warning above")
 	case len(checkpoints) > 0:
-		lines = append(lines, fmt.Sprintf("its checkpoint (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))
+		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))
 	case len(best.Checkpoints) > 0:
 		lines = append(lines, "warning: the checkpoint of the best trial has been deleted", "hint: `swath rerun "+name+"` trains it again")
 	case file.DiscardOutput:
@@ -64,5 +64,5 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	if dir := worker.ArtifactsUpTo(a.Config.Home, sw.Name, best.Latest()); dir != "" {
 		where = dir
 	}
-	return append(lines, fmt.Sprintf("its artifacts (%s):  %s", console.ByteSize(size), where))
+	return append(lines, fmt.Sprintf("best trial's artifacts (%s):  %s", console.ByteSize(size), where))
 }

@@ -51,6 +51,10 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 		found = has && finite(v)
 		return !found
 	}
+	// Trial 0 usually has a value, which saves sorting a large sweep.
+	if first, err := cl.FindTrials(ctx, string(st.ID)+"/0"); err == nil && len(first) == 1 && !check(first[0]) {
+		return false
+	}
 	if _, _, err := cl.QueryTrials(ctx, string(st.ID), "", order, 1, check); err == nil && found {
 		return false
 	}

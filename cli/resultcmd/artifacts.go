@@ -214,7 +214,11 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		}
 		fetched++
 	}
-	a.Note("%d files are in %s, of which %d are new", len(wanted), opt.out, fetched)
+	rest := ""
+	if fetched < len(wanted) {
+		rest = "; the rest were already there"
+	}
+	a.Note("saved %d of %d artifacts in %s%s", fetched, len(wanted), opt.out, rest)
 	if len(missing) > 0 {
 		return local.errMissing(ctx, cl, missing)
 	}

@@ -9,9 +9,11 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/query"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
+	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
@@ -38,7 +40,7 @@ parameters explains together (fANOVA).`,
   swath importance vit-patch-size --pairs`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.importance(cmd.Context(), args[0], opt)
+			return a.printRows(opt.format, func() error { return a.importance(cmd.Context(), args[0], opt) })
 		},
 	}
 	cmd.Flags().StringVar(&opt.where, "where", "", "compare only the trials that match this `filter`")
@@ -68,6 +70,7 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	if file.Objective.Name == "" {
 		return fmt.Errorf("sweep %s has no objective to rank its trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
+	a.warnAboutObjective(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
 	if opt.pairs {

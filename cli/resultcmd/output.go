@@ -1,12 +1,18 @@
 package resultcmd
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"swath/cli/home"
+	"swath/cli/progress"
+	"swath/cli/query"
 	"swath/results"
+	"swath/results/analysis"
+	"swath/sweeps/command"
 )
 
 // addFormat adds the flags that choose how rows are printed.
@@ -17,7 +23,7 @@ func (a *commands) addFormat(f *pflag.FlagSet, to *string) {
 	}
 	last := len(names) - 1
 	f.StringVar(to, "format", string(results.Table), "output `format`: "+strings.Join(names[:last], ", ")+" or "+names[last])
-	a.AddJSONFlag(f, "print each row as a line of JSON, like --format jsonl")
+	a.AddJSONFlag(f, "print each row as a line of JSON, like --format jsonl, with warnings and notes in the last row")
 }
 
 // parseFormat returns the format that --format and --json choose.
@@ -30,6 +36,34 @@ func (a *commands) parseFormat(name string) (results.Format, error) {
 		return results.JSONL, nil
 	}
 	return "", fmt.Errorf("--json cannot be combined with --format %s\nhint: remove one of them", format)
+}
+
+// printRows calls write, and adds its messages to the rows if --json was given. Without --json, and for the single array of
+// --format json, the output has only the rows.
+func (a *commands) printRows(formatName string, write func() error) error {
+	if format, err := a.parseFormat(formatName); err != nil || !a.JSON || format != results.JSONL {
+		return write()
+	}
+	return a.PrintRows(write)
+}
+
+// warnAboutObjective warns if the objective of a sweep has no value, or if it is ambiguous in a query of a single sweep.
+func (a *commands) warnAboutObjective(ctx context.Context, cl *home.Client, of *query.SweepSet) {
+	for i, st := range of.Sweeps {
+		file, prefix := of.Files[i], ""
+		switch {
+		case len(of.Sweeps) > 1:
+			prefix = st.Name + ": "
+		case len(st.MayBe) > 0 && a.JSON:
+			a.Warn("the objective %q is ambiguous, so the best trial is uncertain\nhint: `swath results %s` lists the candidates",
+				file.Objective.Name, command.Quoted(st.Name))
+		case len(st.MayBe) > 0:
+			a.Note("%s", analysis.InDoubt(st.Name, file.Objective.Name, st.MayBe))
+		}
+		if progress.LacksObjective(ctx, cl, st, file) {
+			a.Warn("%s%s", prefix, progress.NoObjectiveWarning(st, file))
+		}
+	}
 }
 
 // written is the JSON output of a command that writes a file or a directory.

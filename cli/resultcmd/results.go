@@ -59,7 +59,7 @@ unless the metric's goal is maximize or its name has a - in front.`,
 			return app.ExactArgs(1, "one sweep, by name or id")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.results(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt)
+			return a.printRows(opt.format, func() error { return a.results(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt) })
 		},
 	}
 	f := cmd.Flags()
@@ -120,9 +120,7 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		a.query.NoteOtherDirectory(ctx, cl, of.Sweeps[0])
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
-	if st := of.Sweeps[0]; len(of.Sweeps) == 1 && len(st.MayBe) > 0 {
-		a.Note("%s", analysis.InDoubt(st.Name, of.Objective(), st.MayBe))
-	}
+	a.warnAboutObjective(ctx, cl, of)
 	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s has started yet", of)}
 	if len(of.Files) == 1 {
 		layout.Labels = of.Files[0].Labels

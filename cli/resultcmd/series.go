@@ -42,7 +42,7 @@ metrics. --metric system prints the trials' resource usage. If a trial had sever
 			if one && opt.trial != "" {
 				return fmt.Errorf("both %s and --trial %s specify a trial\nhint: remove --trial", args[0], opt.trial)
 			}
-			return a.series(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt)
+			return a.printRows(opt.format, func() error { return a.series(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt) })
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "name of the metric (default all)")
@@ -65,6 +65,9 @@ func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOp
 		return err
 	}
 	defer cl.Close()
+	if of, err := a.query.FindSweeps(ctx, cl, []string{sweep}); err == nil && (opt.metric == "" || opt.metric == of.Objective()) {
+		a.warnAboutObjective(ctx, cl, of) // the query below reports an unknown sweep
+	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	layout := results.Layout{MaxWidth: width}
 	var w *results.Writer[results.SeriesRow]

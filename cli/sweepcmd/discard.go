@@ -26,7 +26,7 @@ func (a *commands) discardCommand() *cobra.Command {
 be the best trial, and is ignored by means and adaptive searches. It is listed as cancelled, without metrics. Its curves
 and output are kept, so --undo can restore it; swath rerun runs it again.
 
-TRIAL is SWEEP/INDEX or SWEEP/best. All trials must belong to the same sweep.`,
+TRIAL is SWEEP/INDEX, SWEEP/best or a trial ID. All trials must belong to the same sweep.`,
 		Example: `  swath discard vit-heads/3
   swath discard vit-heads/3 --undo`,
 		Args: app.SomeArgs("at least one trial"),
@@ -40,7 +40,7 @@ TRIAL is SWEEP/INDEX or SWEEP/best. All trials must belong to the same sweep.`,
 
 // discard discards the results of the trials in args, or restores them.
 func (a *commands) discard(ctx context.Context, args []string, opt discardOptions) error {
-	sweep, indices, err := a.namedTrials(ctx, "discard", args)
+	sweep, indices, err := a.individualTrials(ctx, "discard", args)
 	if err != nil {
 		return err
 	}

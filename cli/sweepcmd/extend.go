@@ -55,7 +55,7 @@ resources, disk and dashboard apply only then.`,
   swath extend vit-heads/4 vit-heads/9 epochs=100 lr=1e-4
   swath extend vit-heads --best 3 --seeds 5
   swath extend vit-heads --settle --within 0.005`,
-		Args: cobra.MinimumNArgs(1),
+		Args: app.SomeArgs("a sweep or trials"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			changed := cmd.Flags().Changed
 			switch {

@@ -30,7 +30,7 @@ stopped trials, drained workers, and created or revoked tokens. The coordinator 
 those of removed sweeps. For the output of a trial, use swath logs.`,
 		Example: `  swath log
   swath log quickstart`,
-		Args: cobra.MaximumNArgs(1),
+		Args: app.OptionalArg("at most one sweep"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sweep := ""
 			if len(args) > 0 {

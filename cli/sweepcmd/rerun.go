@@ -87,6 +87,44 @@ func (a *commands) namedTrials(ctx context.Context, commandName string, args []s
 	return sweep, indices, nil
 }
 
+// individualTrials is namedTrials for commands that take only trials, and can therefore also accept trial IDs.
+func (a *commands) individualTrials(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
+	names := make([]string, len(args))
+	for i, arg := range args {
+		if names[i], err = a.resolveTrialID(ctx, arg); err != nil {
+			return "", nil, err
+		}
+	}
+	return a.namedTrials(ctx, commandName, names)
+}
+
+// resolveTrialID converts a trial ID, or a prefix of one, to SWEEP/INDEX. It returns other names of trials and sweeps unchanged.
+func (a *commands) resolveTrialID(ctx context.Context, arg string) (string, error) {
+	if strings.Contains(arg, "/") {
+		return arg, nil
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead, arg)
+	if err != nil {
+		return "", err
+	}
+	defer cl.Close()
+	if _, err := cl.Sweep(ctx, arg); err == nil { // a short sweep name may also be the prefix of an ID
+		return arg, nil
+	}
+	found, err := cl.FindTrials(ctx, arg)
+	if err != nil {
+		return "", err
+	}
+	if len(found) != 1 {
+		return "", fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, arg)
+	}
+	st, err := cl.Sweep(ctx, string(found[0].Sweep))
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%s/%d", st.Name, found[0].Index), nil
+}
+
 // indexOf asks the coordinator for the index of a trial.
 func (a *commands) indexOf(ctx context.Context, trial string) (int64, error) {
 	cl, err := a.Config.Connect(ctx, home.ToRead, trial)

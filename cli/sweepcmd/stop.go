@@ -18,14 +18,14 @@ func (a *commands) stopCommand() *cobra.Command {
 reported: its class is "stopped", and adaptive searches learn from it. A trial that is waiting for a slot or a retry is
 cancelled. Trials that have ended are unaffected.
 
-TRIAL is SWEEP/INDEX. All trials must belong to the same sweep.`,
+TRIAL is SWEEP/INDEX or a trial ID. All trials must belong to the same sweep.`,
 		Example: `  swath stop vit-heads/3
   swath stop vit-heads/3 vit-heads/7`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return errors.New("stop needs a trial\nhint: specify it as SWEEP/INDEX; to stop a whole sweep, use `swath cancel SWEEP`")
 			}
-			sweep, indices, err := a.namedTrials(cmd.Context(), "stop", args)
+			sweep, indices, err := a.individualTrials(cmd.Context(), "stop", args)
 			if err != nil {
 				return err
 			}

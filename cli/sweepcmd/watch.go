@@ -52,7 +52,7 @@ func (a *commands) watch(ctx context.Context, sweep string, opt watchOptions) er
 	if opt.timeout < 0 {
 		return fmt.Errorf("--timeout must not be negative, got %s", opt.timeout)
 	}
-	cl, st, err := a.connectToWatch(ctx, sweep)
+	cl, st, err := a.connectWithin(ctx, sweep, opt.timeout)
 	if err != nil {
 		return err
 	}
@@ -70,6 +70,23 @@ func (a *commands) watch(ctx context.Context, sweep string, opt watchOptions) er
 		return a.timeoutError(ctx, cl, st, opt.timeout)
 	}
 	return err
+}
+
+// minConnectTime is the time that the first request gets even with a shorter --timeout, so that the results of an ended sweep are printed.
+const minConnectTime = 5 * time.Second
+
+// connectWithin is connectToWatch with a time limit, unless timeout is 0.
+func (a *commands) connectWithin(ctx context.Context, sweep string, timeout time.Duration) (*home.Client, *sweeps.SweepStatus, error) {
+	if timeout == 0 {
+		return a.connectToWatch(ctx, sweep)
+	}
+	ctx, cancel := context.WithTimeout(home.RetryUntil(ctx, a.Began.Add(timeout)), max(timeout, minConnectTime))
+	defer cancel()
+	cl, st, err := a.connectToWatch(ctx, sweep)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = fmt.Errorf("%w: no response before --timeout %s expired\nhint: check the connection with `swath doctor`", sweeps.ErrUnavailable, timeout)
+	}
+	return cl, st, err
 }
 
 // connectToWatch returns a client that can follow the sweep, and the sweep's status.

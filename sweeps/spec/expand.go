@@ -48,7 +48,7 @@ func Expand(source []byte, file string, list func(pattern string) ([]string, err
 		if err != nil {
 			return fail("parameters: %s: %v", given.Value, err)
 		}
-		for _, w := range t.Warnings {
+		for _, w := range append(t.Warnings, t.StringsAmongNumbers()...) {
 			warnings = append(warnings, newFileError(file, placeOf(given), "%s: %s", given.Value, w))
 		}
 		source = withKey(source, "parameters", onLine(columns))

@@ -91,3 +91,19 @@ func TestSurrogatePairs(t *testing.T) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
+
+func TestMissingValueInANumericColumn(t *testing.T) {
+	t.Parallel()
+	for table, want := range map[string]string{
+		"lr,momentum\n0.1,0.9\n\n0.2,n/a\n": `p.csv: line 4 has "n/a" in the numeric column "momentum"`,
+		"lr,momentum\n0.1,#N/A\n0.2,0.9\n":  `p.csv: line 2 has "#N/A" in the numeric column "momentum"`,
+		"lr,batch\n0.1,32\n0.2,auto\n":      "",
+		"lr,region\n0.1,eu\n0.2,na\n":       "",
+	} {
+		_, warnings, err := Expand([]byte("method: grid\nparameters: p.csv\nprogram: t.py\n"), "s.yaml", nil,
+			func(string) ([]byte, error) { return []byte(table), nil })
+		if err != nil || len(warnings) != min(len(want), 1) || want != "" && !strings.HasPrefix(warnings[0].Message, want) {
+			t.Errorf("%q: warnings %v, error %v, want %q", table, warnings, err, want)
+		}
+	}
+}

@@ -44,7 +44,7 @@ command:
 	harness.Swath(t, "artifacts", "pics/2", "--json", "--coordinator", addr).Want(t, 0).
 		Stdout(t, `{"index":2,"name":"samples/epoch-9.png","epoch":9,"bytes":2,`, `"kept":false`)
 
-	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "8 files")
+	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "saved 8 of 8 artifacts")
 	for i := range 4 {
 		for epoch, want := range map[int]string{9: fmt.Sprintln(i), 10: fmt.Sprintf("%d%[1]d\n", i)} {
 			b, err := os.ReadFile(filepath.Join(out, fmt.Sprint(i), "samples", fmt.Sprintf("epoch-%d.png", epoch)))
@@ -53,7 +53,7 @@ command:
 			}
 		}
 	}
-	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "0 are new")
+	harness.Swath(t, "artifacts", "get", "pics", "*.png", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "saved 0 of 8")
 	// Files of the user's own are left alone.
 	mine := filepath.Join(out, "0", "samples", "epoch-9.png")
 	if err := os.WriteFile(mine, []byte("mine"), 0o644); err != nil {
@@ -63,7 +63,7 @@ command:
 	if b, err := os.ReadFile(mine); string(b) != "mine" || err != nil {
 		t.Errorf("the user's file is %q, %v", b, err)
 	}
-	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--force", "--coordinator", addr).Want(t, 2).Stderr(t, "1 are new", `"model"`, "and 3 more")
+	harness.Swath(t, "artifacts", "get", "pics", "--out", out, "--force", "--coordinator", addr).Want(t, 2).Stderr(t, "saved 1 of 8", `"model"`, "and 3 more")
 	harness.Swath(t, "artifacts", "get", "pics/1", "model", "--out", out, "--coordinator", addr).Want(t, 2).Stderr(t, "on worker")
 	harness.Swath(t, "artifacts", "nope", "--coordinator", addr).Want(t, 2).Stderr(t, `no sweep "nope"`)
 	harness.Swath(t, "rm", "pics", "--yes", "--coordinator", addr).Want(t, 0)

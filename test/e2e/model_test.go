@@ -39,7 +39,7 @@ func TestBestModelIsKeptOnThisMachine(t *testing.T) {
 	swath("checkpoints", "get", "s/0", "--out", filepath.Join(out, "beaten")).Want(t, 2).Stderr(t, "better trial")
 
 	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0)
-	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0).Stderr(t, "0 are new")
+	swath("artifacts", "get", "s/best", "--out", out).Want(t, 0).Stderr(t, "saved 0 of 1")
 	original, _ := os.Stat(filepath.Join(kept, "large"))
 	stored, _ := filepath.Glob(filepath.Join(home, "gathered", "*", "1", "*"))
 	if len(stored) != 1 {

@@ -137,7 +137,7 @@ swath rm imported --yes
 swath restore backup.tar --sweep imported
 swath restore backup.tar --home restored
 swath compact
-swath ui --no-browser &
+swath ui sweep.yaml --no-browser &
 swath coordinator --listen 0.0.0.0:0 &
 swath submit waits.yaml
 swath launch slurm --dry-run
@@ -157,6 +157,18 @@ swath token ls
 swath login "$(swath token create --role user --address $ADDR | cut -d' ' -f3)" --home anna
 swath token revoke anna
 `
+
+// jsonContents are parts of the output of lines of jsonSession.
+var jsonContents = map[string][]string{
+	"swath library":     {`{"name":"quickstart","trials":12,`},
+	"swath trainer":     {`{"name":"vit",`, `{"name":"dcgan",`},
+	"swath trainer vit": {`{"name":"vit",`, `{"name":"learning_rate","default":0.`, `{"name":"test_accuracy","description":"`},
+	"swath schema":      {`"$schema": "http`, `"run_cap": {`},
+	"swath artifacts get s/0 --out artifacts":       {`{"path":"artifacts","files":["artifacts/a.txt"],"new":1}`},
+	"swath checkpoints get s/best --out checkpoint": {`{"index":0,`, `"objective":0.11,`, `"path":"checkpoint"`},
+	"swath ui sweep.yaml --no-browser &":            {`{"url":"http://`, `/sweep/s"`},
+	"swath stop waits/0":                            {`{"sweep":"waits","trials":[0],"changed":1}`},
+}
 
 // failsOnly are command lines for the commands that cannot succeed here, or would take long.
 var failsOnly = map[string]string{
@@ -197,6 +209,11 @@ func TestEveryCommandPrintsJSON(t *testing.T) {
 	sh.write("sweep.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nprogram: train.sh\ncommand: [sh, '${program}', '${x}', '${n}', '${checkpoints}']\n"+
 		"parameters: {x: {values: [1, 2]}, n: {value: 1}}\n")
 	sh.write("waits.yaml", "name: waits\nmethod: grid\ncommand: [sh, -c, 'touch $WORK/started; exec sleep 600', '${x}']\nparameters: {x: {values: [1, 2]}}\n")
+	for line := range jsonContents {
+		if !strings.Contains(jsonSession, "\n"+line+"\n") {
+			t.Errorf("%q is not in jsonSession", line)
+		}
+	}
 	var dashboard *harness.Process
 	for line := range strings.SplitSeq(strings.TrimSpace(jsonSession), "\n") {
 		if dashboard != nil { // it has opened the home
@@ -221,6 +238,7 @@ func TestEveryCommandPrintsJSON(t *testing.T) {
 		if len(jsonValues(t, o)) == 0 {
 			t.Errorf("no output:\n%s", o.Transcript())
 		}
+		o.Stdout(t, jsonContents[line]...)
 		if unknown := regexp.MustCompile(` s( |/|$)`).ReplaceAllString(line, " unknown$1"); unknown != line {
 			wantError(sh.run(unknown + " --json"))
 		}
