@@ -58,6 +58,8 @@ nav:
       - guides/ssh.md
       - guides/slurm.md
       - guides/kubernetes.md
+      - guides/ray.md
+      - guides/other-schedulers.md
       - guides/multi-node.md
   - Integrations:
       - guides/hugging-face.md

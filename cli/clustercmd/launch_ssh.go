@@ -26,10 +26,10 @@ import (
 // connection.
 func (a *commands) launchCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "launch", Short: "Start workers on Slurm or Kubernetes while trials are waiting",
+		Use: "launch", Short: "Start workers on Slurm, Kubernetes, Ray or another scheduler while trials are waiting",
 		Example: `  swath launch slurm --max 20 -- --partition=gpu`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-		Args:    app.ExactArgs(0, "a subcommand (slurm or kubernetes)"),
+		Args:    app.ExactArgs(0, "a subcommand (slurm, kubernetes, ray or with)"),
 	}
 	cmd.AddCommand(a.launchers()...)
 	cmd.AddCommand(&cobra.Command{

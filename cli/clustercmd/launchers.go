@@ -8,5 +8,7 @@ func (a *commands) launchers() []*cobra.Command {
 	return []*cobra.Command{
 		a.slurmCommand(),
 		a.kubernetesCommand(),
+		a.rayCommand(),
+		a.adapterCommand(),
 	}
 }

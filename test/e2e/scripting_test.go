@@ -141,6 +141,8 @@ swath ui sweep.yaml --no-browser &
 swath coordinator --listen 0.0.0.0:0 &
 swath submit waits.yaml
 swath launch slurm --dry-run
+swath launch ray http://127.0.0.1:1 --dry-run
+swath launch with true --dry-run
 swath launch kubernetes --image train --dry-run
 swath pause waits
 swath edit waits waits.yaml --run-cap 1 --yes

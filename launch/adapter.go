@@ -1,0 +1,184 @@
+package launch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"swath/internal/fileio"
+)
+
+// Adapter is the queue of any scheduler, through a user's program with the commands submit, list and cancel. docs/guides/other-schedulers.md
+// has the contract. Job names and IDs differ between schedulers, so a job's id is a name that swath chooses, and a file NAME.json has the
+// scheduler's ID.
+type Adapter struct {
+	Program string   // the adapter
+	Args    []string // for its submit command, as the user gave them
+	Name    string   // of the home
+	Dir     string   // for the records and the output of jobs, on a file system that all nodes share
+	Worker  []string // the command line that a job runs
+	Slots   int
+	Time    time.Duration // overrides the time limit that a need implies
+}
+
+// adapterJob is the record of a job that has not ended.
+type adapterJob struct {
+	ID        string    `json:"id"` // the scheduler's
+	Need      Need      `json:"need"`
+	Template  string    `json:"template"`
+	Submitted time.Time `json:"submitted"`
+}
+
+func (a Adapter) recordFile(name string) string { return filepath.Join(a.Dir, name+".json") }
+func (a Adapter) logFile(name string) string    { return filepath.Join(a.Dir, name+".log") }
+
+// adapterTimeout limits a call of the adapter, because a scheduler's commands can hang while its server is down.
+const adapterTimeout = 5 * time.Minute
+
+func (a Adapter) run(ctx context.Context, env []string, stdin string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, adapterTimeout)
+	defer cancel()
+	out, err := call(ctx, env, []byte(stdin), append([]string{a.Program}, args...)...)
+	if err != nil {
+		return "", fmt.Errorf("%s %s failed: %w", filepath.Base(a.Program), args[0], err)
+	}
+	return string(out), nil
+}
+
+// job returns the variables and the script for the adapter's submit command.
+func (a Adapter) job(name string, n Need, join string) (env []string, text string) {
+	n = n.withCPUs(a.Slots)
+	limit, worker := a.Time, slices.Clone(a.Worker)
+	if limit == 0 && n.Time > 0 {
+		limit = n.Time + time.Minute // for checkpoints
+	}
+	if limit > 0 {
+		worker = append(worker, "--time-left", limit.String())
+	}
+	// Many schedulers run a login shell, which resets PATH, so that trials would get another Python.
+	text = fmt.Sprintf("#!/bin/sh\nexec >>%s 2>&1\nexport PATH=%s:\"$PATH\"\n", quote(a.logFile(name)), quote(os.Getenv("PATH")))
+	if join != "" {
+		text += "export SWATH_JOIN=" + quote(join) + "\n"
+	}
+	return []string{
+		"JOB_NAME=" + name, "JOB_CPUS=" + strconv.Itoa(n.CPUs), fmt.Sprint("JOB_MEMORY_MIB=", n.mebibytes()), "JOB_GPUS=" + strconv.Itoa(n.GPUs),
+		"JOB_SECONDS=" + strconv.Itoa(int(limit.Seconds())),
+	}, text + workerScript(a.Name, n.WorkerName("job")+name, worker, n)
+}
+
+// Template implements [Queue]. It includes the adapter's content, so that a corrected adapter replaces its unstarted jobs.
+func (a Adapter) Template() string {
+	content, _ := os.ReadFile(a.Program) // a program can be executable without being readable
+	return Fingerprint(content, a.Args, a.Worker, a.Time.String())
+}
+
+// Describe implements [Queue].
+func (a Adapter) Describe(_ context.Context, n Need) (string, error) {
+	env, text := a.job(exampleJobName, n, "")
+	return shellWords(slices.Concat(env, []string{a.Program, "submit"}, a.Args)) + " <<'END'\n" + text + "END\n", nil
+}
+
+// Submit implements [Queue].
+func (a Adapter) Submit(ctx context.Context, n Need, join string) (string, error) {
+	name := newJobName()
+	env, text := a.job(name, n, join)
+	out, err := a.run(ctx, env, text, append([]string{"submit"}, a.Args...)...)
+	if err != nil {
+		return "", err
+	}
+	id := strings.Fields(last(strings.Split(out, "\n"))) // sites print notices before it
+	if len(id) != 1 {
+		return "", fmt.Errorf("%s submit printed %.200q instead of a job ID\nhint: print only the ID on the last line; the job may have been submitted",
+			filepath.Base(a.Program), strings.TrimSpace(out))
+	}
+	if err := fileio.ReplaceJSON(a.recordFile(name), adapterJob{ID: id[0], Need: n, Template: a.Template(), Submitted: time.Now()}); err != nil {
+		_, canceled := a.run(ctx, nil, "", "cancel", id[0])
+		return "", errors.Join(fmt.Errorf("save the record of job %s: %w", id[0], err), canceled)
+	}
+	return name, nil
+}
+
+// list returns the words after each ID in the output of the adapter's list command.
+func (a Adapter) list(ctx context.Context) (map[string][]string, error) {
+	out, err := a.run(ctx, nil, "", "list")
+	listed := map[string][]string{}
+	for line := range strings.Lines(out) {
+		if words := strings.Fields(line); len(words) > 0 {
+			listed[words[0]] = words[1:]
+		}
+	}
+	return listed, err
+}
+
+// Jobs implements [Queue]. It deletes the records of jobs that have ended.
+func (a Adapter) Jobs(ctx context.Context) (jobs []Job, err error) {
+	// The records are read first. Otherwise, a job that another process has just submitted would seem to have ended.
+	files, err := os.ReadDir(a.Dir)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := a.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	submitted := map[string]time.Time{}
+	for _, file := range files {
+		var record adapterJob
+		name, is := strings.CutSuffix(file.Name(), ".json")
+		if !is || !strings.HasPrefix(name, "swath-") || fileio.ReadJSON(a.recordFile(name), &record) != nil {
+			continue
+		}
+		words, alive := listed[record.ID]
+		if !alive {
+			_ = os.Remove(a.recordFile(name)) // the next pass tries again
+			continue
+		}
+		if len(words) == 0 || !slices.Contains([]State{Waiting, Stuck, Running}, State(words[0])) {
+			return nil, fmt.Errorf("%s list printed %q\nhint: print the job ID, then waiting, stuck or running, then an optional reason",
+				filepath.Base(a.Program), strings.Join(append([]string{record.ID}, words...), " "))
+		}
+		submitted[name] = record.Submitted
+		jobs = append(jobs, Job{ID: name, Need: record.Need, Template: record.Template, State: State(words[0]), Reason: strings.Join(words[1:], " ")})
+	}
+	slices.SortStableFunc(jobs, func(a, b Job) int { return submitted[a.ID].Compare(submitted[b.ID]) })
+	return jobs, nil
+}
+
+// Cancel implements [Queue].
+func (a Adapter) Cancel(ctx context.Context, name string) error {
+	var record adapterJob
+	if err := fileio.ReadJSON(a.recordFile(name), &record); errors.Is(err, os.ErrNotExist) {
+		return nil // the job has ended
+	} else if err != nil {
+		return err
+	}
+	if _, err := a.run(ctx, nil, "", "cancel", record.ID); err != nil {
+		// Schedulers refuse to cancel a job that has just ended.
+		if listed, listErr := a.list(ctx); listErr != nil || listed[record.ID] != nil {
+			return err
+		}
+	}
+	_ = os.Remove(a.recordFile(name)) // Jobs removes it when the job has ended
+	return nil
+}
+
+// Result implements [Queue]. The contract has no command for it, so it judges by the worker's output.
+func (a Adapter) Result(_ context.Context, name string) Result {
+	text, _ := os.ReadFile(a.logFile(name)) // a job that did not start has none
+	switch log := "\n" + string(text); {
+	case len(text) == 0:
+		return Result{Failed: true, Message: fmt.Sprintf("%s does not list it, and it wrote nothing to %s", filepath.Base(a.Program), a.logFile(name))}
+	case strings.Contains(log, " ready: ") && !strings.Contains(log, "\nerror: "):
+		return Result{}
+	}
+	return Result{Failed: true, Message: lastError(string(text))}
+}
+
+// Largest implements [Queue].
+func (Adapter) Largest(context.Context) int64 { return 0 }

@@ -1,0 +1,116 @@
+//go:build unix
+
+package launch
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// scripts writes executable shell scripts into a new directory, which is first in PATH.
+func scripts(t *testing.T, texts map[string]string) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	for name, text := range texts {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ncd '"+dir+"'\n"+text+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	return dir
+}
+
+// The example for PBS, with simulated PBS commands. test/schedulers runs the example for Grid Engine on a real one.
+func TestAdapterWithSimulatedPBS(t *testing.T) {
+	dir := scripts(t, map[string]string{
+		"qsub":    `echo "$@" >>submitted; cat >script; echo "Welcome to the cluster"; echo "$(wc -l <submitted | tr -d ' ').pbs.example.org"`,
+		"qselect": `echo 1.pbs.example.org`,
+		"qstat": `job() { printf 'Job Id: %s.pbs.example.org\n    job_state = %s\n    comment = %s\n\n' "$@"; }
+job 1 R 'Job run at noon'; job 2 Q 'Not Running: Insufficient amount of resource: ngpus'; job 3 Q 'Can Never Run: too large'; job 99 R ''
+exit 153`,
+		"qdel": `echo "qdel: Unauthorized Request $1" >&2; exit 1`,
+	})
+	a := Adapter{Program: "../packaging/adapters/pbs.sh", Args: []string{"-q", "gpu"}, Name: "home", Dir: t.TempDir(), Worker: []string{"echo"}, Slots: 1}
+	need := Need{CPUs: 4, Memory: 2 << 30, GPUs: 2, Time: time.Hour}
+	var names []string
+	for _, n := range []Need{need, need, need, {}} {
+		name, err := a.Submit(t.Context(), n, "host:1/secret")
+		if err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, name)
+	}
+	submitted, _ := os.ReadFile(filepath.Join(dir, "submitted"))
+	for _, want := range []string{"-l select=1:ncpus=4:mem=2048mb:ngpus=2 -l walltime=3660 -q gpu\n", "-l select=1:ncpus=1 -q gpu\n"} {
+		if !strings.Contains(string(submitted), want) {
+			t.Errorf("qsub did not get %q:\n%s", want, submitted)
+		}
+	}
+
+	jobs, err := a.Jobs(t.Context())
+	want := []Job{
+		{ID: names[0], Need: need, Template: a.Template(), State: Running},
+		{ID: names[1], Need: need, Template: a.Template(), State: Waiting, Reason: "Not Running: Insufficient amount of resource: ngpus"},
+		{ID: names[2], Need: need, Template: a.Template(), State: Stuck, Reason: "Can Never Run: too large"},
+	}
+	if err != nil || !slices.Equal(jobs, want) {
+		t.Errorf("the jobs are %+v, %v; want %+v", jobs, err, want)
+	}
+	if err := a.Cancel(t.Context(), names[1]); err == nil || !strings.Contains(err.Error(), "Unauthorized Request 2.pbs.example.org") {
+		t.Errorf("a refused cancellation returned %v", err)
+	}
+	if err := a.Cancel(t.Context(), names[3]); err != nil {
+		t.Errorf("canceling a job that has ended: %v", err)
+	}
+
+	if r := a.Result(t.Context(), names[3]); !r.Failed || !strings.Contains(r.Message, "wrote nothing") {
+		t.Errorf("a job without output has the result %+v", r)
+	}
+	t.Setenv("TMPDIR", t.TempDir())
+	if err := exec.Command("sh", filepath.Join(dir, "script")).Run(); err != nil {
+		t.Fatal(err)
+	}
+	if log, _ := os.ReadFile(a.logFile(names[3])); !strings.HasPrefix(string(log), "--name job-"+names[3]+" --cpus 1 --gpus none --home ") {
+		t.Errorf("the worker's arguments are %s", log)
+	}
+	for log, want := range map[string]Result{
+		"worker w ready: 1 slots\n":                   {},
+		"worker w ready: 1 slots\nerror: disk full\n": {Failed: true, Message: "disk full"},
+		"sh: swath: not found\n":                      {Failed: true, Message: "sh: swath: not found"},
+	} {
+		if err := os.WriteFile(a.logFile("swath-x"), []byte(log), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := a.Result(t.Context(), "swath-x"); got != want {
+			t.Errorf("the output %q has the result %+v, want %+v", log, got, want)
+		}
+	}
+}
+
+func TestAdapterErrors(t *testing.T) {
+	for script, want := range map[string]string{
+		`echo 'no such queue' >&2; exit 1`:           "adapter submit failed: no such queue",
+		`echo 'Your job 7 has been submitted'`:       "instead of a job ID",
+		`true`:                                       "instead of a job ID",
+		`[ $1 = submit ] && echo 7 || echo '7 R'`:    `adapter list printed "7 R"`,
+		`[ $1 = submit ] && echo 7 || exit 3`:        "adapter list failed",
+		`[ $1 = submit ] && echo 7 || echo '7' '  '`: `adapter list printed "7"`,
+	} {
+		a := Adapter{Program: filepath.Join(scripts(t, map[string]string{"adapter": script}), "adapter"), Dir: t.TempDir(), Slots: 1}
+		name, err := a.Submit(t.Context(), Need{}, "")
+		if err == nil {
+			_, err = a.Jobs(t.Context())
+			if _, lost := os.Stat(a.recordFile(name)); lost != nil {
+				t.Errorf("%s: the job was forgotten", script)
+			}
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want %q", script, err, want)
+		}
+	}
+}

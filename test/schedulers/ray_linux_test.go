@@ -1,0 +1,118 @@
+//go:build system
+
+package schedulers_test
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// startRay starts a Ray node with two simulated GPUs and token authentication.
+func startRay(t *testing.T) {
+	t.Helper()
+	home := os.Getenv("HOME")
+	write(t, filepath.Join(home, "nvidia-smi"), `#!/bin/sh
+case $1 in --query-gpu=index*) printf '%s, NVIDIA H200, 143771, 0\n' '0, GPU-aaaa, 00000000:01:00.0' '1, GPU-bbbb, 00000000:02:00.0' ;; esac
+`)
+	// Without this file, Ray probes cloud metadata addresses, even if usage statistics are off.
+	write(t, filepath.Join(home, "ray_bootstrap_config.yaml"), "provider: {type: local}\n")
+	for name, value := range map[string]string{
+		"PATH":                              home + ":" + filepath.Dir(rayPython) + ":" + os.Getenv("PATH"),
+		"RAY_USAGE_STATS_ENABLED":           "0",
+		"RAY_USAGE_STATS_REPORT_URL":        "disabled:", // Ray reports that statistics are off; no request can have this scheme
+		"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0",         // otherwise, Ray finds its address by connecting a socket to a public DNS server
+		"RAY_AUTH_MODE":                     "token",
+		"RAY_AUTH_TOKEN":                    rand.Text(),
+		// A busy machine must not fail the test.
+		"RAY_memory_monitor_refresh_ms":                      "0",
+		"RAY_DASHBOARD_STARTUP_TIMEOUT_S":                    "240",
+		"RAY_DASHBOARD_SUBPROCESS_MODULE_WAIT_READY_TIMEOUT": "240",
+		"RAY_gcs_server_port_wait_time_s":                    "240",
+		"RAY_agent_register_timeout_ms":                      "240000",
+		"RAY_worker_register_timeout_seconds":                "240",
+		"RAY_health_check_failure_threshold":                 "100",
+		"RAY_enable_worker_prestart":                         "0",
+	} {
+		t.Setenv(name, value)
+	}
+	// Some of Ray's own limits for starting are fixed. After a failure, it ends the processes that it has started.
+	for attempt := 1; ; attempt++ {
+		out, err := try(t, "ray", "start", "--head", "--node-ip-address=127.0.0.1", "--num-cpus=2", "--num-gpus=2", "--memory=4000000000",
+			"--object-store-memory=80000000", "--disable-usage-stats")
+		if err == nil {
+			return
+		}
+		if t.Log(out); attempt == 3 {
+			t.Fatalf("Ray did not start: %v", err)
+		}
+	}
+}
+
+// callRay calls the Jobs API. Ray's own command would take seconds to start.
+func callRay(t *testing.T, method, path string, result any) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, "http://127.0.0.1:8265/api/jobs/"+path, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Authorization", "Bearer "+os.Getenv("RAY_AUTH_TOKEN"))
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = resp.Body.Close() }() // it was only read
+	if err := json.NewDecoder(resp.Body).Decode(result); err != nil {
+		t.Fatalf("%s %s: %s: %v", method, path, resp.Status, err)
+	}
+}
+
+func TestRay(t *testing.T) {
+	if rayPython == "" {
+		t.Skip("set SWATH_RAY to a Python that has ray[default]")
+	}
+	if !isolated(t) {
+		return
+	}
+	startRay(t)
+	launcher := follow(t, block(t, "ray.md", "sh"), block(t, "ray.md", "yaml"))
+	var stopped struct {
+		Status     string
+		RuntimeEnv struct {
+			Variables map[string]string `json:"env_vars"`
+		} `json:"runtime_env"`
+	}
+	var id string
+	gpus := interrupt(t, func(worker string) {
+		id = strings.TrimPrefix(worker, "ray-")
+		callRay(t, http.MethodPost, id+"/stop", &struct{}{})
+	})
+	if len(slices.Compact(slices.Clone(gpus))) != 2 || slices.ContainsFunc(gpus, func(s string) bool { return s == "gpus=" || strings.Contains(s, ",") }) {
+		t.Errorf("the trials did not get one GPU each: %v", gpus)
+	}
+	testutil.Until(t, "Ray to report the job as stopped", func() bool {
+		callRay(t, http.MethodGet, id, &stopped)
+		return stopped.Status == "STOPPED"
+	})
+
+	// The token that other users can read is of no use to them.
+	join := stopped.RuntimeEnv.Variables["SWATH_JOIN"]
+	if o := harness.Swath(t, "worker", "--join", join, "--home", t.TempDir(), "--idle-exit", "1s"); join == "" || o.Code == 0 || !strings.Contains(o.Err, "token") {
+		t.Errorf("the job's token %q was not used up:\n%s", join, o.Transcript())
+	}
+
+	stuck(t, launcher, func(string) {}, "no Ray node has CPU=64")
+	launcher.Stop().Want(t, 0)
+	t.Setenv("RAY_AUTH_TOKEN", "")
+	if o := harness.Swath(t, "launch", "ray", "http://127.0.0.1:8265", "--once").Stderr(t, "refused access", "RAY_AUTH_TOKEN"); o.Code == 0 {
+		t.Errorf("a launcher without Ray's token succeeded:\n%s", o.Transcript())
+	}
+}
