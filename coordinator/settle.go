@@ -55,6 +55,12 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	return c.Sweep(string(sw.ID))
 }
 
+// CanSettle reports whether [Coordinator.Settle] accepts the file of a sweep.
+func (c *Coordinator) CanSettle(sw *sweeps.Sweep, file *spec.Spec) bool {
+	_, file, err := c.withoutIdlePruner(sw, file)
+	return err == nil && file.CannotSettle() == ""
+}
+
 // withoutIdlePruner returns the file of a sweep, without the default pruner of an Optuna objective if the sweep has ended and no trial
 // was stopped. All training runs are complete then, as settling requires.
 func (c *Coordinator) withoutIdlePruner(sw *sweeps.Sweep, file *spec.Spec) ([]byte, *spec.Spec, error) {

@@ -187,7 +187,7 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file), results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
-		d.CanSettle = file.CannotSettle() == ""
+		d.CanSettle = c.CanSettle(st.Sweep, file)
 	}
 	if !st.State.Terminal() {
 		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
