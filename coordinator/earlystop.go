@@ -19,7 +19,7 @@ type earlyStoppers map[sweeps.SweepID]*earlyStopper
 // earlyStopper applies a sweep's pruner and target to the points of its trials.
 type earlyStopper struct {
 	file     *spec.Spec
-	pruner   *search.Pruner      // nil if the sweep only has a target
+	pruner   *search.Pruners     // nil if the sweep only has a target
 	attempts map[int64]seen      // by the index of the trial
 	reached  map[int64]string    // trials that reached the target, even if they violate the constraints
 	last     map[lastKey]float64 // the last values of constrained metrics
@@ -28,7 +28,7 @@ type earlyStopper struct {
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
 	e := &earlyStopper{file: file, attempts: map[int64]seen{}, reached: map[int64]string{}, last: map[lastKey]float64{}}
 	if file.EarlyStop != nil {
-		e.pruner = search.NewPruner(file.EarlyStop)
+		e.pruner = search.NewPruners(file.EarlyStop)
 	}
 	return e
 }

@@ -77,6 +77,11 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 	if err != nil {
 		return err
 	}
+	for _, role := range file.Roles() {
+		if text := spec.MixedProblems(rule, role); text != "" {
+			a.Warn("%s", strings.Replace(text, "; hint: ", "\nhint: ", 1))
+		}
+	}
 	r := analysis.ReplayStops(rule, file, trials)
 	if a.JSON {
 		return a.PrintJSON(r)

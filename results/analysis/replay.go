@@ -61,7 +61,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 	}
 	var reports []report
 	r := Replay{Stopped: []ReplayedStop{}}
-	o, limits, pruner := file.Objective, file.Limits, search.NewPruner(rule)
+	o, limits, pruner := file.Objective, file.Limits, search.NewPruners(rule)
 	for i, c := range curves {
 		n := 0
 		for _, p := range c.Points {

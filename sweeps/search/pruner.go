@@ -48,6 +48,7 @@ type Entrant struct {
 	Lengths       map[string]int64 // see [Lengths]
 	Baseline      bool             // it is never stopped
 	Configuration string           // equal for trials that differ only in their seed or fold
+	Problem       string           // equal for trials that may be compared; see [Pruners]
 }
 
 // training is a pruner's state for one trial.

@@ -24,8 +24,10 @@ func (d *decoder) checkRoles(s *Spec) {
 		if r.Role == Tune || r.Follows != "" || p.row == nil && p.gridSize() == 1 {
 			continue
 		}
-		if _, compares := s.places.keys["early_terminate"]; compares && s.EarlyStop != nil && r.Role == Separate {
-			warn(s.places.keys["early_terminate"], "early_terminate judges the trials of all values of %q alike, so it may stop those of a harder one; hint: run a sweep for each value", r.Name)
+		if at, has := s.places.keys["early_terminate"]; has {
+			if text := MixedProblems(s.EarlyStop, r); text != "" {
+				warn(at, "%s", text)
+			}
 		}
 		switch {
 		case s.Method == Grid:

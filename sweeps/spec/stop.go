@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -136,7 +137,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 
 // Entrant describes a trial to a pruner.
 func (s *Spec) Entrant(index int64, params sweeps.Params) search.Entrant {
-	e := search.Entrant{Lengths: search.Lengths(params), Baseline: s.IsBaseline(params)}
+	e := search.Entrant{Lengths: search.Lengths(params), Baseline: s.IsBaseline(params), Problem: s.problemOf(params)}
 	if s.DefineByRun { // its parameters are not known yet
 		e.Configuration = strconv.FormatInt(index/int64(max(s.Repeat, 1)), 10)
 		return e
@@ -149,6 +150,39 @@ func (s *Spec) Entrant(index int64, params sweeps.Params) search.Entrant {
 	}
 	e.Configuration = string(key)
 	return e
+}
+
+// problemOf identifies a trial's values of the parameters with role: separate. An inferred role must not change which trials stop.
+func (s *Spec) problemOf(params sweeps.Params) string {
+	if s.Space == nil {
+		return ""
+	}
+	var key []byte
+	for _, p := range s.Space.params {
+		if r := p.ownRole(); r.Stated && r.Role == Separate {
+			v, _ := params.Get(p.name())
+			key = append(sweeps.AppendPoint(key, v), 0)
+		}
+	}
+	return string(key)
+}
+
+// MixedProblems returns a warning if a rule judges the values of a separate parameter alike, and otherwise the empty string.
+func MixedProblems(rule EarlyStop, r ParameterRole) string {
+	if r.Role != Separate || r.Follows != "" {
+		return ""
+	}
+	switch rule.(type) {
+	case search.Hyperband, search.Median:
+		if !r.Stated {
+			return fmt.Sprintf("early_terminate judges the trials of all values of %q alike, so it may stop those of a harder one; "+
+				"hint: add role: separate to the parameter to compare only trials with the same value; role: tune keeps the rule as it is", r.Name)
+		}
+	case search.Threshold:
+		return fmt.Sprintf("early_terminate has one threshold for all values of %q, so it may stop all trials of a harder one; "+
+			"hint: use type: median, and give the parameter role: separate", r.Name)
+	}
+	return ""
 }
 
 // HasGuard reports whether a rule checks itself on complete trials.

@@ -1,0 +1,49 @@
+package search
+
+import "swath/sweeps"
+
+// Pruners has one [Pruner] for each problem of a sweep (see [Entrant]), because the learning curves of different datasets are not
+// comparable. Its methods are those of the trial's own pruner.
+type Pruners struct {
+	rule      Rule
+	byProblem map[string]*Pruner
+	problems  map[int64]string // by trial
+}
+
+// NewPruners returns pruners that apply a rule.
+func NewPruners(rule Rule) *Pruners {
+	return &Pruners{rule: rule, byProblem: map[string]*Pruner{}, problems: map[int64]string{}}
+}
+
+// of returns the pruner of a trial. If the trial has not begun, that pruner ignores it.
+func (p *Pruners) of(trial int64) *Pruner {
+	problem := p.problems[trial]
+	if p.byProblem[problem] == nil {
+		p.byProblem[problem] = NewPruner(p.rule)
+	}
+	return p.byProblem[problem]
+}
+
+// Begin calls [Pruner.Begin].
+func (p *Pruners) Begin(trial int64, e Entrant) {
+	p.Drop(trial)
+	p.problems[trial] = e.Problem
+	p.of(trial).Begin(trial, e)
+}
+
+// Drop calls [Pruner.Drop].
+func (p *Pruners) Drop(trial int64) { p.of(trial).Drop(trial) }
+
+// End calls [Pruner.End].
+func (p *Pruners) End(trial int64, complete bool) { p.of(trial).End(trial, complete) }
+
+// Report calls [Pruner.Report].
+func (p *Pruners) Report(trial int64, point sweeps.Point) Verdict {
+	return p.of(trial).Report(trial, point)
+}
+
+// Reported calls [Pruner.Reported].
+func (p *Pruners) Reported(trial int64) int { return p.of(trial).Reported(trial) }
+
+// AtEnd calls [Pruner.AtEnd].
+func (p *Pruners) AtEnd(trial int64) bool { return p.of(trial).AtEnd(trial) }
