@@ -470,6 +470,66 @@ class Objectives(InDirectory):
         self.assertEqual([3, 1, 1, 1], [row["epochs"] for row in rows])
         self.assertEqual(min(row["x"] for row in rows[1:]), rows[0]["x"])
 
+    def test_first_declares_all_parameters(self):
+        def objective(trial):
+            act = trial.suggest_categorical("act", [None, abs])
+            return trial.suggest_int("x", 1, 2) if act else 0
+
+        s = swath.run(objective, first=[{"act": "abs", "x": 2}], include=[{"act": abs, "x": 7}], home=self.home)
+        values = [row["value"] for row in s.results(sort="index")]
+        self.assertEqual((2, [0, 1, 2, 7]), (values[0], sorted(values)))
+        self.assertEqual({"act": None}, s.best.params)
+
+    def test_reuse_declares_all_parameters(self):
+        def objective(trial):
+            x = trial.suggest_int("x", 0, 1)
+            if "SWATH_PROBE" not in os.environ:
+                with open("ran", "a") as f:
+                    f.write(str(x))
+            return x
+
+        swath.run(objective, reuse=True, home=self.home)
+        s = swath.run(objective, {"x": [0, 1, 2]}, reuse=True, name="wider", home=self.home)
+        self.assertEqual([0, 1, 2], [row["value"] for row in s.results()])
+        self.assertEqual(["0", "1", "2"], sorted(Path("ran").read_text()))
+
+    def test_continue_declares_all_parameters(self):
+        def objective(trial):
+            epochs, resumed = trial.suggest_int("epochs", 1, 2), swath.latest_checkpoint()
+            Path(swath.path("state")).write_text("saved")
+            swath.checkpoint(swath.path("state"), step=epochs)
+            return int(bool(resumed))
+
+        with contextlib.redirect_stderr(io.StringIO()) as shown:
+            s = swath.run(objective, home=self.home, **{"continue": "epochs"})
+        self.assertNotIn("warning", shown.getvalue())
+        self.assertEqual([(1, 0), (2, 1)], [(row["epochs"], row["value"]) for row in s.results()])
+
+    def test_should_prune_enables_the_pruner_of_a_declared_space(self):
+        def objective(trial):
+            x = trial.suggest_categorical("x", [0, 1, 2, 3, 4, 9])
+            for step in range(12):
+                trial.report(x, step)
+                trial.should_prune()
+                if (x, step) == (9, 5) and "SWATH_PROBE" not in os.environ:
+                    time.sleep(60)
+            return x
+
+        s = swath.run(objective, first=[{"x": 1}], slots=1, home=self.home)
+        self.assertEqual([{"class": "stopped"}], s.results(where="x == 9", columns="class"))
+
+    def test_a_space_that_is_not_known_in_advance_is_an_error(self):
+        def dependent(trial):
+            return trial.suggest_float("low", 0, trial.suggest_float("high", 1, 2))
+
+        def hidden(trial):
+            return trial.suggest_float("x" if "SWATH_PROBE" in os.environ else "missed", 0, 1)
+
+        with self.assertRaisesRegex(swath.Error, "range of low differs between trials\nhint: declare low"):
+            swath.run(dependent, trials=1, method="random", reuse=True, home=self.home)
+        with self.assertRaisesRegex(swath.Error, "no value of missed"):
+            swath.run(hidden, trials=1, method="random", reuse=True, home=self.home)
+
     def test_extend_outside_the_range(self):
         def objective(trial):
             return len(trial.suggest_categorical("size", ["s"])) - trial.suggest_int("epochs", 1, 2)

@@ -123,8 +123,18 @@ class Call:
             )
             self.choices = {}
             return
-        named = _probe.names(spec, declared) if self.is_objective else []
-        if self.is_objective:
+        closed = self.is_objective and _probe.needs_all(spec)
+        named = _probe.names(spec, declared) if self.is_objective and not closed else []
+        if closed:
+            has_rule, settings = "early_terminate" in spec, self._objective(declared, goals)
+            del spec["define_by_run"]
+            probing = how | {"objective": settings | {"repetitions": 1}}
+            program = _function.save(function, probing, self.choices, self._home, travels) / "trial.py"
+            if not _probe.declare_all(spec, declared, program) and not has_rule:
+                spec.pop("early_terminate", None)
+            # reuse compares programs, so the saved function must not depend on the search.
+            how["objective"] = {"goals": settings["goals"]}
+        elif self.is_objective:
             how["objective"] = self._objective(declared, goals) | ({"probed": named} if named else {})
         folder = _function.save(function, how, self.choices, self._home, travels)
         if named:

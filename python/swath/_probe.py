@@ -1,7 +1,8 @@
 """Declares the parameters of an Optuna objective that other arguments name, such as `constraints` and `budget`.
 
 swath must know their ranges before it proposes the first trial. So the objective is started in a separate process,
-which ends as soon as it has suggested them. All other parameters stay define-by-run.
+which ends as soon as it has suggested them. All other parameters stay define-by-run, unless the call needs the whole
+search space in advance: see `declare_all`.
 """
 
 from __future__ import annotations
@@ -57,7 +58,7 @@ def declare(spec: dict[str, Any], declared: dict[str, Any], wanted: list[str], p
             _translate_labels(spec, parent, found[parent].get("choices", []))
         declared[name] = _parameter(suggestion, name == _budget(spec))
         if parent and "when" not in declared[parent]:
-            declared[name]["when"] = f"$env[{json.dumps(parent)}] in [{', '.join(map(_literal, values))}]"
+            declared[name]["when"] = _when(parent, values)
         _translate_labels(spec, name, suggestion.get("choices", []))
     for name in missing:
         constraints = [c for c in _listed(spec.get("constraints")) if name not in _names_in(c)]
@@ -71,6 +72,36 @@ def declare(spec: dict[str, Any], declared: dict[str, Any], wanted: list[str], p
                 )
 
 
+def needs_all(spec: Mapping[str, Any]) -> str:
+    """Return the key of a call that needs the whole search space in advance, if it has one."""
+    return next((key for key in ("continue", "first", "reuse") if spec.get(key)), "")
+
+
+def declare_all(spec: dict[str, Any], declared: dict[str, Any], program: Path) -> bool:
+    """Add every parameter that the objective suggests to `declared`, and report whether it calls `should_prune`."""
+    probe, read = _Probe(program, [""], declared), _read(spec, declared)  # "" is never suggested, so no run ends early
+    runs, why = probe.explore(), f"{needs_all(spec)} needs the search space in advance"
+    if len(probe.errors) == len(runs):
+        problem = f"{why}, but the objective failed on this machine\n{probe.errors[0]}"
+        if not any(runs) and not declared:
+            raise Error(f"{problem}\nhint: fix the error, or declare all parameters")
+        warn(f"{problem}\nhint: declare the parameters that it suggests after that point")
+    for name in dict.fromkeys(name for run in runs for name in run if name not in declared):
+        having = [run for run in runs if name in run]
+        suggestion = having[0][name]
+        parameter = _parameter(suggestion, name == _budget(spec))
+        if any(_parameter(run[name], name == _budget(spec)) != parameter for run in having):
+            raise Error(f"{why}, but the range of {name} differs between trials\nhint: declare {name} in parameters")
+        if len(having) < len(runs) and name not in read:
+            parent, values = probe.condition(name, having[0])
+            holds = all(parent in run and run[parent]["value"] in values for run in having)
+            if holds and parent in declared and "when" not in declared[parent]:
+                parameter["when"] = _when(parent, values)
+        declared[name] = parameter
+        _translate_labels(spec, name, suggestion.get("choices", []))
+    return probe.prunes
+
+
 class _Probe:
     """Runs an objective until it has suggested the wanted names."""
 
@@ -79,6 +110,7 @@ class _Probe:
         self._declared = {name: dict(parameter) for name, parameter in declared.items()}
         self.runs: dict[str, Suggestions] = {}
         self.errors: list[str] = []
+        self.prunes = False
 
     def find(self, name: str) -> Suggestions | None:
         """Search the branches of the objective, breadth first, for a run that suggests a name."""
@@ -97,6 +129,25 @@ class _Probe:
                 before[other] = suggestion["value"]
         return None
 
+    def explore(self) -> list[Suggestions]:
+        """Run the objective until each value that may select a branch has occurred. One run tries several new ones."""
+        runs: list[Suggestions] = []
+        untried: dict[str, list[Any]] = {}
+        fixed: dict[str, Any] = {}
+        while len(runs) < MAX_BRANCHES:
+            runs.append(self._run(fixed, index=len(runs)))
+            for name, suggestion in runs[-1].items():
+                untried[name] = [v for v in untried.get(name, self._values(suggestion)) if v != suggestion["value"]]
+            fixed = {name: values[0] for name, values in untried.items() if values}
+            if fixed:  # the values that led to the first of these names must stay
+                name = next(iter(fixed))
+                run = next(run for run in runs if name in run)
+                fixed |= {other: run[other]["value"] for other in list(run)[: list(run).index(name)]}
+                del untried[name][0]
+            elif len(runs) > 1:  # a second draw reveals a range that depends on a continuous parameter
+                break
+        return runs
+
     def condition(self, name: str, found: Suggestions) -> tuple[str, list[Any]]:
         """Return the first parameter that decides whether a name is suggested, and the values with which it is."""
         earlier = {other: found[other]["value"] for other in list(found)[: list(found).index(name)]}
@@ -111,20 +162,21 @@ class _Probe:
         own = self._declared.get(suggestion["name"])
         return _branches(suggestion) if own is None else list(own.get("values", []))
 
-    def _run(self, fixed: dict[str, Any], until: str = "") -> Suggestions:
-        key = json.dumps([fixed, until], default=_plain)
+    def _run(self, fixed: dict[str, Any], until: str = "", index: int = 0) -> Suggestions:
+        key = json.dumps([fixed, until, index], default=_plain)
         if key not in self.runs:
             firsts = {name: p.get("values") or [p.get("value", p.get("min"))] for name, p in self._declared.items()}
             params = {name: values[0] for name, values in firsts.items() if values[0] is not None}
             with tempfile.TemporaryDirectory() as directory:
-                self.runs[key] = self._start(Path(directory), params | fixed, [until] if until else self._wanted)
+                awaited = [until] if until else self._wanted
+                self.runs[key] = self._start(Path(directory), params | fixed, awaited, index)
         return self.runs[key]
 
-    def _start(self, directory: Path, params: dict[str, Any], until: list[str]) -> Suggestions:
+    def _start(self, directory: Path, params: dict[str, Any], until: list[str], index: int) -> Suggestions:
         given, report, log = directory / "params", directory / "report", directory / "log"
         given.write_text(json.dumps({"seed": 0} | params, default=_plain), encoding="utf-8")
         report.touch()
-        env = environment() | {"SWATH_PARAMS": str(given), "SWATH_REPORT": str(report)}
+        env = environment() | {"SWATH_PARAMS": str(given), "SWATH_REPORT": str(report), "SWATH_INDEX": str(index)}
         env |= {"SWATH_CHECKPOINT_DIR": str(directory), _optuna.PROBE: json.dumps(until)}
         found: Suggestions = {}
         with open(log, "wb") as output:
@@ -144,6 +196,8 @@ class _Probe:
             finally:
                 process.kill()
                 process.wait()
+        # After the end, swath itself calls should_prune.
+        self.prunes |= '{"should_prune"' in report.read_text(encoding="utf-8").partition('{"end"')[0]
         if code:
             self.errors.append("\n".join(log.read_text(encoding="utf-8", errors="replace").splitlines()[-20:]))
         return found
@@ -174,7 +228,7 @@ def _parameter(suggestion: Mapping[str, Any], is_budget: bool) -> dict[str, Any]
 
 
 def _translate_labels(spec: dict[str, Any], name: str, choices: list[Any]) -> None:
-    """Let constraints and exclusions refer to an object by its name or text, such as "None" or "relu"."""
+    """Let other arguments refer to an object by its name or text, such as "None" or "relu"."""
     labels = _released.labels(map(_choices.decode, choices))
     renamed = {label: c for label, c in zip(labels, choices) if isinstance(label, str) and label not in choices}
 
@@ -185,12 +239,16 @@ def _translate_labels(spec: dict[str, Any], name: str, choices: list[Any]) -> No
         is_label = token[0][0] in "\"'" and token[0][1:-1] in renamed
         return _literal(renamed[token[0][1:-1]]) if is_label else token[0]
 
-    if _exclusions(spec):
-        spec["exclude"] = [
-            {**p, name: value(p[name])} if isinstance(p, Mapping) and name in p else p for p in spec["exclude"]
-        ]
+    for key in "exclude", "first", *["include"] * bool(needs_all(spec)):
+        if spec.get(key):
+            points = _listed(spec[key])
+            spec[key] = [{**p, name: value(p[name])} if isinstance(p, Mapping) and name in p else p for p in points]
     if renamed and spec.get("constraints"):
         spec["constraints"] = [TOKEN.sub(text, c) if name in _names_in(c) else c for c in _listed(spec["constraints"])]
+
+
+def _when(parent: str, values: list[Any]) -> str:
+    return f"$env[{json.dumps(parent)}] in [{', '.join(map(_literal, values))}]"
 
 
 def _literal(value: Any) -> str:
