@@ -97,7 +97,8 @@ var hintScenarios = map[string]string{
 		! swath run other.yaml`,
 	"ambiguous objective": `
 		echo 'x=$SWATH_INDEX; echo "first_loss=0.$((1 + x)) second_loss=0.$((9 - x))"' > train.sh
-		! swath run sweep.yaml`,
+		! swath run sweep.yaml
+		! swath results s --json > /dev/null`,
 	"script edited while it runs": `
 		touch wait
 		swath coordinator &
@@ -219,6 +220,7 @@ var notProvoked = map[string]string{
 	"trains it again":                     "needs a full checkpoint quota",
 	"use `swath submit FILE`":             "only the dashboard shows it",
 	"run `swath reread %[1]s`":            "needs a storage error during an edit",
+	"check the connection with":           "needs a host that accepts connections and never responds",
 	"see `swath ls`":                      "needs a coordinator that fails while it shuts down",
 	"see `swath status`":                  "needs a coordinator that fails while it streams progress",
 }
