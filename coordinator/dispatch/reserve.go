@@ -204,7 +204,7 @@ func (sw *sweep) maxStarts(now time.Time) (n int) {
 	case sw.policy.Chained:
 		return n + 1 // the other trials may wait for running ones
 	}
-	rest := min(sw.plan.Size()-sw.Next, math.MaxInt32)
+	rest := min(max(sw.plan.Size()-sw.Next, 1), math.MaxInt32) // in overtime, trials lie beyond the plan's size
 	if sw.policy.RunCap > 0 {
 		rest = min(rest, sw.policy.RunCap-sw.Dispatched)
 	}

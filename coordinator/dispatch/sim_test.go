@@ -108,6 +108,11 @@ type sim struct {
 // simulate runs the cluster of a seed to its end. It returns the number of steps, and what
 // was wrong first.
 func simulate(seed uint64, trace func(string, ...any)) (int, error) {
+	defer func() {
+		if r := recover(); r != nil {
+			panic(fmt.Sprintf("seed %d: %v", seed, r))
+		}
+	}()
 	s := newSim(seed, trace)
 	const faulty, most = 400, 20_000
 	for ; s.steps < most; s.steps++ {
