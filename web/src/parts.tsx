@@ -1,7 +1,7 @@
 // Components that several pages share.
 
 import { type ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type Sweep, ownerNote } from './api'
 import { duration, since, when, whole } from './format'
 import { Link } from './link'
@@ -60,7 +60,7 @@ function ThemeButton() {
 // useChanges renders a component again after changes of a model. It lets the drawings go first, because the user looks at them.
 export function useChanges(model: Model, changes: Change[]): void {
   const [, again] = useState(0)
-  useEffect(() => {
+  useLayoutEffect(() => { // a later subscription would miss a change that a parent makes while it mounts
     let frame = 0
     let timer = 0
     const off = model.on((what) => {

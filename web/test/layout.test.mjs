@@ -98,7 +98,7 @@ test('a stopped search marks its baseline, colors the best five, and says what e
   await page.getByText('No configuration beat the baseline.').waitFor()
   await page.getByText(/saved about \d+% of the training/).waitFor()
   const listed = region(page, 'Leaderboard').getByRole('listitem')
-  assert.match(await listed.first().innerText(), /trial 0\s+baseline/)
+  await listed.first().filter({ hasText: /trial 0\s*baseline/ }).waitFor() // the list follows the summary in a later frame
   const colors = await listed.locator('i').evaluateAll((all) => all.map((e) => e.style.color))
   assert.equal(new Set(colors.slice(0, 6)).size, 6)
   assert.equal(new Set(colors.slice(5)).size, 1)
