@@ -185,7 +185,7 @@ func (a ASHA) guarded(runs []Run, rungs []tier, went []bool) (Turn, bool) {
 		}
 		list := rungs[rung].ended
 		for rank, i := range list {
-			why := ""
+			var why string
 			switch {
 			case went[i] || runs[i].failed():
 				continue
