@@ -184,6 +184,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	for _, sweep := range k.Killed {
 		plan.Submit = slices.DeleteFunc(plan.Submit, func(d launch.Demand) bool { return d.Sweep == sweep && !d.More })
 	}
+	k.spareConnected(ctx, plan.Cancel)
 	jobs, err = k.cancel(ctx, jobs, plan.Cancel)
 	if err != nil {
 		failure = err
@@ -210,6 +211,18 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		}
 	}
 	return status, failure
+}
+
+// spareConnected removes the jobs whose worker has connected during this pass. Such a job looks unneeded, because it has just taken the
+// last waiting trial.
+func (k *Autoscaler) spareConnected(ctx context.Context, causes map[string]launch.Cause) {
+	if len(causes) == 0 {
+		return
+	}
+	workers, err := k.cl.Workers(ctx)
+	maps.DeleteFunc(causes, func(id string, _ launch.Cause) bool {
+		return err != nil || slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return presentAs(w, id) })
+	})
 }
 
 // cancel cancels jobs, and returns the remaining ones. The error is the last failure of a job that was canceled for lack of a worker.

@@ -24,8 +24,9 @@ type cluster struct {
 
 	sweep   sweeps.SweepStatus
 	workers []sweeps.WorkerStatus
-	down    error // of the coordinator
-	old     bool  // the coordinator accepts no reports
+	during  func() // happens in the middle of a pass, after the workers were listed
+	down    error  // of the coordinator
+	old     bool   // the coordinator accepts no reports
 	report  sweeps.LauncherReport
 	tokens  []string // that are valid
 
@@ -45,6 +46,9 @@ func newCluster(t *testing.T, trials int64, resources string) *cluster {
 }
 
 func (c *cluster) Sweeps(context.Context) ([]*sweeps.SweepStatus, error) {
+	if c.during != nil {
+		c.during()
+	}
 	return []*sweeps.SweepStatus{&c.sweep}, nil
 }
 func (c *cluster) Sweep(context.Context, string) (*sweeps.SweepStatus, error) { return &c.sweep, nil }
@@ -233,4 +237,15 @@ func TestGPUsOfAJob(t *testing.T) {
 			t.Errorf("%+v in %d slots: %d GPUs, want %d", c.r, c.slots, got, c.want)
 		}
 	}
+}
+
+func TestJobThatStartsDuringAPassIsKept(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.pass("1", "1 test job is waiting")
+	c.during = func() {
+		c.jobs[0].State, c.sweep.Begun = launch.Running, 1
+		c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{Name: "test-1"}, Connected: true, Running: 1}}
+	}
+	c.pass("1", "")
 }

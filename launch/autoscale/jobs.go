@@ -39,7 +39,7 @@ func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus)
 		}
 		o := launch.Observed{Job: j, Foreign: job.foreign}
 		for _, w := range workers {
-			if strings.HasSuffix(w.Name, "-"+j.ID) && (w.Connected || w.Running > 0) {
+			if presentAs(w, j.ID) {
 				o.Present, o.Busy = true, o.Busy || w.Running > 0
 			}
 		}
@@ -59,6 +59,11 @@ func (k *Autoscaler) observe(listed []launch.Job, workers []sweeps.WorkerStatus)
 	}
 	k.listed = true
 	return jobs
+}
+
+// presentAs reports whether w is the worker of a job, and is connected or still has a lease on trials.
+func presentAs(w sweeps.WorkerStatus, job string) bool {
+	return strings.HasSuffix(w.Name, "-"+job) && (w.Connected || w.Running > 0)
 }
 
 // worked records that the worker of a job has had a trial.

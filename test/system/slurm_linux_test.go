@@ -4,6 +4,7 @@ package system_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -167,8 +168,16 @@ func TestLaunchSlurm(t *testing.T) {
 	// A trial on two machines gets two jobs.
 	harness.Swath(t, "submit", slurmSweep(t, dir, "pair", "resources: {machines: 2, cpus: 2}\nparameters: {x: {value: 1}}"), "--home", home).Want(t, 0)
 	harness.Swath(t, "watch", "pair", "--home", home).Want(t, 0).Stdout(t, "1 finished")
-	if got, want := nodes(dir, "pair"), []string{"node1", "node2"}; !slices.Equal(got, want) {
-		t.Errorf("the trial on two machines ran on %v, want %v", got, want)
+	// A worker may reach its short idle limit just as the trial starts. The trial then needs another attempt.
+	text, _ := os.ReadFile(filepath.Join(dir, "pair"))
+	attempts := map[string][]string{}
+	for line := range strings.Lines(string(text)) {
+		fields := strings.Fields(line)
+		attempts[fields[1]] = append(attempts[fields[1]], fields[2])
+	}
+	last := attempts[slices.Max(slices.Collect(maps.Keys(attempts)))]
+	if slices.Sort(last); !slices.Equal(last, []string{"node1", "node2"}) {
+		t.Errorf("the attempts of the trial on two machines ran on %v, want the last on node1 and node2", attempts)
 	}
 	testutil.Until(t, "the queue to be empty again", empty)
 	l.Stop().Want(t, 0)
