@@ -140,7 +140,7 @@ func (h *home) release() {
 	if left, err := os.ReadDir(h.attempts()); err == nil && len(left) == 0 {
 		_ = os.Remove(filepath.Join(h.dir, machineFile)) // if it stays, the directory stays this machine's
 	}
-	_ = h.lock.Close() // the lock goes with the descriptor
+	fileio.Unlock(h.lock)
 }
 
 // LeftBehind returns how many attempts earlier agents have left in the home at root: trainers

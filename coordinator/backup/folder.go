@@ -57,7 +57,7 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 	if err != nil {
 		return w, err
 	}
-	defer func() { _ = lock.Close() }()                                // which unlocks it
+	defer fileio.Unlock(lock)
 	if err := fileio.TryLock(lock); errors.Is(err, fileio.ErrLocked) { // some file systems have no locks
 		return w, fmt.Errorf("another coordinator writes its backups there (%w)\nhint: choose another directory", err)
 	}

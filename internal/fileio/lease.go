@@ -115,7 +115,7 @@ func (h Holder) lostLock(path string, device, node uint64) bool {
 	if err != nil {
 		return false
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer Unlock(f)
 	return lockExclusively(f)
 }
 
@@ -250,7 +250,7 @@ func Locked(path string) bool {
 	if err != nil {
 		return false
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer Unlock(f)
 	return errors.Is(TryLock(f), ErrLocked)
 }
 
@@ -306,7 +306,7 @@ func (l *DirLease) Release() {
 	}
 	l.done.Wait()
 	_ = os.Chtimes(l.path, released, released) // if that fails, the next process waits for the lease to expire
-	_ = l.file.Close()                         // everything was written
+	Unlock(l.file)
 }
 
 // Withdraw releases the lease and removes its file. Use it for a directory in which nothing was stored.

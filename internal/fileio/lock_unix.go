@@ -41,3 +41,10 @@ func inode(info os.FileInfo) (device, node uint64) {
 	}
 	return 0, 0
 }
+
+// Unlock releases the file's lock, if it has one, and closes the file. Closing alone is not enough: a child process that another goroutine
+// is starting shares the descriptor until it calls exec, and keeps the lock for that long.
+func Unlock(f *os.File) {
+	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // some file systems have no locks
+	_ = f.Close()                             // a lock file has no unsaved data
+}

@@ -29,3 +29,8 @@ func beyondTheEnd() *windows.Overlapped { return &windows.Overlapped{OffsetHigh:
 
 // inode is not known here.
 func inode(os.FileInfo) (device, node uint64) { return 0, 0 }
+
+// Unlock releases the file's lock, if it has one, and closes the file.
+func Unlock(f *os.File) {
+	_ = f.Close() // a lock file has no unsaved data
+}
