@@ -38,6 +38,16 @@ func TestRepeatedValuesOfMLflow(t *testing.T) {
 	}
 }
 
+func TestMLflowOfAVeryShortTrial(t *testing.T) {
+	of := newTrial(t, "a")
+	writeFile(t, filepath.Join(runsFolder(of.Dir), "0", "r", "metrics", "loss"), []byte("1700000000000 0.9 0\n"))
+	of.Began = time.Now().Add(time.Hour) // the trial counts as young on a machine of any speed
+	newWatcher(t).End(of, false)
+	if diff := cmp.Diff([]string{"loss 0 0.9"}, reported(t, of)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 // events returns an event file in which acc has one value at several steps.
 func events(acc float32, steps ...uint64) (file []byte) {
 	nested := func(field protowire.Number, content []byte) []byte {

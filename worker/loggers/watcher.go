@@ -177,7 +177,7 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	w.prepare()
 	t := w.trials[of.Key]
 	w.mu.Unlock()
-	if time.Since(of.Began) < young && (untouched || !changed(exec.ArtifactDir(of.Dir), of.Began)) {
+	if time.Since(of.Began) < young && (untouched || !changed(exec.ArtifactDir(of.Dir), of.Began) && !isDir(runsFolder(of.Dir))) {
 		w.forget(of.Key)
 		return false, ""
 	}
