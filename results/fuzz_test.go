@@ -16,7 +16,7 @@ func FuzzFilter(f *testing.F) {
 		`params["a-b"] == nil ?? 1`, `layers[-1] ** 2 % 3 == 1 ? true : isNaN(test_accuracy)`,
 		`index in 1..3`, `optimizer?.name matches "^a"`, `max(lr, 1, train_loss) / 0 > 1`, `any(layers, # > 1)`,
 		`let x = 1; x`, `if true { false } else { true }`, `a.b.c["d"].e()`, `64 not in layers`, `-(-lr) < +1`,
-		`{"a": 1}.a == 1`, `[1,[2,"x"]] == layers`, "lr//comment\n<1", `$env["lr"] > 1`, `::abs(lr) > 1`, `lr[:1]`, `b"x" == 1`, `""[0]`,
+		`{"a": 1}.a == 1`, `[1,[2,"x"]] == layers`, "lr//comment\n<1", `$env["lr"] > 1`, `::abs(lr) > 1`, `lr[:1]`, `b"x" == 1`, `""[0]`, ``,
 	} {
 		f.Add(seed)
 	}
@@ -41,8 +41,8 @@ func check(t *testing.T, err error) {
 	if !errors.Is(err, sweeps.ErrInvalid) {
 		t.Errorf("error %q is not sweeps.ErrInvalid", err)
 	}
-	if strings.Contains(err.Error(), "\n") {
-		t.Errorf("error %q has more than one line", err)
+	if strings.Contains(strings.Replace(err.Error(), "\nhint: ", "", 1), "\n") {
+		t.Errorf("error %q has more than one line for the problem, and one for the hint", err)
 	}
 }
 
