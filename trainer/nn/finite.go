@@ -18,6 +18,9 @@ func FiniteGradients(weights []*Trainable) (bool, error) {
 		return finiteOn(d, weights)
 	}
 	for _, w := range weights {
+		if g := w.deferred(); g != nil && g.pending.surelyFinite() {
+			continue
+		}
 		g, err := w.Grad()
 		if err != nil {
 			return false, err
@@ -35,6 +38,7 @@ func FiniteGradients(weights []*Trainable) (bool, error) {
 func (p *Program) NonFinite() string {
 	n := p.net
 	for _, w := range n.weights {
+		w.store()
 		_ = n.download(w.Data()) // it is too late for another error
 		if !Finite(w.Data()) {
 			return "weight " + w.Name() + " " + describe(w.Data())

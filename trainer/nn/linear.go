@@ -120,7 +120,7 @@ type linear struct {
 	parts         []columns  // what is computed; the first part is in every row and reaches to the last column
 	carrier       *layerNorm // adds the residual's gradient to its own; nil if the residual gets a gradient as other inputs do
 	mask          *mask
-	z             []float32 // x·W + b, then the activation's derivative there; without an activation it is y itself
+	z             []float32 // x·W + b, then the activation's derivative there, then dz; without an activation it is y itself
 	y             *tensor.Dense
 }
 
@@ -185,7 +185,7 @@ func (l *linear) DiffWRT(n int) []bool {
 // The gradient of a residual is the incoming one, unchanged.
 func (l *linear) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgonia.Nodes, error) {
 	n := l.net
-	op := &linearGrad{fwd: l,
+	op := &linearGrad{fwd: l, dy: grad,
 		dx: n.space.tensor(l.name+".dx", l.rows, l.in),
 		dw: n.space.tensor(l.name+".dw", l.in, l.out),
 		db: n.space.tensor(l.name+".db", l.out)}
@@ -209,7 +209,12 @@ func (l *linear) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgon
 type linearGrad struct {
 	base
 	fwd        *linear
+	dy         *gorgonia.Node
 	dx, dw, db *tensor.Dense
+
+	// If defers is set, Do leaves the factors of dw in pending instead of computing it. See deferred.go.
+	defers  bool
+	pending *factors
 }
 
 // Do computes dz, the gradient at x·W + b, then dW = xᵀ·dz, db = Σ dz, dx = dz·Wᵀ.
@@ -220,7 +225,12 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		return nil, g.errMismatch(in.err)
 	}
 	dz := dy
-	if l.gelu || l.mask != nil {
+	switch {
+	case l.gelu: // nothing reads the derivative afterward
+		dz = l.z
+	case l.mask != nil && g.defers:
+		dz = l.net.space.floats(l.name+".dz", l.rows*l.out)
+	case l.mask != nil:
 		// Scratch of one Do call, so all layers of the net share it.
 		dz = l.net.space.floats("linear.dz", l.rows*l.out)
 	}
@@ -230,23 +240,35 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		clear(sum)
 		for r := lo; r < hi; r++ {
 			zr, from := dz[r*l.out:(r+1)*l.out], dy[r*l.out:(r+1)*l.out]
-			if l.mask != nil {
-				l.mask.row(zr, from, r)
+			if l.gelu {
+				kernel.Mul(zr, from, zr)
 				from = zr
 			}
-			if l.gelu {
-				kernel.Mul(zr, from, l.z[r*l.out:(r+1)*l.out])
+			if l.mask != nil {
+				l.mask.row(zr, from, r)
 			}
 			first := l.first(r)
 			kernel.Add(sum[first:], sum[first:], zr[first:])
 		}
 	})
 	sumBlocks(g.db.Data().([]float32), partial)
-	dw, dx := g.dw.Data().([]float32), g.dx.Data().([]float32)
+	if g.pending = nil; g.defers {
+		g.pending = &factors{x, dz}
+	} else {
+		g.weightGradient(factors{x, dz})
+	}
+	dx := g.dx.Data().([]float32)
 	for i, c := range l.parts {
 		n, beta := c.to-c.from, float32(min(i, 1)) // all but the first part add to dx
-		kernel.Gemm(true, false, l.in, n, l.rows/c.every, 1, x, c.every*l.in, dz[c.from:], c.every*l.out, 0, dw[c.from:], l.out)
 		kernel.Gemm(false, true, l.rows/c.every, l.in, n, 1, dz[c.from:], c.every*l.out, w[c.from:], l.out, beta, dx, c.every*l.in)
 	}
 	return g.dx, nil
+}
+
+// weightGradient sets dw to xᵀ·dz.
+func (g *linearGrad) weightGradient(f factors) {
+	l, dw := g.fwd, g.dw.Data().([]float32)
+	for _, c := range l.parts {
+		kernel.Gemm(true, false, l.in, c.to-c.from, l.rows/c.every, 1, f.x, c.every*l.in, f.dz[c.from:], c.every*l.out, 0, dw[c.from:], l.out)
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"gorgonia.org/gorgonia"
 	"gorgonia.org/tensor"
+	"swath/trainer/nn/kernel"
 )
 
 // Clock is what random numbers of a net depend on: the seed and the current step. A
@@ -44,7 +45,7 @@ func (w *Workspace) tensor(name string, shape ...int) *tensor.Dense {
 	k := fmt.Sprint(name, shape)
 	t, ok := w.tensors[k]
 	if !ok {
-		t = tensor.New(tensor.WithBacking(large(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))
+		t = tensor.New(tensor.WithBacking(kernel.Large(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))
 		w.tensors[k] = t
 	}
 	return t
@@ -54,7 +55,7 @@ func (w *Workspace) tensor(name string, shape ...int) *tensor.Dense {
 // Its contents are undefined.
 func (w *Workspace) floats(name string, n int) []float32 {
 	if len(w.slices[name]) < n {
-		w.slices[name] = large(n)
+		w.slices[name] = kernel.Large(n)
 	}
 	return w.slices[name][:n]
 }
@@ -71,12 +72,12 @@ func (w *Workspace) acquire(n int) []float32 {
 		}
 	}
 	if best < 0 {
-		return large(n)
+		return kernel.Large(n)
 	}
 	x := w.free[best]
 	w.free = slices.Delete(w.free, best, best+1)
 	if len(x) < n {
-		x = large(n) // replaces the shorter slice, and serves later requests for either length
+		x = kernel.Large(n) // replaces the shorter slice, and serves later requests for either length
 	}
 	return x
 }
@@ -180,16 +181,20 @@ type Trainable struct {
 	node *gorgonia.Node
 	grad *gorgonia.Node
 	sum  []float32 // of the gradients of several runs; nil without [Trainable.Accumulate]
+
+	deferrable *linearGrad // computes the gradient, if that can be deferred; see deferred.go
 }
 
 // Name returns the weight's name.
 func (t *Trainable) Name() string { return t.Param.Name }
 
-// Grad returns the gradient of the last run. If a device computed it, download it before reading it.
+// Grad returns the gradient of the last run. If a device computed it, download it before reading it. After
+// [Program.Train], call it before another net computes in the same workspace.
 func (t *Trainable) Grad() ([]float32, error) {
 	if t.grad == nil || t.net.value(t.grad) == nil {
 		return nil, fmt.Errorf("weight %s has no gradient: differentiate and run its net first", t.Param.Name)
 	}
+	t.store()
 	g, err := floats(t.net.value(t.grad), len(t.Data()))
 	if err != nil {
 		return nil, fmt.Errorf("gradient of weight %s: %w", t.Param.Name, err)
@@ -215,9 +220,7 @@ func (t *Trainable) Accumulate(start bool) error {
 		copy(t.sum, g)
 		return nil
 	}
-	for i, x := range g {
-		t.sum[i] += x
-	}
+	kernel.Add(t.sum, t.sum, g)
 	return nil
 }
 
@@ -249,6 +252,7 @@ func (n *Net) Differentiate(cost *Tensor) ([]*Trainable, error) {
 	}
 	for i, w := range n.weights {
 		w.grad = grads[i]
+		w.deferrable = n.findDeferrable(w)
 	}
 	return slices.Clone(n.weights), nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gorgonia.org/tensor"
+	"swath/trainer/nn/kernel"
 )
 
 // Init fills a new weight with its first values, drawn from r.
@@ -89,7 +90,7 @@ func (p *Params) Get(name string, init Init, shape ...int) (*Param, error) {
 		}
 		return have, nil
 	}
-	w := &Param{Name: name, value: tensor.New(tensor.Of(tensor.Float32), tensor.WithShape(shape...))}
+	w := &Param{Name: name, value: tensor.New(tensor.WithBacking(kernel.Large(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))}
 	init(w.Data(), NewRand(p.seed, hashString(name)))
 	p.byName[name] = w
 	p.list = append(p.list, w)

@@ -45,6 +45,9 @@ func (p *Program) Train(loss *Tensor, weights []*Trainable, o Optimizer) (finite
 	if d := p.net.space.Device; d != nil {
 		return p.trainOn(d, loss, weights, o)
 	}
+	_, adam := o.(*Adam)
+	deferGradients(weights, adam)
+	defer deferGradients(weights, false)
 	if err := p.Run(); err != nil {
 		return false, err
 	}

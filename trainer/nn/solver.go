@@ -102,17 +102,22 @@ func (a *Adam) Step(weights []*Trainable) error {
 	a.step++
 	for i, weight := range weights {
 		w := weight.Data()
-		g, err := weight.Total()
-		if err != nil {
-			return fmt.Errorf("adam: %w", err)
-		}
 		if a.m[i] == nil {
-			a.m[i], a.v[i] = make([]float32, len(w)), make([]float32, len(w))
+			a.m[i], a.v[i] = kernel.Large(len(w)), kernel.Large(len(w))
 		}
 		if len(a.m[i]) != len(w) {
 			return fmt.Errorf("adam: weight %d has %d elements, but had %d in the first step", i, len(w), len(a.m[i]))
 		}
-		kernel.Adam(w, a.m[i], a.v[i], g, float32(a.LearningRate), float32(a.Beta1), float32(a.Beta2), float32(a.Epsilon), float32(a.WeightDecay), a.step)
+		rate, beta1, beta2, eps, decay := float32(a.LearningRate), float32(a.Beta1), float32(a.Beta2), float32(a.Epsilon), float32(a.WeightDecay)
+		if deferred := weight.deferred(); deferred != nil {
+			deferred.adam(w, a.m[i], a.v[i], kernel.AdamConstants(rate, beta1, beta2, eps, decay, a.step))
+			continue
+		}
+		g, err := weight.Total()
+		if err != nil {
+			return fmt.Errorf("adam: %w", err)
+		}
+		kernel.Adam(w, a.m[i], a.v[i], g, rate, beta1, beta2, eps, decay, a.step)
 	}
 	return nil
 }
@@ -207,7 +212,7 @@ func vectors(weights []*Trainable, suffixes []string, kinds []*[][]float32) ([]S
 		}
 		for i, w := range weights {
 			if (*kind)[i] == nil {
-				(*kind)[i] = make([]float32, len(w.Data()))
+				(*kind)[i] = kernel.Large(len(w.Data()))
 			}
 			if have := len((*kind)[i]); have != len(w.Data()) {
 				return nil, fmt.Errorf("weight %s has %d elements, but had %d in the first step", w.Name(), len(w.Data()), have)

@@ -10,6 +10,7 @@ import (
 // after head; a row of y has the outputs of the heads. Errors are those of [Gemm] and [Softmax].
 func Attention(y, qkv []float32, tokens, heads, width int) {
 	h := newHeads("Attention", len(y), len(qkv), tokens, heads, width)
+	countProduct(h.batch*heads*tokens, tokens, 2*width)
 	attention := active.Load().attention
 	h.each(func(image, i int) {
 		head, at := h.head(qkv, image, i), h.output(image, i)
@@ -23,6 +24,7 @@ func Attention(y, qkv []float32, tokens, heads, width int) {
 func AttentionGrad(dqkv, dy, qkv []float32, tokens, heads, width int) {
 	sameLen("AttentionGrad", len(dqkv), len(qkv))
 	h := newHeads("AttentionGrad", len(dy), len(qkv), tokens, heads, width)
+	countProduct(h.batch*heads*tokens, tokens, 4*width)
 	grad := active.Load().attentionGrad
 	h.each(func(image, i int) {
 		head, at := h.head(qkv, image, i), h.output(image, i)
@@ -84,17 +86,22 @@ func (h *heads) head(qkv []float32, image, i int) head {
 
 // The portable functions compute the formulas as they are written, with general products.
 
+// headProduct is [GemmSerial] for the products of a head, which Attention and AttentionGrad have already counted.
+func headProduct(transA, transB bool, m, n, k int, alpha float32, a []float32, lda int, b []float32, ldb int, c []float32, ldc int) {
+	active.Load().gemm(product{transA, transB, m, n, k, alpha, a, lda, b, ldb, 0, c, ldc, nil}, 1)
+}
+
 func attentionPortable(h *head, y []float32, ldy int) {
 	buf := getScratch(h.tokens * h.tokens)
 	defer buf.put()
 	p := buf.x[:h.tokens*h.tokens]
 	h.probabilities(p)
-	GemmSerial(false, false, h.tokens, h.width, h.tokens, 1, p, h.tokens, h.v, h.ld, 0, y, ldy)
+	headProduct(false, false, h.tokens, h.width, h.tokens, 1, p, h.tokens, h.v, h.ld, y, ldy)
 }
 
 // probabilities sets p, tokens × tokens, to softmax(scale·q·kᵀ).
 func (h *head) probabilities(p []float32) {
-	GemmSerial(false, true, h.tokens, h.tokens, h.width, h.scale, h.q, h.ld, h.k, h.ld, 0, p, h.tokens)
+	headProduct(false, true, h.tokens, h.tokens, h.width, h.scale, h.q, h.ld, h.k, h.ld, p, h.tokens)
 	Softmax(p, p, h.tokens, h.tokens)
 }
 
@@ -105,9 +112,9 @@ func attentionGradPortable(h *head, dq, dk, dv, dy []float32, ldy int) {
 	defer buf.put()
 	p, s := buf.x[:t*t], buf.x[t*t:2*t*t]
 	h.probabilities(p)
-	GemmSerial(true, false, t, d, t, 1, p, t, dy, ldy, 0, dv, h.ld)
-	GemmSerial(false, true, t, t, d, 1, dy, ldy, h.v, h.ld, 0, s, t)
+	headProduct(true, false, t, d, t, 1, p, t, dy, ldy, dv, h.ld)
+	headProduct(false, true, t, t, d, 1, dy, ldy, h.v, h.ld, s, t)
 	SoftmaxGrad(s, p, t, t)
-	GemmSerial(false, false, t, d, t, h.scale, s, t, h.k, h.ld, 0, dq, h.ld)
-	GemmSerial(true, false, t, d, t, h.scale, s, t, h.q, h.ld, 0, dk, h.ld)
+	headProduct(false, false, t, d, t, h.scale, s, t, h.k, h.ld, dq, h.ld)
+	headProduct(true, false, t, d, t, h.scale, s, t, h.q, h.ld, dk, h.ld)
 }

@@ -2569,7 +2569,7 @@ next:
 
 // func softmaxColumns1AVX2(p *float32, n int, ld int, scale float32)
 // Requires: AVX, AVX2, FMA3
-TEXT ·softmaxColumns1AVX2(SB), NOSPLIT, $0-28
+TEXT ·softmaxColumns1AVX2(SB), NOSPLIT, $64-28
 	MOVQ         n+8(FP), AX
 	MOVQ         ld+16(FP), CX
 	SHLQ         $0x02, CX
@@ -2581,48 +2581,143 @@ TEXT ·softmaxColumns1AVX2(SB), NOSPLIT, $0-28
 	MOVQ         AX, SI
 
 max:
-	VMAXPS (BX), Y1, Y1
-	ADDQ   CX, BX
-	DECQ   SI
-	JNZ    max
-	VMULPS Y0, Y1, Y1
-	MOVQ   DX, BX
-	MOVQ   AX, SI
+	VMAXPS  (BX), Y1, Y1
+	ADDQ    CX, BX
+	DECQ    SI
+	JNZ     max
+	VMULPS  c3fb8aa3b<>+0(SB), Y0, Y0
+	VMOVUPS Y0, (SP)
+	VMOVUPS Y1, 32(SP)
+	MOVQ    DX, BX
+	MOVQ    AX, SI
 
 exp:
-	VMOVUPS      (BX), Y3
-	VFMSUB213PS  Y1, Y0, Y3
-	VMOVUPS      cc2d00000<>+0(SB), Y4
-	VMAXPS       Y3, Y4, Y3
-	VMULPS       c3fb8aa3b<>+0(SB), Y3, Y4
-	VROUNDPS     $0x08, Y4, Y4
-	VFNMADD231PS c3f318000<>+0(SB), Y4, Y3
-	VFNMADD231PS cb95e8083<>+0(SB), Y4, Y3
-	VMOVUPS      c39506967<>+0(SB), Y5
-	VFMADD213PS  c3ab743ce<>+0(SB), Y3, Y5
-	VFMADD213PS  c3c088908<>+0(SB), Y3, Y5
-	VFMADD213PS  c3d2aa9c1<>+0(SB), Y3, Y5
-	VFMADD213PS  c3e2aaaaa<>+0(SB), Y3, Y5
-	VFMADD213PS  c3f000000<>+0(SB), Y3, Y5
-	VFMADD213PS  c3f800000<>+0(SB), Y3, Y5
-	VFMADD213PS  c3f800000<>+0(SB), Y3, Y5
-	VCVTPS2DQ    Y4, Y3
-	VPSRAD       $0x01, Y3, Y4
-	VPSUBD       Y4, Y3, Y3
-	VPADDD       c0000007f<>+0(SB), Y4, Y4
-	VPSLLD       $0x17, Y4, Y4
-	VMULPS       Y4, Y5, Y5
-	VPADDD       c0000007f<>+0(SB), Y3, Y3
-	VPSLLD       $0x17, Y3, Y3
-	VMULPS       Y3, Y5, Y5
-	VMOVUPS      Y5, (BX)
-	VADDPS       Y5, Y2, Y2
-	ADDQ         CX, BX
-	DECQ         SI
-	JNZ          exp
-	VMOVUPS      c3f800000<>+0(SB), Y0
-	VDIVPS       Y2, Y0, Y2
-	MOVQ         AX, AX
+	CMPQ        SI, $0x04
+	JL          exp_rest
+	MOVQ        BX, DI
+	ADDQ        CX, BX
+	VMOVUPS     (DI), Y3
+	VSUBPS      32(SP), Y3, Y3
+	MOVQ        BX, R8
+	ADDQ        CX, BX
+	VMOVUPS     (R8), Y6
+	VSUBPS      32(SP), Y6, Y6
+	MOVQ        BX, R9
+	ADDQ        CX, BX
+	VMOVUPS     (R9), Y9
+	VSUBPS      32(SP), Y9, Y9
+	MOVQ        BX, R10
+	ADDQ        CX, BX
+	VMOVUPS     (R10), Y12
+	VSUBPS      32(SP), Y12, Y12
+	VMOVUPS     (SP), Y0
+	VMULPS      Y0, Y3, Y3
+	VMULPS      Y0, Y6, Y6
+	VMULPS      Y0, Y9, Y9
+	VMULPS      Y0, Y12, Y12
+	VMOVUPS     cc2fe0000<>+0(SB), Y0
+	VMAXPS      Y3, Y0, Y3
+	VMAXPS      Y6, Y0, Y6
+	VMAXPS      Y9, Y0, Y9
+	VMAXPS      Y12, Y0, Y12
+	VMOVUPS     c4b40007f<>+0(SB), Y11
+	VADDPS      Y11, Y3, Y0
+	VSUBPS      Y11, Y0, Y1
+	VADDPS      Y11, Y6, Y4
+	VSUBPS      Y11, Y4, Y5
+	VADDPS      Y11, Y9, Y7
+	VSUBPS      Y11, Y7, Y8
+	VADDPS      Y11, Y12, Y10
+	VSUBPS      Y11, Y10, Y11
+	VSUBPS      Y1, Y3, Y3
+	VPSLLD      $0x17, Y0, Y0
+	VMOVUPS     c3aaddd0a<>+0(SB), Y1
+	VSUBPS      Y5, Y6, Y6
+	VPSLLD      $0x17, Y4, Y4
+	VMOVUPS     c3aaddd0a<>+0(SB), Y5
+	VSUBPS      Y8, Y9, Y9
+	VPSLLD      $0x17, Y7, Y7
+	VMOVUPS     c3aaddd0a<>+0(SB), Y8
+	VSUBPS      Y11, Y12, Y12
+	VPSLLD      $0x17, Y10, Y10
+	VMOVUPS     c3aaddd0a<>+0(SB), Y11
+	VMOVUPS     c3c1e7544<>+0(SB), Y13
+	VFMADD213PS Y13, Y3, Y1
+	VFMADD213PS Y13, Y6, Y5
+	VFMADD213PS Y13, Y9, Y8
+	VFMADD213PS Y13, Y12, Y11
+	VMOVUPS     c3d635ba9<>+0(SB), Y13
+	VFMADD213PS Y13, Y3, Y1
+	VFMADD213PS Y13, Y6, Y5
+	VFMADD213PS Y13, Y9, Y8
+	VFMADD213PS Y13, Y12, Y11
+	VMOVUPS     c3e75fcde<>+0(SB), Y13
+	VFMADD213PS Y13, Y3, Y1
+	VFMADD213PS Y13, Y6, Y5
+	VFMADD213PS Y13, Y9, Y8
+	VFMADD213PS Y13, Y12, Y11
+	VMOVUPS     c3f317215<>+0(SB), Y13
+	VFMADD213PS Y13, Y3, Y1
+	VFMADD213PS Y13, Y6, Y5
+	VFMADD213PS Y13, Y9, Y8
+	VFMADD213PS Y13, Y12, Y11
+	VMOVUPS     c3f800000<>+0(SB), Y13
+	VFMADD213PS Y13, Y3, Y1
+	VFMADD213PS Y13, Y6, Y5
+	VFMADD213PS Y13, Y9, Y8
+	VFMADD213PS Y13, Y12, Y11
+	VMULPS      Y0, Y1, Y1
+	VMOVUPS     Y1, (DI)
+	VADDPS      Y1, Y2, Y2
+	VMULPS      Y4, Y5, Y5
+	VMOVUPS     Y5, (R8)
+	VADDPS      Y5, Y2, Y2
+	VMULPS      Y7, Y8, Y8
+	VMOVUPS     Y8, (R9)
+	VADDPS      Y8, Y2, Y2
+	VMULPS      Y10, Y11, Y11
+	VMOVUPS     Y11, (R10)
+	VADDPS      Y11, Y2, Y2
+	SUBQ        $0x04, SI
+	JMP         exp
+
+exp_rest:
+	CMPQ        SI, $0x01
+	JL          exp_done
+	MOVQ        BX, DI
+	ADDQ        CX, BX
+	VMOVUPS     (DI), Y3
+	VSUBPS      32(SP), Y3, Y3
+	VMOVUPS     (SP), Y0
+	VMULPS      Y0, Y3, Y3
+	VMOVUPS     cc2fe0000<>+0(SB), Y0
+	VMAXPS      Y3, Y0, Y3
+	VMOVUPS     c4b40007f<>+0(SB), Y1
+	VADDPS      Y1, Y3, Y0
+	VSUBPS      Y1, Y0, Y1
+	VSUBPS      Y1, Y3, Y3
+	VPSLLD      $0x17, Y0, Y0
+	VMOVUPS     c3aaddd0a<>+0(SB), Y1
+	VMOVUPS     c3c1e7544<>+0(SB), Y4
+	VFMADD213PS Y4, Y3, Y1
+	VMOVUPS     c3d635ba9<>+0(SB), Y4
+	VFMADD213PS Y4, Y3, Y1
+	VMOVUPS     c3e75fcde<>+0(SB), Y4
+	VFMADD213PS Y4, Y3, Y1
+	VMOVUPS     c3f317215<>+0(SB), Y4
+	VFMADD213PS Y4, Y3, Y1
+	VMOVUPS     c3f800000<>+0(SB), Y4
+	VFMADD213PS Y4, Y3, Y1
+	VMULPS      Y0, Y1, Y1
+	VMOVUPS     Y1, (DI)
+	VADDPS      Y1, Y2, Y2
+	SUBQ        $0x01, SI
+	JMP         exp_rest
+
+exp_done:
+	VMOVUPS c3f800000<>+0(SB), Y0
+	VDIVPS  Y2, Y0, Y2
+	MOVQ    AX, AX
 
 scale:
 	VMULPS  (DX), Y2, Y0
@@ -2633,23 +2728,131 @@ scale:
 	VZEROUPPER
 	RET
 
-DATA c0000007f<>+0(SB)/4, $0x0000007f
-DATA c0000007f<>+4(SB)/4, $0x0000007f
-DATA c0000007f<>+8(SB)/4, $0x0000007f
-DATA c0000007f<>+12(SB)/4, $0x0000007f
-DATA c0000007f<>+16(SB)/4, $0x0000007f
-DATA c0000007f<>+20(SB)/4, $0x0000007f
-DATA c0000007f<>+24(SB)/4, $0x0000007f
-DATA c0000007f<>+28(SB)/4, $0x0000007f
-DATA c0000007f<>+32(SB)/4, $0x0000007f
-DATA c0000007f<>+36(SB)/4, $0x0000007f
-DATA c0000007f<>+40(SB)/4, $0x0000007f
-DATA c0000007f<>+44(SB)/4, $0x0000007f
-DATA c0000007f<>+48(SB)/4, $0x0000007f
-DATA c0000007f<>+52(SB)/4, $0x0000007f
-DATA c0000007f<>+56(SB)/4, $0x0000007f
-DATA c0000007f<>+60(SB)/4, $0x0000007f
-GLOBL c0000007f<>(SB), RODATA|NOPTR, $64
+DATA cc2fe0000<>+0(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+4(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+8(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+12(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+16(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+20(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+24(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+28(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+32(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+36(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+40(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+44(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+48(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+52(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+56(SB)/4, $0xc2fe0000
+DATA cc2fe0000<>+60(SB)/4, $0xc2fe0000
+GLOBL cc2fe0000<>(SB), RODATA|NOPTR, $64
+
+DATA c4b40007f<>+0(SB)/4, $0x4b40007f
+DATA c4b40007f<>+4(SB)/4, $0x4b40007f
+DATA c4b40007f<>+8(SB)/4, $0x4b40007f
+DATA c4b40007f<>+12(SB)/4, $0x4b40007f
+DATA c4b40007f<>+16(SB)/4, $0x4b40007f
+DATA c4b40007f<>+20(SB)/4, $0x4b40007f
+DATA c4b40007f<>+24(SB)/4, $0x4b40007f
+DATA c4b40007f<>+28(SB)/4, $0x4b40007f
+DATA c4b40007f<>+32(SB)/4, $0x4b40007f
+DATA c4b40007f<>+36(SB)/4, $0x4b40007f
+DATA c4b40007f<>+40(SB)/4, $0x4b40007f
+DATA c4b40007f<>+44(SB)/4, $0x4b40007f
+DATA c4b40007f<>+48(SB)/4, $0x4b40007f
+DATA c4b40007f<>+52(SB)/4, $0x4b40007f
+DATA c4b40007f<>+56(SB)/4, $0x4b40007f
+DATA c4b40007f<>+60(SB)/4, $0x4b40007f
+GLOBL c4b40007f<>(SB), RODATA|NOPTR, $64
+
+DATA c3aaddd0a<>+0(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+4(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+8(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+12(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+16(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+20(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+24(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+28(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+32(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+36(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+40(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+44(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+48(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+52(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+56(SB)/4, $0x3aaddd0a
+DATA c3aaddd0a<>+60(SB)/4, $0x3aaddd0a
+GLOBL c3aaddd0a<>(SB), RODATA|NOPTR, $64
+
+DATA c3c1e7544<>+0(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+4(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+8(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+12(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+16(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+20(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+24(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+28(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+32(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+36(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+40(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+44(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+48(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+52(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+56(SB)/4, $0x3c1e7544
+DATA c3c1e7544<>+60(SB)/4, $0x3c1e7544
+GLOBL c3c1e7544<>(SB), RODATA|NOPTR, $64
+
+DATA c3d635ba9<>+0(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+4(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+8(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+12(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+16(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+20(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+24(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+28(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+32(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+36(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+40(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+44(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+48(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+52(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+56(SB)/4, $0x3d635ba9
+DATA c3d635ba9<>+60(SB)/4, $0x3d635ba9
+GLOBL c3d635ba9<>(SB), RODATA|NOPTR, $64
+
+DATA c3e75fcde<>+0(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+4(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+8(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+12(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+16(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+20(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+24(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+28(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+32(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+36(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+40(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+44(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+48(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+52(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+56(SB)/4, $0x3e75fcde
+DATA c3e75fcde<>+60(SB)/4, $0x3e75fcde
+GLOBL c3e75fcde<>(SB), RODATA|NOPTR, $64
+
+DATA c3f317215<>+0(SB)/4, $0x3f317215
+DATA c3f317215<>+4(SB)/4, $0x3f317215
+DATA c3f317215<>+8(SB)/4, $0x3f317215
+DATA c3f317215<>+12(SB)/4, $0x3f317215
+DATA c3f317215<>+16(SB)/4, $0x3f317215
+DATA c3f317215<>+20(SB)/4, $0x3f317215
+DATA c3f317215<>+24(SB)/4, $0x3f317215
+DATA c3f317215<>+28(SB)/4, $0x3f317215
+DATA c3f317215<>+32(SB)/4, $0x3f317215
+DATA c3f317215<>+36(SB)/4, $0x3f317215
+DATA c3f317215<>+40(SB)/4, $0x3f317215
+DATA c3f317215<>+44(SB)/4, $0x3f317215
+DATA c3f317215<>+48(SB)/4, $0x3f317215
+DATA c3f317215<>+52(SB)/4, $0x3f317215
+DATA c3f317215<>+56(SB)/4, $0x3f317215
+DATA c3f317215<>+60(SB)/4, $0x3f317215
+GLOBL c3f317215<>(SB), RODATA|NOPTR, $64
 
 // func softmaxColumnsGrad1AVX2(dp *float32, p *float32, n int, ld int, scale float32)
 // Requires: AVX, FMA3
@@ -2808,6 +3011,115 @@ next:
 	VZEROUPPER
 	RET
 
+// func narrow5x2AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
+// Requires: AVX, FMA3, MMX+
+TEXT ·narrow5x2AVX2(SB), NOSPLIT, $0-96
+	MOVQ    cols+56(FP), AX
+	SUBQ    $0x00000008, AX
+	LEAQ    mask8<>+0(SB), CX
+	NEGQ    AX
+	VMOVUPS 32(CX)(AX*4), Y0
+	MOVQ    a+16(FP), AX
+	MOVQ    c+64(FP), BX
+	MOVQ    rs+24(FP), SI
+	MOVQ    ks+32(FP), DI
+	MOVQ    bs+48(FP), R8
+	MOVQ    ldc+72(FP), R9
+	SHLQ    $0x02, SI
+	SHLQ    $0x02, DI
+	SHLQ    $0x02, R8
+	SHLQ    $0x02, R9
+	MOVQ    ahead+80(FP), R10
+
+tile:
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	VXORPS Y4, Y4, Y4
+	VXORPS Y5, Y5, Y5
+	VXORPS Y6, Y6, Y6
+	VXORPS Y7, Y7, Y7
+	VXORPS Y8, Y8, Y8
+	VXORPS Y9, Y9, Y9
+	VXORPS Y10, Y10, Y10
+	MOVQ   AX, R11
+	LEAQ   (R11)(SI*2), R12
+	ADDQ   SI, R12
+	MOVQ   b+40(FP), CX
+	MOVQ   k+8(FP), DX
+
+step:
+	VMOVUPS      (CX), Y12
+	VMASKMOVPS   32(CX), Y0, Y13
+	VBROADCASTSS (R11), Y11
+	VFMADD231PS  Y12, Y11, Y1
+	VFMADD231PS  Y13, Y11, Y2
+	VBROADCASTSS (R11)(SI*1), Y11
+	VFMADD231PS  Y12, Y11, Y3
+	VFMADD231PS  Y13, Y11, Y4
+	VBROADCASTSS (R11)(SI*2), Y11
+	VFMADD231PS  Y12, Y11, Y5
+	VFMADD231PS  Y13, Y11, Y6
+	VBROADCASTSS (R12), Y11
+	VFMADD231PS  Y12, Y11, Y7
+	VFMADD231PS  Y13, Y11, Y8
+	VBROADCASTSS (R12)(SI*1), Y11
+	VFMADD231PS  Y12, Y11, Y9
+	VFMADD231PS  Y13, Y11, Y10
+	ADDQ         DI, R11
+	ADDQ         DI, R12
+	PREFETCHT1   (R10)
+	ADDQ         stride+88(FP), R10
+	ADDQ         R8, CX
+	DECQ         DX
+	JNZ          step
+	CMPQ         cols+56(FP), $0x10
+	JNE          masked
+	VMOVUPS      Y1, (BX)
+	VMOVUPS      Y2, 32(BX)
+	ADDQ         R9, BX
+	VMOVUPS      Y3, (BX)
+	VMOVUPS      Y4, 32(BX)
+	ADDQ         R9, BX
+	VMOVUPS      Y5, (BX)
+	VMOVUPS      Y6, 32(BX)
+	ADDQ         R9, BX
+	VMOVUPS      Y7, (BX)
+	VMOVUPS      Y8, 32(BX)
+	ADDQ         R9, BX
+	VMOVUPS      Y9, (BX)
+	VMOVUPS      Y10, 32(BX)
+	ADDQ         R9, BX
+	JMP          next
+
+masked:
+	VMOVUPS    Y1, (BX)
+	VMASKMOVPS Y2, Y0, 32(BX)
+	ADDQ       R9, BX
+	VMOVUPS    Y3, (BX)
+	VMASKMOVPS Y4, Y0, 32(BX)
+	ADDQ       R9, BX
+	VMOVUPS    Y5, (BX)
+	VMASKMOVPS Y6, Y0, 32(BX)
+	ADDQ       R9, BX
+	VMOVUPS    Y7, (BX)
+	VMASKMOVPS Y8, Y0, 32(BX)
+	ADDQ       R9, BX
+	VMOVUPS    Y9, (BX)
+	VMASKMOVPS Y10, Y0, 32(BX)
+	ADDQ       R9, BX
+
+next:
+	ADDQ SI, AX
+	ADDQ SI, AX
+	ADDQ SI, AX
+	ADDQ SI, AX
+	ADDQ SI, AX
+	SUBQ $0x05, m+0(FP)
+	JG   tile
+	VZEROUPPER
+	RET
+
 // func narrow1x2AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 // Requires: AVX, FMA3, MMX+
 TEXT ·narrow1x2AVX2(SB), NOSPLIT, $0-96
@@ -2868,7 +3180,7 @@ next:
 
 // func softmaxColumns2AVX2(p *float32, n int, ld int, scale float32)
 // Requires: AVX, AVX2, FMA3
-TEXT ·softmaxColumns2AVX2(SB), NOSPLIT, $0-28
+TEXT ·softmaxColumns2AVX2(SB), NOSPLIT, $96-28
 	MOVQ         n+8(FP), AX
 	MOVQ         ld+16(FP), CX
 	SHLQ         $0x02, CX
@@ -2882,79 +3194,160 @@ TEXT ·softmaxColumns2AVX2(SB), NOSPLIT, $0-28
 	MOVQ         AX, SI
 
 max:
-	VMAXPS (BX), Y1, Y1
-	VMAXPS 32(BX), Y3, Y3
-	ADDQ   CX, BX
-	DECQ   SI
-	JNZ    max
-	VMULPS Y0, Y1, Y1
-	VMULPS Y0, Y3, Y3
-	MOVQ   DX, BX
-	MOVQ   AX, SI
+	VMAXPS  (BX), Y1, Y1
+	VMAXPS  32(BX), Y3, Y3
+	ADDQ    CX, BX
+	DECQ    SI
+	JNZ     max
+	VMULPS  c3fb8aa3b<>+0(SB), Y0, Y0
+	VMOVUPS Y0, (SP)
+	VMOVUPS Y1, 32(SP)
+	VMOVUPS Y3, 64(SP)
+	MOVQ    DX, BX
+	MOVQ    AX, SI
 
 exp:
-	VMOVUPS      (BX), Y5
-	VFMSUB213PS  Y1, Y0, Y5
-	VMOVUPS      cc2d00000<>+0(SB), Y6
-	VMAXPS       Y5, Y6, Y5
-	VMULPS       c3fb8aa3b<>+0(SB), Y5, Y6
-	VROUNDPS     $0x08, Y6, Y6
-	VFNMADD231PS c3f318000<>+0(SB), Y6, Y5
-	VFNMADD231PS cb95e8083<>+0(SB), Y6, Y5
-	VMOVUPS      c39506967<>+0(SB), Y7
-	VFMADD213PS  c3ab743ce<>+0(SB), Y5, Y7
-	VFMADD213PS  c3c088908<>+0(SB), Y5, Y7
-	VFMADD213PS  c3d2aa9c1<>+0(SB), Y5, Y7
-	VFMADD213PS  c3e2aaaaa<>+0(SB), Y5, Y7
-	VFMADD213PS  c3f000000<>+0(SB), Y5, Y7
-	VFMADD213PS  c3f800000<>+0(SB), Y5, Y7
-	VFMADD213PS  c3f800000<>+0(SB), Y5, Y7
-	VCVTPS2DQ    Y6, Y5
-	VPSRAD       $0x01, Y5, Y6
-	VPSUBD       Y6, Y5, Y5
-	VPADDD       c0000007f<>+0(SB), Y6, Y6
-	VPSLLD       $0x17, Y6, Y6
-	VMULPS       Y6, Y7, Y7
-	VPADDD       c0000007f<>+0(SB), Y5, Y5
-	VPSLLD       $0x17, Y5, Y5
-	VMULPS       Y5, Y7, Y7
-	VMOVUPS      Y7, (BX)
-	VADDPS       Y7, Y2, Y2
-	VMOVUPS      32(BX), Y5
-	VFMSUB213PS  Y3, Y0, Y5
-	VMOVUPS      cc2d00000<>+0(SB), Y6
-	VMAXPS       Y5, Y6, Y5
-	VMULPS       c3fb8aa3b<>+0(SB), Y5, Y6
-	VROUNDPS     $0x08, Y6, Y6
-	VFNMADD231PS c3f318000<>+0(SB), Y6, Y5
-	VFNMADD231PS cb95e8083<>+0(SB), Y6, Y5
-	VMOVUPS      c39506967<>+0(SB), Y7
-	VFMADD213PS  c3ab743ce<>+0(SB), Y5, Y7
-	VFMADD213PS  c3c088908<>+0(SB), Y5, Y7
-	VFMADD213PS  c3d2aa9c1<>+0(SB), Y5, Y7
-	VFMADD213PS  c3e2aaaaa<>+0(SB), Y5, Y7
-	VFMADD213PS  c3f000000<>+0(SB), Y5, Y7
-	VFMADD213PS  c3f800000<>+0(SB), Y5, Y7
-	VFMADD213PS  c3f800000<>+0(SB), Y5, Y7
-	VCVTPS2DQ    Y6, Y5
-	VPSRAD       $0x01, Y5, Y6
-	VPSUBD       Y6, Y5, Y5
-	VPADDD       c0000007f<>+0(SB), Y6, Y6
-	VPSLLD       $0x17, Y6, Y6
-	VMULPS       Y6, Y7, Y7
-	VPADDD       c0000007f<>+0(SB), Y5, Y5
-	VPSLLD       $0x17, Y5, Y5
-	VMULPS       Y5, Y7, Y7
-	VMOVUPS      Y7, 32(BX)
-	VADDPS       Y7, Y4, Y4
-	ADDQ         CX, BX
-	DECQ         SI
-	JNZ          exp
-	VMOVUPS      c3f800000<>+0(SB), Y0
-	VDIVPS       Y2, Y0, Y2
-	VMOVUPS      c3f800000<>+0(SB), Y0
-	VDIVPS       Y4, Y0, Y4
-	MOVQ         AX, AX
+	CMPQ        SI, $0x02
+	JL          exp_rest
+	MOVQ        BX, DI
+	ADDQ        CX, BX
+	VMOVUPS     (DI), Y3
+	VSUBPS      32(SP), Y3, Y3
+	VMOVUPS     32(DI), Y7
+	VSUBPS      64(SP), Y7, Y7
+	MOVQ        BX, R8
+	ADDQ        CX, BX
+	VMOVUPS     (R8), Y10
+	VSUBPS      32(SP), Y10, Y10
+	VMOVUPS     32(R8), Y13
+	VSUBPS      64(SP), Y13, Y13
+	VMOVUPS     (SP), Y0
+	VMULPS      Y0, Y3, Y3
+	VMULPS      Y0, Y7, Y7
+	VMULPS      Y0, Y10, Y10
+	VMULPS      Y0, Y13, Y13
+	VMOVUPS     cc2fe0000<>+0(SB), Y0
+	VMAXPS      Y3, Y0, Y3
+	VMAXPS      Y7, Y0, Y7
+	VMAXPS      Y10, Y0, Y10
+	VMAXPS      Y13, Y0, Y13
+	VMOVUPS     c4b40007f<>+0(SB), Y12
+	VADDPS      Y12, Y3, Y0
+	VSUBPS      Y12, Y0, Y1
+	VADDPS      Y12, Y7, Y5
+	VSUBPS      Y12, Y5, Y6
+	VADDPS      Y12, Y10, Y8
+	VSUBPS      Y12, Y8, Y9
+	VADDPS      Y12, Y13, Y11
+	VSUBPS      Y12, Y11, Y12
+	VSUBPS      Y1, Y3, Y3
+	VPSLLD      $0x17, Y0, Y0
+	VMOVUPS     c3aaddd0a<>+0(SB), Y1
+	VSUBPS      Y6, Y7, Y7
+	VPSLLD      $0x17, Y5, Y5
+	VMOVUPS     c3aaddd0a<>+0(SB), Y6
+	VSUBPS      Y9, Y10, Y10
+	VPSLLD      $0x17, Y8, Y8
+	VMOVUPS     c3aaddd0a<>+0(SB), Y9
+	VSUBPS      Y12, Y13, Y13
+	VPSLLD      $0x17, Y11, Y11
+	VMOVUPS     c3aaddd0a<>+0(SB), Y12
+	VMOVUPS     c3c1e7544<>+0(SB), Y14
+	VFMADD213PS Y14, Y3, Y1
+	VFMADD213PS Y14, Y7, Y6
+	VFMADD213PS Y14, Y10, Y9
+	VFMADD213PS Y14, Y13, Y12
+	VMOVUPS     c3d635ba9<>+0(SB), Y14
+	VFMADD213PS Y14, Y3, Y1
+	VFMADD213PS Y14, Y7, Y6
+	VFMADD213PS Y14, Y10, Y9
+	VFMADD213PS Y14, Y13, Y12
+	VMOVUPS     c3e75fcde<>+0(SB), Y14
+	VFMADD213PS Y14, Y3, Y1
+	VFMADD213PS Y14, Y7, Y6
+	VFMADD213PS Y14, Y10, Y9
+	VFMADD213PS Y14, Y13, Y12
+	VMOVUPS     c3f317215<>+0(SB), Y14
+	VFMADD213PS Y14, Y3, Y1
+	VFMADD213PS Y14, Y7, Y6
+	VFMADD213PS Y14, Y10, Y9
+	VFMADD213PS Y14, Y13, Y12
+	VMOVUPS     c3f800000<>+0(SB), Y14
+	VFMADD213PS Y14, Y3, Y1
+	VFMADD213PS Y14, Y7, Y6
+	VFMADD213PS Y14, Y10, Y9
+	VFMADD213PS Y14, Y13, Y12
+	VMULPS      Y0, Y1, Y1
+	VMOVUPS     Y1, (DI)
+	VADDPS      Y1, Y2, Y2
+	VMULPS      Y5, Y6, Y6
+	VMOVUPS     Y6, 32(DI)
+	VADDPS      Y6, Y4, Y4
+	VMULPS      Y8, Y9, Y9
+	VMOVUPS     Y9, (R8)
+	VADDPS      Y9, Y2, Y2
+	VMULPS      Y11, Y12, Y12
+	VMOVUPS     Y12, 32(R8)
+	VADDPS      Y12, Y4, Y4
+	SUBQ        $0x02, SI
+	JMP         exp
+
+exp_rest:
+	CMPQ        SI, $0x01
+	JL          exp_done
+	MOVQ        BX, DI
+	ADDQ        CX, BX
+	VMOVUPS     (DI), Y3
+	VSUBPS      32(SP), Y3, Y3
+	VMOVUPS     32(DI), Y7
+	VSUBPS      64(SP), Y7, Y7
+	VMOVUPS     (SP), Y0
+	VMULPS      Y0, Y3, Y3
+	VMULPS      Y0, Y7, Y7
+	VMOVUPS     cc2fe0000<>+0(SB), Y0
+	VMAXPS      Y3, Y0, Y3
+	VMAXPS      Y7, Y0, Y7
+	VMOVUPS     c4b40007f<>+0(SB), Y6
+	VADDPS      Y6, Y3, Y0
+	VSUBPS      Y6, Y0, Y1
+	VADDPS      Y6, Y7, Y5
+	VSUBPS      Y6, Y5, Y6
+	VSUBPS      Y1, Y3, Y3
+	VPSLLD      $0x17, Y0, Y0
+	VMOVUPS     c3aaddd0a<>+0(SB), Y1
+	VSUBPS      Y6, Y7, Y7
+	VPSLLD      $0x17, Y5, Y5
+	VMOVUPS     c3aaddd0a<>+0(SB), Y6
+	VMOVUPS     c3c1e7544<>+0(SB), Y8
+	VFMADD213PS Y8, Y3, Y1
+	VFMADD213PS Y8, Y7, Y6
+	VMOVUPS     c3d635ba9<>+0(SB), Y8
+	VFMADD213PS Y8, Y3, Y1
+	VFMADD213PS Y8, Y7, Y6
+	VMOVUPS     c3e75fcde<>+0(SB), Y8
+	VFMADD213PS Y8, Y3, Y1
+	VFMADD213PS Y8, Y7, Y6
+	VMOVUPS     c3f317215<>+0(SB), Y8
+	VFMADD213PS Y8, Y3, Y1
+	VFMADD213PS Y8, Y7, Y6
+	VMOVUPS     c3f800000<>+0(SB), Y8
+	VFMADD213PS Y8, Y3, Y1
+	VFMADD213PS Y8, Y7, Y6
+	VMULPS      Y0, Y1, Y1
+	VMOVUPS     Y1, (DI)
+	VADDPS      Y1, Y2, Y2
+	VMULPS      Y5, Y6, Y6
+	VMOVUPS     Y6, 32(DI)
+	VADDPS      Y6, Y4, Y4
+	SUBQ        $0x01, SI
+	JMP         exp_rest
+
+exp_done:
+	VMOVUPS c3f800000<>+0(SB), Y0
+	VDIVPS  Y2, Y0, Y2
+	VMOVUPS c3f800000<>+0(SB), Y0
+	VDIVPS  Y4, Y0, Y4
+	MOVQ    AX, AX
 
 scale:
 	VMULPS  (DX), Y2, Y0

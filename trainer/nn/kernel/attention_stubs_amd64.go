@@ -183,6 +183,13 @@ func softmaxColumnsGrad1AVX2(dp *float32, p *float32, n int, ld int, scale float
 //go:noescape
 func narrow6x2AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
 
+// narrow5x2AVX2 sets m rows, a multiple of 5, of cols columns of C to A·B, which has more than 8 and at most 16.
+// A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
+// stride bytes, every step.
+//
+//go:noescape
+func narrow5x2AVX2(m int, k int, a *float32, rs int, ks int, b *float32, bs int, cols int, c *float32, ldc int, ahead *float32, stride int)
+
 // narrow1x2AVX2 sets m rows, a multiple of 1, of cols columns of C to A·B, which has more than 8 and at most 16.
 // A[r,l] is at a[r·rs+l·ks], B[l,j] at b[l·bs+j]. It fetches from ahead into the second-level cache, and advances by
 // stride bytes, every step.

@@ -89,6 +89,10 @@ func BenchmarkGemmOfPeak(b *testing.B) {
 		{gemmCase{m: 6500, n: 240, k: 720, alpha: 1, transB: true}, 1},
 		{gemmCase{m: 240, n: 1024, k: 6500, alpha: 1, transA: true}, 1}, // and of weights
 		{gemmCase{m: 1024, n: 240, k: 6500, alpha: 1, transA: true}, 1},
+		{gemmCase{m: 500, n: 3840, k: 3840, alpha: 1}, 1}, // patch size 16
+		{gemmCase{m: 500, n: 3840, k: 3840, alpha: 1, transB: true}, 1},
+		{gemmCase{m: 25700, n: 1024, k: 60, alpha: 1}, 1}, // patch size 2
+		{gemmCase{m: 1024, n: 60, k: 25700, alpha: 1, transA: true}, 1},
 		{gemmCase{m: 8192, n: 128, k: 256, alpha: 1}, 1}, // convolutions
 		{gemmCase{m: 8192, n: 256, k: 512, alpha: 1}, 1},
 		{gemmCase{m: 2048, n: 256, k: 512, alpha: 1}, 9},

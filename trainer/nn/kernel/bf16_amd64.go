@@ -28,7 +28,7 @@ const (
 // withTiles returns the kernel set with products in bf16.
 func (s *set) withTiles() *set {
 	b := *s
-	b.products = s
+	b.products, b.adamProduct = s, nil
 	b.gemm = func(p product, threads int) {
 		if p.inBF16() {
 			p.gemmTiles(threads, tilePanel)

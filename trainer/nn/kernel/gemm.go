@@ -53,6 +53,7 @@ func gemm(threads int, p product) {
 		p.finish(threads)
 		return
 	}
+	countProduct(p.m, p.n, p.k)
 	active.Load().gemm(p, threads)
 }
 

@@ -12,7 +12,7 @@ type region struct {
 // prefetches its piece into the second-level cache. Otherwise packing would wait for memory while the multipliers do
 // nothing.
 type prefetcher struct {
-	todo [2]region
+	todo [3]region
 	next int // row of the first region that has any left
 }
 

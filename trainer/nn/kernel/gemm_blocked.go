@@ -17,6 +17,12 @@ type tile struct {
 	lanes int // elements of a vector
 	nr    int // width of the tile
 
+	// stripSize is how much of B stays in the second-level cache while a block of A passes by.
+	stripSize int
+	// useStrips enables [strips]. It was tuned for AVX2, whose CPUs have small second-level caches, and has not been
+	// measured with AVX-512.
+	useStrips bool
+
 	// kernels[v-1] computes a tile that is v vectors wide. The last is the full tile, the others are for the columns left
 	// over at the right edge. See gen/kernel/gemm.go.
 	kernels []microKernel
@@ -34,8 +40,7 @@ const (
 	// maxDepth is how many terms a block sums before C is touched again: many enough that this costs little, few
 	// enough that a sliver of A (18 KiB) stays in the first-level cache.
 	maxDepth = 512
-	// stripSize is how much of B stays in the second-level cache while a block of A, of blockSize, passes by.
-	stripSize = 100 << 10
+	// blockSize is how much of A a task packs.
 	blockSize = 64 << 10
 
 	// fetchSteps is the number of terms between two prefetches in the micro-kernel's loops over packed slivers. It is
@@ -66,7 +71,7 @@ func (t *tile) depth(k int) int { return ceilDiv(balance(k, maxDepth), t.lanes) 
 
 // strip returns how many of n columns stay in the second-level cache while a block of A passes by.
 func (t *tile) strip(n, depth int) int {
-	return balance(ceilDiv(n, t.nr), max(1, stripSize/(depth*t.nr))) * t.nr
+	return balance(ceilDiv(n, t.nr), max(1, t.stripSize/(depth*t.nr))) * t.nr
 }
 
 // sub returns the part of p for m×n of C from (i,j), with only the k terms from l. The first terms scale C by beta,
@@ -95,6 +100,10 @@ func (p *product) sub(i, m, j, n, l, k int) product {
 func (t *tile) gemm(p product, threads int) {
 	if p.m*p.n*p.k < serialWork {
 		threads = 1
+	}
+	if t.inStrips(&p) {
+		t.gemmStrips(p, threads)
+		return
 	}
 	if s := splits(p.m, p.n, p.k); s > 1 {
 		t.gemmSplit(p, s, threads)

@@ -55,6 +55,9 @@ func (t *tile) newPanel(p product, threads int) panel {
 	// each block of columns.
 	slabs := ceilDiv(p.m, t.mr)
 	b.blockRows = balance(slabs, max(4, min(blockSize/(p.k*t.mr), max(8, slabs/wantTasks)))) * t.mr
+	if p.done != nil { // the rows are to be in the cache when done gets them
+		b.blockRows = min(b.blockRows, max(4, t.stripSize/(p.n*t.mr))*t.mr)
+	}
 	rowTasks := ceilDiv(p.m, b.blockRows)
 	b.blockCols = p.n
 	if n := min(wantTasks/rowTasks, slivers/4); n > 1 && threads > 1 {

@@ -27,6 +27,10 @@ func splits(m, n, k int) int {
 // gemmSplit computes p as s products, each over a part of the terms, and adds them up in order. A task computes one part
 // of the terms for one block of C.
 func (t *tile) gemmSplit(p product, s, threads int) {
+	if p.transA && !p.transB && p.beta == 0 && p.m >= 4*p.n {
+		t.gemmSplitTransposed(p, s, threads)
+		return
+	}
 	size := p.m * p.n
 	buf := getScratch(s * size)
 	defer buf.put()
@@ -67,6 +71,21 @@ func (t *tile) gemmSplit(p product, s, threads int) {
 	parallel(threads, p.m, max(1, reduceGrain/p.n), func(lo, hi int) {
 		for i := lo; i < hi; i++ {
 			reduce(p.c[i*p.ldc:][:p.n], i*p.n)
+		}
+	})
+}
+
+// gemmSplitTransposed computes C = Aᵀ·B as the transpose of Bᵀ·A, for an A that is much wider than B. Packing then costs
+// less, because a sliver of B takes whole cache lines, and a sliver of A only a part of each.
+func (t *tile) gemmSplitTransposed(p product, s, threads int) {
+	buf := getScratch(p.m * p.n)
+	defer buf.put()
+	t.gemmSplit(product{transA: true, m: p.n, n: p.m, k: p.k, alpha: p.alpha, a: p.b, lda: p.ldb, b: p.a, ldb: p.lda, c: buf.x, ldc: p.m}, s, threads)
+	parallel(threads, p.m, doneRows, func(lo, hi int) {
+		for j := range p.n {
+			for i, v := range buf.x[j*p.m+lo : j*p.m+hi] {
+				p.c[(lo+i)*p.ldc+j] = v
+			}
 		}
 	})
 }

@@ -142,6 +142,8 @@ func TestGemm(t *testing.T) {
 		{3, 5, 2500}, {100, 240, 64}, {30, 300, 700}, {257, 129, 65}, {200, 100, 10},
 		{10, 2100, 40}, {50, 2100, 30}, // more columns than are packed at once
 		{20, 20, 4500}, {60, 70, 2100}, // more terms than are packed at once, without and with a split
+		{90, 13, 2100},               // a split product that is computed transposed
+		{30, 1030, 515},              // in strips
 		{40, 30, 512}, {20, 512, 33}, // rows a multiple of 2 KiB apart
 	}
 	eachSet(t, func(t *testing.T) {
@@ -248,6 +250,8 @@ func TestGemmDoesNotDependOnThreads(t *testing.T) {
 		{m: 60, n: 900, k: 120, alpha: 1.5, beta: 1, transB: true},
 		{m: 60, n: 70, k: 5000, alpha: 1, transA: true},
 		{m: 61, n: 75, k: 5003, alpha: 0.5, beta: 2, transA: true, padC: 3},
+		{m: 130, n: 20, k: 5003, alpha: 2, transA: true, padC: 3},
+		{m: 100, n: 700, k: 800, alpha: 1},
 		{m: 75, n: 61, k: 5003, alpha: -1, beta: 1, transA: true},
 		{m: 300, n: 300, k: 300, alpha: 1, transB: true},
 	}

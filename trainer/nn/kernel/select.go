@@ -18,6 +18,10 @@ type set struct {
 	// gemm computes C = alpha·op(A)·op(B) + beta·C for m, n, k ≥ 1 and alpha ≠ 0 on at most threads goroutines.
 	gemm func(p product, threads int)
 
+	// adamProduct applies u with the gradient p, if it has a faster way for this shape than [AdamProduct]'s own, and
+	// reports whether it did. It may be nil.
+	adamProduct func(p product, u *adamUpdate, threads int) bool
+
 	// products is the set that a set with products in bf16 was made from: the same with products in float32. It is nil
 	// in other sets.
 	products *set

@@ -10,7 +10,7 @@ var (
 
 func init() {
 	tAVX512 := &tile{
-		set: &setAVX512, mr: 9, nr: 48, lanes: 16,
+		set: &setAVX512, mr: 9, nr: 48, lanes: 16, stripSize: 100 << 10,
 		kernels: []microKernel{gemm9x16AVX512, gemm9x32AVX512, gemm9x48AVX512},
 		packA:   packAAVX512, packB: packBAVX512, packBlocks: packBlocksAVX512, packCols: packColsAVX512,
 	}
@@ -31,23 +31,20 @@ func init() {
 		attention: fusedAVX512.attention, attentionGrad: fusedAVX512.attentionGrad,
 		peak: peakAVX512, peakFLOPs: 12 * 16 * 2,
 	}
-	tAVX2 := &tile{
-		set: &setAVX2, mr: 6, nr: 16, lanes: 8,
-		kernels: []microKernel{gemm6x8AVX2, gemm6x16AVX2},
-		packA:   packAAVX2, packB: packBAVX2, packBlocks: packBlocksAVX2, packCols: packColsAVX2,
-	}
+	tAVX2 := newTileAVX2()
 	fusedAVX2 := &fused{lanes: 8, packCols: packColsAVX2, widths: []fusedWidth{
 		{[]narrowTile{{13, narrow13x1AVX2}, {5, narrow5x1AVX2}, {1, narrow1x1AVX2}}, softmaxColumns1AVX2, softmaxColumnsGrad1AVX2},
-		{[]narrowTile{{6, narrow6x2AVX2}, {1, narrow1x2AVX2}}, softmaxColumns2AVX2, softmaxColumnsGrad2AVX2},
+		{[]narrowTile{{6, narrow6x2AVX2}, {5, narrow5x2AVX2}, {1, narrow1x2AVX2}}, softmaxColumns2AVX2, softmaxColumnsGrad2AVX2},
 	}}
 	setAVX2 = set{
 		name: "avx2",
 		gemm: tAVX2.gemm, packUnit: tAVX2.nr, packedLen: tAVX2.packedLen, packB: tAVX2.packRows, gemmPacked: tAVX2.gemmPacked,
-		exp: expAVX2, tanh: tanhAVX2, gelu: geluAVX2, expSum: expSumAVX2, max: maxAVX2,
+		adamProduct: tAVX2.adamStrips,
+		exp:         expAVX2, tanh: tanhAVX2, gelu: geluAVX2, expSum: expSumAVX2, max: maxAVX2,
 		add: addAVX2, mul: mulAVX2, axpy: axpyAVX2, scale: scaleAVX2, sum: sumAVX2, dot: dotAVX2, adam: adamAVX2,
 		softmaxGrad: softmaxGradAVX2, dropout: dropoutAVX2,
 		biasGELU: biasGELUAVX2, squares: squaresAVX2, normalize: normalizeAVX2, normSums: normSumsAVX2, normGrad: normGradAVX2,
-		attention: fusedAVX2.attention, attentionGrad: fusedAVX2.attentionGrad,
+		attention: narrow{fusedAVX2}.attention, attentionGrad: narrow{fusedAVX2}.attentionGrad,
 		peak: peakAVX2, peakFLOPs: 12 * 8 * 2,
 	}
 	x := &cpu.X86
@@ -59,4 +56,12 @@ func init() {
 	}
 	sets = append(sets, &portable)
 	choose()
+}
+
+func newTileAVX2() *tile {
+	return &tile{
+		set: &setAVX2, mr: 6, nr: 16, lanes: 8, stripSize: 48 << 10, useStrips: true,
+		kernels: []microKernel{gemm6x8AVX2, gemm6x16AVX2},
+		packA:   packAAVX2, packB: packBAVX2, packBlocks: packBlocksAVX2, packCols: packColsAVX2,
+	}
 }

@@ -352,7 +352,7 @@ func TestDropout(t *testing.T) {
 		t.Errorf("%g of the elements were dropped, want 0.1", share)
 	}
 	eachSet(t, func(t *testing.T) {
-		for _, k := range []int{0, 1, 3, 4, 5, 15, 16, 17, 31, 32, 33, n} {
+		for _, k := range []int{0, 1, 3, 4, 5, 15, 16, 17, 31, 32, 33, 47, 48, 49, 103, n} {
 			got := slices.Repeat([]float32{-3}, k+1)
 			Dropout(got[:k], x[:k], 42, drop, scale)
 			if i := firstDifference(got[:k], want); i >= 0 {

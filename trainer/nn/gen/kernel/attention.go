@@ -157,19 +157,23 @@ func (i *set) softmaxColumns(nv int) {
 			VMAXPS(at(p[0], v), top[v], top[v])
 		}
 	})
-	for v := range top {
-		VMULPS(scale, top[v], top[v])
-	}
-	i.columns("exp", n, ld, start, func(p []reg.Register) {
+	if i.Wide() {
 		for v := range top {
-			x := i.Load(at(p[0], v), nil)
-			VFMSUB213PS(top[v], scale, x)
-			VMAXPS(x, i.FloatReg(expMin), x)
-			e := i.expOf(x)
-			VMOVUPS(e, at(p[0], v))
-			VADDPS(e, sum[v], sum[v])
+			VMULPS(scale, top[v], top[v])
 		}
-	})
+		i.columns("exp", n, ld, start, func(p []reg.Register) {
+			for v := range top {
+				x := i.Load(at(p[0], v), nil)
+				VFMSUB213PS(top[v], scale, x)
+				VMAXPS(x, i.FloatReg(expMin), x)
+				e := i.expOf(x)
+				VMOVUPS(e, at(p[0], v))
+				VADDPS(e, sum[v], sum[v])
+			}
+		})
+	} else {
+		i.expColumns(start[0], n, ld, scale, top, sum)
+	}
 	for v := range sum {
 		one := i.FloatReg(1)
 		VDIVPS(sum[v], one, sum[v])
@@ -180,6 +184,89 @@ func (i *set) softmaxColumns(nv int) {
 		}
 	})
 	isa.End()
+}
+
+// exp2Coefficients approximate 2ʳ for |r| ≤ 1/2, with a relative error of 1e-7 (minimax).
+var exp2Coefficients = []float64{0.00132647271, 0.00967151265, 0.0555073374, 0.240222421, 0.693146978, 1}
+
+// expColumns writes, for AVX2, the pass that replaces each element x by exp(scale·(x - top)) and adds it to sum. The
+// argument is never positive, so one power of two covers its range, unlike in expOf. One exponential is a long chain of
+// dependent instructions, so the pass interleaves four of them.
+func (i *set) expColumns(start, n, ld reg.Register, scale reg.VecVirtual, top, sum []reg.VecVirtual) {
+	const (
+		chains = 4
+		// Adding round to a number leaves the nearest integer, plus the bias of the exponent, in the lowest bits.
+		round = 3<<22 + 127
+	)
+	// The chains need all registers but those of the sums.
+	spill := func(v reg.VecVirtual) Mem {
+		m := AllocLocal(i.Bytes())
+		VMOVUPS(v, m)
+		return m
+	}
+	factor := spill(i.op3(VMULPS, isa.Float(log2e), scale))
+	var tops []Mem
+	for _, v := range top {
+		tops = append(tops, spill(v))
+	}
+	row, left := GP64(), GP64()
+	MOVQ(start, row)
+	MOVQ(n, left)
+	loop := func(label, next string, rows int) {
+		Label(label)
+		CMPQ(left, U8(uint8(rows)))
+		JL(LabelRef(next))
+		type chain struct {
+			at      Mem
+			column  int
+			x, n, p reg.VecVirtual
+		}
+		var all []*chain
+		for range rows {
+			base := GP64()
+			MOVQ(row, base)
+			ADDQ(ld, row)
+			for v := range top {
+				c := &chain{at: Mem{Base: base, Disp: v * i.Bytes()}, column: v, n: i.Vec(), p: i.Vec()}
+				c.x = i.Load(c.at, nil)
+				VSUBPS(tops[v], c.x, c.x)
+				all = append(all, c)
+			}
+		}
+		each := func(f func(c *chain)) {
+			for _, c := range all {
+				f(c)
+			}
+		}
+		with := func(constant Mem, f func(c *chain, k reg.VecVirtual)) {
+			k := i.Load(constant, nil)
+			each(func(c *chain) { f(c, k) })
+		}
+		with(factor, func(c *chain, k reg.VecVirtual) { VMULPS(k, c.x, c.x) })
+		with(isa.Float(-127), func(c *chain, k reg.VecVirtual) { VMAXPS(c.x, k, c.x) }) // gives 0, and keeps NaN
+		with(isa.Float(round), func(c *chain, k reg.VecVirtual) {
+			VADDPS(k, c.x, c.n)
+			VSUBPS(k, c.n, c.p)
+		})
+		each(func(c *chain) {
+			VSUBPS(c.p, c.x, c.x)
+			VPSLLD(U8(23), c.n, c.n)
+			VMOVUPS(isa.Float(exp2Coefficients[0]), c.p)
+		})
+		for _, coefficient := range exp2Coefficients[1:] {
+			with(isa.Float(coefficient), func(c *chain, k reg.VecVirtual) { VFMADD213PS(k, c.x, c.p) })
+		}
+		each(func(c *chain) {
+			VMULPS(c.n, c.p, c.p)
+			VMOVUPS(c.p, c.at)
+			VADDPS(c.p, sum[c.column], sum[c.column])
+		})
+		SUBQ(U8(uint8(rows)), left)
+		JMP(LabelRef(label))
+	}
+	loop("exp", "exp_rest", chains/len(top))
+	loop("exp_rest", "exp_done", 1)
+	Label("exp_done")
 }
 
 func (i *set) softmaxColumnsGrad(nv int) {

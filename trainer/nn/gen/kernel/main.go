@@ -36,7 +36,7 @@ type set struct {
 // 6·2+2+2 = 16.
 var (
 	avx512 = &set{Set: isa.AVX512, rows: 9, vecs: 3, embed: 5, embedNarrow: 9, narrow: [][]int{{13, 5, 1}, {13, 5, 1}, {9, 5, 1}, {5, 1}, {5, 1}}}
-	avx2   = &set{Set: isa.AVX2, rows: 6, vecs: 2, narrow: [][]int{{13, 5, 1}, {6, 1}}}
+	avx2   = &set{Set: isa.AVX2, rows: 6, vecs: 2, narrow: [][]int{{13, 5, 1}, {6, 5, 1}}}
 )
 
 func main() {

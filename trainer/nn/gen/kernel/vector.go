@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
 	"github.com/mmcloughlin/avo/reg"
@@ -37,11 +35,22 @@ func (i *set) each(length string, slices []string, body func(mem []Mem, mask reg
 
 // pass is each, with a prefix for its labels, for functions that make several passes.
 func (i *set) pass(name, length string, slices []string, body func(mem []Mem, mask reg.Register)) {
+	n, mem := loadSlices(length, slices)
+	i.passFrom(name, n, mem, body)
+}
+
+// loadSlices returns the length of one slice, and the addresses of several.
+func loadSlices(length string, slices []string) (reg.Register, []Mem) {
 	n := Load(Param(length).Len(), GP64())
 	mem := make([]Mem, len(slices))
 	for s, name := range slices {
 		mem[s] = Mem{Base: Load(Param(name).Base(), GP64())}
 	}
+	return n, mem
+}
+
+// passFrom is pass over the n elements that are left at mem.
+func (i *set) passFrom(name string, n reg.Register, mem []Mem, body func(mem []Mem, mask reg.Register)) {
 	SUBQ(U8(uint8(i.Lanes)), n)
 	JL(LabelRef(name + "tail"))
 	Label(name + "loop")
@@ -253,84 +262,6 @@ func (i *set) softmaxGrad() {
 		VSUBPS(sum, dx, dx)
 		VMULPS(y, dx, dx)
 		i.Store(dx, mask, mem[0])
-	})
-	isa.End()
-}
-
-// dropout makes a 64-bit hash for four elements each, and as many hashes at a time as a vector needs.
-func (i *set) dropout() {
-	i.Function("dropout", "func(dst, x []float32, key, threshold uint64, scale float32)",
-		"sets dst[i] to scale·x[i] or 0·x[i], as vector_portable.go says.")
-	words := i.Lanes / 4
-	hash := func() reg.VecVirtual {
-		if i.Wide() {
-			return YMM()
-		}
-		return XMM()
-	}
-	load := func(name string, word func(j int) uint64) reg.VecVirtual {
-		v := hash()
-		VMOVDQU(isa.Table(fmt.Sprintf("%s%d", name, words), 2*words, func(j int) Constant {
-			return U32(uint32(word(j/2) >> (32 * (j % 2))))
-		}), v)
-		return v
-	}
-	same := func(x uint64) func(int) uint64 { return func(int) uint64 { return x } }
-	key, threshold := hash(), hash()
-	VPBROADCASTQ(isa.Address("key"), key)
-	VPBROADCASTQ(isa.Address("threshold"), threshold)
-	VPADDQ(load("golden", func(j int) uint64 { return golden * uint64(j+1) }), key, key)
-	next := load("next", same(golden*uint64(words)))
-	high := load("high", same(0x8000800080008000))
-	factors := []reg.VecVirtual{load("mixA", same(mixA)), load("mixB", same(mixB))}
-	scale := i.Broadcast("scale")
-
-	shiftXor := func(x reg.VecVirtual, by uint64) {
-		y := hash()
-		VPSRLQ(U8(by), x, y)
-		VPXOR(y, x, x)
-	}
-	multiply := func(x, by reg.VecVirtual) {
-		if i.Wide() {
-			VPMULLQ(by, x, x)
-			return
-		}
-		// (xh·2³² + xl)·(bh·2³² + bl) mod 2⁶⁴ = xl·bl + 2³²·(xh·bl + xl·bh)
-		xh, bh := hash(), hash()
-		VPSRLQ(U8(32), x, xh)
-		VPSRLQ(U8(32), by, bh)
-		VPMULUDQ(by, xh, xh)
-		VPMULUDQ(bh, x, bh)
-		VPADDQ(bh, xh, xh)
-		VPSLLQ(U8(32), xh, xh)
-		VPMULUDQ(by, x, x)
-		VPADDQ(xh, x, x)
-	}
-	i.each("x", []string{"dst", "x"}, func(mem []Mem, mask reg.Register) {
-		h := hash()
-		VMOVDQA(key, h)
-		VPADDQ(next, key, key)
-		shiftXor(h, 30)
-		multiply(h, factors[0])
-		shiftXor(h, 27)
-		multiply(h, factors[1])
-		shiftXor(h, 31)
-		VPOR(high, h, h)
-		VPSUBQ(threshold, h, h)
-		// The sign of a 16-bit lane says whether its element is kept.
-		f := i.Vec()
-		if i.Wide() {
-			k := K()
-			VPMOVW2M(h, k)
-			VMOVAPS_Z(scale, k, f)
-		} else {
-			VPMOVSXWD(h, f)
-			VPSRAD(U8(31), f, f)
-			VANDPS(scale, f, f)
-		}
-		x := i.Load(mem[1], mask)
-		VMULPS(f, x, x)
-		i.Store(x, mask, mem[0])
 	})
 	isa.End()
 }

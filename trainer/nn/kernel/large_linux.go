@@ -1,4 +1,4 @@
-package nn
+package kernel
 
 import (
 	"unsafe"
@@ -9,9 +9,9 @@ import (
 // hugePage is the size of a huge page on the processors that have assembly here.
 const hugePage = 2 << 20
 
-// large returns n elements, zero. If they fill a huge page, it asks Linux to hold them in huge pages. A step passes over
+// Large returns n elements, zero. If they fill a huge page, it asks Linux to hold them in huge pages. A step passes over
 // all of its buffers, and with small pages the processor looks up a page every few hundred nanoseconds.
-func large(n int) []float32 {
+func Large(n int) []float32 {
 	x := make([]float32, n)
 	if 4*n < 2*hugePage {
 		return x

@@ -1,0 +1,89 @@
+package nn
+
+import (
+	"math"
+
+	"gorgonia.org/gorgonia"
+	"swath/trainer/nn/kernel"
+)
+
+// The gradient of a linear layer's weights is the product xᵀ·dz. For a wide layer and a small batch, it is much larger
+// than its two factors. [Program.Train] then defers the product: the backward pass only keeps the factors, and Adam
+// multiplies them block by block while it updates the weights. The gradient takes no memory, and no weight changes before
+// all gradients are known to be finite.
+
+// deferWeights is the number of weights from which a layer's gradient is deferred. Smaller ones stay in the cache anyway.
+var deferWeights = 1 << 19
+
+// factors are the two factors of a deferred gradient.
+type factors struct{ x, dz []float32 }
+
+// findDeferrable returns the backward operation that computes the whole gradient of w, if that can be deferred, or nil.
+func (n *Net) findDeferrable(w *Trainable) *linearGrad {
+	p, ok := w.grad.Op().(*pick) // not so if several layers share w
+	if !ok || n.space.Device != nil {
+		return nil
+	}
+	for from := n.graph.From(w.grad.ID()); from.Next(); {
+		node := from.Node().(*gorgonia.Node)
+		g, ok := node.Op().(*linearGrad)
+		if !ok || g.dw != p.out {
+			continue
+		}
+		if l := g.fwd; l.in*l.out >= deferWeights && l.rows*(l.in+l.out) < l.in*l.out && n.preserves(g.dy) {
+			return g
+		}
+	}
+	return nil
+}
+
+// preserves reports whether the value of node stays unchanged until the end of a run. The operations of this package never
+// overwrite an input, but Gorgonia's own may, such as the sum of two gradients.
+func (n *Net) preserves(node *gorgonia.Node) bool {
+	for to := n.graph.To(node.ID()); to.Next(); {
+		if to.Node().(*gorgonia.Node).Op().OverwritesInput() >= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// deferGradients sets whether the following runs defer the gradients that can be deferred.
+func deferGradients(weights []*Trainable, on bool) {
+	for _, w := range weights {
+		if w.deferrable != nil {
+			w.deferrable.defers = on && w.sum == nil
+		}
+	}
+}
+
+// deferred returns the operation that holds the factors of the weight's gradient, or nil if the gradient is stored.
+func (t *Trainable) deferred() *linearGrad {
+	if t.deferrable == nil || t.deferrable.pending == nil {
+		return nil
+	}
+	return t.deferrable
+}
+
+// store computes the gradient and stores it, if it was deferred.
+func (t *Trainable) store() {
+	if g := t.deferred(); g != nil {
+		g.weightGradient(*g.pending)
+		g.pending = nil
+	}
+}
+
+// surelyFinite reports whether the product is known to be finite. By the Cauchy-Schwarz inequality, neither an element nor
+// a partial sum exceeds the product of the factors' norms. The margin covers rounding.
+func (f *factors) surelyFinite() bool {
+	return math.Sqrt(kernel.Dot(f.x, f.x)*kernel.Dot(f.dz, f.dz)) < math.MaxFloat32/4
+}
+
+// adam updates the layer's weights w by the deferred gradient.
+func (g *linearGrad) adam(w, m, v []float32, constants [8]float32) {
+	l, f := g.fwd, g.pending
+	for _, c := range l.parts {
+		kernel.AdamProduct(w[c.from:], m[c.from:], v[c.from:], l.out, l.in, c.to-c.from, l.rows/c.every,
+			f.x, c.every*l.in, f.dz[c.from:], c.every*l.out, constants)
+	}
+}
