@@ -78,7 +78,7 @@ func (a *commands) printBench(r bench.Result) {
 	fmt.Fprintf(a.Stdout, "  step    %.1f ms (%.1f GFLOP)\n", r.StepMS, r.StepGFLOP)
 	fmt.Fprintf(a.Stdout, "  speed   %.1f GFLOP/s", r.GFLOPS)
 	if r.PeakFraction > 0 {
-		fmt.Fprintf(a.Stdout, ", %.0f %% of this machine's peak", 100*r.PeakFraction)
+		fmt.Fprintf(a.Stdout, "; %.1f GFLOP/s executed, %.0f %% of this machine's peak", 1e3*r.ExecutedGFLOP/r.StepMS, 100*r.PeakFraction)
 	}
 	fmt.Fprintf(a.Stdout, "\n  memory  %.0f MB peak\n", r.RSSMB)
 }

@@ -5,8 +5,10 @@
 //   - A step is what a trainer does for one batch: forward, backward, update (for a GAN, of both networks).
 //   - The work of a step is the floating-point operations of its matrix products and convolutions. A multiplication with an
 //     addition counts as two operations. Everything else in a step counts as time, not as work.
-//   - The peak is the rate of fused multiply-adds that the processor reaches when it does nothing else. Work is counted by the
-//     definition of an operation, so an algorithm that needs fewer operations may exceed the peak.
+//     Work is counted by the definition of each layer, so it is the same for every implementation.
+//   - The executed operations are those that the CPU kernels count. Winograd convolutions execute fewer than their work.
+//   - The peak is the rate of fused multiply-adds that the CPU reaches when it does nothing else. The share of the peak is
+//     that of the executed operations, so it cannot exceed 1.
 //
 // # Rules
 //
@@ -51,12 +53,14 @@ type Result struct {
 	Threads      int     `json:"threads"`
 	StepMS       float64 `json:"step_ms"`          // median time of a step, in milliseconds
 	GFLOPS       float64 `json:"gflops"`           // work of a step divided by that time, in 10⁹ operations a second
-	PeakFraction float64 `json:"peak_fraction"`    // of the measured peak of as many threads; 0 if kernel.Peak knows none
+	PeakFraction float64 `json:"peak_fraction"`    // executed operations per second, over the peak of as many threads; 0 if kernel.Peak knows none
 	RSSMB        float64 `json:"rss_mb"`           // the process's highest resident memory, in 10⁶ bytes
 	Steps        int     `json:"steps"`            // measured
 	StepGFLOP    float64 `json:"step_gflop"`       // work of a step, in 10⁹ operations
 	Kernel       string  `json:"kernel"`           // kernel set in use
 	Device       string  `json:"device,omitempty"` // the GPU that computed the steps, if one did
+
+	ExecutedGFLOP float64 `json:"executed_gflop,omitempty"` // operations executed in a step on the CPU, in 10⁹
 }
 
 // Run builds the model and measures its steps. If the context ended the run, the error is the context's. Any
@@ -92,10 +96,12 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	// Other programs on the machine may lower the peak as well as the step's speed. Of the peaks before and
 	// after, the higher is nearer to the truth.
 	peak := kernel.Peak(threads)
+	operations := kernel.Operations()
 	median, err := measure(ctx, m.step, o.Steps)
 	if err != nil {
 		return Result{}, fmt.Errorf("model %s: %w", o.Model, err)
 	}
+	executed := float64(kernel.Operations()-operations) / float64(warmup+o.Steps)
 	peak = max(peak, kernel.Peak(threads))
 
 	r := Result{
@@ -103,11 +109,13 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		StepMS:    round(float64(median)/1e6, 3),
 		GFLOPS:    round(m.flops/float64(median), 2), // ns: operations per nanosecond are GFLOPS
 		StepGFLOP: round(m.flops/1e9, 6),
+
+		ExecutedGFLOP: round(executed/1e9, 6),
 	}
 	if on.Device != nil {
 		r.Device, r.Kernel = on.Device.String(), "device"
 	} else if peak > 0 {
-		r.PeakFraction = round(m.flops/float64(median)/peak, 4)
+		r.PeakFraction = round(executed/float64(median)/peak, 4)
 	}
 	rss, err := peakMemory()
 	if err != nil {

@@ -67,7 +67,7 @@ func TestGANWork(t *testing.T) {
 	toImage := 16 * 1024 * 64 * 3
 	d := toImage + 16*(256*128*64+64*256*128+16*512*256) + 16*512
 	want := 2 * 2 * float64(3*g-100*16*512+2*(3*d-toImage)+2*d)
-	if got := ganFLOPs(&c); got != want {
+	if got := c.FLOPs(); got != want {
 		t.Errorf("a step of the plain generator is %v operations, want %v", got, want)
 	}
 
@@ -79,7 +79,7 @@ func TestGANWork(t *testing.T) {
 	styles := 10*2*(8+8) + 10*2*(4+4) + 10*2*(2+2)
 	g = 100*10 + 2*10*10 + styles + 9*(16*8*8+64*(8*4+4*4)+256*(4*2+2*2)) + 256*2*3
 	want = 2 * 2 * float64(3*g-100*10+2*(3*d-16*64*64*3)+2*d)
-	if got := ganFLOPs(&c); got != want {
+	if got := c.FLOPs(); got != want {
 		t.Errorf("a step of the style generator is %v operations, want %v", got, want)
 	}
 }
@@ -94,6 +94,29 @@ func TestRunMeasuresTheGAN(t *testing.T) {
 		}
 		if r.Model != "dcgan" || r.StepMS <= 0 || r.GFLOPS <= 0 {
 			t.Errorf("%s: figures that cannot be: %+v", generator, r)
+		}
+	}
+}
+
+// TestExecutedOperations checks the numerator of the share of the peak, and that Winograd convolutions save operations.
+func TestExecutedOperations(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		o        Options
+		min, max float64 // executed operations, as a share of the work
+	}{
+		// The patch embedding also multiplies the class token's row of zeros, which is a large part of a tiny model.
+		{"vit", Options{Model: "vit", Params: tiny(), AllTokens: true}, 1.08, 1.09},
+		{"dcgan without Winograd", Options{Model: "dcgan", Params: map[string]any{"image_size": 16, "generator_features": 4, "discriminator_features": 4, "batch_size": 4}}, 0.999, 1.001},
+		{"dcgan", Options{Model: "dcgan", Params: map[string]any{"image_size": 32, "generator_features": 16, "discriminator_features": 16, "batch_size": 4}}, 0.5, 0.7},
+	} {
+		c.o.Steps, c.o.Threads = 1, 1
+		r, err := Run(context.Background(), c.o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if share := r.ExecutedGFLOP / r.StepGFLOP; share < c.min || share > c.max {
+			t.Errorf("%s executes %.4f of its work, want %v to %v", c.name, share, c.min, c.max)
 		}
 	}
 }

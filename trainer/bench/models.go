@@ -81,7 +81,7 @@ func newGAN(o Options, on *trainer.Options) (model, error) {
 			result, err := m.Step()
 			return result.LossD + result.LossG, err
 		},
-		flops: ganFLOPs(&c),
+		flops: c.FLOPs(),
 	}, nil
 }
 
