@@ -19,6 +19,7 @@ DEFAULTS = {
 
 SMALLEST = 4  # size of the smallest feature maps
 LEAK = 0.2  # slope of the leaky ReLUs
+MAPPING_RATE = 0.01  # the mapping network's share of the learning rate
 
 
 def features(p, network, size):
@@ -131,7 +132,11 @@ class Training:
     def __init__(self, p, generator, discriminator, adam):
         self.generator, self.discriminator = generator, discriminator
         options = {"lr": p["learning_rate"], "betas": (p["beta1"], 0.999)}
-        self.adam_g, self.adam_d = adam(generator.parameters(), **options), adam(discriminator.parameters(), **options)
+        named = list(generator.named_parameters())
+        groups = [{"params": [w for name, w in named if not name.startswith("mapping.")]}]
+        if mapping := [w for name, w in named if name.startswith("mapping.")]:
+            groups.append({"params": mapping, "lr": MAPPING_RATE * p["learning_rate"]})
+        self.adam_g, self.adam_d = adam(groups, **options), adam(discriminator.parameters(), **options)
         self.one, self.zero = torch.ones(p["batch_size"]), torch.zeros(p["batch_size"])
 
     def step(self, real, *latents):

@@ -374,7 +374,7 @@ func TestWeightsDoNotDependOnThreads(t *testing.T) {
 				checkPictures(t, dir, append(strips, "samples-epoch-001.png", "samples-epoch-002.png"))
 			}
 			// 3 steps an epoch: losses at steps 2, 4 and 6, swd after both epochs.
-			if len(said) != 5 || !strings.HasPrefix(said[0], "2 map[d_g_z1:") || !strings.HasPrefix(said[1], "1 map[swd:") {
+			if len(said) != 5 || !strings.HasPrefix(said[0], "2 map[d_g_z1:") || !strings.HasPrefix(said[1], "1 map[diversity:") {
 				t.Errorf("the reports are\n%s", strings.Join(said, "\n"))
 			}
 		})
@@ -720,7 +720,7 @@ func TestSWDSeesEveryClass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return distance
+		return distance["swd"]
 	}
 	whole := measure("")
 	for _, class := range []string{"circle", "square", "star"} {

@@ -62,7 +62,12 @@ func (m *Model) record() (err error) {
 	if t.updated, err = t.discriminate(&m.step, m.g.Weights); err != nil {
 		return err
 	}
-	return t.Update(m.g.Optimizer, m.g.Weights)
+	for _, l := range m.g.learners {
+		if err := t.Update(l.Optimizer, l.Weights); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // discriminate runs a graph that ends in the discriminator's loss, and keeps its results.

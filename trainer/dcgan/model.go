@@ -28,7 +28,8 @@ type Model struct {
 	discriminator graph // images and targets to a loss
 	step          graph // z to a loss
 
-	g, d trainer.Learner
+	g generatorLearners
+	d trainer.Learner
 
 	deviceStep *deviceStep // a step on a device; nil if the processor computes
 
@@ -123,15 +124,15 @@ func (m *Model) buildDiscriminator(n *nn.Net, g *graph) (err error) {
 	return err
 }
 
-func (m *Model) buildStep(n *nn.Net, g *graph) (err error) {
+func (m *Model) buildStep(n *nn.Net, g *graph) error {
 	c := &m.Config
 	g.in = c.latents(n)
 	g.targets = n.Input("targets", c.BatchSize)
 	g.out = c.generator(n, g.in, true)
 	g.logits = c.discriminate(n, g.out, true)
 	g.loss = n.BinaryCrossEntropy(g.logits, g.targets, "generator.loss")
-	m.g.Optimizer = c.solver()
-	m.g.Weights, err = n.Differentiate(g.loss)
+	weights, err := n.Differentiate(g.loss)
+	m.g = c.generatorLearners(weights)
 	return err
 }
 

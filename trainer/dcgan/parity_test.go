@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"swath/trainer"
 	"swath/trainer/paritytest"
 )
 
@@ -72,7 +71,7 @@ func compareStep(t *testing.T, golden *paritytest.File, m *Model, folder string)
 	}
 	golden.CompareScalar(t, "losses", folder+"/loss_d", result.LossD)
 	golden.CompareScalar(t, "losses", folder+"/loss_g", result.LossG)
-	for _, network := range []trainer.Learner{m.g, m.d} {
+	for _, network := range m.learners() {
 		for _, w := range network.Weights {
 			gradient, err := w.Total()
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 type quality struct {
 	model     *Model
 	reference *swd.Reference
+	spacing   float64   // of the held-out images
 	latents   []float32 // the same in every epoch, so that epochs are comparable
 	batch     int       // length of a batch of latents
 }
@@ -35,31 +36,37 @@ func newQuality(m *Model, d *data.Dataset) (*quality, error) {
 		return nil, fmt.Errorf("preparing swd: %w", err)
 	}
 	q := &quality{model: m, reference: reference, latents: make([]float32, n*c.LatentDim), batch: c.BatchSize * c.LatentDim}
+	q.spacing = spacing(images, c.ImageSize)
 	drawLatents(q.latents, c.Seed, purposeQuality)
 	return q, nil
 }
 
-// measure returns the metric swd: the sliced Wasserstein distance, as a mean over the
-// levels of the pyramid.
-func (q *quality) measure(ctx context.Context) (float64, error) {
+// measure returns the metrics swd, the mean sliced Wasserstein distance over the levels of the pyramid, and diversity, the
+// spacing of generated images relative to that of held-out ones. swd compares small patches, so it misses a generator that
+// repeats a few good images.
+func (q *quality) measure(ctx context.Context) (map[string]float64, error) {
 	var images []float32
 	for z := q.latents; len(z) > 0; {
 		if err := ctx.Err(); err != nil {
-			return 0, err
+			return nil, err
 		}
 		n := min(q.batch, len(z))
 		w, err := q.model.Map(nil, z[:n])
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		if images, err = q.model.Synthesise(images, w); err != nil {
-			return 0, err
+			return nil, err
 		}
 		z = z[n:]
 	}
 	levels, err := q.reference.Distance(swd.Images{Pixels: images, Size: q.model.Config.ImageSize, Channels: channels})
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	return swd.Mean(levels), nil
+	metrics := map[string]float64{"swd": swd.Mean(levels)}
+	if q.spacing > 0 {
+		metrics["diversity"] = spacing(images, q.model.Config.ImageSize) / q.spacing
+	}
+	return metrics, nil
 }

@@ -1,9 +1,11 @@
 package dcgan
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 
 	"swath/trainer"
@@ -58,6 +60,8 @@ type state struct {
 	DiscriminatorStep int              `json:"discriminator_step"`
 	RecentSteps       int              `json:"recent_steps"` // since the last report
 	RecentSum         Result           `json:"recent_sum"`
+	// MappingRate is the mapping network's share of the learning rate. Releases that used the full rate did not save it.
+	MappingRate float64 `json:"mapping_rate,omitempty"`
 }
 
 // checkpoint returns the state of the training. Its tensors share the memory of the model
@@ -65,11 +69,12 @@ type state struct {
 // optimisers' state.
 func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 	m, c := r.model, &checkpoint.Checkpoint{Step: at.Steps(r.perEpoch), Reports: r.history.Reports()}
-	steps, err := trainer.SaveWeights(c, m.Params, m.g, m.d)
+	steps, err := trainer.SaveWeights(c, m.Params, m.learners()...)
 	if err != nil {
 		return nil, err
 	}
-	s := state{Position: at, GeneratorStep: steps[0], DiscriminatorStep: steps[1], RecentSteps: r.recent.steps, RecentSum: r.recent.sum}
+	s := state{Position: at, DiscriminatorStep: steps[0], GeneratorStep: steps[1], RecentSteps: r.recent.steps, RecentSum: r.recent.sum,
+		MappingRate: m.g.mappingRate}
 	if c.State, err = json.Marshal(s); err != nil {
 		return nil, fmt.Errorf("encoding the training state: %w", err)
 	}
@@ -87,8 +92,15 @@ func (r *run) restore(c *checkpoint.Checkpoint) (trainer.Position, error) {
 	if err := at.Check(c, r.perEpoch, m.Config.Epochs); err != nil {
 		return at, err
 	}
-	if err := trainer.RestoreWeights(c, m.Params, []int{s.GeneratorStep, s.DiscriminatorStep}, m.g, m.d); err != nil {
+	steps := append([]int{s.DiscriminatorStep}, slices.Repeat([]int{s.GeneratorStep}, len(m.g.learners))...)
+	if err := trainer.RestoreWeights(c, m.Params, steps, m.learners()...); err != nil {
 		return at, err
+	}
+	if rate := cmp.Or(s.MappingRate, 1); m.Config.Generator == styleGenerator && rate != mappingRate {
+		// A run that changed its recipe halfway would represent neither.
+		m.g.setMappingRate(rate, m.Config.LearningRate)
+		r.log.Warn("this run started in an earlier release and keeps its recipe, which trains the mapping network at the full " +
+			"learning rate and tends to collapse; run it as a new trial to use the current recipe")
 	}
 	m.clock.Step = uint64(c.Step)
 	r.recent = tally{steps: s.RecentSteps, sum: s.RecentSum}

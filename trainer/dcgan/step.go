@@ -66,8 +66,10 @@ func (m *Model) update() (r Result, err error) {
 	if err := m.step.finite("the generator's loss", r.LossG, m.g.Weights); err != nil {
 		return r, err
 	}
-	if err := m.g.Optimizer.Step(m.g.Weights); err != nil {
-		return r, fmt.Errorf("updating the generator: %w", err)
+	for _, l := range m.g.learners {
+		if err := l.Optimizer.Step(l.Weights); err != nil {
+			return r, fmt.Errorf("updating the generator: %w", err)
+		}
 	}
 	return r, nil
 }

@@ -22,7 +22,7 @@ func (c *Config) mapLatents(n *nn.Net, z *nn.Tensor) *nn.Tensor {
 	w := n.PixelNorm(z, "generator.z")
 	in := c.LatentDim
 	for i := range c.MappingDepth {
-		name := fmt.Sprintf("generator.mapping.%d", i+1)
+		name := fmt.Sprint(mappingPrefix, i+1)
 		w = n.Linear(w, name, c.MappingWidth, nn.Weights(he(leakyGain, in)))
 		w = n.Activate(w, name+".activation", nn.LeakyReLU(leak))
 		in = c.MappingWidth
@@ -35,9 +35,9 @@ func (c *Config) mapLatents(n *nn.Net, z *nn.Tensor) *nn.Tensor {
 // ends with noise (block B), leaky ReLU and AdaIN (equation 1), with a style that is an affine function of w
 // (block A). Images are enlarged bilinearly.
 //
-// There are three differences from the paper. The network does not grow during training. It has one learning
-// rate throughout, without equalised learning rates. It ends in tanh, because it shares the discriminator of
-// the DCGAN.
+// Unlike in the paper, the network does not grow during training, and has no equalized learning rates, style mixing or
+// averaged weights. It shares the DCGAN's discriminator, so it ends in tanh, and there is no minibatch standard deviation
+// or gradient penalty.
 func (c *Config) synthesise(n *nn.Net, w *nn.Tensor, reuse bool) *nn.Tensor {
 	layer := func(x *nn.Tensor, name string, features int) *nn.Tensor {
 		x = n.Noise(x, name+".noise", nn.LeakyReLU(leak))

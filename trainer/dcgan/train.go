@@ -1,8 +1,10 @@
 package dcgan
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"swath/trainer"
@@ -19,8 +21,8 @@ type Options = trainer.Options
 //
 // Every report_every steps it reports the means of loss_d, loss_g, d_x, d_g_z1 and d_g_z2
 // over these steps (see [Result]), and images_per_second, with the step as step. After each
-// epoch it reports swd, with the epoch as step: the sliced Wasserstein distance between
-// generated and held-out images. It draws samples-epoch-NNN.png and, at the end,
+// epoch it reports swd and diversity, which compare generated with held-out images, with
+// the epoch as step. It draws samples-epoch-NNN.png and, at the end,
 // interpolation-*.png.
 //
 // If the checkpoint folder has a checkpoint of this training, Train resumes from it, and
@@ -40,7 +42,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 	if o.ArtifactDir != "" {
 		r.pictures = &pictures{model: m, dir: o.ArtifactDir}
 	}
-	r.history.Told = o.Told
+	r.history.Told, r.log = o.Told, cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
 		Step:   r.step,
@@ -64,6 +66,7 @@ type run struct {
 	quality  *quality // nil if there is no swd
 	pictures *pictures
 	history  trainer.History
+	log      *slog.Logger
 
 	epoch  int   // to which order belongs; 0 before the first step
 	order  []int // in which this epoch visits the training images
@@ -106,11 +109,11 @@ func (r *run) endEpoch(ctx context.Context, epoch int) (map[string]float64, erro
 	if r.quality == nil {
 		return nil, nil
 	}
-	distance, err := r.quality.measure(ctx)
+	metrics, err := r.quality.measure(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("computing swd: %w", err)
 	}
-	return map[string]float64{"swd": distance}, nil
+	return metrics, nil
 }
 
 // end draws the last pictures when all epochs are done. It runs after the last checkpoint.

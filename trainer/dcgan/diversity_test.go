@@ -1,0 +1,66 @@
+package dcgan
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/trainer/nn"
+)
+
+func TestSpacingDetectsCollapse(t *testing.T) {
+	const size, count = 16, 40
+	const length = size * size * channels
+	draw := func(modes int, noise float64) float64 {
+		r := nn.NewRand(1)
+		images := make([]float32, count*length)
+		nn.Normal(0.5)(images[:modes*length], r)
+		for at := modes * length; at < len(images); at++ {
+			images[at] = images[at%(modes*length)] + float32(noise*r.Normal())
+		}
+		return spacing(images, size)
+	}
+	// The mean distance between all pairs would be 0.8 of the diverse images' with 5 modes.
+	if ratio := draw(5, 0.02) / draw(count, 0); ratio > 0.1 {
+		t.Errorf("5 modes have %.2f of the spacing of distinct images", ratio)
+	}
+	flat := func(levels ...float32) (images []float32) {
+		for _, level := range levels {
+			images = append(images, slices.Repeat([]float32{level}, length)...)
+		}
+		return images
+	}
+	want := (0.25 + 0.25 + 0.75) / 3 * math.Sqrt(thumbnail*thumbnail*channels)
+	if got := spacing(flat(0, 0.25, 1), size); math.Abs(got-want) > 1e-9 {
+		t.Errorf("the spacing of three flat images is %v, want %v", got, want)
+	}
+	if got := spacing(flat(1), size); got != 0 {
+		t.Errorf("the spacing of one image is %v", got)
+	}
+}
+
+// TestMappingNetworkLearnsSlowly relies on Adam's first step, which moves a weight by the learning rate.
+func TestMappingNetworkLearnsSlowly(t *testing.T) {
+	const rate = 0.01
+	m := model(t, map[string]any{"generator": styleGenerator, "learning_rate": rate})
+	before := map[string][]float32{}
+	for _, w := range m.g.Weights {
+		before[w.Name()] = slices.Clone(w.Data())
+	}
+	if _, err := m.Step(); err != nil {
+		t.Fatal(err)
+	}
+	for _, w := range m.g.Weights {
+		moved, want := 0.0, rate
+		if strings.HasPrefix(w.Name(), "generator.mapping.") {
+			want = rate / 100
+		}
+		for i, v := range w.Data() {
+			moved = max(moved, math.Abs(float64(v-before[w.Name()][i])))
+		}
+		if strings.HasSuffix(w.Name(), ".weight") && math.Abs(moved/want-1) > 0.02 {
+			t.Errorf("%s moved by %g, want %g", w.Name(), moved, want)
+		}
+	}
+}
