@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -18,6 +19,16 @@ func describe(f *Found) []byte {
 	fmt.Fprintf(&b, "# These trials ran elsewhere, and were imported.\nname: %s\ntrainer: %s\nmethod: random\nrun_cap: %d\n", strconv.Quote(f.Name), spec.Imported, len(f.Trials))
 	if f.Objective.Name != "" {
 		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}\n", strconv.Quote(f.Objective.Name), f.Objective.Goal)
+	}
+	if len(f.countings) > 0 {
+		b.WriteString("metrics:\n")
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.countings)) {
+		rule := fmt.Sprint("last: ", f.countings[name].Last)
+		if f.countings[name].Last == sweeps.AllValues {
+			rule = "mean: true"
+		}
+		fmt.Fprintf(&b, "  - {name: %s, %s}\n", strconv.Quote(name), rule)
 	}
 	b.WriteString("parameters:\n")
 	for _, name := range f.Params {
@@ -67,6 +78,9 @@ func tried(trials []sweeps.ImportedTrial, name string) string {
 			}
 			return fmt.Sprintf("{%smin: %s, max: %s}", distribution, inYAML(low), inYAML(high))
 		}
+	}
+	if len(values) == 1 && had == len(trials) {
+		return "{value: " + inYAML(values[0]) + "}"
 	}
 	var texts []string
 	size, rest := 0, ""

@@ -61,7 +61,7 @@ func fromExport(dir, ending string) (*table, error) {
 			return nil, fmt.Errorf("series%s has no column %s", ending, name)
 		}
 	}
-	t.curves = make([]map[string][]sweeps.Point, len(t.rows))
+	t.curves, t.exported = make([]map[string][]sweeps.Point, len(t.rows)), true
 	for _, row := range series.rows {
 		i, known := trials[row[places[0]]]
 		if !known {

@@ -30,6 +30,8 @@ type Found struct {
 	Params, Metrics []string // their names
 	Left            []string // the names of the columns that are left out
 	Notes           []string // warnings; each may end in a "hint:" line
+
+	countings map[string]sweeps.Counting // of the metrics whose best value is not their result
 }
 
 // Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
@@ -93,6 +95,9 @@ func (o Options) runs(t *table) (*Found, error) {
 		}
 	}
 	f.Notes = append(f.Notes, t.strange(columns)...)
+	var notes []string
+	f.countings, notes = t.countings(columns)
+	f.Notes = append(f.Notes, notes...)
 	f.name()
 	if objective == "" && len(f.Metrics) == 1 {
 		objective = f.Metrics[0]

@@ -23,6 +23,7 @@ type table struct {
 	lines []int   // the line number of each row in the file; nil if the format has none
 	// curves has the points of each run, by metric; nil if only the last values are known.
 	curves   []map[string][]sweeps.Point
+	exported bool // by swath, with curves
 	warnings []string
 }
 

@@ -46,6 +46,38 @@ func TestImport(t *testing.T) {
 	harness.SwathWith(t, strings.NewReader(study), "import", "-", "--name", "again", "--home", home).Want(t, 0).Stdout(t, "again")
 }
 
+// An export has no sweep file, but its import ranks by the same values and reaches the same verdicts.
+func TestImportOfAnExportKeepsResults(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := harness.Write(t, "sweep.yaml", `name: original
+command: [sh, -c, 'for v in 1 9 8 7; do echo "loss=$((v * $0 + $1))"; done', "${x}", "${seed}"]
+method: grid
+metric: {name: loss, goal: minimize}
+metrics: [{name: loss, last: 3}]
+parameters: {x: {values: [1, 5]}, seed: {values: [0, 1, 2]}, fixed: {value: a}}
+claims: [{claim: The loss is near 9., near: {loss: 9}, within: 3, at: {x: 1}}]
+`)
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	harness.Swath(t, "export", "original", "--format", "csv", "-o", dir, "--home", home).Want(t, 0)
+	harness.Swath(t, "import", dir, "--name", "copy", "--home", home).Want(t, 0)
+	for _, name := range []string{"original", "copy"} {
+		harness.Swath(t, "results", name, "--where", "seed == 0", "--columns", "x,loss,best.loss", "--format", "csv", "--home", home).Want(t, 0).
+			Stdout(t, "1,8,8\n5,40,40\n")
+		path := filepath.Join(t.TempDir(), "report.md")
+		harness.Swath(t, "report", name, "--claims", file, "-o", path, "--home", home).Want(t, 0)
+		report, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []string{"| The loss is near 9. | supported | loss ends at 9.0 ", "mean of the last 3 values", "| constant | fixed a |"} {
+			if !strings.Contains(string(report), want) {
+				t.Errorf("the report of %s lacks %q:\n%s", name, want, report)
+			}
+		}
+	}
+}
+
 // A search that begins with an imported sweep proposes other points than one that knows nothing, and better ones.
 func TestImportTeachesASearch(t *testing.T) {
 	t.Parallel()

@@ -1,0 +1,89 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// An export has each trial's results and its curves, but not the sweep file, which may say that a result is the mean of the
+// last values of its curve. The rule is recovered from the data here, so that an imported sweep has the same results and the
+// same ranking as the exported one.
+
+// countings returns the rule of each metric of an export that does not count by its best value, and a warning for each
+// metric that follows no rule.
+func (t *table) countings(columns []column) (rules map[string]sweeps.Counting, notes []string) {
+	if !t.exported {
+		return nil, nil
+	}
+	rules = map[string]sweeps.Counting{}
+	for _, c := range columns {
+		if c.role != metric {
+			continue
+		}
+		switch rule, ok := countingOf(t.results(columns, c)); {
+		case !ok:
+			notes = append(notes, fmt.Sprintf("the exported results of %s differ from its curves, and the curves are used\n"+
+				"hint: to keep the results without the curves, import the trials file alone", c.name))
+		case !rule.Best():
+			rules[c.name] = rule
+		}
+	}
+	return rules, notes
+}
+
+// result is a metric of a finished trial, as it was exported.
+type result struct {
+	curve      []sweeps.Point
+	last, best float64
+	hasBest    bool // only objectives have a best value
+}
+
+func (t *table) results(columns []column, of column) (found []result) {
+	states := slices.IndexFunc(columns, func(c column) bool { return c.role == state })
+	top := slices.IndexFunc(columns, func(c column) bool { return c.role == best && c.name == of.name })
+	for i, row := range t.rows {
+		r := result{curve: t.curve(i, of.plain)}
+		last, ok := number(row[of.at])
+		if !ok || len(r.curve) == 0 || states >= 0 && textOf(row[states]) != string(sweeps.TrialFinished) {
+			continue
+		}
+		if r.last = last; top >= 0 {
+			r.best, r.hasBest = number(row[top])
+		}
+		found = append(found, r)
+	}
+	return found
+}
+
+// countingOf returns the simplest rule that gives all the results.
+func countingOf(results []result) (sweeps.Counting, bool) {
+	longest := 0
+	for _, r := range results {
+		longest = max(longest, len(r.curve))
+	}
+	for last := range longest + 1 {
+		rule := sweeps.Counting{Last: last}
+		if last == longest && last > 1 {
+			rule.Last = sweeps.AllValues
+		}
+		if !slices.ContainsFunc(results, func(r result) bool { return !r.follows(rule) }) {
+			return rule, true
+		}
+	}
+	return sweeps.Counting{}, false
+}
+
+func (r result) follows(rule sweeps.Counting) bool {
+	same := func(a, b float64) bool { return a == b || a != a && b != b }
+	s := sweeps.Summary{}.Add(r.curve[len(r.curve)-1])
+	if rule.Best() {
+		s = sweeps.Summary{}
+		for _, p := range r.curve {
+			s = s.Add(p)
+		}
+	}
+	s = rule.Apply(s, r.curve)
+	return same(s.Last, r.last) && (!r.hasBest || same(s.Min, r.best) || same(s.Max, r.best))
+}

@@ -1,0 +1,46 @@
+package importer
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+func TestExportKeepsItsCountingRule(t *testing.T) {
+	t.Parallel()
+	series := "trial,index,metric,step,value,time\n"
+	for index, curve := range [][]float64{{8, 1, 2, 4}, {6, 2, 4}, {9, 5}} {
+		for step, v := range curve {
+			series += fmt.Sprintf("t%d,%d,loss,%d,%v,2026-03-01T12:00:00.000Z\n", index, index, step, v)
+		}
+	}
+	for _, c := range []struct {
+		first, second string // the last and the best value of the two finished trials
+		want          sweeps.Counting
+		warns         bool
+	}{
+		{"4,1", "4,2", sweeps.Counting{}, false},
+		{"4,4", "4,4", sweeps.Counting{Last: 1}, false},
+		{"3,3", "3,3", sweeps.Counting{Last: 2}, false},
+		{"3.75,3.75", "4,4", sweeps.Counting{Last: sweeps.AllValues}, false},
+		{"7,7", "4,2", sweeps.Counting{}, true},
+	} {
+		// The rule has not yet been applied to the running trial.
+		trials := "trial,index,state,lr,loss,best.loss,attempts\nt0,0,finished,1," + c.first + ",1\nt1,1,finished,2," + c.second + ",1\nt2,2,running,3,5,5,1\n"
+		found, err := Options{}.Read(folder(t, map[string]string{"trials.csv": trials, "series.csv": series}), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file, _, err := spec.Read(found.Source, "imported.yaml")
+		if err != nil {
+			t.Fatalf("%v in\n%s", err, found.Source)
+		}
+		warns := strings.Contains(strings.Join(found.Notes, "\n"), "differ from its curves")
+		if got := file.Counting("loss"); got != c.want || warns != c.warns {
+			t.Errorf("results %s and %s: the %s counts, with the warnings %q; want the %s", c.first, c.second, got, found.Notes, c.want)
+		}
+	}
+}
