@@ -2,6 +2,9 @@ package figures_test
 
 import (
 	"bytes"
+	"fmt"
+	"image"
+	"image/png"
 	"maps"
 	"math"
 	"regexp"
@@ -298,6 +301,32 @@ func TestCaptionTellsWhichPicturesWereChosen(t *testing.T) {
 		if want := name + " of 2 of 6 configurations: the best for each opt."; err != nil || f.Caption != want {
 			t.Errorf("caption %q, error %v; want %q", f.Caption, err, want)
 		}
+	}
+}
+
+func TestImagesOfContinuedTrialsShareARow(t *testing.T) {
+	d := data(t, "repeat: 2\nparameters: {lr: {values: [0.1, 0.2]}, train: {parameters: {epochs: {values: [1, 2, 3]}}}}\n", lossOf)
+	d.File.Continue = "train.epochs"
+	var files []figures.File
+	for _, r := range d.Rows {
+		epochs, _ := r.Params.Get("train.epochs")
+		files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: fmt.Sprintf("samples-epoch-%v.png", epochs), Kept: true}})
+	}
+	var pixel bytes.Buffer
+	if err := png.Encode(&pixel, image.NewGray(image.Rect(0, 0, 1, 1))); err != nil {
+		t.Fatal(err)
+	}
+	seeds := map[any]int{}
+	f, err := d.Images(figures.Albums(files)[0], func(f figures.File) ([]byte, error) {
+		seeds[d.Rows[f.Index].Params["seed"]]++
+		return pixel.Bytes(), nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	grid := f.Drawing.(plot.Images)
+	if len(grid.Rows) != 2 || len(grid.Columns) != 3 || slices.Contains(slices.Concat(grid.Cells...), nil) || len(seeds) != 1 {
+		t.Errorf("rows %q, columns %q, cells %v, seeds %v; want a full row of one seed for each lr", grid.Rows, grid.Columns, grid.Cells, seeds)
 	}
 }
 

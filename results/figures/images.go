@@ -8,6 +8,7 @@ import (
 	_ "image/gif"  // trainers write pictures
 	_ "image/jpeg" // in these formats
 	_ "image/png"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -65,6 +66,9 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 		if f.Kept {
 			ofTrial[f.Index] = append(ofTrial[f.Index], f)
 		}
+	}
+	if strings.Contains(album.Name, "*") {
+		d.joinContinued(ofTrial)
 	}
 	var settings []setting
 	for _, s := range d.settings(by) {
@@ -127,6 +131,48 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(settings), all, d.Ranked()[0])
 	}
 	return Figure{f, caption + "."}, nil
+}
+
+// joinContinued gives the files of trials that continue each other to the longest of them. Each has only the images of the
+// epochs that it added, so together they fill one row.
+func (d Data) joinContinued(ofTrial map[int64][]File) {
+	length := d.File.Continue
+	if length == "" {
+		return
+	}
+	chains := map[string][]*results.Row{}
+	for i := range d.Rows {
+		if r := &d.Rows[i]; len(ofTrial[r.Index]) > 0 {
+			rest := string(sweeps.Params(without(r.Params, length)).JSON())
+			chains[rest] = append(chains[rest], r)
+		}
+	}
+	for _, chain := range chains {
+		slices.SortFunc(chain, func(a, b *results.Row) int {
+			x, _ := a.Params.Get(length)
+			y, _ := b.Params.Get(length)
+			return results.CompareValues(x, y)
+		})
+		var files []File
+		for _, r := range chain {
+			files = append(files, ofTrial[r.Index]...)
+			delete(ofTrial, r.Index)
+		}
+		ofTrial[chain[len(chain)-1].Index] = files
+	}
+}
+
+// without returns a copy of params without the parameter that has the dotted name.
+func without(params map[string]any, name string) map[string]any {
+	rest := maps.Clone(params)
+	delete(rest, name)
+	for key, v := range rest {
+		inner, within := strings.CutPrefix(name, key+".")
+		if group, ok := v.(map[string]any); ok && within {
+			rest[key] = without(group, inner)
+		}
+	}
+	return rest
 }
 
 // told formats the parameters of a setting, one in each line.
