@@ -45,6 +45,7 @@ func TestClaimsOfTheLibrary(t *testing.T) {
 	layer := func(p sweeps.Params) float64 { return 0.05 * number(p, "class_token_layer") }
 	rate := func(p sweeps.Params) float64 { return 0.05 * math.Abs(math.Log10(number(p, "learning_rate")/2e-4)) }
 	maps := func(p sweeps.Params) float64 { return -0.001 * number(p, "generator_features") }
+	mlp := func(p sweeps.Params) float64 { return 1e-4 * number(p, "mlp_dim") }
 	minus := func(of func(sweeps.Params) float64) func(sweeps.Params) float64 {
 		return func(p sweeps.Params) float64 { return -of(p) }
 	}
@@ -59,7 +60,10 @@ func TestClaimsOfTheLibrary(t *testing.T) {
 		{"vit-epochs", "Test accuracy stays near 0.6 while training accuracy goes to 1.", end("test_accuracy", 0.61, "train_accuracy", 0.98), end("test_accuracy", 0.61, "train_accuracy", 0.7)},
 		{"dcgan-learning-rate", "2e-4 is the right learning rate.", distance(rate), distance(minus(rate))},
 		{"dcgan-feature-maps", "64 maps beat 32.", distance(maps), distance(minus(maps))},
-		{"dcgan-baseline", "D(x) and D(G(z)) approach 0.5.", end("d_x", 0.52, "d_g_z1", 0.47), end("d_x", 0.9, "d_g_z1", 0.1)},
+		{"dcgan-feature-maps", "64 maps beat 128.", distance(minus(maps)), distance(maps)},
+		{"vit-patch-size", "Patch sizes 2 to 16 do almost equally well.", accuracy(same), accuracy(patch)},
+		{"vit-width", "A wider MLP is more accurate.", accuracy(mlp), accuracy(minus(mlp))},
+		{"dcgan-epochs", "D(x) and D(G(z)) approach 0.5.", end("d_x", 0.52, "d_g_z1", 0.47), end("d_x", 0.9, "d_g_z1", 0.1)},
 	} {
 		file, ok := library.Get(c.sweep)
 		if !ok {

@@ -3,8 +3,8 @@
 #
 #   swath run @dcgan-baseline --slots 1
 #
-# The DCGAN of the study. Every 5 epochs it draws samples of the same latents as artifacts. The metric
-# swd measures the distance between generated images and held-out images.
+# The DCGAN of the original report. Every 5 epochs it saves samples of the same latents as artifacts.
+# The metric swd is the distance between generated and held-out images, and diversity detects mode collapse.
 #
 # The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
 # (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
@@ -15,6 +15,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 20 epochs
+  - {name: swd, last: 20}
+  - {name: diversity, last: 20}
+  - {name: d_x, last: 42} # reported every 10 steps, about twice per epoch
+  - {name: d_g_z1, last: 42}
+  - {name: loss_d, last: 42}
+  - {name: loss_g, last: 42}
 parameters:
   dataset:
     value: folder:afhq
@@ -38,7 +45,3 @@ parameters:
     value: 128
   epochs:
     value: 80
-claims:
-  - claim: D(x) and D(G(z)) approach 0.5.
-    near: {d_x: 0.5, d_g_z1: 0.5}
-    within: 0.1

@@ -16,6 +16,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 20 epochs
+  - {name: swd, last: 20}
+  - {name: diversity, last: 20}
+  - {name: d_x, last: 42} # reported every 10 steps, about twice per epoch
+  - {name: d_g_z1, last: 42}
+  - {name: loss_d, last: 42}
+  - {name: loss_g, last: 42}
 continue: epochs
 parameters:
   epochs:
@@ -43,3 +50,9 @@ parameters:
 claims:
   - claim: Longer training makes better images.
     larger_is_better: epochs
+    noise: 3 # the assumed standard deviation between seeds
+  - claim: D(x) and D(G(z)) approach 0.5.
+    near: {d_x: 0.5, d_g_z1: 0.5}
+    within: 0.1
+    at: {epochs: 160}
+    noise: 0.02 # the assumed standard deviation between seeds

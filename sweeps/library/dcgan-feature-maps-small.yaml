@@ -2,7 +2,7 @@
 # Takes a few minutes on two cores.
 #
 # The small variant has 1,024 training images of 32×32 and half the feature maps. It shows the
-# trend, not the exact results of the full study.
+# trend, not the exact results of the full-size sweep.
 #
 #   swath run @dcgan-feature-maps-small
 name: dcgan-feature-maps-small
@@ -11,6 +11,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 5 epochs
+  - {name: swd, last: 5}
+  - {name: diversity, last: 5}
+  - {name: d_x, last: 8} # reported every 10 steps, about 1.6 times per epoch
+  - {name: d_g_z1, last: 8}
+  - {name: loss_d, last: 8}
+  - {name: loss_g, last: 8}
 parameters:
   generator_features:
     values: [8, 16, 32]
@@ -39,7 +46,7 @@ parameters:
   swd_images:
     value: 256
 claims:
-  - claim: 32 maps beat 16.
+  - claim: 32 maps beat 16 (our hypothesis).
     best: {generator_features: 32}
     than: 16
-    noise: 15 # between the distances of two seeds
+    noise: 15 # the assumed standard deviation between seeds

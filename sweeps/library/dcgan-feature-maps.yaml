@@ -15,6 +15,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 20 epochs
+  - {name: swd, last: 20}
+  - {name: diversity, last: 20}
+  - {name: d_x, last: 42} # reported every 10 steps, about twice per epoch
+  - {name: d_g_z1, last: 42}
+  - {name: loss_d, last: 42}
+  - {name: loss_g, last: 42}
 parameters:
   generator_features:
     values: [32, 64, 128]
@@ -42,3 +49,8 @@ claims:
   - claim: 64 maps beat 32.
     best: {generator_features: 64}
     than: 32
+    noise: 3 # the assumed standard deviation between seeds
+  - claim: 64 maps beat 128.
+    best: {generator_features: 64}
+    than: 128
+    noise: 3 # the assumed standard deviation between seeds

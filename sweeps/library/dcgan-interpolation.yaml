@@ -17,6 +17,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 20 epochs
+  - {name: swd, last: 20}
+  - {name: diversity, last: 20}
+  - {name: d_x, last: 42} # reported every 10 steps, about twice per epoch
+  - {name: d_g_z1, last: 42}
+  - {name: loss_d, last: 42}
+  - {name: loss_g, last: 42}
 parameters:
   dataset:
     value: folder:afhq

@@ -15,6 +15,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 20 epochs
+  - {name: swd, last: 20}
+  - {name: diversity, last: 20}
+  - {name: d_x, last: 42} # reported every 10 steps, about twice per epoch
+  - {name: d_g_z1, last: 42}
+  - {name: loss_d, last: 42}
+  - {name: loss_g, last: 42}
 parameters:
   learning_rate:
     values: [2e-3, 2e-4, 2e-5]
@@ -41,3 +48,4 @@ parameters:
 claims:
   - claim: 2e-4 is the right learning rate.
     best: {learning_rate: 2e-4}
+    noise: 3 # the assumed standard deviation between seeds

@@ -3,7 +3,7 @@
 #
 #   swath run @dcgan-style --slots 1
 #
-# Compares the generator of the study with StyleGAN's, with the same discriminator. To see what the
+# Compares the DCGAN's generator with StyleGAN's, with the same discriminator. To see what the
 # mapping network does, compare the interpolations in w (interpolation-w-linear.png) and in z.
 #
 # The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
@@ -15,6 +15,13 @@ method: grid
 metric:
   name: swd
   goal: minimize
+metrics: # a GAN's metrics fluctuate, so a result is the mean over the last 20 epochs
+  - {name: swd, last: 20}
+  - {name: diversity, last: 20}
+  - {name: d_x, last: 42} # reported every 10 steps, about twice per epoch
+  - {name: d_g_z1, last: 42}
+  - {name: loss_d, last: 42}
+  - {name: loss_g, last: 42}
 parameters:
   generator:
     values: [dcgan, style]
@@ -43,5 +50,6 @@ parameters:
   mapping_width:
     value: 512
 claims:
-  - claim: The style-based generator makes better images.
+  - claim: The style-based generator makes better images (our hypothesis).
     best: {generator: style}
+    noise: 3 # the assumed standard deviation between seeds

@@ -22,6 +22,11 @@ func TestEverySweepSaysWhatItIsFor(t *testing.T) {
 		if file.Name != s.Name {
 			t.Errorf("%s has the name %s", s.Name, file.Name)
 		}
+		for _, c := range file.Claims {
+			if c.Noise == 0 {
+				t.Errorf("%s has one seed, so it can never decide %q without a noise level", s.Name, c.Text)
+			}
+		}
 		if !strings.HasSuffix(s.Question, "?") {
 			t.Errorf("%s begins with no question: %q", s.Name, s.Question)
 		}

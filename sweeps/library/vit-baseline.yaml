@@ -4,7 +4,7 @@
 #   swath data fetch cifar10
 #   swath run @vit-baseline --slots 1
 #
-# The baseline of the study. Its test accuracy was about 0.6, and its training accuracy was higher.
+# The baseline of the original report, in which its test accuracy was about 0.6.
 name: vit-baseline
 trainer: vit
 method: grid
@@ -40,4 +40,4 @@ claims:
   - claim: Test accuracy is near 0.6.
     near: {test_accuracy: 0.6}
     within: 0.05
-    noise: 0.005 # between two seeds
+    noise: 0.005 # the assumed standard deviation between seeds

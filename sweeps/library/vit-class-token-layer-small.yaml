@@ -2,7 +2,7 @@
 # Takes a few minutes on two cores.
 #
 # The small variant has 10,000 training images and a narrower model. It shows the trend, not the
-# exact results of the full study.
+# exact results of the full-size sweep.
 #
 #   swath run @vit-class-token-layer-small
 name: vit-class-token-layer-small
@@ -45,3 +45,4 @@ parameters:
 claims:
   - claim: Later class tokens are better.
     larger_is_better: class_token_layer
+    noise: 0.01 # the assumed standard deviation between seeds

@@ -2,7 +2,7 @@
 # Takes a few minutes on two cores.
 #
 # The small variant has 10,000 training images and a narrower model. It shows the trend, not the
-# exact results of the full study.
+# exact results of the full-size sweep.
 #
 #   swath run @vit-epochs-small
 name: vit-epochs-small

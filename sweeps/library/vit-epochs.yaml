@@ -4,6 +4,7 @@
 #   swath run @vit-epochs --slots 1
 #
 # Compare test accuracy and training accuracy over the epochs: when does the model start to overfit?
+# The metrics test_accuracy_layer_1 to 4 classify the class token after each layer of the same model.
 name: vit-epochs
 trainer: vit
 method: grid
@@ -14,6 +15,8 @@ continue: epochs
 parameters:
   epochs:
     values: [5, 10, 20, 30]
+  probe_layers:
+    value: true
   patch_size:
     value: 4
   heads:
@@ -40,5 +43,5 @@ claims:
   - claim: Test accuracy stays near 0.6 while training accuracy goes to 1.
     near: {test_accuracy: 0.6, train_accuracy: 1}
     within: 0.05
-    noise: 0.005 # between two seeds
+    noise: 0.005 # the assumed standard deviation between seeds
     at: {epochs: 30}

@@ -2,7 +2,7 @@
 # Takes a few minutes on two cores.
 #
 # The small variant has 10,000 training images and a narrower model. It shows the trend, not the
-# exact results of the full study.
+# exact results of the full-size sweep.
 #
 #   swath run @vit-heads-small
 name: vit-heads-small
@@ -46,3 +46,4 @@ claims:
   - claim: Heads show no pattern.
     no_effect: heads
     within: 0.02
+    noise: 0.01 # the assumed standard deviation between seeds

@@ -42,3 +42,4 @@ claims:
   - claim: Heads show no pattern.
     no_effect: heads
     within: 0.01
+    noise: 0.005 # the assumed standard deviation between seeds

@@ -2,7 +2,7 @@
 # Takes a few minutes on two cores.
 #
 # The small variant has 10,000 training images and a narrower model. It shows the trend, not the
-# exact results of the full study.
+# exact results of the full-size sweep.
 #
 #   swath run @vit-learning-rate-small
 name: vit-learning-rate-small
@@ -41,6 +41,6 @@ parameters:
   classes:
     value: 10
 claims:
-  - claim: 1e-3 is the right learning rate.
+  - claim: 1e-3 is the right learning rate (our hypothesis).
     best: {learning_rate: 1e-3}
-    noise: 0.01 # between the accuracies of two seeds
+    noise: 0.01 # the assumed standard deviation between seeds

@@ -36,6 +36,6 @@ parameters:
   classes:
     value: 10
 claims:
-  - claim: 1e-4 is the right learning rate.
+  - claim: 1e-4 is the right learning rate (our hypothesis).
     best: {learning_rate: 1e-4}
-    noise: 0.005 # between two seeds
+    noise: 0.005 # the assumed standard deviation between seeds

@@ -37,6 +37,6 @@ parameters:
   classes:
     value: 10
 claims:
-  - claim: Patch 4 is slightly best.
+  - claim: Patch 4 is slightly best at equal width, too (our hypothesis).
     best: {patch_size: 4}
-    noise: 0.01 # between the accuracies of two seeds
+    noise: 0.01 # the assumed standard deviation between seeds

@@ -2,7 +2,7 @@
 # Takes a few minutes on two cores.
 #
 # The small variant has 10,000 training images and a narrower model. It shows the trend, not the
-# exact results of the full study.
+# exact results of the full-size sweep.
 #
 #   swath run @vit-patch-size-small
 name: vit-patch-size-small
@@ -45,7 +45,8 @@ constraints:
 claims:
   - claim: Patch 4 is slightly best.
     best: {patch_size: 4}
-    noise: 0.02 # between the accuracies of two seeds
+    noise: 0.02 # the assumed standard deviation between seeds
   - claim: Heads show no pattern.
     no_effect: heads
     within: 0.02
+    noise: 0.02 # the assumed standard deviation between seeds
