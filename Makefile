@@ -1,9 +1,9 @@
 # Shortcuts for common tasks. .ci/run has all checks.
 
-.PHONY: help build release test e2e system sim proto web docs lint
+.PHONY: help build release test e2e system sim proto web docs lint benchmarks
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / { printf "%-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / { printf "%-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build the program, ./swath
 	CGO_ENABLED=0 go build -o swath .
@@ -36,3 +36,6 @@ docs: ## regenerate docs/reference from the code; `.ci/run docs` builds the site
 
 lint: ## gofmt, go vet and golangci-lint
 	.ci/run format vet lint
+
+benchmarks: ## measure the figures of docs/benchmarks.md (hours); SECTIONS selects some, see bench/run.sh
+	bench/run.sh $(SECTIONS)

@@ -1,6 +1,7 @@
 """Runs swath and PyTorch alternately on the same training step and prints the ratio of medians.
 
-    python3 bench/torch/compare.py --model vit --threads 2
+    python3 bench/torch/compare.py                          every shape in the library's sweeps
+    python3 bench/torch/compare.py --model vit --threads 2  one shape
 
 PyTorch gets the best setting of threads and allocator that we know (see README.md), never
 the easy one; of OpenMP's two wait policies and OpenBLAS's kernels, those that are faster
@@ -18,11 +19,26 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 STEPS = {"vit": 6, "dcgan": 3}  # of one start of a program
 MIN_ROUNDS = 3
+
+# The shapes that the library's sweeps train: title, model, parameters, and steps of one start of a program.
+SHAPES: list[tuple[str, str, list[str], int]] = [
+    ("ViT, patch size 2", "vit", ["patch_size=2"], 3),
+    ("ViT, patch size 4, 4 heads", "vit", ["heads=4"], 4),
+    ("ViT, patch size 4, 12 heads", "vit", [], 4),
+    ("ViT, patch size 4, 16 heads", "vit", ["heads=16"], 4),
+    ("ViT, patch size 8", "vit", ["patch_size=8"], 4),
+    ("ViT, patch size 16", "vit", ["patch_size=16"], 2),
+    ("DCGAN, 32 feature maps", "dcgan", ["generator_features=32", "discriminator_features=32"], 4),
+    ("DCGAN, 64 feature maps", "dcgan", [], 3),
+    ("DCGAN, 128 feature maps", "dcgan", ["generator_features=128", "discriminator_features=128"], 1),
+    ("DCGAN, style-based generator", "dcgan", ["generator=style"], 1),
+]
 
 # What a user may have set and must not reach the programs: PyTorch's own setting of
 # threads does not reach OpenBLAS, and core type and cache size make it choose worse kernels.
@@ -146,11 +162,67 @@ def summary(runs):
     return result
 
 
+def compare(args: argparse.Namespace, swath: pathlib.Path, tuned: dict[str, list[dict[str, str]]]) -> list[dict[str, Any]]:
+    """Measures one shape, and returns the summary of each program, swath first.
+
+    tuned has the PyTorch programs' environments by model, so that the shapes of a model are tuned only once.
+    """
+    start = time.monotonic()
+    ours, *theirs = programs(args, swath)
+    if args.model not in tuned:
+        run(*ours)  # first, because swath has the best messages about wrong parameters
+        tuned[args.model] = [tune(*program)[1] for program in theirs]
+    contest = [ours, *zip((command for command, _ in theirs), tuned[args.model])]
+    rounds: list[list[dict[str, Any]]] = []
+    began = time.monotonic()
+    while len(rounds) < MIN_ROUNDS or time.monotonic() - start + (time.monotonic() - began) / len(rounds) < args.seconds:
+        rounds.append([run(*program) for program in contest])
+        check(rounds[-1])
+        print(f"round {len(rounds)}: " + ", ".join(f"{name(r)} {r['step_ms']:.0f} ms" for r in rounds[-1]), file=sys.stderr)
+
+    results = [summary(runs) for runs in zip(*rounds)]
+    # The peak varies with other load on the host, as the steps do, so the median belongs to the median step.
+    peaks = [executed_gflops(r[0]) / r[0]["peak_fraction"] for r in rounds if r[0]["peak_fraction"]]
+    for result in results:
+        result["peak_fraction"] = round(executed_gflops(result) / statistics.median(peaks), 4) if peaks else 0
+        result["ratio"] = round(result["step_ms"] / results[0]["step_ms"], 3)
+        result["rounds"] = len(rounds)
+    return results
+
+
+def executed_gflops(result: dict[str, Any]) -> float:
+    """The rate of the operations that a program executes. PyTorch does not count them, so its work stands in."""
+    return float(result.get("executed_gflop", result["step_gflop"]) / result["step_ms"] * 1e3)
+
+
+def print_shape(args: argparse.Namespace, results: list[dict[str, Any]]) -> None:
+    """Prints the details of one shape."""
+    ours = results[0]
+    print(f"{args.model}, {args.threads} threads, {ours['step_gflop']:.1f} GFLOP a step, median of {ours['rounds']} rounds of {ours['steps']} steps")
+    print(f"{'':36}{'step ms':>9}{'lowest':>9}{'highest':>9}{'GFLOP/s':>9}{'of peak':>9}{'MB':>7}  swath faster")
+    for r in results:
+        ratio = f"{r['ratio']:.2f} times" if r is not ours else ""
+        print(f"{name(r):36}{r['step_ms']:9.1f}{r['lowest_ms']:9.1f}{r['highest_ms']:9.1f}"
+              f"{r['gflops']:9.1f}{r['peak_fraction']:9.0%}{r['rss_mb']:7.0f}  {ratio}")
+
+
+def print_row(title: str, results: list[dict[str, Any]], header: bool) -> None:
+    """Prints one shape as a row of a Markdown table."""
+    ours, *theirs = results
+    if header:
+        columns = [name(ours), "Share of peak", "Memory", *(c for r in theirs for c in (name(r), "Memory", "Speedup"))]
+        print("| Shape | " + " | ".join(columns) + " |\n|---|" + "--:|" * len(columns))
+    cells = [f"{ours['step_ms']:,.0f} ms", f"{ours['peak_fraction']:.0%}", f"{ours['rss_mb'] / 1e3:.1f} GB"]
+    for r in theirs:
+        cells += [f"{r['step_ms']:,.0f} ms", f"{r['rss_mb'] / 1e3:.1f} GB", f"{r['ratio']:.2f}"]
+    print(f"| {title} | " + " | ".join(cells) + " |", flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--model", choices=sorted(STEPS), required=True)
+    parser.add_argument("--model", choices=sorted(STEPS), help="measure one shape of this model (default: all shapes of the library)")
     parser.add_argument("--threads", type=int, default=2)
-    parser.add_argument("--seconds", type=float, default=170, help=f"how long to go on; at least {MIN_ROUNDS} rounds (default %(default)s)")
+    parser.add_argument("--seconds", type=float, help=f"time for each shape, with at least {MIN_ROUNDS} rounds (default 170 with --model, else 0)")
     parser.add_argument("--steps", type=int, help=f"steps of one start of a program (default {STEPS})")
     parser.add_argument("--param", action="append", default=[], metavar="NAME=VALUE", help="a parameter of the trainer, for all programs")
     parser.add_argument("--python", action="append", help="a Python that has PyTorch (default this one); may be repeated")
@@ -161,36 +233,23 @@ def main():
     parser.add_argument("--json", action="store_true", help="print one line of JSON for each program")
     parser.add_argument("options", nargs="*", help="after --: options of the PyTorch program")
     args = parser.parse_args()
+    if args.seconds is None:
+        args.seconds = 170 if args.model else 0
 
+    shapes = [("", args.model, [], STEPS[args.model])] if args.model else SHAPES
+    tuned: dict[str, list[dict[str, str]]] = {}
     with tempfile.TemporaryDirectory() as folder:
         swath = pathlib.Path(args.swath).resolve() if args.swath else build(folder)
-        start = time.monotonic()
-        ours, *theirs = programs(args, swath)
-        run(*ours)  # first of all, because it tells best what is wrong with parameters
-        contest = [ours, *(tune(*program) for program in theirs)]
-        rounds, began = [], time.monotonic()
-        while len(rounds) < MIN_ROUNDS or time.monotonic() - start + (time.monotonic() - began) / len(rounds) < args.seconds:
-            rounds.append([run(*program) for program in contest])
-            check(rounds[-1])
-            print(f"round {len(rounds)}: " + ", ".join(f"{name(r)} {r['step_ms']:.0f} ms" for r in rounds[-1]), file=sys.stderr)
-
-    results = [summary(runs) for runs in zip(*rounds)]
-    swath_result = results[0]
-    # Peaks swing with the neighbours as the steps do; the highest is the machine's.
-    peak = max((r[0]["gflops"] / r[0]["peak_fraction"] for r in rounds if r[0]["peak_fraction"]), default=0)
-    for result in results:
-        result["peak_fraction"] = round(result["gflops"] / peak, 4) if peak else 0
-        result["ratio"] = round(result["step_ms"] / swath_result["step_ms"], 3)
-    if args.json:
-        for result in results:
-            print(json.dumps({**result, "rounds": len(rounds)}))
-        return
-    print(f"{args.model}, {args.threads} threads, {swath_result['step_gflop']:.1f} GFLOP a step, median of {len(rounds)} rounds of {swath_result['steps']} steps")
-    print(f"{'':36}{'step ms':>9}{'lowest':>9}{'highest':>9}{'GFLOP/s':>9}{'of peak':>9}{'MB':>7}  swath faster")
-    for r in results:
-        ratio = f"{r['ratio']:.2f} times" if r is not swath_result else ""
-        print(f"{name(r):36}{r['step_ms']:9.1f}{r['lowest_ms']:9.1f}{r['highest_ms']:9.1f}"
-              f"{r['gflops']:9.1f}{r['peak_fraction']:9.0%}{r['rss_mb']:7.0f}  {ratio}")
+        for i, (title, model, params, steps) in enumerate(shapes):
+            shape = argparse.Namespace(**{**vars(args), "model": model, "param": params + args.param, "steps": args.steps or steps})
+            results = compare(shape, swath, tuned)
+            if args.json:
+                for result in results:
+                    print(json.dumps({**result, "params": shape.param}), flush=True)
+            elif args.model:
+                print_shape(shape, results)
+            else:
+                print_row(title, results, header=i == 0)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,164 @@
+#!/usr/bin/env bash
+# Measures the figures of docs/benchmarks.md, each beside its rival or the machine's limit. `make benchmarks` runs it.
+#
+#   bench/run.sh                       all sections
+#   bench/run.sh scheduling queries    only these
+#
+# The sections search and statistics are deterministic and take hours of CPU time. All others need an idle Linux machine.
+#
+#   PYTHON    a Python with the packages of bench/requirements.txt; by default, they are installed in the user's cache
+#   BASELINE  another swath binary, such as the last release; scheduling and queries then alternate between the two
+#   LCBENCH   the directory lcbench of slds-lmu/yahpo_data; without it, LCBench is skipped
+#   ROUNDS    rounds of each measurement in scheduling and queries (default 3)
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+all=(trainers scheduling queries dashboard imports statistics search)
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+export CGO_ENABLED=0 SWATH_HOME=$scratch/home PYTHONDONTWRITEBYTECODE=1
+unset SWATH_COORDINATOR
+
+show() {
+	printf '\n$ %s\n' "$*"
+	"$@"
+}
+
+# need_python puts a Python with the rivals on PATH, as python3.
+need_python() {
+	if [[ -z ${PYTHON:-} ]]; then
+		local dir=${XDG_CACHE_HOME:-$HOME/.cache}/swath-tools/benchmarks
+		[[ -x $dir/bin/python ]] || python3 -m venv "$dir"
+		"$dir/bin/pip" install --quiet -r bench/requirements.txt
+		PYTHON=$dir/bin/python
+	fi
+	printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v "$PYTHON")" >"$scratch/bin/python3"
+	chmod +x "$scratch/bin/python3"
+	hash -r
+}
+
+# rounds ARGUMENTS... runs `swath bench ARGUMENTS` for each element of $variants in turn, in several rounds, with this build
+# and with the baseline.
+variants=("")
+rounds() {
+	local round variant program
+	printf '\n$ swath bench %s\n' "$*"
+	for ((round = 0; round < ${ROUNDS:-3}; round++)); do
+		for variant in "${variants[@]}"; do
+			for program in swath ${BASELINE:+"$BASELINE"}; do
+				printf '%s %s ' "${program##*/}" "$variant"
+				"$program" bench "$@" ${variant:+"$variant"} --json
+			done
+		done
+	done
+}
+
+# timed COMMAND... prints the elapsed and CPU time of one run of a command, as the mean of $runs runs.
+timed() {
+	local TIMEFORMAT='%R %U %S' run
+	{ time for ((run = 0; run < runs; run++)); do "$@" >/dev/null 2>&1 || exit; done; } 2>"$scratch/time"
+	awk -v n="$runs" -v what="${1##*/} ${2:-}" '{ printf "%s: %.0f ms, %.0f ms of CPU time\n", what, 1e3 * $1 / n, 1e3 * ($2 + $3) / n }' "$scratch/time"
+}
+
+section_trainers() {
+	need_python
+	show python3 bench/torch/compare.py --swath "$scratch/bin/swath"
+}
+
+# The limits are a run without syncing to disk, and for trials that start processes, the bare loops that dispatch runs itself.
+section_scheduling() {
+	local variants=("" --no-sync --encrypted) runs=50 program
+	rounds dispatch --no-spawn --trials 100000
+	variants=("" --no-sync)
+	rounds ingest
+	variants=("")
+	rounds dispatch --trials 4000
+	local ROUNDS=1
+	rounds dispatch --no-spawn --trials 1000000 --restart
+	rounds dispatch --no-spawn --simulate --workers 1000 --slots 1 --people 50 --trials 200000 --output 100
+	variants=("" --encrypted)
+	rounds scale --seconds 10
+	echo
+	for program in "$(type -P true)" swath ${BASELINE:+"$BASELINE"}; do
+		timed "$program" version
+	done
+}
+
+# The limit of a query is the time that swath takes to start.
+section_queries() {
+	local program home runs
+	for program in swath ${BASELINE:+"$BASELINE"}; do
+		home=$scratch/results
+		show "$program" bench results --trials 1000000
+		"$program" bench results --trials 100000 --json --keep "$home" >/dev/null
+		echo "100,000 trials, without a coordinator:"
+		runs=10
+		timed "$program" version
+		timed "$program" ls --home "$home"
+		timed "$program" status finished --home "$home"
+		timed "$program" results finished --limit 10 --home "$home"
+		runs=${ROUNDS:-3}
+		timed "$program" report finished --home "$home" -o "$scratch/report.html"
+		rm -rf "$home"
+	done
+}
+
+section_dashboard() {
+	[[ -d web/node_modules ]] || npm --prefix web ci
+	SWATH_BIN=$scratch/bin/swath show node web/test/measure.mjs sizes tenThousand brush filter live liveTenThousand dispatch million
+}
+
+section_imports() {
+	need_python
+	show bench/warm/measure.sh
+	show bench/warm/memory.sh
+	PYTHONPATH=python show python3 bench/search/functions.py
+}
+
+section_statistics() {
+	show go test ./results/calibration -count=1 -v -sweeps 1000
+	show go test ./results/analysis -count=1 -timeout 0 -run TestSettleErrorRate -v -settle.sweeps 1000
+}
+
+section_search() {
+	need_python
+	local search=(swath bench search --rival 'python3 bench/search/optuna_rival.py') models=bench/search/models
+	local stopping=(go run ./bench/search/stopping)
+	show go test ./sweeps/search -run XX -bench Suggest
+	show "${search[@]}" --models $models --trials 50 --seeds 8 --methods random,optuna-tpe,tpe,bayes
+	show "${search[@]}" --models $models/aside --trials 50 --seeds 8 --methods random,optuna-tpe,optuna-gp:4,tpe,bayes
+	show "${search[@]}" --parallel 1 --methods random:30,optuna-tpe:5,optuna-gp:2,tpe:30,bayes:20
+	show "${search[@]}" --parallel 8 --methods random:30,optuna-tpe:10,tpe:30,bayes:20
+	show "${search[@]}" --models $models/curves --trials 20 --seeds 8 \
+		--methods optuna-median,optuna-hyperband,optuna-halving,asha,hyperband,hyperband-bayes
+	show "${stopping[@]}" -methods bayes-full,bayes-stop,bayes-guard -seeds 32
+	show "${stopping[@]}" -methods asha -seeds 4
+	show "${stopping[@]}" -methods asha-guard,optuna-median,optuna-hyperband,optuna-halving,optuna-asha -seeds 12
+	if [[ -z ${LCBENCH:-} ]]; then
+		echo "skipped: LCBench, because LCBENCH is not set"
+		return
+	fi
+	show "${stopping[@]}" -lcbench "$LCBENCH" -seeds 5
+}
+
+# main is a function, so that bash reads the whole file before the first section begins.
+main() {
+	local name
+	(($# > 0)) || set -- "${all[@]}"
+	for name in "$@"; do
+		if ! declare -F "section_$name" >/dev/null; then
+			echo "error: there is no section $name; the sections are: ${all[*]}" >&2
+			exit 2
+		fi
+	done
+	mkdir "$scratch/bin"
+	go build -o "$scratch/bin/swath" .
+	PATH=$scratch/bin:$PATH
+	for name in "$@"; do
+		printf '\n=== %s\n' "$name"
+		"section_$name"
+	done
+}
+
+main "$@"
+exit
