@@ -6,11 +6,15 @@ import (
 	"swath/trainer/nn/kernel"
 )
 
-// thumbnail is the size at which images are compared for diversity. It keeps pose, color and background, and averages
-// out the per-pixel noise that the style generator adds even after it has collapsed.
-const thumbnail = 8
+// thumbnailSize is the size at which images are compared for diversity. It keeps their layout, and averages out the
+// per-pixel noise that the style generator adds even after it has collapsed.
+const thumbnailSize = 16
 
-// spacing returns the mean Euclidean distance from each image to the nearest other one, or 0 for fewer than two images.
+// thumbnail is the brightness of a reduced image, with mean 0 and length 1. Color and contrast are removed, because a
+// collapsed generator often repeats one image in many colors.
+type thumbnail [thumbnailSize * thumbnailSize]float64
+
+// spacing returns the mean Euclidean distance from each thumbnail to the nearest other one, or 0 for fewer than two images.
 // Unlike the mean distance between all pairs, it is also small if the images fall into several tight clusters.
 func spacing(images []float32, size int) float64 {
 	small := thumbnails(images, size)
@@ -39,15 +43,26 @@ func spacing(images []float32, size int) float64 {
 	return sum / float64(len(nearest))
 }
 
-// thumbnails averages square blocks of each image's pixels. size is a multiple of thumbnail.
-func thumbnails(images []float32, size int) [][thumbnail * thumbnail * channels]float64 {
-	length, block := size*size*channels, size/thumbnail
-	small := make([][thumbnail * thumbnail * channels]float64, len(images)/length)
-	for i := range small {
+// thumbnails reduces images, whose size is a multiple of thumbnailSize.
+func thumbnails(images []float32, size int) []thumbnail {
+	length, block := size*size*channels, size/thumbnailSize
+	all := make([]thumbnail, len(images)/length)
+	for i := range all {
+		t := all[i][:]
 		for at, v := range images[i*length:][:length] {
-			y, x, c := at/channels/size, at/channels%size, at%channels
-			small[i][(y/block*thumbnail+x/block)*channels+c] += float64(v) / float64(block*block)
+			y, x := at/channels/size, at/channels%size
+			t[y/block*thumbnailSize+x/block] += float64(v)
+		}
+		mean, squares := 0.0, 0.0
+		for _, v := range t {
+			mean += v / float64(len(t))
+		}
+		for _, v := range t {
+			squares += (v - mean) * (v - mean)
+		}
+		for j, v := range t {
+			t[j] = (v - mean) / max(math.Sqrt(squares), 1e-6) // a flat image stays 0
 		}
 	}
-	return small
+	return all
 }

@@ -25,18 +25,27 @@ func TestSpacingDetectsCollapse(t *testing.T) {
 	if ratio := draw(5, 0.02) / draw(count, 0); ratio > 0.1 {
 		t.Errorf("5 modes have %.2f of the spacing of distinct images", ratio)
 	}
-	flat := func(levels ...float32) (images []float32) {
-		for _, level := range levels {
-			images = append(images, slices.Repeat([]float32{level}, length)...)
+	// An image whose upper half is brighter by the contrast, with a tint in its first channel.
+	halves := func(contrast, tint float32) []float32 {
+		image := slices.Concat(slices.Repeat([]float32{contrast}, length/2), make([]float32, length/2))
+		for at := 0; at < length; at += channels {
+			image[at] += tint
 		}
-		return images
+		return image
 	}
-	want := (0.25 + 0.25 + 0.75) / 3 * math.Sqrt(thumbnail*thumbnail*channels)
-	if got := spacing(flat(0, 0.25, 1), size); math.Abs(got-want) > 1e-9 {
-		t.Errorf("the spacing of three flat images is %v, want %v", got, want)
-	}
-	if got := spacing(flat(1), size); got != 0 {
-		t.Errorf("the spacing of one image is %v", got)
+	for _, c := range []struct {
+		name   string
+		images []float32
+		want   float64
+	}{
+		{"one image", halves(1, 0), 0},
+		{"one layout in two colors", slices.Concat(halves(1, 0), halves(0.25, -0.5)), 0},
+		{"two of a layout, and its negative", slices.Concat(halves(1, 0), halves(0.5, 0), halves(-1, 0)), 2.0 / 3},
+		{"a layout and a flat image", slices.Concat(halves(1, 0), halves(0, 0.5)), 1},
+	} {
+		if got := spacing(c.images, size); !(math.Abs(got-c.want) < 1e-6) {
+			t.Errorf("%s: the spacing is %v, want %v", c.name, got, c.want)
+		}
 	}
 }
 
