@@ -24,7 +24,7 @@ show() {
 	"$@"
 }
 
-# need_python puts a Python with the rivals on PATH, as python3.
+# need_python puts a Python with the rivals on PATH.
 need_python() {
 	if [[ -z ${PYTHON:-} ]]; then
 		local dir=${XDG_CACHE_HOME:-$HOME/.cache}/swath-tools/benchmarks
@@ -34,6 +34,7 @@ need_python() {
 	fi
 	printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v "$PYTHON")" >"$scratch/bin/python3"
 	chmod +x "$scratch/bin/python3"
+	ln -sf python3 "$scratch/bin/python"
 	hash -r
 }
 

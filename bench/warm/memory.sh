@@ -5,10 +5,8 @@ set -e
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 cat "$(dirname "$0")/torch_trial.py" - >"$home/hold.py" <<-END
-	import os, time
-	imported = time.process_time() > 1  # it takes that long
-	if not imported or not os.path.exists("warm"):  # the first warm trial starts plainly, and ends at once
-	    time.sleep(1e6)
+	import time
+	time.sleep(1e6)
 END
 cd "$home"
 measure() { # the sweep's name, its number of trials, and whether they are warm
@@ -21,7 +19,10 @@ measure() { # the sweep's name, its number of trials, and whether they are warm
 		repeat: $2
 	END
 	swath run "$1.yaml" --home home --slots 8 >"$1.log" 2>&1 &
-	until [ "$(swath series "$1" --home home --format csv 2>/dev/null | grep -c ,loss,5,)" = "$2" ]; do sleep 1; done
+	until [ "$(swath series "$1" --home home --format csv 2>/dev/null | grep -c ,loss,5,)" = "$2" ]; do
+		kill -0 $! 2>/dev/null || { cat "$1.log" >&2 && exit 1; }
+		sleep 1
+	done
 	for pid in $(pgrep -f ' hold.py|-template hold.py'); do cat "/proc/$pid/smaps_rollup"; done |
 		awk -v name="$1" '/^Pss:/ {all += $2} /^Pss_File:/ {file += $2}
 			END {printf "%s: %.2f GB, %.2f GB without pages of files\n", name, all / 1e6, (all - file) / 1e6}'
@@ -29,5 +30,4 @@ measure() { # the sweep's name, its number of trials, and whether they are warm
 	wait $! || true
 }
 measure plain 8 false
-touch warm
-measure warm 9 true
+measure warm 8 true

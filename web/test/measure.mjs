@@ -232,7 +232,7 @@ async function dispatch() {
   await sleep(15_000)
   const { finished } = await (await fetch(`${at}/api/sweeps/busy`)).json()
   await page.context().close()
-  await agents.stop()
+  await agents.end()
   await coordinator.end()
   const serving = 'coordinator/web|net/http\\.\\(\\*conn\\)|Coordinator\\)\\.Watch|watchers'
   const top = spawnSync('go', ['tool', 'pprof', '-top', '-nodecount=100000', '-nodefraction=0', '-focus', serving, profile], { encoding: 'utf8' }).stdout
