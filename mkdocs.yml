@@ -102,4 +102,5 @@ nav:
       - reference/trainer-protocol.md
   - Project:
       - benchmarks.md
+      - findings.md
       - development.md
