@@ -49,10 +49,7 @@ func (h *narrowHead) padded(x []float32, ld int) []float32 {
 
 func copyRows(dst []float32, ldd int, src []float32, lds, rows, cols int) {
 	for r := range rows {
-		to := dst[r*ldd:][:cols]
-		for c, v := range src[r*lds:][:cols] {
-			to[c] = v
-		}
+		copy(dst[r*ldd:], src[r*lds:][:cols])
 	}
 }
 
