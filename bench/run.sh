@@ -4,7 +4,7 @@
 #   bench/run.sh                       all sections
 #   bench/run.sh scheduling queries    only these
 #
-# The sections search and statistics are deterministic and take hours of CPU time. All others need an idle Linux machine.
+# Times need an idle Linux machine. The regrets of search, which takes hours, and the rates of statistics are deterministic.
 #
 #   PYTHON    a Python with the packages of bench/requirements.txt; by default, they are installed in the user's cache
 #   BASELINE  another swath binary, such as the last release; scheduling and queries then alternate between the two
