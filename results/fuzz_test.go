@@ -17,6 +17,7 @@ func FuzzFilter(f *testing.F) {
 		`index in 1..3`, `optimizer?.name matches "^a"`, `max(lr, 1, train_loss) / 0 > 1`, `any(layers, # > 1)`,
 		`let x = 1; x`, `if true { false } else { true }`, `a.b.c["d"].e()`, `64 not in layers`, `-(-lr) < +1`,
 		`{"a": 1}.a == 1`, `[1,[2,"x"]] == layers`, "lr//comment\n<1", `$env["lr"] > 1`, `::abs(lr) > 1`, `lr[:1]`, `b"x" == 1`, `""[0]`, ``,
+		"lr\n=0", "lr=0\n",
 	} {
 		f.Add(seed)
 	}

@@ -52,11 +52,11 @@ var (
 
 // repair returns a valid filter that the user probably meant, and the reasons for the changes. It returns "" if there is none.
 func (c *compiler) repair() (fixed, why string) {
-	if len(c.source) > maxShown {
+	fixed = strings.TrimSpace(c.source)
+	if len(fixed) > maxShown || strings.Contains(fixed, "\n") { // a hint has one line, and joining lines could extend a comment
 		return "", ""
 	}
 	var reasons []string
-	fixed = c.source
 	apply := func(reason, changed string) {
 		if changed != fixed {
 			fixed, reasons = changed, append(reasons, reason)
