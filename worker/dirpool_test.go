@@ -3,7 +3,6 @@
 package worker
 
 import (
-	"fmt"
 	osexec "os/exec"
 	"path/filepath"
 	"strings"
@@ -74,21 +73,27 @@ func TestSparesAreUsed(t *testing.T) {
 	c.check()
 }
 
-// A process that left its attempt's group goes on, and must not write to another's files.
-func TestSparesAreNobodyElses(t *testing.T) {
+// A process that left its attempt's group may outlive the attempt, and must not write to the files of the next one.
+func TestLeftoverProcessCannotWriteToTheNextAttempt(t *testing.T) {
 	t.Parallel()
 	if _, err := osexec.LookPath("setsid"); err != nil {
 		t.Skip("there is no setsid to leave a group with")
 	}
 	c, g := newCoordinator(t), newGate(t)
-	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
-	leaves := shell(0, fmt.Sprintf("setsid sh -c 'while [ ! -e %s ]; do sleep 0.01; done; echo late; touch %s.done' & sleep 0.05", g.path, g.path))
-	c.start(leaves)
-	c.ended(leaves.Ref)
-	next := shell(1, fmt.Sprintf("touch %s; while [ ! -e %s.done ]; do sleep 0.01; done", g.path, g.path))
-	c.start(next)
-	c.ended(next.Ref)
-	if got := c.log(next.Ref, wire.Stdout); got != "" {
+	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
+	// On a busy machine the attempt lasts long enough for the worker to terminate the leftover process, hence the trap.
+	const leftover = `trap "touch GATE.done; exit" TERM; touch GATE.left; while [ ! -e GATE ]; do sleep 0.01; done; echo late; touch GATE.done`
+	var last wire.Start
+	for i, script := range []string{
+		"setsid sh -c '" + leftover + "' & while [ ! -e GATE.left ]; do sleep 0.01; done",
+		"touch GATE; for i in $(seq 500); do [ -e GATE.done ] && break; sleep 0.01; done",
+	} {
+		last = shell(int64(i), strings.ReplaceAll(script, "GATE", g.path))
+		c.start(last)
+		c.ended(last.Ref)
+		gone(t, attemptPath(r.Agent, last))
+	}
+	if got := c.log(last.Ref, wire.Stdout); got != "" {
 		t.Errorf("the next attempt printed %q", got)
 	}
 	c.check()

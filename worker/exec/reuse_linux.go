@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
@@ -15,34 +14,36 @@ func Reusable(attemptDir, name string) bool {
 	switch path {
 	case ParamsFile(attemptDir), ConfigFile(attemptDir):
 		var st unix.Stat_t
-		return unix.Lstat(path, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFREG && st.Mode&0o600 == 0o600 && st.Nlink == 1
+		return unix.Lstat(path, &st) == nil && overwritable(&st)
 	case logFile(attemptDir, Stdout), logFile(attemptDir, Stderr):
-	default:
-		return false
+		return unused(path)
 	}
-	f, err := openPlain(path, unix.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = f.Close() }() // nothing was written
-	return unused(f)
+	return false
 }
 
-// unused reports whether the file, which we have open, is empty and nobody else has it open.
-func unused(f *os.File) bool {
-	conn, err := f.SyscallConn()
+// unused reports whether an output file is empty and no process has it open for writing. It is false where the system cannot tell.
+func unused(file string) bool {
+	st, err := statUnwritten(file)
+	return err == nil && overwritable(&st) && st.Size == 0
+}
+
+// overwritable reports whether a file is a regular one that the next attempt can write without changing any other path.
+func overwritable(st *unix.Stat_t) bool {
+	return st.Mode&unix.S_IFMT == unix.S_IFREG && st.Mode&0o600 == 0o600 && st.Nlink == 1
+}
+
+// statUnwritten returns the status of a file, or EAGAIN if a process has it open for writing: then the kernel refuses a read lease.
+// The file must be opened again for this. A lease on the descriptor that the trainer inherited would be granted in spite of the
+// trainer's copies, and would last as long as they do.
+func statUnwritten(file string) (st unix.Stat_t, err error) {
+	fd, err := unix.Open(file, unix.O_RDONLY|unix.O_CLOEXEC|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
-		return false
+		return st, err
 	}
-	empty := false
-	err = conn.Control(func(fd uintptr) {
-		// The kernel grants a write lease only if nobody else has the file open. The lease
-		// ends with the descriptor.
-		if _, err := unix.FcntlInt(fd, unix.F_SETLEASE, unix.F_WRLCK); err != nil {
-			return
-		}
-		var st unix.Stat_t
-		empty = unix.Fstat(int(fd), &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFREG && st.Size == 0 && st.Nlink == 1
-	})
-	return err == nil && empty
+	defer func() { _ = unix.Close(fd) }() // this releases the lease
+	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETLEASE, unix.F_RDLCK); err != nil {
+		return st, err
+	}
+	err = unix.Fstat(fd, &st)
+	return st, err
 }

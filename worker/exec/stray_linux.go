@@ -52,12 +52,6 @@ func outputHeld(dir string) bool {
 // openForWriting reports whether somebody has the file open for writing. It is false where the
 // system cannot tell.
 func openForWriting(file string) bool {
-	fd, err := unix.Open(file, unix.O_RDONLY|unix.O_CLOEXEC|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = unix.Close(fd) }() // with the lease
-	// The kernel grants a read lease only if nobody has the file open for writing.
-	_, err = unix.FcntlInt(uintptr(fd), unix.F_SETLEASE, unix.F_RDLCK)
+	_, err := statUnwritten(file)
 	return errors.Is(err, unix.EAGAIN)
 }

@@ -61,3 +61,23 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 		})
 	}
 }
+
+// An inherited descriptor shares its open file description with the worker's, and a lease on that description ignores it.
+func TestAttemptIsNotSilentWhileALeftoverProcessCanWrite(t *testing.T) {
+	spec := shell(t, `setsid sh -c 'echo $$ > child.tmp; mv child.tmp child; exec sleep 1000' & while [ ! -e child ]; do sleep 0.005; done`)
+	silent := start(t, spec).Silent()
+	pid, err := strconv.Atoi(strings.TrimSpace(read(t, filepath.Join(spec.AttemptDir, "child"))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = unix.Kill(pid, unix.SIGKILL) }() // on a busy machine the worker has terminated it
+	if silent {
+		t.Error("the attempt counts as silent")
+	}
+	// A lease that outlives the check would block readers for 45 seconds.
+	f, err := os.OpenFile(filepath.Join(spec.AttemptDir, string(exec.Stdout)), os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = f.Close() // opened for reading
+}

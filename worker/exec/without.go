@@ -38,7 +38,7 @@ func (p *Process) clearStrays(bool, time.Time) {}
 // Reusable and unused: the system does not tell whether somebody can still write to a file.
 func Reusable(string, string) bool { return false }
 
-func unused(*os.File) bool { return false }
+func unused(string) bool { return false }
 
 // SetTimerSlack does nothing, because only Linux has a per-thread timer slack.
 func SetTimerSlack() {}
