@@ -19,7 +19,8 @@ DEFAULTS = {
 
 SMALLEST = 4  # size of the smallest feature maps
 LEAK = 0.2  # slope of the leaky ReLUs
-MAPPING_RATE = 0.01  # the mapping network's share of the learning rate
+STYLE_RATE = 5  # the style generator's base rate as a multiple of the learning rate
+MAPPING_RATE = 0.01  # the mapping network's share of the base rate
 
 
 def features(p, network, size):
@@ -81,7 +82,7 @@ class StyleGenerator(nn.Module):
         maps = [features(p, "generator", s) for s in all_sizes]
         self.mapping = nn.ModuleList(
             nn.Linear(p["latent_dim"] if i == 0 else width, width) for i in range(p["mapping_depth"]))
-        self.constant = nn.Parameter(torch.ones(1, maps[0], SMALLEST, SMALLEST))
+        self.constant = nn.Parameter(torch.randn(1, maps[0], SMALLEST, SMALLEST))
         self.convolutions, self.layers = nn.ModuleList(), nn.ModuleList([StyleLayer(p, maps[0])])
         for i, out in enumerate(maps):
             for into in [maps[max(i - 1, 0)], out] if i > 0 else [out]:
@@ -126,16 +127,27 @@ def build(p):
     return (StyleGenerator(p) if p["generator"] == "style" else Generator(p)), Discriminator(p)
 
 
+def rate_factor(p: dict, name: str, weight: torch.Tensor) -> float:
+    """The learning rate of a generator's parameter as a multiple of learning_rate; equalized for the style generator."""
+    if p["generator"] != "style":
+        return 1.0
+    factor = STYLE_RATE * (MAPPING_RATE if name.startswith("mapping.") else 1.0)
+    if name.endswith(".weight"):
+        linear = name.startswith("image.") or ".style." in name
+        factor *= (1.0 if linear else nn.init.calculate_gain("leaky_relu", LEAK)) / weight[0].numel() ** 0.5
+    return factor
+
+
 class Training:
     """One step of both networks: Goodfellow et al. 2014, algorithm 1, non-saturating."""
 
     def __init__(self, p, generator, discriminator, adam):
         self.generator, self.discriminator = generator, discriminator
         options = {"lr": p["learning_rate"], "betas": (p["beta1"], 0.999)}
-        named = list(generator.named_parameters())
-        groups = [{"params": [w for name, w in named if not name.startswith("mapping.")]}]
-        if mapping := [w for name, w in named if name.startswith("mapping.")]:
-            groups.append({"params": mapping, "lr": MAPPING_RATE * p["learning_rate"]})
+        by_rate = {}
+        for name, weight in generator.named_parameters():
+            by_rate.setdefault(rate_factor(p, name, weight) * p["learning_rate"], []).append(weight)
+        groups = [{"params": weights, "lr": rate} for rate, weights in by_rate.items()]
         self.adam_g, self.adam_d = adam(groups, **options), adam(discriminator.parameters(), **options)
         self.one, self.zero = torch.ones(p["batch_size"]), torch.zeros(p["batch_size"])
 

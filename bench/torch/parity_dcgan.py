@@ -116,8 +116,6 @@ def make(kind, path, changed):
     out = golden.Writer(f"parity_dcgan.py, PyTorch {torch.__version__}, double precision", params, STEPS)
     with torch.no_grad():
         for name, weight, layout in weights:
-            # The constant starts around 0, not 1 as in training, or else all of it would stay
-            # positive, and AdaIN, which takes off the mean, leave the bias no gradient to compare.
             mean = 1.0 if name.endswith(".gamma") else 0.0
             weight.copy_(golden.normal(random, weight.shape, mean, 0.2))
             out.exact("start/" + name, layout(weight))

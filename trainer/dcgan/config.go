@@ -35,7 +35,7 @@ func Params() []trainer.Param {
 		{Name: "mapping_depth", Default: 8, Min: 1, Max: 64, Help: "style: layers of the mapping network from z to w"},
 		{Name: "mapping_width", Default: 512, Min: 1, Max: 65536, Help: "style: units of a layer of the mapping network, and length of w"},
 
-		{Name: "learning_rate", Default: 2e-4, Open: trainer.OpenMin, Adjustable: true, Help: "learning rate of Adam, for both networks; the style generator's mapping network uses a hundredth of it"},
+		{Name: "learning_rate", Default: 2e-4, Open: trainer.OpenMin, Adjustable: true, Help: "learning rate of Adam, for both networks; the style generator scales it for each layer, as StyleGAN does"},
 		{Name: "beta1", Default: 0.5, Max: 1, Open: trainer.OpenMax, Adjustable: true, Help: "Adam's decay rate for the mean of the gradient"},
 		{Name: "batch_size", Default: 128, Min: 2, Max: 65536, Help: "images per step, at most the size of the training set; an incomplete last batch is dropped"},
 		{Name: "epochs", Default: 80, Min: 1, Max: 1_000_000, Help: "passes over the training images"},

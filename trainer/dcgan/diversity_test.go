@@ -3,7 +3,6 @@ package dcgan
 import (
 	"math"
 	"slices"
-	"strings"
 	"testing"
 
 	"swath/trainer/nn"
@@ -45,31 +44,6 @@ func TestSpacingDetectsCollapse(t *testing.T) {
 	} {
 		if got := spacing(c.images, size); !(math.Abs(got-c.want) < 1e-6) {
 			t.Errorf("%s: the spacing is %v, want %v", c.name, got, c.want)
-		}
-	}
-}
-
-// TestMappingNetworkLearnsSlowly relies on Adam's first step, which moves a weight by the learning rate.
-func TestMappingNetworkLearnsSlowly(t *testing.T) {
-	const rate = 0.01
-	m := model(t, map[string]any{"generator": styleGenerator, "learning_rate": rate})
-	before := map[string][]float32{}
-	for _, w := range m.g.Weights {
-		before[w.Name()] = slices.Clone(w.Data())
-	}
-	if _, err := m.Step(); err != nil {
-		t.Fatal(err)
-	}
-	for _, w := range m.g.Weights {
-		moved, want := 0.0, rate
-		if strings.HasPrefix(w.Name(), "generator.mapping.") {
-			want = rate / 100
-		}
-		for i, v := range w.Data() {
-			moved = max(moved, math.Abs(float64(v-before[w.Name()][i])))
-		}
-		if strings.HasSuffix(w.Name(), ".weight") && math.Abs(moved/want-1) > 0.02 {
-			t.Errorf("%s moved by %g, want %g", w.Name(), moved, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package dcgan
 
 import (
+	"slices"
 	"strings"
 
 	"swath/trainer"
@@ -8,40 +9,64 @@ import (
 )
 
 const (
+	// styleRate is the style generator's base rate as a multiple of learning_rate. It turns the DCGAN's 2e-4 into StyleGAN's 1e-3.
+	styleRate = 5
 	// mappingPrefix starts the names of the mapping network's weights.
 	mappingPrefix = "generator.mapping."
-	// mappingRate is the mapping network's share of the learning rate, as in StyleGAN (appendix C). At the full rate, the
+	// mappingRate is the mapping network's share of the base rate, as in StyleGAN (appendix C). At the full rate, the
 	// network soon maps all latents to nearly the same w.
 	mappingRate = 0.01
 )
 
-// generatorLearners are the generator's weights and their optimizers. A mapping network has its own optimizer.
+// rateFactor returns the learning rate of a generator's weight as a multiple of learning_rate.
+//
+// The style generator has equalized learning rates (Karras et al. 2018, section 4.1). The paper stores weights with unit
+// variance and scales them when they are used. Adam's steps do not depend on the scale of a gradient, so scaling the rate
+// instead is equivalent. Without this, each step changes a wide layer's output so much that all images share one layout.
+func (c *Config) rateFactor(w *nn.Trainable) float64 {
+	if c.Generator != styleGenerator {
+		return 1
+	}
+	factor := float64(styleRate)
+	if strings.HasPrefix(w.Name(), mappingPrefix) {
+		factor *= mappingRate
+	}
+	if layer, is := strings.CutSuffix(w.Name(), ".weight"); is {
+		shape := w.Shape() // the outputs are the last dimension
+		factor *= weightScale(layer, len(w.Data())/shape[len(shape)-1])
+	}
+	return factor
+}
+
+// generatorLearners are the generator's weights, and one optimizer for each learning rate among them.
 type generatorLearners struct {
-	Weights     []*nn.Trainable
-	learners    []trainer.Learner // the mapping network's is the second
-	mappingRate float64           // 0 without a mapping network
+	Weights   []*nn.Trainable
+	learners  []trainer.Learner
+	equalized bool // false if all weights use learning_rate
 }
 
 func (c *Config) generatorLearners(weights []*nn.Trainable) generatorLearners {
-	var mapping, rest []*nn.Trainable
+	g := generatorLearners{Weights: weights, equalized: c.Generator == styleGenerator}
+	var factors []float64
 	for _, w := range weights {
-		if strings.HasPrefix(w.Name(), mappingPrefix) {
-			mapping = append(mapping, w)
-		} else {
-			rest = append(rest, w)
+		factor := c.rateFactor(w)
+		i := slices.Index(factors, factor)
+		if i < 0 {
+			i, factors = len(factors), append(factors, factor)
+			g.learners = append(g.learners, trainer.Learner{Optimizer: c.solver()})
+			g.learners[i].Optimizer.SetLearningRate(factor * c.LearningRate)
 		}
-	}
-	g := generatorLearners{Weights: weights, learners: []trainer.Learner{{Weights: rest, Optimizer: c.solver()}}}
-	if mapping != nil {
-		g.learners = append(g.learners, trainer.Learner{Weights: mapping, Optimizer: c.solver()})
-		g.setMappingRate(mappingRate, c.LearningRate)
+		g.learners[i].Weights = append(g.learners[i].Weights, w)
 	}
 	return g
 }
 
-func (g *generatorLearners) setMappingRate(share, learningRate float64) {
-	g.mappingRate = share
-	g.learners[1].Optimizer.SetLearningRate(share * learningRate)
+// useSingleRate gives all weights the same learning rate, as earlier releases did.
+func (g *generatorLearners) useSingleRate(learningRate float64) {
+	g.equalized = false
+	for _, l := range g.learners {
+		l.Optimizer.SetLearningRate(learningRate)
+	}
 }
 
 // learners returns all optimizers with their weights, the discriminator's first.

@@ -1,7 +1,6 @@
 package dcgan
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -60,8 +59,8 @@ type state struct {
 	DiscriminatorStep int              `json:"discriminator_step"`
 	RecentSteps       int              `json:"recent_steps"` // since the last report
 	RecentSum         Result           `json:"recent_sum"`
-	// MappingRate is the mapping network's share of the learning rate. Releases that used the full rate did not save it.
-	MappingRate float64 `json:"mapping_rate,omitempty"`
+	// Equalized is set if the style generator has equalized learning rates. Earlier releases used a single rate.
+	Equalized bool `json:"equalized,omitempty"`
 }
 
 // checkpoint returns the state of the training. Its tensors share the memory of the model
@@ -74,7 +73,7 @@ func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 		return nil, err
 	}
 	s := state{Position: at, DiscriminatorStep: steps[0], GeneratorStep: steps[1], RecentSteps: r.recent.steps, RecentSum: r.recent.sum,
-		MappingRate: m.g.mappingRate}
+		Equalized: m.g.equalized}
 	if c.State, err = json.Marshal(s); err != nil {
 		return nil, fmt.Errorf("encoding the training state: %w", err)
 	}
@@ -96,10 +95,10 @@ func (r *run) restore(c *checkpoint.Checkpoint) (trainer.Position, error) {
 	if err := trainer.RestoreWeights(c, m.Params, steps, m.learners()...); err != nil {
 		return at, err
 	}
-	if rate := cmp.Or(s.MappingRate, 1); m.Config.Generator == styleGenerator && rate != mappingRate {
+	if m.g.equalized && !s.Equalized {
 		// A run that changed its recipe halfway would represent neither.
-		m.g.setMappingRate(rate, m.Config.LearningRate)
-		r.log.Warn("this run started in an earlier release and keeps its recipe, which trains the mapping network at the full " +
+		m.g.useSingleRate(m.Config.LearningRate)
+		r.log.Warn("this run started in an earlier release and keeps its recipe, which trains all layers at the same " +
 			"learning rate and tends to collapse; run it as a new trial to use the current recipe")
 	}
 	m.clock.Step = uint64(c.Step)

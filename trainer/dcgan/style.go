@@ -3,6 +3,7 @@ package dcgan
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"swath/trainer/nn"
 )
@@ -11,9 +12,21 @@ import (
 // equation 15).
 var leakyGain = math.Sqrt(2 / (1 + leak*leak))
 
-// he initialises the weights of a layer in which each output is a sum over so many inputs. gain is that of the
-// activation function behind the layer.
-func he(gain float64, inputs int) nn.Init { return nn.Normal(gain / math.Sqrt(float64(inputs))) }
+// imageLayer is the style generator's last layer.
+const imageLayer = "generator.image"
+
+// weightScale returns the standard deviation of a layer's initial weights, where each output is a sum over so many
+// inputs. Only the styles and the image are not followed by a leaky ReLU.
+func weightScale(layer string, inputs int) float64 {
+	gain := leakyGain
+	if layer == imageLayer || strings.HasSuffix(layer, ".style") {
+		gain = 1
+	}
+	return gain / math.Sqrt(float64(inputs))
+}
+
+// he initializes the weights of a layer.
+func he(layer string, inputs int) nn.Init { return nn.Normal(weightScale(layer, inputs)) }
 
 // mapLatents adds StyleGAN's mapping network f (Karras, Laine and Aila 2019, figure 1b) to a net. It
 // normalises latents z of batch × latent_dim. Then mapping_depth fully connected layers with leaky ReLU turn
@@ -23,7 +36,7 @@ func (c *Config) mapLatents(n *nn.Net, z *nn.Tensor) *nn.Tensor {
 	in := c.LatentDim
 	for i := range c.MappingDepth {
 		name := fmt.Sprint(mappingPrefix, i+1)
-		w = n.Linear(w, name, c.MappingWidth, nn.Weights(he(leakyGain, in)))
+		w = n.Linear(w, name, c.MappingWidth, nn.Weights(he(name, in)))
 		w = n.Activate(w, name+".activation", nn.LeakyReLU(leak))
 		in = c.MappingWidth
 	}
@@ -35,17 +48,16 @@ func (c *Config) mapLatents(n *nn.Net, z *nn.Tensor) *nn.Tensor {
 // ends with noise (block B), leaky ReLU and AdaIN (equation 1), with a style that is an affine function of w
 // (block A). Images are enlarged bilinearly.
 //
-// Unlike in the paper, the network does not grow during training, and has no equalized learning rates, style mixing or
-// averaged weights. It shares the DCGAN's discriminator, so it ends in tanh, and there is no minibatch standard deviation
-// or gradient penalty.
+// Unlike in the paper, the network does not grow during training, and has no style mixing or averaged weights. It shares
+// the DCGAN's discriminator, so it ends in tanh, and there is no minibatch standard deviation or gradient penalty.
 func (c *Config) synthesise(n *nn.Net, w *nn.Tensor, reuse bool) *nn.Tensor {
 	layer := func(x *nn.Tensor, name string, features int) *nn.Tensor {
 		x = n.Noise(x, name+".noise", nn.LeakyReLU(leak))
-		style := n.Linear(w, name+".style", 2*features, nn.Weights(he(1, c.MappingWidth)))
+		style := n.Linear(w, name+".style", 2*features, nn.Weights(he(name+".style", c.MappingWidth)))
 		return n.AdaIN(x, style, name+".adain")
 	}
 	convolve := func(x *nn.Tensor, name string, in, features int) *nn.Tensor {
-		x = n.Conv(x, name, nn.ConvSpec{Out: features, Kernel: 3, Stride: 1, Pad: 1, Init: he(leakyGain, 9*in), Reuse: reuse})
+		x = n.Conv(x, name, nn.ConvSpec{Out: features, Kernel: 3, Stride: 1, Pad: 1, Init: he(name, 9*in), Reuse: reuse})
 		return layer(x, name, features)
 	}
 
@@ -61,5 +73,5 @@ func (c *Config) synthesise(n *nn.Net, w *nn.Tensor, reuse bool) *nn.Tensor {
 		x = convolve(x, name+".conv1", in, features)
 		x = convolve(x, name+".conv2", features, features)
 	}
-	return n.Conv(x, "generator.image", nn.ConvSpec{Out: channels, Kernel: 1, Stride: 1, Bias: true, Init: he(1, features), Activation: nn.Tanh(), Reuse: reuse})
+	return n.Conv(x, imageLayer, nn.ConvSpec{Out: channels, Kernel: 1, Stride: 1, Bias: true, Init: he(imageLayer, features), Activation: nn.Tanh(), Reuse: reuse})
 }

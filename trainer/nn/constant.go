@@ -8,13 +8,14 @@ import (
 
 // Constant is a learned image, the same for every image of a batch: StyleGAN's input
 // of the synthesis network (Karras, Laine and Aila 2019, section 3.2). The result is
-// batch × size × size × channels; the weight, name+".constant", starts at 1.
+// batch × size × size × channels; the weight, name+".constant", is drawn from the standard normal
+// distribution, as in StyleGAN2. A uniform image would give the first styles no spatial pattern to select from.
 func (n *Net) Constant(name string, batch, size, channels int) *Tensor {
 	if n.err != nil {
 		return nil
 	}
 	label := "constant " + name
-	w := n.weight(name+".constant", Ones, size, size, channels)
+	w := n.weight(name+".constant", Normal(1), size, size, channels)
 	if n.err != nil {
 		return nil
 	}
