@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"swath/sweeps"
@@ -63,7 +64,14 @@ func countingOf(results []result) (sweeps.Counting, bool) {
 	for _, r := range results {
 		longest = max(longest, len(r.curve))
 	}
+	excluded := make([]bool, longest+1)
+	for _, r := range results {
+		r.excludeWindows(excluded)
+	}
 	for last := range longest + 1 {
+		if excluded[last] {
+			continue
+		}
 		rule := sweeps.Counting{Last: last}
 		if last == longest && last > 1 {
 			rule.Last = sweeps.AllValues
@@ -73,6 +81,21 @@ func countingOf(results []result) (sweeps.Counting, bool) {
 		}
 	}
 	return sweeps.Counting{}, false
+}
+
+// excludeWindows marks each n for which the mean of the last n values is clearly not the result. It takes one pass, whereas
+// applying every rule would take quadratic time in the length of the curve.
+func (r result) excludeWindows(excluded []bool) {
+	sum, size := 0.0, 0.0
+	for n := 1; n < len(excluded); n++ {
+		if n <= len(r.curve) {
+			v := r.curve[len(r.curve)-n].Value
+			sum, size = sum+v, max(size, math.Abs(v))
+		}
+		if math.Abs(sum/float64(min(n, len(r.curve)))-r.last) > 1e-9*size {
+			excluded[n] = true
+		}
+	}
 }
 
 func (r result) follows(rule sweeps.Counting) bool {

@@ -44,3 +44,23 @@ func TestExportKeepsItsCountingRule(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheMatchingWindowOfALongCurveIsTried(t *testing.T) {
+	t.Parallel()
+	r := result{curve: make([]sweeps.Point, 100_000)}
+	for i := range r.curve {
+		r.curve[i] = sweeps.Point{Step: int64(i), Value: 1 / float64(i+1)}
+	}
+	want := sweeps.Counting{Last: 60_000}
+	r.last = want.Apply(sweeps.Summary{}.Add(r.curve[len(r.curve)-1]), r.curve).Last
+	excluded := make([]bool, len(r.curve)+1)
+	r.excludeWindows(excluded)
+	for n := 1; n < len(excluded); n++ {
+		if excluded[n] == (n == want.Last) {
+			t.Fatalf("the window of %d values: excluded is %t", n, excluded[n])
+		}
+	}
+	if got, ok := countingOf([]result{r}); !ok || got != want {
+		t.Errorf("the %s counts (found: %t), want the %s", got, ok, want)
+	}
+}
