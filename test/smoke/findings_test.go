@@ -1,0 +1,95 @@
+package smoke_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/sweeps/library"
+	"swath/sweeps/spec"
+	"swath/test/harness"
+)
+
+// TestFindingsFollowFromTheirData imports each study that has an export in docs/findings, as a reader would, and compares
+// the results and the verdicts with the study's section of the page.
+func TestFindingsFollowFromTheirData(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/findings.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	exports, _ := filepath.Glob("../../docs/findings/*/trials.csv")
+	if len(exports) == 0 {
+		t.Fatal("there are no exports")
+	}
+	for _, export := range exports {
+		dir := filepath.Dir(export)
+		name := filepath.Base(dir)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			section, objective, home := sectionOf(t, string(page), name), objectiveOf(t, name), t.TempDir()
+			harness.Swath(t, "import", dir, "--goal", objective.goal, "--home", home).Want(t, 0)
+			for line := range strings.Lines(harness.Swath(t, "results", name, "--json", "--home", home).Want(t, 0).Out) {
+				var trial struct {
+					Index int
+					State string
+					Best  map[string]float64
+				}
+				if err := json.Unmarshal([]byte(line), &trial); err != nil {
+					t.Fatal(err)
+				}
+				if cell := fmt.Sprintf(objective.format, trial.Best[objective.name]); trial.State == "finished" && !strings.Contains(section, "| "+cell+" |") {
+					t.Errorf("the page lacks %s %s of trial %d", objective.name, cell, trial.Index)
+				}
+			}
+
+			file := filepath.Join(t.TempDir(), "report.md")
+			harness.Swath(t, "report", name, "--claims", "@"+name, "-o", file, "--home", home).Want(t, 0)
+			report, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, verdict := range verdictRow.FindAllString(section, -1) {
+				if !strings.Contains(string(report), verdict) {
+					t.Errorf("the page has %q, but the report is\n%s", verdict, report)
+				}
+			}
+		})
+	}
+}
+
+// verdictRow matches the claim and the verdict in a table row, which the page writes as reports do.
+var verdictRow = regexp.MustCompile(`(?m)^\| [^|]+ \| (?:supported|not supported|undecided) \|`)
+
+// sectionOf returns the section of the page that links to a study's export.
+func sectionOf(t *testing.T, page, study string) string {
+	t.Helper()
+	for section := range strings.SplitSeq(page, "\n## ") {
+		if strings.Contains(section, "(findings/"+study+"/trials.csv)") {
+			return section
+		}
+	}
+	t.Fatal("no section of the page links to the export")
+	return ""
+}
+
+// studyObjective is a study's objective, with the format in which the page prints it.
+type studyObjective struct{ name, goal, format string }
+
+func objectiveOf(t *testing.T, study string) studyObjective {
+	t.Helper()
+	sweep, ok := library.Get(study)
+	if !ok {
+		t.Fatal("the library has no such sweep")
+	}
+	file, _, err := spec.Read(sweep.Source, study+".yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	formats := map[string]string{"test_accuracy": "%.3f", "swd": "%.1f"}
+	return studyObjective{file.Objective.Name, string(file.Objective.Goal), formats[file.Objective.Name]}
+}
