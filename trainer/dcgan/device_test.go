@@ -86,14 +86,7 @@ func TestDeviceInBF16(t *testing.T) {
 	devicetest.Near(t, losses[1], losses[0], 1e-6, 1e-2)
 }
 
-// TestDeviceStyleBegins: from the first weights on, the losses of the style generator are the processor's, as long as one
-// weight that rounding alone decides is held at 0.
-//
-// That weight is the bias of the layer that begins with the learned constant. The constant starts at 1, where the leaky ReLU is
-// linear, and AdaIN then takes away whatever is the same for all pixels of a channel. So the bias has no effect, and a
-// gradient of 0. What rounding leaves of it, Adam divides by its own size: each step moves the bias by the whole learning
-// rate, in a direction that depends on the order of sums. The channel's pixels differ by some 1e-4 at first, and their last
-// bits, which the bias changes, reach the loss enlarged as much.
+// TestDeviceStyleBegins expects the CPU's losses from the style generator's real initial weights, which TestDeviceStep changes.
 func TestDeviceStyleBegins(t *testing.T) {
 	var losses [2][]float64
 	for i, on := range []nn.Device{nil, devicetest.Open(t)} {
@@ -108,21 +101,6 @@ func TestDeviceStyleBegins(t *testing.T) {
 				t.Fatal(err)
 			}
 			losses[i] = append(losses[i], r.LossD, r.LossG)
-			bias := m.g.Weights[slices.IndexFunc(m.g.Weights, func(w *nn.Trainable) bool { return w.Name() == "generator.4.input.noise.bias" })]
-			if step == 0 {
-				for _, g := range totals(t, on, []*nn.Trainable{bias})[0] {
-					if !(math.Abs(float64(g)) < 1e-3) { // those of the constant beside it are some 100
-						t.Errorf("the bias has a gradient of %g: this is more than rounding leaves of 0", g)
-					}
-				}
-			}
-			clear(bias.Data())
-			if on == nil {
-				continue
-			}
-			if err := on.Upload(bias.Data()); err != nil {
-				t.Fatal(err)
-			}
 		}
 	}
 	for i, want := range losses[0] {
