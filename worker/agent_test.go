@@ -101,9 +101,13 @@ func TestStartIsAnsweredOnce(t *testing.T) {
 func TestBrokenConnectionsLoseAndRepeatNoPoint(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)
-	n := 0
+	// The trial prints until the connection has broken often enough, because a busy machine sends fewer, larger messages.
+	n, connections, enough, count := 0, 0, newGate(t), filepath.Join(t.TempDir(), "count")
 	c.breakOn = func(m wire.WorkerMessage) int {
 		if _, ok := m.(wire.Hello); ok {
+			if connections++; connections == 20 {
+				enough.open()
+			}
 			return pass
 		}
 		switch n++; {
@@ -117,19 +121,23 @@ func TestBrokenConnectionsLoseAndRepeatNoPoint(t *testing.T) {
 		return pass
 	}
 	run(t, newAgent(t, c, t.TempDir(), nil))
-	const points = 1500
 	m := shell(1, fmt.Sprintf(`
 i=0
-while [ $i -lt %d ]; do
+while [ $i -lt 1500 ] || [ ! -e %s ]; do
   echo "loss=$i"
   echo "{\"acc\": $i}" >> $SWATH_REPORT
   i=$((i+1))
   [ $((i %% 50)) = 0 ] && sleep 0.05
 done
-true`, points))
+printf $i > %s`, enough.path, count))
 	c.start(m)
 	if out := c.ended(m.Ref); !out.OK() {
 		t.Errorf("outcome is %+v", out)
+	}
+	text, _ := os.ReadFile(count) // a missing file fails below
+	points, err := strconv.Atoi(string(text))
+	if err != nil {
+		t.Fatal(err)
 	}
 	want := make([]float64, points)
 	for i := range want {
