@@ -60,6 +60,12 @@ func (t *table) results(columns []column, of column) (found []result) {
 
 // countingOf returns the simplest rule that gives all the results.
 func countingOf(results []result) (sweeps.Counting, bool) {
+	gives := func(rule sweeps.Counting) bool {
+		return !slices.ContainsFunc(results, func(r result) bool { return !r.follows(rule) })
+	}
+	if best := (sweeps.Counting{}); gives(best) {
+		return best, true
+	}
 	longest := 0
 	for _, r := range results {
 		longest = max(longest, len(r.curve))
@@ -68,7 +74,7 @@ func countingOf(results []result) (sweeps.Counting, bool) {
 	for _, r := range results {
 		r.excludeWindows(excluded)
 	}
-	for last := range longest + 1 {
+	for last := 1; last <= longest; last++ {
 		if excluded[last] {
 			continue
 		}
@@ -76,7 +82,7 @@ func countingOf(results []result) (sweeps.Counting, bool) {
 		if last == longest && last > 1 {
 			rule.Last = sweeps.AllValues
 		}
-		if !slices.ContainsFunc(results, func(r result) bool { return !r.follows(rule) }) {
+		if gives(rule) {
 			return rule, true
 		}
 	}
