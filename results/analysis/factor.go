@@ -26,11 +26,12 @@ type Factor struct {
 const maxPairedLevels = 64
 
 // Factor returns the levels of a parameter among the configurations with a result. With exact, values are never joined into ranges.
-func (c *Conclusion) Factor(name string, exact bool) *Factor {
-	return c.factor(name, withResult(c.Settings), exact)
+// derived names parameters that follow from the others, in case the sweep's file does not say so, as after an import.
+func (c *Conclusion) Factor(name string, exact bool, derived ...string) *Factor {
+	return c.factor(name, withResult(c.Settings), exact, derived...)
 }
 
-func (c *Conclusion) factor(name string, list []*Setting, exact bool) *Factor {
+func (c *Conclusion) factor(name string, list []*Setting, exact bool, derived ...string) *Factor {
 	f := &Factor{Name: name, c: c}
 	values := make([]any, len(list))
 	for i, s := range list {
@@ -40,7 +41,7 @@ func (c *Conclusion) factor(name string, list []*Setting, exact bool) *Factor {
 	f.Low = slices.CompactFunc(slices.Clone(sorted), func(a, b any) bool { return results.CompareValues(a, b) == 0 })
 	f.high = f.Low
 	if len(f.Low) <= max(few, min(maxPairedLevels, len(list)/2)) {
-		f.pair(list, values)
+		f.pair(list, values, c.independent(list, derived))
 	}
 	if f.pairs == nil && len(f.Low) > few && !exact {
 		f.join(sorted)
@@ -73,9 +74,20 @@ func (f *Factor) Level(v any) int {
 // Paired reports whether the levels are compared on configurations that agree in all other parameters.
 func (f *Factor) Paired() bool { return f.pairs != nil }
 
-// pair finds the configurations that differ only in this parameter. Outside a grid, half of all configurations must have a partner.
-func (f *Factor) pair(list []*Setting, values []any) {
-	others := slices.DeleteFunc(slices.Clone(f.c.Names), func(name string) bool { return name == f.Name || strings.HasPrefix(name, f.Name+".") })
+// independent returns the varying parameters without the derived ones. If some configurations differ only in those, they are not derived
+// in this sweep, and it returns all.
+func (c *Conclusion) independent(list []*Setting, derived []string) []string {
+	names := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(derived, name) })
+	if len(names) < len(c.Names) && len(groupBy(list, func(s *Setting) string { return pointKey(s.Params, names...) })) < len(list) {
+		return c.Names
+	}
+	return names
+}
+
+// pair finds the configurations that differ only in this parameter, among those in names. Outside a grid, half of all configurations must
+// have a partner.
+func (f *Factor) pair(list []*Setting, values []any, names []string) {
+	others := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == f.Name || strings.HasPrefix(name, f.Name+".") })
 	indices := make([]int, len(list))
 	for i := range indices {
 		indices[i] = i

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -325,5 +326,37 @@ func TestFurtherOptionsAreNoRepetition(t *testing.T) {
 	}
 	if f := claims.Judge(s, s.Claims, rows)[0]; f.Verdict != claims.Supported {
 		t.Errorf("%q is %s: %s", f.Claim.Text, f.Verdict, f.Measured)
+	}
+}
+
+// An imported sweep does not know which parameters were derived. The claim's file does, so both sweeps get the same findings.
+func TestDerivedParametersOfAnotherFile(t *testing.T) {
+	parse := func(text string) *spec.Spec {
+		s, _, err := spec.Read([]byte("trainer: vit\nmetric: {name: loss}\n"+text), "test.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	original := parse("method: grid\nparameters: {patch_size: {values: [4, 8]}, embed_dim: {expr: patch_size * 3}}\nclaims: [{claim: 4 is best, best: {patch_size: 4}}]\n")
+	imported := parse("method: random\nrun_cap: 4\nparameters: {patch_size: {values: [4, 8]}, embed_dim: {values: [12, 24]}}\n")
+	var rows []results.Row
+	add := func(patch, embed, seed int64, loss float64) {
+		m := map[string]float64{"loss": loss}
+		rows = append(rows, results.Row{Index: int64(len(rows)), State: sweeps.TrialFinished, Params: sweeps.Params{"patch_size": patch, "embed_dim": embed, "seed": seed}, Metrics: m, Best: m})
+	}
+	for seed := range int64(3) {
+		add(4, 12, seed, 0.5+0.001*float64(seed))
+	}
+	add(8, 24, 0, 0.6)
+	want, got := claims.Judge(original, original.Claims, rows)[0], claims.Judge(imported, original.Claims, rows)[0]
+	if want.Verdict != claims.Supported || got.Verdict != want.Verdict || !slices.Equal(got.Measured, want.Measured) {
+		t.Errorf("the original is %s: %s\nthe import is %s: %s", want.Verdict, want.Measured, got.Verdict, got.Measured)
+	}
+
+	// This sweep varied the width on its own, so only the two configurations of width 24 form a pair, in which size 4 loses.
+	add(4, 24, 0, 0.7)
+	if got = claims.Judge(imported, original.Claims, rows)[0]; got.Verdict != claims.Undecided || !strings.Contains(got.Measured[0], "+0.1000") {
+		t.Errorf("with an independent width, the claim is %s: %s", got.Verdict, got.Measured)
 	}
 }

@@ -28,6 +28,9 @@ type Claim struct {
 	Noise float64
 	// At has the parameter values that a trial must have to count.
 	At sweeps.Params
+	// Derived names the parameters that the claim's file computes from others. They change with Parameter, which another sweep, such
+	// as an imported one, may not know.
+	Derived []string
 }
 
 // Expected is the value that a metric is expected to have.
@@ -101,6 +104,11 @@ func (d *decoder) claim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 		return c, false
 	}
 	c.Kind = ClaimKind(kind.key)
+	for _, p := range s.Space.params {
+		if p.dist == Derived {
+			c.Derived = append(c.Derived, p.name())
+		}
+	}
 	if at := valueOf(entries, "at"); at != nil {
 		c.At, _ = d.point(s, at, "at")
 	}
