@@ -542,7 +542,7 @@ class Objectives(InDirectory):
     def test_seeds_are_added_later(self):
         s = swath.run(lambda x, seed=9: x + seed, {"x": [1]}, home=self.home)
         self.extend(s, "--best=1", "--seeds=2")
-        self.assertEqual([1, 10], [row["value"] for row in s.results()])
+        self.assertEqual([2, 10], [row["value"] for row in s.results()])
         s = swath.run(lambda trial: trial.suggest_int("x", 0, 1), home=self.home)
         self.extend(s, "--settle", "--max-seeds=3")
         self.assertGreater(len(s.results(where="x == 0 && value == 0")), 1)

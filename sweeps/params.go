@@ -2,6 +2,7 @@ package sweeps
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -87,6 +88,15 @@ func (p Params) WithoutSeed() Params {
 		delete(p, SeedParam)
 	}
 	return p
+}
+
+// Seed returns the seed of a trial as text. A trial without the parameter ran with own, the program's default seed. If that is unknown, it
+// counts as 0, the most common default, so that added seeds do not repeat the trial and understate the noise.
+func (p Params) Seed(own string) string {
+	if v, has := p[SeedParam]; has {
+		return FormatValue(v)
+	}
+	return cmp.Or(own, "0")
 }
 
 // Leaf is one parameter of a flattened Params.

@@ -195,14 +195,11 @@ func (a *commands) extend(ctx context.Context, cl *home.Client, told io.Writer, 
 
 // repeat adds trials with other seeds to the configurations of some trials, until each configuration has want trials.
 func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.File, sw *sweeps.SweepStatus, indices []int64, want int) (*sweeps.SweepStatus, error) {
-	own, _ := f.ParameterDefault(sweeps.SeedParam) // a trial without a seed had this one
+	own, _ := f.ParameterDefault(sweeps.SeedParam)
 	seeds, first, chosen := map[string][]string{}, map[string]int64{}, []string(nil)
 	err := cl.Trials(ctx, string(sw.ID), func(t *sweeps.Trial) bool {
-		key, seed := t.Params.Setting(), own
-		if v, has := t.Params[sweeps.SeedParam]; has {
-			seed = sweeps.FormatValue(v)
-		}
-		if seeds[key] = append(seeds[key], seed); slices.Contains(indices, t.Index) && !slices.Contains(chosen, key) {
+		key := t.Params.Setting()
+		if seeds[key] = append(seeds[key], t.Params.Seed(own)); slices.Contains(indices, t.Index) && !slices.Contains(chosen, key) {
 			first[key], chosen = t.Index, append(chosen, key)
 		}
 		return true

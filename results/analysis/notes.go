@@ -12,7 +12,10 @@ import (
 
 // notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
 func (c *Conclusion) notes() (said []string) {
-	for _, note := range []func() string{c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.luckySeeds, c.misleadingRanks, c.crashed, c.lastValues, c.edges} {
+	for _, note := range []func() string{
+		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.misleadingRanks, c.crashed,
+		c.lastValues, c.edges,
+	} {
 		if text := note(); text != "" {
 			said = append(said, text)
 		}
@@ -79,6 +82,39 @@ func (c *Conclusion) identicalSeeds() string {
 		return ""
 	}
 	return fmt.Sprintf("All %s gave identical results, so the noise is unknown. Check that the script uses them.", c.repetitions())
+}
+
+// repeatedSeed warns if a trial without a seed has exactly the result of a seeded trial of its configuration. swath cannot always read a
+// script's default seed, so it may have added that seed again, and one run then counts twice.
+func (c *Conclusion) repeatedSeed() string {
+	unseeded := func(r results.Row) bool { _, has := r.Params[results.SeedParam]; return !has }
+	if c.noise == nil || c.noise.freedom == 0 || c.noise.identical() || !slices.ContainsFunc(c.rows, unseeded) {
+		return ""
+	}
+	type result struct{ best, last float64 }
+	seeded := map[result][]*results.Row{}
+	for i := range c.rows {
+		if r := &c.rows[i]; !unseeded(*r) {
+			if v, ok := c.value(r); ok {
+				at := result{v, r.Metrics[c.Metric]}
+				seeded[at] = append(seeded[at], r)
+			}
+		}
+	}
+	for i := range c.rows {
+		r := &c.rows[i]
+		v, ok := c.value(r)
+		if !ok || !unseeded(*r) {
+			continue
+		}
+		for _, twin := range seeded[result{v, r.Metrics[c.Metric]}] {
+			if twin.Params.Setting() == r.Params.Setting() {
+				return fmt.Sprintf("Trials %d and %d have identical results. If seed %s is the script's default, one run counts twice; exclude trial %[2]d with `swath discard`.",
+					r.Index, twin.Index, twin.Params.Seed(""))
+			}
+		}
+	}
+	return ""
 }
 
 // luckySeeds warns if early stopping judged the seeds of a configuration one by one.

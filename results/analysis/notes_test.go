@@ -45,6 +45,9 @@ func TestNotes(t *testing.T) {
 		"the same winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.85} }), ""},
 		"identical seeds": {slices.Concat(single(0.811237, 0.813158), single(0.811237, 0.813158)),
 			"All seeds gave identical results, so the noise is unknown. Check that the script uses them."},
+		"the default seed again": {[]results.Row{tried(0.81, "x", int64(1)), tried(0.83, "x", int64(1), "seed", int64(1)), tried(0.81, "x", int64(1), "seed", int64(2))},
+			"Trials 0 and 2 have identical results. If seed 2 is the script's default, one run counts twice; exclude trial 2 with `swath discard`."},
+		"the same result in another configuration": {append(seeded(0.8, "x", int64(1)), tried(0.7, "x", int64(2)), tried(0.7, "x", int64(0), "seed", int64(1))), ""},
 		"a stopped seed": {with(slices.Concat(seeded(0.8, "x", int64(1)), seeded(0.7, "x", int64(2))), func(rows []results.Row) { rows[5].Class = sweeps.ClassStopped }),
 			"Early stopping kept only the better seeds, so the means are optimistic."},
 	} {

@@ -181,4 +181,14 @@ print(f"loss={a.x + getattr(a, 'seed', 0) / 100 - a.epochs / 1000:g}")
 	if got, want := rows("seed,loss", "index"), "seed,loss\n,1.009\n0,0.999\n2,1.019\n"; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}
+
+	// If the default seed cannot be read from the source, added seeds avoid 0, as those of repeat do.
+	home = t.TempDir()
+	put("hidden.py", "import sys\ngiven = dict(arg.split('=') for arg in sys.argv[1:])\nprint('loss=' + str(1 + int(given.get('--seed', 0))))\n")
+	put("s.yaml", "name: s\nprogram: hidden.py\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1]}}\n")
+	do("run", file).Want(t, 0)
+	do("extend", "s/0", "--seeds", "3").Want(t, 0)
+	if got, want := rows("seed,loss", "index"), "seed,loss\n,1\n1,2\n2,3\n"; got != want {
+		t.Errorf("the results are\n%swant\n%s", got, want)
+	}
 }
