@@ -330,6 +330,30 @@ func TestImagesOfContinuedTrialsShareARow(t *testing.T) {
 	}
 }
 
+func TestImagesOfPromotedTrials(t *testing.T) {
+	d := data(t, "parameters: {lr: {values: [0.1, 0.2]}, epochs: {values: [1, 3]}, steps: {expr: epochs * 10}}\n", lossOf)
+	d.File.Method, d.File.Budget = spec.ASHA, &spec.Budget{Parameter: "epochs", Rungs: []any{int64(1), int64(3)}, Eta: 3}
+	var pixel bytes.Buffer
+	if err := png.Encode(&pixel, image.NewGray(image.Rect(0, 0, 1, 1))); err != nil {
+		t.Fatal(err)
+	}
+	for pattern, want := range map[string][]any{"samples-epoch-N.png": {int64(1), int64(3), int64(1), int64(3)}, "confusion.png": {int64(3), int64(3)}} {
+		var files []figures.File
+		for _, r := range d.Rows {
+			name := strings.Replace(pattern, "N", fmt.Sprint(r.Params["epochs"]), 1)
+			files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: name, Kept: true}})
+		}
+		var shown []any
+		_, err := d.Images(figures.Albums(files)[0], func(f figures.File) ([]byte, error) {
+			shown = append(shown, d.Rows[f.Index].Params["epochs"])
+			return pixel.Bytes(), nil
+		})
+		if err != nil || !slices.Equal(shown, want) {
+			t.Errorf("%s: the images are from trials with epochs %v, want %v; error %v", pattern, shown, want, err)
+		}
+	}
+}
+
 func TestHeatMap(t *testing.T) {
 	h := data(t, grid, lossOf).HeatMap("lr", "opt").Drawing.(plot.HeatMap)
 	if diff := cmp.Diff([][]float64{{0.001, 0.01, 0.1}, {1.001, 1.01, 1.1}}, h.Values); diff != "" || !h.Less {

@@ -16,6 +16,7 @@ import (
 	"swath/results"
 	"swath/results/plot"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // File is an artifact of the trial with the index.
@@ -67,9 +68,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			ofTrial[f.Index] = append(ofTrial[f.Index], f)
 		}
 	}
-	if strings.Contains(album.Name, "*") {
-		d.joinContinued(ofTrial)
-	}
+	d.joinContinued(ofTrial, strings.Contains(album.Name, "*"))
 	var settings []setting
 	for _, s := range d.settings(by) {
 		if i := slices.IndexFunc(s.rows, func(r *results.Row) bool { return len(ofTrial[r.Index]) > 0 }); i >= 0 {
@@ -133,18 +132,31 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 	return Figure{f, caption + "."}, nil
 }
 
-// joinContinued gives the files of trials that continue each other to the longest of them. Each has only the images of the
-// epochs that it added, so together they fill one row.
-func (d Data) joinContinued(ofTrial map[int64][]File) {
-	length := d.File.Continue
-	if length == "" {
+// joinContinued gives the files of trials that continue each other to the longest of them. In a series over time, each has only the images
+// of the epochs that it added, so together they fill one row. Otherwise, the longest trial of a multi-fidelity search represents its
+// configuration, as in the summary.
+func (d Data) joinContinued(ofTrial map[int64][]File, series bool) {
+	length, derived := d.File.Continue, []string(nil)
+	switch {
+	case d.File.Budget != nil:
+		length = d.File.Budget.Parameter
+		for _, p := range d.File.Space.Parameters() {
+			if p.Distribution == spec.Derived { // it may depend on the budget
+				derived = append(derived, p.Name)
+			}
+		}
+	case length == "" || !series:
 		return
 	}
 	chains := map[string][]*results.Row{}
 	for i := range d.Rows {
 		if r := &d.Rows[i]; len(ofTrial[r.Index]) > 0 {
-			rest := string(sweeps.Params(without(r.Params, length)).JSON())
-			chains[rest] = append(chains[rest], r)
+			rest := without(r.Params, length)
+			for _, name := range derived {
+				rest = without(rest, name)
+			}
+			key := string(sweeps.Params(rest).JSON())
+			chains[key] = append(chains[key], r)
 		}
 	}
 	for _, chain := range chains {
@@ -155,6 +167,9 @@ func (d Data) joinContinued(ofTrial map[int64][]File) {
 		})
 		var files []File
 		for _, r := range chain {
+			if !series {
+				files = nil
+			}
 			files = append(files, ofTrial[r.Index]...)
 			delete(ofTrial, r.Index)
 		}
