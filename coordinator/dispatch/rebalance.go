@@ -47,7 +47,11 @@ func (s *State) rebalance(l level) {
 		w := roomy[0]
 		for _, q := range coming {
 			if sw := s.sweeps[q.trial.Sweep]; w.fitsNow(sw.request) {
-				s.reserved.room[w] = sw
+				if s.reserved.room[w] == nil {
+					s.reserved.room[w] = sw
+				} else {
+					s.reserved.spare[w] = sw
+				}
 				n -= w.vacancies()
 				break
 			}
@@ -67,7 +71,8 @@ func (s *State) underused(priority int) (workers []*worker, fits map[*sweep]bool
 			continue
 		}
 		for _, m := range sw.request.free.list {
-			if s.reserved.room[m.w] != nil || s.reserved.whole[m.w] || s.avoids(sw, m.w) {
+			k := s.reserved.room[m.w]
+			if k != nil && (s.reserved.spare[m.w] != nil || m.w.hinders(sw.policy.Needs, k.policy.Needs)) || s.reserved.whole[m.w] || s.avoids(sw, m.w) {
 				continue
 			}
 			if seen == nil {

@@ -26,12 +26,15 @@ type reservations struct {
 	whole map[*worker]bool
 	room  map[*worker]*sweep // for which sweep
 	ends  map[*worker]int    // for which priority
+	// spare is for a recalled trial, on a worker whose room is reserved for something else, such as a GPU, and that still has a free slot.
+	spare map[*worker]*sweep
 }
 
 func (r *reservations) clear() {
 	clear(r.whole)
 	clear(r.room)
 	clear(r.ends)
+	clear(r.spare)
 }
 
 // reserveWhole reserves a worker for each sweep with a trial that needs a worker to itself: the
@@ -154,8 +157,10 @@ func (s *State) roomReserved(w *worker, sw *sweep) bool { return s.keptFor(w, sw
 // another worker of the machine.
 func (s *State) keptFor(w *worker, sw *sweep) *sweep {
 	alone := len(w.running) == 0 && len(sw.waiting.alone) > 0 // the next trial may take the whole worker
-	if k := s.reserved.room[w]; k != nil && s.outranks(k, sw) && (alone || w.hinders(sw.policy.Needs, k.policy.Needs)) {
-		return k
+	for _, k := range [...]*sweep{s.reserved.room[w], s.reserved.spare[w]} {
+		if k != nil && s.outranks(k, sw) && (alone || w.hinders(sw.policy.Needs, k.policy.Needs)) {
+			return k
+		}
 	}
 	if len(s.reserved.room) == 0 || !w.wants(sw.policy.Needs).WantsGPU() {
 		return nil

@@ -65,6 +65,14 @@ func TestSimulation(t *testing.T) {
 	t.Logf("%d seeds from %d on, %d steps", *simSeeds, *simFirst, steps.Load())
 }
 
+// In this cluster, a worker is reserved for a trial that waits for GPUs, and has a free slot. A trial that is queued elsewhere must get
+// that slot before a trial of a lower priority.
+func TestFreeSlotBesideAReservation(t *testing.T) {
+	if _, err := simulate(3612342991620476, nil); err != nil {
+		t.Error(err)
+	}
+}
+
 // A seed says all: what happens in a cluster happens again.
 func TestSimulationRepeats(t *testing.T) {
 	run := func(seed uint64) uint64 {
