@@ -18,6 +18,8 @@ import (
 //   - the next ends, where the end of one trial leaves enough: no trial of a lower priority is queued
 //     there, because the worker would start it without asking.
 //
+// Room is also reserved for a queued trial that is recalled to a free slot: see rebalance.
+//
 // A higher priority gets all that it can use, so room is reserved for as many of its trials as are ready. Among sweeps of equal priority
 // the room of one worker is reserved at a time, because a part of it is idle meanwhile. See outranks for the sweeps of several people.
 

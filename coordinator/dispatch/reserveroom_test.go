@@ -2,6 +2,8 @@ package dispatch
 
 import (
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,6 +113,47 @@ func TestGPUsThatWorkersShareAreReserved(t *testing.T) {
 	}
 	if after, why := servedAfter(t, workers, Policy{Needs: sweeps.Resources{GPUs: 1}}, Policy{Needs: sweeps.Resources{GPUs: 2}, Priority: 1}); after < 0 || after > 4 {
 		t.Errorf("it was begun after %d ends: %s", after, why)
+	}
+}
+
+// A reservation for GPUs leaves the worker's CPU slot open. A trial that is queued elsewhere gets it before a lower priority does.
+func TestFreeSlotBesideAReservation(t *testing.T) {
+	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
+	step := func(ev Event) (effects []Effect) {
+		t.Helper()
+		if err := s.Step(now, ev); err != nil {
+			t.Fatal(err)
+		}
+		s.Assign(now)
+		if err := s.Check(); err != nil {
+			t.Fatal(err)
+		}
+		return s.TakeEffects()
+	}
+	first := func(sweep sweeps.SweepID, index int64) sweeps.AttemptRef {
+		return sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: sweep, Index: index}, Attempt: 1}
+	}
+	gpus, cpu := withGPUs("gpus", 2), sweeps.Resources{NoGPU: true}
+	gpus.Slots, gpus.OwnGPU = 1, true
+	step(Hello{Worker: gpus, Session: 1})
+	step(submission("one-gpu", 1, Policy{Needs: sweeps.Resources{GPUs: 1}}))
+	step(submission("filler", 1, Policy{Needs: cpu}))
+	step(Hello{Worker: sweeps.Worker{ID: "cpus", Name: "cpus", Slots: 1, Prefetch: 1}, Session: 2})
+	step(submission("middle", 2, Policy{Needs: cpu, Priority: 1}))
+	step(submission("two-gpus", 1, Policy{Needs: sweeps.Resources{GPUs: 2}, Priority: 2}))
+	step(submission("low", 1, Policy{Needs: cpu}))
+
+	recall := Recall{Worker: "cpus", Ref: first("middle", 1)}
+	got := step(Exited{Worker: "gpus", Ref: first("filler", 0), Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+	if want := []Effect{Forget{"gpus", first("filler", 0)}, recall}; !reflect.DeepEqual(got, want) {
+		t.Fatalf("when the slot becomes free: got %+v, want %+v", got, want)
+	}
+	got = step(Returned(recall))
+	if !slices.ContainsFunc(got, func(e Effect) bool {
+		start, is := e.(Start)
+		return is && start.Worker == "gpus" && start.Ref.TrialKey == recall.Ref.TrialKey
+	}) {
+		t.Errorf("the recalled trial does not get the slot: %+v", got)
 	}
 }
 

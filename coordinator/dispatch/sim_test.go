@@ -65,14 +65,6 @@ func TestSimulation(t *testing.T) {
 	t.Logf("%d seeds from %d on, %d steps", *simSeeds, *simFirst, steps.Load())
 }
 
-// In this cluster, a worker is reserved for a trial that waits for GPUs, and has a free slot. A trial that is queued elsewhere must get
-// that slot before a trial of a lower priority.
-func TestFreeSlotBesideAReservation(t *testing.T) {
-	if _, err := simulate(3612342991620476, nil); err != nil {
-		t.Error(err)
-	}
-}
-
 // A seed says all: what happens in a cluster happens again.
 func TestSimulationRepeats(t *testing.T) {
 	run := func(seed uint64) uint64 {
@@ -143,6 +135,9 @@ func simulate(seed uint64, trace func(string, ...any)) (int, error) {
 	return s.steps, nil
 }
 
+// unlimited is a retry limit that no trial reaches.
+const unlimited = 1 << 30
+
 func newSim(seed uint64, trace func(string, ...any)) *sim {
 	s := &sim{
 		rng: rand.New(rand.NewPCG(seed, 17)), trace: trace,
@@ -155,7 +150,7 @@ func newSim(seed uint64, trace func(string, ...any)) *sim {
 	s.cfg = Config{
 		Lease: 10 * time.Second, Backoff: time.Second, BackoffMax: 20 * time.Second,
 		// Mostly no bound on losses: the simulation's machines die more often than any fleet's.
-		MaxLosses: []int{1 << 30, 1 << 30, 2, 3}[s.rng.IntN(4)], MaxPreemptions: []int{1 << 30, 3}[s.rng.IntN(2)], ScanLimit: 1 + s.rng.IntN(50),
+		MaxLosses: []int{unlimited, unlimited, 2, 3}[s.rng.IntN(4)], MaxPreemptions: []int{unlimited, 3}[s.rng.IntN(2)], ScanLimit: 1 + s.rng.IntN(50),
 		FailFast: s.rng.IntN(6), Quarantine: s.rng.IntN(5), LookAhead: 1 + s.rng.IntN(20),
 		Linger:  time.Second,
 		Backlog: []time.Duration{0, 200 * time.Millisecond, 5 * time.Second, 20 * time.Second}[s.rng.IntN(4)],
@@ -165,6 +160,7 @@ func newSim(seed uint64, trace func(string, ...any)) *sim {
 	if s.rng.IntN(4) == 0 { // no less than the largest trial needs
 		s.cfg.Quotas = map[string]sweeps.Quota{sweeps.Everybody: {Slots: 20 + s.rng.IntN(10), GPUs: float64(20 + s.rng.IntN(10))}, "ben": {Slots: 10 + s.rng.IntN(2)}}
 	}
+	s.logf("%+v", s.cfg)
 	s.state = New(s.cfg)
 	for range 1 + s.rng.IntN(5) {
 		s.addWorker()

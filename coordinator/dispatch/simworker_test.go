@@ -298,7 +298,10 @@ func (s *sim) outcome(w *simWorker) sweeps.Outcome {
 		sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassDiverged, sweeps.ClassTimeout, sweeps.ClassPreempted,
 		sweeps.ClassOOM, sweeps.ClassSpec,
 	}
-	if s.rng.IntN(10) < w.luck {
+	// Without a limit on losses, only a success ends a trial. On several workers that each lose nine attempts in ten, that would take
+	// more steps than the simulation has, so these workers recover when the other faults end.
+	recovered := s.calm && w.flaw == sweeps.ClassLost && s.cfg.MaxLosses == unlimited
+	if s.rng.IntN(10) < w.luck || recovered {
 		return sweeps.Outcome{Class: sweeps.ClassOK}
 	}
 	if w.flaw != "" {
