@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,26 +93,28 @@ func (c *Conclusion) repeatedSeed() string {
 		return ""
 	}
 	type result struct{ best, last float64 }
-	seeded := map[result][]*results.Row{}
+	seeded := map[result]map[string]*results.Row{} // by configuration, because thousands of trials may tie
 	for i := range c.rows {
-		if r := &c.rows[i]; !unseeded(*r) {
-			if v, ok := c.value(r); ok {
-				at := result{v, r.Metrics[c.Metric]}
-				seeded[at] = append(seeded[at], r)
+		r := &c.rows[i]
+		if v, ok := c.value(r); ok && !unseeded(*r) {
+			at := result{v, r.Metrics[c.Metric]}
+			if seeded[at] == nil {
+				seeded[at] = map[string]*results.Row{}
 			}
+			key := r.Params.Setting()
+			seeded[at][key] = cmp.Or(seeded[at][key], r)
 		}
 	}
 	for i := range c.rows {
 		r := &c.rows[i]
 		v, ok := c.value(r)
-		if !ok || !unseeded(*r) {
+		tied := seeded[result{v, r.Metrics[c.Metric]}]
+		if !ok || !unseeded(*r) || tied == nil {
 			continue
 		}
-		for _, twin := range seeded[result{v, r.Metrics[c.Metric]}] {
-			if twin.Params.Setting() == r.Params.Setting() {
-				return fmt.Sprintf("Trials %d and %d have identical results. If seed %s is the script's default, one run counts twice; exclude trial %[2]d with `swath discard`.",
-					r.Index, twin.Index, twin.Params.Seed(""))
-			}
+		if twin := tied[r.Params.Setting()]; twin != nil {
+			return fmt.Sprintf("Trials %d and %d have identical results. If seed %s is the script's default, one run counts twice; exclude trial %[2]d with `swath discard`.",
+				r.Index, twin.Index, twin.Params.Seed(""))
 		}
 	}
 	return ""
