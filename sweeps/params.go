@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"math"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -82,10 +83,32 @@ func (p Params) Setting() string {
 }
 
 // WithoutSeed returns the parameters without the seed. It returns p itself if p has no seed.
-func (p Params) WithoutSeed() Params {
-	if _, has := p[SeedParam]; has {
+func (p Params) WithoutSeed() Params { return p.Without(SeedParam) }
+
+// Without returns the parameters without those at the dotted paths, and without the groups that become empty. It copies only the
+// maps that change.
+func (p Params) Without(paths ...string) Params {
+	for _, path := range paths {
+		if _, has := p[path]; has {
+			p = maps.Clone(p)
+			delete(p, path)
+			continue
+		}
+		if _, has := p.Get(path); !has {
+			continue
+		}
 		p = maps.Clone(p)
-		delete(p, SeedParam)
+		for name, v := range p {
+			group, isGroup := v.(map[string]any)
+			rest, inside := strings.CutPrefix(path, name+".")
+			if !isGroup || !inside {
+				continue
+			}
+			group = Params(group).Without(rest)
+			if p[name] = group; len(group) == 0 {
+				delete(p, name)
+			}
+		}
 	}
 	return p
 }
@@ -97,6 +120,16 @@ func (p Params) Seed(own string) string {
 		return FormatValue(v)
 	}
 	return cmp.Or(own, "0")
+}
+
+// UnusedSeeds returns the n smallest seeds that are not among the used ones, which are written as [Params.Seed] returns them.
+func UnusedSeeds(used []string, n int) (seeds []int) {
+	for seed := 0; len(seeds) < n; seed++ {
+		if !slices.Contains(used, strconv.Itoa(seed)) {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
 }
 
 // Leaf is one parameter of a flattened Params.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -98,5 +100,34 @@ func TestFloatJSON(t *testing.T) {
 		if got := string(AppendFloat(nil, f)); got != string(want) {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func TestParamsWithout(t *testing.T) {
+	const all = `{"a.b":1,"data":{"fold":2},"lr":3,"train":{"epochs":4,"seed":5}}`
+	p, err := ParamsFromJSON([]byte(all))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for paths, want := range map[string]string{
+		"absent lr.x":          all,
+		"a.b lr":               `{"data":{"fold":2},"train":{"epochs":4,"seed":5}}`,
+		"data.fold train.seed": `{"a.b":1,"lr":3,"train":{"epochs":4}}`,
+	} {
+		if got := string(p.Without(strings.Fields(paths)...).JSON()); got != want {
+			t.Errorf("without %s: got %s, want %s", paths, got, want)
+		}
+	}
+	if got := string(p.JSON()); got != all {
+		t.Errorf("the original has changed to %s", got)
+	}
+}
+
+func TestUnusedSeeds(t *testing.T) {
+	if got := UnusedSeeds([]string{"0", "2", "42"}, 3); !slices.Equal(got, []int{1, 3, 4}) {
+		t.Errorf("got %v", got)
+	}
+	if got := UnusedSeeds([]string{"0", "1"}, -1); got != nil {
+		t.Errorf("a configuration with more seeds than requested gets %v", got)
 	}
 }

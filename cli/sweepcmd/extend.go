@@ -209,15 +209,10 @@ func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, 
 	}
 	st := sw
 	for _, key := range chosen {
-		for seed := 0; len(seeds[key]) < want; seed++ {
-			text := strconv.Itoa(seed)
-			if slices.Contains(seeds[key], text) {
-				continue
-			}
-			if st, err = a.extend(ctx, cl, told, sw, []int64{first[key]}, []string{sweeps.SeedParam + "=" + text}, nil); err != nil {
+		for _, seed := range sweeps.UnusedSeeds(seeds[key], want-len(seeds[key])) {
+			if st, err = a.extend(ctx, cl, told, sw, []int64{first[key]}, []string{sweeps.SeedParam + "=" + strconv.Itoa(seed)}, nil); err != nil {
 				return nil, err
 			}
-			seeds[key] = append(seeds[key], text)
 		}
 	}
 	if st == sw {

@@ -1,10 +1,8 @@
 package analysis
 
 import (
-	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"swath/results"
 	"swath/sweeps"
@@ -78,31 +76,7 @@ func pointKey(params sweeps.Params, names ...string) string {
 
 // key identifies the configuration of a trial.
 func (r roles) key(params sweeps.Params) string {
-	return string(sweeps.AppendPoint(make([]byte, 0, 256), without(without(params, r.average), r.progress)))
-}
-
-// without returns the parameters without those that have the given dotted names. It copies only the maps that change.
-func without(params map[string]any, names []string) map[string]any {
-	for _, name := range names {
-		if _, has := params[name]; has {
-			params = maps.Clone(params)
-			delete(params, name)
-			continue
-		}
-		if _, has := sweeps.Params(params).Get(name); !has {
-			continue
-		}
-		params = maps.Clone(params)
-		for group, v := range params {
-			inner, isGroup := v.(map[string]any)
-			if rest, inside := strings.CutPrefix(name, group+"."); isGroup && inside {
-				if params[group] = without(inner, []string{rest}); len(params[group].(map[string]any)) == 0 {
-					delete(params, group)
-				}
-			}
-		}
-	}
-	return params
+	return string(sweeps.AppendPoint(make([]byte, 0, 256), map[string]any(params.Without(r.average...).Without(r.progress...))))
 }
 
 // ofRole returns the names of the reported parameters that have a role.

@@ -75,7 +75,7 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 		key := c.roles.key(r.Params)
 		s := place[key]
 		if s == nil {
-			s = &Setting{Params: without(r.Params, c.roles.average), goals: map[string][]float64{}}
+			s = &Setting{Params: r.Params.Without(c.roles.average...), goals: map[string][]float64{}}
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)

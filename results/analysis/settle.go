@@ -269,7 +269,7 @@ func (r *race) eligible(field []*entrant, phases ...spec.Phase) []*entrant {
 func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) {
 	seeds, objective := map[string]int{}, r.file.Objective
 	for _, e := range field {
-		s := &Setting{Params: without(e.first.Params, r.roles.average)}
+		s := &Setting{Params: e.first.Params.Without(r.roles.average...)}
 		for _, run := range e.in(phases...) {
 			complete := !math.IsNaN(run.mean)
 			for _, row := range run.rows {

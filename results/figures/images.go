@@ -8,7 +8,6 @@ import (
 	_ "image/gif"  // trainers write pictures
 	_ "image/jpeg" // in these formats
 	_ "image/png"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -151,11 +150,7 @@ func (d Data) joinContinued(ofTrial map[int64][]File, series bool) {
 	chains := map[string][]*results.Row{}
 	for i := range d.Rows {
 		if r := &d.Rows[i]; len(ofTrial[r.Index]) > 0 {
-			rest := without(r.Params, length)
-			for _, name := range derived {
-				rest = without(rest, name)
-			}
-			key := string(sweeps.Params(rest).JSON())
+			key := string(r.Params.Without(length).Without(derived...).JSON())
 			chains[key] = append(chains[key], r)
 		}
 	}
@@ -175,19 +170,6 @@ func (d Data) joinContinued(ofTrial map[int64][]File, series bool) {
 		}
 		ofTrial[chain[len(chain)-1].Index] = files
 	}
-}
-
-// without returns a copy of params without the parameter that has the dotted name.
-func without(params map[string]any, name string) map[string]any {
-	rest := maps.Clone(params)
-	delete(rest, name)
-	for key, v := range rest {
-		inner, within := strings.CutPrefix(name, key+".")
-		if group, ok := v.(map[string]any); ok && within {
-			rest[key] = without(group, inner)
-		}
-	}
-	return rest
 }
 
 // told formats the parameters of a setting, one in each line.
