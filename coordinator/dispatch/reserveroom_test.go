@@ -119,17 +119,7 @@ func TestGPUsThatWorkersShareAreReserved(t *testing.T) {
 // A reservation for GPUs leaves the worker's CPU slot open. A trial that is queued elsewhere gets it before a lower priority does.
 func TestFreeSlotBesideAReservation(t *testing.T) {
 	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
-	step := func(ev Event) (effects []Effect) {
-		t.Helper()
-		if err := s.Step(now, ev); err != nil {
-			t.Fatal(err)
-		}
-		s.Assign(now)
-		if err := s.Check(); err != nil {
-			t.Fatal(err)
-		}
-		return s.TakeEffects()
-	}
+	step := stepper(t, s, now)
 	first := func(sweep sweeps.SweepID, index int64) sweeps.AttemptRef {
 		return sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: sweep, Index: index}, Attempt: 1}
 	}

@@ -68,9 +68,9 @@ func TestTrialThatLostItsSlotMayBeginElsewhere(t *testing.T) {
 	}
 }
 
-func lostItsSlot(t *testing.T, said bool) {
-	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
-	step := func(events ...Event) []Effect {
+// stepper returns a function that applies events, assigns trials, checks the invariants and returns the effects.
+func stepper(t *testing.T, s *State, now time.Time) func(...Event) []Effect {
+	return func(events ...Event) []Effect {
 		t.Helper()
 		for _, ev := range events {
 			if err := s.Step(now, ev); err != nil {
@@ -83,6 +83,11 @@ func lostItsSlot(t *testing.T, said bool) {
 		}
 		return s.TakeEffects()
 	}
+}
+
+func lostItsSlot(t *testing.T, said bool) {
+	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
+	step := stepper(t, s, now)
 	step(Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 1, Prefetch: 1}, Session: 1})
 	step(submission("x", 2, Policy{}))
 	first, second := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "x", Index: 0}, Attempt: 1}, sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "x", Index: 1}, Attempt: 1}
