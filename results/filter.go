@@ -35,6 +35,7 @@ type Filter struct {
 	source string
 	test   func(Cursor) value
 	hints  []string
+	read   []field
 
 	first []condition // parts that are evaluated by column, before the other parts
 	whole bool        // first has all parts
@@ -83,7 +84,7 @@ func Compile(source string, fields Fields) (*Filter, error) {
 	if n.kind != boolean && n.kind != unknown {
 		return nil, c.errorAt(start(tree.Node), "the expression gives %s instead of true or false\nhint: compare it with a value", n.kind)
 	}
-	f := &Filter{source: source, test: n.eval, hints: c.hints}
+	f := &Filter{source: source, test: n.eval, hints: c.hints, read: c.read}
 	f.first, f.whole = conditions(tree.Node, source, &fields)
 	return f, nil
 }

@@ -36,7 +36,7 @@ type Answer struct {
 	Fields    Fields             // the names that a question about the sweep may use
 	Rows      []Row              // the rows that were asked for
 	Groups    sweeps.TrialGroups // or the groups
-	Hints     []string           // about names in the question that may have another meaning
+	Hints     []string           // about ambiguous names in the question, and trials that distort the answer
 
 	objectives Objectives
 }

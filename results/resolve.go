@@ -49,6 +49,8 @@ type field struct {
 	steady bool
 	// mark says that the value is a part of the trial's mark. No batch of the store has it.
 	mark bool
+	// duration says that the value is the duration of the latest attempt.
+	duration bool
 	// words says that a filter reads the text as a list of words.
 	words bool
 	// yields says that a parameter or metric of the same name takes precedence. Such columns are newer than
@@ -80,8 +82,8 @@ var fixed = []field{
 	fixedText(columns.State, styleID),
 	stored(columns.Attempts, integer, styleParam, columns.Key{Name: columns.Attempts}),
 	fixedText(columns.Worker, styleParam),
-	{name: "duration_s", kind: float, get: durationOf},
-	{name: "duration", kind: float, style: styleDuration, get: durationOf},
+	{name: "duration_s", kind: float, get: durationOf, duration: true},
+	{name: "duration", kind: float, style: styleDuration, get: durationOf, duration: true},
 	fixedText(columns.Error, styleParam),
 	fixedText(columns.Class, styleParam),
 	fixedTime(columns.Started),

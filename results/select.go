@@ -38,6 +38,9 @@ func (s Selection) answer(q Question) (*Selection, error) {
 		err = s.run(query)
 		s.Hints = append(s.Hints, query.front.hints()...)
 	}
+	if err == nil {
+		err = s.warnAboutRetries(query, groups)
+	}
 	return &s, err
 }
 

@@ -1,0 +1,52 @@
+package results
+
+import (
+	"fmt"
+	"slices"
+
+	"swath/sweeps/columns"
+)
+
+// warnAboutRetries adds a hint if the question compares durations, and some trials had several attempts. A trial that resumed from a
+// checkpoint shortly before its end would otherwise look like the fastest.
+func (s *Selection) warnAboutRetries(q query, groups *grouping) error {
+	read, isDuration := q.fields(groups), func(f field) bool { return f.duration }
+	at := slices.IndexFunc(read, isDuration)
+	if at < 0 {
+		return nil
+	}
+	attempts, where := columns.Key{Name: columns.Attempts}, q.where
+	if where != nil && slices.ContainsFunc(where.read, isDuration) && !slices.ContainsFunc(where.read, func(f field) bool { return f.key == attempts }) {
+		where = nil // the filter may have rejected a trial for its incomplete duration
+	}
+	trials, retried := 0, 0
+	err := s.scan(where, nil, func(c Cursor, _ columns.Place) bool {
+		if trials++; c.value(attempts).bits > 1 {
+			retried++
+		}
+		return true
+	})
+	if retried > 0 {
+		s.Hints = append(s.Hints, fmt.Sprintf("%d of %d trials had more than one attempt, but %s covers only the latest; --where 'attempts == 1' excludes them",
+			retried, trials, read[at].name))
+	}
+	return err
+}
+
+// fields returns the fields that decide which trials or groups are in the answer, their order and their aggregates.
+func (q query) fields(groups *grouping) (read []field) {
+	keys := q.order.keys
+	if q.where != nil {
+		read = append(read, q.where.read...)
+	}
+	if groups != nil {
+		read = slices.Concat(read, groups.by, groups.of)
+	}
+	if q.front != nil {
+		keys = slices.Concat(keys, q.front.keys)
+	}
+	for _, k := range keys {
+		read = append(read, k.field)
+	}
+	return read
+}
