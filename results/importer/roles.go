@@ -24,7 +24,11 @@ const (
 	duration
 	stepOf // the step of the metrics
 	failure
-	class // how a trial ended, in an export of swath
+
+	// The remaining roles occur only in tables that swath wrote.
+	class // how a trial ended
+	index
+	attempts
 )
 
 // marks are the prefixes with which tools mark parameters and metrics. The first prefix that matches applies.
@@ -61,7 +65,7 @@ var own = []struct {
 	{[]string{"name", "state", "runtime"}, ofWandb},
 	{[]string{"name", "state", "created"}, ofWandb},
 	{[]string{"trial", "index", "state"}, map[string]role{
-		"trial": ignored, "index": ignored, "attempts": ignored, "worker": ignored, "class": class, "code": ignored, "reused_from": ignored, "error": failure,
+		"trial": ignored, "index": index, "attempts": attempts, "worker": ignored, "class": class, "code": ignored, "reused_from": ignored, "error": failure,
 	}},
 	{[]string{"number", "state", "value"}, map[string]role{"value": metric}},
 	{[]string{"run_id", "source_name", "status"}, map[string]role{ // the table of MLflow's page

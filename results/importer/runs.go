@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -61,6 +62,7 @@ func (o Options) runs(t *table) (*Found, error) {
 	}
 	f, states, open := &Found{Notes: t.warnings}, slices.IndexFunc(columns, func(c column) bool { return c.role == state }), 0
 	words := t.words()
+	var rows []int // of the trials
 	for i, row := range t.rows {
 		trial, ending := t.trial(columns, i)
 		if len(trial.Params) == 0 && len(trial.Points) == 0 {
@@ -77,15 +79,12 @@ func (o Options) runs(t *table) (*Found, error) {
 		if ending.open {
 			open++
 		}
-		f.Trials = append(f.Trials, trial)
+		f.Trials, rows = append(f.Trials, trial), append(rows, i)
 	}
 	if len(f.Trials) == 0 {
 		return nil, errNoRuns
 	}
-	if !slices.ContainsFunc(f.Trials, func(t sweeps.ImportedTrial) bool { return t.Started.IsZero() }) {
-		// MLflow lists the latest run first.
-		slices.SortStableFunc(f.Trials, func(a, b sweeps.ImportedTrial) int { return a.Started.Compare(b.Started) })
-	}
+	f.Trials = ordered(f.Trials, t.indices(columns, rows))
 	if open > 0 {
 		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))
 	}
@@ -178,6 +177,10 @@ func (t *table) trial(columns []column, row int) (sweeps.ImportedTrial, ending) 
 			step, _ = number(cell)
 		case failure:
 			trial.Error = textOf(cell)
+		case attempts:
+			if n, _ := number(cell); n >= 1 && n <= math.MaxInt32 {
+				trial.Attempts = int(n)
+			}
 		case class:
 			stopped = textOf(cell) == string(sweeps.ClassStopped)
 		}

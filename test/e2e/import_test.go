@@ -123,3 +123,34 @@ func TestImportLongCurves(t *testing.T) {
 		}
 	}
 }
+
+// A retried trial starts after the trials that follow it, and its duration is incomplete. An import must not hide that.
+func TestImportOfAnExportKeepsRetries(t *testing.T) {
+	t.Parallel()
+	home, dir := t.TempDir(), t.TempDir()
+	file := harness.Write(t, "sweep.yaml", `name: original
+command: [sh, -c, 'echo "loss=$0"; [ "$0$SWATH_ATTEMPT" != 11 ]', "${x}"]
+method: grid
+retries: 1
+metric: {name: loss, goal: minimize}
+parameters: {x: {values: [1, 2]}}
+`)
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	harness.Swath(t, "export", "original", "--format", "csv", "-o", dir, "--home", home).Want(t, 0)
+	harness.Swath(t, "import", dir, "--name", "copy", "--home", home).Want(t, 0)
+	for _, name := range []string{"original", "copy"} {
+		harness.Swath(t, "results", name, "--columns", "index,x,attempts", "--format", "csv", "--home", home).Want(t, 0).Stdout(t, "0,1,2\n1,2,1\n")
+		harness.Swath(t, "results", name, "--pareto=loss,duration_s", "--home", home).Want(t, 0).Stderr(t, "1 of 2 trials had more than one attempt")
+	}
+	path := filepath.Join(t.TempDir(), "report.md")
+	harness.Swath(t, "report", "copy", "-o", path, "--home", home).Want(t, 0)
+	report, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"# Results of copy\n", "trial times exclude 1 attempt of unknown length", "the trials took at least"} {
+		if !strings.Contains(string(report), want) {
+			t.Errorf("the report lacks %q:\n%s", want, report)
+		}
+	}
+}

@@ -126,7 +126,8 @@ type ImportedTrial struct {
 	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`                             // why it failed
 	Started       *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=started,proto3" json:"started,omitempty"`
 	Ended         *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=ended,proto3" json:"ended,omitempty"`
-	Points        []*Point               `protobuf:"bytes,7,rep,name=points,proto3" json:"points,omitempty"` // of each metric in order of step
+	Points        []*Point               `protobuf:"bytes,7,rep,name=points,proto3" json:"points,omitempty"`      // of each metric in order of step
+	Attempts      int32                  `protobuf:"varint,8,opt,name=attempts,proto3" json:"attempts,omitempty"` // 0 if unknown; started and ended are those of the latest attempt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +211,13 @@ func (x *ImportedTrial) GetPoints() []*Point {
 	return nil
 }
 
+func (x *ImportedTrial) GetAttempts() int32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
 // ImportSweepResponse is the sweep as recorded.
 type ImportSweepResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -268,7 +276,7 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\x06points\x18\x06 \x03(\v2\x0f.swath.v1.PointR\x06points\x12/\n" +
 	"\x06trials\x18\x05 \x03(\v2\x17.swath.v1.ImportedTrialR\x06trials\x12\x1f\n" +
 	"\vtrial_count\x18\a \x01(\x03R\n" +
-	"trialCount\"\x87\x02\n" +
+	"trialCount\"\xa3\x02\n" +
 	"\rImportedTrial\x12\x1f\n" +
 	"\vparams_json\x18\x01 \x01(\fR\n" +
 	"paramsJson\x12\x14\n" +
@@ -277,7 +285,8 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x124\n" +
 	"\astarted\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\astarted\x120\n" +
 	"\x05ended\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\x12'\n" +
-	"\x06points\x18\a \x03(\v2\x0f.swath.v1.PointR\x06points\"<\n" +
+	"\x06points\x18\a \x03(\v2\x0f.swath.v1.PointR\x06points\x12\x1a\n" +
+	"\battempts\x18\b \x01(\x05R\battempts\"<\n" +
 	"\x13ImportSweepResponse\x12%\n" +
 	"\x05sweep\x18\x01 \x01(\v2\x0f.swath.v1.SweepR\x05sweep2]\n" +
 	"\rImportService\x12L\n" +
