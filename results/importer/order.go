@@ -2,6 +2,7 @@ package importer
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"swath/sweeps"
@@ -9,14 +10,14 @@ import (
 
 // indices maps the trial indices in a table that swath wrote to positions in rows. It returns nil unless each row has an index of its own,
 // which is not so in a table of several sweeps.
-func (t *table) indices(columns []column, rows []int) map[int64]int {
+func (t *table) indices(columns []column, rows []int) map[float64]int {
 	at := slices.IndexFunc(columns, func(c column) bool { return c.role == index })
 	if at < 0 {
 		return nil
 	}
-	positions := map[int64]int{}
+	positions := map[float64]int{}
 	for position, row := range rows {
-		if n, ok := t.rows[row][at].(int64); ok {
+		if n, ok := number(t.rows[row][at]); ok && !math.IsNaN(n) {
 			positions[n] = position
 		}
 	}
@@ -28,7 +29,7 @@ func (t *table) indices(columns []column, rows []int) map[int64]int {
 
 // ordered sorts trials by their original indices, so that the trials of a complete export keep them. Without indices it sorts by start
 // time, because MLflow lists the latest run first.
-func ordered(trials []sweeps.ImportedTrial, positions map[int64]int) []sweeps.ImportedTrial {
+func ordered(trials []sweeps.ImportedTrial, positions map[float64]int) []sweeps.ImportedTrial {
 	if positions == nil {
 		if !slices.ContainsFunc(trials, func(t sweeps.ImportedTrial) bool { return t.Started.IsZero() }) {
 			slices.SortStableFunc(trials, func(a, b sweeps.ImportedTrial) int { return a.Started.Compare(b.Started) })
