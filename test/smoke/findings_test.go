@@ -47,13 +47,17 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 				}
 			}
 
+			verdicts := verdictRow.FindAllString(section, -1)
+			if len(verdicts) == 0 {
+				return // a baseline has no claims
+			}
 			file := filepath.Join(t.TempDir(), "report.md")
 			harness.Swath(t, "report", name, "--claims", "@"+name, "-o", file, "--home", home).Want(t, 0)
 			report, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, verdict := range verdictRow.FindAllString(section, -1) {
+			for _, verdict := range verdicts {
 				if !strings.Contains(string(report), verdict) {
 					t.Errorf("the page has %q, but the report is\n%s", verdict, report)
 				}
