@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"swath/coordinator/dispatch"
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -137,9 +138,9 @@ func (c *Coordinator) auditEntryOf(state *dispatch.State, ev dispatch.Event) *sw
 		}
 		return a
 	case dispatch.Rerun:
-		detail := fmt.Sprintf("%d trials", len(e.Trials))
+		detail := plural.Count(len(e.Trials), "trial")
 		if n := len(e.Further); n > 0 {
-			detail = fmt.Sprintf("%d trials extended", n)
+			detail = plural.Count(n, "trial") + " extended"
 		}
 		return &sweeps.AuditEntry{Verb: "rerun", Sweep: e.Submit.Sweep.ID, Detail: detail}
 	case dispatch.Remeasure:

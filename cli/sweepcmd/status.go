@@ -18,6 +18,7 @@ import (
 	"swath/cli/progress"
 	"swath/cli/query"
 	"swath/cli/sweepfile"
+	"swath/internal/plural"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
@@ -248,7 +249,7 @@ func (a *commands) printStatus(
 			slots += x.Slots
 		}
 	}
-	row("workers", "%d, with %d slots", len(workers), slots)
+	row("workers", "%d, with %s", len(workers), plural.Count(slots, "slot"))
 	for _, note := range st.Notes {
 		row("note", "%s", note)
 	}

@@ -32,7 +32,7 @@ func TestExplainsWhatHasNotBegun(t *testing.T) {
 	step(sub)
 	step(Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 1, Prefetch: 1}, Session: 1})
 	explains(0, "the worker has not reported its start")
-	explains(1, "it is queued there until one of the worker's 1 slots is free")
+	explains(1, "it is queued there until a slot is free; the worker has 1 slot")
 	if list := s.Workers(); len(list) != 1 || list[0].Running != 1 {
 		t.Errorf("workers %+v, want one that runs one trial", list)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"swath/internal/plural"
 	"swath/sweeps"
 )
 
@@ -195,7 +196,7 @@ func (s *State) limited(sw *sweep) string {
 func (s *State) overQuota(sw *sweep) (why string, passes bool) {
 	l, who := s.cfg.QuotaOf(sw.By), nameOf(sw.By)
 	if has, wants := s.people[sw.By].slots, sw.places(); l.Slots > 0 && has+wants > l.Slots {
-		return fmt.Sprintf("%s has %d slots, a trial of the sweep needs %d, and the quota is %d", who, has, wants, l.Slots), wants <= l.Slots
+		return fmt.Sprintf("%s has %s, a trial of the sweep needs %d, and the quota is %d", who, plural.Count(has, "slot"), wants, l.Slots), wants <= l.Slots
 	}
 	wants := sw.wantsGPUs()
 	if wants == 0 || l.GPUs == 0 && l.GPUHours == 0 {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps/spec"
 )
@@ -94,7 +95,7 @@ func (c *Conclusion) settlement() *Settlement {
 		kind = "finalist"
 	}
 	out.Seeds = r.seedsOf(leader)
-	seeds := quantity(out.Seeds, "seed")
+	seeds := plural.Count(out.Seeds, "seed")
 	if len(r.next) > 0 && r.next[0].Phase == spec.Race || r.racing() {
 		out.Text = fmt.Sprintf("Not settled yet: it leads after %s.", seeds)
 		return out
@@ -115,7 +116,7 @@ func (c *Conclusion) settlement() *Settlement {
 		if len(r.open) > 0 && isFinite(r.within) {
 			rivals := c.name(r.open[0].setting)
 			if len(r.open) > 1 {
-				rivals += " and " + quantity(len(r.open)-1, "other "+kind)
+				rivals += " and " + plural.Count(len(r.open)-1, "other "+kind)
 			}
 			out.Text += fmt.Sprintf(": %s may be better by more than %s", rivals, within)
 		}
@@ -131,7 +132,7 @@ func (c *Conclusion) settlement() *Settlement {
 			"This assumes similar noise in all configurations, and no rare bad runs that the seeds missed.", seeds, others, within)
 	}
 	if r.diverged > 0 {
-		out.Text += fmt.Sprintf(" %s cannot win, because a seed diverged.", quantity(r.diverged, "configuration"))
+		out.Text += fmt.Sprintf(" %s cannot win, because a seed diverged.", plural.Count(r.diverged, "configuration"))
 	}
 	c.measureWinner(out)
 	return out
@@ -161,16 +162,9 @@ func (c *Conclusion) measureWinner(out *Settlement) {
 	mean, _, half := results.Interval(means)
 	_, factor := c.labels.Of(c.Metric)
 	out.Value, out.CI = NullFloat(mean), NullFloat(half)
-	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.called(c.Metric), quantity(len(means), "fresh seed"), PlusMinus(factor*mean, factor*half))
+	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.called(c.Metric), plural.Count(len(means), "fresh seed"), PlusMinus(factor*mean, factor*half))
 	if lost := count(fresh, (*seedRun).lost); lost > 0 {
 		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", lost)
 	}
 	out.Text += "."
-}
-
-func quantity(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 )
@@ -24,14 +25,7 @@ func format(e analysis.Estimate, half float64, difference bool) string {
 		return fmt.Sprintf("%.*f", decimals, v)
 	}
 	if !(half > 0) {
-		return fmt.Sprintf("%s (%s)", number(e.Value), plural(e.N, e.Unit))
+		return fmt.Sprintf("%s (%s)", number(e.Value), plural.Count(e.N, e.Unit))
 	}
-	return fmt.Sprintf("%s (95%% CI %s to %s, %s)", number(e.Value), number(e.Value-half), number(e.Value+half), plural(e.N, e.Unit))
-}
-
-func plural(n int, unit string) string {
-	if n == 1 {
-		return "1 " + unit
-	}
-	return fmt.Sprintf("%d %ss", n, unit)
+	return fmt.Sprintf("%s (95%% CI %s to %s, %s)", number(e.Value), number(e.Value-half), number(e.Value+half), plural.Count(e.N, e.Unit))
 }

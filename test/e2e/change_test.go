@@ -133,7 +133,7 @@ func TestResourcesChangeAfterAKill(t *testing.T) {
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
 	testutil.Until(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that start from now on request cpus 0.2") })
 	testutil.Until(t, "the worker to bring the trial back", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slots")
+		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slot\n")
 	})
 	harness.Swath(t, "edit", "killed", harness.Write(t, "more.yaml", "name: killed\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nresources: {cpus: 0.3}\n"), "--home", home, "--yes", "--no-check").
 		Want(t, 2).Stderr(t, "resources cannot change while trials of the sweep are on workers")

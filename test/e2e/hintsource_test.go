@@ -30,7 +30,7 @@ var (
 )
 
 // mentions are commands that need arguments. A message that has one of them alone names the command, and does not suggest a command line.
-var mentions = []string{"run", "submit", "explain", "logs", "series", "rm", "rerun", "reread", "artifacts get"}
+var mentions = []string{"run", "submit", "explain", "logs", "series", "stop", "rm", "rerun", "reread", "artifacts get"}
 
 // commandsIn returns the command lines that a text suggests.
 func commandsIn(text string) (commands []string) {

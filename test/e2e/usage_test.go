@@ -33,7 +33,7 @@ func TestUsageAndLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
-	const limit = "anna has 1 slots, a trial of the sweep needs 1, and the quota is 1"
+	const limit = "anna has 1 slot, a trial of the sweep needs 1, and the quota is 1"
 	testutil.Until(t, "the limit in status", func() bool { return strings.Contains(do("status", "a").Out, limit) })
 	do("explain", "a/2").Want(t, 0).Stdout(t, limit)
 	usage := func(args ...string) (u apijson.Person) {
