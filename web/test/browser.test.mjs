@@ -30,6 +30,10 @@ const test = (name, act) =>
     broken = false
   })
 
+// patience is the timeout of every wait, in milliseconds. While a sweep runs, a page can be 30 s behind, because the coordinator's
+// cache and the page each back off for up to 15 s. A page that missed a change hears of it within a minute.
+const patience = 75_000
+
 const dir = folder()
 const gate = join(dir, 'gate')
 const complaints = [] // of the browser: errors of the page, and what its policy refused
@@ -40,7 +44,7 @@ before(async () => {
   site = await serve(join(dir, 'home'), 3, { GATE: gate })
   browser = await launch()
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, baseURL: site.address, reducedMotion: 'reduce' })
-  context.setDefaultTimeout(20_000)
+  context.setDefaultTimeout(patience)
   page = await context.newPage()
   page.on('pageerror', (e) => complaints.push(String(e)))
   page.on('console', (m) => { if (m.type() === 'error' && !m.text().includes('status of 400')) complaints.push(m.text()) }) // a wrong filter is refused
@@ -58,7 +62,7 @@ const rows = () => page.getByRole('region', { name: 'Trials' }).locator('tbody t
 
 // until waits for what a sweep that runs will show.
 async function until(what, holds) {
-  const given = Date.now() + 75_000 // a page that missed a change hears of it within a minute
+  const given = Date.now() + patience
   for (;;) {
     const now = await holds()
     if (now) return now
