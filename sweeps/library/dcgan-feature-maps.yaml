@@ -3,8 +3,8 @@
 #
 #   swath run @dcgan-feature-maps --slots 1
 #
-# Both networks have the same number of feature maps here. The time of a step grows with the square of
-# this number: 128 maps take four times as long as 64.
+# Both networks have the same number of feature maps here. With 128 maps, a step takes about
+# three times as long as with 64.
 #
 # The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog
 # (or afhq/val/dog). Other images also work if they have the same layout: set dataset to folder:NAME,
