@@ -53,3 +53,36 @@ func TestTimesOfAnAttempt(t *testing.T) {
 		})
 	}
 }
+
+// The coordinator dates the start of an attempt too late if the report of the start is delayed, or is lost and
+// inferred when the worker reconnects. The final report has the duration that the worker measured.
+func TestLateStartReportDoesNotShortenAttempt(t *testing.T) {
+	const hour = time.Hour
+	assigned := time.Date(2026, 11, 27, 8, 0, 0, 0, time.UTC)
+	worker := sweeps.Worker{ID: "w", Name: "w", Slots: 1}
+	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}
+	for name, report := range map[string]Event{
+		"delayed": Started{Worker: "w", Ref: ref},
+		"lost":    Hello{Worker: worker, Session: 2, Attempts: []sweeps.AttemptRef{ref}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := New(DefaultConfig())
+			step := func(after time.Duration, ev Event) {
+				t.Helper()
+				if err := s.Step(assigned.Add(after), ev); err != nil {
+					t.Fatal(err)
+				}
+			}
+			step(0, Hello{Worker: worker, Session: 1})
+			step(0, submission("s", 1, Policy{}))
+			s.Assign(assigned)
+			step(4*hour, report)
+			s.TakeChanges()
+			step(5*hour, Exited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: 2 * hour, Ago: 2 * hour})
+			got := s.TakeChanges().Trials[0]
+			if start, end := got.Started.Sub(assigned), got.Ended.Sub(assigned); start != hour || end != 3*hour {
+				t.Errorf("the attempt ran from %s to %s, want from 1h to 3h", start, end)
+			}
+		})
+	}
+}

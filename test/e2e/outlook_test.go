@@ -57,7 +57,7 @@ func TestResumedTrialsDoNotTellTheTime(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nretries: 1\nparameters: {x: {values: [1, 2]}}\n"+
-		"command: [sh, -c, 'sleep 1; test $SWATH_INDEX/$SWATH_ATTEMPT != 0/1']\n")
+		"command: [sh, -c, 'sleep 0.1; test $SWATH_INDEX/$SWATH_ATTEMPT != 0/1']\n")
 	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	harness.Swath(t, "plan", file, "--home", home).Want(t, 0).Stderr(t, "if the others are like the 1 trial of s")
 }
