@@ -141,7 +141,7 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 	if n.Points > 0 { // a table of the trials has none
 		points = fmt.Sprintf(" and %s metric values", console.Thousands(n.Points))
 	}
-	a.Note("%s: %s trials%s written", source.Name, console.Thousands(n.Trials), points)
+	a.Note("%s: %s%s written", source.Name, console.TrialCount(n.Trials), points)
 	if a.JSON {
 		return a.PrintJSON(struct {
 			Sweep  string `json:"sweep"`
