@@ -2,6 +2,7 @@ package claims_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"regexp"
@@ -18,48 +19,85 @@ import (
 
 var (
 	studyCommand = regexp.MustCompile(`swath run @([a-z-]+)`)
-	// resultTable matches the first table of a section: the values of the parameter, and the objective below them.
-	resultTable = regexp.MustCompile(`(?m)^\|[^|]+\|(.+)\|\n\|[-:|]+\n\|[^|]+\|(.+)\|$`)
-	seedsRow    = regexp.MustCompile(`(?m)^\| ([^|]+) \| undecided \| ([^|]+) \|$`)
+	// resultTable matches the first table of a section: the values of the parameter, and the rows of results below them.
+	resultTable = regexp.MustCompile(`(?m)^\|[^|]+\|(.+)\|\n\|[-:|]+\n((?:\|.+\|\n)+)`)
+	claimRow    = regexp.MustCompile(`(?m)^\| ([^|]+) \| (supported|not supported|undecided) \|([^|]+)\|$`)
 )
 
-// TestSeedsNeededInFindings recomputes the column "Seeds needed" of docs/findings.md, by the method that the page describes.
-func TestSeedsNeededInFindings(t *testing.T) {
+// TestVerdictsInFindings recomputes the verdicts and the column "Seeds needed" of docs/findings.md from the page's tables and the
+// library's claims, by the method that the page describes. It also covers the studies that have no exported data.
+func TestVerdictsInFindings(t *testing.T) {
 	page, err := os.ReadFile("../../docs/findings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	checked := 0
 	for section := range strings.SplitSeq(string(page), "\n## ") {
-		for _, row := range seedsRow.FindAllStringSubmatch(section, -1) {
+		for _, row := range claimRow.FindAllStringSubmatch(section, -1) {
 			checked++
 			t.Run(row[1], func(t *testing.T) {
 				t.Parallel()
-				study, ok := library.Get(studyCommand.FindStringSubmatch(section)[1])
-				if !ok {
-					t.Fatal("the library has no such sweep")
+				s := publishedIn(t, section, row[1])
+				verdict, seeds := s.verdict(t, 1, func() float64 { return 0 }), ""
+				if verdict == claims.Undecided {
+					seeds = s.seedsNeeded(t)
 				}
-				if want := seedsNeeded(t, string(study.Source), row[1], measuredIn(t, section)); row[2] != want {
-					t.Errorf("the page says %s seeds, want %s", row[2], want)
+				if row[2] != string(verdict) || strings.TrimSpace(row[3]) != seeds {
+					t.Errorf("the page has %q, want the verdict %q and %q seeds", row[0], verdict, seeds)
 				}
 			})
 		}
 	}
 	if checked == 0 {
-		t.Error("the page has no undecided claim with a number of seeds")
+		t.Error("the page has no claims")
 	}
 }
 
-// measuredIn returns a section's results, by the value of the parameter.
-func measuredIn(t *testing.T, section string) map[float64]float64 {
+// published is a claim of a library sweep, with the results that the page gives for the sweep.
+type published struct {
+	source    string
+	claim     int
+	noise     float64
+	objective string
+	parameter string                         // the one that the sweep varies
+	results   map[float64]map[string]float64 // by the parameter's value, then by metric
+}
+
+func publishedIn(t *testing.T, section, claim string) published {
 	t.Helper()
-	table := resultTable.FindStringSubmatch(section)
-	values, results := strings.Split(table[1], "|"), strings.Split(table[2], "|")
-	measured := map[float64]float64{}
-	for i := range values {
-		measured[parsed(t, values[i])] = parsed(t, results[i])
+	study, ok := library.Get(studyCommand.FindStringSubmatch(section)[1])
+	if !ok {
+		t.Fatal("the library has no such sweep")
 	}
-	return measured
+	file, err := spec.Parse(study.Source, "study.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := slices.IndexFunc(file.Claims, func(c spec.Claim) bool { return c.Text == claim })
+	if at < 0 {
+		t.Fatal("the sweep file has no such claim")
+	}
+	s := published{
+		source: string(study.Source), claim: at, noise: file.Claims[at].Noise, objective: file.Objective.Name,
+		parameter: file.Claims[0].Parameter, results: map[float64]map[string]float64{},
+	}
+	table := resultTable.FindStringSubmatch(section)
+	for column, value := range strings.Split(table[1], "|") {
+		metrics := map[string]float64{}
+		for i, row := range strings.Split(strings.TrimSpace(table[2]), "\n") {
+			cells := strings.Split(row, "|")[1:]
+			metric := map[string]string{"D(x)": "d_x", "D(G(z))": "d_g_z1"}[strings.TrimSpace(cells[0])]
+			if i == 0 {
+				metric = s.objective
+			}
+			if metric != "" {
+				mean, _, _ := strings.Cut(cells[1+column], "±")
+				metrics[metric] = parsed(t, mean)
+			}
+		}
+		s.results[parsed(t, value)] = metrics
+	}
+	return s
 }
 
 func parsed(t *testing.T, text string) float64 {
@@ -71,31 +109,28 @@ func parsed(t *testing.T, text string) float64 {
 	return n
 }
 
-// seedsNeeded returns the fewest seeds with which 80% of simulated sweeps decide a claim, if the means are the true values.
-func seedsNeeded(t *testing.T, source, text string, means map[float64]float64) string {
+// verdict judges the claim in a sweep with that many seeds, whose objective is the published one plus noise.
+func (s published) verdict(t *testing.T, seeds int, noise func() float64) claims.Verdict {
 	t.Helper()
-	file, err := spec.Parse([]byte(source), "study.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := slices.IndexFunc(file.Claims, func(c spec.Claim) bool { return c.Text == text })
-	if at < 0 {
-		t.Fatal("the sweep file has no such claim")
-	}
-	const simulated = 200
-	claim, r := file.Claims[at], rand.New(rand.NewPCG(1, 2))
-	measure := func(p sweeps.Params) map[string]float64 {
-		value, _ := p.Get(claim.Parameter)
-		mean, ok := means[parsed(t, fmt.Sprint(value))]
-		if !ok {
-			return nil
+	return judged(t, fmt.Sprintf("%s\nrepeat: %d\n", s.source, seeds), func(p sweeps.Params) map[string]float64 {
+		value, _ := p.Get(s.parameter)
+		metrics := maps.Clone(s.results[parsed(t, fmt.Sprint(value))])
+		if metrics != nil {
+			metrics[s.objective] += noise()
 		}
-		return map[string]float64{file.Objective.Name: mean + claim.Noise*r.NormFloat64()}
-	}
+		return metrics
+	})[s.claim].Verdict
+}
+
+// seedsNeeded returns the fewest seeds with which 80% of simulated sweeps decide the claim, if the results are the true means.
+func (s published) seedsNeeded(t *testing.T) string {
+	t.Helper()
+	const simulated = 200
+	r := rand.New(rand.NewPCG(1, 2))
 	for _, seeds := range []int{2, 3, 5, 10, 20} {
-		repeated, decided := fmt.Sprintf("%s\nrepeat: %d\n", source, seeds), 0
+		decided := 0
 		for range simulated {
-			if judged(t, repeated, measure)[at].Verdict != claims.Undecided {
+			if s.verdict(t, seeds, func() float64 { return s.noise * r.NormFloat64() }) != claims.Undecided {
 				decided++
 			}
 		}

@@ -50,7 +50,7 @@ parameters:
 claims:
   - claim: Longer training makes better images.
     larger_is_better: epochs
-    noise: 3 # the assumed standard deviation between seeds
+    noise: 3.2 # the standard deviation between three seeds of dcgan-baseline
   - claim: D(x) and D(G(z)) approach 0.5.
     near: {d_x: 0.5, d_g_z1: 0.5}
     within: 0.1

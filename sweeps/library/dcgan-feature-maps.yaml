@@ -49,8 +49,8 @@ claims:
   - claim: 64 maps beat 32.
     best: {generator_features: 64}
     than: 32
-    noise: 3 # the assumed standard deviation between seeds
+    noise: 3.2 # the standard deviation between three seeds of dcgan-baseline
   - claim: 64 maps beat 128.
     best: {generator_features: 64}
     than: 128
-    noise: 3 # the assumed standard deviation between seeds
+    noise: 3.2 # the standard deviation between three seeds of dcgan-baseline

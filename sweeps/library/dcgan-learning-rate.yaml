@@ -48,4 +48,4 @@ parameters:
 claims:
   - claim: 2e-4 is the right learning rate.
     best: {learning_rate: 2e-4}
-    noise: 3 # the assumed standard deviation between seeds
+    noise: 3.2 # the standard deviation between three seeds of dcgan-baseline

@@ -52,4 +52,4 @@ parameters:
 claims:
   - claim: The style-based generator makes better images (our hypothesis).
     best: {generator: style}
-    noise: 3 # the assumed standard deviation between seeds
+    noise: 3.2 # the standard deviation between three seeds of dcgan-baseline

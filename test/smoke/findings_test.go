@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/stat"
+
 	"swath/sweeps/library"
 	"swath/sweeps/spec"
 	"swath/test/harness"
@@ -66,6 +68,29 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 	}
 }
 
+// TestLibraryUsesMeasuredNoise checks that the full-size GAN sweeps judge swd with the standard deviation of the baseline's exported seeds.
+func TestLibraryUsesMeasuredNoise(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	harness.Swath(t, "import", "../../docs/findings/dcgan-baseline", "--goal", "minimize", "--home", home).Want(t, 0)
+	var swd []float64
+	for line := range strings.Lines(harness.Swath(t, "results", "dcgan-baseline", "--json", "--home", home).Want(t, 0).Out) {
+		var trial struct{ Best map[string]float64 }
+		if err := json.Unmarshal([]byte(line), &trial); err != nil {
+			t.Fatal(err)
+		}
+		swd = append(swd, trial.Best["swd"])
+	}
+	measured := fmt.Sprintf("%.1f", stat.StdDev(swd, nil))
+	for _, name := range []string{"dcgan-epochs", "dcgan-feature-maps", "dcgan-learning-rate", "dcgan-style"} {
+		for _, claim := range librarySweep(t, name).Claims {
+			if claim.Kind != spec.Near && fmt.Sprint(claim.Noise) != measured {
+				t.Errorf("@%s judges %q with a noise of %v, but the measured noise is %s", name, claim.Text, claim.Noise, measured)
+			}
+		}
+	}
+}
+
 // verdictRow matches the claim and the verdict in a table row, which the page writes as reports do.
 var verdictRow = regexp.MustCompile(`(?m)^\| [^|]+ \| (?:supported|not supported|undecided) \|`)
 
@@ -86,6 +111,13 @@ type studyObjective struct{ name, goal, format string }
 
 func objectiveOf(t *testing.T, study string) studyObjective {
 	t.Helper()
+	file := librarySweep(t, study)
+	formats := map[string]string{"test_accuracy": "%.3f", "swd": "%.1f"}
+	return studyObjective{file.Objective.Name, string(file.Objective.Goal), formats[file.Objective.Name]}
+}
+
+func librarySweep(t *testing.T, study string) *spec.Spec {
+	t.Helper()
 	sweep, ok := library.Get(study)
 	if !ok {
 		t.Fatal("the library has no such sweep")
@@ -94,6 +126,5 @@ func objectiveOf(t *testing.T, study string) studyObjective {
 	if err != nil {
 		t.Fatal(err)
 	}
-	formats := map[string]string{"test_accuracy": "%.3f", "swd": "%.1f"}
-	return studyObjective{file.Objective.Name, string(file.Objective.Goal), formats[file.Objective.Name]}
+	return file
 }
