@@ -3,13 +3,12 @@ package smoke_test
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-
-	"gonum.org/v1/gonum/stat"
 
 	"swath/sweeps/library"
 	"swath/sweeps/spec"
@@ -73,15 +72,16 @@ func TestLibraryUsesMeasuredNoise(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	harness.Swath(t, "import", "../../docs/findings/dcgan-baseline", "--goal", "minimize", "--home", home).Want(t, 0)
-	var swd []float64
+	var n, sum, squares float64
 	for line := range strings.Lines(harness.Swath(t, "results", "dcgan-baseline", "--json", "--home", home).Want(t, 0).Out) {
 		var trial struct{ Best map[string]float64 }
 		if err := json.Unmarshal([]byte(line), &trial); err != nil {
 			t.Fatal(err)
 		}
-		swd = append(swd, trial.Best["swd"])
+		swd := trial.Best["swd"]
+		n, sum, squares = n+1, sum+swd, squares+swd*swd
 	}
-	measured := fmt.Sprintf("%.1f", stat.StdDev(swd, nil))
+	measured := fmt.Sprintf("%.1f", math.Sqrt((squares-sum*sum/n)/(n-1)))
 	for _, name := range []string{"dcgan-epochs", "dcgan-feature-maps", "dcgan-learning-rate", "dcgan-style"} {
 		for _, claim := range librarySweep(t, name).Claims {
 			if claim.Kind != spec.Near && fmt.Sprint(claim.Noise) != measured {
