@@ -1,5 +1,5 @@
 # Does a style-based generator make better images, and does its mapping network disentangle?
-# Takes about 3 hours on two cores.
+# Takes about 2 hours on two cores.
 #
 #   swath run @dcgan-style --slots 1
 #

@@ -109,6 +109,7 @@ func TestExecutedOperations(t *testing.T) {
 		{"vit", Options{Model: "vit", Params: tiny(), AllTokens: true}, 1.08, 1.09},
 		{"dcgan without Winograd", Options{Model: "dcgan", Params: map[string]any{"image_size": 16, "generator_features": 4, "discriminator_features": 4, "batch_size": 4}}, 0.999, 1.001},
 		{"dcgan", Options{Model: "dcgan", Params: map[string]any{"image_size": 32, "generator_features": 16, "discriminator_features": 16, "batch_size": 4}}, 0.5, 0.7},
+		{"style", Options{Model: "dcgan", Params: map[string]any{"generator": "style", "image_size": 32, "generator_features": 32, "discriminator_features": 16, "batch_size": 4}}, 0.4, 0.55},
 	} {
 		c.o.Steps, c.o.Threads = 1, 1
 		r, err := Run(context.Background(), c.o)

@@ -27,9 +27,10 @@ func convCases() []convCase {
 		{1, 7, 6, 2, 33, 3, 2, 1},
 		{130, 2, 2, 2, 3, 2, 2, 0}, // several row blocks
 		{2, 6, 4, 16, 18, 4, 2, 1}, // by Winograd's minimal filtering
+		{2, 7, 5, 16, 18, 3, 1, 1}, // likewise
 	}
 	r := NewRand(11)
-	for len(cases) < 17 {
+	for len(cases) < 18 {
 		c := convCase{1 + r.Intn(4), 1 + r.Intn(9), 1 + r.Intn(9), 1 + r.Intn(20), 1 + r.Intn(20), 1 + r.Intn(5), 1 + r.Intn(3), 0}
 		c.pad = r.Intn(c.kernel)
 		cases = append(cases, c)

@@ -21,8 +21,8 @@ import (
 // down is columns·W for columns = unfold(fine), a row of taps for each coarse pixel
 // ("im2col"); up, its transpose, is fold(coarse·Wᵀ); wgrad is columnsᵀ·coarse.
 // Columns exist only for a few images at a time, so that they stay in a cache. Where there are few weights they exist
-// only for a few rows of an image, see [banded]. Windows of 4×4 with stride 2 and many channels need no columns, see
-// [winogradWindow].
+// only for a few rows of an image, see [banded]. Windows of 3×3 with stride 1, or of 4×4 with stride 2, need no
+// columns if they have many channels, see [winogradWindow].
 type window struct {
 	batch                     int
 	fineH, fineW, fineC       int

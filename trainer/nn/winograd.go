@@ -5,14 +5,17 @@ import (
 	"swath/trainer/nn/winograd"
 )
 
-// winogradWindow computes the three products of a window of 4×4 pixels with stride 2 and a border of 1 by Winograd's minimal
-// filtering (see package winograd): 9 or 25 products of matrices where the definition has 16 or 64.
+// winogradWindow computes the three products of a window by Winograd's minimal filtering (see package winograd). It
+// handles two kinds of convolution, both with a padding of 1:
 //
-// Such a convolution is a sum of four of 2×2 with stride 1, one for each phase of the fine grid. A phase is the pixels in
-// even or odd rows and even or odd columns. A tile is a square of 2×2 or 4×4 coarse pixels, and under it lies a patch of
-// 3×3 or 5×5 pixels of each phase. The transforms turn patches, weights and squares into points, which are matrices: V_p
-// of the patches, tiles × (phase, fine channel); U_p of the weights, (phase, fine channel) × coarse channels; and Y_p of
-// the coarse squares, tiles × coarse channels:
+//	kernel   stride   phases   tile         patch        matrix products, against the definition's
+//	3×3      1        1        3×3          5×5          25 against 81
+//	4×4      2        4        2×2 or 4×4   3×3 or 5×5   9 against 16, or 25 against 64
+//
+// The second is a sum of four 2×2 convolutions with stride 1, one for each phase of the fine grid. A phase is the pixels in
+// even or odd rows and even or odd columns. A tile is a square of coarse pixels, and under it lies a patch of each phase.
+// The transforms turn patches, weights and squares into points, which are matrices: V_p of the patches, tiles × (phase, fine
+// channel); U_p of the weights, (phase, fine channel) × coarse channels; and Y_p of the coarse squares, tiles × coarse channels:
 //
 //	down     coarse = toBlock(V_p·U_p)
 //	up       fine   = toPatch(Y_p·U_pᵀ)
@@ -33,12 +36,17 @@ const winogradChannels = 16
 // usesWinograd reports whether winogradWindow computes the products of w. It depends on the shape only, because winogradWindow rounds
 // differently.
 func (w *window) usesWinograd() bool {
-	return w.kernel == 4 && w.stride == 2 && w.pad == 1 && w.fineH == 2*w.coarseH && w.fineW == 2*w.coarseW &&
-		min(w.fineC, w.coarseC) >= winogradChannels
+	if w.pad != 1 || min(w.fineC, w.coarseC) < winogradChannels {
+		return false
+	}
+	return w.kernel == 3 && w.stride == 1 || w.kernel == 4 && w.stride == 2 && w.fineH == 2*w.coarseH && w.fineW == 2*w.coarseW
 }
 
 // winograd takes large tiles where they save products. At the edges of small images a part of a large tile is wasted.
 func (w *window) winograd(space *Workspace) *winogradWindow {
+	if w.kernel == 3 {
+		return w.tiled(space, winograd.Medium)
+	}
 	large, small := w.tiled(space, winograd.Large), w.tiled(space, winograd.Small)
 	if large.tiles() < largeTiles || 5*large.tiles()*large.tile.Points() > 4*small.tiles()*small.tile.Points() {
 		return small
@@ -51,7 +59,6 @@ func (w *window) tiled(space *Workspace, t winograd.Tile) *winogradWindow {
 }
 
 const (
-	phases = 4
 	// largeTiles is the least number of tiles for which large ones pay. Large tiles have more points, and so more weights
 	// to read, however few tiles there are.
 	largeTiles = 128
@@ -77,7 +84,13 @@ const (
 
 func (w *winogradWindow) imageTiles() int { return w.tilesH * w.tilesW }
 func (w *winogradWindow) tiles() int      { return w.batch * w.imageTiles() }
-func (w *winogradWindow) phased() int     { return phases * w.fineC } // channels of all phases
+func (w *winogradWindow) phases() int     { return w.stride * w.stride }
+func (w *winogradWindow) phased() int     { return w.phases() * w.fineC } // channels of all phases
+
+// firstTap is the first row and column of the kernel that lie on pixels of a phase. The others follow at intervals of the stride.
+func (w *winogradWindow) firstTap(phase int) (ky, kx int) {
+	return w.stride - 1 - phase/w.stride, w.stride - 1 - phase%w.stride
+}
 
 // place is a tile's image, row and column.
 func (w *winogradWindow) place(tile int) (image, y, x int) {
@@ -202,7 +215,7 @@ func (w *winogradWindow) fromPatches(dst []float32, v matrix3, fine []float32, l
 	outside := make([]float32, w.fineC)
 	patch := make([][]float32, w.tile.Points())
 	for tile := lo; tile < hi; tile++ {
-		for phase := range phases {
+		for phase := range w.phases() {
 			w.patch(patch, fine, outside, tile, phase)
 			w.tile.FromPatch(dst[(tile-lo)*v.ld+phase*w.fineC:], v.step(), patch)
 		}
@@ -212,22 +225,26 @@ func (w *winogradWindow) fromPatches(dst []float32, v matrix3, fine []float32, l
 // toPatches sets the fine pixels of the tiles [lo, hi) from their points ms. The tiles make up whole images.
 func (w *winogradWindow) toPatches(fine, ms []float32, m matrix3, lo, hi int) {
 	outside := make([]float32, w.fineC)
-	side := w.tile.Side()
 	patch := make([][]float32, w.tile.Points())
 	for tile := lo; tile < hi; tile++ {
 		_, ty, tx := w.place(tile)
-		for phase := range phases {
+		for phase := range w.phases() {
 			w.patch(patch, fine, outside, tile, phase)
-			// ToPatch adds to the first row and column. Clear the pixels there that no earlier tile has set.
-			for i := range side {
-				if ty == 0 && (i > 0 || tx == 0) {
-					clear(patch[i])
-				}
-				if tx == 0 && i > 0 {
-					clear(patch[i*side])
-				}
+			if ty == 0 || tx == 0 {
+				w.clearOverlap(patch, ty > 0, tx > 0)
 			}
 			w.tile.ToPatch(patch, ms[(tile-lo)*m.ld+phase*w.fineC:], m.step())
+		}
+	}
+}
+
+// clearOverlap clears the pixels that ToPatch adds to, unless the tile above or the tile to the left has set them.
+func (w *winogradWindow) clearOverlap(patch [][]float32, hasAbove, hasLeft bool) {
+	side, overlap := w.tile.Side(), w.tile.Overlap()
+	for i, pixel := range patch {
+		top, left := i/side < overlap, i%side < overlap
+		if set := top && hasAbove || left && hasLeft; (top || left) && !set {
+			clear(pixel)
 		}
 	}
 }
@@ -236,10 +253,11 @@ func (w *winogradWindow) toPatches(fine, ms []float32, m matrix3, lo, hi int) {
 func (w *winogradWindow) patch(p [][]float32, fine, outside []float32, tile, phase int) {
 	image, ty, tx := w.place(tile)
 	pixels, side, c := fine[image*w.fineLen():][:w.fineLen()], w.tile.Side(), w.fineC
+	ky, kx := w.firstTap(phase)
 	for j := range side {
-		y := 2*(int(w.tile)*ty+j) - phase/2
+		y := w.stride*(int(w.tile)*ty+j) - w.pad + ky
 		for i := range side {
-			x := 2*(int(w.tile)*tx+i) - phase%2
+			x := w.stride*(int(w.tile)*tx+i) - w.pad + kx
 			p[j*side+i] = outside
 			if y >= 0 && y < w.fineH && x >= 0 && x < w.fineW {
 				p[j*side+i] = pixels[(y*w.fineW+x)*c:][:c]
@@ -287,10 +305,10 @@ func (w *winogradWindow) filters(weights []float32, lo, hi int, f func(lo, hi in
 	for lo < hi {
 		phase, c := lo/w.fineC, lo%w.fineC
 		end := min(hi, (phase+1)*w.fineC)
-		g := make([][]float32, 4)
+		g := make([][]float32, w.tile.Taps())
+		top, left := w.firstTap(phase)
 		for i := range g {
-			// An odd phase lies under the taps 0 and 2, an even one under 1 and 3.
-			ky, kx := 1-phase/2+i/2*2, 1-phase%2+i%2*2
+			ky, kx := top+i/w.tile.Filter()*w.stride, left+i%w.tile.Filter()*w.stride
 			g[i] = weights[((ky*w.kernel+kx)*w.fineC+c)*w.coarseC:][:(end-lo)*w.coarseC]
 		}
 		f(lo, end, g)

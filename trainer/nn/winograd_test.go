@@ -15,23 +15,31 @@ import (
 func minimalWindows(t testing.TB) []window {
 	t.Helper()
 	var all []window
-	add := func(batch, height, width, fineC, coarseC int) {
-		w, err := transposedWindow(batch, height, width, coarseC, fineC, 4, 2, 1)
-		if err != nil || !w.usesWinograd() {
-			t.Fatalf("window %+v: %v, minimal: %t", w, err, w.usesWinograd())
+	adder := func(size, stride int) func(batch, height, width, fineC, coarseC int) {
+		return func(batch, height, width, fineC, coarseC int) {
+			w, err := transposedWindow(batch, height, width, coarseC, fineC, size, stride, 1)
+			if err != nil || !w.usesWinograd() {
+				t.Fatalf("window %+v: %v, minimal: %t", w, err, w.usesWinograd())
+			}
+			all = append(all, w)
 		}
-		all = append(all, w)
 	}
+	add, add3x3 := adder(4, 2), adder(3, 1)
 	add(230, 6, 5, 16, 18)   // small tiles, enough to be shared by units
 	add(90, 5, 6, 32, 20)    // or to be shared in several turns
 	add(130, 16, 15, 17, 20) // large tiles, likewise
 	add(40, 16, 16, 16, 19)
+	add3x3(230, 8, 7, 17, 20) // medium tiles, likewise
+	add3x3(90, 6, 9, 32, 19)
 	add(9, 4, 4, 64, 128)
+	add3x3(9, 4, 4, 64, 128)
+	add3x3(1, 1, 1, 16, 16)
+	add3x3(2, 2, 11, 17, 16)
 	add(1, 1, 1, 16, 16)
 	add(2, 1, 5, 17, 16)
 	add(3, 3, 1, 16, 31)
 	add(700, 1, 1, 16, 17)
-	for i, tile := range []winograd.Tile{winograd.Small, winograd.Small, winograd.Large, winograd.Large} {
+	for i, tile := range []winograd.Tile{winograd.Small, winograd.Small, winograd.Large, winograd.Large, winograd.Medium, winograd.Medium} {
 		m := all[i].winograd(nil)
 		if byUnits := m.tiles() >= minUnits*unitTiles; m.tile != tile || byUnits != (i%2 == 0) || m.tiles() <= sharedTiles {
 			t.Fatalf("window %d has %d tiles of %d, which does not show all ways of sharing", i, m.tiles(), m.tile)
@@ -40,6 +48,9 @@ func minimalWindows(t testing.TB) []window {
 	r := NewRand(21)
 	for range 12 {
 		add(1+r.Intn(5), 1+r.Intn(12), 1+r.Intn(12), 16+r.Intn(60), 16+r.Intn(60))
+	}
+	for range 6 {
+		add3x3(1+r.Intn(5), 1+r.Intn(12), 1+r.Intn(12), 16+r.Intn(60), 16+r.Intn(60))
 	}
 	return all
 }
@@ -93,7 +104,7 @@ func TestMinimal(t *testing.T) {
 	for _, w := range minimalWindows(t) {
 		fine, coarse, weights := w.operands()
 		want := columnProducts(&w, fine, coarse, weights)
-		terms := [3]int{w.taps(), 4 * w.coarseC, w.batch * w.coarsePixels()}
+		terms := [3]int{w.taps(), w.winograd(nil).tile.Taps() * w.coarseC, w.batch * w.coarsePixels()}
 		for _, name := range kernel.Kernels() {
 			if err := kernel.Select(name); err != nil {
 				t.Fatal(err)
@@ -117,13 +128,17 @@ func TestMinimal(t *testing.T) {
 // TestMinimalAccuracy compares the products with sums in float64. The error is that of all elements, relative to
 // their size: a plain sum in float32 has some 1e-6 here, and what the tiles add to it must stay of that order.
 func TestMinimalAccuracy(t *testing.T) {
-	w, err := convWindow(4, 32, 32, 128, 96, 4, 2, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	fine, coarse, weights := w.operands()
-	want := w.definition(fine, coarse, weights)
-	for _, tile := range []winograd.Tile{winograd.Small, winograd.Large} {
+	for _, tile := range []winograd.Tile{winograd.Small, winograd.Medium, winograd.Large} {
+		size, stride := 4, 2
+		if tile == winograd.Medium {
+			size, stride = 3, 1
+		}
+		w, err := convWindow(4, 16*stride, 16*stride, 128, 96, size, stride, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fine, coarse, weights := w.operands()
+		want := w.definition(fine, coarse, weights)
 		m := w.tiled(NewWorkspace(), tile)
 		got := [3][]float32{make([]float32, len(coarse)), make([]float32, len(fine)), make([]float32, len(weights))}
 		m.down(got[0], fine, weights)
@@ -198,7 +213,7 @@ func (w *window) definition(fine, coarse, weights []float32) [3]map[int]float64 
 func TestMinimalThreads(t *testing.T) {
 	testutil.E2E(t)
 	t.Cleanup(func() { kernel.SetThreads(0) })
-	for _, w := range minimalWindows(t)[:5] {
+	for _, w := range minimalWindows(t)[:8] {
 		fine, coarse, weights := w.operands()
 		kernel.SetThreads(1)
 		want := minimalProducts(&w, fine, coarse, weights)
@@ -215,11 +230,11 @@ func TestMinimalThreads(t *testing.T) {
 	}
 }
 
-// BenchmarkConv4x4 compares winogradWindow with columns on the layers of the DCGAN with 64 maps at half the image's size, at
-// a batch of 128. GFLOP/s count the definition's products.
-func BenchmarkConv4x4(b *testing.B) {
-	for size := 16; size >= 4; size /= 2 {
-		w, err := transposedWindow(128, size, size, 2048/size, 1024/size, 4, 2, 1)
+// BenchmarkWinograd compares winogradWindow with columns on layers of the DCGAN (4×4) and of the style generator (3×3), with 64 feature
+// maps and a batch of 128. GFLOP/s count the definition's products.
+func BenchmarkWinograd(b *testing.B) {
+	for _, l := range []struct{ kernel, stride, size int }{{4, 2, 16}, {4, 2, 8}, {4, 2, 4}, {3, 1, 64}, {3, 1, 16}, {3, 1, 4}} {
+		w, err := transposedWindow(128, l.size, l.size, 2048/l.size, 2048/l.size/l.stride, l.kernel, l.stride, 1)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -228,7 +243,7 @@ func BenchmarkConv4x4(b *testing.B) {
 		m := w.winograd(NewWorkspace())
 		flops := 2 * float64(len(coarse)) * float64(w.taps())
 		bench := func(name string, f func()) {
-			b.Run(fmt.Sprintf("%d/%s", size, name), func(b *testing.B) {
+			b.Run(fmt.Sprintf("%dx%[1]d/%d/%s", l.kernel, l.size, name), func(b *testing.B) {
 				for b.Loop() {
 					f()
 				}

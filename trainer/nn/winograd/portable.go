@@ -6,11 +6,15 @@ import "unsafe"
 var portable = set{
 	small: transforms{
 		fromPatch: from(3, 3, patchSmall), fromBlock: from(2, 3, blockSmall), fromFilter: from(2, 3, blockSmall),
-		toPatch: to(3, 3, true, patchSmallT), toBlock: to(2, 3, false, blockSmallT), toFilter: to(2, 3, false, blockSmallT),
+		toPatch: to(3, 3, 1, patchSmallT), toBlock: to(2, 3, 0, blockSmallT), toFilter: to(2, 3, 0, blockSmallT),
+	},
+	medium: transforms{
+		fromPatch: from(5, 5, patchLarge), fromBlock: from(3, 5, blockMedium), fromFilter: from(3, 5, filterMedium),
+		toPatch: to(5, 5, 2, patchLargeT), toBlock: to(3, 5, 0, blockMediumT), toFilter: to(3, 5, 0, filterMediumT),
 	},
 	large: transforms{
 		fromPatch: from(5, 5, patchLarge), fromBlock: from(4, 5, blockLarge), fromFilter: from(2, 5, filterLarge),
-		toPatch: to(5, 5, true, patchLargeT), toBlock: to(4, 5, false, blockLargeT), toFilter: to(2, 5, false, filterLargeT),
+		toPatch: to(5, 5, 1, patchLargeT), toBlock: to(4, 5, 0, blockLargeT), toFilter: to(2, 5, 0, filterLargeT),
 	},
 }
 
@@ -100,6 +104,28 @@ func filterLargeT(m line) line {
 	}
 }
 
+// ⎛1  0 0⎞
+// ⎜1 -1 1⎟
+// ⎜4  2 1⎟
+// ⎜1  2 4⎟
+// ⎝0  0 1⎠
+func blockMedium(y line) line {
+	return line{y[0], y[0] + y[2] - y[1], y[2] + 2*y[1] + 4*y[0], y[0] + 2*y[1] + 4*y[2], y[2]}
+}
+
+func blockMediumT(m line) line {
+	return line{m[0] + m[1] + m[3] + 4*m[2], 2*(m[2]+m[3]) - m[1], m[4] + m[1] + m[2] + 4*m[3]}
+}
+
+// filterMedium has the matrix of blockMedium, with the rows multiplied by 1, 2/9, 1/9, 1/9 and 1.
+func filterMedium(g line) line { return filterScale(blockMedium(g)) }
+
+func filterMediumT(m line) line { return blockMediumT(filterScale(m)) }
+
+func filterScale(m line) line {
+	return line{m[0], float32(2 * ninth * m[1]), float32(ninth * m[2]), float32(ninth * m[3]), m[4]}
+}
+
 const ninth float32 = 1.0 / 9
 
 // both applies f to the rows of a square, then to its columns. Rows from the given number on are zero.
@@ -135,9 +161,9 @@ func from(size, side int, f func(line) line) func(points []float32, step int, x 
 	}
 }
 
-// to returns the transform of side×side points to squares of size×size vectors. With adds, it adds to the first row and
-// the first column instead of setting them.
-func to(size, side int, adds bool, f func(line) line) func(x *[]float32, points []float32, step int, n int) {
+// to returns the transform of side×side points to squares of size×size vectors. It adds to the first overlap rows
+// and columns instead of setting them.
+func to(size, side, overlap int, f func(line) line) func(x *[]float32, points []float32, step int, n int) {
 	return func(x *[]float32, points []float32, step int, n int) {
 		vectors := unsafe.Slice(x, size*size)
 		for i := range n {
@@ -147,7 +173,7 @@ func to(size, side int, adds bool, f func(line) line) func(x *[]float32, points 
 			}
 			both(&square, side, f)
 			for j, v := range vectors {
-				if adds && (j < size || j%size == 0) {
+				if j/size < overlap || j%size < overlap {
 					v[i] += square[j/size][j%size]
 				} else {
 					v[i] = square[j/size][j%size]

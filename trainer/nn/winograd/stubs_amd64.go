@@ -54,6 +54,31 @@ func toBlock4AVX512(x *[]float32, points []float32, step int, n int)
 //go:noescape
 func toFilter4AVX512(x *[]float32, points []float32, step int, n int)
 
+// fromBlock3AVX512 is fromBlock of package winograd's portable set.
+//
+//go:noescape
+func fromBlock3AVX512(points []float32, step int, x *[]float32, n int)
+
+// fromFilter3AVX512 is fromFilter of package winograd's portable set.
+//
+//go:noescape
+func fromFilter3AVX512(points []float32, step int, x *[]float32, n int)
+
+// toPatch3AVX512 is toPatch of package winograd's portable set.
+//
+//go:noescape
+func toPatch3AVX512(x *[]float32, points []float32, step int, n int)
+
+// toBlock3AVX512 is toBlock of package winograd's portable set.
+//
+//go:noescape
+func toBlock3AVX512(x *[]float32, points []float32, step int, n int)
+
+// toFilter3AVX512 is toFilter of package winograd's portable set.
+//
+//go:noescape
+func toFilter3AVX512(x *[]float32, points []float32, step int, n int)
+
 // fromPatch2AVX2 is fromPatch of package winograd's portable set.
 //
 //go:noescape
@@ -103,3 +128,28 @@ func toBlock4AVX2(x *[]float32, points []float32, step int, n int)
 //
 //go:noescape
 func toFilter4AVX2(x *[]float32, points []float32, step int, n int)
+
+// fromBlock3AVX2 is fromBlock of package winograd's portable set.
+//
+//go:noescape
+func fromBlock3AVX2(points []float32, step int, x *[]float32, n int)
+
+// fromFilter3AVX2 is fromFilter of package winograd's portable set.
+//
+//go:noescape
+func fromFilter3AVX2(points []float32, step int, x *[]float32, n int)
+
+// toPatch3AVX2 is toPatch of package winograd's portable set.
+//
+//go:noescape
+func toPatch3AVX2(x *[]float32, points []float32, step int, n int)
+
+// toBlock3AVX2 is toBlock of package winograd's portable set.
+//
+//go:noescape
+func toBlock3AVX2(x *[]float32, points []float32, step int, n int)
+
+// toFilter3AVX2 is toFilter of package winograd's portable set.
+//
+//go:noescape
+func toFilter3AVX2(x *[]float32, points []float32, step int, n int)

@@ -1,14 +1,14 @@
-// Package winograd holds the transforms of Winograd's minimal filtering algorithms F(2×2, 2×2) and F(4×4, 2×2) (Winograd
-// 1980; Lavin and Gray 2016). They compute the results of a correlation with a filter of 2×2, a tile of t×t results at a
-// time, from (t+1)² products, where the definition takes 4·t².
+// Package winograd holds the transforms of Winograd's minimal filtering algorithms F(2×2, 2×2), F(4×4, 2×2) and
+// F(3×3, 3×3) (Winograd 1980; Lavin and Gray 2016). They compute a correlation with an r×r filter in tiles of t×t
+// results. With s = t+r-1, a tile takes s² products, where the definition takes r²·t².
 //
-// The algorithm sees a row of results as the product of two polynomials: it takes the values of both at t+1 points,
-// multiplies the values, and finds the coefficients of the product. With the points 0, -1 and ∞, for t = 2, all factors
-// are 0 and ±1, so it rounds hardly more than the definition does. With 0, -1, ½, 2 and ∞, for t = 4, the error is
+// The algorithm sees a row of results as the product of two polynomials: it takes the values of both at s points,
+// multiplies the values, and finds the coefficients of the product. With the points 0, -1 and ∞, for s = 3, all factors
+// are 0 and ±1, so it rounds hardly more than the definition does. With 0, -1, ½, 2 and ∞, for s = 5, the error is
 // twice as large.
 //
-// Vocabulary. A point is also one of the (t+1)² products, numbered row by row. A patch is the (t+1)×(t+1) inputs of a
-// tile, a block its t×t results, and a filter is 2×2: each row by row, and each element a vector of channels. Seen as
+// Vocabulary. A point is also one of the s² products, numbered row by row. A patch is the s×s inputs of a
+// tile, a block its t×t results, and a filter is r×r: each row by row, and each element a vector of channels. Seen as
 // matrices, with d the patch, g the filter and y the block:
 //
 //	y = Aᵀ·((G·g·Gᵀ) ∘ (Bᵀ·d·B))·A
@@ -27,26 +27,38 @@ import (
 	"swath/trainer/nn/kernel"
 )
 
-// Tile is the size of a tile: how many results it has along either axis, [Small] or [Large].
+// Tile is the size of a tile: how many results it has along either axis. Each size belongs to one size of filter.
 type Tile int
 
 // The sizes of tiles.
 const (
-	Small Tile = 2
-	Large Tile = 4
+	Small  Tile = 2 // for 2×2 filters
+	Medium Tile = 3 // for 3×3 filters
+	Large  Tile = 4 // for 2×2 filters
 )
 
+// Filter is how many elements the filter has along either axis.
+func (t Tile) Filter() int {
+	if t == Medium {
+		return 3
+	}
+	return 2
+}
+
+// Taps is the number of elements of the filter.
+func (t Tile) Taps() int { return t.Filter() * t.Filter() }
+
+// Overlap is how many rows, or columns, the patches of adjacent tiles share.
+func (t Tile) Overlap() int { return t.Filter() - 1 }
+
 // Side is how many inputs, and points, a tile has along either axis.
-func (t Tile) Side() int { return int(t) + 1 }
+func (t Tile) Side() int { return int(t) + t.Overlap() }
 
 // Points is the number of products of a tile.
 func (t Tile) Points() int { return t.Side() * t.Side() }
 
 // MaxPoints is the number of points of the largest tile.
 const MaxPoints = 25
-
-// filterTaps is the number of elements of a filter.
-const filterTaps = 4
 
 // transforms are the functions for one size of tile. x points to the first of several slices, which lie one after the
 // other and have n ≥ 1 elements each.
@@ -56,7 +68,7 @@ type transforms struct {
 }
 
 // set is one implementation of the package.
-type set struct{ small, large transforms }
+type set struct{ small, medium, large transforms }
 
 // active returns the implementation that goes with the kernel set in use.
 func (t Tile) active() *transforms {
@@ -64,10 +76,14 @@ func (t Tile) active() *transforms {
 	if !ok {
 		s = &portable
 	}
-	if t == Large {
+	switch t {
+	case Large:
 		return &s.large
+	case Medium:
+		return &s.medium
+	default:
+		return &s.small
 	}
-	return &s.small
 }
 
 // FromPatch sets the points, step elements apart, to the points of a patch.
@@ -84,11 +100,11 @@ func (t Tile) FromBlock(points []float32, step int, block [][]float32) {
 
 // FromFilter sets the points, step elements apart, to the points of a filter.
 func (t Tile) FromFilter(points []float32, step int, filter [][]float32) {
-	n := t.check("FromFilter", filterTaps, filter, points, step)
+	n := t.check("FromFilter", t.Taps(), filter, points, step)
 	t.active().fromFilter(points, step, &filter[0], n)
 }
 
-// ToPatch sets a patch from points, step elements apart. It adds to the first row and the first column of the patch
+// ToPatch sets a patch from points, step elements apart. It adds to the first [Tile.Overlap] rows and columns of the patch
 // instead of setting them, because they overlap with the patches of the tiles above and to the left.
 func (t Tile) ToPatch(patch [][]float32, points []float32, step int) {
 	n := t.check("ToPatch", t.Points(), patch, points, step)
@@ -103,14 +119,14 @@ func (t Tile) ToBlock(block [][]float32, points []float32, step int) {
 
 // ToFilter sets a filter from points, step elements apart.
 func (t Tile) ToFilter(filter [][]float32, points []float32, step int) {
-	n := t.check("ToFilter", filterTaps, filter, points, step)
+	n := t.check("ToFilter", t.Taps(), filter, points, step)
 	t.active().toFilter(&filter[0], points, step, n)
 }
 
 // check returns the length of the vectors. It panics unless there are count vectors of equal length, and points of that
 // length fit.
 func (t Tile) check(name string, count int, vectors [][]float32, points []float32, step int) int {
-	if t != Small && t != Large || len(vectors) != count {
+	if t < Small || t > Large || len(vectors) != count {
 		panic(fmt.Sprintf("winograd.%s: %d vectors for a tile of %d×%d", name, len(vectors), t, t))
 	}
 	n := len(vectors[0])

@@ -46,7 +46,7 @@ func numbers(r *rand.Rand, n int) []float32 {
 	return x
 }
 
-var tiles = []Tile{Small, Large}
+var tiles = []Tile{Small, Medium, Large}
 
 // TestAlgorithm correlates random patches with random filters by their points, and compares with the definition, for
 // vectors that end within a register and at its end.
@@ -55,7 +55,7 @@ func TestAlgorithm(t *testing.T) {
 		r := rand.New(rand.NewPCG(1, 2))
 		for _, tile := range tiles {
 			for _, n := range []int{1, 7, 8, 15, 16, 17, 48, 67} {
-				d, g, y := vectors(r, tile.Points(), n), vectors(r, 4, n), vectors(r, int(tile*tile), n)
+				d, g, y := vectors(r, tile.Points(), n), vectors(r, tile.Taps(), n), vectors(r, int(tile*tile), n)
 				step := n + 3
 				v, u := make([]float32, tile.Points()*step), make([]float32, tile.Points()*step)
 				tile.FromPatch(v, step, d)
@@ -69,7 +69,7 @@ func TestAlgorithm(t *testing.T) {
 						row, col := j/int(tile), j%int(tile)
 						want := 0.0
 						for k := range g {
-							want += float64(d[(row+k/2)*tile.Side()+col+k%2][i]) * float64(g[k][i])
+							want += float64(d[(row+k/tile.Filter())*tile.Side()+col+k%tile.Filter()][i]) * float64(g[k][i])
 						}
 						if got := float64(y[j][i]); !(math.Abs(got-want) < 3e-5) {
 							t.Fatalf("tile of %d, %d elements: result %d of element %d is %v, want %v", tile, n, j, i, got, want)
@@ -95,7 +95,7 @@ func TestTransposes(t *testing.T) {
 			}{
 				{"patch", tile.Points(), tile.FromPatch, tile.ToPatch},
 				{"block", int(tile * tile), tile.FromBlock, tile.ToBlock},
-				{"filter", 4, tile.FromFilter, tile.ToFilter},
+				{"filter", tile.Taps(), tile.FromFilter, tile.ToFilter},
 			} {
 				x, m := vectors(r, pair.count, n), numbers(r, tile.Points()*n)
 				points := make([]float32, len(m))
@@ -122,7 +122,7 @@ func TestTransposes(t *testing.T) {
 	})
 }
 
-// TestToPatchAdds: the first row and the first column are added to what is there, everything else is overwritten.
+// TestToPatchAdds: the overlapping rows and columns are added to what is there, everything else is overwritten.
 func TestToPatchAdds(t *testing.T) {
 	eachSet(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(7, 8))
@@ -136,7 +136,7 @@ func TestToPatchAdds(t *testing.T) {
 			tile.ToPatch(tens, m, 1)
 			for i := range zeros {
 				want := zeros[i][0]
-				if i < tile.Side() || i%tile.Side() == 0 {
+				if i/tile.Side() < tile.Overlap() || i%tile.Side() < tile.Overlap() {
 					want = 10 + want
 				}
 				if tens[i][0] != want {
@@ -156,7 +156,7 @@ func TestSetsAgree(t *testing.T) {
 		for _, tile := range tiles {
 			for _, n := range []int{1, 5, 16, 33} {
 				points := slices.Repeat([]float32{-7}, tile.Points()*(n+2)+5)
-				patch, block, filter := vectors(r, tile.Points(), n), vectors(r, int(tile*tile), n), vectors(r, 4, n)
+				patch, block, filter := vectors(r, tile.Points(), n), vectors(r, int(tile*tile), n), vectors(r, tile.Taps(), n)
 				tile.FromPatch(points, n+2, patch)
 				all = append(all, points...)
 				tile.FromBlock(points, n+1, block)
@@ -189,7 +189,7 @@ func TestWrongLengthsPanic(t *testing.T) {
 		"too few vectors":   func() { Large.FromBlock(enough, 4, patch[:15]) },
 		"too many vectors":  func() { Small.ToFilter(patch[:5], enough, 4) },
 		"memory before":     func() { Small.ToBlock(patch[:4], enough, -4) },
-		"a size unheard of": func() { Tile(3).ToBlock(patch[:9], enough, 4) },
+		"a size unheard of": func() { Tile(1).ToBlock(patch[:1], enough, 4) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() {

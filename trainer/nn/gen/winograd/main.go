@@ -24,14 +24,19 @@ func main() {
 	for _, i := range []*set{{isa.AVX512}, {isa.AVX2}} {
 		i.from("fromPatch2", 3, 3, i.patchSmall)
 		i.from("fromBlock2", 2, 3, i.blockSmall)
-		i.to("toPatch2", 3, 3, true, i.patchSmallT)
-		i.to("toBlock2", 2, 3, false, i.blockSmallT)
+		i.to("toPatch2", 3, 3, 1, i.patchSmallT)
+		i.to("toBlock2", 2, 3, 0, i.blockSmallT)
 		i.from("fromPatch4", 5, 5, i.patchLarge)
 		i.from("fromBlock4", 4, 5, i.blockLarge)
 		i.from("fromFilter4", 2, 5, i.filterLarge)
-		i.to("toPatch4", 5, 5, true, i.patchLargeT)
-		i.to("toBlock4", 4, 5, false, i.blockLargeT)
-		i.to("toFilter4", 2, 5, false, i.filterLargeT)
+		i.to("toPatch4", 5, 5, 1, i.patchLargeT)
+		i.to("toBlock4", 4, 5, 0, i.blockLargeT)
+		i.to("toFilter4", 2, 5, 0, i.filterLargeT)
+		i.from("fromBlock3", 3, 5, i.blockMedium)
+		i.from("fromFilter3", 3, 5, i.filterMedium)
+		i.to("toPatch3", 5, 5, 2, i.patchLargeT)
+		i.to("toBlock3", 3, 5, 0, i.blockMediumT)
+		i.to("toFilter3", 3, 5, 0, i.filterMediumT)
 	}
 	Generate()
 }
@@ -110,6 +115,43 @@ func (i *set) filterLargeT(m []reg.VecVirtual, result func(int, reg.VecVirtual))
 	result(1, i.add(m[4], i.times(ninth, i.plus(m[2], 2, i.sub(m[3], m[1])))))
 }
 
+func (i *set) blockMedium(y []reg.VecVirtual, result func(int, reg.VecVirtual)) {
+	result(1, i.sub(i.add(y[0], y[2]), y[1]))
+	result(2, i.plus(i.plus(y[2], 2, y[1]), 4, y[0]))
+	result(3, i.plus(i.plus(y[0], 2, y[1]), 4, y[2]))
+	result(0, y[0])
+	result(4, y[2])
+}
+
+func (i *set) blockMediumT(m []reg.VecVirtual, result func(int, reg.VecVirtual)) {
+	result(0, i.plus(i.add(i.add(m[0], m[1]), m[3]), 4, m[2]))
+	result(2, i.plus(i.add(i.add(m[4], m[1]), m[2]), 4, m[3]))
+	sum := i.add(m[2], m[3])
+	result(1, i.sub(i.add(sum, sum), m[1]))
+}
+
+// filterScale multiplies the three inner points by the factors in which filterMedium differs from blockMedium.
+func (i *set) filterScale(j int, v reg.VecVirtual) reg.VecVirtual {
+	switch j {
+	case 1:
+		return i.times(2*ninth, v)
+	case 2, 3:
+		return i.times(ninth, v)
+	}
+	return v
+}
+
+func (i *set) filterMedium(g []reg.VecVirtual, result func(int, reg.VecVirtual)) {
+	i.blockMedium(g, func(j int, v reg.VecVirtual) { result(j, i.filterScale(j, v)) })
+}
+
+func (i *set) filterMediumT(m []reg.VecVirtual, result func(int, reg.VecVirtual)) {
+	for j, v := range m {
+		m[j] = i.filterScale(j, v)
+	}
+	i.blockMediumT(m, result)
+}
+
 // from writes the transform to side×side points of squares of size×size vectors.
 func (i *set) from(name string, size, side int, f line) {
 	i.function(name, "func(points []float32, step int, x *[]float32, n int)")
@@ -125,9 +167,9 @@ func (i *set) from(name string, size, side int, f line) {
 	})
 }
 
-// to writes the transform of side×side points to squares of size×size vectors. With adds, it adds to the first row and
-// the first column instead of setting them.
-func (i *set) to(name string, size, side int, adds bool, f line) {
+// to writes the transform of side×side points to squares of size×size vectors. It adds to the first overlap rows
+// and columns instead of setting them.
+func (i *set) to(name string, size, side, overlap int, f line) {
 	i.function(name, "func(x *[]float32, points []float32, step int, n int)")
 	points, x := i.points(side), pointer("x")
 	hold := i.hold(side * size)
@@ -144,7 +186,7 @@ func (i *set) to(name string, size, side int, adds bool, f line) {
 			},
 			func(r, c int, v reg.VecVirtual) {
 				to := at(slice(x, r*size+c))
-				if adds && (r == 0 || c == 0) {
+				if r < overlap || c < overlap {
 					v = i.add(i.Load(to, mask), v)
 				}
 				i.Store(v, mask, to)
