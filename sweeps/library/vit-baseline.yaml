@@ -40,4 +40,4 @@ claims:
   - claim: Test accuracy is near 0.6.
     near: {test_accuracy: 0.6}
     within: 0.05
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

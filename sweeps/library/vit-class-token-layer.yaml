@@ -40,4 +40,4 @@ parameters:
 claims:
   - claim: Later class tokens are better.
     larger_is_better: class_token_layer
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

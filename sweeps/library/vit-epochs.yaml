@@ -43,5 +43,5 @@ claims:
   - claim: Test accuracy stays near 0.6 while training accuracy goes to 1.
     near: {test_accuracy: 0.6, train_accuracy: 1}
     within: 0.05
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
     at: {epochs: 30}

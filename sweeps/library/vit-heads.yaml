@@ -42,4 +42,4 @@ claims:
   - claim: Heads show no pattern.
     no_effect: heads
     within: 0.01
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

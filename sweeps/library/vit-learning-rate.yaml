@@ -38,4 +38,4 @@ parameters:
 claims:
   - claim: 1e-4 is the right learning rate (our hypothesis).
     best: {learning_rate: 1e-4}
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

@@ -39,4 +39,4 @@ parameters:
 claims:
   - claim: Patch 4 is slightly best at equal width, too (our hypothesis).
     best: {patch_size: 4}
-    noise: 0.01 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

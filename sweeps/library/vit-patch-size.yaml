@@ -42,8 +42,8 @@ constraints:
 claims:
   - claim: Patch 4 is slightly best.
     best: {patch_size: 4}
-    noise: 0.01 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
   - claim: Patch sizes 2 to 16 do almost equally well.
     no_effect: patch_size
     within: 0.05
-    noise: 0.01 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

@@ -39,7 +39,7 @@ parameters:
 claims:
   - claim: A wider embedding is more accurate.
     larger_is_better: embed_dim
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline
   - claim: A wider MLP is more accurate.
     larger_is_better: mlp_dim
-    noise: 0.005 # the assumed standard deviation between seeds
+    noise: 0.0043 # the standard deviation between three seeds of vit-baseline

@@ -67,28 +67,42 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 	}
 }
 
-// TestLibraryUsesMeasuredNoise checks that the full-size GAN sweeps judge swd with the standard deviation of the baseline's exported seeds.
+// TestLibraryUsesMeasuredNoise checks that the full-size sweeps judge their objective with the standard deviation of the baseline's
+// exported seeds.
 func TestLibraryUsesMeasuredNoise(t *testing.T) {
 	t.Parallel()
-	home := t.TempDir()
-	harness.Swath(t, "import", "../../docs/findings/dcgan-baseline", "--goal", "minimize", "--home", home).Want(t, 0)
+	for baseline, studies := range map[string][]string{
+		"dcgan-baseline": {"dcgan-epochs", "dcgan-feature-maps", "dcgan-learning-rate", "dcgan-style"},
+		"vit-baseline": {
+			"vit-class-token-layer", "vit-heads", "vit-learning-rate", "vit-patch-size", "vit-patch-size-equal-width", "vit-width",
+		},
+	} {
+		measured := fmt.Sprintf("%.2g", noiseOf(t, baseline))
+		for _, name := range studies {
+			for _, claim := range librarySweep(t, name).Claims {
+				if claim.Kind != spec.Near && fmt.Sprint(claim.Noise) != measured {
+					t.Errorf("@%s judges %q with a noise of %v, but the measured noise is %s", name, claim.Text, claim.Noise, measured)
+				}
+			}
+		}
+	}
+}
+
+// noiseOf returns the standard deviation of the objective between the exported seeds of a baseline.
+func noiseOf(t *testing.T, baseline string) float64 {
+	t.Helper()
+	objective, home := objectiveOf(t, baseline), t.TempDir()
+	harness.Swath(t, "import", "../../docs/findings/"+baseline, "--goal", objective.goal, "--home", home).Want(t, 0)
 	var n, sum, squares float64
-	for line := range strings.Lines(harness.Swath(t, "results", "dcgan-baseline", "--json", "--home", home).Want(t, 0).Out) {
+	for line := range strings.Lines(harness.Swath(t, "results", baseline, "--json", "--home", home).Want(t, 0).Out) {
 		var trial struct{ Best map[string]float64 }
 		if err := json.Unmarshal([]byte(line), &trial); err != nil {
 			t.Fatal(err)
 		}
-		swd := trial.Best["swd"]
-		n, sum, squares = n+1, sum+swd, squares+swd*swd
+		value := trial.Best[objective.name]
+		n, sum, squares = n+1, sum+value, squares+value*value
 	}
-	measured := fmt.Sprintf("%.1f", math.Sqrt((squares-sum*sum/n)/(n-1)))
-	for _, name := range []string{"dcgan-epochs", "dcgan-feature-maps", "dcgan-learning-rate", "dcgan-style"} {
-		for _, claim := range librarySweep(t, name).Claims {
-			if claim.Kind != spec.Near && fmt.Sprint(claim.Noise) != measured {
-				t.Errorf("@%s judges %q with a noise of %v, but the measured noise is %s", name, claim.Text, claim.Noise, measured)
-			}
-		}
-	}
+	return math.Sqrt((squares - sum*sum/n) / (n - 1))
 }
 
 // verdictRow matches the claim and the verdict in a table row, which the page writes as reports do.
