@@ -59,8 +59,8 @@ type published struct {
 	claim     int
 	noise     float64
 	objective string
-	parameter string                         // the one that the sweep varies
-	results   map[float64]map[string]float64 // by the parameter's value, then by metric
+	parameter string                        // the one that the sweep varies
+	results   map[string]map[string]float64 // by the parameter's normalized value, then by metric
 }
 
 func publishedIn(t *testing.T, section, claim string) published {
@@ -79,7 +79,7 @@ func publishedIn(t *testing.T, section, claim string) published {
 	}
 	s := published{
 		source: string(study.Source), claim: at, noise: file.Claims[at].Noise, objective: file.Objective.Name,
-		parameter: file.Claims[0].Parameter, results: map[float64]map[string]float64{},
+		parameter: file.Claims[0].Parameter, results: map[string]map[string]float64{},
 	}
 	table := resultTable.FindStringSubmatch(section)
 	for column, value := range strings.Split(table[1], "|") {
@@ -95,9 +95,18 @@ func publishedIn(t *testing.T, section, claim string) published {
 				metrics[metric] = parsed(t, mean)
 			}
 		}
-		s.results[parsed(t, value)] = metrics
+		s.results[normalized(value)] = metrics
 	}
 	return s
+}
+
+// normalized makes the page's spelling of a parameter's value match the sweep file's: 2e-4 and 0.0002, or DCGAN and dcgan.
+func normalized(value string) string {
+	value = strings.ToLower(strings.TrimSpace(value))
+	if n, err := strconv.ParseFloat(value, 64); err == nil {
+		return fmt.Sprint(n)
+	}
+	return value
 }
 
 func parsed(t *testing.T, text string) float64 {
@@ -114,7 +123,7 @@ func (s published) verdict(t *testing.T, seeds int, noise func() float64) claims
 	t.Helper()
 	return judged(t, fmt.Sprintf("%s\nrepeat: %d\n", s.source, seeds), func(p sweeps.Params) map[string]float64 {
 		value, _ := p.Get(s.parameter)
-		metrics := maps.Clone(s.results[parsed(t, fmt.Sprint(value))])
+		metrics := maps.Clone(s.results[normalized(fmt.Sprint(value))])
 		if metrics != nil {
 			metrics[s.objective] += noise()
 		}
