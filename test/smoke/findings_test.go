@@ -50,7 +50,7 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 
 			verdicts := verdictRow.FindAllString(section, -1)
 			if len(verdicts) == 0 {
-				return // a baseline has no claims
+				return // the DCGAN baseline has no claims
 			}
 			file := filepath.Join(t.TempDir(), "report.md")
 			harness.Swath(t, "report", name, "--claims", "@"+name, "-o", file, "--home", home).Want(t, 0)
