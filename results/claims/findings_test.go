@@ -59,7 +59,7 @@ type published struct {
 	claim     int
 	noise     float64
 	objective string
-	parameter string                        // the one that the sweep varies
+	parameter string                        // the one that the sweep varies; empty for a baseline
 	results   map[string]map[string]float64 // by the parameter's normalized value, then by metric
 }
 
@@ -82,8 +82,16 @@ func publishedIn(t *testing.T, section, claim string) published {
 		parameter: file.Claims[0].Parameter, results: map[string]map[string]float64{},
 	}
 	table := resultTable.FindStringSubmatch(section)
-	for column, value := range strings.Split(table[1], "|") {
-		metrics := map[string]float64{}
+	values := strings.Split(table[1], "|")
+	if s.parameter == "" { // a baseline's columns are seeds of one configuration, so they are averaged
+		values = make([]string, len(values))
+	}
+	columns := map[string]float64{}
+	for column, value := range values {
+		value = normalized(value)
+		if columns[value]++; s.results[value] == nil {
+			s.results[value] = map[string]float64{}
+		}
 		for i, row := range strings.Split(strings.TrimSpace(table[2]), "\n") {
 			cells := strings.Split(row, "|")[1:]
 			metric := map[string]string{"D(x)": "d_x", "D(G(z))": "d_g_z1"}[strings.TrimSpace(cells[0])]
@@ -92,10 +100,9 @@ func publishedIn(t *testing.T, section, claim string) published {
 			}
 			if metric != "" {
 				mean, _, _ := strings.Cut(cells[1+column], "±")
-				metrics[metric] = parsed(t, mean)
+				s.results[value][metric] += (parsed(t, mean) - s.results[value][metric]) / columns[value]
 			}
 		}
-		s.results[normalized(value)] = metrics
 	}
 	return s
 }
@@ -122,8 +129,11 @@ func parsed(t *testing.T, text string) float64 {
 func (s published) verdict(t *testing.T, seeds int, noise func() float64) claims.Verdict {
 	t.Helper()
 	return judged(t, fmt.Sprintf("%s\nrepeat: %d\n", s.source, seeds), func(p sweeps.Params) map[string]float64 {
-		value, _ := p.Get(s.parameter)
-		metrics := maps.Clone(s.results[normalized(fmt.Sprint(value))])
+		column := ""
+		if value, ok := p.Get(s.parameter); ok {
+			column = normalized(fmt.Sprint(value))
+		}
+		metrics := maps.Clone(s.results[column])
 		if metrics != nil {
 			metrics[s.objective] += noise()
 		}
