@@ -17,6 +17,7 @@ import (
 	"swath/cli/home"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/claims"
 	"swath/results/figures"
 	"swath/results/plot"
 	"swath/results/report"
@@ -82,10 +83,16 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 		if err != nil {
 			return err
 		}
+		claimed := s.File
 		if opt.claims != "" {
-			if s.Claims, err = a.claimsOf(opt.claims); err != nil {
+			if claimed, err = a.claimsFile(opt.claims); err != nil {
 				return err
 			}
+		}
+		if opt.where == "" {
+			s.Claims = claims.Of(claimed)
+		} else { // the filter may exclude values on purpose
+			s.Claims = claimed.Claims
 		}
 		list = append(list, s)
 	}
@@ -121,7 +128,7 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 	if where != "" && len(found.Rows) == 0 {
 		return s, fmt.Errorf("%w: no trial of %s matches --where '%s'", sweeps.ErrNotFound, st.Name, tabular.Clean(where))
 	}
-	s = report.Sweep{SweepStatus: st, File: file, Claims: file.Claims, Rows: found.Rows, Where: where}
+	s = report.Sweep{SweepStatus: st, File: file, Rows: found.Rows, Where: where}
 	if s.Files, err = pictures(ctx, cl, st, found.Rows, images); err != nil {
 		return s, err
 	}
@@ -194,8 +201,8 @@ func openArtifact(ctx context.Context, cl *home.Client) func(figures.File) ([]by
 	}
 }
 
-// claimsOf reads the claims of another sweep file.
-func (a *commands) claimsOf(name string) ([]spec.Claim, error) {
+// claimsFile reads the sweep file that --claims names.
+func (a *commands) claimsFile(name string) (*spec.Spec, error) {
 	source, err := a.files.ReadSource(name)
 	if err != nil {
 		return nil, err
@@ -210,7 +217,7 @@ func (a *commands) claimsOf(name string) ([]spec.Claim, error) {
 	if len(file.Claims) == 0 {
 		return nil, fmt.Errorf("%w: --claims: %s has no claims", sweeps.ErrInvalid, tabular.Clean(name))
 	}
-	return file.Claims, nil
+	return file, nil
 }
 
 // writeMarkdown writes the pictures into a folder beside the report, then the report.
