@@ -61,6 +61,8 @@ func translate(e entry, entries []entry) (t translation, ok bool) {
 		return translation{"metric", "replace it with " + metricLine(entries)}, true
 	case slices.Contains(objectiveKeys, e.key) && e.value.Kind == yaml.ScalarNode && !isNull(e.value) && valueOf(entries, "metric") == nil:
 		return translation{"metric", "replace it with " + metricLine(entries)}, true
+	case e.key == "target" && slices.Contains([]string{"!!int", "!!float"}, e.value.ShortTag()): // a text may name a column of the data
+		return translateTarget(e, entries), true
 	case foreignKeys[e.key] == "resources" && e.value.Kind == yaml.ScalarNode:
 		return translation{"resources", fmt.Sprintf("replace it with resources: {%s: %s}", e.key, inLine(e.value))}, true
 	}
@@ -228,6 +230,17 @@ func metricLine(entries []entry) string {
 	setEntry(metric, "name", inFlow(name))
 	setEntry(metric, "goal", nodeOf(string(cmp.Or(foreignGoal(entries), usualGoal(name.Value)))))
 	return "metric: " + onLine(metric)
+}
+
+// translateTarget moves a top-level target into the file's metric.
+func translateTarget(e entry, entries []entry) translation {
+	metric := valueOf(entries, "metric")
+	if metric == nil || metric.Kind != yaml.MappingNode {
+		return translation{"metric", "target is a key of metric"}
+	}
+	metric = inFlow(metric)
+	setEntry(metric, "target", inFlow(e.value))
+	return translation{"metric", "move it into the metric, as in metric: " + onLine(metric)}
 }
 
 // translateGoals translates the directions of a multi-objective study.

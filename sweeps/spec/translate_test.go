@@ -50,6 +50,7 @@ func TestHintsCanBePasted(t *testing.T) {
 		{whole, "early_stopping: {monitor: loss, patience: 4, min_delta: 0.01}", "early_terminate: {type: plateau, patience: 4, min_delta: 0.01}"},
 		{whole, "gpus: 2", "resources: {gpus: 2}"},
 		{noMetric, "metric: {name: score, target: 9}\ndirection: maximize", "metric: {name: score, target: 9, goal: maximize}"},
+		{noMetric, "metric: {name: loss, goal: minimize}\ntarget: 0.1", "metric: {name: loss, goal: minimize, target: 0.1}"},
 		{noMetric, "metric: score\nmode: max", "metric: {name: score, goal: maximize}"},
 		{noMetric, "metric: {name: score, mode: max}", "metric: {name: score, goal: maximize}"},
 		{noMetric, "monitor: score\ngreater_is_better: true", "metric: {name: score, goal: maximize}"},
