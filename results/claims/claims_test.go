@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -358,5 +359,15 @@ func TestDerivedParametersOfAnotherFile(t *testing.T) {
 	add(4, 24, 0, 0.7)
 	if got = claims.Judge(imported, original.Claims, rows)[0]; got.Verdict != claims.Undecided || !strings.Contains(got.Measured[0], "+0.1000") {
 		t.Errorf("with an independent width, the claim is %s: %s", got.Verdict, got.Measured)
+	}
+}
+
+// Many values of a parameter are joined into ranges, and the ends of a trend must stay readable.
+func TestTrendOverRanges(t *testing.T) {
+	found := judged(t, `{method: random, run_cap: 40, trainer: fake, metric: {name: loss, goal: minimize},
+parameters: {x: {min: 1.0, max: 9.0}, y: {min: 1.0, max: 9.0}}, claims: [{claim: a, smaller_is_better: x}]}`,
+		func(p sweeps.Params) map[string]float64 { return map[string]float64{"loss": p["x"].(float64)} })
+	if said := found[0].Measured[0]; !regexp.MustCompile(`^Linear trend from x \(\S+ to \S+\) to \(\S+ to \S+\): `).MatchString(said) {
+		t.Error(said)
 	}
 }

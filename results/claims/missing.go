@@ -35,8 +35,8 @@ func (j *judge) missing(r *results.Row) string {
 	return ""
 }
 
-// unlessMissing returns the verdict, or Undecided if a trial without a result could contradict it. matters reports whether a trial
-// with this value of the claim's parameter could, given that it diverged or is missing for another reason.
+// unlessMissing returns the verdict, or Undecided if a trial that has no result or was never created could contradict it. matters reports
+// whether a trial with this value of the claim's parameter could, given that it diverged or is missing for another reason.
 func (j *judge) unlessMissing(v Verdict, matters func(value any, diverged bool) bool) Verdict {
 	if v == Undecided {
 		return v
@@ -47,6 +47,9 @@ func (j *judge) unlessMissing(v Verdict, matters func(value any, diverged bool) 
 		if why := j.missing(r); why != "" && matters(value, why == diverged) {
 			j.lost[r.Index], v = why, Undecided
 		}
+	}
+	if slices.ContainsFunc(j.untried, func(value any) bool { return matters(value, false) }) {
+		return Undecided
 	}
 	return v
 }
@@ -62,7 +65,7 @@ func between(f *analysis.Factor, winner, loser int) func(any, bool) bool {
 	}
 }
 
-// sayMissing lists the missing trials that made the claim undecided.
+// sayMissing lists the missing trials and the untried values that made the claim undecided.
 func (j *judge) sayMissing() {
 	counts := make([]int, len(reasons))
 	for _, why := range j.lost {
@@ -76,5 +79,12 @@ func (j *judge) sayMissing() {
 	}
 	if each != nil {
 		j.say("Missing trials could change the verdict (%s). Rerun them, or exclude them with `at` or `--where`", strings.Join(each, ", "))
+	}
+	var values []string
+	for _, v := range j.untried {
+		values = append(values, valueText(v))
+	}
+	if values != nil {
+		j.say("The claim also covers values of %s that no trial has: %s", j.claim.Parameter, abridged(values))
 	}
 }

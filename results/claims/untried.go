@@ -2,6 +2,7 @@ package claims
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 // maxPoints limits the grid points that Of visits, because a grid with a run_cap may have billions.
 const maxPoints = 100_000
 
-// Of returns the claims of a sweep file, each with the values of its parameter that the file's grid includes. A sweep may have no trial
-// with some of them: run_cap or target may have ended it, or it may come from another file.
+// Of returns the claims of a sweep file, each with the cases of the file's grid that it covers. A sweep may have no trial for some of
+// them: run_cap or target may have ended it, or it may come from another file.
 func Of(file *spec.Spec) []spec.Claim {
 	list := slices.Clone(file.Claims)
 	if len(list) == 0 || file.Method != spec.Grid {
@@ -22,11 +23,19 @@ func Of(file *spec.Spec) []spec.Claim {
 	}
 	plan, err := file.Plan()
 	if err != nil {
-		return list // a file without trials has no values
+		return list // a file without trials has no cases
+	}
+	for _, p := range file.Space.Parameters() {
+		role := file.RoleOf(p.Name)
+		for i := range list {
+			if p.Size > 1 && role.Role == spec.Separate && role.Follows == "" && p.Name != list[i].Parameter {
+				list[i].Separate = append(list[i].Separate, p.Name)
+			}
+		}
 	}
 	type key struct {
 		claim int
-		value string
+		gridCase
 	}
 	seen := map[key]bool{}
 	for index := range min(plan.Size(), maxPoints) {
@@ -35,47 +44,80 @@ func Of(file *spec.Spec) []spec.Claim {
 			continue // excluded by a constraint
 		}
 		for i, claim := range list {
-			if claim.Kind == spec.Near || !applies(claim, &results.Row{Params: point.Params}) {
-				continue
-			}
-			v, _ := point.Params.Get(claim.Parameter)
-			if k := (key{i, valueText(v)}); !seen[k] {
-				seen[k], list[i].Values = true, append(list[i].Values, v)
+			if k := (key{i, caseOf(claim, point.Params)}); !seen[k] && covers(claim, point.Params) {
+				seen[k], list[i].Cases = true, append(list[i].Cases, point.Params)
 			}
 		}
 	}
 	return list
 }
 
+// covers reports whether a grid point has a value that the claim compares.
+func covers(claim spec.Claim, point sweeps.Params) bool {
+	if claim.Kind == spec.Near || !applies(claim, &results.Row{Params: point}) {
+		return false
+	}
+	v, _ := point.Get(claim.Parameter)
+	return isRival(claim, v) || equal(v, claim.Value)
+}
+
+// gridCase identifies a value of a claim's parameter within one part of a sweep.
+type gridCase struct {
+	part  string // the separate parameters with their values, as in "dataset mnist"
+	value string
+}
+
+func caseOf(claim spec.Claim, params sweeps.Params) gridCase {
+	var part []string
+	for _, name := range claim.Separate {
+		v, _ := params.Get(name)
+		part = append(part, name+" "+valueText(v))
+	}
+	v, _ := params.Get(claim.Parameter)
+	return gridCase{strings.Join(part, " and "), valueText(v)}
+}
+
 // valueText formats a parameter's value so that 4 and 4.0 are equal.
 func valueText(v any) string { return sweeps.FormatValue(sweeps.Whole(v)) }
 
-// allowForUntried makes a finding undecided if a value that no trial has could change its verdict.
-func (f *Finding) allowForUntried(rows []results.Row) {
-	claim := f.Claim
-	refuted := f.Verdict == NotSupported && (claim.Kind == spec.Best || claim.Kind == spec.NoEffect) // one comparison is enough for these
-	if refuted || len(claim.Values) == 0 || len(claim.Than) > 0 {
-		return
-	}
-	tried := map[string]bool{}
+// untried holds the values that a claim covers but no trial has, by part of the sweep.
+type untried map[string][]any
+
+func findUntried(claim spec.Claim, rows []results.Row) untried {
+	tried := map[gridCase]bool{}
 	for i := range rows {
-		v, _ := rows[i].Params.Get(claim.Parameter)
-		tried[valueText(v)] = true
+		tried[caseOf(claim, rows[i].Params)] = true
 	}
-	var untried []string
-	for _, v := range claim.Values {
-		if text := valueText(v); !tried[text] {
-			untried = append(untried, text)
+	u := untried{}
+	for _, point := range claim.Cases {
+		if c := caseOf(claim, point); !tried[c] {
+			v, _ := point.Get(claim.Parameter)
+			u[c.part] = append(u[c.part], sweeps.Whole(v))
 		}
 	}
-	if len(untried) == 0 {
-		return
+	return u
+}
+
+// take removes and returns the values of the parts that the trials belong to.
+func (u untried) take(claim spec.Claim, rows []results.Row) (values []any) {
+	for i := range rows {
+		part := caseOf(claim, rows[i].Params).part
+		values = append(values, u[part]...)
+		delete(u, part)
 	}
+	return values
+}
+
+// parts returns the names of the parts that have not been taken, and so have no trial at all.
+func (u untried) parts() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(u)), func(part string) bool { return part == "" })
+}
+
+// abridged lists the first few items, and counts the others.
+func abridged(items []string) string {
 	const shown = 5
-	names := strings.Join(untried[:min(len(untried), shown)], ", ")
-	if len(untried) > shown {
-		names += fmt.Sprintf(" and %d more", len(untried)-shown)
+	if len(items) <= shown {
+		return strings.Join(items, ", ")
 	}
-	f.Verdict = Undecided
-	f.Measured = append(f.Measured, fmt.Sprintf("The claim also covers values of %s that no trial has: %s.", claim.Parameter, names))
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
 }

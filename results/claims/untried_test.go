@@ -49,3 +49,37 @@ func TestValuesWithoutTrials(t *testing.T) {
 		}
 	}
 }
+
+// A claim must hold on each dataset, so the trials of one dataset do not stand in for those of another.
+func TestValuesWithoutTrialsOnOneDataset(t *testing.T) {
+	for _, c := range []struct {
+		trials, claim string // a trial is a dataset and a value of x; a larger x is better
+		want          claims.Verdict
+		said          string
+	}{
+		{"a1 a2 a3 b1 b2 b3", "best: {x: 3}", claims.Supported, ""},
+		{"a1 a2 a3 b2 b3", "best: {x: 3}", claims.Undecided, "values of x that no trial has: 1."},
+		{"a1 a2 a3 b2 b3", "best: {x: 3}, than: 2", claims.Supported, ""},
+		{"a1 a2 a3 b2 b3", "best: {x: 3}, at: {dataset: a}", claims.Supported, ""},
+		{"a1 a2 a3 b2 b3", "smaller_is_better: x", claims.NotSupported, "values of x that no trial has: 1."},
+		{"a1 a2 a3", "best: {x: 3}", claims.Undecided, "cases that no trial has: dataset b."},
+		{"a1 a2 a3", "best: {x: 3}, than: 2", claims.Undecided, "cases that no trial has: dataset b."},
+		{"a1 a2 a3", "best: {x: 1}", claims.NotSupported, ""},
+	} {
+		file, _, err := spec.Read([]byte("method: grid\ntrainer: vit\nmetric: {name: accuracy, goal: maximize}\n"+
+			"parameters: {dataset: {values: [a, b]}, x: {values: [1, 2, 3]}}\nclaims: [{claim: a, noise: 0.01, "+c.claim+"}]\n"), "test.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var rows []results.Row
+		for i, trial := range strings.Fields(c.trials) {
+			x := int64(trial[1] - '0')
+			m := map[string]float64{"accuracy": float64(x)}
+			rows = append(rows, results.Row{Index: int64(i), State: sweeps.TrialFinished, Params: sweeps.Params{"dataset": trial[:1], "x": x}, Metrics: m, Best: m})
+		}
+		f := claims.Judge(file, claims.Of(file), rows)[0]
+		if _, said, _ := strings.Cut(strings.Join(f.Measured, " "), "The claim also covers "); f.Verdict != c.want || said != c.said {
+			t.Errorf("with the trials %s, %s is %s: %s\nwant %s: %s", c.trials, c.claim, f.Verdict, f.Measured, c.want, c.said)
+		}
+	}
+}

@@ -31,8 +31,10 @@ type Claim struct {
 	// Derived names the parameters that the claim's file computes from others. They change with Parameter, which another sweep, such
 	// as an imported one, may not know.
 	Derived []string
-	// Values are the values of Parameter that the claim covers. Finding them means expanding the grid, so Parse leaves them empty.
-	Values []any
+	// Cases has one grid point for each value of Parameter that the claim covers, and each combination of the parameters in Separate.
+	// Finding them means expanding the grid, so Parse leaves both empty.
+	Cases    []sweeps.Params
+	Separate []string
 }
 
 // Expected is the value that a metric is expected to have.

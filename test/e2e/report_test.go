@@ -66,3 +66,29 @@ func TestFiguresWhereSomeTrialsLackTheMetric(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// run_cap ends the grid before its last value. The claim is undecided until an edit lets that value run, or --where excludes it.
+func TestClaimWaitsForTheWholeGrid(t *testing.T) {
+	t.Parallel()
+	const sweep = `name: capped
+command: [sh, -c, 'echo "loss=$0"', "${x}"]
+method: grid
+metric: {name: loss, goal: minimize}
+parameters: {x: {values: [1, 2, 3]}}
+claims: [{claim: One is best., best: {x: 1}, noise: 0.01}]
+`
+	home := t.TempDir()
+	check := func(want string, flags ...string) {
+		t.Helper()
+		path := filepath.Join(t.TempDir(), "report.md")
+		harness.Swath(t, append([]string{"report", "capped", "-o", path, "--home", home}, flags...)...).Want(t, 0)
+		if report, err := os.ReadFile(path); err != nil || !strings.Contains(string(report), "| One is best. | "+want+" |") {
+			t.Errorf("with %q, the claim is not %s: %v\n%s", flags, want, err, report)
+		}
+	}
+	harness.Swath(t, "run", harness.Write(t, "sweep.yaml", sweep+"run_cap: 2\n"), "--home", home).Want(t, 0)
+	check("undecided")
+	check("supported", "--where", "x < 3")
+	harness.Swath(t, "run", harness.Write(t, "sweep.yaml", sweep), "--home", home).Want(t, 0)
+	check("supported")
+}
