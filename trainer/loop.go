@@ -63,7 +63,7 @@ func (p Position) Steps(perEpoch int) int64 {
 const progressInterval = time.Second
 
 // Run runs the loop to its end. If a loss is NaN or infinite, the error wraps protocol.ErrDiverged. If the context is done, Run
-// returns the context's error before the next step. Every error of a step or a hook names the step and the epoch.
+// saves its progress and returns an [Interrupted] error before the next step. Every error of a step or a hook names the step and the epoch.
 func (l *Loop) Run(ctx context.Context) error {
 	at := l.From
 	at.Epoch = max(at.Epoch, 1)
@@ -72,12 +72,38 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	saved := at.Steps(l.StepsPerEpoch)
 	err := l.run(ctx, &at, &saved)
-	// The process is about to end, and with it the work since the last checkpoint would be lost.
-	if err != nil && ctx.Err() != nil && errors.Is(err, ctx.Err()) && at.Steps(l.StepsPerEpoch) > saved {
-		return errors.Join(err, l.save(at, &saved))
+	if ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
+		return err
 	}
-	return err
+	stop := Interrupted{cause: err, step: at.Steps(l.StepsPerEpoch), steps: l.Epochs * l.StepsPerEpoch}
+	// The process is about to end, and with it the work since the last checkpoint would be lost.
+	if stop.step > saved {
+		if err := l.save(at, &saved); err != nil {
+			return errors.Join(stop, err)
+		}
+	}
+	stop.saved = saved > 0 && saved == stop.step
+	return stop
 }
+
+// Interrupted is the error of a loop whose context ended. It wraps the context's error. Its message is the last line in the log of a
+// preempted trial, so it says whether any work was lost.
+type Interrupted struct {
+	cause error
+	step  int64
+	steps int
+	saved bool
+}
+
+func (e Interrupted) Error() string {
+	text := fmt.Sprintf("interrupted after %d of %d steps", e.step, e.steps)
+	if e.saved {
+		return text + "; progress is saved in a checkpoint"
+	}
+	return text + ", without saving a checkpoint"
+}
+
+func (e Interrupted) Unwrap() error { return e.cause }
 
 // run advances at to the end. saved is the number of steps done at the last checkpoint.
 func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {

@@ -46,7 +46,7 @@ func TestLoopEnds(t *testing.T) {
 		"NaN":    {func(epoch, i int) (float64, error) { return []float64{1, math.NaN()}[epoch-1], nil }, protocol.ErrDiverged, "NaN at step 4 (epoch 2)"},
 		"Inf":    {func(int, int) (float64, error) { return math.Inf(1), nil }, protocol.ErrDiverged, "+Inf at step 1 (epoch 1)"},
 		"error":  {func(int, int) (float64, error) { return 0, failure }, failure, "step 1 (epoch 1): out of paper"},
-		"cancel": {func(int, int) (float64, error) { cancel(); return 0, nil }, context.Canceled, "canceled"},
+		"cancel": {func(int, int) (float64, error) { cancel(); return 0, nil }, context.Canceled, "interrupted after 1 of 9 steps, without saving a checkpoint"},
 	} {
 		context := t.Context()
 		if name == "cancel" {
@@ -130,6 +130,9 @@ func TestLoopGoesOn(t *testing.T) {
 		if last < 12 && !errors.Is(err, context.Canceled) {
 			t.Fatalf("cancelled in step %d the loop ends with %v", last, err)
 		}
+		if want := fmt.Sprintf("interrupted after %d of 12 steps; progress is saved in a checkpoint", last); last < 12 && err.Error() != want {
+			t.Errorf("got %q, want %q", err, want)
+		}
 		if got := at.Steps(4); got != int64(last) {
 			t.Errorf("cancelled in step %d the loop saves after step %d", last, got)
 		}
@@ -152,13 +155,26 @@ func TestLoopGoesOn(t *testing.T) {
 func TestLoopSavesOnlyWhatIsNew(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	l := Loop{Epochs: 2, StepsPerEpoch: 2, From: Position{Epoch: 1, Done: 1}, Checkpoint: func(Position) error { return errors.New("saved") }}
-	if err := l.Run(ctx); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "saved") {
+	l := Loop{Epochs: 2, StepsPerEpoch: 2, From: Position{Epoch: 1, Done: 1}, Checkpoint: func(Position) error { return errors.New("disk full") }}
+	if err := l.Run(ctx); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "disk full") {
 		t.Errorf("cancelled before the first step: %v", err)
 	}
 	l.Step = func(int, int) (float64, error) { return 1, nil }
-	if err := l.Run(t.Context()); err == nil || err.Error() != "after step 2: saved" {
+	if err := l.Run(t.Context()); err == nil || err.Error() != "after step 2: disk full" {
 		t.Errorf("a failed checkpoint gives %v", err)
+	}
+}
+
+func TestInterruptedLoopReportsAFailedCheckpoint(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	l := Loop{
+		Epochs: 2, StepsPerEpoch: 2,
+		Step:       func(int, int) (float64, error) { cancel(); return 1, nil },
+		Checkpoint: func(Position) error { return errors.New("disk full") },
+	}
+	want := "interrupted after 1 of 4 steps, without saving a checkpoint\nafter step 1: disk full"
+	if err := l.Run(ctx); !errors.Is(err, context.Canceled) || err.Error() != want {
+		t.Errorf("got %v, want %q", err, want)
 	}
 }
 

@@ -1,6 +1,8 @@
 package sweepcmd
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -8,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
+	"swath/trainer"
 	"swath/trainer/builtin"
 	"swath/trainer/protocol"
 )
@@ -49,6 +52,9 @@ environment of the trainer protocol, it trains that trial instead.`,
 				return err
 			}
 			err = t.Run(cmd.Context(), session)
+			if errors.Is(err, context.Canceled) && !errors.As(err, new(trainer.Interrupted)) {
+				err = errors.New("interrupted before training started")
+			}
 			if err != nil {
 				fmt.Fprintln(a.Stderr, err)
 			}
