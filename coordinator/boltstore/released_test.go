@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"swath/coordinator"
 	"swath/sweeps"
 )
 
@@ -39,18 +40,24 @@ func TestReleasedHomes(t *testing.T) {
 			if !slices.Equal(live["interrupted"], []int64{1, 2, 3}) || !slices.Equal(live["resting"], []int64{1, 2}) || len(live["finished"]) != 0 {
 				t.Errorf("the trials that have not ended are %v", live)
 			}
-			var kept []string
+			kept := map[sweeps.SweepID]int{}
 			err = s.State.Checkpointed(func(tr *sweeps.Trial) bool {
+				if tr.State == sweeps.TrialFinished && tr.Sweep != ids["resumed"] {
+					return true // its record may name a checkpoint that was removed because another trial is better
+				}
+				kept[tr.Sweep]++
 				for _, c := range tr.Checkpoints {
 					if _, complete, err := s.Blobs.Have(c.Digest); err != nil || !complete {
 						t.Errorf("checkpoint %s of %s/%d is not there, error %v", c.Digest, tr.Sweep, tr.Index, err)
 					}
-					kept = append(kept, string(tr.ID))
 				}
 				return true
 			})
-			if err != nil || len(kept) != 2 {
-				t.Errorf("the trials with checkpoints are %v, error %v", kept, err)
+			if err != nil || kept[ids["interrupted"]] != 2 {
+				t.Errorf("the numbers of trials with checkpoints by sweep are %v, error %v", kept, err)
+			}
+			if _, ok := ids["tentative"]; ok { // since release 1d76eb96
+				checkVersion8(t, s.State, all)
 			}
 			if by, err := s.State.Reusers(ids["finished"]); err != nil || !slices.Equal(by, []sweeps.SweepID{ids["reused"]}) {
 				t.Errorf("results were reused by %v, error %v", by, err)
@@ -59,5 +66,30 @@ func TestReleasedHomes(t *testing.T) {
 				t.Errorf("cordoned are %v, error %v", cordoned, err)
 			}
 		})
+	}
+}
+
+// checkVersion8 checks the fields that only trial records of version 8 have, and the warning that was released with them.
+func checkVersion8(t *testing.T, store coordinator.Store, all []*sweeps.Sweep) {
+	t.Helper()
+	for _, sw := range all {
+		var first sweeps.Trial
+		if err := store.Trials(sw.ID, 0, func(tr *sweeps.Trial) bool { first = *tr; return false }); err != nil {
+			t.Fatalf("%s: %v", sw.Name, err)
+		}
+		switch sw.Name {
+		case "tentative":
+			if len(first.Checkpoints) != 1 || !first.Checkpoints[0].Tentative || first.Checkpoints[0].Failed {
+				t.Errorf("the checkpoints are %+v, want a tentative one", first.Checkpoints)
+			}
+		case "suggested":
+			if list := sweeps.ParseSuggestions(first.Suggested); len(list) != 1 || list[0].Name != "width" {
+				t.Errorf("the suggestions are %q, want one of width", first.Suggested)
+			}
+		case "resumed":
+			if len(sw.Warnings) != 1 || sw.Warnings[0].Kind != sweeps.WarnRestarted || sw.Warnings[0].Trial != 1 {
+				t.Errorf("the warnings are %+v, want one that trial 1 restarted", sw.Warnings)
+			}
+		}
 	}
 }

@@ -49,6 +49,17 @@ func unpack(t *testing.T, archive, to string) {
 	}
 }
 
+// HasSweep reports whether the home of the release in dir has a sweep. Older releases lack the sweeps of newer features.
+func HasSweep(t *testing.T, dir, name string) bool {
+	t.Helper()
+	for command := range Answers(t, filepath.Join(dir, "answers.txt")) {
+		if command == "status "+name+" --json" {
+			return true
+		}
+	}
+	return false
+}
+
 // StateOf returns the records of a home, as they are on disk.
 func StateOf(t *testing.T, home string) []byte {
 	t.Helper()
@@ -148,6 +159,18 @@ func CsvRows(t *testing.T, text string) []any {
 	return list
 }
 
+// isProse reports whether a key of the object at a path has text for users, which a later version may reword.
+func isProse(at, key string, value any) bool {
+	switch value.(type) {
+	case string:
+		return key == "answer" || key == "sentence" || key == "text" && strings.HasSuffix(at, ".settle") ||
+			(key == "message" || key == "hint") && strings.Contains(at, ".warnings[")
+	case []any:
+		return key == "notes" || key == "waiting"
+	}
+	return false
+}
+
 // lacks says where got differs from want, but for keys that got has besides, and for the values
 // of those that vary.
 func lacks(want, got any, at string, vary []string) string {
@@ -164,8 +187,7 @@ func lacks(want, got any, at string, vary []string) string {
 			}
 			grows := key == "duration_s" && want["state"] == "running"
 			waits := key == "state" && value == "running" && now == "waiting" // releases called a trial running that had no slot yet
-			_, isText := value.(string)
-			reworded := isText && (key == "answer" || key == "sentence") // the summary's prose is for people
+			reworded := isProse(at, key, value) && reflect.TypeOf(now) == reflect.TypeOf(value)
 			was, _ := value.(float64)
 			is, _ := now.(float64)
 			widened := key == "ci" && is > was && was > 0 // released intervals did not allow for selection

@@ -79,6 +79,29 @@ func TestReleasedHomeGoesOn(t *testing.T) {
 	})
 }
 
+// Resumed trials, warnings, baselines, settled sweeps and tentative checkpoints keep their meaning after an upgrade.
+func TestReleasedHomeKeepsResumesAndSettling(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "tentative") {
+			return // a release before 1d76eb96
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		// This comes first, so that the other commands read a home that the current version has written to.
+		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "tentative.yaml"), "--gpus", "none")
+		swath("logs", "tentative/0").Stdout(t, "began after step 1\n")
+
+		swath("logs", "resumed/0").Stdout(t, "began after step 2\n")
+		swath("results", "resumed", "--columns", "index,state,attempts", "--format", "csv").Stdout(t, "0,finished,2\n")
+		swath("status", "resumed", "--json").Stdout(t, `"warnings":[`, "trial 1 did not resume from its checkpoint")
+		swath("status", "settled", "--json").Stdout(t, `"finished":10,`, `"baseline":{"trials":[0,1],`, `"settle":{"settled":true,`)
+		swath("results", "suggested", "--columns", "index,width", "--format", "csv").Stdout(t, "0,8\n", "1,8\n")
+	})
+}
+
 // What a program reads and what a trainer is given is as the release had it: the keys of JSON and
 // CSV, the trials and command lines that a sweep file means, the variables and the report.
 func TestReleasedPrograms(t *testing.T) {

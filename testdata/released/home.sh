@@ -44,7 +44,7 @@ SWATH_COORDINATOR=$(cat home/coordinator.addr)
 export SWATH_COORDINATOR
 "$swath" worker --home one --name one --slots 2 --gpus none >>log 2>&1 &
 worker=$!
-for name in finished failed reused; do
+for name in finished failed reused settled resumed suggested; do
 	"$swath" submit $name.yaml
 	"$swath" watch $name >>log 2>&1 || true
 done
@@ -61,6 +61,12 @@ wait "$worker" || true
 kill "$coordinator"
 wait "$coordinator" || true
 unset SWATH_COORDINATOR
+
+# A run that was interrupted, and whose trial saved a checkpoint without naming it.
+run tentative 1
+await 'loss=0.9' "$swath" logs tentative/0
+kill -INT "$run"
+wait "$run" || true
 
 # Runs: one that crashed and rests while another has the home; and that one, interrupted by
 # hand with two trials at their checkpoints, then by a crash.
@@ -90,7 +96,7 @@ ask() {
 }
 {
 	ask ls --json
-	for name in finished failed reused cancelled paused resting interrupted; do
+	for name in finished failed reused settled resumed suggested cancelled paused tentative resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
@@ -103,5 +109,6 @@ ask() {
 	ask logs failed/1
 	ask logs reused/0
 	ask logs interrupted/1
+	ask logs resumed/0
 } >"$to/answers.txt"
 rm -rf "$work"
