@@ -121,9 +121,9 @@ func (a *commands) artifactsGetCommand() *cobra.Command {
 		Long: `Download the artifacts of a trial, or of a whole sweep, into a directory. TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a
 prefix of one. NAME is a file name or a pattern such as '*.png'.
 
-For a sweep, each trial gets a subdirectory named after its index. Repeating the command downloads only new files. Large
-files on this machine are hard-linked instead of copied, so do not modify them in place. The command fails if any file
-cannot be downloaded.`,
+For a sweep, each trial gets a subdirectory named after its index. Repeating the command downloads only new files. The
+files are your own copies: changing them does not affect what swath stores. The command fails if any file cannot be
+downloaded.`,
 		Example: `  swath artifacts get quickstart/3 --out images
   swath artifacts get quickstart 'samples-epoch-*' --out images`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -197,12 +197,14 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		}
 		paths = append(paths, filepath.Join(opt.out, to))
 		source := ""
-		if !x.Kept || x.Size >= minLinked {
+		if !x.Kept || x.Size >= minLocalCopy {
 			source = local.find(ctx, cl, x.Artifact)
 		}
 		there, err := root.Stat(to)
 		switch {
-		case err == nil && there.Size() == x.Size && (there.ModTime().Equal(x.Saved) || isFile(source, there)):
+		case err == nil && isFile(source, there):
+			// An earlier release fetched it as a hard link. Replacing that with a copy loses nothing.
+		case err == nil && there.Size() == x.Size && there.ModTime().Equal(x.Saved):
 			continue // an earlier command fetched it
 		case err == nil && !opt.force:
 			return fmt.Errorf("%s already exists with different contents\nhint: choose another directory with --out, or replace the file with --force", filepath.Join(opt.out, to))
@@ -229,9 +231,9 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	}{opt.out, paths, fetched})
 }
 
-// minLinked is the size in bytes from which a fetched file is a hard link if possible. Smaller files are copied, because users may edit
-// them.
-const minLinked = 16 << 20
+// minLocalCopy is the size in bytes from which an artifact is copied from a worker's file on this machine, if there is one. That is
+// faster than a download from the coordinator, and lets the file system clone the file.
+const minLocalCopy = 16 << 20
 
 // localArtifacts finds the artifacts that workers on this machine keep in the user's home.
 type localArtifacts struct {
@@ -283,33 +285,40 @@ func isFile(path string, info fs.FileInfo) bool {
 	return err == nil && os.SameFile(info, other)
 }
 
-// copyFile writes the content of a file to w.
-func copyFile(w io.Writer, path string) error {
+// copyFile writes the content of a file to dst. On Linux, the standard library uses copy_file_range between two files, which
+// shares their blocks on file systems with copy-on-write, such as XFS and Btrfs.
+func copyFile(ctx context.Context, dst *os.File, path string) error {
+	const portion = 256 << 20 // so that Ctrl-C does not have to wait for the whole of a large model
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(w, f)
+	for err == nil {
+		if err = ctx.Err(); err == nil {
+			_, err = io.CopyN(dst, f, portion)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
 	return errors.Join(err, f.Close())
 }
 
 // fetchArtifact first writes to a temporary file, so that a partial file never has the artifact's name. source is the
-// artifact's file on this machine, or "" to read it from the coordinator.
+// artifact's file on this machine, or "" to read it from the coordinator. The result is never a hard link, because
+// torch.save and cp write in place, so saving over a link would corrupt the stored model.
 func fetchArtifact(ctx context.Context, cl *home.Client, x sweeps.Artifact, source string, root *os.Root, to string) error {
 	if err := root.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return console.WithoutPath(err)
 	}
 	part := to + ".part"
-	_ = root.Remove(part) // an interrupted command may have left a link, which must not be overwritten
-	if source != "" && x.Size >= minLinked && filepath.IsLocal(part) && os.Link(source, filepath.Join(root.Name(), part)) == nil {
-		return root.Rename(part, to)
-	}
+	_ = root.Remove(part) // an interrupted command of an earlier release may have left a hard link to the stored file
 	f, err := root.Create(part)
 	if err != nil {
 		return console.WithoutPath(err)
 	}
 	if source != "" {
-		err = copyFile(f, source)
+		err = copyFile(ctx, f, source)
 	} else {
 		err = cl.ReadArtifact(ctx, x, f)
 	}

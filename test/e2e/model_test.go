@@ -3,6 +3,7 @@
 package e2e_test
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -45,10 +46,8 @@ func TestBestModelIsKeptOnThisMachine(t *testing.T) {
 	if len(stored) != 1 {
 		t.Fatalf("the coordinator stores %v, want one file", stored)
 	}
-	for _, file := range []string{filepath.Join(out, "large"), stored[0]} {
-		if info, err := os.Stat(file); err != nil || !os.SameFile(original, info) {
-			t.Errorf("%s is not a link to the worker's file: %v", file, err)
-		}
+	if info, err := os.Stat(stored[0]); err != nil || !os.SameFile(original, info) {
+		t.Errorf("%s is not a link to the worker's file: %v", stored[0], err)
 	}
 
 	swath("logs", "s/best").Want(t, 0).Stdout(t, "loss=1")
@@ -59,6 +58,40 @@ func TestBestModelIsKeptOnThisMachine(t *testing.T) {
 	swath("results", "s", "--columns", "index,tags", "--format", "csv").Want(t, 0).Stdout(t, "1,winner")
 	swath("discard", "s/best").Want(t, 0).Stderr(t, "swath discard s/1 ")
 	swath("logs", "s/best").Want(t, 0).Stdout(t, "loss=2")
+}
+
+// Users fine-tune a fetched model and save it under the same name, which writes in place.
+func TestFetchedFilesAreCopies(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+	swath("run", harness.Write(t, "s.yaml", modelSweep)).Want(t, 0)
+	large := make([]byte, 17_000_000)
+	for _, test := range []struct {
+		name, command, file string
+		content             []byte
+		oldLink             string // a hard link that an earlier release left in the output directory
+	}{
+		{"checkpoint", "checkpoints", "model", []byte("weights 1\n"), ""},
+		{"artifact", "artifacts", "large", large, ""},
+		{"artifact that was linked", "artifacts", "large", large, "large"},
+		{"artifact that was partly linked", "artifacts", "large", large, "large.part"},
+	} {
+		first, second := t.TempDir(), t.TempDir()
+		if test.oldLink != "" {
+			if err := os.Link(filepath.Join(home, "artifacts", "s", "1", test.file), filepath.Join(first, test.oldLink)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		swath(test.command, "get", "s/best", "--out", first).Want(t, 0)
+		if err := os.WriteFile(filepath.Join(first, test.file), bytes.Repeat([]byte("x"), len(test.content)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		swath(test.command, "get", "s/best", "--out", second).Want(t, 0)
+		if got, err := os.ReadFile(filepath.Join(second, test.file)); err != nil || !bytes.Equal(got, test.content) {
+			t.Fatalf("%s: overwriting the fetched file changed the stored one (error %v)", test.name, err)
+		}
+	}
 }
 
 func TestBestModelComesFromAnotherMachine(t *testing.T) {
