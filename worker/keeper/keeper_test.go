@@ -230,7 +230,7 @@ func TestSignalsAreTheAgents(t *testing.T) {
 	c := spawn(t, place)
 	p := begin(t, c, "x", "exec sleep 1000")
 	pid := keeperPid(t, p.Pid())
-	for _, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT} {
+	for _, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2} {
 		if err := syscall.Kill(pid, s); err != nil {
 			t.Fatal(err)
 		}
@@ -252,6 +252,36 @@ func TestSignalsAreTheAgents(t *testing.T) {
 	<-c.reaped
 	if o, err := exec.LoadEnd(p.dir); err != nil || o.Class != sweeps.ClassPreempted {
 		t.Errorf("outcome %+v, %v", o, err)
+	}
+}
+
+// Without an agent, the keeper itself must react to a scheduler's warning, and must not pass a later signal on to a saving script.
+func TestSchedulerWarnsKeeperWithoutAgent(t *testing.T) {
+	c := spawn(t, t.TempDir())
+	dir := t.TempDir()
+	p := begin(t, c, "x", "cd '"+dir+"'; trap 'echo TERM >> signals' TERM; : > started; until [ -e saved ]; do sleep 0.02; done; exit 143")
+	exists := func(path string) func() bool {
+		return func() bool { _, err := os.Stat(path); return err == nil }
+	}
+	testutil.Until(t, "the script to start", exists(filepath.Join(dir, "started")))
+	pid := keeperPid(t, p.Pid())
+	c.Leave()
+	testutil.Until(t, "the keeper to see that the agent left", exists(filepath.Join(p.dir, record.File)))
+	for _, s := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGTERM} {
+		if err := syscall.Kill(pid, s); err != nil {
+			t.Fatal(err)
+		}
+		testutil.Until(t, "the script to be stopped", exists(filepath.Join(dir, "signals")))
+	}
+	if err := os.WriteFile(filepath.Join(dir, "saved"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	<-c.reaped
+	if o, err := exec.LoadEnd(p.dir); err != nil || o.Class != sweeps.ClassPreempted {
+		t.Errorf("outcome %+v, %v", o, err)
+	}
+	if got, err := os.ReadFile(filepath.Join(dir, "signals")); string(got) != "TERM\n" {
+		t.Errorf("the script received %q, want one SIGTERM (error %v)", got, err)
 	}
 }
 
