@@ -4,37 +4,68 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 )
 
-// Signals returns a context that is cancelled when the user or the system wants the program to end. The signals are
-// SIGINT, SIGTERM, the signals that clusters send early (SIGUSR1 and SIGUSR2) and, unless nohup ignores it, SIGHUP. The program then shuts down in order. A second signal ends it
-// at once. A second signal within a second of the first does not count, because timeout(1) sends its signal twice. Call
-// stop at the end.
-func Signals() (ctx context.Context, stop context.CancelFunc) {
+// repeatWindow is the time within which signals count as one, because timeout(1) sends its signal twice.
+const repeatWindow = time.Second
+
+// watchSignals returns a context that is cancelled by the first signal that asks swath to shut down: SIGINT, SIGTERM, a
+// scheduler's early warning (SIGUSR1 or SIGUSR2) and, unless nohup ignores it, SIGHUP. A later signal may end the process
+// immediately; see shutdown.forcedBy. Call stop at the end.
+func watchSignals(holdsTrials func() bool) (ctx context.Context, stop context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	wanted := append([]os.Signal{os.Interrupt, syscall.SIGTERM}, early...)
 	if !signal.Ignored(syscall.SIGHUP) {
 		wanted = append(wanted, syscall.SIGHUP)
 	}
-	c := make(chan os.Signal, 1)
+	c := make(chan os.Signal, len(wanted))
 	signal.Notify(c, wanted...)
 	ended := make(chan struct{})
 	go func() {
-		select {
-		case <-c:
-			cancel()
-		case <-ended:
+		defer signal.Stop(c)
+		s := shutdown{holdsTrials: holdsTrials, inTerminal: inTerminal}
+		for {
+			select {
+			case sig := <-c:
+				cancel()
+				if s.forcedBy(sig, time.Now()) {
+					number, _ := sig.(syscall.Signal)
+					os.Exit(128 + int(number)) // as shells report a process that the signal killed
+				}
+			case <-ended:
+				return
+			}
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ended:
-		}
-		signal.Stop(c)
 	}()
 	return ctx, func() {
 		cancel()
 		close(ended)
 	}
+}
+
+// shutdown decides whether a signal cuts a graceful shutdown short.
+type shutdown struct {
+	holdsTrials, inTerminal     func() bool
+	firstSignal, firstInterrupt time.Time
+}
+
+// forcedBy records a signal, and reports whether the process must exit immediately.
+//
+// Schedulers signal a job several times: LSF sends SIGINT and then SIGTERM, and Slurm repeats SIGTERM at the time limit. Exiting
+// then would lose the checkpoints that trials are still saving, so only a user's second Ctrl-C ends a process that holds trials.
+// Any other process has nothing to lose, and may be blocked in a call that ignores its context.
+func (s *shutdown) forcedBy(sig os.Signal, now time.Time) bool {
+	if s.firstSignal.IsZero() {
+		s.firstSignal = now
+	}
+	if sig == os.Interrupt && s.firstInterrupt.IsZero() {
+		s.firstInterrupt = now
+	}
+	if s.holdsTrials() {
+		return sig == os.Interrupt && now.Sub(s.firstInterrupt) >= repeatWindow && s.inTerminal()
+	}
+	return !slices.Contains(early, sig) && now.Sub(s.firstSignal) >= repeatWindow
 }

@@ -295,6 +295,40 @@ class Run(InDirectory):
             thread.join()
         self.assertEqual("interrupted", s.state)
 
+    def test_second_interrupt_does_not_wait_for_the_trial(self):
+        def train(lr):
+            signal.signal(signal.SIGTERM, lambda *_: Path("stopping").touch())
+            Path("begun").touch()
+            while not os.path.exists("released"):
+                time.sleep(0.01)
+            Path("ended").touch()
+            return lr
+
+        def await_file(name):
+            while not os.path.exists(name):
+                time.sleep(0.01)
+
+        def interrupt():
+            await_file("begun")
+            os.kill(os.getpid(), signal.SIGINT)
+            await_file("stopping")
+            time.sleep(1.5)  # an earlier interrupt would count as part of the first
+            os.kill(os.getpid(), signal.SIGINT)
+
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        thread = threading.Thread(target=interrupt)
+        thread.start()
+        with self.assertWarnsRegex(UserWarning, "the sweep train is incomplete"):
+            swath.run(train, {"lr": 1}, home=self.home, grace="2m", on_interrupt="return")
+        thread.join()
+        # The trial is still within its grace period. Had the call waited for it, it would have been killed.
+        Path("released").touch()
+        deadline = time.monotonic() + 60
+        while not os.path.exists("ended") and time.monotonic() < deadline:
+            time.sleep(0.01)
+        self.assertTrue(os.path.exists("ended"))
+        self.assertEqual("finished", swath.run(train, {"lr": 1}, home=self.home, grace="2m").state)
+
     def test_mistakes(self):
         def train(lr):
             return lr / 0

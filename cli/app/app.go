@@ -3,6 +3,7 @@ package app
 import (
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"swath/cli/config"
@@ -23,7 +24,18 @@ type App struct {
 	LastFile       SweepSource // the sweep file that was read last
 
 	warnings warnings
+	workers  atomic.Int32 // the number of workers that run in this process
 }
+
+// HoldTrials records that a worker runs in this process, until release is called. Meanwhile, repeated signals do not end the
+// process, because the worker may still have to upload the checkpoints of stopped trials.
+func (a *App) HoldTrials() (release func()) {
+	a.workers.Add(1)
+	return func() { a.workers.Add(-1) }
+}
+
+// HoldsTrials reports whether a worker runs in this process. It is safe for concurrent use.
+func (a *App) HoldsTrials() bool { return a.workers.Load() > 0 }
 
 // ServingAnnotation marks the commands whose process is long-lived and wakes up often.
 var ServingAnnotation = map[string]string{"serving": "yes"}

@@ -30,6 +30,7 @@ func (a *commands) workerCommand() *cobra.Command {
 coordinator has accepted it. If the connection is lost, trials keep running, their metrics are buffered
 on disk, and the worker reconnects. A worker that was killed adopts its trials when it is restarted with
 the same swath home. SIGTERM or Ctrl-C stops and requeues the trials, which does not count as a retry.
+The worker then waits for their checkpoints and ignores further signals, except a second Ctrl-C in a terminal.
 
 To authenticate a new machine, pass a token with --join. The token is needed only once, but may stay in
 a service's command line. It is hidden from the process list.
@@ -127,6 +128,7 @@ func (a *commands) work(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		defer a.HoldTrials()()
 		return agent.Run(ctx)
 	}
 	renewing, stop := context.WithCancel(ctx)

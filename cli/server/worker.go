@@ -30,7 +30,11 @@ func (a *Host) StartWorker(ctx context.Context, s *home.Server, m Machine, log *
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
-	go func() { ended <- agent.Run(ctx) }()
+	release := a.HoldTrials()
+	go func() {
+		defer release()
+		ended <- agent.Run(ctx)
+	}()
 	return agent, func() error {
 		cancel()
 		err := <-ended

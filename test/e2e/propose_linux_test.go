@@ -24,31 +24,38 @@ args = parser.parse_args()
 print(f"epoch=1 loss={args.lr} val_acc={args.lr * args.width}")
 `
 
-// answering returns a terminal at which somebody types an answer.
+// answering returns a terminal at which the user has typed an answer.
 func answering(t *testing.T, answer string) *os.File {
 	t.Helper()
-	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	keyboard, terminal := openTerminal(t)
+	if _, err := fmt.Fprintln(keyboard, answer); err != nil {
+		t.Fatal(err)
+	}
+	return terminal
+}
+
+// openTerminal returns both ends of a pseudoterminal, and discards its output.
+func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
+	t.Helper()
+	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
 		t.Skipf("no terminals here: %v", err)
 	}
-	t.Cleanup(func() { _ = person.Close() })
-	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
+	t.Cleanup(func() { _ = keyboard.Close() })
+	if err := unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0); err != nil {
 		t.Fatal(err)
 	}
-	n, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
+	n, err := unix.IoctlGetInt(int(keyboard.Fd()), unix.TIOCGPTN)
 	if err != nil {
 		t.Fatal(err)
 	}
-	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
+	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = terminal.Close() })
-	if _, err := fmt.Fprintln(person, answer); err != nil {
-		t.Fatal(err)
-	}
-	go func() { _, _ = io.Copy(io.Discard, person) }() // until the cleanup closes it
-	return terminal
+	go func() { _, _ = io.Copy(io.Discard, keyboard) }() // until the cleanup closes it
+	return keyboard, terminal
 }
 
 // swath run PROGRAM proposes a sweep file. Only somebody at a terminal can let swath write it, and no file is overwritten.
