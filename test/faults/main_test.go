@@ -1,0 +1,87 @@
+//go:build linux && system
+
+// Package faults_test runs sweeps on a real coordinator and two workers under random faults, and checks that no saved work is lost and
+// that every result is right. A seed fixes the sweep and the faults, but not their timing.
+//
+//	script_test.go     the sweeps, the model of the training script, and its ledger of saves
+//	cluster_test.go    the processes, their disks, and commands
+//	faults_test.go     the faults and the user's commands
+//	copies_test.go     finds the copies of checkpoints on disk
+//	retention_test.go  the check after each step: which checkpoints must still exist
+//	final_test.go      the checks after the sweep has ended
+package faults_test
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"swath/test/harness"
+)
+
+var (
+	faultFirst    = flag.Uint64("fault.first", 0, "random faults: the first seed")
+	faultCount    = flag.Uint64("fault.count", 4, "random faults: how many seeds to run")
+	faultSteps    = flag.Int("fault.steps", 14, "random faults: how many faults and commands each run has")
+	faultTime     = flag.Duration("fault.time", 0, "random faults: start no additional seed after this time; 0 for no limit")
+	faultParallel = flag.Int("fault.parallel", 6, "random faults: how many seeds run concurrently")
+	faultPatience = flag.Duration("fault.patience", 2*time.Minute, "random faults: how long to wait for a condition before failing")
+)
+
+func TestMain(m *testing.M) { harness.Main(m, "127.0.0.1:27431") }
+
+func TestRandomFaults(t *testing.T) {
+	began := time.Now()
+	var taken atomic.Uint64
+	var lanes sync.WaitGroup
+	// Runs mostly sleep, so their number is independent of -parallel.
+	for range *faultParallel {
+		lanes.Go(func() {
+			for *faultTime == 0 || time.Since(began) < *faultTime {
+				n := taken.Add(1) - 1
+				if n >= *faultCount {
+					return
+				}
+				seed := *faultFirst + n
+				t.Run(fmt.Sprint("seed", seed), func(t *testing.T) { play(t, seed) })
+			}
+		})
+	}
+	lanes.Wait()
+}
+
+// run is the state of one seed.
+type run struct {
+	*cluster
+	sweep     *sweep
+	retention retention
+}
+
+func play(t *testing.T, seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 0))
+	sw := drawSweep(seed, rng)
+	layout := layout{sharedHome: rng.IntN(4) == 0, smallDisks: rng.IntN(2) == 0}
+	t.Logf("kind %s, style %s, %+v", sw.kind, sw.style, layout)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("repeat with: go test -tags system ./test/faults -fault.first %d -fault.count 1 -fault.steps %d", seed, *faultSteps)
+		}
+	})
+	r := &run{cluster: newCluster(t, seed, layout, currentBuild(t)), sweep: sw, retention: newRetention()}
+	r.whileWaiting = r.findMissing
+	r.writeSweep()
+	r.heal()
+	r.must("submit s.json")
+	r.until("the first save", func() bool { return len(r.ledger().saves) > 0 })
+	for range *faultSteps {
+		r.apply(drawStep(rng, layout))
+		r.checkRetention()
+	}
+	r.finish()
+	r.checkRetention()
+	r.checkOutcome()
+}
