@@ -53,6 +53,7 @@ nav:
       - guides/multi-objective.md
       - guides/best-model.md
       - guides/resume.md
+      - guides/disk-space.md
   - Scaling:
       - guides/gpus.md
       - guides/ssh.md

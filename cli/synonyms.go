@@ -21,7 +21,7 @@ var commandSynonyms = map[string][]string{
 	"list": {"ls"}, "ps": {"ls"}, "sweeps": {"ls"},
 	"kill": {"cancel", "stop"}, "abort": {"cancel", "stop"}, "interrupt": {"cancel"},
 	"ignore": {"discard"}, "invalidate": {"discard"}, "exclude": {"discard"},
-	"delete": {"rm"}, "del": {"rm"}, "clean": {"rm"}, "prune": {"rm"},
+	"delete": {"rm"}, "del": {"rm"}, "prune": {"clean", "rm"},
 	"show": {"status", "results"}, "info": {"status"}, "describe": {"status", "explain"}, "why": {"explain"},
 	"start": {"run", "submit"}, "sweep": {"run", "submit"}, "create": {"submit"}, "execute": {"run"},
 	"agent": {"worker"}, "node": {"worker"}, "nodes": {"workers"}, "server": {"coordinator"}, "serve": {"coordinator"}, "controller": {"coordinator"},

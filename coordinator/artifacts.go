@@ -218,11 +218,16 @@ func (c *Coordinator) evictArtifacts(quota int64) (dropped int, size int64, err 
 	order := slices.Concat(large, small, best)
 	for i, a := range order {
 		target := quota - quota/10
-		if i >= len(large)+len(small) {
+		isModel := i >= len(large)+len(small)
+		if isModel {
 			target = quota
 		}
-		if size-waiting <= target {
+		if size-waiting <= target || isModel && c.cfg.DefaultArtifactQuota && missingSpace(c.cfg.Blobs) == 0 {
 			break
+		}
+		if isModel {
+			c.cfg.Log.Warn("deleted the coordinator's copy of a best trial's artifact to make room; its worker may still have the file",
+				"trial", a.Ref.TrialKey, "file", a.Name, "worker", a.Worker)
 		}
 		if err := c.artifacts.Evict(a); err != nil {
 			return dropped, size, err

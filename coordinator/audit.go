@@ -43,11 +43,17 @@ func (r request) personal(ctx context.Context) request {
 
 // checkOwner returns an error if the request is restricted to its user's sweeps and would change another user's sweep.
 func (c *Coordinator) checkOwner(r request, entry *sweeps.AuditEntry) error {
-	if !r.onlyOwn || entry == nil {
+	if entry == nil {
 		return nil
 	}
-	if sw := c.reuseKeys[entry.Sweep]; sw.by != "" && sw.by != r.by {
-		return fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sw.name, sw.by)
+	sw := c.reuseKeys[entry.Sweep]
+	return r.mayChange(sw.name, sw.by)
+}
+
+// mayChange is checkOwner for a sweep with this name and owner.
+func (r request) mayChange(sweep, owner string) error {
+	if r.onlyOwn && owner != "" && owner != r.by {
+		return fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sweep, owner)
 	}
 	return nil
 }

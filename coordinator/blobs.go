@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"swath/coordinator/dispatch"
-	"swath/internal/bytesize"
 	"swath/sweeps"
 )
 
@@ -44,14 +42,6 @@ type arriving struct {
 	left int64 // bytes that have not arrived yet
 }
 
-// Quota bounds the space that checkpoints take.
-type Quota struct {
-	// Total bounds the bytes of all checkpoints, and separately the bytes of all uploads under way; 0 for no bound.
-	// Older checkpoints are evicted only after the new one has arrived, so both may take space at once.
-	Total   int64
-	Reserve int64 // bytes of the disk that checkpoints must leave free
-}
-
 // owner is a record that names files: a trial, or a sweep with one of the indices below.
 type owner = sweeps.TrialKey
 
@@ -63,9 +53,9 @@ const (
 // owned are the blobs that an owner names.
 type owned struct {
 	digests []string
-	live    bool // the owner is a trial that has not ended
-	pinned  bool // the blobs are never evicted
-	done    bool // the owner is a finished trial
+	trials  []int64 // for the best checkpoints of a sweep, the index of each one's trial
+	pinned  bool    // the blobs are never evicted
+	done    bool    // the owner is a finished trial
 	saved   time.Time
 	resumes string // the digest that an unfinished trial resumes from; its other checkpoints are only fallbacks
 }
@@ -226,121 +216,6 @@ func (k *blobs) kept(digest string) bool {
 	defer k.mu.Unlock()
 	_, is := k.sizes[digest]
 	return is
-}
-
-// freeSpace makes room for the rest of a checkpoint that is being uploaded. It bounds two things:
-//
-//   - The disk: older checkpoints are evicted, but none of the trial itself, which has no other until the new one has arrived.
-//   - The uploads under way: together they must fit into the quota. Stored checkpoints are evicted for the quota only after
-//     the upload, by [blobs.enforce].
-//
-// It returns the evicted digests, and the reason if the checkpoint is refused. An error says that the upload can be
-// retried later.
-func (k *blobs) freeSpace(key sweeps.TrialKey, digest string, size, have int64) (evicted []string, reason string, err error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if key.Index == ownsData {
-		return k.freeSpaceForData(digest, size, have)
-	}
-	if k.quota.Total > 0 && size > k.quota.Total {
-		return nil, fmt.Sprintf("it has %s, but the quota for all checkpoints is %s; hint: raise the coordinator's checkpoint-quota", bytesize.Format(size), bytesize.Format(k.quota.Total)), nil
-	}
-	coming, left := int64(0), int64(0)
-	for _, a := range k.busy {
-		if !a.data {
-			coming += a.size
-		}
-		left += a.left
-	}
-	if k.quota.Total > 0 && coming+size > k.quota.Total {
-		return nil, "", fmt.Errorf("%w: %s of checkpoints are being uploaded, and the coordinator's checkpoint-quota is %s", sweeps.ErrUnavailable, bytesize.Format(coming), bytesize.Format(k.quota.Total))
-	}
-	if free, disk := k.store.Space(); disk > 0 {
-		spared := func(d string) bool { return slices.Contains(k.owners[key].digests, d) }
-		over := left + size - have + k.quota.Reserve - free
-		victims, enough := k.victims(over, spared)
-		if !enough {
-			return nil, fmt.Sprintf("it has %s, and the coordinator's disk has %s left, of which %s are reserved; hint: free some space on that disk", bytesize.Format(size), bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
-		}
-		evicted = victims
-	}
-	if err := k.remove(evicted); err != nil {
-		return evicted, "there is no room for it, and an older one cannot be removed: " + err.Error(), nil
-	}
-	*k.busy[digest] = arriving{size: size, left: size - have}
-	return evicted, "", nil
-}
-
-// enforce evicts checkpoints until all together fit into the quota, but never the one just recorded, named by but. Data does not
-// count, and is not evicted. It returns the evicted digests.
-func (k *blobs) enforce(but string) (evicted []string, err error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.quota.Total <= 0 {
-		return nil, nil
-	}
-	total := int64(0)
-	for digest, n := range k.sizes {
-		if k.data[digest] == 0 && (k.names[digest] > 0 || k.busy[digest] != nil) { // blobs that no record names are about to be removed
-			total += n
-		}
-	}
-	evicted, _ = k.victims(total-k.quota.Total, func(d string) bool { return d == but || k.data[d] > 0 })
-	return evicted, k.remove(evicted)
-}
-
-// victims chooses checkpoints to evict that have at least so many bytes together. It takes fallbacks first, then those of ended trials,
-// of which the outputs of best trials come last, then the oldest. enough is false if all that may be evicted are too few. The caller holds mu.
-func (k *blobs) victims(bytes int64, spared func(digest string) bool) (list []string, enough bool) {
-	if bytes <= 0 {
-		return nil, true
-	}
-	type victim struct {
-		live, pinned bool
-		output       standing
-		saved        time.Time
-		needed       bool // it is more than a fallback
-	}
-	all := map[string]victim{}
-	for by, o := range k.owners {
-		for i, d := range o.digests {
-			v := all[d]
-			if i == 0 {
-				v.output = max(v.output, k.outputs[by.Sweep][by.Index])
-			}
-			all[d] = victim{v.live || o.live, v.pinned || o.pinned, v.output, later(v.saved, o.saved), v.needed || o.resumes == "" || o.resumes == d}
-		}
-	}
-	for d, v := range all {
-		if v.pinned || v.output == leading {
-			continue
-		}
-		if _, there := k.sizes[d]; there && k.busy[d] == nil && !spared(d) {
-			list = append(list, d)
-		}
-	}
-	slices.SortFunc(list, func(a, b string) int {
-		x, y := all[a], all[b]
-		if x.needed != y.needed {
-			if y.needed {
-				return -1
-			}
-			return 1
-		}
-		if x.live != y.live {
-			if y.live {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Or(cmp.Compare(x.output, y.output), x.saved.Compare(y.saved), cmp.Compare(a, b))
-	})
-	for i, d := range list {
-		if bytes -= k.sizes[d]; bytes <= 0 {
-			return list[:i+1], true
-		}
-	}
-	return list, false
 }
 
 // collect removes the files of dropped digests and of beaten outputs. It runs beside the loop, which must never wait for the disk to

@@ -14,12 +14,12 @@ import (
 )
 
 func ownedByTrial(t *sweeps.Trial) owned {
-	o := owned{live: !t.State.Terminal(), done: t.State == sweeps.TrialFinished}
+	o := owned{done: t.State == sweeps.TrialFinished}
 	for _, c := range t.Checkpoints {
 		o.digests = append(o.digests, c.Digest)
 		o.saved = later(o.saved, c.Saved)
 	}
-	if i := t.ResumePoint(); i >= 0 && !o.done {
+	if i := t.ResumePoint(); i >= 0 && !o.done && !t.Discarded() {
 		o.resumes = t.Checkpoints[i].Digest
 	}
 	return o
@@ -28,6 +28,7 @@ func ownedByTrial(t *sweeps.Trial) owned {
 func ownedBySweep(sw *sweeps.Sweep) owned {
 	o := owned{}
 	for _, c := range sw.Best {
+		o.trials = append(o.trials, c.Index)
 		o.digests = append(o.digests, c.Digest)
 		o.saved = later(o.saved, c.Saved)
 	}
@@ -174,16 +175,7 @@ type ListedCheckpoint struct {
 // Checkpoints lists the kept checkpoints of a sweep, by index, the latest first. If trial is not empty, it lists the
 // checkpoints of that trial only, which is named as in FindTrial.
 func (c *Coordinator) Checkpoints(nameOrID, trial string) ([]ListedCheckpoint, error) {
-	only := int64(-1)
-	if trial != "" {
-		t, err := c.FindTrial(trial)
-		if err != nil {
-			return nil, err
-		}
-		ran := t.Latest() // of another sweep, if the result was reused
-		nameOrID, only = string(ran.Sweep), ran.Index
-	}
-	sw, err := c.find(nameOrID)
+	sw, only, err := c.checkpointOwner(nameOrID, trial)
 	if err != nil {
 		return nil, err
 	}
@@ -234,4 +226,20 @@ func (c *Coordinator) Checkpoints(nameOrID, trial string) ([]ListedCheckpoint, e
 		return b.Saved.Compare(a.Saved)
 	})
 	return list, nil
+}
+
+// checkpointOwner returns the sweep that has the checkpoints of a sweep or, if trial is not empty, of a trial. index is that of the
+// trial in that sweep, or -1.
+func (c *Coordinator) checkpointOwner(nameOrID, trial string) (sw *sweeps.Sweep, index int64, err error) {
+	index = -1
+	if trial != "" {
+		t, err := c.FindTrial(trial)
+		if err != nil {
+			return nil, 0, err
+		}
+		ran := t.Latest() // of another sweep, if the result was reused
+		nameOrID, index = string(ran.Sweep), ran.Index
+	}
+	sw, err = c.find(nameOrID)
+	return sw, index, err
 }

@@ -255,8 +255,9 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		// A trial's own does not count: it is replaced.
 		must(t, w.save("a", at("s", 2, 1), 2, content("two again", 140), 0))
 		w.wantKept("s", "0 at 1, 2 at 2")
-		// One too large for the quota is refused, with the reason where people look.
-		err := w.save("a", at("s", 2, 1), 3, content("huge", 300), 0)
+		// A final model that is too large for the quota is refused, with the reason where users look.
+		huge := sweeps.Checkpoint{Step: 3, Digest: storetest.Digest(content("huge", 300)), Size: 300, Final: true}
+		_, err := w.Upload("a", at("s", 2, 1), huge)
 		if !errors.Is(err, coordinator.ErrRefused) || !strings.Contains(err.Error(), "300 bytes") || !strings.Contains(err.Error(), "checkpoint-quota") {
 			t.Errorf("huge: %v", err)
 		}
@@ -265,17 +266,19 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		if err != nil || !strings.Contains(strings.Join(why, "\n"), "its checkpoint of step 3 was not kept: it has 300 bytes") {
 			t.Errorf("explained by %q, %v", why, err)
 		}
-		if st := w.sweep("s"); len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "300 bytes") {
+		if st := w.sweep("s"); len(st.Notes) != 2 || !strings.Contains(st.Notes[0], "trial 1 had one of the best models") || !strings.Contains(st.Notes[1], "300 bytes") {
 			t.Errorf("notes %q", st.Notes)
 		}
 		must(t, w.save("a", at("s", 2, 1), 4, content("small", 10), 0))
-		if st := w.sweep("s"); len(st.Notes) != 0 {
+		if st := w.sweep("s"); len(st.Notes) != 1 {
 			t.Errorf("notes %q of a trial whose last checkpoint is kept", st.Notes)
 		}
+		must(t, w.save("a", at("s", 2, 1), 5, content("a huge resume point", 300), 0))
+		w.wantKept("s", "0 at 1, 2 at 5")
 	})
 }
 
-// What the quota bounds is what is there and what is on its way.
+// The quota bounds the uploads under way, and what is stored apart from resume points.
 func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.quota = coordinator.Quota{Total: 1000}
@@ -314,11 +317,11 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 		for i := range int64(8) {
 			time.Sleep(time.Second)
 			must(t, w.save("a", at("s", i, 1), 2, content(fmt.Sprint("next", i), 400), 0))
-			if n := size(); n > 1000 {
-				t.Errorf("%d bytes are there", n)
+			if n := size(); n > max(i+1, 2)*400 {
+				t.Errorf("%d bytes are stored, which is more than the resume points", n)
 			}
 		}
-		w.wantKept("s", "6 at 2, 7 at 2")
+		w.wantKept("s", "0 at 2, 1 at 2, 2 at 2, 3 at 2, 4 at 2, 5 at 2, 6 at 2, 7 at 2")
 	})
 }
 
@@ -358,7 +361,7 @@ func TestQuotaOfOneCheckpoint(t *testing.T) {
 func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.quota = coordinator.Quota{Reserve: 1000}
-		w.files.Total, w.files.Free = 10_000, 1050
+		w.files.Total, w.files.Free = 20_000, 1050
 		w.restart()
 		m := w.connect("a", 2)
 		w.submit("s", 2, "checkpoints: {keep_last: 1}")

@@ -263,19 +263,20 @@ func (k *blobs) evictableData() (n int64) {
 }
 
 // freeSpaceForData is freeSpace for data. It evicts no checkpoints, but only data of ended sweeps. The caller holds mu.
-func (k *blobs) freeSpaceForData(digest string, size, have int64) (evicted []string, reason string, err error) {
+func (k *blobs) freeSpaceForData(digest string, size, have int64) (evicted []victim, reason string, err error) {
 	left := int64(0)
 	for _, a := range k.busy {
 		left += a.left
 	}
-	if free, disk := k.store.Space(); disk > 0 {
-		victims, enough := k.victims(left+size-have+k.quota.Reserve-free, func(d string) bool { return k.data[d] == 0 })
+	free, disk := k.store.Space()
+	if over := left + size - have + k.quota.Reserve - free; disk > 0 && over > 0 {
+		victims, enough := choose(k.victims(func(d string) bool { return k.data[d] == 0 }), over, 0)
 		if !enough {
 			return nil, fmt.Sprintf("the coordinator's disk has %s left, of which %s are reserved; hint: free some space on that disk", bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
 		}
 		evicted = victims
 	}
-	if err := k.remove(evicted); err != nil {
+	if err := k.evict(evicted); err != nil {
 		return evicted, "there is no room for it, and older data cannot be removed: " + err.Error(), nil //nolint:nilerr // the reason has it
 	}
 	*k.busy[digest] = arriving{data: true, size: size, left: size - have}

@@ -21,7 +21,7 @@ import (
 type standing int
 
 const (
-	// unbeaten outputs are evicted after the other checkpoints of ended trials.
+	// unbeaten outputs are evicted last; see quota.go.
 	unbeaten standing = iota + 1
 	// leading outputs are never evicted: the best one of a sweep that has not ended, and new ones until they are compared.
 	leading
@@ -64,8 +64,8 @@ func (k *blobs) takeUnranked() map[sweeps.SweepID]map[int64]string {
 		all[id] = map[int64]string{}
 		for index := range k.outputs[id] {
 			trial := owner{Sweep: id, Index: index}
-			if digests := k.owners[trial].digests; len(digests) > 0 && k.sizes[digests[0]] > 0 {
-				all[id][index] = digests[0]
+			if digest := k.storedOutput(trial); digest != "" {
+				all[id][index] = digest
 			} else { // evicted, so it must not replace another output
 				k.withdraw(trial)
 			}
@@ -73,6 +73,23 @@ func (k *blobs) takeUnranked() map[sweeps.SweepID]map[int64]string {
 	}
 	clear(k.unranked)
 	return all
+}
+
+// storedOutput returns the digest of a finished trial's output; empty if it is not stored. The caller holds mu.
+func (k *blobs) storedOutput(trial owner) string {
+	if digests := k.owners[trial].digests; len(digests) > 0 && k.sizes[digests[0]] > 0 {
+		return digests[0]
+	}
+	return ""
+}
+
+// requestRanking requests a comparison of a sweep's outputs.
+func (k *blobs) requestRanking(id sweeps.SweepID) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.outputs[id]) > 0 {
+		k.unranked[id] = true
+	}
 }
 
 // needsRanking reports whether rankOutputs has work to do.
@@ -102,12 +119,19 @@ func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string)
 	if err != nil {
 		return err
 	}
-	best, beaten, err := c.compareOutputs(sw, l, slices.Sorted(maps.Keys(outputs)))
+	f, err := c.files.get(id)
 	if err != nil {
 		return err
 	}
-	ended := sw.State.Terminal()
-	needed := l.spec.Retention.Last > 0 || l.spec.Method.Promotes() && !ended
+	// If a trial's final model is only on a worker, its stored checkpoint is an earlier one, which must not replace another output.
+	indices := slices.DeleteFunc(slices.Sorted(maps.Keys(outputs)), func(index int64) bool {
+		return slices.ContainsFunc(f.Unsent, func(u sweeps.Unsent) bool { return u.Ref.Index == index && u.Complete })
+	})
+	best, beaten, err := c.compareOutputs(sw, l, indices)
+	if err != nil {
+		return err
+	}
+	ended, needed := sw.State.Terminal(), keepsBeatenOutputs(sw, l)
 	var dropped []string
 	k := &c.blobs
 	k.mu.Lock()
@@ -127,6 +151,11 @@ func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string)
 	}
 	k.mu.Unlock()
 	return k.discard(dropped)
+}
+
+// keepsBeatenOutputs reports whether a sweep keeps the output of every finished trial for now.
+func keepsBeatenOutputs(sw *sweeps.Sweep, l *parsedSpec) bool {
+	return l.spec.Retention.Last > 0 || l.spec.Method.Promotes() && !sw.State.Terminal()
 }
 
 // compareOutputs returns the best of the trials at the indices, or -1, and the trials whose output is no longer wanted.

@@ -27,7 +27,9 @@ func (c *Coordinator) Remove(ctx context.Context, nameOrID string) (*sweeps.Swee
 		return nil, err
 	}
 	c.cfg.Log.Info("sweep removed", "sweep", sw.Name, "id", sw.ID)
-	if err := c.purge(sw.ID); err != nil {
+	err = c.purge(sw.ID)
+	c.freeOnWorkers(sw, sweeps.Clean{Checkpoints: true, Artifacts: true})
+	if err != nil {
 		return nil, fmt.Errorf("sweep %q was removed, but some of its disk space is freed only at the coordinator's next start: %w", sw.Name, err)
 	}
 	return &sweeps.SweepStatus{Sweep: sw, Total: c.total(sw)}, nil

@@ -25,6 +25,10 @@ type Store interface {
 	Sweep(nameOrID string) (*sweeps.Sweep, error)
 	// Cordoned returns the workers that are cordoned, by id.
 	Cordoned() ([]dispatch.Cordoned, error)
+	// PutSweepFiles durably replaces the record of a sweep's files. The record stays when the sweep is removed.
+	PutSweepFiles(f sweeps.SweepFiles) error
+	// SweepFiles returns these records, by sweep ID.
+	SweepFiles() ([]sweeps.SweepFiles, error)
 	// People returns what people used from a day on, by day, then person.
 	People(from string) ([]sweeps.PersonDay, error)
 	// AuditLog returns the entries that match, newest first. It returns at most limit entries; 0 means no limit. The store keeps

@@ -19,6 +19,8 @@ type Upload struct {
 	record func(context.Context) error // names the file in a record
 	have   int64                       // bytes that have arrived
 	whole  bool                        // the complete file exists
+	final  bool                        // the checkpoint is no resume point
+	late   bool                        // the checkpoint's attempt has ended
 	unsure bool                        // record failed, so a record may name the file or not
 }
 
@@ -54,7 +56,17 @@ func (c *Coordinator) Upload(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt
 	if k.store == nil || !c.Running() {
 		return nil, errNotRunning
 	}
-	u := &Upload{c: c, by: ref.TrialKey, digest: ckpt.Digest, size: ckpt.Size}
+	u := &Upload{c: c, by: ref.TrialKey, digest: ckpt.Digest, size: ckpt.Size, final: ckpt.Final}
+	if !c.fence.passes(worker, ref) {
+		if u.late, u.final = c.wantsLate(worker, ref); u.late {
+			u.wanted = func() error { return nil } // recordLate checks again
+			u.record = func(ctx context.Context) error { return c.recordLate(context.WithoutCancel(ctx), worker, ref, ckpt) }
+			if _, err := u.begin(); err != nil { // the worker reports the reason, and retries often
+				return nil, err
+			}
+			return u, nil
+		}
+	}
 	u.wanted = func() error {
 		if !c.fence.passes(worker, ref) {
 			return fmt.Errorf("%w: attempt %d of the trial was replaced by another attempt", ErrRefused, ref.Attempt)
@@ -93,9 +105,9 @@ func (u *Upload) begin() (noRoom string, err error) {
 		u.have, err = 0, k.store.Remove(u.digest) // the partial file had other content
 	}
 	if err == nil && !u.whole {
-		var evicted []string
-		evicted, noRoom, err = k.freeSpace(u.by, u.digest, u.size, u.have)
-		u.logEvicted(evicted)
+		var evicted []victim
+		evicted, noRoom, err = k.freeSpace(u)
+		u.c.noteEvicted(evicted, diskIsLow)
 		if noRoom != "" {
 			err = fmt.Errorf("%w: %s", ErrRefused, noRoom)
 		}
@@ -176,17 +188,11 @@ func (u *Upload) Finish(ctx context.Context) error {
 	}
 	u.c.rankOutputs() // beaten outputs go before anything is evicted
 	evicted, err := k.enforce(u.digest)
-	u.logEvicted(evicted)
+	u.c.noteEvicted(evicted, k.quota.quotaReason())
 	if err != nil {
 		u.c.cfg.Log.Warn("cannot remove checkpoints beyond the quota; retrying at the next start", "err", err)
 	}
 	return nil
-}
-
-func (u *Upload) logEvicted(evicted []string) {
-	for _, d := range evicted {
-		u.c.cfg.Log.Info("checkpoint evicted for a newer one", "digest", d, "for", u.by)
-	}
 }
 
 // Close ends the upload. The partial file of an unfinished upload stays for a day, so that the upload can be resumed.

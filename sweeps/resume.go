@@ -8,8 +8,14 @@ import (
 // Resumption is what a worker observed about the checkpoints of an attempt.
 type Resumption struct {
 	// Stalled says that the attempt failed before it reported a metric or saved a checkpoint.
-	Stalled  bool      `json:"stalled,omitempty"`
-	Warnings []Warning `json:"warnings,omitempty"`
+	Stalled bool `json:"stalled,omitempty"`
+	// Local says that the attempt resumed from an [Unsent] directory of its worker, and not from the coordinator's checkpoint.
+	Local bool `json:"local,omitempty"`
+	// Unrestored says that the script did not start, because the worker could not restore the checkpoint. If no worker can, because
+	// the checkpoint is missing or corrupt, Unusable is its digest.
+	Unrestored bool      `json:"unrestored,omitempty"`
+	Unusable   string    `json:"unusable,omitempty"`
+	Warnings   []Warning `json:"warnings,omitempty"`
 }
 
 // Warning says that an interruption may have changed the result of a trial, or has cost it work, or that a key of the
@@ -32,6 +38,11 @@ const (
 	WarnMissing   WarningKind = "missing"   // the worker could not restore the checkpoint
 	WarnUnsaved   WarningKind = "unsaved"   // the script was killed while it saved a checkpoint
 	WarnOldCode   WarningKind = "old-code"  // another version of the script wrote the checkpoint
+
+	WarnUnrestored  WarningKind = "unrestored"  // the trial waits for a worker that can restore its checkpoint
+	WarnUnsent      WarningKind = "unsent"      // the resume point or the final model is only on a worker
+	WarnUnprotected WarningKind = "unprotected" // a running trial has files, but no recent resume point
+	WarnEvicted     WarningKind = "evicted"     // one of the best models was deleted to make room
 
 	WarnFewValues   WarningKind = "few-values"   // the early-stopping rule needs more values than the trial reported
 	WarnUnevenSteps WarningKind = "uneven-steps" // the early-stopping rule compares values of different steps
@@ -64,4 +75,11 @@ func (s *Sweep) Warn(w Warning) bool {
 // ResumePoint returns the index in Checkpoints of the checkpoint that the trial's next attempt resumes from; -1 if it starts from the beginning.
 func (t *Trial) ResumePoint() int {
 	return slices.IndexFunc(t.Checkpoints, func(c Checkpoint) bool { return !c.Failed })
+}
+
+// IsNewest reports whether none of the trial's usable checkpoints is newer than one that an attempt saved at a step.
+func (t *Trial) IsNewest(attempt int, step int64) bool {
+	return !slices.ContainsFunc(t.Checkpoints, func(c Checkpoint) bool {
+		return !c.Failed && (c.Attempt > attempt || c.Attempt == attempt && c.Step > step)
+	})
 }

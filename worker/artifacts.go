@@ -1,12 +1,14 @@
 package worker
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"swath/internal/fileio"
 	"swath/sweeps"
@@ -19,7 +21,7 @@ const ownerFile = ".attempt"
 // machine share, and returns their directory. The attempts of a trial add to each other's
 // artifacts, as one resumes from the checkpoint of another. If two attempts have a file with the
 // same name, the file of the later attempt stays, even if it was moved first. Artifacts of an
-// older sweep with the same name are removed. If the agent is killed meanwhile, the next agent
+// older sweep with the same name move to NAME.ID. If the agent is killed meanwhile, the next agent
 // can repeat the move.
 func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string, err error) {
 	if left, err := os.ReadDir(from); err != nil || len(left) == 0 {
@@ -44,7 +46,7 @@ func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string
 	if ours {
 		return to, merge(to, from, true)
 	}
-	if err := os.RemoveAll(to); err != nil {
+	if err := moveAside(to, owner); err != nil {
 		return "", err
 	}
 	return to, os.Rename(from, to)
@@ -101,7 +103,7 @@ func merge(to, from string, replace bool) error {
 		case taken && !replace:
 			continue
 		case taken && f.IsDir() != there.IsDir(): // Rename replaces a file with a file, but not a file with a folder
-			if err := os.RemoveAll(target); err != nil {
+			if err := fileio.RemoveTree(target); err != nil {
 				return err
 			}
 		}
@@ -122,4 +124,48 @@ func lockArtifacts(root string) (unlock func(), err error) {
 		return nil, errors.Join(fmt.Errorf("locking %s: %w", f.Name(), err), f.Close())
 	}
 	return func() { _ = f.Close() }, nil // nothing was written
+}
+
+// RemoveArtifacts removes the artifacts that the workers of a home have kept of each sweep before its time.
+func RemoveArtifacts(root string, before map[sweeps.SweepID]time.Time) error {
+	all := filepath.Join(root, "artifacts")
+	names, err := os.ReadDir(all)
+	if len(names) == 0 || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	unlock, err := lockArtifacts(root)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	for _, name := range names {
+		list, _ := os.ReadDir(filepath.Join(all, name.Name())) // the lock is no directory
+		for _, trial := range list {
+			dir := filepath.Join(all, name.Name(), trial.Name())
+			var owner sweeps.AttemptRef
+			st, missing := os.Stat(filepath.Join(dir, ownerFile))
+			if missing == nil && fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner) == nil && st.ModTime().Before(before[owner.Sweep]) {
+				err = errors.Join(err, fileio.RemoveTree(dir))
+			}
+		}
+		if name.IsDir() {
+			_ = os.Remove(filepath.Join(all, name.Name())) // fails if other sweeps have something there
+		}
+	}
+	return err
+}
+
+// moveAside frees the path of a trial's artifacts if it has those of another sweep with the same name. They may be the only copy.
+func moveAside(dir string, owner sweeps.AttemptRef) error {
+	if err := os.Remove(dir); err == nil || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	aside := filepath.Join(filepath.Dir(dir)+"."+safeName(cmp.Or(string(owner.Sweep), "unknown")), filepath.Base(dir))
+	if err := os.MkdirAll(aside, 0o755); err != nil {
+		return err
+	}
+	if err := merge(aside, dir, true); err != nil {
+		return err
+	}
+	return fileio.RemoveTree(dir)
 }

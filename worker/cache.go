@@ -153,7 +153,7 @@ func (dc *dirCache) lockAndMake(a *Agent, dir string, m *making, ready func(stri
 }
 
 // renew makes an empty folder, in the place of one that an earlier attempt did not complete.
-func renew(dir string) error { return errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)) }
+func renew(dir string) error { return errors.Join(fileio.RemoveTree(dir), os.Mkdir(dir, 0o755)) }
 
 // markUsed notes now and then that a folder is in use.
 func (dc *dirCache) markUsed(dir string, m *making) {
@@ -221,7 +221,7 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir strin
 			if err != nil {
 				return err
 			}
-			if err := errors.Join(bundle.UnpackTree(packed, filepath.Join(fresh, above(c.Dir, places))), packed.Close(), os.RemoveAll(part)); err != nil {
+			if err := errors.Join(bundle.UnpackTree(packed, filepath.Join(fresh, above(c.Dir, places))), packed.Close(), fileio.RemoveTree(part)); err != nil {
 				return err
 			}
 			if original != "" {
@@ -307,7 +307,7 @@ func link(tree, in string, places []place) error {
 	}
 	for _, p := range places {
 		name := filepath.Join(in, filepath.FromSlash(p.path))
-		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o755), root.RemoveAll(name), root.Symlink(p.at, name))
+		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o755), fileio.RemoveTreeIn(root, name), root.Symlink(p.at, name))
 	}
 	return errors.Join(err, root.Close())
 }

@@ -18,7 +18,6 @@ import (
 	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
-	"swath/worker/bundle"
 )
 
 // depot is a fake of the coordinator's checkpoints.
@@ -30,6 +29,25 @@ type depot struct {
 	refuses string
 	reads   int
 	last    sweeps.Checkpoint
+	unsent  []sweeps.Unsent    // as last reported
+	order   sweeps.Disposition // for all of them
+}
+
+func (d *depot) ReportFiles(_ context.Context, r sweeps.FileReport) (orders sweeps.FileOrders, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unsent = r.Unsent
+	for range r.Unsent {
+		orders.Unsent = append(orders.Unsent, d.order)
+	}
+	return orders, nil
+}
+
+// with changes or reads the depot under its lock.
+func (d *depot) with(do func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	do()
 }
 
 func (d *depot) UploadCheckpoint(_ context.Context, _ sweeps.WorkerID, ref sweeps.AttemptRef, c sweeps.Checkpoint, r io.ReaderAt, moved func()) (string, error) {
@@ -272,7 +290,7 @@ func TestCheckpointsThatAreNotBrought(t *testing.T) {
 	failing := shell(0, saves+"step; save; exit 1")
 	c.start(failing)
 	c.ended(failing.Ref)
-	d.refuses = ""
+	d.with(func() { d.refuses = "" })
 	for i, script := range []string{
 		"step; save", // it ended well, and nobody goes on from it
 		"step; say '{\"checkpoint\": \"1\"}'; exit 1",    // it is gone
@@ -324,23 +342,21 @@ func TestFinalCheckpointIsBroughtIfItIsKept(t *testing.T) {
 	}
 }
 
-// cached are the trials whose bundles the worker holds.
+// cached returns the trials whose checkpoints are in the worker's cache.
 func cached(t *testing.T, a *Agent) string {
 	t.Helper()
-	entries, err := os.ReadDir(a.uploads.Cache)
+	dirs, err := filepath.Glob(filepath.Join(a.home.dir, "cached", "*-*-[0-9]"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var trials []string
-	for _, e := range entries {
-		if digest, trial, _ := strings.Cut(e.Name(), "."); bundle.IsDigest(digest) {
-			trials = append(trials, trial)
-		}
+	for _, dir := range dirs {
+		trials = append(trials, filepath.Base(dir[:strings.LastIndexByte(dir, '-')]))
 	}
 	return strings.Join(trials, " ")
 }
 
-// The cache has one bundle of a trial, and none of a trial that has come to its end.
+// The cache has one checkpoint of a trial that may be retried, and none of a trial that has finished.
 func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
@@ -348,8 +364,8 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	const waits = "step; save; step; save; while [ ! -e ${SWATH_REPORT%/*}/end ]; do sleep 0.01; done; "
 	m := shell(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
 	c.start(m)
-	testutil.Until(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") && cached(t, r.Agent) != "" })
-	if got := cached(t, r.Agent); got != "s1-0" || d.steps(m.Ref) == "[7]" {
+	testutil.Until(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") })
+	if got := cached(t, r.Agent); got != "" || d.steps(m.Ref) == "[7]" {
 		t.Errorf("cached are %q, and uploaded were %s", got, d.steps(m.Ref))
 	}
 	end := func(m wire.Start) {
@@ -370,7 +386,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	next := shell(0, saves+waits)
 	next.Ref.Attempt, next.From = 2, &last
 	c.start(next)
-	testutil.Until(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" && cached(t, r.Agent) != "" })
+	testutil.Until(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" })
 	end(next)
 	if got := cached(t, r.Agent); got != "" || d.reads > 0 {
 		t.Errorf("cached are %q after %d reads, and the trial has finished", got, d.reads)
@@ -401,9 +417,7 @@ func TestCacheGivesWay(t *testing.T) {
 		m := shell(int64(i), saves+"step; save; exit 1")
 		c.start(m)
 		c.ended(m.Ref)
-		if got := cached(t, a); got == "" {
-			t.Error("nothing is cached")
-		}
+		testutil.Until(t, "a cached checkpoint", func() bool { return cached(t, a) != "" })
 		low.Store(true)
 		testutil.Until(t, "an empty cache", func() bool { return cached(t, a) == "" })
 		if why := r.refusal(); why != "" {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/worker/exec"
 )
 
@@ -70,7 +71,7 @@ func (p *dirPool) take(dir string) *pooledDir {
 	p.free = slices.Delete(p.free, i, i+1)
 	p.mu.Unlock()
 	if pooled.dir != dir && syscall.Rename(pooled.dir, dir) != nil { // fails if dir has files already
-		_ = os.RemoveAll(pooled.dir) // the next agent removes what is left
+		_ = fileio.RemoveTree(pooled.dir) // the next agent removes what is left
 		return nil
 	}
 	pooled.dir = dir
@@ -111,7 +112,7 @@ func (p *dirPool) park() {
 		p.named++
 		dir := filepath.Join(filepath.Dir(d.dir), pooledPrefix+strconv.Itoa(p.named))
 		if syscall.Rename(d.dir, dir) != nil { // os.Rename would first check whether dir exists
-			_ = os.RemoveAll(d.dir) // the next agent removes what is left
+			_ = fileio.RemoveTree(d.dir) // the next agent removes what is left
 			return true
 		}
 		d.dir, d.freed = dir, time.Time{}
@@ -176,7 +177,7 @@ func (p *dirPool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, pooled := range p.free {
-		_ = os.RemoveAll(pooled.dir) // the next agent removes what is left
+		_ = fileio.RemoveTree(pooled.dir) // the next agent removes what is left
 	}
 	p.free = nil
 }

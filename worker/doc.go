@@ -31,11 +31,14 @@
 //	                      batches.jsonl        in which order points were read; see pointreader.go
 //	                      checkpoint.json      the checkpoint announced last; see package upload
 //	                      restored.json        the checkpoint that it resumed from; see package upload
+//	                      logs.json            the files in the checkpoint directory that are logs; see package upload
 //	                      loggers.json         how far the files of loggers were read; see package loggers
 //	                      data                 which copies of data it uses; see data.go
 //	                      place.json           from where on points can be read; see logs.go
 //	                      …                    what package exec keeps: report, output, process
-//	                  checkpoints/<digest>.<sweep>-<index>  uploaded or fetched lately; see package upload
+//	                  checkpoints/                         packed copies of running attempts' checkpoints
+//	                  unsent/<sweep>-<index>-<attempt>/    checkpoints that the coordinator does not have; see package upload
+//	                  cached/<sweep>-<index>-<attempt>/    checkpoints that were uploaded lately
 //	<home>/worker/trials/<sweep>-<index>/      the checkpoint directory of the trial's current attempt; see trialdir.go
 //	<home>/code/                               copies of programs' folders and of data; see cache.go and data.go
 //	<home>/artifacts/<sweep name>/<index>/     what trials left in their artifact directory
@@ -70,6 +73,8 @@
 //     artifact directory are moved to the home's artifacts first. There a later attempt of the
 //     trial replaces the files of an earlier one. The coordinator gets copies while the trial
 //     runs, and has all of them before the end is reported; see package upload.
+//   - A checkpoint directory that the coordinator has not acknowledged stays on the worker; see package upload. Every directory that
+//     a script could write to is removed with fileio.RemoveTree, which never enters a mount.
 //   - Before the machine is taken away, the agent asks for no attempt that would take too long; see
 //     allocation.go.
 //   - The agent refuses an attempt only if others began to use its GPU while Start was on its

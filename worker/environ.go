@@ -2,7 +2,6 @@ package worker
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -65,40 +64,4 @@ func (at *attempt) lookupEnv(name string) (string, bool) {
 		}
 	}
 	return os.LookupEnv(name)
-}
-
-// RemoveArtifacts removes the copies of a sweep's artifacts that the workers of a home keep, and returns of how many trials there were some.
-func RemoveArtifacts(root string, id sweeps.SweepID) (trials int, err error) {
-	all := filepath.Join(root, "artifacts")
-	names, err := os.ReadDir(all)
-	if err != nil || len(names) == 0 {
-		return 0, ignoreMissing(err)
-	}
-	unlock, err := lockArtifacts(root)
-	if err != nil {
-		return 0, err
-	}
-	defer unlock()
-	for _, name := range names {
-		list, _ := os.ReadDir(filepath.Join(all, name.Name())) // the lock is no folder
-		for _, trial := range list {
-			dir := filepath.Join(all, name.Name(), trial.Name())
-			var owner sweeps.AttemptRef
-			if fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner) == nil && owner.Sweep == id {
-				trials++
-				err = errors.Join(err, os.RemoveAll(dir))
-			}
-		}
-		if name.IsDir() {
-			_ = os.Remove(filepath.Join(all, name.Name())) // fails if other sweeps have something there
-		}
-	}
-	return trials, err
-}
-
-func ignoreMissing(err error) error {
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }

@@ -11,7 +11,7 @@ func (a *Agent) watchIdle() {
 	for {
 		a.mu.Lock()
 		left := a.cfg.IdleExit - time.Since(a.lastHeld)
-		if len(a.attempts) > 0 {
+		if len(a.attempts) > 0 || a.cfg.Temporary && a.uploads.AwaitsUpload() { // the only copy would go with the job
 			left = a.cfg.IdleExit
 		}
 		a.mu.Unlock()

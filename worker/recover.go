@@ -7,9 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/exec"
 	"swath/worker/keeper"
+	"swath/worker/upload"
 )
 
 // recover takes over the attempts that an earlier agent in this place left behind. The lock
@@ -31,7 +33,7 @@ func (a *Agent) recover() error {
 	kept := a.launcher.find()
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), pooledPrefix) {
-			_ = os.RemoveAll(filepath.Join(a.home.attempts(), e.Name())) // a leftover does no harm
+			_ = fileio.RemoveTree(filepath.Join(a.home.attempts(), e.Name())) // a leftover does no harm
 			continue
 		}
 		k, isKept := kept[e.Name()]
@@ -45,7 +47,7 @@ func (a *Agent) recover() error {
 		}
 		a.launcher.drop(key)
 	}
-	a.home.removeAbandonedTrials()
+	a.salvageAbandonedTrials()
 	return nil
 }
 
@@ -57,13 +59,12 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		record, err = k.Record, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(record) == 0 {
-		// The attempt never ran, or agent and keeper died together before its record was
-		// written.
+		// The attempt never ran, or the agent and the keeper died together before its record was written, or the disk was full.
 		if _, err := exec.KillOrphan(dir); err != nil {
 			a.log.Error("a script of the previous worker may still be running; find and kill it manually", "dir", dir, "err", err)
 		}
-		if err := os.RemoveAll(dir); err != nil {
-			a.log.Warn("cannot remove the directory of an attempt that never ran; remove it manually", "dir", dir, "err", err)
+		if err := a.salvageAttempt(dir); err != nil {
+			a.log.Warn("cannot remove the directory of an attempt without a record; remove it manually", "dir", dir, "err", err)
 		}
 		return false
 	}
@@ -73,7 +74,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 		return false
 	}
 	at := newAttempt(a, start, was.Task, dir)
-	at.ran, at.secret, at.tempDir = was.Run, was.Secret, was.TempDir
+	at.ran, at.secret, at.tempDir, at.launchedOnce = was.Run, was.Secret, was.TempDir, true
 	at.uploads.CheckpointDir = was.CheckpointDir
 	if private := exec.PrivateCheckpointDir(dir); was.CheckpointDir == "" || isDir(private) { // it may have released the trial's directory
 		at.uploads.CheckpointDir = private
@@ -121,4 +122,20 @@ func (at *attempt) giveUp() sweeps.Outcome {
 		message = "the worker was killed, and the script was killed when the worker restarted"
 	}
 	return sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, Message: message}
+}
+
+// salvageAttempt removes the directory of an attempt without a record, but keeps what its script may have saved.
+func (a *Agent) salvageAttempt(dir string) error {
+	name := filepath.Base(dir)
+	err := a.uploads.Salvage(exec.PrivateCheckpointDir(dir), name)
+	if trial := name[:max(0, strings.LastIndexByte(name, '-'))]; trial != "" && len(a.home.attemptsOf(trial)) == 1 {
+		err = errors.Join(err, a.uploads.Salvage(filepath.Join(a.home.trials(), trial), name))
+	}
+	if ref, ok := upload.ParseAttemptName(name); ok && err == nil {
+		_, err = keepArtifacts(a.home.root, exec.ArtifactDir(dir), string(ref.Sweep), ref) // the sweep's name is not known
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(removeTempDir(a.tempDirIn("", dir)), fileio.RemoveTree(dir))
 }

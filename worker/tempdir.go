@@ -2,15 +2,15 @@ package worker
 
 import (
 	"cmp"
-	"crypto/rand"
-	"errors"
-	"io/fs"
+	"crypto/sha256"
+	"encoding/base32"
 	"os"
 	"os/user"
 	"path/filepath"
 	"strings"
 	"sync"
 
+	"swath/internal/fileio"
 	"swath/worker/warm"
 )
 
@@ -33,7 +33,14 @@ func (at *attempt) chooseTempDir() string {
 	if parent != "" && !filepath.IsAbs(parent) {
 		return "" // relative to the script's working directory
 	}
-	return filepath.Join(cmp.Or(parent, os.TempDir()), warm.TempPrefix+strings.ToLower(rand.Text()[:8]))
+	return at.agent.tempDirIn(parent, at.dir)
+}
+
+// tempDirIn returns the path of an attempt's temporary directory. Its name follows from the worker's random ID and the attempt's
+// directory, so that the next agent finds it even without a record of the attempt.
+func (a *Agent) tempDirIn(parent, attemptDir string) string {
+	sum := sha256.Sum256([]byte(string(a.home.id) + attemptDir))
+	return filepath.Join(cmp.Or(parent, os.TempDir()), warm.TempPrefix+strings.ToLower(base32.StdEncoding.EncodeToString(sum[:5])))
 }
 
 // makeTempDir creates the attempt's temporary directory, and returns the variables to add to the script's environment. If it fails, the
@@ -106,15 +113,5 @@ func removeTempDir(dir string) error {
 	if link := shortLink(dir); link != "" {
 		_ = os.Remove(link) // it may never have been created
 	}
-	err := os.RemoveAll(dir)
-	if !errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { // caches often make their directories read-only
-		if d != nil && d.IsDir() {
-			_ = os.Chmod(path, 0o700) // RemoveAll reports what remains
-		}
-		return nil
-	})
-	return os.RemoveAll(dir)
+	return fileio.RemoveTree(dir)
 }

@@ -37,20 +37,25 @@ func (h *home) attemptsOf(trial string) (dirs []string) {
 	return dirs
 }
 
-// removeAbandonedTrials removes the checkpoint directories that no attempt owns.
-func (h *home) removeAbandonedTrials() {
-	entries, _ := os.ReadDir(h.trials()) // it is missing before the first attempt
+// salvageAbandonedTrials frees the paths of the checkpoint directories that no attempt owns.
+func (a *Agent) salvageAbandonedTrials() {
+	entries, _ := os.ReadDir(a.home.trials()) // it is missing before the first attempt
 	for _, e := range entries {
-		if len(h.attemptsOf(e.Name())) == 0 {
-			_ = os.RemoveAll(filepath.Join(h.trials(), e.Name())) // the next agent tries again
+		if len(a.home.attemptsOf(e.Name())) == 0 {
+			_ = a.salvageTrialDir(filepath.Join(a.home.trials(), e.Name())) // the next agent tries again
 		}
 	}
+}
+
+// salvageTrialDir frees the path of an abandoned checkpoint directory, whose attempt is not known.
+func (a *Agent) salvageTrialDir(dir string) error {
+	return a.uploads.Salvage(dir, filepath.Base(dir)+"-0")
 }
 
 // claimCheckpointDir gives the attempt an empty checkpoint directory: the trial's, unless another attempt still has it. That attempt
 // may be running on another machine that shares the home. The attempt's own directory must exist.
 func (at *attempt) claimCheckpointDir() error {
-	at.releaseCheckpointDir() // an attempt is prepared again if its script is edited while it waits
+	at.uploads.Discard() // an attempt is prepared again if its script is edited while it waits
 	dir, err := filepath.Abs(filepath.Join(at.agent.home.trials(), trialName(at.start.Ref.TrialKey)))
 	if err != nil {
 		return err
@@ -80,7 +85,7 @@ func (at *attempt) createTrialDir(dir string) bool {
 		}
 		owners := slices.DeleteFunc(at.agent.home.attemptsOf(filepath.Base(dir)), func(other string) bool { return other == at.dir })
 		if len(owners) == 0 {
-			return os.RemoveAll(dir) == nil && os.Mkdir(dir, 0o755) == nil
+			return at.agent.salvageTrialDir(dir) == nil && os.Mkdir(dir, 0o755) == nil
 		}
 		if time.Now().After(deadline) {
 			return false
@@ -90,19 +95,5 @@ func (at *attempt) createTrialDir(dir string) bool {
 			return false
 		case <-time.After(poll):
 		}
-	}
-}
-
-// releaseCheckpointDir removes the attempt's checkpoint directory. It frees the path first, because deleting large files takes time.
-func (at *attempt) releaseCheckpointDir() {
-	dir := at.uploads.CheckpointDir
-	if dir == "" || os.Remove(dir) == nil {
-		return
-	}
-	if private := exec.PrivateCheckpointDir(at.dir); os.Rename(dir, private) == nil {
-		dir = private
-	}
-	if err := os.RemoveAll(dir); err != nil {
-		at.log.Warn("cannot remove the checkpoint directory; remove it manually", "dir", dir, "err", err)
 	}
 }

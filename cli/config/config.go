@@ -100,7 +100,7 @@ func AddServerFlags(f *pflag.FlagSet) {
 	AddChannelFlag(f)
 	f.StringArray("quota", nil, "set a quota as `USER=LIMITS`, such as anna=slots=16,gpus=2,gpu-hours=500; the name everybody sets the default; repeatable")
 	f.Bool("shared-priorities", false, "compare sweep priorities across users, not only within each user's sweeps")
-	f.String("checkpoint-quota", "", "maximum `SIZE` of all checkpoints, such as 20GiB (default 10% of the disk, at most 50GiB)")
+	f.String("checkpoint-quota", "", "maximum `SIZE` of all checkpoints, which only resume points may exceed, such as 20GiB (default 10% of the disk, at most 50GiB)")
 	f.String("log-quota", "", "maximum `SIZE` of all trial logs, such as 20GiB; above it, long logs of older finished trials are truncated in the middle (default 25% of the disk)")
 	f.String("artifact-quota", "", "maximum `SIZE` of all artifacts, such as 20GiB; 0 leaves them on the workers (default 5% of the disk, at most 10GiB)")
 }

@@ -139,6 +139,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
 			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), Replaced: func(by sweeps.Generation) { s.stepDown(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
 			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
+			DefaultArtifactQuota: o.ArtifactQuota < 0,
 		}),
 		ended: make(chan error, 2), replaced: make(chan error, 1),
 		writer: writer,
@@ -205,7 +206,7 @@ func (o Options) members(dir string) (ofCalls, ofPages *access.Authority, err er
 // twentieth of the disk, up to 1 GiB, always stays free, so that checkpoints never fill the disk of the store.
 func (o Options) checkpointQuota(files coordinator.BlobStore) coordinator.Quota {
 	_, disk := files.Space()
-	return coordinator.Quota{Total: cmp.Or(o.CheckpointQuota, min(disk/10, 50<<30)), Reserve: min(disk/20, 1<<30)}
+	return coordinator.Quota{Total: cmp.Or(o.CheckpointQuota, min(disk/10, 50<<30)), Default: o.CheckpointQuota == 0, Reserve: min(disk/20, 1<<30)}
 }
 
 // artifactQuota returns the space for artifacts: the user's setting, or else a twentieth of the disk, up to 10 GiB.

@@ -33,12 +33,16 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	best, name := found[0], sw.Name+"/"+sweeps.BestTrial
 	trial := fmt.Sprintf("%s/%d", sw.ID, best.Index)
 	checkpoints, _ = cl.Checkpoints(ctx, "", trial)
+	unsent, _ := cl.Unsent(ctx, "", trial)
+	final := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete })
 	switch {
+	case final >= 0:
+		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location()))
 	case best.Outcome.Hint.Kind == sweeps.HintOutput:
 		if hint := best.Outcome.Hint.About(best.Index).Text; warningKey(hint) != warningKey(sw.Hint.Text) { // otherwise it has been printed
 			a.Warn("%s", hint)
 		}
-		lines = append(lines, "its checkpoint was not kept; see the warning above")
+		lines = append(lines, "its checkpoint was not uploaded; see the warning above")
 	case len(checkpoints) > 0:
 		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))
 	case len(best.Checkpoints) > 0:
@@ -61,7 +65,9 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	if i := slices.IndexFunc(artifacts, func(x wire.ListedArtifact) bool { return !x.Kept }); i >= 0 {
 		where = fmt.Sprintf("on worker %s, in artifacts/%s/%d of its home directory", artifacts[i].Worker, sw.Name, best.Index)
 	}
-	if dir := worker.ArtifactsUpTo(a.Config.Home, sw.Name, best.Latest()); dir != "" {
+	// A large file there may be a hard link to the stored one, so saving over it would change the only copy.
+	isLinked := func(x wire.ListedArtifact) bool { return x.Kept && x.Size >= sweeps.MinLinkedArtifact }
+	if dir := worker.ArtifactsUpTo(a.Config.Home, sw.Name, best.Latest()); dir != "" && !slices.ContainsFunc(artifacts, isLinked) {
 		where = dir
 	}
 	return append(lines, fmt.Sprintf("best trial's artifacts (%s):  %s", console.ByteSize(size), where))

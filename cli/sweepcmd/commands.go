@@ -31,6 +31,6 @@ func Commands(a *app.App) []*cobra.Command {
 		c.runCommand(), c.planCommand(), c.libraryCommand(), c.trainerCommand(), c.schemaCommand(), c.submitCommand(),
 		c.lsCommand(), c.statusCommand(), c.watchCommand(), c.logsCommand(), c.explainCommand(), c.logCommand(),
 		c.pauseCommand(), c.resumeCommand(), c.cancelCommand(), c.stopCommand(), c.editCommand(), c.rerunCommand(),
-		c.extendCommand(), c.discardCommand(), c.rereadCommand(), c.tagCommand(), c.rmCommand(),
+		c.extendCommand(), c.discardCommand(), c.rereadCommand(), c.tagCommand(), c.cleanCommand(), c.rmCommand(),
 	}
 }

@@ -16,9 +16,9 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/query"
+	"swath/internal/fileio"
 	"swath/results/apijson"
 	"swath/sweeps"
-	"swath/worker"
 )
 
 func (a *commands) rmCommand() *cobra.Command {
@@ -29,8 +29,9 @@ func (a *commands) rmCommand() *cobra.Command {
 		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The command asks for confirmation
 unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
 
-A sweep must have ended, so cancel it first if necessary. If other sweeps reused its results, delete those first. Artifacts
-in the home directories of other workers are not deleted. swath reuses the freed space; to shrink its files, run swath compact.`,
+A sweep must have ended, so cancel it first if necessary. If other sweeps reused its results, delete those first. Workers
+delete their copies of the files too, if necessary when they next connect. swath reuses the freed space; to shrink its files, run
+swath compact. To keep the results, use swath clean.`,
 		Example: `  swath rm quickstart
   swath rm first-try 'vit-*' --yes`,
 		Args: app.SweepArgs,
@@ -67,20 +68,12 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		}
 	}
 	for _, id := range ids {
-		left, err := cl.Artifacts(ctx, string(id), "")
-		if err != nil {
-			return err
-		}
 		st, err := cl.Remove(ctx, string(id))
 		if err != nil {
 			return err
 		}
-		here, err := worker.RemoveArtifacts(a.Config.Home, id)
-		if err != nil {
-			return fmt.Errorf("%s is removed, but not the copies of its artifacts in %s: %w", st.Name, a.Config.Home, err)
-		}
-		if here == 0 && len(left) > 0 {
-			a.Note("copies of the artifacts of %s remain on the machines that ran it, in artifacts/ of each worker's home directory", st.Name)
+		if err := a.freeLocally(id, sweeps.Clean{Checkpoints: true, Artifacts: true}); err != nil {
+			return fmt.Errorf("%s is removed, but not the workers' copies of its files in %s: %w", st.Name, a.Config.Home, err)
 		}
 		if a.JSON {
 			if err := a.PrintJSON(apijson.FromSweep(st)); err != nil {
@@ -123,7 +116,7 @@ func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed
 	var arrays []os.FileInfo
 	for _, program := range unused {
 		arrays = append(arrays, infos(filepath.Join(filepath.Dir(program), "array-*"))...)
-		err = errors.Join(err, os.RemoveAll(filepath.Dir(program)))
+		err = errors.Join(err, fileio.RemoveTree(filepath.Dir(program)))
 	}
 	shared := infos(filepath.Join(all, "*", "array-*"))
 	for _, kept := range infos(filepath.Join(all, "arrays", "*")) {

@@ -59,6 +59,7 @@ var callers = map[string]Roles{
 	pb.SweepService_RereadSweep_FullMethodName:   writers,
 	pb.SweepService_EditSweep_FullMethodName:     writers,
 	pb.SweepService_RemoveSweep_FullMethodName:   writers,
+	pb.SweepService_CleanSweep_FullMethodName:    writers,
 	pb.SweepService_RestoreSweep_FullMethodName:  writers,
 	pb.ImportService_ImportSweep_FullMethodName:  writers,
 	pb.SweepService_Backup_FullMethodName:        Admin,
@@ -68,6 +69,7 @@ var callers = map[string]Roles{
 
 	pb.WorkerService_Session_FullMethodName:              Worker,
 	pb.CheckpointService_UploadCheckpoint_FullMethodName: Worker,
+	pb.CheckpointService_ReportFiles_FullMethodName:      Worker,
 	pb.CheckpointService_ReadCheckpoint_FullMethodName:   readers | Worker,
 	pb.CheckpointService_ListCheckpoints_FullMethodName:  readers,
 

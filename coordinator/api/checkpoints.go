@@ -112,7 +112,23 @@ func (s *checkpointService) ListCheckpoints(_ context.Context, r *pb.ListCheckpo
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ListCheckpointsResponse{Checkpoints: wire.Each(list, func(k coordinator.ListedCheckpoint) *pb.ListedCheckpoint {
+	unsent, err := s.c.Unsent(r.GetSweep(), r.GetTrial())
+	if err != nil {
+		return nil, err
+	}
+	return &pb.ListCheckpointsResponse{Unsent: wire.Each(unsent, wire.UnsentToProto), Checkpoints: wire.Each(list, func(k coordinator.ListedCheckpoint) *pb.ListedCheckpoint {
 		return &pb.ListedCheckpoint{Checkpoint: wire.KeptToProto(k.KeptCheckpoint), TrialId: string(k.Trial), Last: k.Last, Best: k.Best}
 	})}, nil
+}
+
+func (s *checkpointService) ReportFiles(ctx context.Context, r *pb.ReportFilesRequest) (*pb.ReportFilesResponse, error) {
+	report := wire.FileReportFromProto(r)
+	if err := s.speakFor(ctx, report.Worker); err != nil {
+		return nil, err
+	}
+	orders, err := s.c.ReportFiles(report)
+	if err != nil {
+		return nil, err
+	}
+	return wire.FileOrdersToProto(orders), nil
 }

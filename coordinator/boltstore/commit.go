@@ -274,6 +274,11 @@ func (s *stateStore) remeasure(tx *bbolt.Tx, list []dispatch.Remeasured, changed
 			if err := trials.Put(key, appendTrial(nil, t)); err != nil {
 				return err
 			}
+			if len(m.Checkpoints) > 0 {
+				if err := flag(tx.Bucket(checkpointedBucket), key, true); err != nil {
+					return err
+				}
+			}
 		}
 	}
 	return nil

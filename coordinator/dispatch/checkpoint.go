@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -17,7 +18,7 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 		return fmt.Errorf("%w: a checkpoint of %s", sweeps.ErrFenced, e.Ref)
 	}
 	c := e.Checkpoint
-	c.Attempt, c.Saved, c.Failed = e.Ref.Attempt, now, false
+	c.Attempt, c.Saved, c.Failed, c.Final = e.Ref.Attempt, now, false, false
 	if i := t.ResumePoint(); i >= 0 {
 		last := t.Checkpoints[i]
 		if last.Digest == c.Digest || last.Attempt == c.Attempt && last.Step > c.Step {
@@ -32,6 +33,69 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 		rank(sw.Sweep, sw.policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}
 	s.markDirty(sw)
+	return nil
+}
+
+// LateCheckpoint says that a checkpoint has arrived after its attempt ended, because the upload failed before. It is refused,
+// with ErrFenced, if the trial has a newer checkpoint, or has started over.
+type LateCheckpoint struct {
+	// Sweep and Trial are the store's records, for a sweep or trial that has ended and is no longer in memory.
+	Sweep      *sweeps.Sweep // ownership passes to the dispatcher
+	Trial      *sweeps.Trial
+	Policy     Policy
+	Checkpoint sweeps.Checkpoint // without Saved
+	Barred     bool              // as in Checkpointed
+}
+
+func (LateCheckpoint) event() {}
+
+func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
+	sw, record, err := s.latest(e.Sweep, "checkpoint was uploaded")
+	if err != nil {
+		return err
+	}
+	t, c := e.Trial, e.Checkpoint
+	c.Saved, c.Failed, c.Final = now, false, false
+	var live *sweeps.Trial
+	if sw != nil {
+		live = cmp.Or(sw.running[t.Index], sw.waiting.find(t.Index))
+	}
+	switch {
+	case live != nil:
+		t = live
+	case !t.State.Terminal():
+		return fmt.Errorf("%w: trial %d ended while its checkpoint was uploaded", sweeps.ErrConflict, t.Index)
+	}
+	if c.Attempt > t.Attempt || c.Attempt <= t.FreshAfter || !t.IsNewest(c.Attempt, c.Step) {
+		return fmt.Errorf("%w: a checkpoint of attempt %d of trial %s", sweeps.ErrFenced, c.Attempt, t.TrialKey)
+	}
+	list := slices.DeleteFunc(usable(t.Checkpoints), func(old sweeps.Checkpoint) bool { return old.Digest == c.Digest })
+	list = slices.Insert(list, 0, c)
+	if live != nil {
+		waits := t.State == sweeps.TrialPending
+		if waits { // the checkpoint decides which workers suit the trial
+			sw.waiting.remove(t)
+		}
+		t.Checkpoints = list
+		if waits {
+			sw.waiting.push(t)
+		}
+		sw.trimCheckpoints(t)
+		s.dirtyTrials[t.TrialKey] = t
+	} else {
+		keep := max(e.Policy.Retention.Last, minCheckpoints)
+		if t.State == sweeps.TrialFinished {
+			keep = max(e.Policy.Retention.Last, 1)
+		}
+		s.remeasured = append(s.remeasured, Remeasured{Ref: refOf(t), Checkpoints: list[:min(len(list), keep)]})
+	}
+	if !e.Barred && !t.Discarded() && !t.Assigned.Before(e.Policy.Measured) {
+		rank(record, e.Policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
+	}
+	if t.Outcome.Hint.Kind == sweeps.HintOutput && record.Hint == t.Outcome.Hint.About(t.Index) {
+		record.Hint = sweeps.Hint{}
+	}
+	s.dirtySweeps[record.ID] = record
 	return nil
 }
 

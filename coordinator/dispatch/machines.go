@@ -97,6 +97,7 @@ func (s *State) over(now, ended time.Time, sw *sweep, w *worker, t *sweeps.Trial
 	rank := t.Machine(w.ID)
 	s.noteSource(sw, t, out, metrics)
 	s.recordWarnings(sw, t, out)
+	s.dropUnusable(sw, t, out)
 	out.Device, out.Source, out.Resumption = false, nil, nil // as in end
 	t.Machines = slices.Clone(t.Machines)
 	t.Machines[rank].Ended, t.Machines[rank].Outcome = ended, out

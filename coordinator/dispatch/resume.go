@@ -26,6 +26,17 @@ func usable(list []sweeps.Checkpoint) []sweeps.Checkpoint {
 // attempt falls back to an earlier checkpoint, or to the beginning.
 func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (fallsBack bool) {
 	s.recordWarnings(sw, t, out)
+	crashed := out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal
+	stalled := crashed && out.Resumption != nil && out.Resumption.Stalled
+	saved := len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt
+	if stalled && !saved && out.Resumption.Local { // the worker does not use that directory again
+		next := "the beginning"
+		if t.ResumePoint() >= 0 {
+			next = "the last uploaded one"
+		}
+		s.warnOfFallback(sw, t, out, next)
+		return true
+	}
 	if len(t.Checkpoints) == 0 {
 		return false
 	}
@@ -33,8 +44,7 @@ func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		t.Checkpoints = usable(t.Checkpoints)
 		return false
 	}
-	crashed := out.Class == sweeps.ClassExit || out.Class == sweeps.ClassSignal
-	if !crashed || out.Resumption == nil || !out.Resumption.Stalled || t.Checkpoints[0].Attempt == t.Attempt {
+	if !stalled || saved {
 		return false
 	}
 	t.Checkpoints = slices.Clone(t.Checkpoints) // a record that is being written may share the slice
@@ -48,12 +58,16 @@ func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		return false
 	}
 	t.Checkpoints[from].Failed = true
+	s.warnOfFallback(sw, t, out, next)
+	return true
+}
+
+func (s *State) warnOfFallback(sw *sweep, t *sweeps.Trial, out sweeps.Outcome, next string) {
 	s.warn(sw, t, sweeps.Warning{
 		Kind:    sweeps.WarnFallback,
 		Problem: fmt.Sprintf("failed to resume from its checkpoint (%s), and falls back to %s", out.Describe(), next),
 		Fix:     "the checkpoint may be incomplete; save each checkpoint under a temporary name, and then rename it",
 	})
-	return true
 }
 
 // fallbackOf describes where a trial resumes if the checkpoint at an index is unusable; empty if it has no fallback. A trial does

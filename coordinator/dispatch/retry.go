@@ -14,6 +14,8 @@ type waiting struct {
 	shared, alone retryQueue
 	by            map[int64]*waiter     // trials of both queues, by index
 	memoryFloors  map[int64]memoryFloor // the needs of trials that ran out of memory, by index
+	// unrestored has the workers that failed to restore the checkpoint of a trial, by index. See restore.go.
+	unrestored map[int64][]sweeps.WorkerID
 }
 
 // waiter is a trial's place in its queue.
@@ -36,7 +38,7 @@ func (w *waiting) push(t *sweeps.Trial) {
 		w.by = map[int64]*waiter{}
 	}
 	_, hasFloor := w.memoryFloors[t.Index]
-	p := &waiter{Trial: t, picky: hasFloor || lostBeforeStart(t) || t.Silent}
+	p := &waiter{Trial: t, picky: hasFloor || lostBeforeStart(t) || t.Silent || hasLinks(t) || len(w.unrestored[t.Index]) > 0}
 	w.by[t.Index] = p
 	heap.Push(w.of(t), p)
 }

@@ -22,6 +22,7 @@ type Mem struct {
 	// removed are the removed sweeps that were not purged yet. Their rows are already gone.
 	removed  map[sweeps.SweepID]bool
 	cordoned map[sweeps.WorkerID]dispatch.Cordoned
+	files    []sweeps.SweepFiles // by sweep ID
 	people   []sweeps.PersonDay
 	audit    []sweeps.AuditEntry
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+
+	"swath/internal/fileio"
 )
 
 // Write makes the folder dir hold what the manifest says. get returns the content of a piece that the folder does not have yet.
@@ -139,7 +141,7 @@ func (m *Manifest) tidy(dir string) error {
 				err = os.Chmod(file, 0o755)
 			}
 		} else if err == nil {
-			err = os.RemoveAll(file)
+			err = fileio.RemoveTree(file)
 		}
 		if err != nil {
 			return err
@@ -172,5 +174,5 @@ func Remove(dir string) error {
 	if err := allow(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return os.RemoveAll(dir)
+	return fileio.RemoveTree(dir)
 }

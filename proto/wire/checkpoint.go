@@ -15,7 +15,7 @@ import (
 func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 	return &pb.Checkpoint{
 		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: stamp(c.Saved),
-		Tentative: c.Tentative, Failed: c.Failed,
+		Tentative: c.Tentative, Failed: c.Failed, Links: c.Links, Final: c.Final,
 	}
 }
 
@@ -23,7 +23,7 @@ func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 func CheckpointFromProto(p *pb.Checkpoint) sweeps.Checkpoint {
 	return sweeps.Checkpoint{
 		Attempt: int(p.GetAttempt()), Step: p.GetStep(), Digest: p.GetDigest(), Size: p.GetSize(),
-		Value: p.GetValue(), Saved: unstamp(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(),
+		Value: p.GetValue(), Saved: unstamp(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(), Links: p.GetLinks(), Final: p.GetFinal(),
 	}
 }
 

@@ -133,6 +133,7 @@ swath reread s --metrics all
 swath log
 swath usage
 swath backup backup.tar
+swath clean s --artifacts --yes
 swath rm imported --yes
 swath restore backup.tar --sweep imported
 swath restore backup.tar --home restored

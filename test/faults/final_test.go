@@ -210,8 +210,7 @@ func (r *run) checkBestModel(trials map[int]trial) {
 		}
 		problem = fmt.Sprintf("got %v, want %s\n%s", got, want, o.Transcript())
 		t := trials[want.index]
-		// After a failover, a trial may finish with the backup's checkpoint, because its final one was uploaded to the old coordinator.
-		partial := want.epoch < t.Params["epochs"] && !slices.Contains(r.retention.restored, want)
+		partial := want.epoch < t.Params["epochs"]
 		if t.Class == "ok" && (want.x != t.Params["x"] || want.seed != t.Params["seed"] || partial) {
 			r.t.Fatalf("trial %d %v finished with the model %s, of x %d and seed %d", t.Index, t.Params, want, want.x, want.seed)
 		}

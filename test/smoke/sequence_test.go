@@ -131,7 +131,7 @@ var sequenceChanges = []string{
 	"extend s --best 2 --seeds 3", "extend s/INDEX epochs=6", "extend s --best 1 epochs=6", "extend s/INDEX epochs=2",
 	"extend s --settle", "extend s --settle --within 0.01 --max-seeds 4", `POST /api/sweeps/s/settle {"max_seeds":3}`,
 	"discard s/INDEX", "discard s/INDEX --undo", "tag s/INDEX keep", "reread s --metrics size=size=([0-9.]+)", "drain w", "drain w --undo",
-	"import DIR/runs.csv --name imported",
+	"import DIR/runs.csv --name imported", "clean s --checkpoints --artifacts",
 	"POST /api/sweeps/s/pause {}", "POST /api/sweeps/s/resume {}", `POST /api/sweeps/s/rerun {"failed":true,"unbegun":true}`,
 	`POST /api/sweeps/s/stop {"indices":[INDEX]}`, `POST /api/sweeps/s/repeat {"indices":[INDEX],"seeds":2}`,
 	"(edit)", "(edit)", "(edit)", "(worker)", "(worker)", "(crash)", "(restore)", "(wait)", "(wait)", "(wait)", "(wait)",
@@ -140,7 +140,7 @@ var sequenceChanges = []string{
 var sequenceQueries = []string{
 	"status s", "status s", "status s --json", "ls", "explain s/INDEX", "explain s/next", "results s", "results s --group-by lr", "results s --pareto",
 	"series s --metric loss", "compare s/0 s/INDEX", "importance s", "plot s", "plot s settings", "report s -o DIR/report.md",
-	"export s -o DIR/export.csv", "checkpoints s", "artifacts s", "logs s/INDEX", "log s", "usage", "workers", "plan DIR/s.yaml", "doctor",
+	"export s -o DIR/export.csv", "checkpoints s", "checkpoints s --unsent", "artifacts s", "logs s/INDEX", "log s", "usage", "workers", "plan DIR/s.yaml", "doctor",
 	`replay s --early-terminate {"type":"median"}`,
 	"GET /api/sweeps", "GET /api/sweeps/s", "GET /api/sweeps/s/answer", "GET /api/sweeps/s/columns", "GET /api/sweeps/s/trials",
 	"GET /api/sweeps/s/trials/INDEX", "GET /api/sweeps/s/importance", "GET /api/sweeps/s/groups", "GET /api/sweeps/s/curves?metric=loss",

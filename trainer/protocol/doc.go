@@ -116,7 +116,10 @@
 // that moment. Use the same unit for printed steps and for the checkpoint's step.
 //
 // If a script writes to the directory without naming a checkpoint, the worker names the whole directory, as `"."`. The next
-// attempt then finds all of its entries.
+// attempt then finds all of its entries. The final checkpoint of a finished trial is the whole directory too, if the script has
+// saved anything there besides its numbered checkpoints.
+//
+// Within a checkpoint, a symbolic link to a file in the checkpoint directory is stored as that file. Other links are stored as links.
 //
 // The checkpoint directory has the same path in all attempts of a trial on a machine. If the steps or epochs of a resumed attempt go
 // back, its values replace the earlier ones from that point on. If it fails before it reports a value, the next attempt gets the

@@ -3,10 +3,14 @@ package bundle_test
 import (
 	"archive/tar"
 	"bytes"
+	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,6 +27,14 @@ func put(t *testing.T, path, text string) {
 	}
 }
 
+func packFile(file, dir, name string, report []byte) (bundle.Info, error) {
+	b, err := bundle.Open(dir, name, report, nil)
+	if err != nil {
+		return bundle.Info{}, err
+	}
+	return b.Pack(context.Background(), file)
+}
+
 func TestPackAndUnpack(t *testing.T) {
 	dir, files := t.TempDir(), map[string]string{"m/a": "weights", "m/sub/b": "", "m/z": "more"}
 	for name, text := range files {
@@ -31,7 +43,7 @@ func TestPackAndUnpack(t *testing.T) {
 	put(t, filepath.Join(dir, "other"), "not part of it")
 	pack := func() bundle.Info {
 		t.Helper()
-		info, err := bundle.Pack(filepath.Join(dir, "bundle"), dir, "m", []byte("line 1\n"))
+		info, err := packFile(filepath.Join(dir, "bundle"), dir, "m", []byte("line 1\n"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,11 +93,8 @@ func TestPackAndUnpack(t *testing.T) {
 
 func TestWhatCannotBePacked(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Symlink("/etc/passwd", filepath.Join(dir, "link")); err != nil {
-		t.Skip(err)
-	}
-	for _, name := range []string{"", ".", "..", "../x", "/etc", "link", "gone"} {
-		if _, err := bundle.Pack(filepath.Join(dir, "bundle"), dir, name, nil); err == nil {
+	for _, name := range []string{"", "..", "../x", "/etc", "gone"} {
+		if _, err := packFile(filepath.Join(dir, "bundle"), dir, name, nil); err == nil {
 			t.Errorf("%q was packed", name)
 		} else if name == "gone" && !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%q: %v", name, err)
@@ -96,45 +105,110 @@ func TestWhatCannotBePacked(t *testing.T) {
 	}
 }
 
-// Trainers name their last checkpoint by a link: last.ckpt, or latest.
-func TestLinksWithinTheFolderAreFollowed(t *testing.T) {
-	dir := t.TempDir()
+// Links to files inside the directory become files, and all others stay links, wherever the checkpoint is unpacked.
+func TestLinks(t *testing.T) {
+	dir, outside := t.TempDir(), t.TempDir()
 	put(t, filepath.Join(dir, "step-4", "a"), "weights")
 	put(t, filepath.Join(dir, "step-4.pt"), "state")
-	for link, to := range map[string]string{"latest": "step-4", "last.pt": filepath.Join(dir, "step-4.pt"), "step-4/b": "a", "loop": "step-4/loop", "step-5/up": "../step-4", "step-6/passwd": "/etc/passwd"} {
-		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(link)), 0o755); err != nil {
+	put(t, filepath.Join(outside, "base.pt"), "pretrained")
+	for link, to := range map[string]string{
+		"latest": "step-4", "last.pt": filepath.Join(dir, "step-4.pt"), "step-4/b": "a", "loop": "loop",
+		"more/absolute": filepath.Join(dir, "step-4"), "more/base.pt": filepath.Join(outside, "base.pt"), "more/up": "..",
+	} {
+		if err := errors.Join(os.MkdirAll(filepath.Join(dir, filepath.Dir(link)), 0o755), os.Symlink(to, filepath.Join(dir, link))); err != nil {
 			t.Fatal(err)
-		}
-		if err := os.Symlink(to, filepath.Join(dir, link)); err != nil {
-			t.Skip(err)
 		}
 	}
 	for name, want := range map[string]map[string]string{
 		"latest":  {"latest/a": "weights", "latest/b": "weights"},
 		"last.pt": {"last.pt": "state"},
-		"step-5":  nil, // there is no telling where links to folders end
-		"step-6":  nil,
-		"loop":    nil,
+		".": {
+			"last.pt": "state", "latest": "-> step-4", "latest/a": "weights", "loop": "-> loop", "more/up": "-> ..",
+			"more/absolute": "-> ../step-4", "more/base.pt": "-> " + filepath.Join(outside, "base.pt"),
+		},
 	} {
-		file := filepath.Join(t.TempDir(), "bundle")
-		_, err := bundle.Pack(file, dir, name, nil)
-		if (err != nil) != (want == nil) {
-			t.Errorf("%s: error %v", name, err)
-		}
-		if err != nil {
-			continue
-		}
-		b, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+		b, err := bundle.Open(dir, name, nil, nil)
+		if err != nil || b.HasLinks() != (name == ".") {
+			t.Fatalf("%s: error %v, or wrong about its links", name, err)
 		}
 		to := t.TempDir()
-		if err := bundle.Unpack(bytes.NewReader(b), to, ""); err != nil {
+		if err := bundle.Unpack(io.NewSectionReader(b, 0, b.Size()), to, ""); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+		b.Close()
 		for path, text := range want {
-			if got, err := os.ReadFile(filepath.Join(to, path)); err != nil || string(got) != text {
-				t.Errorf("%s: %s holds %q, %v, want %q", name, path, got, err, text)
+			got, _ := os.ReadFile(filepath.Join(to, path))
+			if target, err := os.Readlink(filepath.Join(to, path)); err == nil {
+				got = []byte("-> " + target)
+			}
+			if string(got) != text {
+				t.Errorf("%s: %s is %q, want %q", name, path, got, text)
+			}
+		}
+	}
+	before, err := packFile(filepath.Join(outside, "before"), dir, ".", nil)
+	moved := filepath.Join(outside, "moved")
+	if err := errors.Join(err, bundle.MakeLinksRelative(dir), os.Rename(dir, moved)); err != nil {
+		t.Fatal(err)
+	}
+	if after, err := packFile(filepath.Join(outside, "after"), moved, ".", nil); err != nil || after != before {
+		t.Errorf("after a move, the bundle is %v (%v), and was %v", after, err, before)
+	}
+}
+
+// An interrupted upload continues at any offset, and a log may grow meanwhile.
+func TestStreamedBundleEqualsThePackedOne(t *testing.T) {
+	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "bundle")
+	for name, size := range map[string]int{"empty": 0, "block": 512, "odd": 1300, "log": 10, strings.Repeat("long/", 30) + "名前": 7} {
+		put(t, filepath.Join(dir, name), strings.Repeat("x", size))
+	}
+	b, err := bundle.Open(dir, ".", []byte("report\n"), func(path string) bool { return filepath.Base(path) == "log" })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	packed, err := b.Pack(t.Context(), file)
+	want, _ := os.ReadFile(file)
+	put(t, filepath.Join(dir, "log"), strings.Repeat("x", 5000))
+	if sum, e := b.Sum(t.Context()); errors.Join(err, e) != nil || sum != packed {
+		t.Fatalf("streamed %v, packed %v: %v", sum, packed, errors.Join(err, e))
+	}
+	for offset := b.Size() - 1; offset >= 0; offset -= 331 {
+		if got, err := io.ReadAll(io.NewSectionReader(b, offset, b.Size()-offset)); err != nil || !bytes.Equal(got, want[offset:]) {
+			t.Fatalf("the bytes from %d differ: %v", offset, err)
+		}
+	}
+	for _, size := range []int{1299, 1301} {
+		put(t, filepath.Join(dir, "odd"), strings.Repeat("y", size))
+		if _, err := b.Sum(t.Context()); !errors.Is(err, bundle.ErrChanged) {
+			t.Errorf("a file that now has %d bytes: %v", size, err)
+		}
+	}
+	for name, damaged := range map[string][]byte{"truncated": want[:len(want)/2], "header": slices.Concat([]byte("?"), want[1:]), "padding": append(want, 0)} {
+		err := bundle.Extract(func(w io.Writer) error { _, err := w.Write(damaged); return err }, packed.Digest, t.TempDir(), "")
+		if !errors.Is(err, bundle.ErrCorrupt) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestUnpackNeverWritesThroughALink(t *testing.T) {
+	for _, second := range []tar.Header{
+		{Name: "checkpoint/link/file", Typeflag: tar.TypeReg},
+		{Name: "checkpoint/link/file", Typeflag: tar.TypeSymlink, Linkname: "x"},
+	} {
+		dir := t.TempDir()
+		for _, target := range []string{t.TempDir(), filepath.Join(dir, "real")} {
+			var b bytes.Buffer
+			w := tar.NewWriter(&b)
+			to := strings.TrimPrefix(target, dir+"/")
+			link := tar.Header{Name: "checkpoint/link", Typeflag: tar.TypeSymlink, Linkname: to}
+			if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755), os.MkdirAll(target, 0o755), w.WriteHeader(&link), w.WriteHeader(&second), w.Close()); err != nil {
+				t.Fatal(err)
+			}
+			err := bundle.Unpack(&b, dir, "")
+			if written, _ := os.ReadDir(target); err == nil || len(written) > 0 {
+				t.Errorf("a link to %s: error %v, and the target has %v", to, err, written)
 			}
 		}
 	}
@@ -146,7 +220,7 @@ func TestUnpackStaysInItsFolder(t *testing.T) {
 		{Name: "checkpoint/../../evil", Typeflag: tar.TypeReg},
 		{Name: "/evil", Typeflag: tar.TypeReg},
 		{Name: "evil", Typeflag: tar.TypeReg},
-		{Name: "checkpoint/link", Typeflag: tar.TypeSymlink, Linkname: "/etc"},
+		{Name: "checkpoint/../../evil", Typeflag: tar.TypeSymlink, Linkname: "/etc"},
 	} {
 		var b bytes.Buffer
 		w := tar.NewWriter(&b)

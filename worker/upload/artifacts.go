@@ -199,7 +199,6 @@ func (u *Uploader) upload(ctx context.Context, batch []gathered) (old bool) {
 	for _, g := range batch {
 		files = append(files, g.files...)
 	}
-	u.progressed()
 	err := u.Gatherer.UploadArtifacts(ctx, u.Worker, files, u.progressed)
 	if ctx.Err() != nil || errors.Is(err, sweeps.ErrUnavailable) {
 		return false // it is tried again
@@ -224,18 +223,9 @@ func (u *Uploader) upload(ctx context.Context, batch []gathered) (old bool) {
 	return old
 }
 
-// leftArtifacts reports whether anything is in the artifact folder.
+// leftArtifacts reports whether anything is in the artifact directory.
 func (at *Attempt) leftArtifacts() bool {
-	if at.up.Gatherer == nil || at.Dir == "" {
-		return false
-	}
-	f, err := os.Open(exec.ArtifactDir(at.Dir))
-	if err != nil {
-		return false
-	}
-	names, _ := f.Readdirnames(1) // a folder that cannot be read has nothing to upload
-	_ = f.Close()                 // opened for reading
-	return len(names) > 0
+	return at.up.Gatherer != nil && at.Dir != "" && !isEmpty(exec.ArtifactDir(at.Dir))
 }
 
 // artifactsDone says that the artifacts of an attempt that has ended have arrived, or never will.

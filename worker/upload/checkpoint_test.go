@@ -15,7 +15,7 @@ import (
 // An agent that takes an attempt on knows as well as the one before what was printed when the
 // last checkpoint was named.
 func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
-	u, err := New(Config{Cache: t.TempDir()})
+	u, err := New(Config{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,10 +3,8 @@ package upload
 import (
 	"bytes"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"swath/sweeps"
@@ -14,9 +12,9 @@ import (
 	"swath/worker/exec"
 )
 
-// Many programs resume from what they find in a folder of their own, and know nothing of swath. The sweep file can name the checkpoint folder as
-// that folder. Then the worker announces the whole folder in the program's place. No entry is left out: a name cannot tell whether
-// fold-2 replaces fold-1, as checkpoint-200 replaces checkpoint-100.
+// Many scripts resume from what they find in their output directory, and know nothing of swath. The sweep file can pass the checkpoint
+// directory as that directory. The worker then announces the whole directory in the script's place. No entry is left out: a name cannot
+// tell whether fold-2 replaces fold-1, as checkpoint-200 replaces checkpoint-100.
 
 // folderLine is the line of a report that announces the whole checkpoint folder.
 const folderLine = `{"checkpoint": "` + protocol.WholeFolder + `"}` + "\n"
@@ -24,24 +22,23 @@ const folderLine = `{"checkpoint": "` + protocol.WholeFolder + `"}` + "\n"
 // minSilence is the shortest time without a write after which the directory counts as complete even if the script prints nothing.
 const minSilence = 3 * time.Second
 
-// announceFolder announces the checkpoint folder if the program has written there, and has paused since or has ended. Whether the checkpoint is
-// complete is asked before it is packed. The line is written at once, because it says which metrics came before the checkpoint.
+// announceFolder announces the checkpoint directory if the script has written there, and has paused since or has ended. Whether the
+// checkpoint is complete is checked before it is packed. The line is written immediately, because it says which metrics came before
+// the checkpoint.
 func (at *Attempt) announceFolder(ended bool) error {
-	dir := at.CheckpointDir
 	if at.saving.reader.Named || at.Task.Trainer != "" {
 		return nil
 	}
-	newest := newestIn(dir)
-	if newest.IsZero() || !ended && time.Since(newest) < at.up.Every/10 {
+	l := at.scan(ended)
+	if l.entries == 0 || !ended && time.Since(l.written) < at.up.Every/10 {
 		return nil
 	}
-	var before time.Time // when the folder was announced last, or the attempt found it
-	if st, err := os.Stat(filepath.Join(at.Dir, announcedFile)); err == nil {
-		before = st.ModTime()
-	}
-	if !newest.After(before) {
+	// The final checkpoint has all metrics and all files, including logs.
+	final := at.finished() && (at.saving.announced != nil || at.differsFromSnapshot(l))
+	if !final && at.isCurrent(l.written) {
 		return nil
 	}
+	at.saving.announcing = l.written
 	f, err := os.OpenFile(exec.ReportFile(at.Dir), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -49,6 +46,15 @@ func (at *Attempt) announceFolder(ended bool) error {
 	defer func() { _ = f.Close() }() // an error of writing came before
 	_, err = f.WriteString(folderLine)
 	return err
+}
+
+// differsFromSnapshot reports whether anything in the directory, including logs, differs from the last checkpoint.
+func (at *Attempt) differsFromSnapshot(l listing) bool {
+	if last := at.saving.last; last != nil {
+		return l.signature != last.signature
+	}
+	r := at.restored()
+	return r.Report == 0 || l.signature != r.Signature && at.pointsAfter(exec.Moment{Report: r.Report}, restoredFile)
 }
 
 // isComplete reports whether the checkpoint that was announced last may be uploaded. A script that names a checkpoint vouches for it.
@@ -79,8 +85,11 @@ func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	return true
 }
 
-// isCurrent reports whether the last announcement followed the last write to the checkpoint directory.
+// isCurrent reports whether the last announcement, or the restored checkpoint, covers a write to the checkpoint directory.
 func (at *Attempt) isCurrent(written time.Time) bool {
+	if !at.saving.announcing.IsZero() { // the script may have saved again between the scan and the announcement
+		return !written.After(at.saving.announcing)
+	}
 	st, err := os.Stat(filepath.Join(at.Dir, announcedFile))
 	return err == nil && !written.After(st.ModTime())
 }
@@ -141,41 +150,4 @@ func (at *Attempt) pointsAfter(then exec.Moment, file string) bool {
 		at.Log.Warn("cannot read the attempt's metrics", "err", err)
 	}
 	return has
-}
-
-// newestIn returns when a file in a directory was last written; zero if there is none. Logs count only if there is nothing else, because
-// they keep growing between saves.
-func newestIn(dir string) time.Time {
-	var newest, newestLog time.Time
-	eachFile(dir, func(info fs.FileInfo) {
-		of := &newest
-		if isLog(info.Name()) {
-			of = &newestLog
-		}
-		if info.ModTime().After(*of) {
-			*of = info.ModTime()
-		}
-	})
-	if newest.IsZero() {
-		return newestLog
-	}
-	return newest
-}
-
-// isLog reports whether a file name is that of a log, which frameworks write into the same directory as their checkpoints.
-func isLog(name string) bool {
-	return strings.HasSuffix(name, ".log") || strings.Contains(name, ".tfevents.") || name == "metrics.csv"
-}
-
-// eachFile calls do for the regular files below a directory. A file that cannot be read is gone.
-func eachFile(dir string, do func(fs.FileInfo)) {
-	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err != nil || !d.Type().IsRegular() {
-			return nil //nolint:nilerr // see above
-		}
-		if info, err := d.Info(); err == nil {
-			do(info)
-		}
-		return nil
-	})
 }

@@ -1,22 +1,24 @@
-// Package upload takes the checkpoints and the artifacts of a worker's attempts to the
-// coordinator, and brings an attempt the checkpoint that it resumes from.
+// Package upload sends the checkpoints and artifacts of a worker's attempts to the coordinator, restores the checkpoint that an attempt
+// resumes from, and keeps the checkpoints that could not be sent.
 //
 // # Vocabulary
 //
-//   - The uploader belongs to the worker. Two goroutines of it do all uploads: one those of
-//     checkpoints, see checkpoint.go, and one those of artifacts, see artifacts.go.
-//   - An [Attempt] is what the uploader knows of one attempt. The worker says when the attempt
-//     begins, ends and is forgotten, and asks whether the end may be reported.
-//   - A bundle is a packed checkpoint; see package bundle. The cache keeps recent bundles for
-//     attempts that resume on the same worker; see cache.go.
+//   - The uploader belongs to the worker. It has three goroutines: one for checkpoints (checkpoint.go), one for artifacts
+//     (artifacts.go), and one for unsent directories (report.go).
+//   - An [Attempt] is what the uploader knows of one attempt. The worker says when the attempt begins, ends and is forgotten, and
+//     asks whether the end may be reported.
+//   - A snapshot is a complete checkpoint with its report, in the form of a bundle; see snapshot.go and package bundle.
+//   - An unsent directory is the checkpoint directory of an ended attempt whose content the coordinator does not have; see local.go.
 //
 // # Rules
 //
-//   - The end of an attempt is reported after its last checkpoint has arrived, so that the next
-//     attempt resumes from there, and after all artifacts have arrived, so that a sweep that has
-//     ended has them all.
-//   - An upload that fails although the coordinator answers is given up after [MaxTries]. Then the
-//     end is reported without it. While the coordinator is away, the end waits.
+//   - A checkpoint directory is deleted only if the coordinator has acknowledged its checkpoint, or if the retention rule or a user
+//     says so; see [Attempt.Release].
+//   - The end of an attempt is reported after its last checkpoint has arrived, so that the next attempt resumes from there, and after
+//     all artifacts have arrived, so that a sweep that has ended has them all.
+//   - If an upload is refused, or fails [MaxTries] times although the coordinator answers, the end is reported without it, and the
+//     files stay on the worker. While the coordinator is away, the end waits.
+//   - A script never starts without its checkpoint unless the user is warned; see [Attempt.Restore].
 package upload
 
 import (
@@ -41,47 +43,66 @@ type Config struct {
 	Transfer Transfer      // nil to leave checkpoints where they are
 	Gatherer Gatherer      // nil to leave artifacts where they are
 	Every    time.Duration // between two uploads of a trial's checkpoint, at least
-	Cache    string        // the folder of the cache
-	Bundles  int           // how many bundles the cache holds at most
+	Dir      string        // the agent's own directory in the home; absolute
+	// Temporary says that the home is on a job's temporary disk.
+	Temporary bool
+	CacheSize int // how many checkpoint directories the cache holds at most
+	// RemoveArtifacts deletes the artifacts that the home has kept of sweeps before a time. It may be nil.
+	RemoveArtifacts func(before map[sweeps.SweepID]time.Time) error
+	Log             *slog.Logger
 	// Look and Gather are the times between two looks for checkpoints and for artifacts.
 	Look, Gather time.Duration
 }
 
-// Uploader takes what a worker's attempts leave to the coordinator.
+// Uploader sends what a worker's attempts save to the coordinator.
 type Uploader struct {
 	Config
-	cache     cache
-	saving    chan struct{} // nudged when the end of an attempt waits for its last checkpoint
-	gathering chan struct{} // nudged when the end of an attempt waits for its artifacts
-	moved     atomic.Int64  // when an upload last made progress, in nanoseconds since 1970
-	packing   atomic.Bool   // a checkpoint is being packed, which may take minutes
+	saving       chan struct{} // nudged when the end of an attempt waits for its last checkpoint
+	gathering    chan struct{} // nudged when the end of an attempt waits for its artifacts
+	reporting    chan struct{} // nudged when a report is due
+	moved        atomic.Int64  // when an upload last made progress, in nanoseconds since 1970
+	packing      atomic.Int32  // how many checkpoints are being packed or hashed, which may take minutes
+	awaitsUpload atomic.Bool
+	sending      sync.Mutex // held during a report
 
-	mu       sync.Mutex
-	attempts map[*Attempt]bool // those that need something uploaded
+	mu             sync.Mutex
+	attempts       map[*Attempt]bool      // those that need something uploaded
+	ending         map[*Attempt]*localDir // the directories that become unsent when their attempts are released
+	unsent, cached []*localDir
+	reported       int       // how many directories the coordinator may have on record
+	ordersSince    time.Time // see [sweeps.FileReport.Since]
 }
 
-// New returns the uploader of a worker. An error comes from the folder of the cache.
+// New returns the uploader of a worker. An error comes from its directories.
 func New(cfg Config) (*Uploader, error) {
 	u := &Uploader{
 		Config: cfg,
-		cache:  cache{dir: cfg.Cache, limit: cfg.Bundles},
-		saving: make(chan struct{}, 1), gathering: make(chan struct{}, 1),
-		attempts: map[*Attempt]bool{},
+		saving: make(chan struct{}, 1), gathering: make(chan struct{}, 1), reporting: make(chan struct{}, 1),
+		attempts: map[*Attempt]bool{}, ending: map[*Attempt]*localDir{},
 	}
-	return u, u.cache.open()
+	return u, u.load()
 }
 
 // Run uploads until ctx is done.
 func (u *Uploader) Run(ctx context.Context) {
-	var both sync.WaitGroup
-	both.Go(func() { u.uploadCheckpoints(ctx) })
-	both.Go(func() { u.gatherArtifacts(ctx) })
-	both.Wait()
+	var all sync.WaitGroup
+	all.Go(func() { u.uploadCheckpoints(ctx) })
+	all.Go(func() { u.gatherArtifacts(ctx) })
+	all.Go(func() { u.manageFiles(ctx) })
+	all.Wait()
+}
+
+// whilePacking runs a function that reads a whole checkpoint, and counts that as progress.
+func (u *Uploader) whilePacking(pack func() error) error {
+	u.packing.Add(1)
+	defer u.packing.Add(-1)
+	defer u.progressed()
+	return pack()
 }
 
 // Since is how long ago an upload last made progress.
 func (u *Uploader) Since() time.Duration {
-	if u.packing.Load() {
+	if u.packing.Load() > 0 {
 		return 0
 	}
 	return time.Since(time.Unix(0, u.moved.Load()))
@@ -90,15 +111,12 @@ func (u *Uploader) Since() time.Duration {
 // progressed stores that an upload makes progress.
 func (u *Uploader) progressed() { u.moved.Store(time.Now().UnixNano()) }
 
-// EmptyCache frees the disk space of the cache, and reports whether there was any to free.
-func (u *Uploader) EmptyCache() bool { return u.cache.empty() }
-
 // Info is what the uploader has to know of an attempt.
 type Info struct {
-	Ref   sweeps.AttemptRef
-	Trial string // begins the names of the trial's files
-	Dir   string // the attempt's directory; empty if it never has one
-	// CheckpointDir is the script's checkpoint directory. It must be set before Resume and Begin are called.
+	Ref     sweeps.AttemptRef
+	TrialID sweeps.TrialID
+	Dir     string // the attempt's directory; empty if it never has one
+	// CheckpointDir is the script's checkpoint directory. It must be set before Restore and Begin are called.
 	CheckpointDir string
 	Grace         time.Duration // between SIGTERM and SIGKILL
 	Task          *sweeps.Task
@@ -120,10 +138,17 @@ type Attempt struct {
 	lost                  string          // why the latest checkpoint did not reach the coordinator; empty if it did
 	signaled, ended       time.Time       // when SIGTERM was sent, if that is known, and when the last process had ended
 	warnings              []sweeps.Warning
+	outputHint            sweeps.Hint
+	exposure              exposure
+	ran                   bool               // the script may have run
+	neededLast            bool               // its end has waited for a checkpoint
+	resend                bool               // see Resend
+	unrestored            bool               // see [sweeps.Resumption]
+	unusable              string             // likewise
+	cancel                context.CancelFunc // ends the upload that is under way; may be nil
 
-	cached    atomic.Bool // a bundle of the trial may be in the cache
-	saving    saving      // see checkpoint.go
-	gathering gathering   // see artifacts.go
+	saving    saving    // see checkpoint.go
+	gathering gathering // see artifacts.go
 }
 
 // need says what is to be uploaded of an attempt's checkpoints, or of its artifacts.
@@ -155,17 +180,20 @@ func (at *Attempt) Signal(sent time.Time) {
 }
 
 // End says how the attempt ended. It must be called before anybody asks whether the end may be
-// reported. untouched says that the attempt left no files.
-func (at *Attempt) End(out sweeps.Outcome, untouched bool) {
+// reported. ran says that the script may have run, and untouched that it left no files.
+func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
 	checkpoint, artifacts := nothing, nothing
 	untouched = untouched || at.Stays
-	if !untouched && at.mayNeedCheckpoint(out) {
+	if ran && !untouched && at.mayNeedCheckpoint(out) {
 		checkpoint = last
 	}
 	if !untouched && at.leftArtifacts() {
 		artifacts = last
 	}
-	at.set(func() { at.outcome, at.ended, at.checkpoint, at.artifacts = &out, time.Now(), checkpoint, artifacts })
+	at.set(func() {
+		at.outcome, at.ended, at.ran = &out, time.Now(), ran
+		at.checkpoint, at.artifacts, at.neededLast = checkpoint, artifacts, checkpoint == last
+	})
 	if checkpoint == last {
 		nudge(at.up.saving)
 	}
@@ -182,15 +210,38 @@ func (at *Attempt) Done() bool {
 
 // Forget says that nobody needs anything more of the attempt.
 func (at *Attempt) Forget() {
-	at.set(func() { at.forgotten = true })
+	at.set(func() {
+		if at.forgotten = true; at.cancel != nil {
+			at.cancel()
+		}
+	})
 }
 
-// Clear removes the trial's bundle from the cache, unless another attempt may soon resume from it
-// here.
-func (at *Attempt) Clear() {
-	if at.cached.Load() && !at.mayResumeHere() {
-		at.up.cache.drop(at.Trial)
+// Resend says that the coordinator was restored from a backup, and may lack the checkpoint that it has acknowledged.
+func (at *Attempt) Resend() {
+	at.set(func() {
+		if at.resend = true; at.neededLast {
+			at.checkpoint = last
+		}
+	})
+}
+
+// applyResend withdraws the acknowledgement of the last snapshot after Resend. The caller holds saving.mu.
+func (at *Attempt) applyResend() {
+	at.up.mu.Lock()
+	defer at.up.mu.Unlock()
+	if at.resend && at.saving.last != nil {
+		at.saving.last.sent = false
 	}
+	at.resend = false
+}
+
+// beginSaving returns what is needed of the attempt's checkpoints, and makes Forget call cancel.
+func (at *Attempt) beginSaving(cancel context.CancelFunc) need {
+	at.up.mu.Lock()
+	defer at.up.mu.Unlock()
+	at.cancel = cancel
+	return at.checkpoint
 }
 
 // set changes the attempt's state, and with it whether the uploader looks after the attempt.

@@ -12,6 +12,8 @@ package swathv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -423,6 +425,7 @@ func (x *ListCheckpointsRequest) GetTrial() string {
 type ListCheckpointsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Checkpoints   []*ListedCheckpoint    `protobuf:"bytes,1,rep,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Unsent        []*UnsentCheckpoint    `protobuf:"bytes,2,rep,name=unsent,proto3" json:"unsent,omitempty"` // those that are only on workers, in the same order
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -460,6 +463,13 @@ func (*ListCheckpointsResponse) Descriptor() ([]byte, []int) {
 func (x *ListCheckpointsResponse) GetCheckpoints() []*ListedCheckpoint {
 	if x != nil {
 		return x.Checkpoints
+	}
+	return nil
+}
+
+func (x *ListCheckpointsResponse) GetUnsent() []*UnsentCheckpoint {
+	if x != nil {
+		return x.Unsent
 	}
 	return nil
 }
@@ -533,11 +543,283 @@ func (x *ListedCheckpoint) GetBest() bool {
 	return false
 }
 
+// UnsentCheckpoint is a checkpoint directory whose content exists only on a worker.
+type UnsentCheckpoint struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	TrialId       string                 `protobuf:"bytes,2,opt,name=trial_id,json=trialId,proto3" json:"trial_id,omitempty"`
+	WorkerId      string                 `protobuf:"bytes,3,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
+	WorkerName    string                 `protobuf:"bytes,4,opt,name=worker_name,json=workerName,proto3" json:"worker_name,omitempty"`
+	Path          string                 `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`            // absolute, on the worker
+	Temporary     bool                   `protobuf:"varint,6,opt,name=temporary,proto3" json:"temporary,omitempty"` // the disk belongs to a job, and may be erased when the job ends
+	Running       bool                   `protobuf:"varint,7,opt,name=running,proto3" json:"running,omitempty"`     // the script still writes there, and no checkpoint has been uploaded for a long time
+	Complete      bool                   `protobuf:"varint,8,opt,name=complete,proto3" json:"complete,omitempty"`   // it has a checkpoint that a script can resume from, which step and value describe
+	Step          int64                  `protobuf:"varint,9,opt,name=step,proto3" json:"step,omitempty"`
+	Value         *float64               `protobuf:"fixed64,10,opt,name=value,proto3,oneof" json:"value,omitempty"`
+	Size          int64                  `protobuf:"varint,11,opt,name=size,proto3" json:"size,omitempty"`    // in bytes
+	Reason        string                 `protobuf:"bytes,12,opt,name=reason,proto3" json:"reason,omitempty"` // why the last upload failed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnsentCheckpoint) Reset() {
+	*x = UnsentCheckpoint{}
+	mi := &file_swath_v1_checkpoint_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnsentCheckpoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnsentCheckpoint) ProtoMessage() {}
+
+func (x *UnsentCheckpoint) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_checkpoint_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnsentCheckpoint.ProtoReflect.Descriptor instead.
+func (*UnsentCheckpoint) Descriptor() ([]byte, []int) {
+	return file_swath_v1_checkpoint_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UnsentCheckpoint) GetRef() *AttemptRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *UnsentCheckpoint) GetTrialId() string {
+	if x != nil {
+		return x.TrialId
+	}
+	return ""
+}
+
+func (x *UnsentCheckpoint) GetWorkerId() string {
+	if x != nil {
+		return x.WorkerId
+	}
+	return ""
+}
+
+func (x *UnsentCheckpoint) GetWorkerName() string {
+	if x != nil {
+		return x.WorkerName
+	}
+	return ""
+}
+
+func (x *UnsentCheckpoint) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *UnsentCheckpoint) GetTemporary() bool {
+	if x != nil {
+		return x.Temporary
+	}
+	return false
+}
+
+func (x *UnsentCheckpoint) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
+func (x *UnsentCheckpoint) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
+func (x *UnsentCheckpoint) GetStep() int64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *UnsentCheckpoint) GetValue() float64 {
+	if x != nil && x.Value != nil {
+		return *x.Value
+	}
+	return 0
+}
+
+func (x *UnsentCheckpoint) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *UnsentCheckpoint) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+// ReportFilesRequest lists the files of trials that a worker holds, apart from those of its attempts.
+type ReportFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	WorkerId      string                 `protobuf:"bytes,1,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
+	Unsent        []*UnsentCheckpoint    `protobuf:"bytes,2,rep,name=unsent,proto3" json:"unsent,omitempty"`
+	Cached        []string               `protobuf:"bytes,3,rep,name=cached,proto3" json:"cached,omitempty"` // the IDs of the sweeps that have checkpoints in the worker's cache
+	Since         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`   // until of the last response that the worker has carried out
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportFilesRequest) Reset() {
+	*x = ReportFilesRequest{}
+	mi := &file_swath_v1_checkpoint_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportFilesRequest) ProtoMessage() {}
+
+func (x *ReportFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_checkpoint_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportFilesRequest.ProtoReflect.Descriptor instead.
+func (*ReportFilesRequest) Descriptor() ([]byte, []int) {
+	return file_swath_v1_checkpoint_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ReportFilesRequest) GetWorkerId() string {
+	if x != nil {
+		return x.WorkerId
+	}
+	return ""
+}
+
+func (x *ReportFilesRequest) GetUnsent() []*UnsentCheckpoint {
+	if x != nil {
+		return x.Unsent
+	}
+	return nil
+}
+
+func (x *ReportFilesRequest) GetCached() []string {
+	if x != nil {
+		return x.Cached
+	}
+	return nil
+}
+
+func (x *ReportFilesRequest) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+// ReportFilesResponse tells the worker what to do with its files.
+type ReportFilesResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Unsent  []string               `protobuf:"bytes,1,rep,name=unsent,proto3" json:"unsent,omitempty"`   // keep, upload or delete, in the order of the request
+	Uncache []string               `protobuf:"bytes,2,rep,name=uncache,proto3" json:"uncache,omitempty"` // the sweeps whose cached checkpoints are no longer needed
+	// artifacts has the sweeps whose artifacts a user has deleted, and how long ago that was. Newer artifacts stay.
+	Artifacts     map[string]*durationpb.Duration `protobuf:"bytes,3,rep,name=artifacts,proto3" json:"artifacts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Until         *timestamppb.Timestamp          `protobuf:"bytes,4,opt,name=until,proto3" json:"until,omitempty"` // the time of the latest of these deletions
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportFilesResponse) Reset() {
+	*x = ReportFilesResponse{}
+	mi := &file_swath_v1_checkpoint_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportFilesResponse) ProtoMessage() {}
+
+func (x *ReportFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_checkpoint_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportFilesResponse.ProtoReflect.Descriptor instead.
+func (*ReportFilesResponse) Descriptor() ([]byte, []int) {
+	return file_swath_v1_checkpoint_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReportFilesResponse) GetUnsent() []string {
+	if x != nil {
+		return x.Unsent
+	}
+	return nil
+}
+
+func (x *ReportFilesResponse) GetUncache() []string {
+	if x != nil {
+		return x.Uncache
+	}
+	return nil
+}
+
+func (x *ReportFilesResponse) GetArtifacts() map[string]*durationpb.Duration {
+	if x != nil {
+		return x.Artifacts
+	}
+	return nil
+}
+
+func (x *ReportFilesResponse) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
 var File_swath_v1_checkpoint_proto protoreflect.FileDescriptor
 
 const file_swath_v1_checkpoint_proto_rawDesc = "" +
 	"\n" +
-	"\x19swath/v1/checkpoint.proto\x12\bswath.v1\x1a\x14swath/v1/types.proto\"i\n" +
+	"\x19swath/v1/checkpoint.proto\x12\bswath.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14swath/v1/types.proto\"i\n" +
 	"\x17UploadCheckpointRequest\x12-\n" +
 	"\x05begin\x18\x01 \x01(\v2\x15.swath.v1.BeginUploadH\x00R\x05begin\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\t\n" +
@@ -560,20 +842,51 @@ const file_swath_v1_checkpoint_proto_rawDesc = "" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"D\n" +
 	"\x16ListCheckpointsRequest\x12\x14\n" +
 	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12\x14\n" +
-	"\x05trial\x18\x02 \x01(\tR\x05trial\"W\n" +
+	"\x05trial\x18\x02 \x01(\tR\x05trial\"\x8b\x01\n" +
 	"\x17ListCheckpointsResponse\x12<\n" +
-	"\vcheckpoints\x18\x01 \x03(\v2\x1a.swath.v1.ListedCheckpointR\vcheckpoints\"\x8f\x01\n" +
+	"\vcheckpoints\x18\x01 \x03(\v2\x1a.swath.v1.ListedCheckpointR\vcheckpoints\x122\n" +
+	"\x06unsent\x18\x02 \x03(\v2\x1a.swath.v1.UnsentCheckpointR\x06unsent\"\x8f\x01\n" +
 	"\x10ListedCheckpoint\x128\n" +
 	"\n" +
 	"checkpoint\x18\x01 \x01(\v2\x18.swath.v1.KeptCheckpointR\n" +
 	"checkpoint\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x12\n" +
 	"\x04last\x18\x03 \x01(\bR\x04last\x12\x12\n" +
-	"\x04best\x18\x04 \x01(\bR\x04best2\xa1\x02\n" +
+	"\x04best\x18\x04 \x01(\bR\x04best\"\xe0\x02\n" +
+	"\x10UnsentCheckpoint\x12&\n" +
+	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
+	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1b\n" +
+	"\tworker_id\x18\x03 \x01(\tR\bworkerId\x12\x1f\n" +
+	"\vworker_name\x18\x04 \x01(\tR\n" +
+	"workerName\x12\x12\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\x12\x1c\n" +
+	"\ttemporary\x18\x06 \x01(\bR\ttemporary\x12\x18\n" +
+	"\arunning\x18\a \x01(\bR\arunning\x12\x1a\n" +
+	"\bcomplete\x18\b \x01(\bR\bcomplete\x12\x12\n" +
+	"\x04step\x18\t \x01(\x03R\x04step\x12\x19\n" +
+	"\x05value\x18\n" +
+	" \x01(\x01H\x00R\x05value\x88\x01\x01\x12\x12\n" +
+	"\x04size\x18\v \x01(\x03R\x04size\x12\x16\n" +
+	"\x06reason\x18\f \x01(\tR\x06reasonB\b\n" +
+	"\x06_value\"\xaf\x01\n" +
+	"\x12ReportFilesRequest\x12\x1b\n" +
+	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x122\n" +
+	"\x06unsent\x18\x02 \x03(\v2\x1a.swath.v1.UnsentCheckpointR\x06unsent\x12\x16\n" +
+	"\x06cached\x18\x03 \x03(\tR\x06cached\x120\n" +
+	"\x05since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\x9e\x02\n" +
+	"\x13ReportFilesResponse\x12\x16\n" +
+	"\x06unsent\x18\x01 \x03(\tR\x06unsent\x12\x18\n" +
+	"\auncache\x18\x02 \x03(\tR\auncache\x12J\n" +
+	"\tartifacts\x18\x03 \x03(\v2,.swath.v1.ReportFilesResponse.ArtifactsEntryR\tartifacts\x120\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x1aW\n" +
+	"\x0eArtifactsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05value:\x028\x012\xed\x02\n" +
 	"\x11CheckpointService\x12]\n" +
 	"\x10UploadCheckpoint\x12!.swath.v1.UploadCheckpointRequest\x1a\".swath.v1.UploadCheckpointResponse(\x010\x01\x12U\n" +
 	"\x0eReadCheckpoint\x12\x1f.swath.v1.ReadCheckpointRequest\x1a .swath.v1.ReadCheckpointResponse0\x01\x12V\n" +
-	"\x0fListCheckpoints\x12 .swath.v1.ListCheckpointsRequest\x1a!.swath.v1.ListCheckpointsResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
+	"\x0fListCheckpoints\x12 .swath.v1.ListCheckpointsRequest\x1a!.swath.v1.ListCheckpointsResponse\x12J\n" +
+	"\vReportFiles\x12\x1c.swath.v1.ReportFilesRequest\x1a\x1d.swath.v1.ReportFilesResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
 
 var (
 	file_swath_v1_checkpoint_proto_rawDescOnce sync.Once
@@ -587,7 +900,7 @@ func file_swath_v1_checkpoint_proto_rawDescGZIP() []byte {
 	return file_swath_v1_checkpoint_proto_rawDescData
 }
 
-var file_swath_v1_checkpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_swath_v1_checkpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_swath_v1_checkpoint_proto_goTypes = []any{
 	(*UploadCheckpointRequest)(nil),  // 0: swath.v1.UploadCheckpointRequest
 	(*BeginUpload)(nil),              // 1: swath.v1.BeginUpload
@@ -597,27 +910,42 @@ var file_swath_v1_checkpoint_proto_goTypes = []any{
 	(*ListCheckpointsRequest)(nil),   // 5: swath.v1.ListCheckpointsRequest
 	(*ListCheckpointsResponse)(nil),  // 6: swath.v1.ListCheckpointsResponse
 	(*ListedCheckpoint)(nil),         // 7: swath.v1.ListedCheckpoint
-	(*AttemptRef)(nil),               // 8: swath.v1.AttemptRef
-	(*Checkpoint)(nil),               // 9: swath.v1.Checkpoint
-	(*KeptCheckpoint)(nil),           // 10: swath.v1.KeptCheckpoint
+	(*UnsentCheckpoint)(nil),         // 8: swath.v1.UnsentCheckpoint
+	(*ReportFilesRequest)(nil),       // 9: swath.v1.ReportFilesRequest
+	(*ReportFilesResponse)(nil),      // 10: swath.v1.ReportFilesResponse
+	nil,                              // 11: swath.v1.ReportFilesResponse.ArtifactsEntry
+	(*AttemptRef)(nil),               // 12: swath.v1.AttemptRef
+	(*Checkpoint)(nil),               // 13: swath.v1.Checkpoint
+	(*KeptCheckpoint)(nil),           // 14: swath.v1.KeptCheckpoint
+	(*timestamppb.Timestamp)(nil),    // 15: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 16: google.protobuf.Duration
 }
 var file_swath_v1_checkpoint_proto_depIdxs = []int32{
 	1,  // 0: swath.v1.UploadCheckpointRequest.begin:type_name -> swath.v1.BeginUpload
-	8,  // 1: swath.v1.BeginUpload.ref:type_name -> swath.v1.AttemptRef
-	9,  // 2: swath.v1.BeginUpload.checkpoint:type_name -> swath.v1.Checkpoint
+	12, // 1: swath.v1.BeginUpload.ref:type_name -> swath.v1.AttemptRef
+	13, // 2: swath.v1.BeginUpload.checkpoint:type_name -> swath.v1.Checkpoint
 	7,  // 3: swath.v1.ListCheckpointsResponse.checkpoints:type_name -> swath.v1.ListedCheckpoint
-	10, // 4: swath.v1.ListedCheckpoint.checkpoint:type_name -> swath.v1.KeptCheckpoint
-	0,  // 5: swath.v1.CheckpointService.UploadCheckpoint:input_type -> swath.v1.UploadCheckpointRequest
-	3,  // 6: swath.v1.CheckpointService.ReadCheckpoint:input_type -> swath.v1.ReadCheckpointRequest
-	5,  // 7: swath.v1.CheckpointService.ListCheckpoints:input_type -> swath.v1.ListCheckpointsRequest
-	2,  // 8: swath.v1.CheckpointService.UploadCheckpoint:output_type -> swath.v1.UploadCheckpointResponse
-	4,  // 9: swath.v1.CheckpointService.ReadCheckpoint:output_type -> swath.v1.ReadCheckpointResponse
-	6,  // 10: swath.v1.CheckpointService.ListCheckpoints:output_type -> swath.v1.ListCheckpointsResponse
-	8,  // [8:11] is the sub-list for method output_type
-	5,  // [5:8] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	8,  // 4: swath.v1.ListCheckpointsResponse.unsent:type_name -> swath.v1.UnsentCheckpoint
+	14, // 5: swath.v1.ListedCheckpoint.checkpoint:type_name -> swath.v1.KeptCheckpoint
+	12, // 6: swath.v1.UnsentCheckpoint.ref:type_name -> swath.v1.AttemptRef
+	8,  // 7: swath.v1.ReportFilesRequest.unsent:type_name -> swath.v1.UnsentCheckpoint
+	15, // 8: swath.v1.ReportFilesRequest.since:type_name -> google.protobuf.Timestamp
+	11, // 9: swath.v1.ReportFilesResponse.artifacts:type_name -> swath.v1.ReportFilesResponse.ArtifactsEntry
+	15, // 10: swath.v1.ReportFilesResponse.until:type_name -> google.protobuf.Timestamp
+	16, // 11: swath.v1.ReportFilesResponse.ArtifactsEntry.value:type_name -> google.protobuf.Duration
+	0,  // 12: swath.v1.CheckpointService.UploadCheckpoint:input_type -> swath.v1.UploadCheckpointRequest
+	3,  // 13: swath.v1.CheckpointService.ReadCheckpoint:input_type -> swath.v1.ReadCheckpointRequest
+	5,  // 14: swath.v1.CheckpointService.ListCheckpoints:input_type -> swath.v1.ListCheckpointsRequest
+	9,  // 15: swath.v1.CheckpointService.ReportFiles:input_type -> swath.v1.ReportFilesRequest
+	2,  // 16: swath.v1.CheckpointService.UploadCheckpoint:output_type -> swath.v1.UploadCheckpointResponse
+	4,  // 17: swath.v1.CheckpointService.ReadCheckpoint:output_type -> swath.v1.ReadCheckpointResponse
+	6,  // 18: swath.v1.CheckpointService.ListCheckpoints:output_type -> swath.v1.ListCheckpointsResponse
+	10, // 19: swath.v1.CheckpointService.ReportFiles:output_type -> swath.v1.ReportFilesResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_checkpoint_proto_init() }
@@ -635,13 +963,14 @@ func file_swath_v1_checkpoint_proto_init() {
 		(*UploadCheckpointResponse_Recorded)(nil),
 		(*UploadCheckpointResponse_Refused)(nil),
 	}
+	file_swath_v1_checkpoint_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_checkpoint_proto_rawDesc), len(file_swath_v1_checkpoint_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	CheckpointService_UploadCheckpoint_FullMethodName = "/swath.v1.CheckpointService/UploadCheckpoint"
 	CheckpointService_ReadCheckpoint_FullMethodName   = "/swath.v1.CheckpointService/ReadCheckpoint"
 	CheckpointService_ListCheckpoints_FullMethodName  = "/swath.v1.CheckpointService/ListCheckpoints"
+	CheckpointService_ReportFiles_FullMethodName      = "/swath.v1.CheckpointService/ReportFiles"
 )
 
 // CheckpointServiceClient is the client API for CheckpointService service.
@@ -34,7 +35,7 @@ const (
 // CheckpointService moves checkpoints. Checkpoints do not pass through a worker's session, so
 // that large files never delay heartbeats and points.
 type CheckpointServiceClient interface {
-	// UploadCheckpoint uploads a checkpoint of a running attempt:
+	// UploadCheckpoint uploads a checkpoint of a running attempt, or one that ReportFiles asked for:
 	//
 	//  1. The worker sends begin.
 	//  2. The coordinator answers have: the bytes that it has from an interrupted upload.
@@ -48,6 +49,9 @@ type CheckpointServiceClient interface {
 	ReadCheckpoint(ctx context.Context, in *ReadCheckpointRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadCheckpointResponse], error)
 	// ListCheckpoints lists the kept checkpoints of a sweep or a trial.
 	ListCheckpoints(ctx context.Context, in *ListCheckpointsRequest, opts ...grpc.CallOption) (*ListCheckpointsResponse, error)
+	// ReportFiles lists all checkpoint directories whose content exists only on a worker, and replaces the worker's previous
+	// report. The response says which files to upload or delete.
+	ReportFiles(ctx context.Context, in *ReportFilesRequest, opts ...grpc.CallOption) (*ReportFilesResponse, error)
 }
 
 type checkpointServiceClient struct {
@@ -100,6 +104,16 @@ func (c *checkpointServiceClient) ListCheckpoints(ctx context.Context, in *ListC
 	return out, nil
 }
 
+func (c *checkpointServiceClient) ReportFiles(ctx context.Context, in *ReportFilesRequest, opts ...grpc.CallOption) (*ReportFilesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportFilesResponse)
+	err := c.cc.Invoke(ctx, CheckpointService_ReportFiles_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // CheckpointServiceServer is the server API for CheckpointService service.
 // All implementations must embed UnimplementedCheckpointServiceServer
 // for forward compatibility.
@@ -107,7 +121,7 @@ func (c *checkpointServiceClient) ListCheckpoints(ctx context.Context, in *ListC
 // CheckpointService moves checkpoints. Checkpoints do not pass through a worker's session, so
 // that large files never delay heartbeats and points.
 type CheckpointServiceServer interface {
-	// UploadCheckpoint uploads a checkpoint of a running attempt:
+	// UploadCheckpoint uploads a checkpoint of a running attempt, or one that ReportFiles asked for:
 	//
 	//  1. The worker sends begin.
 	//  2. The coordinator answers have: the bytes that it has from an interrupted upload.
@@ -121,6 +135,9 @@ type CheckpointServiceServer interface {
 	ReadCheckpoint(*ReadCheckpointRequest, grpc.ServerStreamingServer[ReadCheckpointResponse]) error
 	// ListCheckpoints lists the kept checkpoints of a sweep or a trial.
 	ListCheckpoints(context.Context, *ListCheckpointsRequest) (*ListCheckpointsResponse, error)
+	// ReportFiles lists all checkpoint directories whose content exists only on a worker, and replaces the worker's previous
+	// report. The response says which files to upload or delete.
+	ReportFiles(context.Context, *ReportFilesRequest) (*ReportFilesResponse, error)
 	mustEmbedUnimplementedCheckpointServiceServer()
 }
 
@@ -139,6 +156,9 @@ func (UnimplementedCheckpointServiceServer) ReadCheckpoint(*ReadCheckpointReques
 }
 func (UnimplementedCheckpointServiceServer) ListCheckpoints(context.Context, *ListCheckpointsRequest) (*ListCheckpointsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListCheckpoints not implemented")
+}
+func (UnimplementedCheckpointServiceServer) ReportFiles(context.Context, *ReportFilesRequest) (*ReportFilesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportFiles not implemented")
 }
 func (UnimplementedCheckpointServiceServer) mustEmbedUnimplementedCheckpointServiceServer() {}
 func (UnimplementedCheckpointServiceServer) testEmbeddedByValue()                           {}
@@ -197,6 +217,24 @@ func _CheckpointService_ListCheckpoints_Handler(srv interface{}, ctx context.Con
 	return interceptor(ctx, in, info, handler)
 }
 
+func _CheckpointService_ReportFiles_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportFilesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CheckpointServiceServer).ReportFiles(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CheckpointService_ReportFiles_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CheckpointServiceServer).ReportFiles(ctx, req.(*ReportFilesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // CheckpointService_ServiceDesc is the grpc.ServiceDesc for CheckpointService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -207,6 +245,10 @@ var CheckpointService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListCheckpoints",
 			Handler:    _CheckpointService_ListCheckpoints_Handler,
+		},
+		{
+			MethodName: "ReportFiles",
+			Handler:    _CheckpointService_ReportFiles_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -37,6 +37,7 @@ const (
 	SweepService_RereadSweep_FullMethodName    = "/swath.v1.SweepService/RereadSweep"
 	SweepService_EditSweep_FullMethodName      = "/swath.v1.SweepService/EditSweep"
 	SweepService_RemoveSweep_FullMethodName    = "/swath.v1.SweepService/RemoveSweep"
+	SweepService_CleanSweep_FullMethodName     = "/swath.v1.SweepService/CleanSweep"
 	SweepService_ListTrials_FullMethodName     = "/swath.v1.SweepService/ListTrials"
 	SweepService_QueryTrials_FullMethodName    = "/swath.v1.SweepService/QueryTrials"
 	SweepService_FindTrials_FullMethodName     = "/swath.v1.SweepService/FindTrials"
@@ -108,6 +109,8 @@ type SweepServiceClient interface {
 	// RemoveSweep removes an ended sweep with all its records. If the sweep has not ended, or
 	// other sweeps reuse its results: FAILED_PRECONDITION.
 	RemoveSweep(ctx context.Context, in *RemoveSweepRequest, opts ...grpc.CallOption) (*RemoveSweepResponse, error)
+	// CleanSweep deletes the checkpoints or artifacts of a sweep that has ended, and keeps its results.
+	CleanSweep(ctx context.Context, in *CleanSweepRequest, opts ...grpc.CallOption) (*CleanSweepResponse, error)
 	// ListTrials streams the records of a sweep's trials that were started, in order of
 	// their index.
 	ListTrials(ctx context.Context, in *ListTrialsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListTrialsResponse], error)
@@ -314,6 +317,16 @@ func (c *sweepServiceClient) RemoveSweep(ctx context.Context, in *RemoveSweepReq
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(RemoveSweepResponse)
 	err := c.cc.Invoke(ctx, SweepService_RemoveSweep_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sweepServiceClient) CleanSweep(ctx context.Context, in *CleanSweepRequest, opts ...grpc.CallOption) (*CleanSweepResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CleanSweepResponse)
+	err := c.cc.Invoke(ctx, SweepService_CleanSweep_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -551,6 +564,8 @@ type SweepServiceServer interface {
 	// RemoveSweep removes an ended sweep with all its records. If the sweep has not ended, or
 	// other sweeps reuse its results: FAILED_PRECONDITION.
 	RemoveSweep(context.Context, *RemoveSweepRequest) (*RemoveSweepResponse, error)
+	// CleanSweep deletes the checkpoints or artifacts of a sweep that has ended, and keeps its results.
+	CleanSweep(context.Context, *CleanSweepRequest) (*CleanSweepResponse, error)
 	// ListTrials streams the records of a sweep's trials that were started, in order of
 	// their index.
 	ListTrials(*ListTrialsRequest, grpc.ServerStreamingServer[ListTrialsResponse]) error
@@ -641,6 +656,9 @@ func (UnimplementedSweepServiceServer) EditSweep(context.Context, *EditSweepRequ
 }
 func (UnimplementedSweepServiceServer) RemoveSweep(context.Context, *RemoveSweepRequest) (*RemoveSweepResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RemoveSweep not implemented")
+}
+func (UnimplementedSweepServiceServer) CleanSweep(context.Context, *CleanSweepRequest) (*CleanSweepResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CleanSweep not implemented")
 }
 func (UnimplementedSweepServiceServer) ListTrials(*ListTrialsRequest, grpc.ServerStreamingServer[ListTrialsResponse]) error {
 	return status.Error(codes.Unimplemented, "method ListTrials not implemented")
@@ -983,6 +1001,24 @@ func _SweepService_RemoveSweep_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SweepService_CleanSweep_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CleanSweepRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SweepServiceServer).CleanSweep(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SweepService_CleanSweep_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SweepServiceServer).CleanSweep(ctx, req.(*CleanSweepRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SweepService_ListTrials_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(ListTrialsRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -1248,6 +1284,10 @@ var SweepService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RemoveSweep",
 			Handler:    _SweepService_RemoveSweep_Handler,
+		},
+		{
+			MethodName: "CleanSweep",
+			Handler:    _SweepService_CleanSweep_Handler,
 		},
 		{
 			MethodName: "FindTrials",

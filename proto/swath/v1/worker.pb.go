@@ -264,6 +264,7 @@ type SessionResponse struct {
 	//	*SessionResponse_LogAck
 	//	*SessionResponse_Recall
 	//	*SessionResponse_Task
+	//	*SessionResponse_RequestFileReport
 	Message       isSessionResponse_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -378,6 +379,15 @@ func (x *SessionResponse) GetTask() *Task {
 	return nil
 }
 
+func (x *SessionResponse) GetRequestFileReport() *RequestFileReport {
+	if x != nil {
+		if x, ok := x.Message.(*SessionResponse_RequestFileReport); ok {
+			return x.RequestFileReport
+		}
+	}
+	return nil
+}
+
 type isSessionResponse_Message interface {
 	isSessionResponse_Message()
 }
@@ -414,6 +424,10 @@ type SessionResponse_Task struct {
 	Task *Task `protobuf:"bytes,8,opt,name=task,proto3,oneof"`
 }
 
+type SessionResponse_RequestFileReport struct {
+	RequestFileReport *RequestFileReport `protobuf:"bytes,9,opt,name=request_file_report,json=requestFileReport,proto3,oneof"`
+}
+
 func (*SessionResponse_Welcome) isSessionResponse_Message() {}
 
 func (*SessionResponse_Start) isSessionResponse_Message() {}
@@ -429,6 +443,8 @@ func (*SessionResponse_LogAck) isSessionResponse_Message() {}
 func (*SessionResponse_Recall) isSessionResponse_Message() {}
 
 func (*SessionResponse_Task) isSessionResponse_Message() {}
+
+func (*SessionResponse_RequestFileReport) isSessionResponse_Message() {}
 
 // Hello is the worker's whole state; the first message of a session.
 type Hello struct {
@@ -466,10 +482,11 @@ type Hello struct {
 	// data: the worker brings trials their data. Workers of earlier versions get no trials of sweeps with data.
 	Data bool `protobuf:"varint,19,opt,name=data,proto3" json:"data,omitempty"`
 	// term and coordinator are those of the Welcome with the highest term that the worker got from the coordinator of this home.
-	Term          int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
-	Coordinator   string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
-	GpusUnknown   bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"`   // the driver does not answer, so gpus may lack devices of the machine
-	DefineByRun   bool   `protobuf:"varint,23,opt,name=define_by_run,json=defineByRun,proto3" json:"define_by_run,omitempty"` // the worker sets Outcome.suggested; earlier versions get no trials of sweeps with define_by_run
+	Term          int64    `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
+	Coordinator   string   `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	GpusUnknown   bool     `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"`   // the driver does not answer, so gpus may lack devices of the machine
+	DefineByRun   bool     `protobuf:"varint,23,opt,name=define_by_run,json=defineByRun,proto3" json:"define_by_run,omitempty"` // the worker sets Outcome.suggested; earlier versions get no trials of sweeps with define_by_run
+	Features      []string `protobuf:"bytes,24,rep,name=features,proto3" json:"features,omitempty"`                             // what the worker can do that earlier versions cannot, such as checkpoint-links
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -663,6 +680,13 @@ func (x *Hello) GetDefineByRun() bool {
 		return x.DefineByRun
 	}
 	return false
+}
+
+func (x *Hello) GetFeatures() []string {
+	if x != nil {
+		return x.Features
+	}
+	return nil
 }
 
 // Agent is the process that runs as a worker. If a worker's home was copied, two processes have the
@@ -1305,9 +1329,14 @@ type Start struct {
 	// longest is how long trials of the sweep have taken at most. A worker whose machine is taken away before that answers Returned.
 	Longest *durationpb.Duration `protobuf:"bytes,24,opt,name=longest,proto3" json:"longest,omitempty"`
 	// from is the checkpoint that the attempt resumes from. The worker downloads the checkpoint,
-	// unless it still has a copy, into the attempt's folder before the process starts. If the
-	// coordinator no longer has it, the attempt starts from the beginning.
-	From          *Checkpoint `protobuf:"bytes,8,opt,name=from,proto3" json:"from,omitempty"`
+	// unless it still has a copy, into the checkpoint directory before the process starts.
+	From *Checkpoint `protobuf:"bytes,8,opt,name=from,proto3" json:"from,omitempty"`
+	// falls_back says that the coordinator understands Outcome.unusable. Otherwise, the worker starts the script from
+	// the beginning, with a warning, if the checkpoint is missing or corrupt.
+	FallsBack bool `protobuf:"varint,25,opt,name=falls_back,json=fallsBack,proto3" json:"falls_back,omitempty"`
+	// local_since is the first attempt whose unsent checkpoint is newer than from, and was not discarded. A worker that has
+	// such a checkpoint resumes from it. With 0, it does not.
+	LocalSince    int32 `protobuf:"varint,26,opt,name=local_since,json=localSince,proto3" json:"local_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1447,6 +1476,58 @@ func (x *Start) GetFrom() *Checkpoint {
 	return nil
 }
 
+func (x *Start) GetFallsBack() bool {
+	if x != nil {
+		return x.FallsBack
+	}
+	return false
+}
+
+func (x *Start) GetLocalSince() int32 {
+	if x != nil {
+		return x.LocalSince
+	}
+	return 0
+}
+
+// RequestFileReport asks the worker to call ReportFiles, because a user has deleted files. It is sent only to workers
+// with the feature file-reports.
+type RequestFileReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestFileReport) Reset() {
+	*x = RequestFileReport{}
+	mi := &file_swath_v1_worker_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestFileReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestFileReport) ProtoMessage() {}
+
+func (x *RequestFileReport) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_worker_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestFileReport.ProtoReflect.Descriptor instead.
+func (*RequestFileReport) Descriptor() ([]byte, []int) {
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{11}
+}
+
 // Group is the place of a machine among those that run an attempt together.
 type Group struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1462,7 +1543,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_swath_v1_worker_proto_msgTypes[11]
+	mi := &file_swath_v1_worker_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1555,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[11]
+	mi := &file_swath_v1_worker_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1568,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{11}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Group) GetRank() int32 {
@@ -1535,7 +1616,7 @@ type Stop struct {
 
 func (x *Stop) Reset() {
 	*x = Stop{}
-	mi := &file_swath_v1_worker_proto_msgTypes[12]
+	mi := &file_swath_v1_worker_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1628,7 @@ func (x *Stop) String() string {
 func (*Stop) ProtoMessage() {}
 
 func (x *Stop) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[12]
+	mi := &file_swath_v1_worker_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1641,7 @@ func (x *Stop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stop.ProtoReflect.Descriptor instead.
 func (*Stop) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{12}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Stop) GetRef() *AttemptRef {
@@ -1603,7 +1684,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_swath_v1_worker_proto_msgTypes[13]
+	mi := &file_swath_v1_worker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1696,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[13]
+	mi := &file_swath_v1_worker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1709,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{13}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Recall) GetRef() *AttemptRef {
@@ -1648,7 +1729,7 @@ type Returned struct {
 
 func (x *Returned) Reset() {
 	*x = Returned{}
-	mi := &file_swath_v1_worker_proto_msgTypes[14]
+	mi := &file_swath_v1_worker_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1741,7 @@ func (x *Returned) String() string {
 func (*Returned) ProtoMessage() {}
 
 func (x *Returned) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[14]
+	mi := &file_swath_v1_worker_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1754,7 @@ func (x *Returned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Returned.ProtoReflect.Descriptor instead.
 func (*Returned) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{14}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Returned) GetRef() *AttemptRef {
@@ -1694,7 +1775,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_swath_v1_worker_proto_msgTypes[15]
+	mi := &file_swath_v1_worker_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1787,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[15]
+	mi := &file_swath_v1_worker_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1800,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{15}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Forget) GetRef() *AttemptRef {
@@ -1742,7 +1823,7 @@ type Started struct {
 
 func (x *Started) Reset() {
 	*x = Started{}
-	mi := &file_swath_v1_worker_proto_msgTypes[16]
+	mi := &file_swath_v1_worker_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1835,7 @@ func (x *Started) String() string {
 func (*Started) ProtoMessage() {}
 
 func (x *Started) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[16]
+	mi := &file_swath_v1_worker_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1848,7 @@ func (x *Started) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Started.ProtoReflect.Descriptor instead.
 func (*Started) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{16}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Started) GetRef() *AttemptRef {
@@ -1815,7 +1896,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_swath_v1_worker_proto_msgTypes[17]
+	mi := &file_swath_v1_worker_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +1908,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[17]
+	mi := &file_swath_v1_worker_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +1921,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{17}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Run) GetId() string {
@@ -1942,7 +2023,7 @@ type Points struct {
 
 func (x *Points) Reset() {
 	*x = Points{}
-	mi := &file_swath_v1_worker_proto_msgTypes[18]
+	mi := &file_swath_v1_worker_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2035,7 @@ func (x *Points) String() string {
 func (*Points) ProtoMessage() {}
 
 func (x *Points) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[18]
+	mi := &file_swath_v1_worker_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2048,7 @@ func (x *Points) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Points.ProtoReflect.Descriptor instead.
 func (*Points) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{18}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Points) GetRef() *AttemptRef {
@@ -2009,7 +2090,7 @@ type PointsAck struct {
 
 func (x *PointsAck) Reset() {
 	*x = PointsAck{}
-	mi := &file_swath_v1_worker_proto_msgTypes[19]
+	mi := &file_swath_v1_worker_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2102,7 @@ func (x *PointsAck) String() string {
 func (*PointsAck) ProtoMessage() {}
 
 func (x *PointsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[19]
+	mi := &file_swath_v1_worker_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2115,7 @@ func (x *PointsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PointsAck.ProtoReflect.Descriptor instead.
 func (*PointsAck) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{19}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PointsAck) GetRef() *AttemptRef {
@@ -2064,7 +2145,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_swath_v1_worker_proto_msgTypes[20]
+	mi := &file_swath_v1_worker_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2157,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[20]
+	mi := &file_swath_v1_worker_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2170,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{20}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LogChunk) GetRef() *AttemptRef {
@@ -2132,7 +2213,7 @@ type LogAck struct {
 
 func (x *LogAck) Reset() {
 	*x = LogAck{}
-	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	mi := &file_swath_v1_worker_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2225,7 @@ func (x *LogAck) String() string {
 func (*LogAck) ProtoMessage() {}
 
 func (x *LogAck) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	mi := &file_swath_v1_worker_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2238,7 @@ func (x *LogAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogAck.ProtoReflect.Descriptor instead.
 func (*LogAck) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{21}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LogAck) GetRef() *AttemptRef {
@@ -2197,7 +2278,7 @@ type Exited struct {
 
 func (x *Exited) Reset() {
 	*x = Exited{}
-	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	mi := &file_swath_v1_worker_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2290,7 @@ func (x *Exited) String() string {
 func (*Exited) ProtoMessage() {}
 
 func (x *Exited) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	mi := &file_swath_v1_worker_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2303,7 @@ func (x *Exited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exited.ProtoReflect.Descriptor instead.
 func (*Exited) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{22}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Exited) GetRef() *AttemptRef {
@@ -2272,7 +2353,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_swath_v1_worker_proto_msgTypes[23]
+	mi := &file_swath_v1_worker_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2365,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[23]
+	mi := &file_swath_v1_worker_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2378,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{23}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Hold) GetReason() string {
@@ -2319,7 +2400,7 @@ type Preparing struct {
 
 func (x *Preparing) Reset() {
 	*x = Preparing{}
-	mi := &file_swath_v1_worker_proto_msgTypes[24]
+	mi := &file_swath_v1_worker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2412,7 @@ func (x *Preparing) String() string {
 func (*Preparing) ProtoMessage() {}
 
 func (x *Preparing) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[24]
+	mi := &file_swath_v1_worker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2425,7 @@ func (x *Preparing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preparing.ProtoReflect.Descriptor instead.
 func (*Preparing) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{24}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Preparing) GetRef() *AttemptRef {
@@ -2370,7 +2451,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_swath_v1_worker_proto_msgTypes[25]
+	mi := &file_swath_v1_worker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2463,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[25]
+	mi := &file_swath_v1_worker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2476,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{25}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{26}
 }
 
 var File_swath_v1_worker_proto protoreflect.FileDescriptor
@@ -2416,7 +2497,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04hold\x18\n" +
 	" \x01(\v2\x0e.swath.v1.HoldH\x00R\x04hold\x123\n" +
 	"\tpreparing\x18\v \x01(\v2\x13.swath.v1.PreparingH\x00R\tpreparingB\t\n" +
-	"\amessage\"\xfb\x02\n" +
+	"\amessage\"\xca\x03\n" +
 	"\x0fSessionResponse\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.swath.v1.WelcomeH\x00R\awelcome\x12'\n" +
 	"\x05start\x18\x02 \x01(\v2\x0f.swath.v1.StartH\x00R\x05start\x12$\n" +
@@ -2426,8 +2507,9 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"points_ack\x18\x05 \x01(\v2\x13.swath.v1.PointsAckH\x00R\tpointsAck\x12+\n" +
 	"\alog_ack\x18\x06 \x01(\v2\x10.swath.v1.LogAckH\x00R\x06logAck\x12*\n" +
 	"\x06recall\x18\a \x01(\v2\x10.swath.v1.RecallH\x00R\x06recall\x12$\n" +
-	"\x04task\x18\b \x01(\v2\x0e.swath.v1.TaskH\x00R\x04taskB\t\n" +
-	"\amessage\"\xf2\x05\n" +
+	"\x04task\x18\b \x01(\v2\x0e.swath.v1.TaskH\x00R\x04task\x12M\n" +
+	"\x13request_file_report\x18\t \x01(\v2\x1b.swath.v1.RequestFileReportH\x00R\x11requestFileReportB\t\n" +
+	"\amessage\"\x8e\x06\n" +
 	"\x05Hello\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2452,7 +2534,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04term\x18\x14 \x01(\x03R\x04term\x12 \n" +
 	"\vcoordinator\x18\x15 \x01(\tR\vcoordinator\x12!\n" +
 	"\fgpus_unknown\x18\x16 \x01(\bR\vgpusUnknown\x12\"\n" +
-	"\rdefine_by_run\x18\x17 \x01(\bR\vdefineByRun\x1a9\n" +
+	"\rdefine_by_run\x18\x17 \x01(\bR\vdefineByRun\x12\x1a\n" +
+	"\bfeatures\x18\x18 \x03(\tR\bfeatures\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"W\n" +
@@ -2509,7 +2592,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05grace\x18\x1e \x01(\v2\x19.google.protobuf.DurationR\x05grace\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x97\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd7\x04\n" +
 	"\x05Start\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1f\n" +
@@ -2528,7 +2611,12 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\atimeout\x18\x16 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12)\n" +
 	"\x10timeout_finishes\x18\x17 \x01(\bR\x0ftimeoutFinishes\x123\n" +
 	"\alongest\x18\x18 \x01(\v2\x19.google.protobuf.DurationR\alongest\x12(\n" +
-	"\x04from\x18\b \x01(\v2\x14.swath.v1.CheckpointR\x04from\"e\n" +
+	"\x04from\x18\b \x01(\v2\x14.swath.v1.CheckpointR\x04from\x12\x1d\n" +
+	"\n" +
+	"falls_back\x18\x19 \x01(\bR\tfallsBack\x12\x1f\n" +
+	"\vlocal_since\x18\x1a \x01(\x05R\n" +
+	"localSince\"\x13\n" +
+	"\x11RequestFileReport\"e\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\x05R\x04rank\x12\x1a\n" +
 	"\bmachines\x18\x02 \x01(\x05R\bmachines\x12\x18\n" +
@@ -2607,7 +2695,7 @@ func file_swath_v1_worker_proto_rawDescGZIP() []byte {
 	return file_swath_v1_worker_proto_rawDescData
 }
 
-var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_swath_v1_worker_proto_goTypes = []any{
 	(*SessionRequest)(nil),      // 0: swath.v1.SessionRequest
 	(*SessionResponse)(nil),     // 1: swath.v1.SessionResponse
@@ -2620,115 +2708,117 @@ var file_swath_v1_worker_proto_goTypes = []any{
 	(*Usage)(nil),               // 8: swath.v1.Usage
 	(*Task)(nil),                // 9: swath.v1.Task
 	(*Start)(nil),               // 10: swath.v1.Start
-	(*Group)(nil),               // 11: swath.v1.Group
-	(*Stop)(nil),                // 12: swath.v1.Stop
-	(*Recall)(nil),              // 13: swath.v1.Recall
-	(*Returned)(nil),            // 14: swath.v1.Returned
-	(*Forget)(nil),              // 15: swath.v1.Forget
-	(*Started)(nil),             // 16: swath.v1.Started
-	(*Run)(nil),                 // 17: swath.v1.Run
-	(*Points)(nil),              // 18: swath.v1.Points
-	(*PointsAck)(nil),           // 19: swath.v1.PointsAck
-	(*LogChunk)(nil),            // 20: swath.v1.LogChunk
-	(*LogAck)(nil),              // 21: swath.v1.LogAck
-	(*Exited)(nil),              // 22: swath.v1.Exited
-	(*Hold)(nil),                // 23: swath.v1.Hold
-	(*Preparing)(nil),           // 24: swath.v1.Preparing
-	(*Drain)(nil),               // 25: swath.v1.Drain
-	nil,                         // 26: swath.v1.Hello.LabelsEntry
-	nil,                         // 27: swath.v1.Task.EnvEntry
-	(*Resources)(nil),           // 28: swath.v1.Resources
-	(*AttemptRef)(nil),          // 29: swath.v1.AttemptRef
-	(*Gpu)(nil),                 // 30: swath.v1.Gpu
-	(*GpuShare)(nil),            // 31: swath.v1.GpuShare
-	(*durationpb.Duration)(nil), // 32: google.protobuf.Duration
-	(*Point)(nil),               // 33: swath.v1.Point
-	(*Code)(nil),                // 34: swath.v1.Code
-	(*MetricRule)(nil),          // 35: swath.v1.MetricRule
-	(*Data)(nil),                // 36: swath.v1.Data
-	(*Checkpoint)(nil),          // 37: swath.v1.Checkpoint
-	(*MetricSource)(nil),        // 38: swath.v1.MetricSource
-	(LogStream)(0),              // 39: swath.v1.LogStream
-	(*Outcome)(nil),             // 40: swath.v1.Outcome
+	(*RequestFileReport)(nil),   // 11: swath.v1.RequestFileReport
+	(*Group)(nil),               // 12: swath.v1.Group
+	(*Stop)(nil),                // 13: swath.v1.Stop
+	(*Recall)(nil),              // 14: swath.v1.Recall
+	(*Returned)(nil),            // 15: swath.v1.Returned
+	(*Forget)(nil),              // 16: swath.v1.Forget
+	(*Started)(nil),             // 17: swath.v1.Started
+	(*Run)(nil),                 // 18: swath.v1.Run
+	(*Points)(nil),              // 19: swath.v1.Points
+	(*PointsAck)(nil),           // 20: swath.v1.PointsAck
+	(*LogChunk)(nil),            // 21: swath.v1.LogChunk
+	(*LogAck)(nil),              // 22: swath.v1.LogAck
+	(*Exited)(nil),              // 23: swath.v1.Exited
+	(*Hold)(nil),                // 24: swath.v1.Hold
+	(*Preparing)(nil),           // 25: swath.v1.Preparing
+	(*Drain)(nil),               // 26: swath.v1.Drain
+	nil,                         // 27: swath.v1.Hello.LabelsEntry
+	nil,                         // 28: swath.v1.Task.EnvEntry
+	(*Resources)(nil),           // 29: swath.v1.Resources
+	(*AttemptRef)(nil),          // 30: swath.v1.AttemptRef
+	(*Gpu)(nil),                 // 31: swath.v1.Gpu
+	(*GpuShare)(nil),            // 32: swath.v1.GpuShare
+	(*durationpb.Duration)(nil), // 33: google.protobuf.Duration
+	(*Point)(nil),               // 34: swath.v1.Point
+	(*Code)(nil),                // 35: swath.v1.Code
+	(*MetricRule)(nil),          // 36: swath.v1.MetricRule
+	(*Data)(nil),                // 37: swath.v1.Data
+	(*Checkpoint)(nil),          // 38: swath.v1.Checkpoint
+	(*MetricSource)(nil),        // 39: swath.v1.MetricSource
+	(LogStream)(0),              // 40: swath.v1.LogStream
+	(*Outcome)(nil),             // 41: swath.v1.Outcome
 }
 var file_swath_v1_worker_proto_depIdxs = []int32{
 	2,  // 0: swath.v1.SessionRequest.hello:type_name -> swath.v1.Hello
 	7,  // 1: swath.v1.SessionRequest.heartbeat:type_name -> swath.v1.Heartbeat
-	16, // 2: swath.v1.SessionRequest.started:type_name -> swath.v1.Started
-	18, // 3: swath.v1.SessionRequest.points:type_name -> swath.v1.Points
-	20, // 4: swath.v1.SessionRequest.log:type_name -> swath.v1.LogChunk
-	22, // 5: swath.v1.SessionRequest.exited:type_name -> swath.v1.Exited
-	25, // 6: swath.v1.SessionRequest.drain:type_name -> swath.v1.Drain
-	14, // 7: swath.v1.SessionRequest.returned:type_name -> swath.v1.Returned
+	17, // 2: swath.v1.SessionRequest.started:type_name -> swath.v1.Started
+	19, // 3: swath.v1.SessionRequest.points:type_name -> swath.v1.Points
+	21, // 4: swath.v1.SessionRequest.log:type_name -> swath.v1.LogChunk
+	23, // 5: swath.v1.SessionRequest.exited:type_name -> swath.v1.Exited
+	26, // 6: swath.v1.SessionRequest.drain:type_name -> swath.v1.Drain
+	15, // 7: swath.v1.SessionRequest.returned:type_name -> swath.v1.Returned
 	5,  // 8: swath.v1.SessionRequest.offer:type_name -> swath.v1.Offer
-	23, // 9: swath.v1.SessionRequest.hold:type_name -> swath.v1.Hold
-	24, // 10: swath.v1.SessionRequest.preparing:type_name -> swath.v1.Preparing
+	24, // 9: swath.v1.SessionRequest.hold:type_name -> swath.v1.Hold
+	25, // 10: swath.v1.SessionRequest.preparing:type_name -> swath.v1.Preparing
 	6,  // 11: swath.v1.SessionResponse.welcome:type_name -> swath.v1.Welcome
 	10, // 12: swath.v1.SessionResponse.start:type_name -> swath.v1.Start
-	12, // 13: swath.v1.SessionResponse.stop:type_name -> swath.v1.Stop
-	15, // 14: swath.v1.SessionResponse.forget:type_name -> swath.v1.Forget
-	19, // 15: swath.v1.SessionResponse.points_ack:type_name -> swath.v1.PointsAck
-	21, // 16: swath.v1.SessionResponse.log_ack:type_name -> swath.v1.LogAck
-	13, // 17: swath.v1.SessionResponse.recall:type_name -> swath.v1.Recall
+	13, // 13: swath.v1.SessionResponse.stop:type_name -> swath.v1.Stop
+	16, // 14: swath.v1.SessionResponse.forget:type_name -> swath.v1.Forget
+	20, // 15: swath.v1.SessionResponse.points_ack:type_name -> swath.v1.PointsAck
+	22, // 16: swath.v1.SessionResponse.log_ack:type_name -> swath.v1.LogAck
+	14, // 17: swath.v1.SessionResponse.recall:type_name -> swath.v1.Recall
 	9,  // 18: swath.v1.SessionResponse.task:type_name -> swath.v1.Task
-	28, // 19: swath.v1.Hello.total:type_name -> swath.v1.Resources
-	29, // 20: swath.v1.Hello.attempts:type_name -> swath.v1.AttemptRef
-	30, // 21: swath.v1.Hello.gpus:type_name -> swath.v1.Gpu
-	26, // 22: swath.v1.Hello.labels:type_name -> swath.v1.Hello.LabelsEntry
-	4,  // 23: swath.v1.Hello.held:type_name -> swath.v1.Held
-	3,  // 24: swath.v1.Hello.agent:type_name -> swath.v1.Agent
-	29, // 25: swath.v1.Held.ref:type_name -> swath.v1.AttemptRef
-	31, // 26: swath.v1.Held.gpus:type_name -> swath.v1.GpuShare
-	30, // 27: swath.v1.Offer.gpus:type_name -> swath.v1.Gpu
-	32, // 28: swath.v1.Welcome.heartbeat:type_name -> google.protobuf.Duration
-	32, // 29: swath.v1.Welcome.lease:type_name -> google.protobuf.Duration
-	8,  // 30: swath.v1.Heartbeat.usage:type_name -> swath.v1.Usage
-	29, // 31: swath.v1.Usage.ref:type_name -> swath.v1.AttemptRef
-	33, // 32: swath.v1.Usage.points:type_name -> swath.v1.Point
-	27, // 33: swath.v1.Task.env:type_name -> swath.v1.Task.EnvEntry
-	34, // 34: swath.v1.Task.code:type_name -> swath.v1.Code
-	28, // 35: swath.v1.Task.needs:type_name -> swath.v1.Resources
-	32, // 36: swath.v1.Task.timeout:type_name -> google.protobuf.Duration
-	35, // 37: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
-	32, // 38: swath.v1.Task.silence:type_name -> google.protobuf.Duration
-	36, // 39: swath.v1.Task.data:type_name -> swath.v1.Data
-	32, // 40: swath.v1.Task.grace:type_name -> google.protobuf.Duration
-	29, // 41: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
-	34, // 42: swath.v1.Start.code:type_name -> swath.v1.Code
-	31, // 43: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
-	11, // 44: swath.v1.Start.group:type_name -> swath.v1.Group
-	32, // 45: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
-	32, // 46: swath.v1.Start.longest:type_name -> google.protobuf.Duration
-	37, // 47: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
-	29, // 48: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	32, // 49: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	29, // 50: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	29, // 51: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	29, // 52: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	29, // 53: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	32, // 54: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	17, // 55: swath.v1.Started.run:type_name -> swath.v1.Run
-	29, // 56: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	33, // 57: swath.v1.Points.points:type_name -> swath.v1.Point
-	38, // 58: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	29, // 59: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	29, // 60: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	39, // 61: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	29, // 62: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	39, // 63: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	29, // 64: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	40, // 65: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	32, // 66: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	32, // 67: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	17, // 68: swath.v1.Exited.run:type_name -> swath.v1.Run
-	29, // 69: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 70: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 71: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	71, // [71:72] is the sub-list for method output_type
-	70, // [70:71] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	11, // 19: swath.v1.SessionResponse.request_file_report:type_name -> swath.v1.RequestFileReport
+	29, // 20: swath.v1.Hello.total:type_name -> swath.v1.Resources
+	30, // 21: swath.v1.Hello.attempts:type_name -> swath.v1.AttemptRef
+	31, // 22: swath.v1.Hello.gpus:type_name -> swath.v1.Gpu
+	27, // 23: swath.v1.Hello.labels:type_name -> swath.v1.Hello.LabelsEntry
+	4,  // 24: swath.v1.Hello.held:type_name -> swath.v1.Held
+	3,  // 25: swath.v1.Hello.agent:type_name -> swath.v1.Agent
+	30, // 26: swath.v1.Held.ref:type_name -> swath.v1.AttemptRef
+	32, // 27: swath.v1.Held.gpus:type_name -> swath.v1.GpuShare
+	31, // 28: swath.v1.Offer.gpus:type_name -> swath.v1.Gpu
+	33, // 29: swath.v1.Welcome.heartbeat:type_name -> google.protobuf.Duration
+	33, // 30: swath.v1.Welcome.lease:type_name -> google.protobuf.Duration
+	8,  // 31: swath.v1.Heartbeat.usage:type_name -> swath.v1.Usage
+	30, // 32: swath.v1.Usage.ref:type_name -> swath.v1.AttemptRef
+	34, // 33: swath.v1.Usage.points:type_name -> swath.v1.Point
+	28, // 34: swath.v1.Task.env:type_name -> swath.v1.Task.EnvEntry
+	35, // 35: swath.v1.Task.code:type_name -> swath.v1.Code
+	29, // 36: swath.v1.Task.needs:type_name -> swath.v1.Resources
+	33, // 37: swath.v1.Task.timeout:type_name -> google.protobuf.Duration
+	36, // 38: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
+	33, // 39: swath.v1.Task.silence:type_name -> google.protobuf.Duration
+	37, // 40: swath.v1.Task.data:type_name -> swath.v1.Data
+	33, // 41: swath.v1.Task.grace:type_name -> google.protobuf.Duration
+	30, // 42: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
+	35, // 43: swath.v1.Start.code:type_name -> swath.v1.Code
+	32, // 44: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
+	12, // 45: swath.v1.Start.group:type_name -> swath.v1.Group
+	33, // 46: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
+	33, // 47: swath.v1.Start.longest:type_name -> google.protobuf.Duration
+	38, // 48: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
+	30, // 49: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	33, // 50: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	30, // 51: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	30, // 52: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	30, // 53: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	30, // 54: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	33, // 55: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	18, // 56: swath.v1.Started.run:type_name -> swath.v1.Run
+	30, // 57: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	34, // 58: swath.v1.Points.points:type_name -> swath.v1.Point
+	39, // 59: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	30, // 60: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	30, // 61: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	40, // 62: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	30, // 63: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	40, // 64: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	30, // 65: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	41, // 66: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	33, // 67: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	33, // 68: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	18, // 69: swath.v1.Exited.run:type_name -> swath.v1.Run
+	30, // 70: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 71: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 72: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	72, // [72:73] is the sub-list for method output_type
+	71, // [71:72] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }
@@ -2759,6 +2849,7 @@ func file_swath_v1_worker_proto_init() {
 		(*SessionResponse_LogAck)(nil),
 		(*SessionResponse_Recall)(nil),
 		(*SessionResponse_Task)(nil),
+		(*SessionResponse_RequestFileReport)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2766,7 +2857,7 @@ func file_swath_v1_worker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_worker_proto_rawDesc), len(file_swath_v1_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

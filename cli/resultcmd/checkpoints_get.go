@@ -1,0 +1,219 @@
+package resultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/internal/fileio"
+	"swath/proto/wire"
+	"swath/sweeps"
+	"swath/worker/bundle"
+	"swath/worker/upload"
+)
+
+// checkpointsGetOptions are the flags of `swath checkpoints get`.
+type checkpointsGetOptions struct {
+	out    string
+	best   bool
+	stored bool
+}
+
+func (a *commands) checkpointsGetCommand() *cobra.Command {
+	var opt checkpointsGetOptions
+	cmd := &cobra.Command{
+		Use:   "get TRIAL --out DIR",
+		Short: "Download a trial's last checkpoint",
+		Long: `Download a trial's last checkpoint into a new directory, under the name that the training script gave it. TRIAL is
+SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
+
+If the last checkpoint could not be uploaded, the command copies it from the worker's home directory if that is on this
+machine, and otherwise says where it is.`,
+		Example: `  swath checkpoints get quickstart/best --out model
+  swath checkpoints get 4f1c9b --best --out model`,
+		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if opt.out == "" {
+				return errors.New("no output directory is specified\nhint: add --out model")
+			}
+			return a.getCheckpoint(cmd.Context(), args[0], opt)
+		},
+	}
+	cmd.Flags().StringVar(&opt.out, "out", "", "output `directory`, which must be empty or new")
+	a.AddJSONFlag(cmd.Flags(), "print the checkpoint and its path as a JSON object")
+	cmd.Flags().BoolVar(&opt.best, "best", false, "download the checkpoint with the best objective value instead of the last one, if the sweep keeps it")
+	cmd.Flags().BoolVar(&opt.stored, "stored", false, "download the last uploaded checkpoint, even if a worker has a newer one")
+	return cmd
+}
+
+func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpointsGetOptions) error {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	trials, err := cl.FindTrials(ctx, trial)
+	if err != nil {
+		return err
+	}
+	if len(trials) != 1 {
+		return fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
+	}
+	t := trials[0]
+	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
+	list, err := cl.Checkpoints(ctx, "", key)
+	if err != nil {
+		return err
+	}
+	unsent, err := cl.Unsent(ctx, "", key)
+	if err != nil {
+		return err
+	}
+	newer := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete && t.IsNewest(u.Ref.Attempt, u.Step) })
+	if newer >= 0 && !opt.stored && (!opt.best || len(list) == 0) {
+		return a.copyUnsent(ctx, t, unsent[newer], len(list) > 0, opt.out)
+	}
+	var found *wire.ListedCheckpoint
+	for i, k := range list {
+		if found == nil && (opt.best && k.Best || !opt.best && k.Last) {
+			found = &list[i]
+		}
+	}
+	if found == nil && !opt.best && len(list) > 0 { // the sweep keeps only the best ones
+		found = &list[0]
+	}
+	if found == nil {
+		return errNoCheckpoint(trial, t, unsent, len(list) > 0)
+	}
+	err = fillDirectory(opt.out, func(dir string) error {
+		return bundle.Extract(func(w io.Writer) error { return cl.ReadCheckpoint(ctx, found.Digest, 0, w) }, found.Digest, dir, "")
+	})
+	if err != nil {
+		return err
+	}
+	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, opt.out)
+	switch {
+	case opt.best:
+		if err := a.noteBetter(ctx, cl, found); err != nil {
+			return err
+		}
+	case newer >= 0:
+		a.Warn("this is an earlier checkpoint: %s", unsent[newer].Describe())
+	case t.Outcome.Hint.Kind == sweeps.HintOutput && t.State == sweeps.TrialFinished:
+		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
+	case t.State != sweeps.TrialFinished:
+		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
+	}
+	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
+}
+
+// copyUnsent fetches a checkpoint that is only on a worker, which works if the worker's home directory is on this machine.
+func (a *commands) copyUnsent(ctx context.Context, t *sweeps.Trial, u sweeps.Unsent, hasEarlier bool, out string) error {
+	if !upload.HasUnsent(u) {
+		hint := "copy the directory from that machine, or wait until the worker has uploaded it"
+		if hasEarlier {
+			hint += "; --stored downloads an earlier checkpoint"
+		}
+		return fmt.Errorf("%w: %s\nhint: %s", sweeps.ErrNotFound, u.Describe(), hint)
+	}
+	if err := fillDirectory(out, func(dir string) error { return upload.CopyUnsent(ctx, u, dir) }); err != nil {
+		return err
+	}
+	a.Note("checkpoint of step %d of trial %s is in %s, copied from %s", u.Step, t.ID, out, u.Path)
+	if t.State != sweeps.TrialFinished {
+		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
+	}
+	k := wire.ListedCheckpoint{Trial: t.ID, Last: true}
+	k.Index, k.Attempt, k.Step, k.Size, k.Saved, k.Value = u.Ref.Index, u.Ref.Attempt, u.Step, u.Size, t.Ended, math.NaN()
+	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(k), out})
+}
+
+// fetchedCheckpoint is the JSON output of `swath checkpoints get`.
+type fetchedCheckpoint struct {
+	jsonCheckpoint
+	Path string `json:"path"`
+}
+
+// noteBetter says if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
+func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint) error {
+	found, err := cl.FindTrials(ctx, string(k.Trial))
+	if err != nil || len(found) != 1 {
+		return err
+	}
+	st, err := cl.Sweep(ctx, string(found[0].Sweep))
+	if err != nil {
+		return err
+	}
+	f, err := sweepfile.ParseRecorded(st)
+	if err != nil {
+		return err
+	}
+	o := f.Spec.Objective
+	if value, step := found[0].Metrics[o.Name].Best(o.Goal); found[0].Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
+		a.Warn("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d\n"+
+			"hint: swath uploads a checkpoint at most every %s; to upload more, pass --checkpoint-every 1s to swath run or swath worker",
+			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
+	}
+	return nil
+}
+
+// errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
+func errNoCheckpoint(name string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLast bool) error {
+	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}; `swath artifacts get` fetches ${artifacts}"
+	switch {
+	case hasLast:
+		hint = "without --best, the command fetches the trial's last checkpoint; --best needs `checkpoints: {keep_best: N}` in the sweep file"
+	case t.Outcome.Hint.Kind == sweeps.HintOutput:
+		hint = t.Outcome.Hint.Text
+	case len(unsent) > 0:
+		hint = unsent[0].Describe()
+	case len(t.Checkpoints) > 0:
+		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
+			"`swath rerun` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs"
+	}
+	return fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)
+}
+
+// fillDirectory calls fill to write files into the directory out, which must be empty or new. The files get their names in out only
+// after fill has succeeded.
+func fillDirectory(out string, fill func(dir string) error) (err error) {
+	switch entries, err := os.ReadDir(out); {
+	case err == nil && len(entries) > 0:
+		return fmt.Errorf("the directory %s is not empty\nhint: choose another with --out", out)
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("cannot read the directory %s: %w", out, console.WithoutPath(err))
+	}
+	if err := os.MkdirAll(out, 0o755); err != nil {
+		return fmt.Errorf("cannot create the directory %s: %w", out, console.WithoutPath(err))
+	}
+	staging, err := os.MkdirTemp(out, ".swath-checkpoint-")
+	if err != nil {
+		return fmt.Errorf("write to %s: %w", out, console.WithoutPath(err))
+	}
+	defer func() { err = errors.Join(err, fileio.RemoveTree(staging)) }()
+	if err := fill(staging); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(staging)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := os.Rename(filepath.Join(staging, e.Name()), filepath.Join(out, e.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package sweepcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/query"
+	"swath/sweeps"
+	"swath/worker"
+	"swath/worker/upload"
+)
+
+func (a *commands) cleanCommand() *cobra.Command {
+	var what sweeps.Clean
+	cmd := &cobra.Command{
+		Use:   "clean SWEEP... --checkpoints | --artifacts",
+		Short: "Free disk space: delete checkpoints or artifacts, and keep the results",
+		Long: `Delete the checkpoints or artifacts of sweeps that have ended, including the best model, from the coordinator and the
+workers. Trials, curves and logs stay. The command asks for confirmation unless you pass --yes.
+
+Checkpoints that another sweep needs stay. A worker that is offline deletes its files when it next connects.`,
+		Example: `  swath clean quickstart --checkpoints
+  swath clean 'vit-*' --checkpoints --artifacts --dry-run`,
+		Args: app.SweepArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !what.Checkpoints && !what.Artifacts {
+				return errors.New("nothing to delete is specified\nhint: add --checkpoints, --artifacts or both")
+			}
+			return a.clean(cmd.Context(), args, what)
+		},
+	}
+	cmd.Flags().BoolVar(&what.Checkpoints, "checkpoints", false, "delete the checkpoints, including the best model")
+	cmd.Flags().BoolVar(&what.Artifacts, "artifacts", false, "delete the artifacts")
+	cmd.Flags().BoolVar(&what.DryRun, "dry-run", false, "show how much space would be freed, and delete nothing")
+	a.AddYesFlag(cmd.Flags())
+	a.AddJSONFlag(cmd.Flags(), "print the freed bytes of each sweep as a line of JSON")
+	return cmd
+}
+
+// jsonCleaned is what `swath clean` deletes of a sweep, for programs.
+type jsonCleaned struct {
+	ID          sweeps.SweepID `json:"id"`
+	Name        string         `json:"name"`
+	Checkpoints int64          `json:"checkpoint_bytes"`
+	Artifacts   int64          `json:"artifact_bytes"`
+	DryRun      bool           `json:"dry_run"`
+}
+
+func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean) error {
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	list, err := query.SweepsNamed(ctx, cl, names)
+	if err != nil {
+		return err
+	}
+	preview := what
+	preview.DryRun = true
+	var parts []string
+	for _, st := range list { // all are checked before anything is deleted
+		size, err := cl.Clean(ctx, string(st.ID), preview)
+		if err != nil {
+			return err
+		}
+		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(what, size), st.Name, app.OtherOwner(cl, st)))
+		if len(size.ReusedBy) > 0 {
+			a.Warn("the files of %s are also those of the results that %s reused", st.Name, strings.Join(size.ReusedBy, ", "))
+		}
+	}
+	if !a.Yes && !what.DryRun {
+		if err := a.Confirm("delete "+strings.Join(parts, ", and ")+" permanently?", "nothing was deleted"); err != nil {
+			return err
+		}
+	}
+	for _, st := range list {
+		if err := a.cleanSweep(ctx, cl, st, what); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, what sweeps.Clean) error {
+	size, err := cl.Clean(ctx, string(st.ID), what)
+	if err != nil {
+		return err
+	}
+	verb := "would delete"
+	if !what.DryRun {
+		verb = "deleted"
+		if err := a.freeLocally(st.ID, what); err != nil {
+			return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
+		}
+	}
+	if a.JSON {
+		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.Unsent, size.Artifacts, what.DryRun})
+	}
+	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, verb, describeCleaned(what, size))
+	return nil
+}
+
+func describeCleaned(what sweeps.Clean, size sweeps.Cleaned) string {
+	var parts []string
+	if what.Checkpoints {
+		parts = append(parts, fmt.Sprintf("the checkpoints (%s)", console.ByteSize(size.Checkpoints+size.Unsent)))
+	}
+	if what.Artifacts {
+		parts = append(parts, fmt.Sprintf("the artifacts (%s)", console.ByteSize(size.Artifacts)))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// freeLocally deletes the files of a sweep that the workers of this home directory have kept. They would do so themselves, but after
+// `swath run` none is running.
+func (a *commands) freeLocally(id sweeps.SweepID, what sweeps.Clean) (err error) {
+	if what.Checkpoints {
+		err = upload.RemoveCheckpoints(a.Config.Home, id)
+	}
+	if what.Artifacts {
+		err = errors.Join(err, worker.RemoveArtifacts(a.Config.Home, map[sweeps.SweepID]time.Time{id: console.Now().Add(time.Hour)})) // file times may be another machine's
+	}
+	return err
+}

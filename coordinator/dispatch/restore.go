@@ -1,0 +1,102 @@
+package dispatch
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"swath/sweeps"
+)
+
+// A worker restores a trial's checkpoint before it starts the script, and reports a failure instead of starting from the beginning.
+// If the checkpoint is missing or corrupt, the trial falls back to the previous one. If the worker is at fault, usually because its
+// disk is full, the trial waits for another worker, or tries again after a backoff. Neither counts as a retry or as a lost worker.
+//
+// Which workers failed is kept in memory only. After a restart of the coordinator, each may fail once more.
+
+const (
+	maxRestoreBackoff  = time.Minute
+	maxRestoreFailures = 100 // remembered for a trial
+)
+
+// noteRestore applies the result of restoring the checkpoint of an attempt that has ended. It reports whether the restore failed.
+func (s *State) noteRestore(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) (failed bool) {
+	if out.Resumption == nil || !out.Resumption.Unrestored {
+		if !t.Started.IsZero() {
+			s.clearRestoreFailures(sw, t)
+		}
+		return false
+	}
+	if s.dropUnusable(sw, t, out) {
+		s.clearRestoreFailures(sw, t)
+		return true
+	}
+	if sw.waiting.unrestored == nil {
+		sw.waiting.unrestored = map[int64][]sweeps.WorkerID{}
+	}
+	failures := append(sw.waiting.unrestored[t.Index], w.ID)
+	sw.waiting.unrestored[t.Index] = failures[max(0, len(failures)-maxRestoreFailures):]
+	s.warn(sw, t, sweeps.Warning{
+		Kind:    sweeps.WarnUnrestored,
+		Problem: "is waiting, because " + out.Describe(),
+		Fix:     "free disk space on that worker, or start another worker; the checkpoint is intact",
+	})
+	return true
+}
+
+// dropUnusable removes a checkpoint that no worker can restore from the trial's record, and reports whether there was one.
+func (s *State) dropUnusable(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) bool {
+	if out.Resumption == nil || out.Resumption.Unusable == "" {
+		return false
+	}
+	isUnusable := func(c sweeps.Checkpoint) bool { return c.Digest == out.Resumption.Unusable }
+	if !slices.ContainsFunc(t.Checkpoints, isUnusable) {
+		return true // another machine of the attempt has reported it
+	}
+	t.Checkpoints = slices.DeleteFunc(slices.Clone(t.Checkpoints), isUnusable) // a record that is being written may share the slice
+	next := "starts from the beginning"
+	if i := t.ResumePoint(); i >= 0 {
+		next = "falls back to " + describe(t.Checkpoints[i])
+	}
+	s.dropWarnings(sw, func(w sweeps.Warning) bool { return w.Trial == t.Index && w.Kind == sweeps.WarnMissing })
+	s.warn(sw, t, sweeps.Warning{
+		Kind:    sweeps.WarnMissing,
+		Problem: fmt.Sprintf("%s, because %s", next, out.Describe()),
+		Fix:     "unless you deleted the checkpoint, check the coordinator's disk and its --checkpoint-quota",
+	})
+	return true
+}
+
+// clearRestoreFailures forgets the workers that failed to restore a trial's checkpoint, and withdraws the warning.
+func (s *State) clearRestoreFailures(sw *sweep, t *sweeps.Trial) {
+	delete(sw.waiting.unrestored, t.Index)
+	isWaiting := func(w sweeps.Warning) bool { return w.Trial == t.Index && w.Kind == sweeps.WarnUnrestored }
+	if slices.ContainsFunc(sw.Warnings, isWaiting) {
+		s.dropWarnings(sw, isWaiting)
+	}
+}
+
+// hasLinks reports whether the trial resumes from a checkpoint that released workers cannot restore.
+func hasLinks(t *sweeps.Trial) bool {
+	i := t.ResumePoint()
+	return i >= 0 && t.Checkpoints[i].Links
+}
+
+// mayRestore reports whether a waiting trial's checkpoint allows it to start on a worker. A worker that failed to restore it gets
+// another try only if all suitable workers have failed.
+func (s *State) mayRestore(sw *sweep, t *sweeps.Trial, w *worker) bool {
+	able := func(w *worker) bool { return !hasLinks(t) || w.Has(sweeps.FeatureLinks) }
+	failed := sw.waiting.unrestored[t.Index]
+	if !able(w) || !slices.Contains(failed, w.ID) {
+		return able(w)
+	}
+	untried := func(other *worker) bool {
+		return able(other) && !slices.Contains(failed, other.ID) && !s.avoids(sw, other) && sw.largeEnough(t, other)
+	}
+	return sw.request.suited.first(untried) == nil
+}
+
+// hasHeadFor reports whether the sweep's next new trial is known, and the worker can restore the checkpoint that it inherits.
+func (sw *sweep) hasHeadFor(w *worker) bool {
+	return sw.head != nil && (sw.head.Checkpoint == nil || w.Restores(*sw.head.Checkpoint))
+}

@@ -1,0 +1,211 @@
+package coordinator
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"swath/internal/bytesize"
+	"swath/sweeps"
+)
+
+// Quota bounds the space that checkpoints take. Resume points are never evicted, so they may exceed it.
+type Quota struct {
+	// Total bounds the bytes of all checkpoints, and separately the bytes of all uploads under way; 0 for no bound.
+	// Older checkpoints are evicted only after the new one has arrived, so both may take space at once.
+	Total int64
+	// Default says that the user did not set Total. Such a quota evicts best models only if the disk is low.
+	Default bool
+	Reserve int64 // bytes of the disk that checkpoints must leave free
+}
+
+// lowDiskShare defines a low disk: less than this fraction of it, one tenth, is free.
+const lowDiskShare = 10
+
+// missingSpace returns how many bytes must be freed until the disk is no longer low.
+func missingSpace(store BlobStore) int64 {
+	if store == nil {
+		return 0
+	}
+	free, disk := store.Space()
+	return max(0, disk/lowDiskShare-free)
+}
+
+// worth orders checkpoints for eviction, from the first to go.
+type worth int
+
+const (
+	worthFallback worth = iota // an older checkpoint of an unfinished trial
+	worthOrdinary              // a checkpoint of a finished trial that is not among the best
+	worthBest                  // an output that no other has beaten, or a checkpoint that keep_best keeps
+	worthPinned                // never evicted: a resume point, the leading output of a running sweep, code or data
+)
+
+// victim is a checkpoint that may be evicted.
+type victim struct {
+	digest string
+	size   int64
+	worth  worth
+	saved  time.Time
+	bestOf []sweeps.TrialKey // the trials whose best model it is
+}
+
+// victims returns the stored checkpoints that may be evicted, in the order of eviction. The caller holds mu.
+func (k *blobs) victims(spared func(digest string) bool) (list []victim) {
+	all := map[string]victim{}
+	for by, o := range k.owners {
+		for i, d := range o.digests {
+			v, w := all[d], worthOrdinary
+			switch output := k.outputs[by.Sweep][by.Index]; {
+			case o.pinned, d == o.resumes, i == 0 && output == leading:
+				w = worthPinned
+			case by.Index == ownsBest:
+				w, v.bestOf = worthBest, append(v.bestOf, owner{Sweep: by.Sweep, Index: o.trials[i]})
+			case i == 0 && output == unbeaten:
+				w, v.bestOf = worthBest, append(v.bestOf, by)
+			case o.resumes != "":
+				w = worthFallback
+			}
+			v.digest, v.size, v.worth, v.saved = d, k.sizes[d], max(v.worth, w), later(v.saved, o.saved)
+			all[d] = v
+		}
+	}
+	for d, v := range all {
+		if v.size > 0 && v.worth < worthPinned && k.busy[d] == nil && !spared(d) {
+			list = append(list, v)
+		}
+	}
+	slices.SortFunc(list, func(a, b victim) int {
+		return cmp.Or(cmp.Compare(a.worth, b.worth), a.saved.Compare(b.saved), cmp.Compare(a.digest, b.digest))
+	})
+	return list
+}
+
+// choose returns the first victims that together have the given bytes, and whether they do. It takes best models only as long as
+// fewer than bestBytes have been chosen.
+func choose(list []victim, bytes, bestBytes int64) (chosen []victim, enough bool) {
+	freed := int64(0)
+	for _, v := range list {
+		if freed >= bytes || v.worth == worthBest && freed >= bestBytes {
+			break
+		}
+		chosen, freed = append(chosen, v), freed+v.size
+	}
+	return chosen, freed >= bytes
+}
+
+// evict removes the files of victims. The caller holds mu.
+func (k *blobs) evict(list []victim) error {
+	digests := make([]string, len(list))
+	for i, v := range list {
+		digests[i] = v.digest
+	}
+	return k.remove(digests)
+}
+
+// freeSpace makes room for the rest of a file that is being uploaded. It bounds two things:
+//
+//   - The disk: older checkpoints are evicted, but none of the trial itself, which has no other until the new one has arrived.
+//   - The uploads under way: together they must fit into the quota, but one may always run. Stored checkpoints are evicted for the
+//     quota only after the upload, by [blobs.enforce].
+//
+// It returns the evicted checkpoints, and the reason if the file is refused. An error says that the upload can be retried later.
+func (k *blobs) freeSpace(u *Upload) (evicted []victim, reason string, err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if u.by.Index == ownsData {
+		return k.freeSpaceForData(u.digest, u.size, u.have)
+	}
+	if u.final && !k.quota.Default && k.quota.Total > 0 && u.size > k.quota.Total {
+		return nil, fmt.Sprintf("it has %s, but the quota for all checkpoints is %s; hint: raise the coordinator's checkpoint-quota", bytesize.Format(u.size), bytesize.Format(k.quota.Total)), nil
+	}
+	coming, left := int64(0), int64(0)
+	for _, a := range k.busy {
+		if !a.data {
+			coming += a.size
+		}
+		left += a.left
+	}
+	if k.quota.Total > 0 && coming > 0 && coming+u.size > k.quota.Total {
+		return nil, "", fmt.Errorf("%w: %s of checkpoints are being uploaded, and the coordinator's checkpoint-quota is %s", sweeps.ErrUnavailable, bytesize.Format(coming), bytesize.Format(k.quota.Total))
+	}
+	free, disk := k.store.Space()
+	if over := left + u.size - u.have + k.quota.Reserve - free; disk > 0 && over > 0 {
+		bestBytes := min(over, missingSpace(k.store))
+		if u.late { // its worker keeps it, so it must not cost the only copy of another model
+			bestBytes = 0
+		}
+		var enough bool
+		evicted, enough = choose(k.victims(func(d string) bool { return slices.Contains(k.owners[u.by].digests, d) }), over, bestBytes)
+		if !enough {
+			return nil, fmt.Sprintf("it has %s, and the coordinator's disk has %s left, of which %s are reserved; hint: free some space on that disk", bytesize.Format(u.size), bytesize.Format(free), bytesize.Format(k.quota.Reserve)), nil
+		}
+	}
+	if err := k.evict(evicted); err != nil {
+		return evicted, "there is no room for it, and an older one cannot be removed: " + err.Error(), nil
+	}
+	*k.busy[u.digest] = arriving{size: u.size, left: u.size - u.have}
+	return evicted, "", nil
+}
+
+// enforce evicts checkpoints until all together fit into the quota, but never the one just recorded, named by but. Data does not
+// count, and is not evicted. It returns the evicted checkpoints.
+func (k *blobs) enforce(but string) (evicted []victim, err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.quota.Total <= 0 {
+		return nil, nil
+	}
+	over := -k.quota.Total
+	for digest, n := range k.sizes {
+		if k.data[digest] == 0 && (k.names[digest] > 0 || k.busy[digest] != nil) { // blobs that no record names are about to be removed
+			over += n
+		}
+	}
+	if over <= 0 {
+		return nil, nil
+	}
+	bestBytes := over
+	if k.quota.Default {
+		bestBytes = missingSpace(k.store)
+	}
+	evicted, _ = choose(k.victims(func(d string) bool { return d == but || k.data[d] > 0 }), over, bestBytes)
+	return evicted, k.evict(evicted)
+}
+
+const (
+	diskIsLow = "less than 10% of the coordinator's disk was free"
+	// maxEvictions is how many evictions a sweep's record keeps. A sweep without an objective has thousands of unbeaten outputs.
+	maxEvictions = 100
+)
+
+// quotaReason says why enforce evicts a best model.
+func (q Quota) quotaReason() string {
+	if q.Default {
+		return diskIsLow
+	}
+	return "the checkpoints exceeded the coordinator's checkpoint-quota of " + bytesize.Format(q.Total)
+}
+
+// noteEvicted logs evictions, and records those of best models, so that their sweeps show a warning.
+func (c *Coordinator) noteEvicted(list []victim, reason string) {
+	for _, v := range list {
+		c.cfg.Log.Info("checkpoint evicted for a newer one", "digest", v.digest)
+		slices.SortFunc(v.bestOf, func(a, b owner) int { return cmp.Or(cmp.Compare(a.Sweep, b.Sweep), cmp.Compare(a.Index, b.Index)) })
+		for _, trial := range slices.Compact(v.bestOf) {
+			name := string(trial.Sweep)
+			if sw, err := c.store.Sweep(name); err == nil {
+				name = sw.Name
+			}
+			c.cfg.Log.Warn("deleted one of the best models of a sweep, because "+reason, "sweep", name, "index", trial.Index)
+			_, err := c.files.update(trial.Sweep, func(f *sweeps.SweepFiles) {
+				f.Evicted = append(f.Evicted[max(0, len(f.Evicted)+1-maxEvictions):], sweeps.Eviction{Index: trial.Index, Digest: v.digest, Reason: reason})
+			})
+			if err != nil {
+				c.cfg.Log.Warn("cannot record the deletion", "sweep", name, "err", err)
+			}
+			c.watch.touch(trial.Sweep)
+		}
+	}
+}

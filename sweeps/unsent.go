@@ -1,0 +1,110 @@
+package sweeps
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Unsent describes a checkpoint directory whose content exists only on a worker.
+type Unsent struct {
+	Ref        AttemptRef `json:"ref"`
+	Trial      TrialID    `json:"trial"` // empty if the worker does not know it
+	Worker     WorkerID   `json:"worker"`
+	WorkerName string     `json:"worker_name"`
+	Path       string     `json:"path"`                // absolute, on the worker
+	Temporary  bool       `json:"temporary,omitempty"` // the disk belongs to a job, and may be erased when the job ends
+	// Running says that the script still writes to the directory, and that no checkpoint has been uploaded for a long time.
+	Running bool `json:"running,omitempty"`
+	// Complete says that the directory has a checkpoint that a script can resume from. Step and Value describe that checkpoint.
+	Complete bool     `json:"complete,omitempty"`
+	Step     int64    `json:"step"`
+	Value    *float64 `json:"value,omitempty"` // see [Checkpoint.Value]; nil if there is none
+	Size     int64    `json:"size"`
+	Reason   string   `json:"reason,omitempty"` // why the last upload failed; empty if none did
+}
+
+// Location names the directory and its worker.
+func (u Unsent) Location() string {
+	where := fmt.Sprintf("%s on worker %s", u.Path, u.WorkerName)
+	if u.Temporary {
+		where += " (a job's temporary disk)"
+	}
+	return where
+}
+
+// Describe says what the directory of an attempt that has ended has, and where it is.
+func (u Unsent) Describe() string {
+	if !u.Complete {
+		return fmt.Sprintf("files that are not known to be a complete checkpoint remain in %s", u.Location())
+	}
+	text := fmt.Sprintf("the checkpoint of step %d of attempt %d is only in %s", u.Step, u.Ref.Attempt, u.Location())
+	if u.Reason != "" {
+		text += ", because the upload failed: " + u.Reason
+	}
+	return text
+}
+
+// Disposition tells a worker what to do with an [Unsent] directory.
+type Disposition string
+
+// The dispositions. A worker keeps a directory if it gets any other value.
+const (
+	DispositionKeep   Disposition = "keep"   // it is not needed now, but nothing has replaced it
+	DispositionUpload Disposition = "upload" // it is the trial's resume point or final model
+	DispositionDelete Disposition = "delete" // the retention rule or a user says so
+)
+
+// SweepFiles is the coordinator's record of a sweep's files that are not in its store. It outlives the sweep, because a worker may
+// be offline when the sweep is removed.
+type SweepFiles struct {
+	Sweep   SweepID    `json:"sweep"`
+	Unsent  []Unsent   `json:"unsent,omitempty"`
+	Evicted []Eviction `json:"evicted,omitempty"`
+	// CheckpointsFreed and ArtifactsFreed are when a user last deleted these files; zero for never.
+	CheckpointsFreed time.Time `json:"checkpoints_freed,omitzero"`
+	ArtifactsFreed   time.Time `json:"artifacts_freed,omitzero"`
+}
+
+// Clone returns a copy that shares no slices with the record.
+func (f SweepFiles) Clone() SweepFiles {
+	f.Unsent, f.Evicted = slices.Clone(f.Unsent), slices.Clone(f.Evicted)
+	return f
+}
+
+// Eviction records that one of a sweep's best models was deleted to make room.
+type Eviction struct {
+	Index  int64  `json:"index"`
+	Digest string `json:"digest"`
+	Reason string `json:"reason"`
+}
+
+// FileReport lists the files of trials that a worker holds, apart from those of its attempts.
+type FileReport struct {
+	Worker WorkerID
+	Unsent []Unsent
+	Cached []SweepID // the sweeps that have checkpoints in the worker's cache
+	Since  time.Time // the last [FileOrders.Until] that the worker has carried out
+}
+
+// FileOrders is the coordinator's response to a [FileReport].
+type FileOrders struct {
+	Unsent  []Disposition // in the order of the report
+	Uncache []SweepID
+	// Artifacts has the sweeps whose artifacts a user has deleted, and how long ago that was. Newer artifacts stay.
+	Artifacts map[SweepID]time.Duration
+	Until     time.Time // by the coordinator's clock, the time of the latest of these deletions
+}
+
+// Clean selects the files to delete from a sweep that keeps its results.
+type Clean struct {
+	Checkpoints, Artifacts bool
+	DryRun                 bool
+}
+
+// Cleaned describes what a [Clean] deletes. Sizes are in bytes.
+type Cleaned struct {
+	Checkpoints, Artifacts int64
+	Unsent                 int64    // checkpoints that are only on workers
+	ReusedBy               []string // the sweeps that reuse results of this one, and show its files
+}

@@ -1,0 +1,76 @@
+package upload
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"swath/sweeps"
+	"swath/worker/bundle"
+)
+
+// download writes a file of the coordinator to w. While the coordinator cannot be reached, it retries, and continues where it stopped.
+func download(ctx context.Context, t Transfer, digest string, offset int64, w io.Writer) error {
+	counted := &countingWriter{w: w, n: offset}
+	for {
+		err := t.ReadCheckpoint(ctx, digest, counted.n, counted)
+		if !errors.Is(err, sweeps.ErrUnavailable) || ctx.Err() != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+type countingWriter struct {
+	w io.Writer
+	n int64
+}
+
+func (c *countingWriter) Write(b []byte) (int, error) {
+	n, err := c.w.Write(b)
+	c.n += int64(n)
+	return n, err
+}
+
+// Fetch downloads a file from the coordinator, and verifies it. If the file exists, the download continues at its end.
+func Fetch(ctx context.Context, t Transfer, digest, part string) error {
+	for damaged := 0; ; damaged++ {
+		if err := fetchRest(ctx, t, digest, part); err != nil {
+			_ = os.Remove(part)
+			return err
+		}
+		err := bundle.Verify(part, digest)
+		if err == nil {
+			return nil
+		}
+		if _ = os.Remove(part); damaged > 0 {
+			return err
+		}
+	}
+}
+
+// FetchPiece downloads a small file from the coordinator into memory. It does not verify the content.
+func FetchPiece(ctx context.Context, t Transfer, digest string, size int64) ([]byte, error) {
+	b := bytes.NewBuffer(make([]byte, 0, size))
+	err := download(ctx, t, digest, 0, b)
+	return b.Bytes(), err
+}
+
+func fetchRest(ctx context.Context, t Transfer, digest, part string) (err error) {
+	f, err := os.OpenFile(part, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	st, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	return download(ctx, t, digest, st.Size(), f)
+}

@@ -1,0 +1,213 @@
+package upload
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+// One goroutine reports the worker's unsent directories to the coordinator, and carries out its orders: it retries uploads, and
+// deletes what the retention rule or a user has given up. Each report has the whole state, so a lost one does no harm.
+
+const (
+	// ordersFile keeps [sweeps.FileOrders.Until] in the agent's directory.
+	ordersFile = "orders.json"
+	// reportTimeout bounds a report, because the end of an attempt may wait for one.
+	reportTimeout = 10 * time.Second
+	// While a directory waits for its upload, reports are at most retryEvery apart. Otherwise, they are idleEvery apart.
+	retryEvery = 5 * time.Second
+	idleEvery  = time.Minute
+)
+
+// RequestReport makes the uploader report its files soon.
+func (u *Uploader) RequestReport() { nudge(u.reporting) }
+
+// manageFiles reports files and carries out orders until ctx is done.
+func (u *Uploader) manageFiles(ctx context.Context) {
+	if u.Transfer == nil {
+		return
+	}
+	tick := time.NewTicker(max(min(u.Every, retryEvery), u.Look))
+	defer tick.Stop()
+	var last time.Time
+	again, stale := false, 0 // again says that the last round left work, and stale is how many running attempts it reported
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-u.reporting:
+		case <-tick.C:
+			u.uncache(func(d *localDir, _ int) bool { return time.Since(d.Kept) > maxUnused })
+			if !again && len(u.unprotected()) == stale && (time.Since(last) < idleEvery || !u.holdsFiles()) {
+				continue
+			}
+		}
+		last, stale = time.Now(), len(u.unprotected())
+		again = u.reconcile(ctx, true)
+	}
+}
+
+// Finish sends a last report, after Run has returned and all attempts were released, so that a run leaves only the files that it needs.
+func (u *Uploader) Finish(ctx context.Context) {
+	if u.Transfer != nil && u.holdsFiles() {
+		u.reconcile(ctx, false)
+	}
+}
+
+func (u *Uploader) holdsFiles() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return len(u.unsent)+len(u.cached)+u.reported > 0
+}
+
+// AwaitsUpload reports whether the worker has the only copy of a checkpoint that the coordinator wants.
+func (u *Uploader) AwaitsUpload() bool { return u.awaitsUpload.Load() }
+
+// reconcile reports the worker's files, and carries out the orders. It reports whether it should be repeated soon.
+func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
+	dirs, orders, err := u.report(ctx)
+	if err != nil {
+		return !errors.Is(err, errors.ErrUnsupported) && u.holdsFiles() // an older coordinator gives no orders, so everything stays
+	}
+	u.uncache(func(d *localDir, _ int) bool { return slices.Contains(orders.Uncache, d.Ref.Sweep) })
+	u.removeArtifacts(orders)
+	changed, waiting := false, false
+	for i, d := range dirs[:min(len(dirs), len(orders.Unsent))] {
+		switch order := orders.Unsent[i]; {
+		case order == sweeps.DispositionDelete, order == sweeps.DispositionUpload && upload && u.retry(ctx, d):
+			u.dropUnsent(d)
+			changed = true
+		case order == sweeps.DispositionUpload:
+			waiting = true
+		}
+	}
+	u.awaitsUpload.Store(waiting)
+	if changed {
+		_, _, err = u.report(ctx)
+	}
+	return waiting || changed || err != nil
+}
+
+// report sends the list of the worker's files. It returns the unsent directories, which the first dispositions refer to.
+func (u *Uploader) report(ctx context.Context) ([]*localDir, sweeps.FileOrders, error) {
+	u.sending.Lock() // a report must not overtake a newer one
+	defer u.sending.Unlock()
+	stale := u.unprotected()
+	u.mu.Lock()
+	r := sweeps.FileReport{Worker: u.Worker, Since: u.ordersSince}
+	u.unsent = slices.DeleteFunc(u.unsent, func(d *localDir) bool { return !isDir(d.path) }) // a user may have moved or deleted it
+	dirs := slices.Clone(u.unsent)
+	for _, d := range dirs {
+		if d.unsaved {
+			_ = d.save() // repeated later
+		}
+		r.Unsent = append(r.Unsent, u.row(d))
+	}
+	for _, d := range u.ending {
+		if !slices.ContainsFunc(dirs, func(kept *localDir) bool { return kept.path == d.path }) {
+			r.Unsent = append(r.Unsent, u.row(d))
+		}
+	}
+	for _, d := range u.cached {
+		r.Cached = append(r.Cached, d.Ref.Sweep)
+	}
+	u.mu.Unlock()
+	r.Unsent = append(r.Unsent, stale...)
+	slices.Sort(r.Cached)
+	r.Cached = slices.Compact(r.Cached)
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	orders, err := u.Transfer.ReportFiles(ctx, r)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if err == nil {
+		u.reported = 0
+	}
+	u.reported = max(u.reported, len(r.Unsent))
+	return dirs, orders, err
+}
+
+// row describes a directory for the coordinator.
+func (u *Uploader) row(d *localDir) sweeps.Unsent {
+	return sweeps.Unsent{
+		Ref: d.Ref, Trial: d.Trial, Worker: u.Worker, WorkerName: u.Name, Path: d.path, Temporary: u.Temporary,
+		Complete: d.Complete, Step: d.Step, Value: d.Value, Size: d.Size, Reason: d.Reason,
+	}
+}
+
+// retry uploads the checkpoint of an unsent directory, and reports whether the coordinator has acknowledged it.
+func (u *Uploader) retry(ctx context.Context, d *localDir) bool {
+	var refused string
+	var err error
+	if d.retry == nil {
+		d.retry, err = u.snapshotOf(d)
+	}
+	if err == nil {
+		refused, err = u.send(ctx, d.Ref, d.retry)
+	}
+	switch {
+	case err == nil && refused == "":
+		u.Log.Info("an unsent checkpoint was uploaded to the coordinator", "dir", d.path)
+		return true
+	case ctx.Err() != nil, errors.Is(err, sweeps.ErrUnavailable):
+		return false
+	case err != nil:
+		refused = err.Error()
+		if isOutdated(err) || errors.Is(err, sweeps.ErrInvalid) { // a user has changed its files
+			d.retry = nil
+		}
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	d.unsaved = d.unsaved || d.Reason == ""
+	d.Reason = cmp.Or(d.Reason, refused) // later reasons differ in their numbers, and each would be a new warning
+	return false
+}
+
+// snapshotOf is [localDir.snapshot] for a published directory.
+func (u *Uploader) snapshotOf(d *localDir) (*snapshot, error) {
+	u.mu.Lock()
+	copied := localDir{Ref: d.Ref, Name: d.Name, Step: d.Step, Value: d.Value, Tentative: d.Tentative, Packed: d.Packed, Links: d.Links, path: d.path, lines: d.lines}
+	u.mu.Unlock()
+	return copied.snapshot()
+}
+
+// dropUnsent deletes an unsent directory that the coordinator has acknowledged or given up.
+func (u *Uploader) dropUnsent(d *localDir) {
+	u.mu.Lock()
+	i := slices.Index(u.unsent, d)
+	if i >= 0 {
+		u.unsent = slices.Delete(u.unsent, i, i+1)
+	}
+	u.mu.Unlock()
+	if i < 0 {
+		return // another directory has its path now
+	}
+	if err := d.remove(); err != nil {
+		u.Log.Warn("cannot remove a checkpoint that is no longer needed; remove it manually", "dir", d.path, "err", err)
+	}
+}
+
+// removeArtifacts deletes the worker's artifacts of the sweeps whose artifacts a user has deleted.
+func (u *Uploader) removeArtifacts(orders sweeps.FileOrders) {
+	if len(orders.Artifacts) == 0 || u.RemoveArtifacts == nil {
+		return
+	}
+	before := map[sweeps.SweepID]time.Time{}
+	for id, ago := range orders.Artifacts {
+		before[id] = time.Now().Add(-ago)
+	}
+	if err := u.RemoveArtifacts(before); err != nil {
+		u.Log.Warn("cannot remove the artifacts of a deleted sweep; remove them manually", "err", err)
+	}
+	u.mu.Lock()
+	u.ordersSince = orders.Until
+	u.mu.Unlock()
+	_ = fileio.ReplaceJSON(filepath.Join(u.Dir, ordersFile), orders.Until) // at worst, the orders are repeated
+}

@@ -1,0 +1,209 @@
+package upload
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/trainer/protocol"
+	"swath/worker/bundle"
+	"swath/worker/exec"
+)
+
+// snapshot is a complete checkpoint with its report. While the script runs, it may replace its files at any moment, so the snapshot is
+// a packed copy, which waits on disk until it is uploaded or a newer one replaces it. After the script has exited, and if the disk has
+// no room for a copy, the bundle is streamed from the script's own files.
+type snapshot struct {
+	*announced
+	lines     []byte
+	ckpt      sweeps.Checkpoint // without a digest until the bundle has been read once
+	bundle    *bundle.Bundle
+	file      string    // the packed copy; empty for none
+	written   time.Time // see listing
+	signature uint64    // likewise
+	taken     time.Time
+	sent      bool // the coordinator has acknowledged it
+}
+
+// packedSuffix ends the names of packed copies.
+const packedSuffix = ".packed"
+
+func (s *snapshot) isPending() bool { return s != nil && !s.sent }
+
+// open returns the bundle's content. The caller must call done.
+func (s *snapshot) open() (r io.ReaderAt, done func(), err error) {
+	if s.file == "" {
+		return s.bundle, s.bundle.Close, nil
+	}
+	f, err := os.Open(s.file)
+	return f, func() { _ = f.Close() }, err // opened for reading
+}
+
+// identify sets the digest and the size of the snapshot, unless there is an error.
+func (s *snapshot) identify(info bundle.Info, err error) error {
+	if err == nil {
+		s.ckpt.Digest, s.ckpt.Size = info.Digest, info.Size
+	}
+	return err
+}
+
+func (s *snapshot) removeCopy() {
+	if s != nil && s.file != "" {
+		_ = os.Remove(s.file) // the next agent removes what is left
+		s.file = ""
+	}
+}
+
+// isOutdated reports whether an error says that the script has replaced the checkpoint.
+func isOutdated(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, bundle.ErrChanged)
+}
+
+// takeSnapshot makes the checkpoint that was announced last the attempt's snapshot. written is the time of the last write to the
+// checkpoint directory when it was found complete.
+func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running bool) {
+	s := &at.saving
+	next, err := at.describe(s.announced, written)
+	if err == nil && running {
+		err = at.up.whilePacking(func() error { return at.freeze(ctx, next) })
+	}
+	if err == nil {
+		if s.last != nil && s.last.file != next.file {
+			s.last.removeCopy()
+		}
+		s.announced, s.last, s.failed = nil, next, 0
+		return
+	}
+	level := at.Log.Warn
+	if isOutdated(err) || ctx.Err() != nil {
+		level = at.Log.Info
+	}
+	level("cannot pack a checkpoint, so it is not uploaded", "checkpoint", s.announced.Name, "step", s.announced.Step, "err", err)
+	at.noteFailure(err.Error())
+	if running && errors.Is(err, fs.ErrNotExist) && s.reader.Named {
+		s.announced = nil // the script has removed it, and announces another one
+	}
+}
+
+// describe lists a checkpoint, and builds its report.
+func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, error) {
+	named := at.saving.reader.Named
+	l := at.list(filepath.Join(at.CheckpointDir, last.Name), nil)
+	if !named && !l.written.Equal(written) {
+		return nil, bundle.ErrChanged
+	}
+	s := &snapshot{announced: last, written: l.written, signature: l.signature, taken: time.Now()}
+	overwritten := named && !at.finished() && at.overwritten(l.written)
+	var err error
+	if s.lines, err = at.linesUpTo(last.At); err != nil {
+		return nil, err
+	}
+	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: math.NaN()}
+	if overwritten { // its value belongs to weights that are gone
+		if s.lines, err = at.linesUntilNow(last); err != nil {
+			return nil, err
+		}
+	} else {
+		if value, has := protocol.LastValue(s.lines, at.Task.Objective); has && at.Task.Retention.Best > 0 {
+			s.ckpt.Value = value
+		}
+		s.lines = at.withLateLogs(s.lines, last.At)
+	}
+	s.lines = protocol.WithDirectory(s.lines, at.CheckpointDir)
+	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.lines, at.isLog); err != nil {
+		return nil, err
+	}
+	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
+	s.ckpt.Tentative = overwritten || !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
+	return s, nil
+}
+
+// freeze fixes the content of a running script's snapshot: it packs a copy if there is room, and computes the digest.
+func (at *Attempt) freeze(ctx context.Context, s *snapshot) error {
+	// The script needs room for its next checkpoint, too.
+	fits := func() bool { return hasRoom(at.up.Dir, 2*s.bundle.Size()) }
+	part := filepath.Join(at.up.packedDir(), filepath.Base(at.Dir)+partSuffix)
+	packed := false
+	if fits() || at.up.EmptyCache() && fits() {
+		err := s.identify(s.bundle.Pack(ctx, part))
+		if isOutdated(err) || ctx.Err() != nil {
+			return errors.Join(err, removeFile(part), ctx.Err())
+		}
+		packed = err == nil
+	}
+	if !packed {
+		if err := s.identify(s.bundle.Sum(ctx)); err != nil {
+			return err
+		}
+	}
+	// The bundle may have the next save, or a part of it. A named checkpoint may be removed once it is packed.
+	if now := at.list(filepath.Join(at.CheckpointDir, s.Name), nil).written; !now.Equal(s.written) && (!at.saving.reader.Named || now.After(s.written)) {
+		return errors.Join(bundle.ErrChanged, removeFile(part))
+	}
+	if !packed {
+		return nil
+	}
+	s.file = filepath.Join(at.up.packedDir(), filepath.Base(at.Dir)+packedSuffix)
+	return os.Rename(part, s.file)
+}
+
+// hasRoom reports whether the disk of a directory has so many free bytes, or may have.
+func hasRoom(dir string, size int64) bool {
+	free, _, known := fileio.Space(dir)
+	return !known || free >= size
+}
+
+// removeFile removes a file that may not exist.
+func removeFile(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// linesUpTo returns the report that the next attempt begins with, if it resumes from the
+// checkpoint that was announced then.
+func (at *Attempt) linesUpTo(then exec.Moment) ([]byte, error) {
+	lines, err := bundle.Lines(exec.ReportFile(at.Dir), then.Report)
+	if err != nil {
+		return nil, err
+	}
+	printed, err := at.printedLines(then)
+	if err != nil {
+		return nil, err
+	}
+	return beforeLastLine(lines, printed), nil
+}
+
+// printedLines returns the metrics that were printed before a moment, as lines of a report.
+func (at *Attempt) printedLines(then exec.Moment) (lines []byte, err error) {
+	points, err := exec.Printed(at.Dir, at.Task.Metrics, then)
+	for _, p := range points {
+		lines = protocol.WithPlace(protocol.AppendPrinted(lines, p.Point), p.Place)
+	}
+	return lines, err
+}
+
+// withLateLogs adds the values of loggers that reached the report after a checkpoint was announced. Loggers are read with a delay, so
+// some of the values belong to the checkpoint. The others do no harm, because the next attempt replaces the steps that it repeats.
+func (at *Attempt) withLateLogs(lines []byte, then exec.Moment) []byte {
+	report, err := os.ReadFile(exec.ReportFile(at.Dir))
+	if err != nil || int64(len(report)) < then.Report {
+		return lines
+	}
+	return beforeLastLine(lines, protocol.LoggedLines(report[then.Report:]))
+}
+
+// beforeLastLine inserts lines into a report before its last line, which announces a checkpoint.
+func beforeLastLine(report, lines []byte) []byte {
+	return slices.Insert(report, bytes.LastIndexByte(bytes.TrimRight(report, "\n"), '\n')+1, lines...)
+}
