@@ -98,6 +98,7 @@ nav:
       - reference/configuration.md
       - reference/environment.md
       - reference/exit-codes.md
+      - reference/warnings.md
       - reference/python.md
       - reference/trainers.md
       - reference/trainer-protocol.md

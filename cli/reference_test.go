@@ -20,6 +20,7 @@ import (
 
 	"swath/cli/config"
 	"swath/internal/testutil"
+	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/trainer/builtin"
 	"swath/trainer/protocol"
@@ -38,6 +39,7 @@ func TestReference(t *testing.T) {
 		{"environment", "Environment variables", "the comments that cli/reference_test.go names", (*page).environment},
 		{"scripting", "Scripts and coding agents", "cli/topics/scripting.txt", (*page).scripting},
 		{"exit-codes", "Exit codes", "cli/app/exit.go and trainer/protocol/doc.go", (*page).exitCodes},
+		{"warnings", "Warnings", "sweeps/warningkind.go", (*page).warnings},
 		{"python", "Python API", "the docstrings in python/swath/", (*page).python},
 		{"trainers", "Built-in trainers", "the parameters and metrics in trainer/", (*page).trainers},
 		{"trainer-protocol", "Trainer protocol", "trainer/protocol/doc.go", (*page).trainerProtocol},
@@ -546,4 +548,23 @@ func (p *page) trainers() {
 		p.add("### " + name + " metrics")
 		p.table(metrics, "Metric", "Description")
 	}
+}
+
+func (p *page) warnings() {
+	p.add("Each warning about a sweep has a kind, which is stable, and is the key `kind` in JSON. Its level says where it is shown:")
+	p.add("| Level | Shown by |\n|---|---|\n| note | `swath status` and the dashboard |\n" +
+		"| warning | also `swath run`, `swath watch`, and `warnings` in their JSON |\n" +
+		"| results | also every output that ranks trials: queries, figures, exports, reports, notifications and Python |")
+	p.add("A warning without a remedy disappears with its cause. `rerun` clears a warning once each of its trials has been trained again from the beginning.")
+	table := "| Kind | Level | Cleared by | Meaning |\n|---|---|---|---|"
+	for _, kind := range sweeps.WarningKinds() {
+		var remedies []string
+		for i, name := range []string{"a retry", "`rerun`", "`reread`"} {
+			if kind.Info().ClearedBy&(1<<i) != 0 {
+				remedies = append(remedies, name)
+			}
+		}
+		table += fmt.Sprintf("\n| `%s` | %s | %s | %s |", kind, kind.Level(), strings.Join(remedies, ", "), kind.Info().Meaning)
+	}
+	p.add(table)
 }

@@ -23,7 +23,7 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep) (*sweeps.Trial, error) {
 		return nil, none("it has several objectives", fmt.Sprintf("choose a trial from `swath results %s --pareto`", sw.Name))
 	case objective == "":
 		return nil, none("it has no objective", "add `metric` to the sweep file, or name a trial by its index")
-	case len(c.objectiveCandidates(sw)) > 0:
+	case len(c.checks.Candidates(sw, l.spec)) > 0:
 		return nil, none(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
 	}
 	best, err := c.leader(sw, l)

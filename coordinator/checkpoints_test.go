@@ -266,12 +266,12 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		if err != nil || !strings.Contains(strings.Join(why, "\n"), "its checkpoint of step 3 was not kept: it has 300 bytes") {
 			t.Errorf("explained by %q, %v", why, err)
 		}
-		if st := w.sweep("s"); len(st.Notes) != 2 || !strings.Contains(st.Notes[0], "trial 1 had one of the best models") || !strings.Contains(st.Notes[1], "300 bytes") {
-			t.Errorf("notes %q", st.Notes)
+		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 2 || !strings.Contains(st.AllWarnings.Notes()[0], "trial 1 had one of the best models") || !strings.Contains(st.AllWarnings.Notes()[1], "300 bytes") {
+			t.Errorf("notes %q", st.AllWarnings.Notes())
 		}
 		must(t, w.save("a", at("s", 2, 1), 4, content("small", 10), 0))
-		if st := w.sweep("s"); len(st.Notes) != 1 {
-			t.Errorf("notes %q of a trial whose last checkpoint is kept", st.Notes)
+		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 1 {
+			t.Errorf("notes %q of a trial whose last checkpoint is kept", st.AllWarnings.Notes())
 		}
 		must(t, w.save("a", at("s", 2, 1), 5, content("a huge resume point", 300), 0))
 		w.wantKept("s", "0 at 1, 2 at 5")
@@ -350,8 +350,8 @@ func TestQuotaOfOneCheckpoint(t *testing.T) {
 			w.wantKept("s", "0 at 3")
 			must(t, w.save("a", ref, 4, content("four", 100), 3))
 			w.wantKept("s", "0 at 4 best")
-			if st := w.sweep("s"); len(st.Notes) > 0 {
-				t.Errorf("seed %d: notes %q", seed, st.Notes)
+			if st := w.sweep("s"); len(st.AllWarnings.Notes()) > 0 {
+				t.Errorf("seed %d: notes %q", seed, st.AllWarnings.Notes())
 			}
 		})
 	}

@@ -329,7 +329,7 @@ func TestSweepFileThatIsNotUnderstood(t *testing.T) {
 		files := begun(w)
 		for _, id := range []string{"c", "s"} {
 			st, err := w.Sweep(id)
-			if err != nil || st.Total != -1 || len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "this version of swath cannot read the sweep file") {
+			if err != nil || st.Total != -1 || len(st.AllWarnings.Notes()) != 1 || !strings.Contains(st.AllWarnings.Notes()[0], "this version of swath cannot read the sweep file") {
 				w.Errorf("status of %s: %+v, %v", id, st, err)
 			}
 		}
@@ -373,7 +373,7 @@ func TestSweepFileThatIsNotUnderstood(t *testing.T) {
 		}
 		w.want("c", sweeps.SweepCancelled, "0 cancelled 1")
 		w.want("s", sweeps.SweepCancelled, "0 cancelled 1, 1 cancelled 1, 2 cancelled 1")
-		if st, err := w.Sweep("s"); err != nil || len(st.Notes) > 0 {
+		if st, err := w.Sweep("s"); err != nil || len(st.AllWarnings.Notes()) > 0 {
 			w.Errorf("status: %+v, %v", st, err)
 		}
 	})

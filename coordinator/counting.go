@@ -78,7 +78,7 @@ func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID) error {
 		return err
 	}
 	const batch = 200
-	change := dispatch.Remeasure{Rules: sw.Reread, Hint: sw.Hint}
+	change := dispatch.Remeasure{Rules: sw.Reread}
 	var failed error
 	err = c.Trials(string(id), func(t *sweeps.Trial) bool {
 		if !t.State.Terminal() || len(t.Metrics) == 0 || t.Reused() {

@@ -8,40 +8,39 @@ import (
 	"swath/sweeps/command"
 )
 
-// withFileWarnings returns the sweep with warnings about checkpoints that are at risk or were evicted. They are computed from the
+// fileWarnings returns warnings about checkpoints that are at risk or were evicted. They are computed from the
 // current state, so each disappears with its cause.
-func (c *Coordinator) withFileWarnings(sw *sweeps.Sweep) *sweeps.Sweep {
+func (c *Coordinator) fileWarnings(sw *sweeps.Sweep) (list sweeps.Warnings) {
 	f, err := c.files.get(sw.ID)
 	if err == nil && len(f.Unsent)+len(f.Evicted) == 0 {
-		return sw
+		return nil
 	}
 	judged, err := c.judgeUnsent(sw)
 	if err != nil {
 		c.cfg.Log.Warn("cannot check which checkpoints are only on workers", "sweep", sw.Name, "err", err)
 	}
-	sw = sw.Clone()
 	for _, j := range judged {
 		switch {
 		case j.Running && c.fence.live(j.Ref):
-			sw.Warn(sweeps.Warning{
+			list.Add(sweeps.Warning{
 				Kind: sweeps.WarnUnprotected, Trial: j.Ref.Index,
 				Problem: fmt.Sprintf("has files in %s, but no recent resume point, because %s", j.Location(), j.Reason),
 				Fix:     "an interruption would lose the work since its last uploaded checkpoint; see the guide \"Resume after a crash\"",
 			})
 		case j.disposition == sweeps.DispositionUpload && (j.Reason != "" || j.Temporary):
-			sw.Warn(unsentWarning(sw, j))
+			list.Add(unsentWarning(sw, j))
 		}
 	}
 	for _, e := range f.Evicted {
 		if c.isStillEvicted(sw, e) {
-			sw.Warn(sweeps.Warning{
+			list.Add(sweeps.Warning{
 				Kind: sweeps.WarnEvicted, Trial: e.Index,
 				Problem: "had one of the best models, which was deleted because " + e.Reason,
 				Fix:     fmt.Sprintf("`swath rerun %s` trains it again", command.Quoted(fmt.Sprintf("%s/%d", sw.Name, e.Index))),
 			})
 		}
 	}
-	return sw
+	return list
 }
 
 func unsentWarning(sw *sweeps.Sweep, j judgedUnsent) sweeps.Warning {

@@ -62,8 +62,8 @@ attempt 1 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
 		if diff := cmp.Diff(want, strings.Join(why, "\n")); diff != "" {
 			t.Errorf("(-want +got)\n%s", diff)
 		}
-		if st := w.sweep("s"); len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "2 versions of the code") {
-			t.Errorf("notes %q", st.Notes)
+		if st := w.sweep("s"); len(st.AllWarnings.Notes()) != 1 || !strings.Contains(st.AllWarnings.Notes()[0], "2 versions of the code") {
+			t.Errorf("notes %q", st.AllWarnings.Notes())
 		}
 	})
 }

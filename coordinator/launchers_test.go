@@ -32,8 +32,8 @@ func TestLauncherReports(t *testing.T) {
 		w.connect("a", 1).Started(at("s", 0, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
 		synctest.Wait()
 		for _, notable := range []bool{true, false} {
-			if report(notable); slices.Contains(w.sweep("s").Notes, text) != notable {
-				t.Errorf("notable is %v, and the notes are %q", notable, w.sweep("s").Notes)
+			if report(notable); slices.Contains(w.sweep("s").AllWarnings.Notes(), text) != notable {
+				t.Errorf("notable is %v, and the notes are %q", notable, w.sweep("s").AllWarnings.Notes())
 			}
 		}
 	})

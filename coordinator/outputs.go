@@ -191,7 +191,7 @@ func (c *Coordinator) compareOutputs(sw *sweeps.Sweep, l *parsedSpec, indices []
 	if leader == nil {
 		return -1, nil, nil
 	}
-	if len(rows) == 1 || c.isAmbiguous(sw) {
+	if len(rows) == 1 || c.checks.IsAmbiguous(sw, l.spec) {
 		return leader.Index, nil, nil
 	}
 	for i := range rows {
@@ -203,15 +203,6 @@ func (c *Coordinator) compareOutputs(sw *sweeps.Sweep, l *parsedSpec, indices []
 		}
 	}
 	return leader.Index, beaten, nil
-}
-
-// isAmbiguous reports whether the best trial depends on which printed number is the objective. A deleted output does not come back,
-// so the cached answer is not trusted while each new trial may still change it.
-func (c *Coordinator) isAmbiguous(sw *sweeps.Sweep) bool {
-	if sw.Counts.Finished <= maxComparedOutputs {
-		c.ambiguities.Forget(sw.ID)
-	}
-	return len(c.objectiveCandidates(sw)) > 0
 }
 
 // paretoFront returns the positions of the rows that no other row dominates.

@@ -13,11 +13,11 @@ import (
 func (w *world) wantWarnings(sweep sweeps.SweepID, want ...sweeps.WarningKind) {
 	w.Helper()
 	var got []sweeps.WarningKind
-	for _, warning := range w.sweep(sweep).Warnings {
+	for _, warning := range w.sweep(sweep).AllWarnings {
 		got = append(got, warning.Kind)
 	}
 	if !slices.Equal(got, want) {
-		w.Errorf("sweep %s has the warnings %+v, want %v", sweep, w.sweep(sweep).Warnings, want)
+		w.Errorf("sweep %s has the warnings %+v, want %v", sweep, w.sweep(sweep).AllWarnings, want)
 	}
 }
 

@@ -129,7 +129,7 @@ func (c *Coordinator) round(l *parsedSpec, index int64, trials []*sweeps.Trial) 
 		if err != nil {
 			return nil, err
 		}
-		round = append(round, &sweeps.Trial{ID: planned.ID, Params: planned.Params, Why: planned.Why})
+		round = append(round, &sweeps.Trial{ID: planned.ID, Params: planned.Params, Why: planned.Why, Origin: planned.Origin})
 	}
 	return round, nil
 }

@@ -42,11 +42,11 @@ func TestSilentTrials(t *testing.T) {
 		if !says(`its last output was 1m0s ago: "loss 0.5"`) {
 			t.Error("explain does not say the last output")
 		}
-		if notes := w.sweep("s").Notes; len(notes) > 0 {
+		if notes := w.sweep("s").AllWarnings.Notes(); len(notes) > 0 {
 			t.Errorf("nothing hangs, yet the status says %q", notes)
 		}
 		pass(40 * time.Minute)
-		notes := strings.Join(w.sweep("s").Notes, "\n")
+		notes := strings.Join(w.sweep("s").AllWarnings.Notes(), "\n")
 		for _, part := range []string{`trial 0 may hang: it has printed and reported nothing for 41m0s; its last line is "loss 0.5"`, "trial 1 may hang"} {
 			if !strings.Contains(notes, part) {
 				t.Errorf("the notes do not say %q:\n%s", part, notes)

@@ -2,10 +2,8 @@ package coordinator
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"swath/sweeps"
 )
@@ -54,43 +52,4 @@ func (c *Coordinator) readPoints(ref sweeps.AttemptRef, metric string, fn func(s
 		metric = "" // all of them
 	}
 	return c.metrics.Read(usageOf(ref), metric, fn)
-}
-
-// advised is how the trials of a sweep could use their GPUs better.
-type advised struct {
-	list  []string
-	ended int64     // how many trials had ended
-	at    time.Time // when the list was made
-}
-
-// advise returns how the trials of a sweep could use their GPUs better, judging by some of them. Watchers ask often, so the
-// answer is made again at most once a minute, and not for a sweep that has ended.
-func (c *Coordinator) advise(sw *sweeps.Sweep) []string {
-	const some = 8
-	now := c.cfg.Now()
-	known, has := c.advice.Get(sw.ID)
-	if has && (sw.State.Terminal() && known.ended == sw.Counts.Ended() || now.Sub(known.at) < time.Minute) {
-		return known.list
-	}
-	indices := make([]int64, 0, some)
-	for i := range min(some, sw.Dispatched) {
-		indices = append(indices, i*sw.Dispatched/min(some, sw.Dispatched))
-	}
-	known = advised{ended: sw.Counts.Ended(), at: now}
-	var used []sweeps.ResourceUsage
-	rows, err := c.store.Rows(sw.ID, indices)
-	for _, t := range rows {
-		if t == nil || t.Attempts() == 0 {
-			continue
-		}
-		var points []sweeps.Point
-		err = errors.Join(err, c.metrics.Read(usageOf(t.Latest()), "", func(p sweeps.Point) bool { points = append(points, p); return true }))
-		used = append(used, sweeps.UsedBy(points))
-	}
-	if err != nil {
-		c.cfg.Log.Warn("cannot compute the resource usage of a sweep's trials", "sweep", sw.Name, "err", err)
-	}
-	known.list = sweeps.Advise(used)
-	c.advice.Put(sw.ID, known)
-	return known.list
 }

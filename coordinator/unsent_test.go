@@ -37,11 +37,11 @@ func (w *world) wantKinds(id sweeps.SweepID, want string) {
 	w.Helper()
 	synctest.Wait()
 	var got []string
-	for _, warning := range w.sweep(id).Warnings {
+	for _, warning := range w.sweep(id).AllWarnings {
 		got = append(got, fmt.Sprint(warning.Kind, " ", warning.Trial))
 	}
 	if strings.Join(got, ", ") != want {
-		w.Errorf("the warnings are %+v, want %q", w.sweep(id).Warnings, want)
+		w.Errorf("the warnings are %+v, want %q", w.sweep(id).AllWarnings, want)
 	}
 }
 
@@ -235,7 +235,7 @@ func TestFailedRestore(t *testing.T) {
 		large.wantSaid(fmt.Sprintf("start s/0#%d from step 90", 2+tries))
 		fail(large, 2+tries, storetest.Digest(content("90", 100)))
 		w.wantKinds("s", "missing 0")
-		if problem := w.sweep("s").Warnings[0].Problem; !strings.Contains(problem, "falls back to the checkpoint of step 80") {
+		if problem := w.sweep("s").AllWarnings[0].Problem; !strings.Contains(problem, "falls back to the checkpoint of step 80") {
 			t.Errorf("the warning says %q", problem)
 		}
 		w.wantKept("s", "0 at 80")

@@ -11,50 +11,57 @@ func MessageLines(message string) string { return messageBreaks.Replace(message)
 
 var messageBreaks = strings.NewReplacer("; hint: ", "\nhint: ", "; warning: ", "\nwarning: ")
 
-// Hint is a worker's message about a trial that has ended: a problem and its fix. Code must check the kind, never the text.
+// Hint is the most useful warning about an attempt, as its trial's record keeps it. It is also the only form in which released
+// workers, clients and records have the kinds that are no predicates. Code must check the kind, never the text.
 type Hint struct {
-	Kind HintKind // empty if there is no hint
-	Text string
+	Kind WarningKind // empty if there is no hint
+	Text string      // "problem; hint: fix"
 }
-
-// HintKind says what a hint is about.
-type HintKind string
-
-// The kinds of hints.
-const (
-	// HintRemark is a hint of no other kind.
-	HintRemark HintKind = "remark"
-	// HintDoubt says that the program printed several values that may be the objective's, and how to choose another one.
-	HintDoubt HintKind = "doubt"
-	// HintPattern says that the objective has no value, and which entry in the sweep file finds one in the output.
-	HintPattern HintKind = "pattern"
-	// HintUnread says that the program goes on without a parameter, so that trials may be alike.
-	HintUnread HintKind = "unread"
-	// HintShared says that trials write or read the same file.
-	HintShared HintKind = "shared"
-	// HintOutput says that the final checkpoint of a finished trial did not reach the coordinator.
-	HintOutput HintKind = "output"
-)
 
 // Remark returns a hint of no special kind; none if there is no text.
 func Remark(text string) Hint {
 	if text == "" {
 		return Hint{}
 	}
-	return Hint{HintRemark, text}
+	return Hint{WarnRemark, text}
 }
 
 // Hintf returns a hint with a formatted text.
-func Hintf(kind HintKind, format string, args ...any) Hint {
+func Hintf(kind WarningKind, format string, args ...any) Hint {
 	return Hint{kind, fmt.Sprintf(format, args...)}
 }
 
-// About returns the hint as one of a sweep: it names the trial.
-func (h Hint) About(trial int64) Hint {
-	if h.Text != "" {
-		h.Text = fmt.Sprintf("trial %d: %s", trial, h.Text)
+// Warnings returns the warnings in a hint about a trial. Released workers joined a second one to the text.
+func (h Hint) Warnings(trial int64) (list Warnings) {
+	kind := h.Kind
+	for text := range strings.SplitSeq(h.Text, "; warning: ") {
+		if text != "" {
+			w := NewWarning(kind, text)
+			w.Trial, kind = trial, WarnRemark
+			list = append(list, w)
+		}
 	}
-	return h
+	return list
+}
+
+// SweepWarnings is Warnings for the hint of a sweep, which released versions stored and sent with the trial's index in its text.
+func (h Hint) SweepWarnings() Warnings {
+	trial := int64(WholeSweep)
+	if _, err := fmt.Sscanf(h.Text, "trial %d:", &trial); err != nil {
+		return h.Warnings(WholeSweep)
+	}
+	_, h.Text, _ = strings.Cut(h.Text, ": ")
+	return h.Warnings(trial)
+}
+
+// Hint returns the first stored warning that is no predicate, as released clients expect it.
+func (l Warnings) Hint() Hint {
+	for _, w := range l {
+		if !w.Kind.IsPredicate() && w.Kind.Info().ClearedBy != 0 {
+			return Hint{w.Kind, w.String()}
+		}
+	}
+	return Hint{}
 }
 
 // String returns the hint as records keep it: its kind in brackets, and its text.
@@ -70,17 +77,17 @@ func ParseHint(s string) Hint {
 	kind, text, is := strings.Cut(strings.TrimPrefix(s, "["), "] ")
 	switch {
 	case is && s[0] == '[':
-		return Hint{HintKind(kind), text}
+		return Hint{WarningKind(kind), text}
 	case s == "":
 		return Hint{}
 	case strings.Contains(s, "in doubt"):
-		return Hint{HintDoubt, s}
+		return Hint{WarnDoubt, s}
 	case strings.Contains(s, "seems not to read"):
-		return Hint{HintUnread, s}
+		return Hint{WarnUnread, s}
 	case strings.Contains(s, "metrics: ["):
-		return Hint{HintPattern, s}
+		return Hint{WarnPattern, s}
 	}
-	return Hint{HintRemark, s}
+	return Hint{WarnRemark, s}
 }
 
 // MarshalText implements [encoding.TextMarshaler].

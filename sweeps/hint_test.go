@@ -8,17 +8,17 @@ import (
 
 // Records keep a hint with its kind. Released versions wrote the text alone.
 func TestHintsAreReadFromRecords(t *testing.T) {
-	for _, hint := range []sweeps.Hint{{}, sweeps.Remark("a is in doubt"), {Kind: sweeps.HintUnread, Text: "[x] metrics: [y]"}, {Kind: "later", Text: "z"}} {
+	for _, hint := range []sweeps.Hint{{}, sweeps.Remark("a is in doubt"), {Kind: sweeps.WarnUnread, Text: "[x] metrics: [y]"}, {Kind: "later", Text: "z"}} {
 		if got := sweeps.ParseHint(hint.String()); got != hint {
 			t.Errorf("%q is read as %+v", hint, got)
 		}
 	}
-	for text, kind := range map[string]sweeps.HintKind{
+	for text, kind := range map[string]sweeps.WarningKind{
 		"": "",
-		"it ended without a value of the objective loss: it printed nothing":                                      sweeps.HintRemark,
-		"trial 0: it ended without a value of the objective loss. Add: metrics: [{name: loss, pattern: 'l (.)'}]": sweeps.HintPattern,
-		"trial 3: loss is in doubt: the value on the line \"loss 3\" is recorded":                                 sweeps.HintDoubt,
-		"trial 0: the program seems not to read width: add the option":                                            sweeps.HintUnread,
+		"it ended without a value of the objective loss: it printed nothing":                                      sweeps.WarnRemark,
+		"trial 0: it ended without a value of the objective loss. Add: metrics: [{name: loss, pattern: 'l (.)'}]": sweeps.WarnPattern,
+		"trial 3: loss is in doubt: the value on the line \"loss 3\" is recorded":                                 sweeps.WarnDoubt,
+		"trial 0: the program seems not to read width: add the option":                                            sweeps.WarnUnread,
 	} {
 		if got := sweeps.ParseHint(text); got.Kind != kind || got.Text != text {
 			t.Errorf("%q is read as %+v", text, got)

@@ -32,7 +32,8 @@ type SweepStatus struct {
 	Total   int64    // how many trials the sweep will have; -1 if not known
 	Begun   int64    // how many running trials have a trainer that runs: the others are queued on their workers
 	Running []*Trial // some of the running trials, with summaries of their metrics so far
-	Notes   []string // further remarks for people
+	// AllWarnings has every warning about the sweep. Each output shows those of a level or higher; see [Level].
+	AllWarnings Warnings
 	// ReadFrom is from where the objective's values come; nil if there is none yet.
 	ReadFrom *MetricSource
 	// MayBe are the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is.

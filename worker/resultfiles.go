@@ -84,7 +84,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		return false, hint
 	case beside && !own:
 		folder.contested, folder.contestedSweep = file, at.start.Ref.Sweep
-		return false, sweeps.Hintf(sweeps.HintShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
+		return false, sweeps.Hintf(sweeps.WarnShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
 			"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial write to its own directory, such as ${artifacts}%s",
 			objective, file, isolatedCommand(at.task.Command, file))
 	}
@@ -141,7 +141,7 @@ func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
 	if run == nil || !inUse().MatchString(out.Message) || at.beside(run.Dir) == nil {
 		return hint
 	}
-	return sweeps.Hintf(sweeps.HintShared, "concurrent trials seem to interfere with each other: %s; "+
+	return sweeps.Hintf(sweeps.WarnCollision, "concurrent trials seem to interfere with each other: %s; "+
 		"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial use its own directory, such as ${artifacts}", out.Message)
 }
 

@@ -30,7 +30,7 @@ func observed(out sweeps.Outcome) string {
 		if r.Stalled {
 			words = append(words, "stalled")
 		}
-		for _, w := range r.Warnings {
+		for _, w := range r.Warnings.Where(sweeps.WarningKind.IsPredicate) {
 			words = append(words, string(w.Kind))
 		}
 	}

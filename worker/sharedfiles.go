@@ -216,5 +216,5 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 	case s.together:
 		text = "concurrent trials overwrite %s, so a trial that reads it back may get another trial's file"
 	}
-	return sweeps.Hintf(sweeps.HintShared, "%s; hint: %s", fmt.Sprintf(text, s.file), remedy)
+	return sweeps.Hintf(sweeps.WarnShared, "%s; hint: %s", fmt.Sprintf(text, s.file), remedy)
 }

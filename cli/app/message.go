@@ -18,12 +18,13 @@ import (
 type Message struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`
+	Kind    string `json:"kind,omitempty"` // stable, unlike the text; empty if the message has none
 }
 
 // ParseMessage splits a text of the form "problem\nhint: fix", or its one-line form.
 func ParseMessage(text string) Message {
 	problem, hint, _ := strings.Cut(sweeps.MessageLines(text), "\nhint: ")
-	return Message{problem, strings.ReplaceAll(hint, "\nhint: ", "\n")}
+	return Message{Message: problem, Hint: strings.ReplaceAll(hint, "\nhint: ", "\n")}
 }
 
 // warnings are the warnings that are not in the JSON output yet.
@@ -38,8 +39,22 @@ type warnings struct {
 var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 
 // Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
-func (a *App) Note(format string, args ...any) {
-	text := console.Sanitize(a.WithConnFlags(sweeps.MessageLines(fmt.Sprintf(format, args...))))
+func (a *App) Note(format string, args ...any) { a.print("", fmt.Sprintf(format, args...)) }
+
+// Warning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
+func (a *App) Warning(prefix string, w sweeps.Warning) {
+	a.print(string(w.Kind), "warning: "+prefix+w.String())
+}
+
+// WarningMessage returns the JSON form of a warning about a sweep.
+func (a *App) WarningMessage(w sweeps.Warning) Message {
+	m := ParseMessage(a.WithConnFlags(w.String()))
+	m.Kind = string(w.Kind)
+	return m
+}
+
+func (a *App) print(kind, text string) {
+	text = console.Sanitize(a.WithConnFlags(sweeps.MessageLines(text)))
 	fmt.Fprintln(a.Stderr, text)
 	if !a.JSON {
 		return
@@ -53,7 +68,7 @@ func (a *App) Note(format string, args ...any) {
 		return
 	}
 	m := ParseMessage(warningLabel.ReplaceAllString(text, "$1"))
-	if a.warnings.stream != nil {
+	if m.Kind = kind; a.warnings.stream != nil {
 		a.warnings.stream(m)
 	} else {
 		a.warnings.pending = append(a.warnings.pending, m)

@@ -58,7 +58,7 @@ func (v *jsonView) update(p *sweeps.Progress) error {
 		v.ended(sweep, t)
 	}
 	v.learn(p)
-	v.warn(Warnings(&p.SweepStatus, v.f.Spec))
+	v.warn(Warnings(&p.SweepStatus))
 	return v.progress(p, time.Second)
 }
 

@@ -38,10 +38,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	switch {
 	case final >= 0:
 		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location()))
-	case best.Outcome.Hint.Kind == sweeps.HintOutput:
-		if hint := best.Outcome.Hint.About(best.Index).Text; warningKey(hint) != warningKey(sw.Hint.Text) { // otherwise it has been printed
-			a.Warn("%s", hint)
-		}
+	case best.Outcome.Hint.Kind == sweeps.WarnOutput:
 		lines = append(lines, "its checkpoint was not uploaded; see the warning above")
 	case len(checkpoints) > 0:
 		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))

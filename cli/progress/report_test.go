@@ -18,7 +18,7 @@ func TestEachWarningIsPrintedOnce(t *testing.T) {
 	r := reporter{a: NewFollower(app.New("", nil, nil, &stderr)), f: testFile(t, "")}
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s"}}}
 	for _, trial := range []int64{0, 0, 1} {
-		p.Hint = sweeps.Remark("it failed; hint: fix it").About(trial)
+		p.AllWarnings = sweeps.Remark("it failed; hint: fix it").Warnings(trial)
 		r.announce(p)
 	}
 	if want := "warning: trial 0: it failed\nhint: fix it\n"; stderr.String() != want {

@@ -15,7 +15,7 @@ func (r *reporter) announce(p *sweeps.Progress) {
 	if s := p.ReadFrom; s != nil && r.f.Spec.Trainer == "" { // a built-in trainer cannot be misread
 		r.announceSource(s)
 	}
-	r.warn(Warnings(&p.SweepStatus, r.f.Spec))
+	r.warn(Warnings(&p.SweepStatus))
 }
 
 // announceSource lets the user notice after the first value that swath reads the wrong number.

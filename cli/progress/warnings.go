@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"regexp"
 
 	"swath/cli/home"
 	"swath/results"
@@ -13,24 +12,9 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Warnings returns the warnings about a sweep's trials. Each has the form "problem" or "problem\nhint: fix".
-func Warnings(st *sweeps.SweepStatus, file *spec.Spec) (list []string) {
-	name := command.Quoted(st.Name)
-	if st.Hint.Text != "" {
-		list = append(list, sweeps.MessageLines(st.Hint.Text))
-	}
-	for _, w := range st.Warnings {
-		list = append(list, fmt.Sprintf("trial %d %s\nhint: %s", w.Trial, w.Problem, w.Fix))
-	}
-	if st.ReadFrom == nil && len(st.MayBe) > 0 {
-		list = append(list, fmt.Sprintf("%s\nhint: after that change, read the recorded output again with `swath reread %s --metrics FILE`",
-			st.MayBe[0].Note(file.Objective.Name), name))
-	}
-	if n := len(st.Codes); n > 1 || n == 1 && !sweeps.SameCode(st.Codes[0], st.Code.Version) {
-		list = append(list, "the program was changed after submission, or differs between machines, so trials ran different code than you submitted\n"+
-			"hint: `swath results "+name+" --columns index,code` shows the version of each trial")
-	}
-	return list
+// Warnings returns the warnings that are printed while a sweep runs. Its summary lists the candidates of an ambiguous objective.
+func Warnings(st *sweeps.SweepStatus) sweeps.Warnings {
+	return st.AllWarnings.AtLeast(sweeps.LevelWarning).Without(sweeps.WarnAmbiguous)
 }
 
 // LacksObjective reports whether a sweep has ended without any finite value of its objective. If the coordinator does not answer, it
@@ -63,39 +47,41 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// NoObjectiveWarning is the warning for [LacksObjective].
-func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) string {
-	text := fmt.Sprintf("the sweep ended without any value of its objective, %q", file.Objective.Name)
-	if st.Counts.Finished > 0 && st.Hint.Text == "" && len(st.MayBe) == 0 { // otherwise another warning has a better hint
-		text += fmt.Sprintf("\nhint: compare metric.name with what the program prints: `swath logs %s`", command.Quoted(st.Name+"/0"))
+// NoObjectiveWarning is the warning for [LacksObjective]. The client checks that, because it may have to read all trials.
+func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning {
+	w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its objective, %q", file.Objective.Name))
+	if st.Counts.Finished > 0 && st.AllWarnings.Hint().Text == "" && len(st.MayBe) == 0 { // otherwise another warning has a better hint
+		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", command.Quoted(st.Name+"/0"))
 	}
-	return text
+	return w
 }
 
 // warnings returns all warnings that apply at the end.
-func (e *ending) warnings(file *spec.Spec) []string {
-	list := Warnings(&e.SweepStatus, file)
+func (e *ending) warnings(file *spec.Spec) sweeps.Warnings {
+	list := Warnings(&e.SweepStatus)
 	if e.noValue {
-		list = append(list, NoObjectiveWarning(&e.SweepStatus, file))
+		list.Add(NoObjectiveWarning(&e.SweepStatus, file))
 	}
 	return list
 }
 
-// aboutTrial matches the start of a hint that a worker gave about one trial.
-var aboutTrial = regexp.MustCompile(`^trial \d+: `)
-
-// warningKey identifies a warning. The same hint about another trial is no news.
-func warningKey(text string) string { return aboutTrial.ReplaceAllString(text, "") }
+// warningKey identifies a warning. The same problem of another trial is not printed again, and neither is a refusal with other numbers.
+func warningKey(w sweeps.Warning) string {
+	if w.Kind == sweeps.WarnRefused || w.Kind == sweeps.WarnCodeChanged {
+		return string(w.Kind)
+	}
+	return string(w.Kind) + " " + w.Problem
+}
 
 // warn prints the warnings that have not been printed yet.
-func (r *reporter) warn(list []string) {
+func (r *reporter) warn(list sweeps.Warnings) {
 	if r.warned == nil {
 		r.warned = map[string]bool{}
 	}
-	for _, text := range list {
-		if key := warningKey(text); !r.warned[key] {
+	for _, w := range list {
+		if key := warningKey(w); !r.warned[key] {
 			r.warned[key] = true
-			r.a.Warn("%s", text)
+			r.a.Warning("", w)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -72,6 +73,13 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
 	}
 	t := trials[0]
+	if strings.HasSuffix(trial, "/"+sweeps.BestTrial) {
+		st, err := cl.Sweep(ctx, string(t.Sweep))
+		if err != nil {
+			return err
+		}
+		a.warnAbout(st, "")
+	}
 	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
 	list, err := cl.Checkpoints(ctx, "", key)
 	if err != nil {
@@ -111,7 +119,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		}
 	case newer >= 0:
 		a.Warn("this is an earlier checkpoint: %s", unsent[newer].Describe())
-	case t.Outcome.Hint.Kind == sweeps.HintOutput && t.State == sweeps.TrialFinished:
+	case t.Outcome.Hint.Kind == sweeps.WarnOutput && t.State == sweeps.TrialFinished:
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
@@ -175,7 +183,7 @@ func errNoCheckpoint(name string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLa
 	switch {
 	case hasLast:
 		hint = "without --best, the command fetches the trial's last checkpoint; --best needs `checkpoints: {keep_best: N}` in the sweep file"
-	case t.Outcome.Hint.Kind == sweeps.HintOutput:
+	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
 		hint = t.Outcome.Hint.Text
 	case len(unsent) > 0:
 		hint = unsent[0].Describe()

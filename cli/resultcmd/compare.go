@@ -117,6 +117,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	spreads := make([]map[string]*results.Spread, len(of.Sweeps))
 	params := map[string]bool{}
 	for i, st := range of.Sweeps {
+		a.warnAbout(st, st.Name+": ")
 		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.Spread{}
 		one := &query.SweepSet{Sweeps: of.Sweeps[i : i+1], Files: of.Files[i : i+1]}
 		show := []string{"index"}

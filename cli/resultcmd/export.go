@@ -211,6 +211,7 @@ func (a *commands) source(ctx context.Context, cl *home.Client, sweep string) (*
 	if err != nil {
 		return nil, err
 	}
+	a.warnAbout(st, "")
 	return &export.Source{
 		SweepStatus: st, Spec: file, Marks: marks, Now: console.Now(),
 		Trials: query.TrialsOf(ctx, cl, st.ID),

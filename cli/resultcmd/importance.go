@@ -70,7 +70,7 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	if file.Objective.Name == "" {
 		return fmt.Errorf("sweep %s has no objective to rank its trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
-	a.warnAboutObjective(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
+	a.warnAboutResults(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
 	if opt.pairs {

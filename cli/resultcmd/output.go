@@ -12,7 +12,7 @@ import (
 	"swath/cli/query"
 	"swath/results"
 	"swath/results/analysis"
-	"swath/sweeps/command"
+	"swath/sweeps"
 )
 
 // addFormat adds the flags that choose how rows are printed.
@@ -47,21 +47,30 @@ func (a *commands) printRows(formatName string, write func() error) error {
 	return a.PrintRows(write)
 }
 
-// warnAboutObjective warns if the objective of a sweep has no value, or if it is ambiguous in a query of a single sweep.
-func (a *commands) warnAboutObjective(ctx context.Context, cl *home.Client, of *query.SweepSet) {
+// warnAbout prints the warnings that affect the results of a sweep. Every command that ranks or compares trials calls it, or
+// warnAboutResults.
+func (a *commands) warnAbout(st *sweeps.SweepStatus, prefix string) {
+	for _, w := range st.AllWarnings.AtLeast(sweeps.LevelResults) {
+		a.Warning(prefix, w)
+	}
+}
+
+// warnAboutResults is warnAbout for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
+func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *query.SweepSet) {
 	for i, st := range of.Sweeps {
-		file, prefix := of.Files[i], ""
+		file, prefix, list := of.Files[i], "", st.AllWarnings.AtLeast(sweeps.LevelResults)
 		switch {
 		case len(of.Sweeps) > 1:
 			prefix = st.Name + ": "
-		case len(st.MayBe) > 0 && a.JSON:
-			a.Warn("the objective %q is ambiguous, so the best trial is uncertain\nhint: `swath results %s` lists the candidates",
-				file.Objective.Name, command.Quoted(st.Name))
-		case len(st.MayBe) > 0:
+		case len(st.MayBe) > 0 && !a.JSON:
+			list = list.Without(sweeps.WarnAmbiguous)
 			a.Note("%s", analysis.InDoubt(st.Name, file.Objective.Name, st.MayBe))
 		}
 		if progress.LacksObjective(ctx, cl, st, file) {
-			a.Warn("%s%s", prefix, progress.NoObjectiveWarning(st, file))
+			list.Add(progress.NoObjectiveWarning(st, file))
+		}
+		for _, w := range list {
+			a.Warning(prefix, w)
 		}
 	}
 }

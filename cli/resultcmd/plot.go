@@ -158,6 +158,7 @@ func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, 
 	if err != nil {
 		return st, d, err
 	}
+	a.warnAbout(st, st.Name+": ")
 	d.Rows, d.Metric, d.Answer = found.Rows, cmp.Or(opt.metric, results.Metric(found.Objective, found.Rows)), analysis.Conclude(d.File, found.Rows)
 	return st, d.Cached(), nil
 }

@@ -64,6 +64,7 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 	if file.Objective.Name == "" {
 		return fmt.Errorf("sweep %s has no objective to compare trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
+	a.warnAbout(st, "")
 	rule := file.EarlyStop
 	if opt.rule != "" {
 		if rule, err = a.earlyStop(opt.rule, file.Objective); err != nil {

@@ -120,7 +120,7 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		a.query.NoteOtherDirectory(ctx, cl, of.Sweeps[0])
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
-	a.warnAboutObjective(ctx, cl, of)
+	a.warnAboutResults(ctx, cl, of)
 	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s has started yet", of)}
 	if len(of.Files) == 1 {
 		layout.Labels = of.Files[0].Labels

@@ -66,7 +66,7 @@ func (a *commands) series(ctx context.Context, sweep, trial string, opt seriesOp
 	}
 	defer cl.Close()
 	if of, err := a.query.FindSweeps(ctx, cl, []string{sweep}); err == nil && (opt.metric == "" || opt.metric == of.Objective()) {
-		a.warnAboutObjective(ctx, cl, of) // the query below reports an unknown sweep
+		a.warnAboutResults(ctx, cl, of) // the query below reports an unknown sweep
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	layout := results.Layout{MaxWidth: width}

@@ -109,18 +109,15 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 		return err
 	}
 	file, unreadable := spec.Parse(st.Source, st.File) // another version of swath may have written it
-	var warnings []string
-	if unreadable == nil {
-		warnings = progress.Warnings(st, file)
-		if progress.LacksObjective(ctx, cl, st, file) {
-			text := progress.NoObjectiveWarning(st, file)
-			if warnings = append(warnings, text); !a.JSON { // the other warnings are among the notes
-				defer a.Warn("%s", text)
-			}
+	warnings := st.AllWarnings.AtLeast(sweeps.LevelWarning)
+	if unreadable == nil && progress.LacksObjective(ctx, cl, st, file) {
+		w := progress.NoObjectiveWarning(st, file)
+		if warnings.Add(w); !a.JSON { // the other warnings are among the notes
+			defer a.Warning("", w)
 		}
 	}
 	if a.JSON {
-		status := statusJSON{Sweep: apijson.FromSweep(st), Waiting: a.withConnFlags(why), Notes: a.withConnFlags(st.Notes)}
+		status := statusJSON{Sweep: apijson.FromSweep(st), Waiting: a.withConnFlags(why), Notes: a.withConnFlags(st.AllWarnings.Notes())}
 		status.Interrupted = cl.Offline && !st.State.Terminal()
 		if unreadable == nil {
 			status.Objective = file.Objective.Name
@@ -128,8 +125,8 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 		if answer != nil {
 			status.Answer = answer.Listed()
 		}
-		for _, text := range a.withConnFlags(warnings) {
-			status.Warnings = append(status.Warnings, app.ParseMessage(text))
+		for _, w := range warnings {
+			status.Warnings = append(status.Warnings, a.WarningMessage(w))
 		}
 		return json.NewEncoder(a.Stdout).Encode(status)
 	}
@@ -250,11 +247,12 @@ func (a *commands) printStatus(
 		}
 	}
 	row("workers", "%d, with %s", len(workers), plural.Count(slots, "slot"))
-	for _, note := range st.Notes {
+	notes := st.AllWarnings.Notes()
+	for _, note := range notes {
 		row("note", "%s", note)
 	}
 	for _, sentence := range why {
-		if !slices.Contains(st.Notes, sentence) {
+		if !slices.Contains(notes, sentence) {
 			row("next trial", "%s", sentence)
 		}
 	}

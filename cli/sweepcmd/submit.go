@@ -52,8 +52,10 @@ func (a *commands) checkChannels(ctx context.Context, cl *home.Client, f *sweepf
 	if err != nil {
 		return // the sweep is accepted, and its status has the same note
 	}
-	for _, note := range st.Notes {
-		a.Warn("%s", note)
+	for _, w := range st.AllWarnings {
+		if w.Kind == sweeps.WarnNoChannel || w.Kind == sweeps.WarnOther {
+			a.Warning("", w)
+		}
 	}
 }
 

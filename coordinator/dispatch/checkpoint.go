@@ -92,9 +92,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 	if !e.Barred && !t.Discarded() && !t.Assigned.Before(e.Policy.Measured) {
 		rank(record, e.Policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}
-	if t.Outcome.Hint.Kind == sweeps.HintOutput && record.Hint == t.Outcome.Hint.About(t.Index) {
-		record.Hint = sweeps.Hint{}
-	}
+	record.Warnings.Remove(t.Index, func(k sweeps.WarningKind) bool { return k == sweeps.WarnOutput })
 	s.dirtySweeps[record.ID] = record
 	return nil
 }

@@ -58,7 +58,7 @@ func (s *State) dropUnusable(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) boo
 	if i := t.ResumePoint(); i >= 0 {
 		next = "falls back to " + describe(t.Checkpoints[i])
 	}
-	s.dropWarnings(sw, func(w sweeps.Warning) bool { return w.Trial == t.Index && w.Kind == sweeps.WarnMissing })
+	s.withdraw(sw, t, sweeps.WarnMissing)
 	s.warn(sw, t, sweeps.Warning{
 		Kind:    sweeps.WarnMissing,
 		Problem: fmt.Sprintf("%s, because %s", next, out.Describe()),
@@ -70,10 +70,7 @@ func (s *State) dropUnusable(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) boo
 // clearRestoreFailures forgets the workers that failed to restore a trial's checkpoint, and withdraws the warning.
 func (s *State) clearRestoreFailures(sw *sweep, t *sweeps.Trial) {
 	delete(sw.waiting.unrestored, t.Index)
-	isWaiting := func(w sweeps.Warning) bool { return w.Trial == t.Index && w.Kind == sweeps.WarnUnrestored }
-	if slices.ContainsFunc(sw.Warnings, isWaiting) {
-		s.dropWarnings(sw, isWaiting)
-	}
+	s.withdraw(sw, t, sweeps.WarnUnrestored)
 }
 
 // hasLinks reports whether the trial resumes from a checkpoint that released workers cannot restore.

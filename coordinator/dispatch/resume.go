@@ -54,7 +54,7 @@ func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 		for i := range t.Checkpoints {
 			t.Checkpoints[i].Failed = false
 		}
-		s.dropWarnings(sw, func(w sweeps.Warning) bool { return w.Trial == t.Index && w.Kind == sweeps.WarnFallback })
+		s.withdraw(sw, t, sweeps.WarnFallback)
 		return false
 	}
 	t.Checkpoints[from].Failed = true
@@ -107,26 +107,5 @@ func (s *State) startOver(sw *sweep, t *sweeps.Trial) {
 	dropOwnCheckpoints(t)
 	t.Trained = 0
 	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == t.Index })
-	s.dropWarnings(sw, func(w sweeps.Warning) bool { return w.Trial == t.Index })
-}
-
-// recordWarnings records the warnings that a worker sent with an outcome.
-func (s *State) recordWarnings(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
-	if out.Resumption == nil {
-		return
-	}
-	for _, w := range out.Resumption.Warnings {
-		s.warn(sw, t, w)
-	}
-}
-
-func (s *State) warn(sw *sweep, t *sweeps.Trial, w sweeps.Warning) {
-	if w.Trial = t.Index; sw.Warn(w) {
-		s.markDirty(sw)
-	}
-}
-
-func (s *State) dropWarnings(sw *sweep, which func(sweeps.Warning) bool) {
-	sw.Warnings = slices.DeleteFunc(slices.Clone(sw.Warnings), which)
-	s.markDirty(sw)
+	s.clearWarnings(sw, t, sweeps.ByRerun)
 }

@@ -158,7 +158,7 @@ func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *leader) {
 		best.trial = now.Index
 		n.notify(file.Notify, Message{
 			Event: "better", Sweep: sw.Name, State: string(sw.State), By: sw.By,
-			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.Brief(data, rows)),
+			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.Brief(data, rows)) + n.warnings(sw),
 		})
 	}
 }
@@ -198,7 +198,19 @@ func (n *Notifier) endMessage(sw *sweeps.Sweep, file *spec.Spec) string {
 	if err != nil {
 		return text + fmt.Sprintf("\nits results cannot be read: %v", err)
 	}
-	return text + "\n" + analysis.Brief(data, rows)
+	return text + "\n" + analysis.Brief(data, rows) + n.warnings(sw)
+}
+
+// warnings returns a line for each warning that affects the results of a sweep.
+func (n *Notifier) warnings(sw *sweeps.Sweep) (text string) {
+	list := sw.RecordedWarnings()
+	if st, err := n.coordinator.Sweep(string(sw.ID)); err == nil { // otherwise it was just removed
+		list = st.AllWarnings
+	}
+	for _, w := range list.AtLeast(sweeps.LevelResults) {
+		text += "\nwarning: " + w.Message()
+	}
+	return text
 }
 
 // Announce sends a message about the coordinator itself to all channels.

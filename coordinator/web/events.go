@@ -14,6 +14,7 @@ import (
 	"swath/coordinator"
 	"swath/internal/panics"
 	"swath/results"
+	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -246,11 +247,12 @@ type progress struct {
 	Running []results.Row `json:"running"` // at most 100
 	Ended   []results.Row `json:"ended"`   // since the last message; null if there were more than maxEnded, or some may be missing
 	// More has what the rows leave out, by the trial's index; null if Ended is.
-	More    map[int64]more `json:"more"`
-	Notes   []string       `json:"notes"`
-	Workers int            `json:"workers"`
-	Slots   int            `json:"slots"`
-	Rest    int64          `json:"rest"` // for so many milliseconds the page should send no requests on its own
+	More     map[int64]more    `json:"more"`
+	Notes    []string          `json:"notes"`
+	Warnings []apijson.Warning `json:"warnings"`
+	Workers  int               `json:"workers"`
+	Slots    int               `json:"slots"`
+	Rest     int64             `json:"rest"` // for so many milliseconds the page should send no requests on its own
 }
 
 // maxEnded bounds the ended trials in a message. A tab that lacks trials requests all columns again.
@@ -267,7 +269,8 @@ func (s *Server) follow(ctx context.Context, c *coordinator.Coordinator, sw *swe
 		var last *sweeps.Sweep
 		err := c.Watch(ctx, string(sw.ID), func(p *sweeps.Progress) error {
 			now := time.Now()
-			m := progress{Sweep: summaryOf(&p.SweepStatus), Running: rowsOf(p.Running, aims, now), Notes: append([]string{}, p.Notes...), Workers: p.Workers, Slots: p.Slots}
+			m := progress{Sweep: summaryOf(&p.SweepStatus), Running: rowsOf(p.Running, aims, now), Workers: p.Workers, Slots: p.Slots}
+			m.Notes, m.Warnings = append([]string{}, p.AllWarnings.Notes()...), apijson.FromWarnings(p.AllWarnings)
 			if len(p.Ended) <= maxEnded && !missed {
 				m.Ended = rowsOf(p.Ended, aims, now)
 				m.More = moreOf(slices.Concat(p.Running, p.Ended), objective)

@@ -131,6 +131,7 @@ type details struct {
 	Goals       map[string]sweeps.Goal `json:"goals"`    // of the metrics that have one
 	InDoubt     bool                   `json:"in_doubt"` // whether another printed number may be the objective, with another best trial
 	Notes       []string               `json:"notes"`
+	Warnings    []apijson.Warning      `json:"warnings"`
 	Next        []string               `json:"next"`  // why the next trial waits; empty for a sweep that has ended
 	Alive       bool                   `json:"alive"` // whether a coordinator runs
 	// CanSettle says whether the action settle applies to the sweep's file.
@@ -181,7 +182,8 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	}
 	source, _ := spec.WithoutKeys(st.Source)
 	d := details{
-		summary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1, WorkDir: st.WorkDir, Notes: append([]string{}, st.Notes...),
+		summary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1, WorkDir: st.WorkDir,
+		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, InDoubt: len(st.MayBe) > 0, Next: []string{}, Alive: c.Running(),
 	}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {

@@ -27,14 +27,6 @@ func CheckpointFromProto(p *pb.Checkpoint) sweeps.Checkpoint {
 	}
 }
 
-func warningToProto(w sweeps.Warning) *pb.Warning {
-	return &pb.Warning{Kind: string(w.Kind), Index: w.Trial, Problem: w.Problem, Fix: w.Fix}
-}
-
-func warningFromProto(p *pb.Warning) sweeps.Warning {
-	return sweeps.Warning{Kind: sweeps.WarningKind(p.GetKind()), Trial: p.GetIndex(), Problem: p.GetProblem(), Fix: p.GetFix()}
-}
-
 // KeptToProto converts a checkpoint with its trial's index.
 func KeptToProto(k sweeps.KeptCheckpoint) *pb.KeptCheckpoint {
 	return &pb.KeptCheckpoint{Index: k.Index, Checkpoint: checkpointToProto(k.Checkpoint)}

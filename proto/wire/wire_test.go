@@ -112,7 +112,7 @@ func TestStatesSurvive(t *testing.T) {
 // A released worker sends the text of a hint without its kind, and the unit of the objective without its line.
 func TestOutcomeOfReleasedWorkers(t *testing.T) {
 	got, err := OutcomeFromProto(&pb.Outcome{Class: "ok", Note: "loss is in doubt: x", Unit: "ms", Subject: "loss"})
-	want := sweeps.Outcome{Class: sweeps.ClassOK, Hint: sweeps.Hint{Kind: sweeps.HintDoubt, Text: "loss is in doubt: x"}, Source: &sweeps.MetricSource{Unit: "ms", Subject: "loss"}}
+	want := sweeps.Outcome{Class: sweeps.ClassOK, Hint: sweeps.Hint{Kind: sweeps.WarnDoubt, Text: "loss is in doubt: x"}, Source: &sweeps.MetricSource{Unit: "ms", Subject: "loss"}}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("error %v\n%s", err, diff)
 	}

@@ -149,3 +149,20 @@ func workerState(w sweeps.WorkerStatus) string {
 		return "idle"
 	}
 }
+
+// Warning is a warning about a sweep, for the dashboard.
+type Warning struct {
+	Kind    sweeps.WarningKind `json:"kind"`
+	Level   string             `json:"level"` // note, warning or results
+	Message string             `json:"message"`
+	Hint    string             `json:"hint,omitempty"`
+}
+
+// FromWarnings converts warnings to their JSON form. The result is never nil.
+func FromWarnings(list sweeps.Warnings) []Warning {
+	out := []Warning{}
+	for _, w := range list {
+		out = append(out, Warning{w.Kind, w.Kind.Level().String(), w.Message(), w.Fix})
+	}
+	return out
+}

@@ -212,7 +212,7 @@ func TestDefineByRunExtend(t *testing.T) {
 		t.Errorf("extended with %v, error %v", planned.Params, err)
 	}
 	silent := mustRead(t, byRun+"method: bayes\ncommand: [python, '${program}']") // the script reads SWATH_PARAMS
-	if planned, err := silent.Extend(1, from, []string{"seed=7"}, nil); err != nil || !planned.Anew || planned.Params["x"] != from.Params["x"] {
+	if planned, err := silent.Extend(1, from, []string{"seed=7"}, nil); err != nil || planned.Origin.Kind != sweeps.OriginRepeated || planned.Params["x"] != from.Params["x"] {
 		t.Errorf("repeated with %v, error %v", planned.Params, err)
 	}
 	if _, err := p.Extend(1, from, []string{"x=2"}, nil); err == nil || !strings.Contains(err.Error(), "outside the range") {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"maps"
 	"path/filepath"
-	"strings"
 
 	"swath/sweeps"
 )
@@ -23,8 +22,7 @@ const exactParameter = "swath:exact"
 // StartParams returns the parameters that an attempt receives. The values of a trial that extends or repeats another one are not
 // proposals, so an objective must use them even if they are outside its ranges.
 func (s *Spec) StartParams(t *sweeps.Trial) sweeps.Params {
-	derived := strings.HasPrefix(t.Why, byExtending) || strings.HasPrefix(t.Why, byRepeating) || strings.HasPrefix(t.Why, bySettling)
-	if !derived || !s.DefineByRun || !s.runsFunction() {
+	if t.Origin.Kind == "" || !s.DefineByRun || !s.runsFunction() {
 		return t.Params
 	}
 	params := sweeps.Params{exactParameter: true}

@@ -20,7 +20,7 @@ func TestObjectiveIsExtendedOutsideItsRange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		params := p.spec.StartParams(&sweeps.Trial{Params: planned.Params, Why: planned.Why})
+		params := p.spec.StartParams(&sweeps.Trial{Params: planned.Params, Origin: planned.Origin})
 		if params[exactParameter] != true || planned.Params[exactParameter] != nil || (params["x"] == 2.5) != (change == "x=2.5") {
 			t.Errorf("%s: the trial has %v, and starts with %v", change, planned.Params, params)
 		}

@@ -114,20 +114,17 @@ func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
 	if err != nil {
 		return sweeps.Planned{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Of, p.spec.Name, err)
 	}
-	why := fmt.Sprintf("%s repeats trial %d with another seed, to compare it with its rivals", bySettling, r.Of)
+	why := fmt.Sprintf("settling repeats trial %d with another seed, to compare it with its rivals", r.Of)
 	if r.Phase == Fresh {
-		why = fmt.Sprintf("%s repeats trial %d with a fresh seed, to measure the winner without selection bias", bySettling, r.Of)
+		why = fmt.Sprintf("settling repeats trial %d with a fresh seed, to measure the winner without selection bias", r.Of)
 	}
-	return sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Why: why, Anew: true}, nil
+	return sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Why: why, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Of}}, nil
 }
-
-// bySettling begins the Why of a repetition.
-const bySettling = "settling"
 
 // ReplacedSeed reports whether a repetition ran with another seed than it was given, as a define-by-run trial may. Such a trial is not
 // recognized as a repetition, so settling would ask for it again and again.
 func (s *Spec) ReplacedSeed(t *sweeps.Trial) bool {
-	return s.DefineByRun && strings.HasPrefix(t.Why, bySettling) && PhaseOf(t.Params, s.SeedParameters()) == Planned
+	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && PhaseOf(t.Params, s.SeedParameters()) == Planned
 }
 
 // withoutSettling removes the trials that settling added. A search must not learn from them, because it takes neighboring

@@ -217,6 +217,8 @@ var notProvoked = map[string]string{
 	"`silence_timeout: 1h`":               "needs a trial that is silent for minutes",
 	"open the address that `swath ui`":    "only the dashboard shows it",
 	"create a user token with":            "only the dashboard shows it",
+	"lists such directories":              "needs a full checkpoint quota",
+	"it was deleted for a better":         "names commands without their arguments",
 	"trains it again":                     "needs a full checkpoint quota",
 	"use `swath submit FILE`":             "only the dashboard shows it",
 	"run `swath reread %[1]s`":            "needs a storage error during an edit",

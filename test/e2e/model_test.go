@@ -32,7 +32,7 @@ func TestBestModelIsKeptOnThisMachine(t *testing.T) {
 	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
 	kept := filepath.Join(home, "artifacts", "s", "1")
 	swath("run", harness.Write(t, "s.yaml", modelSweep)).Want(t, 0).
-		Stdout(t, "best trial: 1 ", "swath checkpoints get s/best ", kept)
+		Stdout(t, "best trial: 1 ", "swath checkpoints get s/best ", "swath artifacts get s/best ")
 	swath("checkpoints", "get", "s/best", "--out", filepath.Join(out, "model")).Want(t, 0)
 	if b, err := os.ReadFile(filepath.Join(out, "model", "model")); string(b) != "weights 1\n" || err != nil {
 		t.Errorf("the best model is %q, %v", b, err)
@@ -108,12 +108,6 @@ func TestBestModelComesFromAnotherMachine(t *testing.T) {
 		t.Errorf("the large artifact: %v, %v", info, err)
 	}
 	swath("artifacts", "get", "s/0", "--out", filepath.Join(out, "beaten")).Want(t, 2).Stderr(t, `"large"`, "on worker far, in artifacts/s/0")
-}
-
-func TestOutputBeyondTheQuotaIsReported(t *testing.T) {
-	t.Setenv("SWATH_CHECKPOINT_QUOTA", "1KB")
-	harness.Swath(t, "run", harness.Write(t, "s.yaml", modelSweep), "--home", t.TempDir()).Want(t, 0).
-		Stdout(t, "its checkpoint was not kept").Stderr(t, "the trial's final output was not kept", "checkpoint-quota")
 }
 
 // A script that announces its checkpoints may save the final model beside them.

@@ -43,7 +43,8 @@ func TestModelAboveTheQuotaStaysOnTheWorker(t *testing.T) {
 		t.Helper()
 		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
 	}
-	do("run", harness.Write(t, "s.yaml", largeModels), "--slots", "1", "--checkpoint-quota", "100KiB").Stderr(t, "trial 1 has its final model only in")
+	do("run", harness.Write(t, "s.yaml", largeModels), "--slots", "1", "--config", harness.Write(t, "config.yaml", "checkpoint-quota: 100KiB\n")).
+		Stdout(t, "best trial's checkpoint", "only in").Stderr(t, "trial 1 has its final model only in")
 	left := filesNamed(t, home, "worker", "*", "unsent", "*", "model")
 	if len(left) != 1 {
 		t.Fatalf("the worker has %v, want only the best model", left)

@@ -5,7 +5,6 @@
 package advice
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,32 +29,20 @@ type Trial struct {
 }
 
 // FirstTrials is how many trials of a sweep are looked at more closely, because their user may not know yet what is wrong.
-const FirstTrials = 10
+const FirstTrials = sweeps.SampledTrials
 
-// About returns the most useful advice about a trial; the zero Hint if there is nothing to say.
-func About(t Trial) sweeps.Hint {
+// About returns all advice about a trial, the most useful first. Some of the hints may be zero.
+func About(t Trial) []sweeps.Hint {
 	t.texts = map[exec.Stream][]byte{}
-	if !t.Outcome.OK() {
-		if t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message) {
-			return sweeps.Hintf(sweeps.HintRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)
-		}
-		return sweeps.Remark(t.refused())
-	}
-	ignored := t.ignored()
-	if t.Task.Objective == "" {
-		return cmp.Or(ignored, t.aimless())
-	}
-	hint := t.objective()
 	switch {
-	case ignored.Text != "" && hint != "":
-		ignored.Text += "; warning: " + hint
-		return ignored
-	case ignored.Text != "":
-		return ignored
-	case hint != "" && t.Doubt != "":
-		hint += "; warning: " + t.Doubt
+	case t.Outcome.OK() && t.Task.Objective == "":
+		return []sweeps.Hint{t.ignored(), t.aimless()}
+	case t.Outcome.OK():
+		return []sweeps.Hint{t.ignored(), {Kind: sweeps.WarnPattern, Text: t.objective()}, sweeps.Remark(t.Doubt)}
+	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message):
+		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
-	return sweeps.Remark(cmp.Or(hint, t.Doubt))
+	return []sweeps.Hint{sweeps.Remark(t.refused())}
 }
 
 // aimless returns advice about a sweep that names no metric, and so has no results, though its program prints one.
@@ -67,7 +54,7 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 	if o.Name == "" {
 		return hint
 	}
-	return sweeps.Hintf(sweeps.HintPattern, "the sweep has no results, because its file specifies no metric. The script prints %s; "+
+	return sweeps.Hintf(sweeps.WarnPattern, "the sweep has no results, because its file specifies no metric. The script prints %s; "+
 		"hint: add this to the sweep file and run it again, which reads the metric from the recorded output: metric: {name: %[1]s, goal: %s}", o.Name, o.Goal)
 }
 

@@ -1,6 +1,7 @@
 package advice_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -53,7 +54,7 @@ func TestTrialsWithoutAValue(t *testing.T) {
 			t.Fatal(err)
 		}
 		trial.Read = read.Next
-		if got := advice.About(trial); got.Text != c.want {
+		if got := first(trial); got.Text != c.want {
 			t.Errorf("%q:\n got %s\nwant %s", c.printed, got.Text, c.want)
 		}
 	}
@@ -94,7 +95,7 @@ func TestRefusedArgumentsAreGivenAnotherForm(t *testing.T) {
 		trial := printing(t, c.printed)
 		trial.Task.Command, trial.Params = []string{"x", "${args}", "data"}, p
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(c.printed)}
-		got := advice.About(trial).Text
+		got := first(trial).Text
 		if !strings.HasSuffix(got, c.want) {
 			t.Errorf("%s:\n%s\nwant %s", c.printed, got, c.want)
 		}
@@ -115,7 +116,7 @@ func TestOptionsOnTheOtherSideOfTheSubcommand(t *testing.T) {
 		}
 		trial.Task.Command, trial.Params = strings.Fields(c.command), sweeps.Params{"lr": 0.1, "seed": int64(1), "width": int64(8)}
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(printed)}
-		if got := advice.About(trial).Text; !strings.HasSuffix(got, c.want) {
+		if got := first(trial).Text; !strings.HasSuffix(got, c.want) {
 			t.Errorf("%s\nwant %s", got, c.want)
 		}
 	}
@@ -134,7 +135,7 @@ func TestMisnamedOption(t *testing.T) {
 		}
 		trial.Task.Command, trial.Params = strings.Fields("python t.py ${args}"), params
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(printed)}
-		if got := advice.About(trial).Text; !strings.HasSuffix(got, want) {
+		if got := first(trial).Text; !strings.HasSuffix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
 	}
@@ -157,7 +158,7 @@ func TestFilesInAnotherFolder(t *testing.T) {
 		}
 		trial.Task.Program, trial.Task.Command = c.program, command.Items(nil, nil)
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: FileNotFoundError: [Errno 2] No such file or directory: 'conf/a.txt'"}
-		if got := advice.About(trial).Text; !strings.HasSuffix(got, c.want) || (got == "") != (c.want == "") {
+		if got := first(trial).Text; !strings.HasSuffix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: %s\nwant %s", c.program, got, c.want)
 		}
 	}
@@ -178,7 +179,7 @@ func TestProgramsThatExpectSomebody(t *testing.T) {
 		}
 		trial.Task.Program, trial.Task.Command, trial.Params = "main.py", command.Items(nil, nil), sweeps.Params{"lr": 0.1, "cuda": true}
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: c.message}
-		if got := advice.About(trial); !strings.HasSuffix(got.Text, c.want) {
+		if got := first(trial); !strings.HasSuffix(got.Text, c.want) {
 			t.Errorf("%s\nwant %s", got.Text, c.want)
 		}
 	}
@@ -204,7 +205,7 @@ func TestAdviceDiffersFromTheCallThatFailed(t *testing.T) {
 				}
 				trial.Task.Program, trial.Task.Command, trial.Params = "t.py", command.Items(nil, nil), p
 				trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(printed)}
-				_, list, advised := strings.Cut(advice.About(trial).Text, "command: ")
+				_, list, advised := strings.Cut(first(trial).Text, "command: ")
 				if !advised {
 					continue // the complaint supports no other form
 				}
@@ -259,7 +260,7 @@ func TestIgnoredParametersAreFound(t *testing.T) {
 	} {
 		trial := printing(t, "loading\n"+printed+"\nloss=1\n")
 		trial.Params = p
-		if got := advice.About(trial); strings.Contains(got.Text, strconv.Quote(printed)) != want || !want && got.Text != "" {
+		if got := first(trial); strings.Contains(got.Text, strconv.Quote(printed)) != want || !want && got.Text != "" {
 			t.Errorf("%s: %q", printed, got.Text)
 		}
 	}
@@ -270,14 +271,14 @@ func TestAModuleOfTheFolderIsFound(t *testing.T) {
 	trial := printing(t, "")
 	trial.Task.WorkDir = t.TempDir()
 	trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: ModuleNotFoundError: No module named 'gcn.models'"}
-	if got := advice.About(trial); got.Text != "" {
+	if got := first(trial); got.Text != "" {
 		t.Errorf("the package is nowhere: %s", got.Text)
 	}
 	folder := filepath.Join(trial.Task.WorkDir, "src", "gcn")
 	if err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "__init__.py"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if got := advice.About(trial); !strings.HasSuffix(got.Text, "env: {PYTHONPATH: src}") {
+	if got := first(trial); !strings.HasSuffix(got.Text, "env: {PYTHONPATH: src}") {
 		t.Errorf("the advice is %q", got.Text)
 	}
 }
@@ -287,14 +288,14 @@ func TestAnEnvironmentOnOtherMachinesIsNamed(t *testing.T) {
 	trial := printing(t, "")
 	trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: ModuleNotFoundError: No module named 'torch'"}
 	trial.Task.Code.Env = filepath.Join(t.TempDir(), "venv")
-	if got := advice.About(trial); !strings.Contains(got.Text, trial.Task.Code.Env+", which this worker does not have") {
+	if got := first(trial); !strings.Contains(got.Text, trial.Task.Code.Env+", which this worker does not have") {
 		t.Errorf("the advice is %q", got.Text)
 	}
 	bin := filepath.Join(trial.Task.Code.Env, "bin")
 	if err := errors.Join(os.MkdirAll(bin, 0o700), os.WriteFile(filepath.Join(bin, "python"), nil, 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	if got := advice.About(trial); got.Text != "" {
+	if got := first(trial); got.Text != "" {
 		t.Errorf("the environment is there: %s", got.Text)
 	}
 }
@@ -310,7 +311,10 @@ func TestKeysOfMLCollectionsGetTheirPrefix(t *testing.T) {
 	trial.Params = sweeps.Params{"batch": int64(8), "optim": map[string]any{"lr": 0.1}, "workdir": "w"}
 	trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: FATAL Flags parsing error: Unknown command line flag 'batch'"}
 	const want = `[python, t.py, "--cfg.batch=${batch}", "--cfg.optim.lr=${optim.lr}", "--workdir=${workdir}"]`
-	if got := advice.About(trial).Text; !strings.HasSuffix(got, want) {
+	if got := first(trial).Text; !strings.HasSuffix(got, want) {
 		t.Errorf("%s\nwant %s", got, want)
 	}
 }
+
+// first returns the most useful advice about a trial.
+func first(trial advice.Trial) sweeps.Hint { return cmp.Or(advice.About(trial)...) }

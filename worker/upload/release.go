@@ -147,7 +147,7 @@ func (at *Attempt) reportUnsent(ctx context.Context, d *localDir) {
 	_, _, err := u.report(ctx)
 	switch {
 	case at.finished() && (err != nil || !d.Complete):
-		hint := sweeps.Hintf(sweeps.HintOutput, "the trial's final output was not uploaded, and stays in %s: %s", u.row(d).Location(), d.Reason)
+		hint := sweeps.Hintf(sweeps.WarnOutput, "the trial's final output was not uploaded, and stays in %s: %s", u.row(d).Location(), d.Reason)
 		u.mu.Lock()
 		at.outputHint = hint
 		u.mu.Unlock()

@@ -1,4 +1,4 @@
-package coordinator
+package diagnose
 
 import (
 	"fmt"
@@ -29,7 +29,7 @@ type lastReport struct {
 }
 
 // lastReport returns when a running trial reported its last point, correct to half a minute; zero if it has none.
-func (c *Coordinator) lastReport(t *sweeps.Trial, now time.Time) (time.Time, error) {
+func (c *Checks) lastReport(t *sweeps.Trial, now time.Time) (time.Time, error) {
 	points := int64(0)
 	for _, s := range t.Metrics {
 		points += s.Count
@@ -44,7 +44,7 @@ func (c *Coordinator) lastReport(t *sweeps.Trial, now time.Time) (time.Time, err
 		return now, nil
 	}
 	r = lastReport{points: points, checked: now}
-	err := c.metrics.Read(t.Latest(), "", func(p sweeps.Point) bool {
+	err := c.Metrics.Read(t.Latest(), "", func(p sweeps.Point) bool {
 		if p.Time.After(r.at) {
 			r.at = p.Time
 		}
@@ -64,9 +64,9 @@ type lastOutput struct {
 	at     time.Time // zero if the trial has printed nothing
 }
 
-func (c *Coordinator) lastOutput(t *sweeps.Trial) (last lastOutput, err error) {
+func (c *Checks) lastOutput(t *sweeps.Trial) (last lastOutput, err error) {
 	for _, stream := range []string{"stdout", "stderr"} {
-		size, at, err := c.logs.Written(t.Latest(), stream)
+		size, at, err := c.Logs.Written(t.Latest(), stream)
 		if err != nil {
 			return last, fmt.Errorf("inspect the output of trial %s: %w", t.ID, err)
 		}
@@ -78,31 +78,31 @@ func (c *Coordinator) lastOutput(t *sweeps.Trial) (last lastOutput, err error) {
 }
 
 // lineOf reads the last line of the output.
-func (c *Coordinator) lineOf(t *sweeps.Trial, last lastOutput) (string, error) {
+func (c *Checks) lineOf(t *sweeps.Trial, last lastOutput) (string, error) {
 	if last.at.IsZero() {
 		return "", nil
 	}
 	const most = 4 << 10
-	end, err := c.logs.Read(t.Latest(), last.stream, max(0, last.size-most), most)
+	end, err := c.Logs.Read(t.Latest(), last.stream, max(0, last.size-most), most)
 	if err != nil {
 		return "", fmt.Errorf("read the output of trial %s: %w", t.ID, err)
 	}
 	return explain.LastLine(string(end)), nil
 }
 
-// explainOutput says when a running trial last printed something.
-func (c *Coordinator) explainOutput(t *sweeps.Trial) (string, error) {
+// ExplainOutput says when a running trial last printed something.
+func (c *Checks) ExplainOutput(t *sweeps.Trial) (string, error) {
 	output, err := c.lastOutput(t)
 	if err != nil {
 		return "", err
 	}
 	line, err := c.lineOf(t, output)
-	return explain.Output(t, c.cfg.Now(), output.at, line), err
+	return explain.Output(t, c.Now(), output.at, line), err
 }
 
 // silent returns a remark on a running trial that may hang; empty for any other.
-func (c *Coordinator) silent(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
-	now := c.cfg.Now()
+func (c *Checks) silent(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) {
+	now := c.Now()
 	if t.Started.IsZero() || now.Sub(t.Started) < minSilence {
 		return "", nil
 	}
@@ -130,18 +130,19 @@ func (c *Coordinator) silent(sw *sweeps.Sweep, t *sweeps.Trial) (string, error) 
 	return explain.Silence(sw, t, now.Sub(last), line), err
 }
 
-// noteSilent adds remarks on running trials that may hang to the status of a sweep.
-func (c *Coordinator) noteSilent(st *sweeps.SweepStatus) error {
+// Silent describes some of the running trials that may hang.
+func (c *Checks) Silent(sw *sweeps.Sweep, running []*sweeps.Trial) (remarks []string) {
 	const most = 3
-	for said, i := 0, 0; said < most && i < len(st.Running); i++ {
-		remark, err := c.silent(st.Sweep, st.Running[i])
+	for _, t := range running {
+		remark, err := c.silent(sw, t)
 		if err != nil {
-			return err
+			c.Log.Warn("cannot check whether a trial hangs", "sweep", sw.Name, "err", err)
 		}
 		if remark != "" {
-			st.Notes = append(st.Notes, remark)
-			said++
+			if remarks = append(remarks, remark); len(remarks) == most {
+				break
+			}
 		}
 	}
-	return nil
+	return remarks
 }

@@ -1,4 +1,4 @@
-package coordinator
+package diagnose
 
 import (
 	"iter"
@@ -9,6 +9,7 @@ import (
 	"swath/scrape/objective"
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/spec"
 )
 
 // objectiveAmbiguity caches which numbers in the output of a sweep's first trials could be its objective.
@@ -17,31 +18,30 @@ type objectiveAmbiguity struct {
 	candidates []sweeps.Reading
 }
 
-// objectiveCandidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
+// Candidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
 // trial. The objective is not ambiguous if the program reports it or if a rule specifies where it is printed. While the sweep
 // runs, the output is read again whenever the number of finished trials has quadrupled.
-func (c *Coordinator) objectiveCandidates(sw *sweeps.Sweep) []sweeps.Reading {
+func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading {
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
 	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
 		return known.candidates
 	}
-	l, err := c.specs.get(sw)
-	if err != nil || l.spec.Trainer != "" || l.spec.Objective.Name == "" || l.spec.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
+	if file.Trainer != "" || file.Objective.Name == "" || file.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
 		return nil
 	}
 	if sw.MetricSource.Logger != "" { // printed numbers are no alternative to a logger's curve
 		return nil
 	}
-	metric := l.spec.Objective
-	if slices.ContainsFunc(append(l.spec.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
+	metric := file.Objective
+	if slices.ContainsFunc(append(file.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
 		return (r.Name == metric.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean || r.Window > 0)
 	}) {
 		return nil
 	}
 	trials, err := c.firstOutputs(sw, metric)
 	if err != nil { // the rest of the status does not depend on it
-		c.cfg.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
+		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
 	}
 	known = objectiveAmbiguity{finished, objective.Candidates(metric.Name, metric.Goal, trials)}
@@ -49,16 +49,25 @@ func (c *Coordinator) objectiveCandidates(sw *sweeps.Sweep) []sweeps.Reading {
 	return known.candidates
 }
 
+// IsAmbiguous reports whether a sweep has candidates, for a decision that cannot be undone. It does not trust the cached answer while
+// each new trial may still change it.
+func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
+	if sw.Counts.Finished <= maxComparedOutputs {
+		c.ambiguities.Forget(sw.ID)
+	}
+	return len(c.Candidates(sw, file)) > 0
+}
+
 // maxComparedOutputs is how many trials are read. The readings of so many trials differ if those of all trials do.
 const maxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
-func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []objective.Trial, err error) {
+func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []objective.Trial, err error) {
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
 			return nil, err
 		}
-		rows, err := c.store.Rows(sw.ID, []int64{index})
+		rows, err := c.Store.Rows(sw.ID, []int64{index})
 		if err != nil {
 			return nil, err
 		}
@@ -84,10 +93,10 @@ func (c *Coordinator) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (t
 // sampleFinished yields the indices of the first 200 finished trials, then of at most 200 more that are spread evenly over the rest.
 // The second part finds output that began late, for example after the script was edited. It reads columns and no records, so
 // failed trials cost nothing.
-func (c *Coordinator) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
+func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 	const part = 200
 	return func(yield func(int64, error) bool) {
-		batches, err := c.store.Columns(sw.ID, c.metrics.Summaries)
+		batches, err := c.Store.Columns(sw.ID, c.Metrics.Summaries)
 		if err != nil {
 			yield(0, err)
 			return
@@ -126,13 +135,13 @@ func (c *Coordinator) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 }
 
 // ends returns the beginning and the end of a stream. The results of a training stand there.
-func (c *Coordinator) ends(of sweeps.AttemptRef, stream string) string {
+func (c *Checks) ends(of sweeps.AttemptRef, stream string) string {
 	const part = 32 << 10
-	size, _, _ := c.logs.Written(of, stream) // output that cannot be read has no numbers
-	head, _ := c.logs.Read(of, stream, 0, part)
+	size, _, _ := c.Logs.Written(of, stream) // output that cannot be read has no numbers
+	head, _ := c.Logs.Read(of, stream, 0, part)
 	if size <= int64(len(head)) {
 		return string(head)
 	}
-	tail, _ := c.logs.Read(of, stream, max(int64(len(head)), size-part), part)
+	tail, _ := c.Logs.Read(of, stream, max(int64(len(head)), size-part), part)
 	return strings.ToValidUTF8(string(head)+"\n"+string(tail), "")
 }

@@ -1,4 +1,4 @@
-package coordinator
+package diagnose
 
 import (
 	"fmt"
@@ -18,41 +18,39 @@ type searchWarnings struct {
 	stopping []sweeps.Warning
 }
 
-// withSearchWarnings returns the record of a sweep with these warnings added.
-func (c *Coordinator) withSearchWarnings(sw *sweeps.Sweep) *sweeps.Sweep {
-	l, err := c.specs.get(sw)
-	if err != nil || l.spec.EarlyStop == nil && len(l.spec.WarmStart) == 0 {
-		return sw
+// Search returns the warnings about a sweep's early_terminate and warm_start.
+func (c *Checks) Search(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) sweeps.Warnings {
+	if file.EarlyStop == nil && len(file.WarmStart) == 0 {
+		return nil
 	}
+	var err error
 	known, cached := c.searchWarnings.Get(sw.ID)
-	if !cached && l.spec.Method.Searches() {
-		known.warm, err = c.warmStartWarnings(l)
+	if !cached && file.Method.Searches() {
+		known.warm, err = c.warmStartWarnings(file, plan)
 	}
-	if err == nil && l.spec.EarlyStop != nil && known.finished != sw.Counts.Finished {
+	if err == nil && file.EarlyStop != nil && known.finished != sw.Counts.Finished {
 		known.finished = sw.Counts.Finished
-		known.stopping, err = c.stoppingWarnings(sw, l.spec)
+		known.stopping, err = c.stoppingWarnings(sw, file)
 	}
 	if err != nil {
-		c.cfg.Log.Warn("cannot check early_terminate and warm_start", "sweep", sw.Name, "err", err)
-		return sw
+		c.Log.Warn("cannot check early_terminate and warm_start", "sweep", sw.Name, "err", err)
+		return nil
 	}
 	c.searchWarnings.Put(sw.ID, known)
-	sw = sw.Clone()
-	sw.Warnings = slices.Concat(sw.Warnings, known.warm, known.stopping)
-	return sw
+	return slices.Concat(known.warm, known.stopping)
 }
 
 // warmStartWarnings warns of each sweep of warm_start whose results the search mostly cannot use.
-func (c *Coordinator) warmStartWarnings(l *parsedSpec) (list []sweeps.Warning, err error) {
-	for _, name := range l.spec.WarmStart {
-		trials, err := c.earlier([]string{name})
+func (c *Checks) warmStartWarnings(file *spec.Spec, plan *spec.Plan) (list []sweeps.Warning, err error) {
+	for _, name := range file.WarmStart {
+		trials, err := c.Earlier([]string{name})
 		if err != nil {
 			return nil, err
 		}
-		if h := l.plan.History(trials); h.Lost() {
+		if h := plan.History(trials); h.Lost() {
 			list = append(list, sweeps.Warning{
-				Kind: sweeps.WarnColdStart,
-				Problem: fmt.Sprintf("starts the search without most of its warm_start: %d of the %d finished trials of %q can be used, because %s",
+				Kind: sweeps.WarnColdStart, Trial: sweeps.WholeSweep,
+				Problem: fmt.Sprintf("the search starts without most of its warm_start: %d of the %d finished trials of %q can be used, because %s",
 					h.Usable, h.Finished, name, h.Why),
 				Fix: "use the metric and the parameters of that sweep, or add its best configuration to `include`",
 			})
@@ -63,12 +61,12 @@ func (c *Coordinator) warmStartWarnings(l *parsedSpec) (list []sweeps.Warning, e
 
 // stoppingWarnings checks the early-stopping rule against the first and the latest finished trials. Watchers ask whenever a trial
 // ends, so it does not read all of them.
-func (c *Coordinator) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.Warning, error) {
+func (c *Checks) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.Warning, error) {
 	const sample = 16
 	found := map[int64]*sweeps.Trial{}
 	for _, from := range []int64{0, max(sw.Next-sample, 0)} {
 		seen := 0
-		err := c.store.Trials(sw.ID, from, func(t *sweeps.Trial) bool {
+		err := c.Store.Trials(sw.ID, from, func(t *sweeps.Trial) bool {
 			if t.State == sweeps.TrialFinished && t.Metrics[file.Objective.Name].Count > 0 {
 				found[t.Index] = t
 			}
@@ -82,7 +80,7 @@ func (c *Coordinator) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]swe
 	var curves []sampledCurve
 	for _, index := range slices.Sorted(maps.Keys(found)) {
 		curve := sampledCurve{trial: found[index]}
-		err := c.metrics.Read(curve.trial.Latest(), file.Objective.Name, func(p sweeps.Point) bool {
+		err := c.Metrics.Read(curve.trial.Latest(), file.Objective.Name, func(p sweeps.Point) bool {
 			if n := len(curve.points); !p.Partial && !p.Result && (n == 0 || !search.Repeats(p, curve.points[n-1])) {
 				curve.points = append(curve.points, p)
 			}

@@ -1,0 +1,68 @@
+// Package diagnose has the checks that read a sweep's trials, curves and output to find problems. They change nothing, and their
+// findings are not stored, so each disappears with its cause. Watchers ask often, so the checks read samples, and cache their results.
+//
+// A check that cannot read its input logs the error and finds nothing, because the rest of a status does not depend on it.
+package diagnose
+
+import (
+	"log/slog"
+	"time"
+
+	"swath/internal/memo"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+)
+
+// Trials reads the records of trials. The methods are those of the coordinator's store, as in the other interfaces.
+type Trials interface {
+	Trials(id sweeps.SweepID, from int64, fn func(*sweeps.Trial) bool) error
+	Rows(id sweeps.SweepID, indices []int64) ([]*sweeps.Trial, error)
+	Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)) ([]*columns.Batch, error)
+}
+
+// Metrics reads the curves of attempts.
+type Metrics interface {
+	Summaries(ref sweeps.AttemptRef) (map[string]sweeps.Summary, error)
+	Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.Point) bool) error
+}
+
+// Logs reads the output of attempts.
+type Logs interface {
+	Read(ref sweeps.AttemptRef, stream string, offset int64, limit int) ([]byte, error)
+	Written(ref sweeps.AttemptRef, stream string) (size int64, at time.Time, err error)
+}
+
+// Sources are what the checks read.
+type Sources struct {
+	Store   Trials
+	Metrics Metrics
+	Logs    Logs
+	// Earlier returns the trials of the sweeps with these names.
+	Earlier func(names []string) ([]*sweeps.Trial, error)
+	// Usage reads the resource usage of an attempt.
+	Usage func(ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
+	Now   func() time.Time
+	Log   *slog.Logger
+}
+
+// Checks runs the checks. It is safe for concurrent use.
+type Checks struct {
+	Sources
+	searchWarnings memo.Cache[sweeps.SweepID, searchWarnings]
+	ambiguities    memo.Cache[sweeps.SweepID, objectiveAmbiguity]
+	advice         memo.Cache[sweeps.SweepID, advised]
+	reports        memo.Cache[sweeps.AttemptRef, lastReport]
+}
+
+// New returns the checks of a coordinator.
+func New(s Sources) *Checks {
+	c := &Checks{Sources: s}
+	c.reports.Most = 25_600 // 100 running trials of as many sweeps as the other caches have
+	return c
+}
+
+// Forget drops the cached results of a sweep whose file or metrics have changed.
+func (c *Checks) Forget(id sweeps.SweepID) {
+	c.searchWarnings.Forget(id)
+	c.ambiguities.Forget(id)
+}

@@ -1,0 +1,38 @@
+package dispatch
+
+import (
+	"slices"
+
+	"swath/sweeps"
+)
+
+// recordWarnings records the warnings that a worker sent with an outcome. Released workers send one of them only as the hint.
+func (s *State) recordWarnings(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
+	var list sweeps.Warnings
+	if out.Resumption != nil {
+		list = out.Resumption.Warnings
+	}
+	for _, w := range slices.Concat(list, out.Hint.Warnings(t.Index)) {
+		s.warn(sw, t, w)
+	}
+}
+
+func (s *State) warn(sw *sweep, t *sweeps.Trial, w sweeps.Warning) {
+	if w.Trial = t.Index; sw.Warnings.Add(w) {
+		s.markDirty(sw)
+	}
+}
+
+// clearWarnings withdraws the warnings of a trial that a remedy clears.
+func (s *State) clearWarnings(sw *sweep, t *sweeps.Trial, by sweeps.Remedy) {
+	if sw.Clear(t.Index, by) {
+		s.markDirty(sw)
+	}
+}
+
+// withdraw removes a trial's warning of one kind, whose cause is gone.
+func (s *State) withdraw(sw *sweep, t *sweeps.Trial, kind sweeps.WarningKind) {
+	if sw.Warnings.Remove(t.Index, func(k sweeps.WarningKind) bool { return k == kind }) {
+		s.markDirty(sw)
+	}
+}

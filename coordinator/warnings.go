@@ -1,0 +1,67 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// collectWarnings returns every warning about a sweep. It is the only collector: every output shows a part of this list, chosen by level.
+func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
+	sw := st.Sweep
+	list := sw.RecordedWarnings()
+	add := func(kind sweeps.WarningKind, texts ...string) {
+		for _, text := range texts {
+			if text != "" {
+				list.Add(sweeps.NewWarning(kind, text))
+			}
+		}
+	}
+	switch l, err := c.specs.get(sw); {
+	case err == nil:
+		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), objectiveWarnings(st, l.spec.Objective.Name))
+		if !sw.State.Terminal() {
+			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
+		}
+	case !sw.State.Terminal():
+		add(sweeps.WarnUnreadable, describeUnread(err))
+	}
+	files := c.fileWarnings(sw)
+	list = slices.Concat(list, files)
+	if n, last := c.refused.in(sw.ID); n > 0 && !files.Has(sweeps.WarnUnsent) && !files.Has(sweeps.WarnUnprotected) { // these say more
+		add(sweeps.WarnRefused, "the last checkpoints of some trials were not uploaded: "+last.Reason)
+	}
+	if limited := c.limited.Load(); limited != nil {
+		add(sweeps.WarnQuota, (*limited)[sw.ID])
+	}
+	add(sweeps.WarnPreparing, c.preparing.in(sw.ID)...)
+	add(sweeps.WarnBackup, c.Notes()...)
+	add(sweeps.WarnGPUUsage, c.checks.GPUAdvice(sw)...)
+	if sw.Counts.Running > 0 {
+		add(sweeps.WarnLauncher, c.launchStatus(sw, true)...) // otherwise, Explain has it
+		add(sweeps.WarnSilent, c.checks.Silent(sw, st.Running)...)
+	}
+	return list
+}
+
+// objectiveWarnings returns the warnings that follow from the candidates for the objective.
+func objectiveWarnings(st *sweeps.SweepStatus, objective string) (list sweeps.Warnings) {
+	if len(st.MayBe) == 0 {
+		return nil
+	}
+	name := command.Quoted(st.Name)
+	list.Add(sweeps.Warning{
+		Kind: sweeps.WarnAmbiguous, Trial: sweeps.WholeSweep,
+		Problem: fmt.Sprintf("the objective %q is ambiguous, so the best trial is uncertain", objective),
+		Fix:     fmt.Sprintf("`swath results %s` lists the candidates", name),
+	})
+	if st.ReadFrom == nil {
+		list.Add(sweeps.NewWarning(sweeps.WarnPattern, fmt.Sprintf("%s; hint: after that change, read the recorded output again with `swath reread %s --metrics FILE`",
+			st.MayBe[0].Note(objective), name)))
+	} else if i := slices.IndexFunc(st.MayBe, func(r sweeps.Reading) bool { return !r.Recorded }); i >= 0 {
+		list.Add(sweeps.NewWarning(sweeps.WarnCandidate, st.MayBe[i].Note(objective)))
+	}
+	return list
+}

@@ -1,0 +1,51 @@
+package wire
+
+import (
+	"slices"
+	"strings"
+
+	pb "swath/proto/swath/v1"
+	"swath/sweeps"
+)
+
+func warningToProto(w sweeps.Warning) *pb.Warning {
+	return &pb.Warning{Kind: string(w.Kind), Index: w.Trial, Problem: w.Problem, Fix: w.Fix, Others: w.Others, Truncated: w.Truncated}
+}
+
+func warningFromProto(p *pb.Warning) sweeps.Warning {
+	return sweeps.Warning{
+		Kind: sweeps.WarningKind(p.GetKind()), Trial: p.GetIndex(), Problem: p.GetProblem(), Fix: p.GetFix(),
+		Others: p.GetOthers(), Truncated: p.GetTruncated(),
+	}
+}
+
+// predicates converts the warnings that released versions can show, and findings the others.
+func predicates(list sweeps.Warnings) []*pb.Warning {
+	return Each(list.Where(sweeps.WarningKind.IsPredicate), warningToProto)
+}
+
+func findings(list sweeps.Warnings) []*pb.Warning {
+	return Each(list.Where(func(k sweeps.WarningKind) bool { return !k.IsPredicate() }), warningToProto)
+}
+
+// AddWarnings adds the warnings of a status to its sweep, also in the form that released clients read.
+func AddWarnings(p *pb.Sweep, list sweeps.Warnings) {
+	if len(list) > 0 {
+		p.Warnings = predicates(list)
+	}
+	p.AllWarnings = &pb.WarningList{Warnings: Each(list, warningToProto)}
+}
+
+// allWarnings returns the warnings of a status. A released coordinator sends only some of them with a kind, and the others as notes.
+func allWarnings(p *pb.Sweep, sw *sweeps.Sweep, notes []string) sweeps.Warnings {
+	if p.GetAllWarnings() != nil {
+		return Each(p.GetAllWarnings().GetWarnings(), warningFromProto)
+	}
+	list := sw.RecordedWarnings()
+	for _, note := range notes {
+		if !slices.ContainsFunc(list, func(w sweeps.Warning) bool { return strings.Contains(note, w.Problem) }) {
+			list.Add(sweeps.NewWarning(sweeps.WarnOther, note))
+		}
+	}
+	return list
+}

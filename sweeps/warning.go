@@ -1,0 +1,172 @@
+package sweeps
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/internal/plural"
+)
+
+// Warning is something that users should know about a sweep or one of its trials. Code must check its kind, never its text.
+type Warning struct {
+	Kind  WarningKind `json:"kind"`
+	Trial int64       `json:"trial"` // the index, or [WholeSweep]
+	// Problem does not name the trial, so that trials with the same problem share a warning; see [Warning.Message].
+	Problem string `json:"problem"`
+	Fix     string `json:"fix"` // one line for each alternative; may be empty
+	// Others are more trials with a warning of this kind, and Truncated says that there are even more. The slice is immutable.
+	Others    []int64 `json:"others,omitempty"`
+	Truncated bool    `json:"truncated,omitempty"`
+}
+
+// WholeSweep is the Trial of a warning that is not about one trial.
+const WholeSweep = -1
+
+// NewWarning returns a warning about a whole sweep from a text of the form "problem; hint: fix".
+func NewWarning(kind WarningKind, text string) Warning {
+	problem, fix, _ := strings.Cut(MessageLines(text), "\nhint: ")
+	return Warning{Kind: kind, Trial: WholeSweep, Problem: problem, Fix: strings.ReplaceAll(fix, "\nhint: ", "\n")}
+}
+
+// Message returns the problem as a complete sentence, which names the trials.
+func (w Warning) Message() string {
+	if w.Trial == WholeSweep {
+		return w.Problem
+	}
+	text := fmt.Sprintf("trial %d: %s", w.Trial, w.Problem)
+	if w.Kind.IsPredicate() {
+		text = fmt.Sprintf("trial %d %s", w.Trial, w.Problem)
+	}
+	switch {
+	case w.Truncated:
+		return text + " (and similarly many other trials)"
+	case len(w.Others) > 0:
+		return fmt.Sprintf("%s (and similarly %s)", text, plural.Count(len(w.Others), "other trial"))
+	}
+	return text
+}
+
+// String returns the warning in one line, as "problem; hint: fix". [MessageLines] formats it for a terminal.
+func (w Warning) String() string {
+	if w.Fix == "" {
+		return w.Message()
+	}
+	return w.Message() + "; hint: " + strings.ReplaceAll(w.Fix, "\n", "; hint: ")
+}
+
+// Warnings is a list of warnings. Its methods never change the underlying array, which a record that is being written may share.
+type Warnings []Warning
+
+// A common cause affects every trial, so a list keeps only a few texts of each kind, and a bounded number of indices for each text.
+const (
+	maxTexts  = 3
+	maxOthers = 100
+)
+
+// Add adds a warning, and reports whether the list has changed. A trial has at most one warning of each kind.
+func (l *Warnings) Add(w Warning) bool {
+	alike, joins := 0, -1
+	for i, other := range *l {
+		if other.Kind != w.Kind {
+			continue
+		}
+		same := other.Problem == w.Problem
+		if w.Trial == WholeSweep && same || w.Trial != WholeSweep && other.concerns(w.Trial) {
+			return false
+		}
+		if alike++; w.Trial != WholeSweep && other.Trial != WholeSweep && joins < 0 && (same || alike == maxTexts) {
+			joins = i
+		}
+	}
+	if joins < 0 {
+		*l = append(slices.Clip(*l), w)
+		return true
+	}
+	if (*l)[joins].Truncated {
+		return false
+	}
+	*l = slices.Clone(*l)
+	if shared := &(*l)[joins]; len(shared.Others) < maxOthers {
+		shared.Others = append(slices.Clip(shared.Others), w.Trial)
+	} else {
+		shared.Truncated = true
+	}
+	return true
+}
+
+func (w Warning) concerns(trial int64) bool {
+	return w.Trial == trial || slices.Contains(w.Others, trial)
+}
+
+// Remove withdraws a trial's warnings of some kinds, and reports whether the list has changed. A warning stays as long as it
+// concerns other trials.
+func (l *Warnings) Remove(trial int64, which func(WarningKind) bool) (changed bool) {
+	matches := func(w Warning) bool { return w.concerns(trial) && which(w.Kind) && (len(w.Others) > 0 || !w.Truncated) }
+	if !slices.ContainsFunc(*l, matches) {
+		return false
+	}
+	var rest Warnings
+	for _, w := range *l {
+		if matches(w) {
+			trials := slices.DeleteFunc(append([]int64{w.Trial}, w.Others...), func(i int64) bool { return i == trial })
+			if len(trials) == 0 {
+				continue
+			}
+			if w.Trial, w.Others = trials[0], trials[1:]; len(w.Others) == 0 {
+				w.Others = nil
+			}
+		}
+		rest = append(rest, w)
+	}
+	*l = rest
+	return true
+}
+
+// Where returns the warnings whose kind satisfies a condition.
+func (l Warnings) Where(is func(WarningKind) bool) (list Warnings) {
+	for _, w := range l {
+		if is(w.Kind) {
+			list = append(list, w)
+		}
+	}
+	return list
+}
+
+// AtLeast returns the warnings of a level or a higher one.
+func (l Warnings) AtLeast(level Level) Warnings {
+	return l.Where(func(k WarningKind) bool { return k.Level() >= level })
+}
+
+// Without returns the warnings of all kinds but one, for an output that shows that kind in its own way.
+func (l Warnings) Without(kind WarningKind) Warnings {
+	return l.Where(func(k WarningKind) bool { return k != kind })
+}
+
+// Has reports whether there is a warning of a kind.
+func (l Warnings) Has(kind WarningKind) bool {
+	return slices.ContainsFunc(l, func(w Warning) bool { return w.Kind == kind })
+}
+
+// Notes renders the list as the notes of a status, which released clients show.
+func (l Warnings) Notes() (notes []string) {
+	for _, w := range l.Without(WarnAmbiguous) { // the status has the candidates instead
+		notes = append(notes, w.String())
+	}
+	return notes
+}
+
+// RecordedWarnings returns the warnings that follow from the sweep's record alone. [SweepStatus.AllWarnings] has these and all others.
+func (s *Sweep) RecordedWarnings() Warnings {
+	list := slices.Clip(s.Warnings)
+	problem := ""
+	if n := len(s.Codes); n > 1 {
+		problem = fmt.Sprintf("the trials ran %d versions of the code, which was changed after submission or differs between machines", n)
+	} else if n == 1 && !SameCode(s.Codes[0], s.Code.Version) {
+		problem = "the trials did not run the submitted version of the code, which was changed after submission or differs between machines"
+	}
+	if problem != "" {
+		list.Add(Warning{Kind: WarnCodeChanged, Trial: WholeSweep, Problem: problem, Fix: "`swath results " + Quoted(s.Name) + " --columns index,code` shows the version of each trial"})
+	}
+	return list
+}

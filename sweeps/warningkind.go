@@ -1,0 +1,155 @@
+package sweeps
+
+import (
+	"maps"
+	"slices"
+)
+
+// WarningKind says what a warning is about. Its values are stable: they are stored, sent, and shown as "kind" in JSON.
+type WarningKind string
+
+// The kinds of warnings. warningKinds describes each.
+const (
+	WarnRemark    WarningKind = "remark"
+	WarnDoubt     WarningKind = "doubt"
+	WarnPattern   WarningKind = "pattern"
+	WarnUnread    WarningKind = "unread"
+	WarnShared    WarningKind = "shared"
+	WarnCollision WarningKind = "collision"
+	WarnOutput    WarningKind = "output"
+
+	WarnRestarted   WarningKind = "restarted"
+	WarnMoved       WarningKind = "moved"
+	WarnFallback    WarningKind = "fallback"
+	WarnMissing     WarningKind = "missing"
+	WarnUnsaved     WarningKind = "unsaved"
+	WarnOldCode     WarningKind = "old-code"
+	WarnUnrestored  WarningKind = "unrestored"
+	WarnUnsent      WarningKind = "unsent"
+	WarnUnprotected WarningKind = "unprotected"
+	WarnEvicted     WarningKind = "evicted"
+	WarnRefused     WarningKind = "refused"
+
+	WarnFewValues   WarningKind = "few-values"
+	WarnUnevenSteps WarningKind = "uneven-steps"
+	WarnColdStart   WarningKind = "cold-start"
+	WarnCodeChanged WarningKind = "code-changed"
+	WarnAmbiguous   WarningKind = "ambiguous"
+	WarnCandidate   WarningKind = "candidate"
+	WarnNoObjective WarningKind = "no-objective"
+	WarnUnreadable  WarningKind = "unreadable"
+	WarnNoChannel   WarningKind = "no-channel"
+
+	WarnQuota     WarningKind = "quota"
+	WarnPreparing WarningKind = "preparing"
+	WarnLauncher  WarningKind = "launcher"
+	WarnBackup    WarningKind = "backup"
+	WarnGPUUsage  WarningKind = "gpu-usage"
+	WarnSilent    WarningKind = "silent"
+	WarnOther     WarningKind = "other"
+)
+
+// Level says where a warning is shown.
+type Level int
+
+// The levels. Each is shown wherever the previous one is.
+const (
+	// LevelNote is shown by status and the dashboard.
+	LevelNote Level = iota
+	// LevelWarning is also shown by run and watch, and in the warnings of JSON output.
+	LevelWarning
+	// LevelResults affects results, and is shown wherever trials are ranked: also by queries, reports, notifications and Python.
+	// Most checks are heuristics, and a false warning in a shared report is costly, so few kinds have this level.
+	LevelResults
+)
+
+// String returns the name of the level in JSON.
+func (l Level) String() string { return [...]string{"note", "warning", "results"}[l] }
+
+// Remedy is an event that clears stored warnings. A kind without a remedy is not stored, and disappears with its cause.
+type Remedy uint8
+
+// The remedies.
+const (
+	ByRetry  Remedy = 1 << iota // another attempt of a trial that failed
+	ByRerun                     // the trial starts over
+	ByReread                    // the output is read again with other rules
+)
+
+// KindInfo describes a kind of warning.
+type KindInfo struct {
+	Level     Level
+	ClearedBy Remedy
+	Meaning   string
+	predicate bool // the problem continues the words "trial N"
+	// sampled says that only the first trials of a sweep are checked, so rerunning those does not show that the others are right.
+	sampled bool
+}
+
+// SampledTrials is how many of a sweep's first trials get the more expensive checks.
+const SampledTrials = 10
+
+var warningKinds = map[WarningKind]KindInfo{
+	WarnRemark:    {LevelWarning, ByRetry | ByRerun | ByReread, "advice from a trial's output, such as the cause of its failure", false, false},
+	WarnDoubt:     {LevelResults, ByRerun | ByReread, "trials print the objective on different kinds of lines", false, false},
+	WarnPattern:   {LevelWarning, ByRerun | ByReread, "the objective was not found in a trial's output", false, false},
+	WarnUnread:    {LevelResults, ByRerun, "the script ignores a parameter", false, true},
+	WarnShared:    {LevelResults, ByRerun, "trials write or read the same file", false, true},
+	WarnCollision: {LevelWarning, ByRerun, "a trial failed because another one held a lock or a port", false, false},
+	WarnOutput:    {LevelWarning, ByRerun, "a final model was not uploaded, and its worker could not report that", false, false},
+
+	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint", true, false},
+	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},
+	WarnFallback:    {LevelWarning, ByRerun, "the script failed to load its checkpoint", true, false},
+	WarnMissing:     {LevelWarning, ByRerun, "the stored checkpoint is missing or corrupt", true, false},
+	WarnUnsaved:     {LevelWarning, ByRerun, "an attempt ended before a save was known to be complete", true, false},
+	WarnOldCode:     {LevelResults, ByRerun, "another version of the script wrote the checkpoint", true, false},
+	WarnUnrestored:  {LevelWarning, ByRerun, "a trial waits for a worker that can restore its checkpoint", true, false},
+	WarnUnsent:      {LevelWarning, 0, "a resume point or a final model is only on a worker", true, false},
+	WarnUnprotected: {LevelWarning, 0, "a running trial has files, but no recent resume point", true, false},
+	WarnEvicted:     {LevelWarning, 0, "one of the best models was deleted to make room", true, false},
+	WarnRefused:     {LevelWarning, 0, "the coordinator had no room for checkpoints", false, false},
+
+	WarnFewValues:   {LevelWarning, 0, "trials report too few values for early stopping", true, false},
+	WarnUnevenSteps: {LevelResults, 0, "early stopping compares values of different steps", true, false},
+	WarnColdStart:   {LevelWarning, 0, "the search cannot use the trials of `warm_start`", false, false},
+	WarnCodeChanged: {LevelResults, 0, "trials ran other code than was submitted", false, false},
+	WarnAmbiguous:   {LevelResults, 0, "the best trial depends on which printed number is the objective", false, false},
+	WarnCandidate:   {LevelNote, 0, "a printed number that is not recorded may be the objective", false, false},
+	WarnNoObjective: {LevelWarning, 0, "the objective has no value", false, false},
+	WarnUnreadable:  {LevelWarning, 0, "this version of swath cannot read the sweep file", false, false},
+	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},
+
+	WarnQuota:     {LevelNote, 0, "the sweep waits for a user's quota", false, false},
+	WarnPreparing: {LevelNote, 0, "trials wait for their data or setup", false, false},
+	WarnLauncher:  {LevelNote, 0, "a launcher's jobs wait or fail", false, false},
+	WarnBackup:    {LevelNote, 0, "the coordinator's backups fail", false, false},
+	WarnGPUUsage:  {LevelNote, 0, "the trials could use their GPUs better", false, false},
+	WarnSilent:    {LevelNote, 0, "a running trial may hang", false, false},
+	WarnOther:     {LevelNote, 0, "a note from a coordinator that is too old to send kinds", false, false},
+}
+
+// WarningKinds returns all kinds, sorted.
+func WarningKinds() []WarningKind { return slices.Sorted(maps.Keys(warningKinds)) }
+
+// Info describes the kind. An unknown kind comes from a newer worker or coordinator, and is shown as if it affected results.
+func (k WarningKind) Info() KindInfo {
+	if info, known := warningKinds[k]; known {
+		return info
+	}
+	return KindInfo{Level: LevelResults, ClearedBy: ByRerun}
+}
+
+// Level returns the level of the kind.
+func (k WarningKind) Level() Level { return k.Info().Level }
+
+// IsPredicate reports whether the problem of such a warning continues the words "trial N". Released versions know only this form.
+func (k WarningKind) IsPredicate() bool { return k.Info().predicate }
+
+// Clear withdraws the warnings of a trial that a remedy clears, and reports whether the record has changed.
+func (s *Sweep) Clear(trial int64, by Remedy) bool {
+	return s.Warnings.Remove(trial, func(k WarningKind) bool {
+		info := k.Info()
+		return info.ClearedBy&by != 0 && !(info.sampled && s.Dispatched > SampledTrials)
+	})
+}
