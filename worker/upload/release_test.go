@@ -1,0 +1,188 @@
+package upload
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"swath/proto/wire"
+	"swath/sweeps"
+)
+
+func TestReleaseDeletesOnlyAcknowledgedOrUnwantedCheckpoints(t *testing.T) {
+	for _, c := range []struct {
+		name                     string
+		class                    sweeps.Class
+		prepare                  func(*fixture)
+		uploaded, unsent, cached int
+	}{
+		{"an uploaded model is deleted", sweeps.ClassOK, func(*fixture) {}, 1, 0, 0},
+		{"a model that another trial continues is cached", sweeps.ClassOK, func(f *fixture) { f.task.Continued = true }, 1, 0, 1},
+		{"an uploaded resume point is cached", sweeps.ClassExit, func(*fixture) {}, 1, 0, 1},
+		{"a cancelled trial is uploaded and not cached", sweeps.ClassCancelled, func(*fixture) {}, 1, 0, 0},
+		{"a refused model stays", sweeps.ClassOK, func(f *fixture) { f.refusal = "no room" }, 0, 1, 0},
+		{"a model stays if uploads fail", sweeps.ClassOK, func(f *fixture) { f.uploadErr = sweeps.ErrStorage }, 0, 1, 0},
+		{"a model stays if the coordinator is away", sweeps.ClassOK, func(f *fixture) { f.uploadErr = sweeps.ErrUnavailable }, 0, 1, 0},
+		{"a sweep may keep no models", sweeps.ClassOK, func(f *fixture) { f.task.Retention = sweeps.Retention{} }, 0, 0, 0},
+		{"a sweep without models keeps resume points", sweeps.ClassExit, func(f *fixture) { f.task.Retention = sweeps.Retention{} }, 1, 0, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t)
+			c.prepare(f)
+			at := f.run(0, 1, 3, c.class)
+			f.wantEmpty(f.up.packedDir())
+			f.wantEmpty(filepath.Join(at.Dir, "checkpoints"))
+			f.startAgent("a")
+			if len(f.checkpoints) != c.uploaded || len(f.up.unsent) != c.unsent || len(f.up.cached) != c.cached {
+				t.Errorf("%d uploaded, %d unsent, %d cached; want %d, %d, %d", len(f.checkpoints), len(f.up.unsent), len(f.up.cached), c.uploaded, c.unsent, c.cached)
+			}
+			for _, d := range slices.Concat(f.up.unsent, f.up.cached) {
+				f.wantFile(d.path, "model", "weights 3")
+			}
+			if c.uploaded > 0 && f.lastCheckpoint().Final != c.class.Finishes() {
+				t.Errorf("uploaded %+v", f.lastCheckpoint())
+			}
+		})
+	}
+}
+
+func TestEndWaitsForTheLastCheckpoint(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		refusal string
+		err     error
+		tries   int // 0 if the end still waits
+	}{
+		{"accepted", "", nil, 1},
+		{"refused", "no room", nil, 1},
+		{"failing", "", errors.New("broken disk"), MaxTries},
+		{"coordinator away", "", sweeps.ErrUnavailable, 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t)
+			f.refusal, f.uploadErr = c.refusal, c.err
+			at := f.attempt(0, 1)
+			f.save(at, 3, 0.5)
+			at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
+			if len(f.up.saving) == 0 {
+				t.Error("the end did not wake the uploader")
+			}
+			for i := 0; i < 2*MaxTries && !at.Done(); i++ {
+				at.saveCheckpoint(t.Context())
+			}
+			if at.Done() != (c.tries > 0) || at.Done() && f.uploads != c.tries {
+				t.Errorf("done is %v after %d uploads, want %d", at.Done(), f.uploads, c.tries)
+			}
+			if at.Done() && len(f.checkpoints) == 0 {
+				if len(f.reports) != 1 || len(f.reports[0].Unsent) != 1 || f.reports[0].Unsent[0].Reason == "" {
+					t.Errorf("the unsent model was not reported before the end: %+v", f.reports)
+				}
+			}
+			f.must(at.Release())
+		})
+	}
+}
+
+func TestAttemptThatSavedNothingEndsAtOnce(t *testing.T) {
+	f := newFixture(t)
+	at := f.attempt(0, 1)
+	at.Begin()
+	at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
+	if !at.Done() || len(f.up.current()) != 0 {
+		t.Error("the end waits for the uploader")
+	}
+	f.must(os.Mkdir(filepath.Join(at.CheckpointDir, "empty"), 0o755))
+	f.must(at.Release())
+	f.wantEmpty(f.up.unsentDir())
+}
+
+func TestForgottenAttemptKeepsItsCheckpointWithoutAnUpload(t *testing.T) {
+	f := newFixture(t)
+	f.task.Retention.Best = 1
+	at := f.attempt(0, 1)
+	f.save(at, 3, 0.25)
+	at.End(sweeps.Outcome{Class: sweeps.ClassLost}, true, false)
+	at.Forget()
+	at.saveCheckpoint(t.Context())
+	f.must(at.Release())
+	rows := f.reported()
+	if f.uploads != 0 || len(rows) != 1 || !rows[0].Complete || rows[0].Step != 3 || rows[0].Value == nil || *rows[0].Value != 0.25 {
+		t.Fatalf("%d uploads, and the report has %+v", f.uploads, rows)
+	}
+	f.order = sweeps.DispositionUpload
+	f.up.reconcile(t.Context(), true)
+	if got := f.lastCheckpoint(); got.Value != 0.25 || got.Step != 3 {
+		t.Errorf("the late upload is %+v", got)
+	}
+}
+
+func TestInterruptedSaveStaysButIsNoResumePoint(t *testing.T) {
+	f := newFixture(t)
+	at := f.attempt(0, 1)
+	f.write(at.CheckpointDir, "model", "half")
+	f.end(at, sweeps.ClassSignal)
+	rows := f.reported()
+	if f.uploads != 0 || len(rows) != 1 || rows[0].Complete || HasUnsent(rows[0]) {
+		t.Fatalf("%d uploads, and the report has %+v", f.uploads, rows)
+	}
+	f.wantFile(rows[0].Path, "model", "half")
+}
+
+func TestRestoredCheckpointIsNotKeptAgain(t *testing.T) {
+	f := newFixture(t)
+	f.run(0, 1, 3, sweeps.ClassExit)
+	at := f.attempt(0, 2)
+	f.must(at.Restore(t.Context(), wire.Start{From: f.lastCheckpoint()}))
+	f.setAge(f.write(at.CheckpointDir, "pid", "1"), -time.Minute) // a small file from the start of the script
+	f.end(at, sweeps.ClassExit)
+	if rows := f.reported(); f.uploads != 1 || len(rows) != 0 {
+		t.Errorf("%d uploads, and the report has %+v", f.uploads, rows)
+	}
+}
+
+func TestCheckpointIsSentAgainToARestoredCoordinator(t *testing.T) {
+	f := newFixture(t)
+	at := f.attempt(0, 1)
+	f.save(at, 3, 0.5)
+	at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
+	at.saveCheckpoint(t.Context())
+	clear(f.blobs)
+	if at.Resend(); at.Done() {
+		t.Error("the end does not wait for the second upload")
+	}
+	if at.saveCheckpoint(t.Context()); !at.Done() {
+		t.Error("the end still waits")
+	}
+	f.wantFile(f.download().CheckpointDir, "model", "weights 3")
+}
+
+func TestCacheKeepsOneDirectoryOfEachRecentTrial(t *testing.T) {
+	f := newFixture(t)
+	want := func(names ...string) {
+		t.Helper()
+		var got []string
+		for _, d := range readLocalDirs(f.up.cachedDir()) {
+			got = append(got, filepath.Base(d.path))
+		}
+		if !slices.Equal(got, names) {
+			t.Errorf("cached %v, want %v", got, names)
+		}
+	}
+	f.run(0, 1, 1, sweeps.ClassExit)
+	f.run(0, 2, 2, sweeps.ClassExit)
+	want("s-0-2")
+	f.run(1, 1, 1, sweeps.ClassExit)
+	f.run(2, 1, 1, sweeps.ClassExit)
+	want("s-1-1", "s-2-1")
+	f.run(1, 2, 2, sweeps.ClassOK)
+	want("s-2-1")
+	f.orders.Uncache = []sweeps.SweepID{"s"}
+	f.up.Finish(t.Context())
+	if got := f.reports[0].Cached; !slices.Equal(got, []sweeps.SweepID{"s"}) {
+		t.Errorf("reported the cached sweeps %v", got)
+	}
+	f.wantEmpty(f.up.cachedDir())
+}
