@@ -1,0 +1,66 @@
+package worker
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"swath/sweeps"
+)
+
+// findResult writes files during a trial with lr 0.1, each later than the one before, and looks for the result.
+func findResult(t *testing.T, r *resultFolder, dir string, others []sweeps.Params, namesAndTexts ...string) (file, text string, own bool) {
+	t.Helper()
+	began := time.Unix(1e9, 0)
+	for i := 0; i < len(namesAndTexts); i += 2 {
+		path := filepath.Join(dir, namesAndTexts[i])
+		putFile(t, path, namesAndTexts[i+1])
+		if err := os.Chtimes(path, time.Time{}, began.Add(time.Duration(i)*time.Second)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	file, text, own = r.find(dir, began, began.Add(time.Minute), sweeps.Params{"lr": 0.1}, others, func(text string) bool { return strings.Contains(text, "acc") })
+	return filepath.ToSlash(file), text, own
+}
+
+func TestResultIsReadFromTheLikeliestFile(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		files      []string
+		others     []sweeps.Params
+		file, text string
+		own        bool
+	}{
+		{"the latest with a result", []string{"a", "acc=1", "b", "acc=2", "c", "done"}, nil, "b", "acc=2", false},
+		{"JSON before text", []string{"a", `{"acc": {"test": [0.9]}}`, "b", "acc=2"}, nil, "a", "test/acc=0.9\n", false},
+		{"a path with the trial's values", []string{"lr0.1/out.txt", "acc=1", "z", "acc=2"}, []sweeps.Params{{"lr": 0.2}}, "lr0.1/out.txt", "acc=1", true},
+		{"values that another trial shares", []string{"lr0.1/out.txt", "acc=1"}, []sweeps.Params{{"lr": 0.1}}, "lr0.1/out.txt", "acc=1", false},
+		{"not in hidden or deep directories", []string{".git/a", "acc=1", "a/b/c/d/e", "acc=2"}, nil, "", "", false},
+		{"not a large file", []string{"a", strings.Repeat("acc=1\n", 50_000)}, nil, "", "", false},
+	} {
+		file, text, own := findResult(t, &resultFolder{files: map[string]seenFile{}}, t.TempDir(), c.others, c.files...)
+		if file != c.file || text != c.text || own != c.own {
+			t.Errorf("%s: found %q with %.40q, own %v", c.name, file, text, own)
+		}
+	}
+}
+
+func TestTrialDoesNotInheritAnEarlierTrialsResult(t *testing.T) {
+	r, dir := &resultFolder{files: map[string]seenFile{}}, t.TempDir()
+	putFile(t, filepath.Join(dir, "written at another time"), "acc=9")
+	for i, c := range []struct {
+		files []string
+		want  string
+	}{
+		{[]string{"table1.csv", "acc\n1\n"}, "acc\n1\n"},
+		{nil, ""},
+		{[]string{"table1.csv", "acc\n1\n2\n"}, "acc\n2\n"},
+		{[]string{"table2.csv", "acc\n3\n", "z.txt", "acc=4"}, "acc\n3\n"},
+	} {
+		if _, text, _ := findResult(t, r, dir, nil, c.files...); text != c.want {
+			t.Errorf("trial %d got %q, want %q", i, text, c.want)
+		}
+	}
+}
