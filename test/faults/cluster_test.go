@@ -201,11 +201,11 @@ func (c *cluster) startCoordinator() (ready bool) {
 }
 
 func (c *cluster) launch(n *node, args ...string) {
-	c.note("start %s", n.name)
 	log, err := os.OpenFile(c.path(n.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	c.check(err)
 	defer log.Close()
 	cmd := c.command(context.Background(), n.name, append(args, "--home", n.home, "--verbose")...)
+	c.note("start %s (%s)", n.name, filepath.Base(cmd.Path))
 	cmd.Env = append(cmd.Env, marker(n.machine))
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a test that times out runs no cleanup

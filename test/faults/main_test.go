@@ -8,6 +8,7 @@
 //	faults_test.go     the faults and the user's commands
 //	copies_test.go     finds the copies of checkpoints on disk
 //	retention_test.go  the check after each step: which checkpoints must still exist
+//	released_test.go   upgrades from a released version during the run
 //	final_test.go      the checks after the sweep has ended
 package faults_test
 
@@ -29,6 +30,7 @@ var (
 	faultSteps    = flag.Int("fault.steps", 14, "random faults: how many faults and commands each run has")
 	faultTime     = flag.Duration("fault.time", 0, "random faults: start no additional seed after this time; 0 for no limit")
 	faultParallel = flag.Int("fault.parallel", 6, "random faults: how many seeds run concurrently")
+	faultReleased = flag.String("fault.released", "", "random faults: the absolute path of a binary of release 1d76eb96, to upgrade from during each run")
 	faultPatience = flag.Duration("fault.patience", 2*time.Minute, "random faults: how long to wait for a condition before failing")
 )
 
@@ -59,20 +61,26 @@ type run struct {
 	*cluster
 	sweep     *sweep
 	retention retention
+	rollout   *rollout
 }
 
 func play(t *testing.T, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	sw := drawSweep(seed, rng)
 	layout := layout{sharedHome: rng.IntN(4) == 0, smallDisks: rng.IntN(2) == 0}
+	upgrade, flags := &rollout{}, ""
+	if *faultReleased != "" {
+		upgrade, flags = drawRollout(seed, *faultReleased, sw, &layout), " -fault.released "+*faultReleased
+		t.Logf("starts with the released binary: %v", upgrade.starts)
+	}
 	t.Logf("kind %s, style %s, %+v", sw.kind, sw.style, layout)
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("repeat with: go test -tags system ./test/faults -fault.first %d -fault.count 1 -fault.steps %d", seed, *faultSteps)
+			t.Logf("repeat with: go test -tags system ./test/faults -fault.first %d -fault.count 1 -fault.steps %d%s", seed, *faultSteps, flags)
 		}
 	})
-	r := &run{cluster: newCluster(t, seed, layout, currentBuild(t)), sweep: sw, retention: newRetention()}
-	r.whileWaiting = r.findMissing
+	r := &run{cluster: newCluster(t, seed, layout, upgrade.over(currentBuild(t))), sweep: sw, rollout: upgrade, retention: newRetention()}
+	r.whileWaiting, upgrade.beforeUpgrade = r.findMissing, r.findMissing
 	r.writeSweep()
 	r.heal()
 	r.must("submit s.json")
@@ -81,6 +89,7 @@ func play(t *testing.T, seed uint64) {
 		r.apply(drawStep(rng, layout))
 		r.checkRetention()
 	}
+	r.completeRollout()
 	r.finish()
 	r.checkRetention()
 	r.checkOutcome()
