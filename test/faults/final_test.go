@@ -249,7 +249,8 @@ func (r *run) checkRemoval() {
 	r.whileWaiting = func() {}
 	r.must("rm s --yes")
 	r.must("rm copy --yes")
-	stored := filepath.Join(r.coordinator.home, "checkpoints", "*")
+	// The coordinator keeps the .part file of an interrupted upload for a day, so the pattern matches only digests.
+	stored := filepath.Join(r.coordinator.home, "checkpoints", "*[0-9a-f]")
 	// Workers delete their files in the background, so they must keep running until then.
 	if !r.poll(func() bool {
 		return len(r.copies())+len(r.glob(stored))+len(r.workerFiles("trials/*", "*/unsent/*", "*/cached/*")) == 0
