@@ -1,20 +1,102 @@
 package sweeps
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
-// Feature is something that only some versions of swath can do.
+// Feature is something that only some versions of swath can do. A sweep lists the features that it needs, and coordinators and workers
+// list those that they have. The feature of a sweep-file key or a macro has the name of that key or macro. Names are stored and sent, so
+// they never change.
 type Feature string
 
-// The features.
+// The features that code outside the table of sweep-file keys refers to.
 const (
+	// FeatureTasks accepts a [Task]. A worker without it parses the sweep file itself.
+	FeatureTasks Feature = "tasks"
+	// FeatureData downloads a sweep's data for its trials.
+	FeatureData Feature = "data"
+	// FeatureDefineByRun reports the parameters that trials suggest.
+	FeatureDefineByRun Feature = "define_by_run"
 	// FeatureLinks restores checkpoints that contain symbolic links.
 	FeatureLinks Feature = "checkpoint-links"
 	// FeatureFileReports sends a [FileReport] when the coordinator requests one.
 	FeatureFileReports Feature = "file-reports"
 )
 
-// Features returns the features of this version.
-func Features() []Feature { return []Feature{FeatureLinks, FeatureFileReports} }
+// Release is the commit of a released version that does not list its features, so that they must be inferred.
+type Release string
+
+// The releases that added features or that the API can tell apart.
+const (
+	Release026a5fd Release = "026a5fd"
+	Releasefd32974 Release = "fd32974"
+	Releasee46d3f4 Release = "e46d3f4"
+	Release72a3007 Release = "72a3007"
+	Release6eb4e9f Release = "6eb4e9f"
+	Release1d76eb9 Release = "1d76eb9"
+)
+
+// history has the features that each release added, oldest first. It is complete: later releases list their features.
+var history = []struct {
+	release Release
+	added   []Feature
+}{
+	{Release026a5fd, nil},
+	{Releasefd32974, []Feature{"zip", "unique", "early_terminate", "warm_start", "${trial}"}},
+	{Releasee46d3f4, []Feature{"exclude", "include", "code", "setup", "budget"}},
+	{Release72a3007, []Feature{
+		FeatureTasks, FeatureData, "metric_constraints", "max_concurrent_trials", "silence_timeout", "retry_on", "after", "notify",
+		"${artifacts}", "${checkpoints}", "${settings:FILE}", "${NAME:+WORD}",
+	}},
+	{Release6eb4e9f, []Feature{"first", "max_failures", "train_time", "${args_rest}", "${NAME?YES:NO}"}},
+	{Release1d76eb9, []Feature{FeatureDefineByRun, "grace", "baseline", "patience", "settle", "guard", "${resume}"}},
+}
+
+// Features returns the features of this version. Add new ones here.
+func Features() []Feature { return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports) }
+
+// Releases returns the releases that do not list their features, newest first.
+func Releases() (list []Release) {
+	for _, h := range slices.Backward(history) {
+		list = append(list, h.release)
+	}
+	return list
+}
+
+// Features returns the features of a release.
+func (r Release) Features() (list []Feature) {
+	for _, h := range history {
+		if list = append(list, h.added...); h.release == r {
+			break
+		}
+	}
+	return list
+}
+
+// ReleaseOf returns the release whose commit a version such as devel-72a3007ffe16 names.
+func ReleaseOf(version string) (Release, bool) {
+	for _, r := range Releases() {
+		if strings.HasPrefix(version, "devel-"+string(r)) {
+			return r, true
+		}
+	}
+	return "", false
+}
+
+// Missing returns the features in need that are not in have.
+func Missing(need, have []Feature) []Feature {
+	return slices.DeleteFunc(slices.Clone(need), func(f Feature) bool { return slices.Contains(have, f) })
+}
+
+// JoinFeatures lists features for a message.
+func JoinFeatures(list []Feature) string {
+	names := make([]string, len(list))
+	for i, f := range list {
+		names[i] = string(f)
+	}
+	return strings.Join(names, ", ")
+}
 
 // Has reports whether the worker has a feature.
 func (w *Worker) Has(f Feature) bool { return slices.Contains(w.Features, f) }

@@ -19,7 +19,7 @@ type Difference struct {
 // not matter.
 func Differences(before, after []byte) (out []Difference) {
 	a, b := topLevel(before), topLevel(after)
-	for _, key := range supportedKeys {
+	for _, key := range keyNames {
 		out = appendDifferences(out, key, a[key], b[key])
 	}
 	return out

@@ -61,7 +61,9 @@ func (p *Plan) renumbers(before *Plan) bool {
 		return false
 	}
 	a, b := topLevel(before.spec.source), topLevel(p.spec.source)
-	return slices.ContainsFunc(pointKeys, func(key string) bool { return !inSameOrder(before.spec.pointsIn(a, key), p.spec.pointsIn(b, key)) })
+	return slices.ContainsFunc(fileKeys, func(k fileKey) bool {
+		return k.edit == replans && !inSameOrder(before.spec.pointsIn(a, k.name), p.spec.pointsIn(b, k.name))
+	})
 }
 
 // edited computes a trial of a plan that follows another one.

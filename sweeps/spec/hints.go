@@ -209,7 +209,7 @@ func foreignFormat(entries []entry) string {
 	var keys []string
 	for _, e := range entries {
 		if e.key == "sweep" || foreignKeys[e.key] != "" && e.key != "params" && e.key != "direction" && e.key != "n_trials" || withoutEffect[e.key] != "" ||
-			suggest.Nearest(e.key, supportedKeys) != "" || slices.Contains(supportedKeys, e.key) {
+			suggest.Nearest(e.key, keyNames) != "" || slices.Contains(keyNames, e.key) {
 			return ""
 		}
 		keys = append(keys, e.key)

@@ -206,7 +206,7 @@ func TestSchemaHasEveryKey(t *testing.T) {
 		decoder []string
 		schema  map[string]described
 	}{
-		{supportedKeys, keysOfFile()},
+		{keyNames, keysOfFile()},
 		{slices.Concat(parameterKeys, shapeKeys), keysOfParameter()},
 	} {
 		if have, want := slices.Sorted(maps.Keys(c.schema)), slices.Sorted(slices.Values(c.decoder)); !reflect.DeepEqual(have, want) {

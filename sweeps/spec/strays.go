@@ -49,7 +49,7 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 	switch {
 	case e.key == "data" && forWandb && e.value.Kind == yaml.MappingNode: // the settings of another program
 		d.idle = append(d.idle, e)
-	case slices.Contains(supportedKeys, e.key):
+	case slices.Contains(keyNames, e.key):
 		return !forWandb || d.ours(e)
 	case slices.Contains(ignoredKeys, e.key), shared(e):
 	case e.key == "job" && !slices.ContainsFunc(runnable, has): // it says what runs
@@ -58,7 +58,7 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 	case withoutEffect[e.key] != "":
 		d.warnf(e.at, "%s has no effect; hint: %s", e.key, withoutEffect[e.key])
 	case e.key == "sweep" && !forWandb:
-		for _, k := range supportedKeys {
+		for _, k := range keyNames {
 			d.meant[k] = true
 		}
 		d.errorf(e.at, "unknown key \"sweep\"; hint: move its keys to the top level of the file")
@@ -71,7 +71,7 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 // translated reports a key of another tool. It is an error if the sweep has no method without it, or if it is also close to one of
 // swath's own keys in a file that was written for swath.
 func (d *decoder) translated(e entry, t translation, has func(string) bool, forWandb bool) {
-	misspelled := !forWandb && foreignKeys[e.key] == "" && suggest.Closest(e.key, supportedKeys) != ""
+	misspelled := !forWandb && foreignKeys[e.key] == "" && suggest.Closest(e.key, keyNames) != ""
 	if misspelled || t.key == "method" && !has("method") && !has("metrics") {
 		d.errorf(e.at, "unknown key %q; hint: %s", e.key, t.hint)
 		d.meant[t.key] = true
@@ -83,7 +83,7 @@ func (d *decoder) translated(e entry, t translation, has func(string) bool, forW
 // unknown adds a warning or an error for a key that does not exist.
 func (d *decoder) unknown(e entry, has func(string) bool, forWandb bool) {
 	foreign := foreignKeys[e.key]
-	meant := cmp.Or(foreign, suggest.Closest(e.key, supportedKeys))
+	meant := cmp.Or(foreign, suggest.Closest(e.key, keyNames))
 	if forWandb && foreign == "" && meant != "" && !keysOfFile()[meant].value.takes(e.value) {
 		meant = "" // the value may be a comment, which is no command
 	}
@@ -122,7 +122,7 @@ func (d *decoder) warnIdle(forWandb bool) {
 	if forWandb {
 		d.strayf(d.idle[0], "unknown %s %s no effect", names, verb)
 	} else {
-		d.strayf(d.idle[0], "unknown %s; hint: the keys of a sweep file are %s", names, strings.Join(supportedKeys, ", "))
+		d.strayf(d.idle[0], "unknown %s; hint: the keys of a sweep file are %s", names, strings.Join(keyNames, ", "))
 	}
 }
 
