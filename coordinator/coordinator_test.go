@@ -146,7 +146,8 @@ type machine struct {
 
 func (w *world) connect(id sweeps.WorkerID, slots int, held ...sweeps.AttemptRef) *machine {
 	w.Helper()
-	s, err := w.Connect(w.Context(), dispatch.Hello{Worker: sweeps.Worker{ID: id, Name: "host-" + string(id), Slots: slots}, Attempts: held})
+	features := sweeps.Missing(sweeps.Release1d76eb9.Features(), []sweeps.Feature{sweeps.FeatureData})
+	s, err := w.Connect(w.Context(), dispatch.Hello{Worker: sweeps.Worker{ID: id, Name: "host-" + string(id), Slots: slots, Features: features}, Attempts: held})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -265,7 +265,7 @@ func TestEarlierWorkersGetNoTrialsWithData(t *testing.T) {
 		if all := strings.Join(why, "\n"); !strings.Contains(all, "update swath on the workers") {
 			t.Errorf("the trial waits, and the reason is %q", all)
 		}
-		s, err := w.Connect(w.Context(), dispatch.Hello{Worker: sweeps.Worker{ID: "new", Name: "new", Slots: 1, BringsData: true}})
+		s, err := w.Connect(w.Context(), dispatch.Hello{Worker: sweeps.Worker{ID: "new", Name: "new", Slots: 1, Features: sweeps.Features()}})
 		must(t, err)
 		synctest.Wait()
 		(&machine{s, w}).wantSaid("start s/0#1")

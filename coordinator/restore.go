@@ -85,7 +85,11 @@ func (c *Coordinator) restoreSweep(saved Saved) error {
 		sw.State, sw.Ended, sw.Closed, sw.Yielding, sw.Stopping = sweeps.SweepCancelled, saved.At(), true, false, nil
 	}
 	owners := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}
+	var first []*sweeps.Trial
 	err := saved.Copy(func(t *sweeps.Trial) {
+		if len(first) < pinnedTrials {
+			first = append(first, &sweeps.Trial{TrialKey: t.TrialKey, ID: t.ID, Params: t.Params})
+		}
 		if !t.State.Terminal() {
 			sw.Counts.Add(t.State, t.Attempts(), -1)
 			sw.Counts.Add(sweeps.TrialCancelled, t.Attempts(), 1)
@@ -99,6 +103,9 @@ func (c *Coordinator) restoreSweep(saved Saved) error {
 		}
 	})
 	if err != nil {
+		return err
+	}
+	if _, err := c.pin(sw, func() ([]*sweeps.Trial, error) { return first, nil }); err != nil {
 		return err
 	}
 	return c.blobs.bringBack(saved, owners)

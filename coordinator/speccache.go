@@ -27,6 +27,9 @@ func parse(source []byte, file string) (*parsedSpec, error) {
 }
 
 func load(sw *sweeps.Sweep) (*parsedSpec, error) {
+	if missing := sweeps.Missing(sw.Features, sweeps.Features()); len(missing) > 0 {
+		return nil, fmt.Errorf("%w: it needs a newer version of swath for %s", sweeps.ErrInvalid, sweeps.JoinFeatures(missing))
+	}
 	s, plan, err := spec.ReadSweep(sw)
 	if err != nil {
 		return nil, err

@@ -35,6 +35,9 @@ func (a *Runner) renew(ctx context.Context, cl *home.Client, f *sweepfile.File, 
 	if len(t.change.Keys) == 0 {
 		return nil
 	}
+	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+		return err
+	}
 	_, effects, err := cl.Edit(ctx, string(t.ID), sweeps.Edit{Source: f.Source, File: f.Path, Of: t.version, Resumes: true})
 	if err != nil {
 		return err

@@ -92,7 +92,7 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 
 // worker returns the machine as the dispatcher would see it, with this number of slots.
 func (m Machine) worker(slots int) sweeps.Worker {
-	w := sweeps.Worker{Slots: slots, Total: m.total, Labels: m.labels, BringsData: true, DefineByRun: true, Features: sweeps.Features()}
+	w := sweeps.Worker{Slots: slots, Total: m.total, Labels: m.labels, Features: sweeps.Features()}
 	for _, d := range m.GPUs.Devices {
 		w.GPUs = append(w.GPUs, d.GPU)
 	}

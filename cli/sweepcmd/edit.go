@@ -121,6 +121,9 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 			return c.Impossible
 		}
 	}
+	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+		return err
+	}
 	e := sweeps.Edit{Source: f.Source, File: f.Path, Of: len(st.Versions) + 1, Preview: true}
 	_, effects, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {

@@ -112,6 +112,9 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 			return err
 		}
 	} else {
+		if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+			return err
+		}
 		data, err := a.files.SendData(ctx, cl, target.ID, f, false)
 		if err != nil {
 			return err

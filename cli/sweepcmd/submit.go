@@ -88,6 +88,9 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	defer cl.Close()
+	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+		return err
+	}
 	id := sweepfile.NewSweepID()
 	data, err := a.files.SendData(ctx, cl, id, f, true)
 	if err != nil {

@@ -22,7 +22,7 @@ func TestATaskIsSentOnce(t *testing.T) {
 	}
 	submit("s")
 	greeting := hello("w", 1)
-	greeting.Tasks = true
+	greeting.Worker.Features = []sweeps.Feature{sweeps.FeatureTasks}
 	first := session(t, client, greeting)
 	hear[wire.Welcome](first)
 	hear[wire.Task](first)

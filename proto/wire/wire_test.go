@@ -130,9 +130,9 @@ func TestMessagesRoundTrip(t *testing.T) {
 	fromWorker := []WorkerMessage{
 		Hello{
 			Worker: sweeps.Worker{ID: "w", Name: "n", Address: "10.0.0.1", Slots: 4, Prefetch: 2, Burst: 9, Total: sweeps.Resources{CPUs: 2.5, GPUs: 1, GPUMemory: 3, Memory: 1 << 40},
-				GPUs: gpus, GPUNote: "the driver sleeps", GPUsUnknown: true, OwnGPU: true, Labels: map[string]string{"zone": "lab", "os": "linux"}, BringsData: true, DefineByRun: true, Version: "v",
+				GPUs: gpus, GPUNote: "the driver sleeps", GPUsUnknown: true, OwnGPU: true, Labels: map[string]string{"zone": "lab", "os": "linux"}, Features: sweeps.Features(), Version: "v",
 				Agent: sweeps.Agent{Place: "boot/1", File: "/d/id", Host: "h", PID: 7}},
-			Attempts: []sweeps.AttemptRef{ref}, Home: "home", Tasks: true, Known: sweeps.Generation{Term: 4, Where: "gpu2:7420"},
+			Attempts: []sweeps.AttemptRef{ref}, Home: "home", Known: sweeps.Generation{Term: 4, Where: "gpu2:7420"},
 			GPUs: map[sweeps.AttemptRef][]sweeps.GPUShare{ref: {{GPU: "GPU-a", Part: 500_000, Memory: 5 << 30}}},
 		},
 		Offer{GPUs: gpus, Note: "n"}, Offer{},

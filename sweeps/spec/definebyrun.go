@@ -17,15 +17,6 @@ import (
 // parameter if there is one, and otherwise draws a value itself. It reports both the value and the range (see [sweeps.Suggestion]).
 // The search space is learned from those records, so a proposal still depends only on the stored trials, and needs no round trip.
 
-// suggestions requires a worker that forwards what trials suggest. Released workers would record the proposal instead.
-type suggestions struct{}
-
-func (suggestions) Met(w sweeps.Worker) bool { return w.DefineByRun }
-
-func (suggestions) String() string { return "a worker that supports define_by_run" }
-
-func (suggestions) Remedy() string { return "update swath on the workers" }
-
 // Declared returns the top-level names of the parameters that come from the sweep file, and the seed.
 func (s *Spec) Declared() []string {
 	names := []string{seedParameter}

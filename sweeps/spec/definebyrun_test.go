@@ -227,7 +227,7 @@ func TestDefineByRunRejectsUnknownNamesAndReleasedWorkers(t *testing.T) {
 		}
 	}
 	needs := mustRead(t, byRun+"method: random").spec.Requirements()
-	if len(needs) != 1 || needs[0].Met(sweeps.Worker{}) || !needs[0].Met(sweeps.Worker{DefineByRun: true}) {
+	if len(needs) != 1 || needs[0].Met(sweeps.Worker{}) || !needs[0].Met(sweeps.Worker{Features: sweeps.Features()}) {
 		t.Errorf("the requirements are %v", needs)
 	}
 }

@@ -6,16 +6,13 @@ import (
 	"swath/sweeps"
 )
 
-// Requirements returns the file's requirements. It adds a worker that brings data if the sweep has data, and a processor that computes in bf16 if a built-in trainer's
-// parameters ask for this precision, and its trials have no GPU. Expressions are not evaluated for this: the trainer
-// checks again.
+// Requirements returns the file's requirements, and the features that it needs from a worker. It adds a CPU that computes in bf16 if a
+// built-in trainer's parameters ask for this precision and its trials have no GPU. Expressions are not evaluated for this, because the
+// trainer checks again.
 func (s *Spec) Requirements() []sweeps.Requirement {
 	list := slices.Clip(s.Requires)
-	if len(s.Data) > 0 {
-		list = append(list, data{})
-	}
-	if s.DefineByRun {
-		list = append(list, suggestions{})
+	for _, f := range s.needs.worker {
+		list = append(list, workerFeature(f))
 	}
 	asks := func(p *param) bool {
 		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.included, any("bf16")))
@@ -25,15 +22,6 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	}
 	return append(list, bf16{})
 }
-
-// data requires a worker that brings trials their data.
-type data struct{}
-
-func (data) Met(w sweeps.Worker) bool { return w.BringsData }
-
-func (data) String() string { return "a worker that can download data for trials" }
-
-func (data) Remedy() string { return "update swath on the workers, which run an older version" }
 
 // bf16 requires a processor that computes matrix products in bf16.
 type bf16 struct{}

@@ -482,11 +482,13 @@ type Hello struct {
 	// data: the worker brings trials their data. Workers of earlier versions get no trials of sweeps with data.
 	Data bool `protobuf:"varint,19,opt,name=data,proto3" json:"data,omitempty"`
 	// term and coordinator are those of the Welcome with the highest term that the worker got from the coordinator of this home.
-	Term          int64    `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
-	Coordinator   string   `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
-	GpusUnknown   bool     `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"`   // the driver does not answer, so gpus may lack devices of the machine
-	DefineByRun   bool     `protobuf:"varint,23,opt,name=define_by_run,json=defineByRun,proto3" json:"define_by_run,omitempty"` // the worker sets Outcome.suggested; earlier versions get no trials of sweeps with define_by_run
-	Features      []string `protobuf:"bytes,24,rep,name=features,proto3" json:"features,omitempty"`                             // what the worker can do that earlier versions cannot, such as checkpoint-links
+	Term        int64  `protobuf:"varint,20,opt,name=term,proto3" json:"term,omitempty"`
+	Coordinator string `protobuf:"bytes,21,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	GpusUnknown bool   `protobuf:"varint,22,opt,name=gpus_unknown,json=gpusUnknown,proto3" json:"gpus_unknown,omitempty"`   // the driver does not answer, so gpus may lack devices of the machine
+	DefineByRun bool   `protobuf:"varint,23,opt,name=define_by_run,json=defineByRun,proto3" json:"define_by_run,omitempty"` // the worker sets Outcome.suggested; earlier versions get no trials of sweeps with define_by_run
+	// features lists what the worker can do, such as checkpoint-links or grace. It supersedes tasks, data and define_by_run, which
+	// workers still set for released coordinators. Releases up to 1d76eb96 list none.
+	Features      []string `protobuf:"bytes,24,rep,name=features,proto3" json:"features,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

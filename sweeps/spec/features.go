@@ -1,0 +1,293 @@
+package spec
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// featureGuard is the key guard of early_terminate and budget.
+const featureGuard sweeps.Feature = "guard"
+
+// macroFeatures are the macros that some releases do not replace.
+var macroFeatures = []struct {
+	feature sweeps.Feature
+	pattern func() *regexp.Regexp
+}{
+	{"${trial}", lazyregexp.New(`\$\{(trial|index|sweep|slot)\}`)},
+	{"${artifacts}", lazyregexp.New(`\$\{artifacts\}`)},
+	{"${checkpoints}", lazyregexp.New(`\$\{checkpoints\}`)},
+	{"${settings:FILE}", lazyregexp.New(`\$\{settings:[^+{}][^{}]*\}`)},
+	{"${NAME:+WORD}", lazyregexp.New(`^\$\{[\w.-]+:\+[^{}]*\}$`)},
+	{"${NAME?YES:NO}", lazyregexp.New(`^\$\{[\w.-]+\?[^{}:]*:[^{}]*\}$`)},
+	{"${args_rest}", lazyregexp.New(`^\$\{args_rest\}$`)},
+	{"${resume}", lazyregexp.New(`\$\{resume(:[^+{}][^{}]*)?\}`)},
+}
+
+// needs are the features that a sweep file needs.
+type needs struct{ coordinator, worker []sweeps.Feature }
+
+func addFeature(list *[]sweeps.Feature, f sweeps.Feature) {
+	if f != anyVersion && !slices.Contains(*list, f) {
+		*list = append(*list, f)
+	}
+}
+
+// CoordinatorFeatures returns the features that a coordinator needs to run the sweep as written.
+func (s *Spec) CoordinatorFeatures() []sweeps.Feature { return slices.Clip(s.needs.coordinator) }
+
+// Features returns the features that the sweep needs from the coordinator and from workers.
+func (s *Spec) Features() []sweeps.Feature {
+	return slices.Concat(s.needs.coordinator, sweeps.Missing(s.needs.worker, s.needs.coordinator))
+}
+
+// findNeeds returns the features that a decoded file needs. given returns the value of a key that has an effect.
+func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
+	for _, k := range fileKeys {
+		if value, ok := given(k.name); ok && !isOff(value) {
+			addFeature(&n.coordinator, k.coordinator)
+			addFeature(&n.worker, k.worker)
+		}
+	}
+	for _, key := range guardedKeys {
+		if value, ok := given(key); ok && guardOf(value) != nil {
+			addFeature(&n.coordinator, featureGuard)
+		}
+	}
+	// A worker that parses the file itself rejects these keys of metrics and parameters.
+	if slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return m.Last || m.Mean }) ||
+		slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" }) {
+		addFeature(&n.worker, sweeps.FeatureTasks)
+	}
+	for _, word := range s.Command {
+		for _, f := range macrosIn(word, s.hasParameter) {
+			addFeature(&n.worker, f)
+			if strings.HasPrefix(word, "${") && strings.HasSuffix(word, "}") { // a coordinator drops a word that is an unknown macro
+				addFeature(&n.coordinator, f)
+			}
+		}
+	}
+	seen := map[*yaml.Node]bool{} // aliases can make the tree exponentially large
+	var visit func(*yaml.Node)
+	visit = func(value *yaml.Node) {
+		if value = resolve(value); len(value.Content) > 0 {
+			if seen[value] {
+				return
+			}
+			seen[value] = true
+		}
+		for _, f := range macrosIn(value.Value, func(string) bool { return false }) {
+			addFeature(&n.worker, f)
+		}
+		for _, child := range value.Content {
+			visit(child)
+		}
+	}
+	for _, key := range []string{"env", "parameters", "include", "baseline"} {
+		if value, ok := given(key); ok {
+			visit(value)
+		}
+	}
+	return n
+}
+
+// macrosIn returns the features of the macros in a text. A parameter takes precedence over a macro of the same name.
+func macrosIn(text string, isParameter func(string) bool) (list []sweeps.Feature) {
+	if !strings.Contains(text, "${") {
+		return nil
+	}
+	for _, m := range macroFeatures {
+		if slices.ContainsFunc(m.pattern().FindAllString(text, -1), func(macro string) bool { return !isParameter(macro[2 : len(macro)-1]) }) {
+			list = append(list, m.feature)
+		}
+	}
+	return list
+}
+
+// isOff reports whether a value is false or an empty list, so that ignoring its key changes nothing.
+func isOff(n *yaml.Node) bool {
+	if n = resolve(n); n.Kind != yaml.ScalarNode {
+		return n.Kind == yaml.SequenceNode && len(n.Content) == 0
+	}
+	v, err := scalar(n)
+	return err == nil && v == any(false)
+}
+
+// guardedKeys are the keys whose mapping may have a guard.
+var guardedKeys = []string{"early_terminate", "budget"}
+
+// guardOf returns the value of guard in a mapping, or nil if it is absent or off.
+func guardOf(n *yaml.Node) *yaml.Node {
+	if n == nil || n.Kind != yaml.MappingNode {
+		return nil
+	}
+	entries, _ := (&decoder{meant: map[string]bool{}}).entries(n, "")
+	if value := valueOf(entries, "guard"); value != nil && !isNull(value) && !isOff(value) {
+		return value
+	}
+	return nil
+}
+
+// workerFeature requires a worker that has a feature.
+type workerFeature sweeps.Feature
+
+func (f workerFeature) Met(w sweeps.Worker) bool { return w.Has(sweeps.Feature(f)) }
+
+func (f workerFeature) String() string {
+	switch sweeps.Feature(f) {
+	case sweeps.FeatureData:
+		return "a worker that can download data for trials"
+	case sweeps.FeatureTasks:
+		return "a worker that supports all keys of the sweep file"
+	}
+	return "a worker that supports " + string(f)
+}
+
+func (workerFeature) Remedy() string {
+	return "update swath on the workers, which run an older version"
+}
+
+// ignoredPrefix turns a key into one that has no effect.
+const ignoredPrefix = "x-ignored-"
+
+// Pin keeps an upgrade from reinterpreting a sweep. It returns a copy of the record that lists its features, and in whose files every key
+// is disabled that the coordinator which started the sweep ignored. It also returns the features of those keys. The copy is nil if the
+// record needs no change. trials returns some of the sweep's first trials.
+//
+// The files are rewritten, instead of being read differently, so that clients and workers of every version see what the sweep really does,
+// and so that restoring a key is an ordinary edit.
+func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *sweeps.Sweep, ignored []sweeps.Feature, err error) {
+	if !mayUseUnlisted(sw) {
+		return nil, nil, nil
+	}
+	written := featuresOf(sw)
+	if len(sweeps.Missing(written, sw.Features)) == 0 {
+		return nil, nil, nil
+	}
+	if len(sw.Features) > 0 {
+		pinned = restricted(sw, sw.Features)
+	} else {
+		stored, err := trials()
+		if err != nil {
+			return nil, nil, err
+		}
+		pinned = asStarted(sw, stored)
+	}
+	if _, _, err := ReadSweep(pinned); err != nil { // the sweep cannot have run without the keys
+		pinned = sw.Clone()
+	}
+	pinned.Features = featuresOf(pinned)
+	ignored = sweeps.Missing(written, pinned.Features)
+	return pinned, sweeps.Missing(ignored, []sweeps.Feature{sweeps.FeatureTasks}), nil // it names no key
+}
+
+// mayUseUnlisted is a test that saves parsing the file of every sweep at every start.
+func mayUseUnlisted(sw *sweeps.Sweep) bool {
+	mentions := func(key string, f sweeps.Feature) bool {
+		return f != anyVersion && !slices.Contains(sw.Features, f) && (bytes.Contains(sw.Source, []byte(key)) ||
+			slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return bytes.Contains(v.Source, []byte(key)) }))
+	}
+	return mentions("guard", featureGuard) || slices.ContainsFunc(fileKeys, func(k fileKey) bool { return mentions(k.name, k.coordinator) })
+}
+
+// featuresOf returns the features that the versions of a sweep's file need, or nothing if one cannot be read.
+func featuresOf(sw *sweeps.Sweep) (list []sweeps.Feature) {
+	for _, v := range append(slices.Clip(sw.Versions), sweeps.Version{Source: sw.Source, File: sw.File}) {
+		s, err := Parse(v.Source, v.File)
+		if err != nil {
+			return nil
+		}
+		list = append(list, sweeps.Missing(s.Features(), list)...)
+	}
+	return list
+}
+
+// asStarted returns a sweep that lists no features as the newest release read it that explains its trials best. Such a sweep does not
+// record the release that started it.
+func asStarted(sw *sweeps.Sweep, trials []*sweeps.Trial) (best *sweeps.Sweep) {
+	most := 0
+	for _, r := range sweeps.Releases() {
+		candidate := restricted(sw, r.Features())
+		if n := explained(candidate, trials); best == nil || n > most {
+			best, most = candidate, n
+		}
+		if most == len(trials) {
+			break
+		}
+	}
+	return best
+}
+
+// explained returns how many of the trials the sweep's plan reproduces, or -1 if it cannot be the plan that ran.
+func explained(sw *sweeps.Sweep, trials []*sweeps.Trial) (n int) {
+	_, plan, err := ReadSweep(sw)
+	if err != nil {
+		return -1
+	}
+	first := plan
+	for first.before != nil {
+		first = first.before
+	}
+	for _, t := range trials {
+		// No plan reproduces the trials of an adaptive search, but its baseline runs first.
+		if t.Index == 0 && first.spec.Baseline != nil && first.spec.Method != Grid && !first.spec.IsBaseline(t.Params) {
+			return -1
+		}
+		if t.Index >= plan.Size() {
+			continue
+		}
+		if planned, err := plan.At(t.Index); err == nil && planned.ID == t.ID {
+			n++
+		}
+	}
+	return n
+}
+
+// restricted returns a copy of a sweep whose files use no key that needs a feature outside have.
+func restricted(sw *sweeps.Sweep, have []sweeps.Feature) *sweeps.Sweep {
+	c := sw.Clone()
+	c.Source, c.Versions = disableKeys(sw.Source, have), slices.Clone(sw.Versions)
+	for i, v := range c.Versions {
+		c.Versions[i].Source = disableKeys(v.Source, have)
+	}
+	return c
+}
+
+// disableKeys renames the keys that need a feature outside have, and turns such a guard off. The rest of the file stays as it is.
+func disableKeys(source []byte, have []sweeps.Feature) []byte {
+	// A replacement moves the rest of its line, so the file is decoded again for each.
+	rewrite := func(key string, change func(*decoder, entry) bool) {
+		d := &decoder{meant: map[string]bool{}}
+		root := d.document(source)
+		if root == nil {
+			return
+		}
+		entries, _ := d.entries(root, "a sweep file")
+		if i := slices.IndexFunc(entries, func(e entry) bool { return e.key == key }); i >= 0 && change(d, entries[i]) {
+			source = []byte(strings.Join(d.lines, "\n"))
+		}
+	}
+	for _, k := range fileKeys {
+		if k.coordinator != anyVersion && !slices.Contains(have, k.coordinator) {
+			rewrite(k.name, func(d *decoder, e entry) bool {
+				return !isNull(e.value) && !isOff(e.value) && d.replace(e.at, strconv.Quote(ignoredPrefix+e.key))
+			})
+		}
+	}
+	if !slices.Contains(have, featureGuard) {
+		for _, key := range guardedKeys {
+			rewrite(key, func(d *decoder, e entry) bool {
+				guard := guardOf(e.value)
+				return guard != nil && d.replace(guard, "false")
+			})
+		}
+	}
+	return source
+}
