@@ -133,8 +133,8 @@ func TestRereadAppliesToTrialsThatEndLater(t *testing.T) {
 
 		w.submitReusing("t", 2, "", "")
 		w.want("t", sweeps.SweepFinished, "0 finished 0 loss 1, 1 finished 0 loss 2")
-		if done, err := w.Reread(w.Context(), "t", finalRule, false); err != nil || done.Trials != 0 {
-			w.Errorf("read %+v, %v; want reused trials to be skipped", done, err)
+		if done, err := w.Reread(w.Context(), "t", finalRule, false); err != nil || done.Trials != 0 || done.Reused != 2 {
+			w.Errorf("read %+v, %v; want reused trials to be counted and skipped", done, err)
 		}
 	})
 }

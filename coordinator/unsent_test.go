@@ -274,3 +274,20 @@ func TestCheckpointWithLinksGoesOnlyToWorkersThatRestoreIt(t *testing.T) {
 		}
 	})
 }
+
+func TestRerunKeepsTheModelUntilANewCheckpointArrives(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 1, "")
+		m.train(0, 1)
+		synctest.Wait()
+		m.said()
+		_, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0}, Finished: true})
+		must(t, err)
+		m.wantSaid("start s/0#2")
+		m.Started(at("s", 0, 2), 0, nil)
+		w.wantKept("s", "0 at 1")
+		must(t, w.save("a", at("s", 0, 2), 7, content("new", 100), 1))
+		w.wantKept("s", "0 at 7")
+	})
+}

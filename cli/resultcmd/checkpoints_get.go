@@ -108,6 +108,9 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	err = fillDirectory(opt.out, func(dir string) error {
 		return bundle.Extract(func(w io.Writer) error { return cl.ReadCheckpoint(ctx, found.Digest, 0, w) }, found.Digest, dir, "")
 	})
+	if errors.Is(err, bundle.ErrCorrupt) {
+		return fmt.Errorf("%w\nhint: check the coordinator's disk; restore the sweep from a backup, or rerun the trial", err)
+	}
 	if err != nil {
 		return err
 	}

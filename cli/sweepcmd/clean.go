@@ -102,6 +102,9 @@ func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.S
 			return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
 		}
 	}
+	if size.Unsent > 0 && !what.DryRun {
+		a.Note("%s of these checkpoints were only on workers; a worker that is offline deletes them when it next connects", console.ByteSize(size.Unsent))
+	}
 	if a.JSON {
 		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.Unsent, size.Artifacts, what.DryRun})
 	}

@@ -51,8 +51,8 @@ func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	from := t.ResumePoint()
 	next := fallbackOf(t.Checkpoints, from)
 	if next == "" {
-		for i := range t.Checkpoints {
-			t.Checkpoints[i].Failed = false
+		for i, c := range t.Checkpoints {
+			t.Checkpoints[i].Failed = c.Attempt > 0 && c.Attempt <= t.FreshAfter // see retireOwnCheckpoints
 		}
 		s.withdraw(sw, t, sweeps.WarnFallback)
 		return false

@@ -106,7 +106,7 @@ var hintScenarios = map[string]string{
 		swath submit sweep.yaml
 		until [ -e started ]; do sleep 0.05; done; echo '# edited' >> train.sh; rm wait
 		! swath watch s 2>&1 | grep index,code
-		! swath status s | grep 'column code'
+		! swath status s | grep 'versions of the code'
 		! swath explain s/0`,
 	"script without a sweep file": `
 		printf '#!/bin/sh\nLR=${LR:-0.1}\necho "loss=$LR"\n' > script.sh

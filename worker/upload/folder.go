@@ -29,8 +29,12 @@ func (at *Attempt) announceFolder(ended bool) error {
 	if at.saving.reader.Named || at.Task.Trainer != "" {
 		return nil
 	}
-	l := at.scan(ended)
-	if l.entries == 0 || !ended && time.Since(l.written) < at.up.Every/10 {
+	l, r := at.scan(ended), &at.saving.rhythm
+	if r.at.IsZero() || time.Since(l.written) >= at.up.Every/10 {
+		r.at = time.Now()
+	}
+	r.hurried = r.hurried || time.Since(r.at) > at.up.Every
+	if l.entries == 0 || !ended && time.Since(l.written) < r.pause(at.up.Every) {
 		return nil
 	}
 	// The final checkpoint has all metrics and all files, including logs.
@@ -38,7 +42,9 @@ func (at *Attempt) announceFolder(ended bool) error {
 	if !final && at.isCurrent(l.written) {
 		return nil
 	}
-	at.saving.announcing = l.written
+	if at.saving.announcing = l.written; !ended {
+		at.noteRest()
+	}
 	f, err := os.OpenFile(exec.ReportFile(at.Dir), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -46,6 +52,45 @@ func (at *Attempt) announceFolder(ended bool) error {
 	defer func() { _ = f.Close() }() // an error of writing came before
 	_, err = f.WriteString(folderLine)
 	return err
+}
+
+// rhythm says whether the pauses in a script's writes are the ends of its saves. They are if the script has reported a value between
+// any two of them, as one that saves once per epoch does. A script that pauses in the middle of a save has two pauses without a value.
+type rhythm struct {
+	last      exec.Moment // of the last pause
+	at        time.Time   // when the directory was last seen at rest
+	rests     int         // pauses with a value since the one before
+	irregular bool
+	hurried   bool // the script saves so often that a shorter pause must count
+}
+
+// isRegular reports whether a pause is known to be the end of a save.
+func (r *rhythm) isRegular() bool { return r.rests >= 2 && !r.irregular }
+
+// pause returns how long the directory must be unchanged before it is announced.
+func (r *rhythm) pause(every time.Duration) time.Duration {
+	if r.hurried {
+		return every / 50
+	}
+	return every / 10
+}
+
+// noteRest records that the script has paused after writing to its directory.
+func (at *Attempt) noteRest() {
+	r, began := &at.saving.rhythm, time.Now()
+	if r.irregular {
+		return
+	}
+	if r.last.Report == 0 {
+		r.last.Report = at.restored().Report
+	}
+	if at.pointsAfter(r.last, announcedFile) {
+		r.rests++
+	} else if r.rests > 0 { // before its first value, a script writes its configuration
+		r.irregular = true
+	}
+	r.last = at.moment()
+	at.saving.scanner.next = later(at.saving.scanner.next, time.Now().Add(costShare*time.Since(began))) // it reads all output
 }
 
 // differsFromSnapshot reports whether anything in the directory, including logs, differs from the last checkpoint.
@@ -65,6 +110,9 @@ func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	if s.announced == nil || s.reader.Named || at.finished() {
 		return true
 	}
+	if s.scanner.truncated {
+		return false
+	}
 	if s.busy.IsZero() {
 		s.busy = time.Now()
 	}
@@ -72,7 +120,7 @@ func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	if time.Since(s.busy) > 3*pause { // it saves all the time, and so in a moment
 		pause /= 10
 	}
-	complete := at.lastActive().Sub(written) >= pause
+	complete := at.lastActive().Sub(written) >= pause || s.rhythm.isRegular() && at.workedUntil().Sub(written) >= s.rhythm.pause(at.up.Every)
 	if final {
 		complete = at.savedBeforeExit(written) || complete || at.isCurrent(written) && at.pointsAfter(s.announced.At, announcedFile)
 	} else {
@@ -83,6 +131,19 @@ func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	}
 	s.busy = time.Time{}
 	return true
+}
+
+// workedUntil returns the last time at which the script is known to have run undisturbed.
+func (at *Attempt) workedUntil() time.Time {
+	at.up.mu.Lock()
+	defer at.up.mu.Unlock()
+	switch {
+	case !at.signaled.IsZero():
+		return at.signaled
+	case at.outcome == nil:
+		return time.Now()
+	}
+	return time.Time{} // it may have died long ago, in the middle of a save
 }
 
 // isCurrent reports whether the last announcement, or the restored checkpoint, covers a write to the checkpoint directory.

@@ -34,11 +34,12 @@ type listing struct {
 	// written is when the script last saved something; zero if there are no files. Logs count only if there is nothing else.
 	written time.Time
 	// saved is like written, but logs never count.
-	saved     time.Time
-	newest    string // the path of the file that was written last
-	entries   int    // files and links
-	size      int64
-	signature uint64 // changes with the name, size or time of any entry
+	saved          time.Time
+	newest         string // the path of the file that was written last
+	entries        int    // files and links
+	size           int64
+	signature      uint64 // changes with the name, size or time of any entry
+	savedSignature uint64 // the same without logs
 }
 
 // scanner follows the files of an attempt's checkpoint directory.
@@ -47,9 +48,14 @@ type scanner struct {
 	next    time.Time            // when the next scan is due
 	sizes   map[string]fileState // by path; nil before the first scan
 	growing map[string]*growth   // by path
+	// truncated says that a file has lost its content, so the script is about to write it again.
+	truncated bool
 }
 
 type fileState struct{ size, modified int64 }
+
+// emptied is the size in the state of an empty file that had content before.
+const emptied = -1
 
 // growth describes a text file that has only been appended to so far.
 type growth struct {
@@ -86,10 +92,15 @@ func (at *Attempt) scan(now bool) listing {
 		}
 	}
 	sizes := make(map[string]fileState, len(s.sizes))
+	s.truncated = false
 	s.last = at.list(at.CheckpointDir, func(path string, info fs.FileInfo) {
 		state := fileState{info.Size(), info.ModTime().UnixNano()}
 		if before, known := s.sizes[path]; known && before != state && !hasLogName(info.Name()) {
 			at.noteWrite(path, before.size, state.size)
+		}
+		// Opening a file to overwrite it empties it first, and changes its time later.
+		if before := s.sizes[path]; state.size == 0 && before.size != 0 && !at.isLog(path) {
+			s.truncated, state.size = true, emptied
 		}
 		sizes[path] = state
 	})
@@ -101,7 +112,7 @@ func (at *Attempt) scan(now bool) listing {
 func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) (l listing) {
 	var namedLog, grownLog, grownSince time.Time
 	var latest time.Time
-	hash := fnv.New64a()
+	hash, savedHash := fnv.New64a(), fnv.New64a()
 	_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return nil //nolint:nilerr // a file that cannot be read is gone, or packing reports it
@@ -116,7 +127,8 @@ func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) 
 		} else if l.size += info.Size(); visit != nil {
 			visit(path, info)
 		}
-		_, _ = hash.Write(binary.AppendVarint(binary.AppendVarint([]byte(path), info.Size()), modified.UnixNano())) // never fails
+		entry := binary.AppendVarint(binary.AppendVarint([]byte(path), info.Size()), modified.UnixNano())
+		_, _ = hash.Write(entry) // never fails
 		switch {
 		case hasLogName(d.Name()):
 			namedLog = later(namedLog, modified)
@@ -127,13 +139,14 @@ func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) 
 			}
 		default:
 			l.saved = later(l.saved, modified)
+			_, _ = savedHash.Write(entry)
 		}
 		if modified.After(latest) {
 			latest, l.newest = modified, path
 		}
 		return nil
 	})
-	l.written, l.signature = l.saved, hash.Sum64()
+	l.written, l.signature, l.savedSignature = l.saved, hash.Sum64(), savedHash.Sum64()
 	if l.saved.Before(grownSince) { // the script saves nothing else, so it may resume from that file, as from a list of results
 		l.written = later(l.saved, grownLog)
 	}

@@ -123,3 +123,42 @@ func TestRunningAttemptWithoutAResumePointIsReported(t *testing.T) {
 		t.Errorf("reported after an upload: %+v", list)
 	}
 }
+
+// save writes a file that looks older than the pause which the worker waits for, and lets the worker see it.
+func save(t *testing.T, at *Attempt, name, text string, when time.Time) {
+	t.Helper()
+	path := filepath.Join(at.CheckpointDir, name)
+	writeTo(t, path, text, os.O_TRUNC)
+	if err := os.Chtimes(path, when, when); err != nil {
+		t.Fatal(err)
+	}
+	at.saving.scanner.next = time.Time{}
+	at.observe(false)
+}
+
+func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
+	for steps, want := range map[string]bool{
+		"config value model value model":                  true,
+		"value model":                                     false,
+		"value model shard value model shard value model": false,
+		"value model value model empty":                   false,
+	} {
+		at := newTestAttempt(t)
+		when := time.Now().Add(-at.up.Every / 5)
+		for step := range strings.FieldsSeq(steps) {
+			switch step {
+			case "value":
+				writeTo(t, exec.ReportFile(at.Dir), `{"loss": 1}`+"\n", os.O_APPEND)
+				_ = os.Chtimes(exec.ReportFile(at.Dir), when, when)
+			case "empty": // the script has opened the file, whose time has not changed yet
+				save(t, at, "model", "", when)
+			default:
+				when = when.Add(time.Second)
+				save(t, at, step, "\x00weights", when)
+			}
+		}
+		if got := at.isComplete(false, at.saving.scanner.last.written); got != want {
+			t.Errorf("%s: complete: %v", steps, got)
+		}
+	}
+}

@@ -155,7 +155,7 @@ func (at *Attempt) reportUnsent(ctx context.Context, d *localDir) {
 	case at.pointsAfter(exec.Moment{}, restoredFile):
 		at.warn(sweeps.WarnUnsaved,
 			fmt.Sprintf("has no resume point, because its files were not known to be a complete checkpoint; they remain in %s", u.row(d).Location()),
-			"report a metric after each save, or name the checkpoint in the report file; see the guide \"Resume after a crash\"")
+			"name each checkpoint in the report file; see the guide \"Resume after a crash\"")
 	}
 }
 

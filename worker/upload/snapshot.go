@@ -24,14 +24,14 @@ import (
 // no room for a copy, the bundle is streamed from the script's own files.
 type snapshot struct {
 	*announced
-	lines     []byte
-	ckpt      sweeps.Checkpoint // without a digest until the bundle has been read once
-	bundle    *bundle.Bundle
-	file      string    // the packed copy; empty for none
-	written   time.Time // see listing
-	signature uint64    // likewise
-	taken     time.Time
-	sent      bool // the coordinator has acknowledged it
+	lines                     []byte
+	ckpt                      sweeps.Checkpoint // without a digest until the bundle has been read once
+	bundle                    *bundle.Bundle
+	file                      string    // the packed copy; empty for none
+	written                   time.Time // see listing
+	signature, savedSignature uint64    // likewise
+	taken                     time.Time
+	sent                      bool // the coordinator has acknowledged it
 }
 
 // packedSuffix ends the names of packed copies.
@@ -98,10 +98,10 @@ func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running 
 func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, error) {
 	named := at.saving.reader.Named
 	l := at.list(filepath.Join(at.CheckpointDir, last.Name), nil)
-	if !named && !l.written.Equal(written) {
+	if !named && (!l.written.Equal(written) || l.savedSignature != at.saving.scanner.last.savedSignature) {
 		return nil, bundle.ErrChanged
 	}
-	s := &snapshot{announced: last, written: l.written, signature: l.signature, taken: time.Now()}
+	s := &snapshot{announced: last, written: l.written, signature: l.signature, savedSignature: l.savedSignature, taken: time.Now()}
 	overwritten := named && !at.finished() && at.overwritten(l.written)
 	var err error
 	if s.lines, err = at.linesUpTo(last.At); err != nil {
@@ -146,7 +146,8 @@ func (at *Attempt) freeze(ctx context.Context, s *snapshot) error {
 		}
 	}
 	// The bundle may have the next save, or a part of it. A named checkpoint may be removed once it is packed.
-	if now := at.list(filepath.Join(at.CheckpointDir, s.Name), nil).written; !now.Equal(s.written) && (!at.saving.reader.Named || now.After(s.written)) {
+	now := at.list(filepath.Join(at.CheckpointDir, s.Name), nil)
+	if now.written.After(s.written) || !at.saving.reader.Named && now.savedSignature != s.savedSignature {
 		return errors.Join(bundle.ErrChanged, removeFile(part))
 	}
 	if !packed {

@@ -24,17 +24,17 @@ func (u *Uploader) staleAfter() time.Duration { return max(30*u.Every, 10*time.S
 // noteProgress updates the exposure of a running attempt. news says that it has announced a checkpoint.
 func (at *Attempt) noteProgress(news bool) {
 	s := &at.saving
-	l, writing := s.scanner.last, ""
+	l := s.scanner.last
 	if !s.reader.Named && l.signature != s.noted {
 		s.noted = l.signature
 		if s.last != nil && l.saved.After(s.last.written) || s.last == nil && !l.saved.IsZero() && at.changedSinceRestore(listing{written: l.saved}) {
-			news, writing = true, l.newest
+			news = true
 		}
 	}
 	at.up.mu.Lock()
 	defer at.up.mu.Unlock()
 	if e := &at.exposure; news {
-		e.latest, e.writing = time.Now(), writing
+		e.latest, e.writing = time.Now(), l.newest
 		e.since = cmp.Or(e.since, e.latest)
 	}
 	if s.last.isPending() || s.reader.Named {
