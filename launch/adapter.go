@@ -37,6 +37,17 @@ type adapterJob struct {
 
 func (a Adapter) recordFile(name string) string { return filepath.Join(a.Dir, name+".json") }
 func (a Adapter) logFile(name string) string    { return filepath.Join(a.Dir, name+".log") }
+func (a Adapter) readyFile(name string) string  { return filepath.Join(a.Dir, name+".ready") }
+
+// readyVariable names a file that a worker creates when it has connected. It is not a flag, because released workers would refuse that.
+const readyVariable = "JOB_READY_FILE"
+
+// MarkReady records that the worker of an adapter's job has connected. It does nothing outside such a job.
+func MarkReady() {
+	if file := os.Getenv(readyVariable); file != "" {
+		_ = os.WriteFile(file, nil, 0o600) // without it, the autoscaler still knows the workers that it saw or that had a trial
+	}
+}
 
 // adapterTimeout limits a call of the adapter, because a scheduler's commands can hang while its server is down.
 const adapterTimeout = 5 * time.Minute
@@ -63,6 +74,7 @@ func (a Adapter) job(name string, n Need, join string) (env []string, text strin
 	}
 	// Many schedulers run a login shell, which resets PATH, so that trials would get another Python.
 	text = fmt.Sprintf("#!/bin/sh\nexec >>%s 2>&1\nexport PATH=%s:\"$PATH\"\n", quote(a.logFile(name)), quote(os.Getenv("PATH")))
+	text += "export " + readyVariable + "=" + quote(a.readyFile(name)) + "\n"
 	if join != "" {
 		text += "export SWATH_JOIN=" + quote(join) + "\n"
 	}
@@ -168,16 +180,20 @@ func (a Adapter) Cancel(ctx context.Context, name string) error {
 	return nil
 }
 
-// Result implements [Queue]. The contract has no command for it, so it judges by the worker's output.
+// Result implements [Queue]. The contract has no command for it, so the outcome is unknown, and the caller judges by whether the
+// worker connected. The job's output only supplies the messages.
 func (a Adapter) Result(_ context.Context, name string) Result {
+	_, err := os.Stat(a.readyFile(name))
+	r := Result{Failed: true, Forgotten: true, Connected: err == nil}
 	text, _ := os.ReadFile(a.logFile(name)) // a job that did not start has none
-	switch log := "\n" + string(text); {
-	case len(text) == 0:
-		return Result{Failed: true, Message: fmt.Sprintf("%s does not list it, and it wrote nothing to %s", filepath.Base(a.Program), a.logFile(name))}
-	case strings.Contains(log, " ready: ") && !strings.Contains(log, "\nerror: "):
-		return Result{}
+	if len(text) == 0 {
+		r.Message = fmt.Sprintf("%s does not list it, and it wrote nothing to %s", filepath.Base(a.Program), a.logFile(name))
+		return r
 	}
-	return Result{Failed: true, Message: lastError(string(text))}
+	if r.Message = lastError(string(text)); strings.Contains(string(text), "\nerror: ") {
+		r.Remark = r.Message
+	}
+	return r
 }
 
 // Largest implements [Queue].

@@ -79,9 +79,9 @@ exit 153`,
 		t.Errorf("the worker's arguments are %s", log)
 	}
 	for log, want := range map[string]Result{
-		"worker w ready: 1 slots\n":                   {},
-		"worker w ready: 1 slots\nerror: disk full\n": {Failed: true, Message: "disk full"},
-		"sh: swath: not found\n":                      {Failed: true, Message: "sh: swath: not found"},
+		"worker w ready: 1 slots\n":                   {Failed: true, Forgotten: true, Message: "worker w ready: 1 slots"},
+		"worker w ready: 1 slots\nerror: disk full\n": {Failed: true, Forgotten: true, Message: "disk full", Remark: "disk full"},
+		"sh: swath: not found\n":                      {Failed: true, Forgotten: true, Message: "sh: swath: not found"},
 	} {
 		if err := os.WriteFile(a.logFile("swath-x"), []byte(log), 0o600); err != nil {
 			t.Fatal(err)
@@ -89,6 +89,11 @@ exit 153`,
 		if got := a.Result(t.Context(), "swath-x"); got != want {
 			t.Errorf("the output %q has the result %+v, want %+v", log, got, want)
 		}
+	}
+	t.Setenv(readyVariable, a.readyFile("swath-x"))
+	MarkReady()
+	if r := a.Result(t.Context(), "swath-x"); !r.Connected {
+		t.Errorf("a job whose worker connected has the result %+v", r)
 	}
 }
 

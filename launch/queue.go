@@ -52,9 +52,11 @@ const (
 // Result describes how a job ended.
 type Result struct {
 	Failed      bool   // also if the scheduler has forgotten the job; false if it was canceled or preempted
-	Forgotten   bool   // the scheduler no longer knows how the job ended
+	Forgotten   bool   // the scheduler does not know, or no longer knows, how the job ended
 	OutOfMemory bool   // the scheduler killed the job, so its worker could not report why the trial ended
 	Message     string // for a failed job: the scheduler's reason, or the job's last error line
+	Connected   bool   // the job's worker is known to have connected, even if it exited before the autoscaler saw it
+	Remark      string // for display only: an error in the output of a forgotten job
 }
 
 // Fingerprint returns eight hexadecimal digits that identify the parts of a job template. The parts must not contain pointers.

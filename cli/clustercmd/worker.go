@@ -17,6 +17,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/server"
+	"swath/launch"
 	"swath/sweeps"
 	"swath/worker"
 )
@@ -122,6 +123,7 @@ func (a *commands) work(ctx context.Context) error {
 	ends.Refused = 2 * a.Config.Lease
 	run := func() error {
 		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), ends, func(id sweeps.WorkerID) {
+			launch.MarkReady()
 			_ = a.printResult(object{"event": "ready", "worker": id, "slots": a.Config.Slots, "coordinator": addr}, // keep working if nobody reads it
 				"worker %s ready: %d slots for the coordinator at %s", id, a.Config.Slots, addr)
 		})

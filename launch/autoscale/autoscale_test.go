@@ -34,6 +34,8 @@ type cluster struct {
 	jobs            []launch.Job
 	serial          int
 	killed          bool  // jobs end for lack of memory
+	forgets         bool  // the scheduler does not know how jobs end
+	connected       bool  // the workers of jobs that ended had connected
 	refusal, denial error // of Submit and of Cancel
 }
 
@@ -77,7 +79,7 @@ func (c *cluster) Describe(context.Context, launch.Need) (string, error) { retur
 func (c *cluster) Largest(context.Context) int64                         { return 0 }
 
 func (c *cluster) Result(context.Context, string) launch.Result {
-	return launch.Result{Failed: true, OutOfMemory: c.killed, Message: "no such executable"}
+	return launch.Result{Failed: true, Forgotten: c.forgets, Connected: c.connected, OutOfMemory: c.killed, Message: "no such executable"}
 }
 
 func (c *cluster) Submit(_ context.Context, n launch.Need, _ string) (string, error) {
@@ -157,6 +159,20 @@ func TestFailuresReachTheStatus(t *testing.T) {
 	c.pass("3", "1 test job is waiting")
 	if !slices.Equal(c.tokens, []string{"t3"}) || strings.Contains(c.printed, "GPU") {
 		t.Errorf("the valid tokens are %v, and the output is:\n%s", c.tokens, c.printed)
+	}
+}
+
+func TestUnknownOutcomeDependsOnTheWorker(t *testing.T) {
+	t.Parallel()
+	for connected, want := range map[bool]string{true: "job 1 has ended", false: "job 1 ended before its worker was ready"} {
+		c := newCluster(t, 1, "resources: {gpus: 0}")
+		c.pass("1", "1 test job is waiting")
+		c.jobs, c.forgets, c.sweep.State = nil, true, sweeps.SweepFinished
+		c.connected = connected
+		err := c.autoscaler().RunOnce(t.Context(), c.file)
+		if got := fmt.Sprint(c.printed, err); !strings.Contains(got, want) {
+			t.Errorf("connected is %v, and the output is %q, want %q", connected, got, want)
+		}
 	}
 }
 

@@ -96,7 +96,7 @@ func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result
 	if job.Busy || k.hadTrial(ctx, id, job.Sweep) {
 		k.worked(job)
 	}
-	if !job.Met {
+	if job.Met = job.Met || result.Connected; !job.Met {
 		k.revoke(ctx, job.Token)
 	}
 	if result.OutOfMemory {
@@ -108,7 +108,7 @@ func (k *Autoscaler) ended(ctx context.Context, id string, job *jobState, result
 	case job.Met && !job.Busy && k.waitsIn(ctx, job.Sweep): // its replacement would be of no use either
 		err = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
 	case job.Met || !result.Failed:
-		k.options.Note("job %s has ended", id)
+		k.options.Note("job %s has ended%s", id, because(result.Remark))
 	case result.Message == "":
 		err = fmt.Errorf("job %s ended before its worker was ready, and left no output", id)
 	default:
