@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -43,10 +44,11 @@ func (f *File) ScanData() (list []DataDir, err error) {
 		if clean == "." || strings.HasPrefix(f.WorkDir+string(filepath.Separator), filepath.Join(f.WorkDir, clean)+string(filepath.Separator)) {
 			return nil, f.Spec.ErrorAt("data", "data %s: the program runs in this directory\nhint: move the data into a separate directory, and list that one", name)
 		}
-		folder, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
-		if errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "the link") {
+		// Scan explains a broken link itself.
+		if _, err := os.Lstat(filepath.Join(f.WorkDir, clean)); errors.Is(err, fs.ErrNotExist) {
 			return nil, f.Spec.ErrorAt("data", "data %s: no such file or directory in %s", name, f.WorkDir)
 		}
+		folder, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
 		if err != nil {
 			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
 		}
