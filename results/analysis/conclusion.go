@@ -14,10 +14,12 @@ import (
 // Conclusion is the summary of a sweep: the best configuration, those that are not significantly worse, the effect of each parameter, and
 // the trials that are excluded. Every view shows it, and computes no means of its own.
 type Conclusion struct {
-	Answer string      `json:"answer"`          // the summary as text, including the notes; empty before there is a result
-	Notes  []string    `json:"notes,omitempty"` // the caveats at the end of Answer
-	Metric string      `json:"metric"`
-	Goal   sweeps.Goal `json:"goal,omitempty"`
+	Answer string   `json:"answer"`          // the summary as text, including the notes; empty before there is a result
+	Notes  []string `json:"notes,omitempty"` // the caveats at the end of Answer
+	// OwnNotes are the notes that do not come from a part, for views that show each part with its notes. Only set if there are parts.
+	OwnNotes []string    `json:"own_notes,omitempty"`
+	Metric   string      `json:"metric"`
+	Goal     sweeps.Goal `json:"goal,omitempty"`
 	// Rule names the value of a trial's curve that counts: "best value", "last value", "mean of all values" or "mean of the last 5 values".
 	Rule string `json:"rule,omitempty"`
 	// Settings has all configurations, the best first. Those that violate a metric constraint follow the others, and those without a

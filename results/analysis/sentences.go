@@ -17,13 +17,17 @@ func (c *Conclusion) say() {
 	c.Settle = c.settlement()
 	said := c.sentences()
 	c.lead, c.remarks, c.Notes = said[0], said[1:], c.notes()
+	own := slices.Clone(c.Notes)
 	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
 		for _, note := range part.Notes {
 			c.Notes = append(c.Notes, part.prefixed(note))
 		}
 	}
 	if c.Moving = c.convergenceWarning(); c.Moving != "" {
-		c.Notes = append(c.Notes, c.Moving)
+		c.Notes, own = append(c.Notes, c.Moving), append(own, c.Moving)
+	}
+	if len(c.Parts) > 0 {
+		c.OwnNotes = own
 	}
 	c.Answer = strings.Join(slices.Concat(said, c.Notes), " ")
 }

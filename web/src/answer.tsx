@@ -40,8 +40,7 @@ export function Summary({ model, sweep, found }: Props) {
   }
   if (found?.parts) {
     const line = (part: Answer, [best] = ranking(part)) => <p key={part.for}>{part.for}: {best ? <><b>{within(best.mean!, best.ci ?? NaN)}</b> <span class="quiet">{best.name}</span></> : 'see below'}</p>
-    const inferred = found.notes?.filter((note) => !note.startsWith('For ')) // the parts show their own notes
-    return <section><h2>Best configurations</h2>{found.parts.slice(0, deciding).map((part) => line(part))}{inferred?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
+    return <section><h2>Best configurations</h2>{found.parts.slice(0, deciding).map((part) => line(part))}{found.own_notes?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
   }
   if (found?.tradeoffs) {
     return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><div class="scroll"><Tradeoffs model={model} found={found} /></div></section>

@@ -65,6 +65,13 @@ export interface Parameter {
   role: 'tune' | 'average' | 'separate' | 'budget'
 }
 
+export interface Warning {
+  kind: string
+  level: 'note' | 'warning' | 'results' // results: the ranking may be wrong
+  message: string
+  hint?: string // one line for each alternative
+}
+
 export interface SweepDetails extends Sweep {
   description?: string
   method: string
@@ -75,7 +82,7 @@ export interface SweepDetails extends Sweep {
   parameters: Parameter[]
   in_doubt: boolean // whether another printed number may be the objective, with another best trial
   goals: Record<string, 'minimize' | 'maximize'> // of the metrics that have one
-  notes: string[]
+  warnings: Warning[]
   next: string[]
   alive: boolean
   can_settle: boolean
@@ -113,7 +120,7 @@ export interface Progress {
   running: Row[]
   ended: Row[] | null // null if there were too many to send
   more: Record<number, Partial<Row>> | null // what the rows leave out, by the trial's index
-  notes: string[]
+  warnings: Warning[]
   workers: number
   slots: number
   rest: number // milliseconds
@@ -184,6 +191,7 @@ export interface Effect {
 export interface Answer {
   answer: string // in sentences; empty before there is a result
   notes?: string[] // the caveats at its end
+  own_notes?: string[] // with parts: the notes that do not come from a part
   rule?: string // the value of a curve that counts
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean

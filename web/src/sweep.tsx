@@ -2,7 +2,7 @@
 
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type Answer, type Edited, type Importances, type Progress as Message, Refused, type Row, type SweepDetails, get, isJoint, mayChange, post, query, remove, sweepPath } from './api'
+import { type Answer, type Edited, type Importances, type Progress as Message, Refused, type Row, type SweepDetails, type Warning, get, isJoint, mayChange, post, query, remove, sweepPath } from './api'
 import { Details, Summary } from './answer'
 import { Curves } from './curves'
 import { Filter, restore } from './filter'
@@ -23,6 +23,7 @@ import { Slices } from './slices'
 import { Table } from './table'
 import { Timeline } from './timeline'
 import { go, useView, view } from './view'
+import { ResultWarnings, StatusWarnings } from './warnings'
 
 // gone removes the fields that a sweep no longer has when it runs again: updates do not mention them.
 const gone: Partial<SweepDetails> = { ended: undefined, reason: undefined, why: undefined }
@@ -82,7 +83,7 @@ export function SweepPage({ name }: { name: string }) {
     sweep: (data) => {
       const p = data as Message
       rest(p.rest, p.ended)
-      news.current = { ...gone, ...p.sweep, notes: p.notes }
+      news.current = { ...gone, ...p.sweep, warnings: p.warnings }
       setSweep((old) => old && { ...old, ...news.current })
       for (const row of [...p.running, ...(p.ended ?? [])]) moved.current.set(row.index, { ...row, ...p.more?.[row.index] })
       if (!current.current) return
@@ -127,7 +128,7 @@ export function SweepPage({ name }: { name: string }) {
         {sweep.description && <p class="about">{sweep.description}</p>}
         {sweep.reason && <p class="about">{sweep.reason}</p>}
         {sweep.read_from && <Origin from={sweep.read_from} sweep={sweep} />}
-        {sweep.notes.map((n) => <p class="about" key={n}>{n}</p>)}
+        <StatusWarnings warnings={sweep.warnings} />
         {!sweep.alive && sweep.state === 'running' && <p class="about">To continue the sweep, run <code>swath resume {sweep.name}</code>.</p>}
         {sweep.alive && sweep.running === 0 && sweep.state === 'running' && sweep.next.length > 0 && <p class="about">The next trial is waiting: {sweep.next.join('; ')}</p>}
       </section>
@@ -196,8 +197,9 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
   }, [found?.trials], 500)
   const important = [...separating, ...importantOf(found)]
   useLayoutEffect(() => model.summarize(found), [model, found])
+  const warnings = sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt)) // the summary says that itself
   return (
-    <Figures model={model} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} />}>
+    <Figures model={model} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} />}>
       <Failures model={model} />
       <Details model={model} sweep={sweep} found={found} important={important} />
     </Figures>
@@ -215,13 +217,14 @@ interface FiguresProps {
   important: string[]
   running: boolean
   alive: boolean
+  warnings?: Warning[]
   scatter?: boolean
   summary?: ComponentChildren // shown beside the curves
   children?: ComponentChildren // shown below the curves
 }
 
 // Figures has the filter and all views of the trials. The curves are beside the summary, so a long summary cannot push them off the first screen.
-export function Figures({ model, important, running, alive, scatter = true, summary, children }: FiguresProps) {
+export function Figures({ model, important, running, alive, warnings = [], scatter = true, summary, children }: FiguresProps) {
   const metrics = model.metrics.map((m) => m.label)
   const { judged, measured } = model
   const heat = judged && model.rows > 2 && (!model.budget || model.counts[Kind.finished]! > 2) && model.axes.filter((p) => p.label !== 'seed').length > 1
@@ -229,6 +232,7 @@ export function Figures({ model, important, running, alive, scatter = true, summ
   return (
     <>
       <Filter model={model} />
+      <ResultWarnings warnings={warnings} />
       <div class="answer overview">
         {summary}
         {(running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}

@@ -1,7 +1,7 @@
 // The page of several sweeps: the best trial of each, and the views of all their trials together.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Home, type Sweep, type SweepDetails, get, mayChange, sweepPath, trialPath } from './api'
+import { type Home, type Sweep, type SweepDetails, type Warning, get, mayChange, sweepPath, trialPath } from './api'
 import { restore } from './filter'
 import { nameOf } from './column'
 import { take } from './labels'
@@ -11,11 +11,13 @@ import { Model } from './model'
 import { Pace } from './pace'
 import { Page, Problem, Progress, SweepState, useChanges } from './parts'
 import { Figures } from './sweep'
+import { ResultWarnings } from './warnings'
 
 const every = 5000 // milliseconds between the requests for new points while a trial runs
 
 export function SweepsPage({ names }: { names: string }) {
   const [sweeps, setSweeps] = useState<Sweep[]>([])
+  const [warnings, setWarnings] = useState<Warning[]>([])
   const [model, setModel] = useState<Model | null>(null)
   const [error, setError] = useState('')
   const reload = useRef<Pace | null>(null)
@@ -32,6 +34,7 @@ export function SweepsPage({ names }: { names: string }) {
         restore(m)
         if (gone) return
         setSweeps(list)
+        setWarnings(list.flatMap((s) => s.warnings.map((w) => ({ ...w, message: `${s.name}: ${w.message}` }))))
         setModel(m)
       })
       .catch((e: Error) => setError(e.message))
@@ -62,6 +65,7 @@ export function SweepsPage({ names }: { names: string }) {
   return (
     <Page path={path} live={live}>
       {error && <Problem error={error} />}
+      <ResultWarnings warnings={warnings} />
       {model ? <Together model={model} sweeps={sweeps} alive={live.link === 'live'} running={running} /> : !error && <p class="empty">Loading…</p>}
     </Page>
   )

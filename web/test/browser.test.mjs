@@ -417,6 +417,33 @@ test('an open question closes when it no longer applies, and does not become ano
   await button('Drain').waitFor()
 })
 
+test('a warning that affects the results is above the best configuration and the leaderboard', async () => {
+  const work = folder()
+  const home = join(work, 'home')
+  // Each trial continues from the file that the previous one wrote.
+  writeFileSync(join(work, 'train.sh'), 'cat checkpoint.pt 2>/dev/null\necho saved $1 >checkpoint.pt\necho step=1 loss=9\necho step=2 loss=$1\n')
+  writeFileSync(join(work, 'shared.yaml'), `name: shared
+method: grid
+metric: {name: loss, goal: minimize}
+program: train.sh
+command: [sh, "\${program}", "\${x}"]
+parameters: {x: {values: [3, 1, 2]}}
+`)
+  run(['run', join(work, 'shared.yaml'), '--slots', '1', '--home', home], {}, work)
+  const other = await serve(home, 0)
+  const tab = await page.context().newPage()
+  try {
+    const warnings = tab.getByRole('region', { name: 'Warnings about the results' }).filter({ hasText: 'checkpoint.pt' })
+    await tab.goto(new URL('/sweep/shared', other.address).href)
+    const [above, below] = [await warnings.boundingBox(), await tab.getByRole('region', { name: 'Leaderboard' }).boundingBox()]
+    assert.ok(above.y < below.y)
+    assert.doesNotMatch(await tab.locator('section.status').innerText(), /checkpoint\.pt/)
+  } finally {
+    await tab.close()
+    await other.stop()
+  }
+})
+
 test('a page whose coordinator has gone says so, and comes back by itself with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
   await until('the trials', async () => (await count()) === '24 trials')

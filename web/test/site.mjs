@@ -54,8 +54,8 @@ export function start(args, env = {}) {
 }
 
 // run runs a verb to its end.
-export function run(args, env = {}) {
-  const r = spawnSync(swath, args, { env: { ...process.env, ...env }, encoding: 'utf8' })
+export function run(args, env = {}, cwd = undefined) {
+  const r = spawnSync(swath, args, { cwd, env: { ...process.env, ...env }, encoding: 'utf8' })
   if (r.status !== 0) throw new Error(`swath ${args.join(' ')}: exit code ${r.status}: ${r.stderr}`)
   return r.stdout
 }
