@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,7 +17,8 @@ import (
 type errorEvent struct {
 	Event string `json:"event"`
 	app.Message
-	ExitCode int `json:"exit_code"`
+	Parameters []string `json:"parameters,omitempty"` // those that a grid cannot enumerate
+	ExitCode   int      `json:"exit_code"`
 }
 
 // reportError prints an error on standard error and, with --json, also on standard output.
@@ -24,20 +26,41 @@ func (a *invocation) reportError(err error, code int) {
 	text, message := a.formatError(err)
 	fmt.Fprintln(a.Stderr, text)
 	if a.JSON {
-		_ = a.PrintJSON(errorEvent{"error", message, code}) // standard error has the message
+		event := errorEvent{Event: "error", Message: message, ExitCode: code}
+		event.Kind, event.Parameters = errorKind(err)
+		_ = a.PrintJSON(event) // standard error has the message
 	}
+}
+
+// errorKind returns the kind of an error, if it has one, and the parameters that it is about. Of several errors in a sweep file,
+// the first with a kind counts.
+func errorKind(err error) (kind string, parameters []string) {
+	if e := (*app.KindError)(nil); errors.As(err, &e) {
+		return e.Kind, nil
+	}
+	for _, e := range fileErrors(err) {
+		if kind = cmp.Or(kind, e.Kind); e.Kind == kind && e.Parameter != "" {
+			parameters = append(parameters, e.Parameter)
+		}
+	}
+	return kind, parameters
+}
+
+// fileErrors returns the errors in a sweep file that err wraps.
+func fileErrors(err error) spec.FileErrors {
+	var all spec.FileErrors
+	var one *spec.FileError
+	if !errors.As(err, &all) && errors.As(err, &one) {
+		return spec.FileErrors{one}
+	}
+	return all
 }
 
 // formatError formats an error as an "error:" line, followed by "hint:" lines. An error in a sweep file starts with file:line:column,
 // so that editors find the place, and quotes the line of the file.
 func (a *invocation) formatError(err error) (text string, message app.Message) {
-	var all spec.FileErrors
-	var one *spec.FileError
-	switch {
-	case errors.As(err, &all):
-	case errors.As(err, &one):
-		all = spec.FileErrors{one}
-	default:
+	all := fileErrors(err)
+	if len(all) == 0 {
 		text = a.WithConnFlags(strings.ReplaceAll(tabular.Clean(console.OneLine(err)), "; hint: ", "\nhint: "))
 		return "error: " + text, app.ParseMessage(text)
 	}

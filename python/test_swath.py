@@ -665,6 +665,15 @@ if __name__ == "__main__":
 """
 
 
+SHARES_A_FILE = """
+import json, os, sys
+x = int(sys.argv[1].removeprefix("--x="))
+w = json.load(open("checkpoint.pt")) if os.path.exists("checkpoint.pt") else 0
+print(f"step=1 loss={w + x}")
+json.dump(w + x, open("checkpoint.pt", "w"))
+"""
+
+
 class Notebook(InDirectory):
     """What a user needs before and after a sweep."""
 
@@ -684,6 +693,23 @@ class Notebook(InDirectory):
         Path("tune.py").write_text(MODELS)
         done = subprocess.run([sys.executable, "tune.py"], capture_output=True, text=True)
         self.assertEqual("[1, 4] 1 True\n", done.stdout, done.stderr)
+
+    def test_result_warnings_are_issued_once(self):
+        Path("train.py").write_text(SHARES_A_FILE)
+        with contextlib.redirect_stderr(io.StringIO()):
+            s = swath.run("train.py", {"x": [1, 2, 3]}, metric="loss", goal="minimize", slots=1, home=self.home)
+        self.assertEqual([("shared", "results")], list({(w["kind"], w["level"]) for w in s.warnings}))
+        for rank in (lambda s: s.best, lambda s: s.best_trials, lambda s: s.results(), lambda s: s.series()):
+            s = swath.sweep("train", home=self.home)
+            with contextlib.redirect_stderr(io.StringIO()) as shown:
+                with self.assertWarnsRegex(UserWarning, "checkpoint.pt") as caught:
+                    rank(s)
+                with warnings.catch_warnings():
+                    warnings.simplefilter("error")
+                    self.assertNotIn("warnings", s.results()[-1])
+                    self.assertEqual([], s.results(where="x > 3"))
+            self.assertEqual(__file__, caught.filename)
+            self.assertNotIn("checkpoint.pt", shown.getvalue())
 
     def test_a_failure_shows_its_traceback(self):
         def train(x):

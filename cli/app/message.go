@@ -12,14 +12,25 @@ import (
 
 	"swath/cli/console"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // Message is a warning or an error in JSON output.
 type Message struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`
-	Kind    string `json:"kind,omitempty"` // stable, unlike the text; empty if the message has none
+	Kind    string `json:"kind,omitempty"`  // stable, unlike the text; empty if the message has none
+	Level   string `json:"level,omitempty"` // of a warning about a sweep
 }
+
+// KindError is an error with a stable kind, which the error event of --json has.
+type KindError struct {
+	Kind string
+	Err  error
+}
+
+func (e *KindError) Error() string { return e.Err.Error() }
+func (e *KindError) Unwrap() error { return e.Err }
 
 // ParseMessage splits a text of the form "problem\nhint: fix", or its one-line form.
 func ParseMessage(text string) Message {
@@ -39,21 +50,26 @@ type warnings struct {
 var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 
 // Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
-func (a *App) Note(format string, args ...any) { a.print("", fmt.Sprintf(format, args...)) }
+func (a *App) Note(format string, args ...any) { a.print("", "", fmt.Sprintf(format, args...)) }
 
 // Warning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
 func (a *App) Warning(prefix string, w sweeps.Warning) {
-	a.print(string(w.Kind), "warning: "+prefix+w.String())
+	a.print(string(w.Kind), w.Kind.Level().String(), "warning: "+prefix+w.String())
+}
+
+// FileWarning prints a warning about a place in the sweep file, and adds its kind to the JSON output.
+func (a *App) FileWarning(w *spec.FileError) {
+	a.print(w.Kind, "", a.ErrorPosition(w)+": warning: "+w.Message)
 }
 
 // WarningMessage returns the JSON form of a warning about a sweep.
 func (a *App) WarningMessage(w sweeps.Warning) Message {
 	m := ParseMessage(a.WithConnFlags(w.String()))
-	m.Kind = string(w.Kind)
+	m.Kind, m.Level = string(w.Kind), w.Kind.Level().String()
 	return m
 }
 
-func (a *App) print(kind, text string) {
+func (a *App) print(kind, level, text string) {
 	text = console.Sanitize(a.WithConnFlags(sweeps.MessageLines(text)))
 	fmt.Fprintln(a.Stderr, text)
 	if !a.JSON {
@@ -68,7 +84,7 @@ func (a *App) print(kind, text string) {
 		return
 	}
 	m := ParseMessage(warningLabel.ReplaceAllString(text, "$1"))
-	if m.Kind = kind; a.warnings.stream != nil {
+	if m.Kind, m.Level = kind, level; a.warnings.stream != nil {
 		a.warnings.stream(m)
 	} else {
 		a.warnings.pending = append(a.warnings.pending, m)

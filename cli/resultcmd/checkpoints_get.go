@@ -25,6 +25,12 @@ import (
 	"swath/worker/upload"
 )
 
+// The kinds of errors of `swath checkpoints get`.
+const (
+	kindNoCheckpoint = "no-checkpoint"
+	kindNotUploaded  = "checkpoint-not-uploaded"
+)
+
 // checkpointsGetOptions are the flags of `swath checkpoints get`.
 type checkpointsGetOptions struct {
 	out    string
@@ -137,7 +143,7 @@ func (a *commands) copyUnsent(ctx context.Context, t *sweeps.Trial, u sweeps.Uns
 		if hasEarlier {
 			hint += "; --stored downloads an earlier checkpoint"
 		}
-		return fmt.Errorf("%w: %s\nhint: %s", sweeps.ErrNotFound, u.Describe(), hint)
+		return &app.KindError{Kind: kindNotUploaded, Err: fmt.Errorf("%w: %s\nhint: %s", sweeps.ErrNotFound, u.Describe(), hint)}
 	}
 	if err := fillDirectory(out, func(dir string) error { return upload.CopyUnsent(ctx, u, dir) }); err != nil {
 		return err
@@ -182,19 +188,20 @@ func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.List
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
 func errNoCheckpoint(name string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLast bool) error {
+	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}; `swath artifacts get` fetches ${artifacts}"
 	switch {
 	case hasLast:
 		hint = "without --best, the command fetches the trial's last checkpoint; --best needs `checkpoints: {keep_best: N}` in the sweep file"
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
-		hint = t.Outcome.Hint.Text
+		kind, hint = kindNotUploaded, t.Outcome.Hint.Text
 	case len(unsent) > 0:
-		hint = unsent[0].Describe()
+		kind, hint = kindNotUploaded, unsent[0].Describe()
 	case len(t.Checkpoints) > 0:
 		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
 			"`swath rerun` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs"
 	}
-	return fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)
+	return &app.KindError{Kind: kind, Err: fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)}
 }
 
 // fillDirectory calls fill to write files into the directory out, which must be empty or new. The files get their names in out only

@@ -52,6 +52,7 @@ type Options struct {
 	set     []string
 	strict  bool
 	call    string
+	muted   []string // kinds of warnings
 }
 
 // AddFlags adds the options to a command's flags.
@@ -61,7 +62,8 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&opt.set, "set", nil, "fix a parameter with `NAME=VALUE`, overriding the sweep file; may be repeated")
 	f.BoolVar(&opt.strict, "strict", false, "treat warnings about the sweep file as errors")
 	f.StringVar(&opt.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
-	_ = f.MarkHidden("call") // it exists
+	f.StringSliceVar(&opt.muted, "mute", nil, "kinds of warnings that do not apply to a file that a program wrote")
+	_, _ = f.MarkHidden("call"), f.MarkHidden("mute") // they exist
 }
 
 // OneFileArg returns an error unless there is exactly one argument, the sweep file.
@@ -144,7 +146,9 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		return nil, warnings
 	}
 	for _, w := range warnings {
-		a.Note("%s: warning: %s", a.ErrorPosition(w), w.Message)
+		if !slices.Contains(opt.muted, w.Kind) {
+			a.FileWarning(w)
+		}
 	}
 	if err != nil {
 		if config.IsConfigFile(source) {

@@ -61,7 +61,7 @@ class Call:
         self.spec: dict[str, Any] = {}
         self.choices: _choices.Table = {}
         self.folder: str | None = None  # of a function that is copied to workers
-        self._noise = [r"warning: \W?metric\W? appears twice"]  # swath appends the key when it infers the goal
+        self._muted = ["duplicate-key"]  # kinds of warnings; swath appends the key metric when it infers the goal
         keys = _without_aliases(keys)
         self.slots = max(keys.pop("slots", 0), 0)  # Optuna's n_jobs=-1 is swath's default
         if not isinstance(what, Mapping) and not callable(what) and parameters is None:
@@ -166,19 +166,20 @@ class Call:
         if len(goals) == 1 and "early_terminate" not in spec and not spec.get("settle"):  # it needs complete runs
             repeated = settings["repetitions"] != 1  # the guard prunes whole configurations, and not unlucky seeds
             spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
-            self._noise.append("warning: early_terminate compares")  # the objective may not prune at all
+            self._muted.append("partial-pruning")  # the objective may not prune at all
         return settings
 
     @property
     def flags(self) -> list[str]:
-        """The flag that tells what messages name in place of the sweep file, if the user has not written one."""
+        """The flags that adapt messages to this call, if the user has not written a sweep file."""
         if self.file != "-":
             return []
         if callable(self._what):
             given = getattr(self._what, "__name__", type(self._what).__name__)
         else:
             given = "{…}" if isinstance(self._what, Mapping) else repr(os.fspath(self._what))
-        return [f"--call=swath.{self._verb}({given}, …)"]
+        muted = [] if isinstance(self._what, Mapping) else self._muted
+        return [f"--call=swath.{self._verb}({given}, …)", *(f"--mute={kind}" for kind in muted)]
 
     @property
     def source(self) -> str:
@@ -194,20 +195,17 @@ class Call:
         """Make a message of the command line speak of this call's arguments."""
         if self.file != "-" or isinstance(self._what, Mapping):
             return text
-        text = re.sub(f"(?m)^.*({'|'.join(self._noise)}).*\n(hint: .*\n)*", "", text)
         for pattern, replacement in WORDS[: None if callable(self._what) else -1]:
             text = re.sub(pattern, replacement, text)
         return text
 
-    def error(self, message: str) -> Error:
-        """Return the exception for an error of the command line."""
+    def error(self, error: Error) -> Error:
+        """Return an error of the command line in terms of this call's arguments."""
         from ._state import continuous_range
 
-        pattern = r"Parameter (\S+) is a disallowed type with grid|grid search cannot enumerate.* of \W?([\w.-]+)"
-        names = [a or b for a, b in re.findall(pattern, message)]
-        return Error(
-            continuous_range(names) if names and self.file == "-" and self._implicit_grid else self.reword(message)
-        )
+        if error._event.get("kind") == "grid-range" and self.file == "-" and self._implicit_grid:
+            return Error(continuous_range(error._event["parameters"]))
+        return Error(self.reword(str(error)))
 
 
 def _plain(value: Any) -> Any:

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
 import sys
 import sysconfig
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 
 class Error(RuntimeError):
     """Raised when a swath command fails. The message is the command's error message."""
+
+    _event: Mapping[str, Any] = {}  # the error event of --json, whose kind is stable, unlike the message
 
 
 def find() -> str:
@@ -42,7 +46,12 @@ def answer(args: Sequence[str], text: str = "", folder: str | None = None) -> tu
         [find(), *args], capture_output=True, encoding="utf-8", input=text, cwd=folder, env=environment(), check=False
     )
     if done.returncode != 0:
-        raise Error(complaint(done.stderr, done.returncode))
+        last = done.stdout.rstrip("\n").rpartition("\n")[2]
+        try:
+            event = json.loads(last) if "--json" in args else {}
+        except ValueError:  # the program was killed
+            event = {}
+        raise failure(done.stderr, done.returncode, event)
     return done.stdout, done.stderr
 
 
@@ -55,6 +64,8 @@ def environment() -> dict[str, str]:
     return {**os.environ, **active, "PATH": search}
 
 
-def complaint(notes: str, code: int) -> str:
-    """Return what the program said before it ended with an error."""
-    return notes.strip().removeprefix("swath: ").removeprefix("error: ") or f"swath ended with exit code {code}"
+def failure(notes: str, code: int, event: Mapping[str, Any]) -> Error:
+    """Return the exception for a failed command, from its standard error, its exit code and its error event."""
+    error = Error(notes.strip().removeprefix("swath: ").removeprefix("error: ") or f"swath ended with exit code {code}")
+    error._event = event
+    return error

@@ -14,7 +14,16 @@ type FileError struct {
 	File         string
 	Line, Column int    // from 1
 	Message      string // one line; see [sweeps.MessageLines]
+	Kind         string // stable, for the errors and warnings that programs must recognize; otherwise empty
+	Parameter    string // the parameter that a [KindGridRange] error is about
 }
+
+// The kinds of errors and warnings in a sweep file.
+const (
+	KindDuplicateKey   = "duplicate-key"   // a mapping has a key twice
+	KindPartialPruning = "partial-pruning" // early stopping ignores a goal or a metric constraint
+	KindGridRange      = "grid-range"      // a grid cannot enumerate a parameter
+)
 
 // newFileError makes an error whose message is one line, even if a text from the file has several.
 func newFileError(file string, at place, format string, args ...any) *FileError {

@@ -70,6 +70,12 @@ func (d *decoder) warnf(n *yaml.Node, format string, args ...any) {
 	d.warned = append(d.warned, newFileError(d.file, placeOf(n), format, args...))
 }
 
+// warnAs is warnf for a warning with a kind.
+func (d *decoder) warnAs(kind string, n *yaml.Node, format string, args ...any) {
+	d.warnf(n, format, args...)
+	d.warned[len(d.warned)-1].Kind = kind
+}
+
 func (d *decoder) refusef(n *yaml.Node, format string, args ...any) {
 	d.refused = append(d.refused, newFileError(d.file, placeOf(n), format, args...))
 }
@@ -257,7 +263,7 @@ func (d *decoder) entries(n *yaml.Node, what string) (out []entry, ok bool) {
 		}
 		e := entry{key: key, at: k, value: v}
 		if j, dup := index[key]; dup {
-			d.warnf(k, "%q appears twice, here and on line %d; the value here is used", key, out[j].at.Line)
+			d.warnAs(KindDuplicateKey, k, "%q appears twice, here and on line %d; the value here is used", key, out[j].at.Line)
 			out[j] = e
 			continue
 		}

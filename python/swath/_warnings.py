@@ -1,0 +1,67 @@
+"""Runs queries, and turns the warnings that affect their results into Python warnings."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextvars import ContextVar
+from typing import Any
+
+from ._call import warn
+from ._program import answer
+
+Message = Mapping[str, str]
+
+# A Sweep queries through public functions such as `results`, whose signatures have no place for this.
+_shown: ContextVar[set[str]] = ContextVar("shown")
+
+
+@contextlib.contextmanager
+def once(shown: set[str]) -> Iterator[None]:
+    """Within the block, skip the kinds of warnings in `shown`, and add those that are issued."""
+    token = _shown.set(shown)
+    try:
+        yield
+    finally:
+        _shown.reset(token)
+
+
+def text(message: Message) -> str:
+    """Return a message with its hints, as the command line prints it."""
+    return "\nhint: ".join([message["message"], *message.get("hint", "").splitlines()])
+
+
+def show(messages: Sequence[Message]) -> None:
+    """Issue the warnings that affect results."""
+    shown = _shown.get(set())
+    # By kind, because the text changes as more trials are affected.
+    for message in [m for m in messages if _affects_results(m) and m["kind"] not in shown]:
+        warn(text(message))  # first, so that a filter that raises an exception does so on every call
+        shown.add(message["kind"])
+
+
+def query(verb: str, args: Sequence[str]) -> list[dict[str, Any]]:
+    """Return the rows of a query. Issue the warnings that affect them, and print other messages on standard error."""
+    printed, notes = answer([verb, "--json", *args])
+    rows = [json.loads(line) for line in printed.split("\n") if line]  # splitlines would also split within strings
+    messages: list[Message] = []
+    while rows and rows[-1].get("event") in ("warning", "note") and "message" in rows[-1]:
+        messages.insert(0, rows.pop())
+    for key in ("warnings", "notes"):
+        if rows and _is_messages(rows[-1].get(key)):  # otherwise, it is a column
+            messages += rows[-1].pop(key)
+    for message in filter(_affects_results, messages):  # standard error has a copy
+        notes = notes.replace(f"warning: {text(message)}\n", "", 1)
+    sys.stderr.write(notes)
+    show(messages)
+    return rows
+
+
+def _affects_results(message: Message) -> bool:
+    return message.get("level") == "results"
+
+
+def _is_messages(value: Any) -> bool:
+    return isinstance(value, list) and bool(value) and all(isinstance(m, dict) and "message" in m for m in value)
