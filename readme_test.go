@@ -35,8 +35,8 @@ import (
 //	yaml         planned as a sweep file
 //	yaml part    not checked
 //
-// A block whose fence ends in title="NAME" is saved as the file NAME for the page's later commands. A Python block with a
-// title is not run by itself.
+// A block whose fence ends in title="NAME" is saved as the file NAME for the page's later commands. A Python block with a title is not run
+// automatically.
 
 // page is a page of the manual.
 type page struct {
@@ -127,7 +127,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// swathBinary links or copies the test binary to a temporary folder under the name swath.
+// swathBinary links or copies the test binary to a temporary directory under the name swath.
 func swathBinary(t *testing.T) string {
 	t.Helper()
 	testutil.E2E(t)
@@ -142,7 +142,7 @@ func swathBinary(t *testing.T) string {
 	if os.Link(this, binary) == nil {
 		return binary
 	}
-	b, err := os.ReadFile(this) // a link fails if the folder is on another disk
+	b, err := os.ReadFile(this) // a link fails if the directory is on another disk
 	if err == nil {
 		err = os.WriteFile(binary, b, 0o755)
 	}
@@ -412,7 +412,7 @@ func anyOnPath(names ...string) bool {
 
 var flagOfLine = regexp.MustCompile(`(^|\s)(--[a-z][a-z0-9-]*)`)
 
-// testManualFlags checks that the program's help has the verb and the flags of every command.
+// testManualFlags checks that swath's help lists the command and the flags of every command line.
 func testManualFlags(t *testing.T, blocks []block) {
 	helps := map[string]string{}
 	help := func(verb []string) string {

@@ -12,8 +12,8 @@ import (
 	"swath/sweeps"
 )
 
-// People returns what each person uses now, and used in a span of days; see sweeps.FirstDay. If no coordinator runs on the
-// home, nobody uses anything now.
+// People returns each user's current usage and usage over a span of days; see sweeps.FirstDay. If no coordinator runs on the
+// home, current usage is zero.
 func (c *Coordinator) People(ctx context.Context, span string) ([]sweeps.PersonUsage, error) {
 	now := c.cfg.Now()
 	first, err := sweeps.FirstDay(span, now)

@@ -30,11 +30,11 @@ func personOf(ctx context.Context) string {
 
 type ownKey struct{}
 
-// OnlyOwn returns a context for calls that change only the person's own sweeps. For the sweep of another person they return
+// OnlyOwn returns a context for calls that change only the user's own sweeps. For the sweep of another user they return
 // ErrNotOwner, and change nothing.
 func OnlyOwn(ctx context.Context) context.Context { return context.WithValue(ctx, ownKey{}, true) }
 
-// personal returns the request with the person of the context.
+// personal returns the request with the user of the context.
 func (r request) personal(ctx context.Context) request {
 	r.by, r.onlyOwn = personOf(ctx), ctx.Value(ownKey{}) != nil
 	r.reply = make(chan error, 1)

@@ -19,7 +19,7 @@ type backedUp struct {
 	since    time.Time // of the first of them
 }
 
-// BackedUp records how a regular backup into a folder went. It returns how many failed in a row, with this one or before it.
+// BackedUp records how a regular backup into a directory went. It returns how many failed in a row, with this one or before it.
 func (c *Coordinator) BackedUp(ctx context.Context, folder string, err error) (failures int) {
 	failed := ""
 	if err != nil {
@@ -57,7 +57,7 @@ func (c *Coordinator) LastBackup() (at time.Time, failing bool) {
 	return b.last, b.failures > 0
 }
 
-// Notes says what the operator of the coordinator should mend.
+// Notes lists what the coordinator's operator should fix.
 func (c *Coordinator) Notes() (notes []string) {
 	b := &c.backedUp
 	b.mu.Lock()

@@ -18,8 +18,8 @@ import (
 type blobs struct {
 	store BlobStore // nil if no blobs are kept
 	quota Quota
-	// keeps is how many checkpoints each finished trial keeps once its sweep has ended. Until then the finished trials
-	// of a sweep that promotes keep at least one, because another trial may go on from it.
+	// keeps is how many checkpoints each finished trial keeps once its sweep has ended. Until then the finished trials of
+	// a sweep that promotes keep at least one, because another trial may continue from it.
 	keeps func(*sweeps.Sweep) int
 
 	mu      sync.Mutex
@@ -47,7 +47,7 @@ type owner = sweeps.TrialKey
 
 const (
 	ownsBest = -1 - iota // the sweep's best checkpoints
-	ownsData             // the data that its trials need, and the copy of its program's folder
+	ownsData             // the data that its trials need, and the copy of its program's directory
 )
 
 // owned are the blobs that an owner names.
@@ -141,7 +141,7 @@ func (k *blobs) setTrial(t *sweeps.Trial) (dropped []string) {
 	return k.set(t.TrialKey, o)
 }
 
-// settle releases the checkpoints that the finished trials of an ended sweep kept for other trials to go on from. It
+// settle releases the checkpoints that the finished trials of an ended sweep kept for other trials to continue from. It
 // returns the digests that no owner names any more. The caller holds mu.
 func (k *blobs) settle(sw *sweeps.Sweep) (dropped []string) {
 	keep := -1

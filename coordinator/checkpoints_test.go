@@ -203,7 +203,7 @@ func TestLastAndBestAreKept(t *testing.T) {
 	})
 }
 
-// A trial that has broken a limit on results is not among the best, whatever the objective was at its checkpoint.
+// A trial that has violated a metric constraint is not among the best, whatever the objective was at its checkpoint.
 func TestBrokenLimitIsNotKeptAsBest(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 2)
@@ -395,7 +395,7 @@ func TestTrialsGoOnFromEachOther(t *testing.T) {
 		m.wantSaid("forget s/0#1, start s/1#1 from step 80")
 		w.want("s", sweeps.SweepRunning, "0 finished 1, 1 running 1 on a")
 		w.wantKept("s", "0 at 80, 1 at 80")
-		// It fails before it wrote one of its own: the next goes on from the last there is.
+		// It fails before writing its own checkpoint: the next attempt resumes from the latest existing one.
 		m.run(at("s", 1, 1), sweeps.ClassExit)
 		m.wantSaid("forget s/1#1, start s/2#1 from step 80")
 		m.run(at("s", 2, 1), sweeps.ClassOK)

@@ -307,8 +307,8 @@ func (w *world) rewrite(files map[sweeps.SweepID][]byte) {
 	}
 }
 
-// A sweep whose file this version does not understand rests: what runs of it goes on, its end is
-// recorded, and with a version that does the rest goes on.
+// A sweep whose file this version cannot parse is dormant: its running trials continue and their results are
+// recorded. The remaining trials run under a version that can parse it.
 func TestSweepFileThatIsNotUnderstood(t *testing.T) {
 	begun := func(w *world) (files map[sweeps.SweepID][]byte) {
 		chain := w.submit("c", 2, "continue: x")

@@ -551,7 +551,7 @@ func TestPointsAreCountedOnce(t *testing.T) {
 	})
 }
 
-// Signs of life keep a lease for ever, silence ends it.
+// Heartbeats renew a lease indefinitely; silence ends it.
 func TestLease(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.submit("s", 1, "")
@@ -575,9 +575,9 @@ func TestLease(t *testing.T) {
 	})
 }
 
-// A worker that was cut off for longer than its lease goes on with what nobody else began, and what
-// its last connection still said does not come between: neither where it is heard in the same turn
-// as the new one, nor where it is heard in the turn before.
+// A worker that was disconnected for longer than its lease continues the trials that no other worker started. Late
+// messages from its previous connection do not interfere, whether they arrive in the same turn as the new connection
+// or the turn before.
 func TestCutOffWorkerGoesOn(t *testing.T) {
 	for _, dialled := range []time.Duration{600 * time.Millisecond, 1500 * time.Millisecond} {
 		t.Run(dialled.String(), func(t *testing.T) {
@@ -635,8 +635,8 @@ func TestLeaseOutlastsAStall(t *testing.T) {
 	})
 }
 
-// A disk that takes no points, or no output, keeps the coordinator from reading what the worker
-// says, signs of life among it. It does not cost the worker its trials; its end does.
+// A disk that blocks writes of points or output keeps the coordinator from reading the worker's messages, including
+// heartbeats. The worker does not lose its trials because of that, only when it terminates.
 func TestLeaseOutlastsAStuckPointOrLogStore(t *testing.T) {
 	stuck := 4 * lease
 	for _, what := range []string{"points", "output", "the end"} {
@@ -711,8 +711,8 @@ func TestBadWorkers(t *testing.T) {
 	})
 }
 
-// The second of two agents that have the same identity is refused, and the first one's session
-// goes on. One that has the place of the first is let in.
+// The second of two agents that have the same identity is refused, and the first one's session continues. An agent
+// with the same Place as the first is accepted.
 func TestASecondAgentOfAWorkerIsRefused(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.submit("s", 1, "")

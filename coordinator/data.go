@@ -17,7 +17,8 @@ import (
 // with the same data share them. They stay as long as one of the sweeps is recorded. If the disk is full, the data of sweeps that
 // have ended may be evicted. The pieces of data that is on the coordinator's own machine stay where they are. Data has no quota: it is as large as it is, and the submitter is told before it is uploaded.
 
-// withProgram adds the copy of a program's folder to the data of a sweep. The copy is an archive in pieces, or from released versions one blob.
+// withProgram adds the copy of a program's directory to the data of a sweep. The copy is an archive in chunks, or from released versions
+// one blob.
 func withProgram(data []sweeps.Data, code sweeps.Code) []sweeps.Data {
 	return append(slices.Clip(data), sweeps.Data{Path: "of the code snapshot", Digest: cmp.Or(code.Pieces, code.Digest)})
 }
@@ -125,7 +126,7 @@ func (c *Coordinator) dropAbandoned() {
 	}
 }
 
-// source is a folder on this machine from which data is read.
+// source is a directory on this machine from which data is read.
 type source struct {
 	manifest *chunk.Manifest
 	folder   string
@@ -170,7 +171,7 @@ func blobsOf(manifest string, m *chunk.Manifest) []string {
 	return list
 }
 
-// checkData returns an error if data of a sweep, or the copy of its program's folder, has not arrived.
+// checkData returns an error if data of a sweep, or the copy of its program's directory, has not arrived.
 func (c *Coordinator) checkData(id sweeps.SweepID, data []sweeps.Data, code sweeps.Code) error {
 	for _, d := range withProgram(data, code) {
 		if d.Digest == "" {

@@ -15,7 +15,7 @@ import (
 	"swath/sweeps"
 )
 
-// faces is a folder of data, with its description.
+// faces is a directory of data, with its description.
 type faces struct {
 	sweeps.Data
 	dir      string
@@ -111,7 +111,8 @@ func TestDataStaysWithItsSweeps(t *testing.T) {
 	})
 }
 
-// A program's folder is an archive in pieces. Workers of released versions read it as a whole, and clients of released versions send it so.
+// A program's directory is an archive in chunks. Workers of released versions read it as a whole, and clients of released versions send it
+// that way.
 func TestProgramsOfReleasedVersions(t *testing.T) {
 	f := newFaces(t, "x", "y")
 	var whole []byte

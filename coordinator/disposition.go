@@ -9,7 +9,7 @@ import (
 	"swath/sweeps"
 )
 
-// This file applies the retention rule to the checkpoints that are only on workers. If in doubt, a directory is kept.
+// This file applies the retention rule to the checkpoints that are only on workers. When uncertain, a directory is kept.
 
 // judgedUnsent is an unsent checkpoint with its disposition.
 type judgedUnsent struct {

@@ -42,7 +42,7 @@ func TestEdit(t *testing.T) {
 		m.exit(at("s", 4, 1), sweeps.ClassOK)
 		w.want("s", sweeps.SweepFinished, "0 finished 1 loss 0.5, 1 finished 1 loss 0.4, 4 finished 1 loss 0.7")
 
-		// One that has ended goes on, unless it needs no more trials.
+		// A sweep that has ended resumes, unless it needs no more trials.
 		target := func(value string) string { return "timeout: 1h\nmetric: {name: loss, target: " + value + "}" }
 		source := func(n int, value string) []byte {
 			return []byte(strings.Replace(string(submission("s", n, target(value)).Source), "metric: {name: loss}\n", "", 1))

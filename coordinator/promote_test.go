@@ -67,7 +67,7 @@ func promotions(t *testing.T, method string, restart func(trial int) bool) (tria
 	return trials
 }
 
-// wantFollowers wants each trial from which another one went on to say so.
+// wantFollowers checks that each trial that another one continued from reports that.
 func (w *world) wantFollowers(sweep string) {
 	w.Helper()
 	followed := 0
@@ -86,7 +86,7 @@ func (w *world) wantFollowers(sweep string) {
 	}
 }
 
-// A coordinator that is killed at any moment goes on with the same search.
+// A coordinator that is killed at any moment resumes the same search.
 func TestPromotionsGoOnAfterARestart(t *testing.T) {
 	for _, method := range []string{"asha", "hyperband", "pbt"} {
 		want := promotions(t, method, func(int) bool { return false })
@@ -114,8 +114,8 @@ func TestJudgeAfterAnUnreadableStore(t *testing.T) {
 	})
 }
 
-// A trial whose program goes on from a folder of its own is judged by its whole curve, also by a coordinator that
-// began in between.
+// A trial whose program resumes from its own directory is judged by its whole curve, even by a coordinator that
+// started in between.
 func TestJudgeKnowsTheAttemptBefore(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		bubble(t, func(w *world) {

@@ -147,8 +147,8 @@ func TestReuseWhileTheStoreFails(t *testing.T) {
 	})
 }
 
-// Below the reserve of its disk a coordinator takes no sweep and hands out no trial, and says
-// so; what runs goes on.
+// When free disk space is below the reserve, a coordinator accepts no sweeps, dispatches no trials, and reports that.
+// Running trials continue.
 func TestNoRoom(t *testing.T) {
 	bubble(t, func(w *world) {
 		var full atomic.Value // a string; read by the coordinator

@@ -10,8 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// proposing bounds the proposals that are computed at a time: each takes a processor for up to a
-// second.
+// proposing bounds the proposals that are computed at a time: each takes a CPU for up to a second.
 var proposing = make(chan struct{}, max(1, runtime.NumCPU()/2))
 
 // propose answers a Propose effect of the dispatcher, outside the loop. It computes a trial from the stored trials of

@@ -68,7 +68,7 @@ func (c *Coordinator) keeps(sw *sweeps.Sweep) int {
 }
 
 // unread returns a plan and a policy for a sweep whose file this version does not understand, because another version
-// accepted it. The sweep is dormant until a version that understands the file runs. Its trials on workers go on, and
+// accepted it. The sweep is dormant until a version that understands the file runs. Its trials on workers continue, and
 // their ends are recorded. Failed trials stay pending, because their number of retries is unknown.
 func unread(err error, live []*sweeps.Trial) (dispatch.Plan, dispatch.Policy) {
 	p := dispatch.Policy{Dormant: true, Unread: describeUnread(err), Retention: sweeps.Retention{Last: 1}}

@@ -29,7 +29,7 @@ type Store interface {
 	PutSweepFiles(f sweeps.SweepFiles) error
 	// SweepFiles returns these records, by sweep ID.
 	SweepFiles() ([]sweeps.SweepFiles, error)
-	// People returns what people used from a day on, by day, then person.
+	// People returns per-user usage from a given day on, ordered by day, then user.
 	People(from string) ([]sweeps.PersonDay, error)
 	// AuditLog returns the entries that match, newest first. It returns at most limit entries; 0 means no limit. The store keeps
 	// the latest MaxAuditEntries. match must not call the store.
@@ -90,7 +90,7 @@ type MetricStore interface {
 	//   - Points that are already recorded are skipped.
 	//   - A batch that begins beyond the recorded points is not recorded at all.
 	//   - A point that is Anew replaces all earlier points of its metric.
-	//   - If a metric begins at a higher step than in the attempt before, the trainer resumed by itself. The earlier attempt's points
+	//   - If a metric begins at a higher step than in the attempt before, the trainer resumed on its own. The earlier attempt's points
 	//     below that step then belong to the later attempt's series, too.
 	Append(batches []Batch) (next []int64, err error)
 	// Summaries returns the summary of each of the attempt's metrics; empty, not an

@@ -77,7 +77,7 @@ func (m *trialCache) update(changes dispatch.Changes) {
 		if r == nil {
 			continue
 		}
-		clone := *t // the dispatcher goes on changing its own copy
+		clone := *t // the dispatcher keeps changing its own copy
 		if r.read {
 			r.put(&clone)
 		} else {

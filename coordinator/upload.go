@@ -9,7 +9,7 @@ import (
 	"swath/sweeps"
 )
 
-// Upload is a file that is being uploaded: an attempt's checkpoint from a worker, or a program's folder from a user.
+// Upload is a file that is being uploaded: an attempt's checkpoint from a worker, or a program's directory from a user.
 type Upload struct {
 	c      *Coordinator
 	by     owner
@@ -31,7 +31,7 @@ var ErrRefused = errors.New("checkpoint refused")
 // errArriving says that another upload of the same file is under way.
 var errArriving = fmt.Errorf("%w: the same file is being uploaded on another connection", sweeps.ErrUnavailable)
 
-// overLimit reports whether an attempt has reported a value that breaks a limit on results. An attempt whose limits cannot be
+// overLimit reports whether an attempt has reported a value that violates a metric constraint. An attempt whose limits cannot be
 // read keeps them.
 func (c *Coordinator) overLimit(ref sweeps.AttemptRef) bool {
 	sw, err := c.store.Sweep(string(ref.Sweep))

@@ -15,7 +15,7 @@ import (
 	"swath/internal/fileio"
 )
 
-// TestAnotherMachinesProcess: machines may share the folder. A process of this machine that has the recorded number by chance is
+// TestAnotherMachinesProcess: machines may share the directory. A process of this machine that has the recorded number by chance is
 // left alone.
 func TestAnotherMachinesProcess(t *testing.T) {
 	stranger := exec.Command("sleep", "100")

@@ -31,7 +31,7 @@ var ErrUnreachable = errors.New("no ssh connection to the host")
 // Machine is what ssh found out about a machine.
 type Machine struct {
 	System string // as Go names it: linux/amd64
-	Home   string // the user's folder
+	Home   string // the user's home directory
 	Has    bool   // the program is there
 }
 
@@ -68,7 +68,7 @@ func (s SSH) run(ctx context.Context, host string, stdin io.Reader, line string)
 	return out.String(), nil
 }
 
-// programs is the folder on other machines that has the programs, each named by a digest of its content.
+// programs is the directory on other machines that has the programs, each named by a digest of its content.
 const programs = "$HOME/.swath/bin"
 
 // Program is this program, or another, to be started on other machines.

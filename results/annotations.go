@@ -7,7 +7,7 @@ import (
 	"swath/sweeps/columns"
 )
 
-// The columns of what people noted about trials. Tables show them if some trial has a mark.
+// The columns of user annotations of trials. Tables show them if some trial has a mark.
 var (
 	tagsField = markField(columns.Tags, func(m sweeps.Annotation) string { return strings.Join(m.Tags, " ") })
 	noteField = markField(columns.Note, func(m sweeps.Annotation) string { return m.Note })
@@ -36,7 +36,7 @@ func wordsOf(v value) value {
 	return value{kind: list, ref: items}
 }
 
-// mark reads what people noted about the trial.
+// mark reads the trial's annotations.
 func (r *Row) mark(c Cursor) {
 	r.Tags, r.Note = strings.Fields(tagsField.get(c).str), noteField.get(c).str
 }

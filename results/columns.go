@@ -63,9 +63,9 @@ func ParseColumns(s string, fields Fields) ([]Column, error) {
 	return columns, nil
 }
 
-// DefaultColumns returns the columns that people want to see first: the trial, its state, the parameters and the metrics that
-// vary, with the objective first, and the duration. The best value of the objective has a column if
-// some row has another last value.
+// DefaultColumns returns the columns that users want to see first: the trial, its state, the parameters and the metrics that
+// vary, with the objective first, and the duration. The best value of the objective has a column if some row has another last
+// value.
 func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	var columns []Column
 	add := func(rank int, more ...Column) {

@@ -21,7 +21,7 @@ type Format string
 
 // The formats.
 const (
-	Table    Format = "table"    // aligned and rounded, for people
+	Table    Format = "table"    // aligned and rounded, for display
 	CSV      Format = "csv"      // RFC 4180, full precision
 	JSON     Format = "json"     // one array
 	JSONL    Format = "jsonl"    // one object a line

@@ -12,7 +12,7 @@ type front struct {
 	keys    []sortKey
 	costs   [][]float64
 	lacking int // trials without a number for each key
-	over    int // trials that break a limit on results
+	over    int // trials that violate a metric constraint
 }
 
 // newFront parses the names in Question.Pareto. A metric with a goal counts by its goal. For other numbers less

@@ -86,7 +86,7 @@ func (a *Answer) bestFirst() Order {
 	return o
 }
 
-// Broken lists the limits that the trial breaks, for people.
+// Broken lists the constraints that the trial violates, for display.
 func (r *Row) Broken() string { return "limits broken: " + strings.Join(r.Breaks, ", ") }
 
 // limit says which limits the trial breaks.

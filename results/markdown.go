@@ -45,9 +45,8 @@ func (g *grid) markdown(w *bufio.Writer) error {
 	return w.Flush()
 }
 
-// PlainMarkdown escapes s so that Markdown shows it literally. Characters that are common in names and values,
-// as in learning_rate and [64,32], are escaped only where they would have a meaning, because people read the
-// source, too.
+// PlainMarkdown escapes s so that Markdown shows it literally. Characters that are common in names and values, as in
+// learning_rate and [64,32], are escaped only where they would have a meaning, because users read the source, too.
 func PlainMarkdown(s string) string {
 	if !strings.ContainsAny(s, "\\`*_]<|~$&") {
 		return s

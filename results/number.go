@@ -111,7 +111,7 @@ func fixedFloat(f float64, decimals int) string {
 	return strconv.FormatFloat(f, 'f', decimals, 64)
 }
 
-// humanSeconds prints a duration as people say it: 0.12s, 12.3s, 1m23s, 1h02m, 2d03h.
+// humanSeconds formats a human-readable duration: 0.12s, 12.3s, 1m23s, 1h02m, 2d03h.
 func humanSeconds(s float64) string {
 	d := time.Duration(s * float64(time.Second))
 	switch {

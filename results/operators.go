@@ -347,7 +347,7 @@ func (c *compiler) inLiteral(left node, set any) node {
 	}}
 }
 
-// inRange compiles x in from..to, which is true for whole numbers only.
+// inRange compiles x in from..to, which is true for integers only.
 func (c *compiler) inRange(rng *ast.BinaryNode, left node) (node, error) {
 	from, err := c.compile(rng.Left)
 	if err != nil {

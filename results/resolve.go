@@ -342,7 +342,7 @@ func known(name, ns string, list []string) string {
 	return hint + " (known: " + enumerate(list) + ")"
 }
 
-// enumerate lists names, but not more than people read.
+// enumerate lists names, truncated to a readable number.
 func enumerate(list []string) string {
 	const most = 24
 	if len(list) > most {

@@ -20,7 +20,7 @@ type Row struct {
 	BestStep map[string]int64
 	// Reached is the last step at which the trial reported a metric with a goal.
 	Reached int64
-	// Breaks names the limits on results that the trial breaks; nil if the sweep has none.
+	// Breaks lists the metric constraints that the trial violates; nil if the sweep has none.
 	Breaks []string
 	// Violation says how far it breaks them.
 	Violation float64
@@ -40,7 +40,7 @@ type Row struct {
 	Code string
 	// ReusedFrom is the attempt of another sweep whose result this is, as NAME/INDEX#ATTEMPT; empty for a trial that ran.
 	ReusedFrom string
-	// Tags and Note are what people noted about the trial.
+	// Tags and Note are the trial's user annotations.
 	Tags []string
 	Note string
 	// Sweep is the name of the trial's sweep if there are rows of several sweeps, and empty otherwise.
@@ -130,12 +130,12 @@ func (c Cursor) Row() Row {
 	return r
 }
 
-// Stopped reports whether the trial was stopped early, by a rule or a person. Its values are those of a shorter training.
+// Stopped reports whether the trial was stopped early, by a rule or a user. Its values are those of a shorter training run.
 func (r *Row) Stopped() bool {
 	return r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped
 }
 
-// Discarded reports whether a person discarded the trial's result; see [sweeps.Trial.Discarded].
+// Discarded reports whether a user discarded the trial's result; see [sweeps.Trial.Discarded].
 func (r *Row) Discarded() bool { return sweeps.Discarded(r.State, r.Class, len(r.Metrics)) }
 
 // put puts a parameter into its groups.

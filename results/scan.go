@@ -101,7 +101,7 @@ func comparesNumber(n ast.Node) *span {
 		return nil
 	}
 	from, to := limit, limit    // the numbers that are near the limit; see near
-	if math.Abs(limit) < 1e14 { // beyond that, the range would have other whole numbers
+	if math.Abs(limit) < 1e14 { // beyond that, the range would have other integers
 		from, to = limit-slack*math.Abs(limit), limit+slack*math.Abs(limit)
 	}
 	switch op {

@@ -19,9 +19,9 @@ type Summary struct {
 	Counts  sweeps.Counts
 	Waiting int64 // trials on a worker that have not started
 	Stopped int64 // finished trials that were stopped early
-	// Best is the row with the best finite value of the objective. Only finished trials count, or all trials
-	// while none has finished. In a tie the lower index wins. A row that breaks a limit on results or has diverged is never the best.
-	// Best is nil if no other row has a value.
+	// Best is the row with the best finite value of the objective. Only finished trials count, or all trials while none has finished. In
+	// a tie the lower index wins. A row that violates a metric constraint or has diverged is never the best. Best is nil if no other row
+	// has a value.
 	Best *Row
 	// Nearest is the row that breaks the limits by the least, if none keeps them.
 	Nearest *Row
@@ -43,7 +43,7 @@ type Summary struct {
 	Alike bool
 }
 
-// Broken is a limit on results, or the lack of its metric, with the number of trials that it keeps from being the best.
+// Broken is a metric constraint, or the absence of its metric, with the number of trials that it keeps from being the best.
 type Broken struct {
 	Limit  string
 	Trials int64
@@ -193,7 +193,7 @@ func (r *Row) Result(metric string) (v float64, ok bool) {
 }
 
 // Contends returns the best value of a metric. ok is false if the trial cannot be the best one: the value is no result, or the trial
-// breaks a limit on results.
+// violates a metric constraint.
 func (r *Row) Contends(metric string) (v float64, ok bool) {
 	v, ok = r.Result(metric)
 	return v, ok && r.Violation == 0

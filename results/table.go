@@ -110,7 +110,7 @@ func numeric(values []value) bool {
 	return some
 }
 
-// render prints the values of a column for people.
+// render formats the values of a column for display.
 func render(values []value, h heading) []string {
 	places := -1
 	if h.style == styleMetric {

@@ -14,7 +14,7 @@ type topK struct {
 	k       int
 	list    []ranked
 	scratch []value
-	keeping bool // only trials that keep the limits on results are offered
+	keeping bool // only trials that satisfy the metric constraints are offered
 }
 
 // offer keeps a trial if it is among the first k.

@@ -200,7 +200,7 @@ func equal(a, b value) bool {
 // give 0.30000000000000004, which every table shows as 0.3.
 const slack = 4e-15
 
-// near reports whether two numbers differ only by errors of rounding. Whole numbers have none.
+// near reports whether two numbers differ only by errors of rounding. Integers have none.
 func near(a, b value) bool {
 	if !a.kind.number() || !b.kind.number() {
 		return false

@@ -158,8 +158,8 @@ var formKinds = map[uint8]Kind{
 	0: 0, 2: Running, 3: Running, 6: Training, 7: Training, 8: InTest, 9: InTest, 10: InValidation, 11: InValidation, 20: Reported,
 }
 
-// Restore notes how a metric was printed, as versions saved it that knew forms and no kinds. So the
-// series goes on with whatever is printed next, and never begins anew.
+// Restore notes how a metric was printed, as saved by versions that had forms but no kinds. So the
+// series continues with whatever is printed next, and never restarts.
 func (c *Choice) Restore(metric string, form uint8) {
 	const continued = 1 << 7
 	kind, known := formKinds[form&^continued]
@@ -294,7 +294,7 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 		return v.Kind == s.Kind, false
 	case order > 0:
 		return true, s.begin(v, s.Summary.Place)
-	case !differ(s.Label, v.Label): // the series goes on
+	case !differ(s.Label, v.Label): // the series continues
 		s.Label, s.Best = cmp.Or(s.Label, v.Label), false
 		return true, false
 	case v.isPair() || v.loose && (v.Step.Says == nothing || v.Step.N != s.Step): // one value for each step, whatever the words say
@@ -368,7 +368,7 @@ const maxQuoted = 200
 // place returns where a value stands.
 func (v *Value) place() Place { return quote(v.Line, v.At) }
 
-// quote returns the part of a line that people are shown. The number is in it.
+// quote returns the part of a line that is shown to users. The number is in it.
 func quote(line string, at int) Place {
 	if cut := at - maxQuoted/2; cut > 0 && len(line) > maxQuoted {
 		line = "…" + strings.ToValidUTF8(line[cut:min(len(line), cut+2*maxQuoted)], "")

@@ -21,9 +21,9 @@ const (
 // the program has shown it.
 type decimalMark byte
 
-// readValue reads the value that s begins with, in the forms that people and programs print. The
+// readValue reads the value that s begins with, in the forms that humans and programs write. The
 // number may be wrapped as tensor(0.31) or np.float64(0.31), be quoted, or have a unit. It is
-// read whole or not at all. end is the offset in s behind the value.
+// read whole or not at all. end is the offset in s after the value.
 func readValue(s string, m *decimalMark) (v float64, end int, r reading) {
 	rest := unwrap(s)
 	v, n, r := readNumber(rest, m)

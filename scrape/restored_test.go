@@ -7,7 +7,7 @@ import (
 	"swath/scrape"
 )
 
-// A trainer that a released worker began goes on under this version. The released worker saved a number for
+// A trainer that a released worker started keeps running under this version. The released worker saved a number for
 // the form in which a metric was printed.
 func TestSeriesOfAReleasedWorkerGoOn(t *testing.T) {
 	for _, tc := range []struct {

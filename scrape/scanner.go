@@ -12,14 +12,14 @@ import (
 // Scanner finds metrics in the lines that a program prints to one stream. It is for one goroutine.
 //
 // The metric's name must not be a part of a longer one. If the exact name is not on the line, a similar one counts, such as
-// Val Acc for val_acc. The words before and behind the name, and the title above the line, say of which [Kind] the value is.
+// Val Acc for val_acc. The words before and after the name, and the title above the line, say of which [Kind] the value is.
 //
 // A number is read whole or not at all. 1,234 is ambiguous until other numbers of the program have shown its decimal
 // separator. Until then the metric gets no value, and the line is kept as a doubt, in the reader's position.
 //
 // The step of a line's metrics is, in this order:
 //
-//   - the whole number in step=N on the same line, else in epoch=N;
+//   - the integer in step=N on the same line, else in epoch=N;
 //   - the last epoch or step that was printed (Epoch 3/10), if the metric's steps are not that far yet;
 //   - the metric's previous step plus one, from 1.
 //

@@ -19,7 +19,7 @@ type table struct {
 	Steps bool `json:"steps,omitempty"`
 	// Indent is the length of the text that a logger puts before each line: INFO: or [12:30].
 	Indent int `json:"indent,omitempty"`
-	// Begun says that there was a row. Before the first one, headings may go on on another line.
+	// Begun says that there was a row. Before the first one, headings may continue on another line.
 	Begun bool `json:"begun,omitempty"`
 }
 

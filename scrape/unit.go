@@ -8,7 +8,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// Programs that measure choose the unit of each number by themselves: 353 nsec, and then 1.2 usec. So the values of a
+// Programs that measure choose the unit of each number automatically: 353 nsec, and then 1.2 usec. So the values of a
 // series have the unit of its first value, if their units differ only by a prefix.
 
 // prefixes has the factors of units' prefixes, in billionths.

@@ -37,7 +37,7 @@ const (
 // JoinRoles are the roles that a token can give.
 var JoinRoles = []Role{RoleWorker, RoleViewer, RoleUser, RoleAdmin}
 
-// JoinToken is the record of a token with which machines or people join a coordinator.
+// JoinToken is the record of a token with which machines or users join a coordinator.
 type JoinToken struct {
 	ID      string    `json:"id"`
 	Role    Role      `json:"role"`
@@ -49,7 +49,7 @@ type JoinToken struct {
 	By      string    `json:"by,omitempty"` // the id of the member who made it
 }
 
-// Member is a machine or a person that joined a coordinator.
+// Member is a machine or a user that joined a coordinator.
 type Member struct {
 	ID      string    `json:"id"`
 	Name    string    `json:"name"`

@@ -9,10 +9,10 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// Artifact is the record of a file that a trial left in its artifact folder, such as a picture.
+// Artifact is the record of a file that a trial left in its artifact directory, such as an image.
 type Artifact struct {
 	Ref    AttemptRef // the attempt that wrote it last
-	Name   string     // path in the folder, with slashes
+	Name   string     // path in the directory, with slashes
 	Size   int64      // in bytes
 	Saved  time.Time  // when the coordinator took it
 	Worker string     // name of the worker that has it in its home

@@ -1,6 +1,6 @@
 package sweeps
 
-// Data is a folder of data, or a single file, that every trial of a sweep finds at the same path.
+// Data is a directory of data, or a single file, that every trial of a sweep finds at the same path.
 type Data struct {
 	// Path is relative to the working directory of trials, with slashes.
 	Path string `json:"path"`
@@ -9,8 +9,8 @@ type Data struct {
 	Digest string `json:"digest,omitempty"`
 	// Stamp is a digest of names, sizes and times. Data with the same stamp need not be copied.
 	Stamp string `json:"stamp,omitempty"`
-	File  string `json:"file,omitempty"` // the name of the one file in the manifest, if the data is a file; empty for a folder
-	// Source is the folder, on the coordinator's machine, from which the coordinator reads the data. It is empty if the coordinator has
+	File  string `json:"file,omitempty"` // the name of the one file in the manifest, if the data is a file; empty for a directory
+	// Source is the directory, on the coordinator's machine, from which the coordinator reads the data. It is empty if the coordinator has
 	// a copy.
 	Source string `json:"source,omitempty"`
 	Size   int64  `json:"size,omitempty"`  // of all files, in bytes

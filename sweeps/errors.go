@@ -33,7 +33,7 @@ var (
 	ErrUnknown = errors.New("not a member")
 	// ErrForbidden says that the caller's role does not allow the call.
 	ErrForbidden = errors.New("not allowed")
-	// ErrNotOwner says that the sweep belongs to another person. Only callers get it that want to confirm such changes.
+	// ErrNotOwner says that the sweep belongs to another user. Only callers that want to confirm such changes receive it.
 	// It has the text of ErrForbidden.
 	ErrNotOwner = fmt.Errorf("%w", ErrForbidden)
 	// ErrExcluded says that a constraint of the sweep excludes the point at an index of its plan, so there is no

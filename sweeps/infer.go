@@ -8,7 +8,7 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// This file tells from the names of metrics which direction is good, and which metric a person most likely cares about.
+// This file tells from the names of metrics which direction is good, and which metric a user most likely cares about.
 
 // usual are words in the names of metrics that have the same goal everywhere.
 var usual = map[Goal]string{

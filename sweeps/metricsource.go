@@ -1,6 +1,7 @@
 package sweeps
 
-// MetricSource is from where the objective of a trial is read, as its worker knows it. It lets people see a wrong reading after one trial.
+// MetricSource describes where a trial's objective is read from, according to its worker. It lets users spot a misread metric after one
+// trial.
 type MetricSource struct {
 	Metric string `json:"metric,omitempty"` // empty from workers of released versions, which know only Logger, Unit and Subject
 	Trial  int64  `json:"trial,omitempty"`  // the trial's index

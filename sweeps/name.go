@@ -16,8 +16,8 @@ import (
 const maxName = 128
 
 // CheckName returns an error that wraps ErrInvalid if a sweep cannot be called name. A name has letters and digits of
-// any script, dots, hyphens and underscores, and begins with a letter or digit. So it needs no quotes in a shell and
-// may name a folder.
+// any script, dots, hyphens and underscores, and begins with a letter or digit. So it needs no quotes in a shell and may
+// name a directory.
 func CheckName(name string) error {
 	first, _ := utf8.DecodeRuneInString(name)
 	ok := len(name) <= maxName && utf8.ValidString(name) && (unicode.IsLetter(first) || unicode.IsDigit(first))

@@ -23,8 +23,8 @@ type Provenance struct {
 	Commit string `json:"commit,omitempty"`
 	Dirty  bool   `json:"dirty,omitempty"`
 	Host   string `json:"host,omitempty"`
-	// Processor is the model of the host's processor. Cores is how many cores the worker had for its trials. Older
-	// versions did not record them.
+	// Processor is the host's CPU model. Cores is how many cores the worker had for its trials. Older versions did not
+	// record them.
 	Processor string   `json:"processor,omitempty"`
 	Cores     float64  `json:"cores,omitempty"`
 	GPUs      []string `json:"gpus,omitempty"` // descriptions of the devices that the attempt was given

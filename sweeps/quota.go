@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// PersonDay is what the trials of a person's sweeps used on one day. A trial uses a slot, or one for each GPU of each machine.
+// PersonDay is what the trials of a user's sweeps used on one day. A trial uses a slot, or one for each GPU of each machine.
 type PersonDay struct {
 	By     string        `json:"-"`                // as in Sweep
 	Day    string        `json:"-"`                // by the coordinator's clock, such as 2026-12-21
@@ -16,7 +16,7 @@ type PersonDay struct {
 	GPUs   time.Duration `json:"gpus,omitempty"`
 }
 
-// PersonUsage is what a person uses now and used in a span of days, with the limits that apply.
+// PersonUsage is what a user uses now and used in a span of days, with the limits that apply.
 type PersonUsage struct {
 	PersonDay         // Day is the first day
 	SlotsNow  int     // of running trials
@@ -24,14 +24,14 @@ type PersonUsage struct {
 	Quota     Quota
 }
 
-// Quota bounds what one person may use. Zero stands for no limit.
+// Quota bounds what one user may use. Zero stands for no limit.
 type Quota struct {
 	Slots    int     // at a time
 	GPUs     float64 // at a time
 	GPUHours float64 // in a calendar month
 }
 
-// Everybody is the name under which the limits are set that apply to each person without limits of their own.
+// Everybody is the name under which the limits are set that apply to each user without limits of their own.
 const Everybody = "everybody"
 
 // ParseQuota reads limits such as slots=16,gpus=2,gpu-hours=500.

@@ -10,7 +10,7 @@ import (
 
 // Reading is a number in the output of a sweep's trials that may be the objective.
 type Reading struct {
-	Read  string // the line as people write it: see [LinePattern]; empty if the number is not in the output
+	Read  string // the line in user-facing syntax: see [LinePattern]; empty if the number is not in the output
 	Last  bool   // the last value of a trial counts, not the best one
 	Mean  bool   // the mean of a trial's values counts
 	Trial int64  // the index of the best trial, if this is the objective; -1 if all trials have the same value
@@ -52,7 +52,7 @@ func Quoted(s string) string {
 
 var (
 	plainWord = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_./@-]*$`)
-	// linePart matches what has a meaning in a line as people write it: the value, another number, and spaces.
+	// linePart matches what has a meaning in a line in user-facing syntax: the value, another number, and spaces.
 	linePart = lazyregexp.New(`[ \t]*(?:\{\}|#)[ \t]*|[ \t]+`)
 	isWord   = lazyregexp.New(`\pL`)
 )

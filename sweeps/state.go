@@ -24,8 +24,8 @@ const (
 	// TrialFinished ended well; its metrics are final. Only a user moves it: back to pending to run this very trial
 	// again, or to cancelled to discard its result.
 	TrialFinished TrialState = "finished"
-	// TrialFailed used up its retries, or failed in a way that no retry mends.
-	// Only a user's rerun moves it back to pending.
+	// TrialFailed used up its retries, or failed in a way that no retry can fix. Only a user's rerun moves it back to
+	// pending.
 	TrialFailed TrialState = "failed"
 	// TrialCancelled was cancelled by a user, or its result was discarded. Only a user moves it back: a rerun to pending,
 	// or, for a discarded result, to finished.
@@ -82,7 +82,7 @@ type SweepState string
 const (
 	// SweepRunning hands out trials, or waits for the last ones to end.
 	SweepRunning SweepState = "running"
-	// SweepPaused hands out no more trials until a user resumes it; its running trials go on. A user paused it, or
+	// SweepPaused hands out no more trials until a user resumes it; its running trials keep running. A user paused it, or
 	// the dispatcher did, after repeated identical failures or at max_failures.
 	SweepPaused SweepState = "paused"
 	// SweepCancelling hands out no more trials; its running trials are being stopped. When the last of them has

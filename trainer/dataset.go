@@ -9,7 +9,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// CheckData returns an error for each request that a data set cannot meet, as far as its contents are known. The
+// CheckData returns an error for each request that a dataset cannot meet, as far as its contents are known. The
 // requests are the parameters train_images, test_images, image_size and image_class, which o holds, and batch_size.
 func CheckData(set data.Set, o data.Options, batch int) []error {
 	var errs []error
@@ -33,7 +33,7 @@ func CheckBatch(batch, images int) error {
 	return fmt.Errorf("batch_size: %d is more than the %d training images (use at most %d)", batch, images, images)
 }
 
-// OpenData opens a data set below the folder dir. The error wraps protocol.ErrSpec if the data set lacks something that
+// OpenData opens a dataset below the directory dir. The error wraps protocol.ErrSpec if the dataset lacks something that
 // o asks for.
 func OpenData(ctx context.Context, dataset, dir string, o data.Options) (*data.Dataset, error) {
 	d, err := data.Open(ctx, dataset, dir, o)
@@ -44,7 +44,7 @@ func OpenData(ctx context.Context, dataset, dir string, o data.Options) (*data.D
 	return d, err
 }
 
-// withParameter adds the name of the parameter that asks for something the data set lacks.
+// withParameter adds the name of the parameter that asks for something the dataset lacks.
 func withParameter(err *data.RequestError) error {
 	param := map[string]string{"Train": "train_images", "Test": "test_images", "Size": "image_size", "Class": "image_class"}[err.Option]
 	return fmt.Errorf("%s: %w", param, err)

@@ -27,8 +27,8 @@ func DeviceParam() Param {
 		Help: "device to train on: auto (the trial's GPU, or the CPU if it has none), gpu (the trial fails without one) or cpu"}
 }
 
-// CheckDevice returns an error for parameters that need a GPU in a trial that has none. It does not check what they need
-// of a processor. That differs between workers, so it is a requirement of the sweep.
+// CheckDevice returns an error for parameters that need a GPU in a trial that has none. It does not check the CPU features they need.
+// Those differ between workers, so they are a requirement of the sweep.
 func CheckDevice(params map[string]any, gpu bool) error {
 	switch {
 	case params["device"] == deviceGPU && !gpu:
@@ -41,12 +41,12 @@ func CheckDevice(params map[string]any, gpu bool) error {
 	return nil
 }
 
-// EnvStandIn is set by tests. The first OpenCL device then stands in for the trial's GPU, even if it is a processor.
+// EnvStandIn is set by tests. The first OpenCL device then stands in for the trial's GPU, even if it is a CPU.
 const EnvStandIn = "SWATH_GPU_STANDIN"
 
 // OpenDevice makes the training compute on the device that the parameter device asks for, with products in the parameter
 // precision. The caller calls CloseDevice at the end. If the trial was given a GPU that cannot be used, OpenDevice fails.
-// A silent fallback to the processor would only show as a slow training.
+// A silent fallback to the CPU would only show as a slow training run.
 func (o *Options) OpenDevice(choice, precision string) error {
 	api, gpu := givenGPU(), (*device.Device)(nil)
 	if choice != deviceCPU && (choice != deviceAuto || api != "") {
@@ -121,7 +121,7 @@ func openGPU(api string) (*device.Device, error) {
 	return nil, Join(errs...)
 }
 
-// deviceKey is the identity's parameter that says what computed a checkpoint. It is absent if the processor did.
+// deviceKey is the identity's parameter that says what computed a checkpoint. It is absent if the CPU did.
 const deviceKey = "device"
 
 // withDevice adds the device to a checkpoint's identity.

@@ -8,7 +8,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// TestOpenDevice: a GPU that was given is used, or its absence is an error. Without one, auto is the processor.
+// TestOpenDevice: a GPU that was given is used, or its absence is an error. Without one, auto is the CPU.
 func TestOpenDevice(t *testing.T) {
 	const cpu, spec, gpu = "the processor", "an error of the sweep file", "a GPU or an error"
 	for _, c := range []struct{ choice, cuda, amd, want string }{

@@ -211,7 +211,7 @@ func (l *Loop) progress(at Position) error {
 }
 
 // Threads returns how many threads a trial may compute with: the number that its parameter asks for, else its share of the
-// machine (protocol.Session's CPUs), else all processors. 0 means that a number is not given.
+// machine (protocol.Session's CPUs), else all CPUs. 0 means that a number is not given.
 func Threads(asked, share int) int {
 	switch {
 	case asked > 0:

@@ -23,7 +23,7 @@ func PrecisionParam() Param {
 			"On NVIDIA GPUs, both need compute capability 8.0 or later"}
 }
 
-// LacksBF16 returns why this machine's processor cannot compute in bf16; nil if it can.
+// LacksBF16 returns why this machine's CPU cannot compute in bf16; nil if it can.
 func LacksBF16() error { return kernel.LacksBF16() }
 
 // setPrecision sets the precision of products: of those on the GPU, or of this process's own if gpu is nil.

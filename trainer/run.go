@@ -22,10 +22,10 @@ type Recorder interface {
 
 // Options are the surroundings of a training. All of them are optional.
 type Options struct {
-	CheckpointDir string       // an existing folder for checkpoints; empty: none are kept
-	ArtifactDir   string       // an existing folder for artifacts; empty: none are made
-	Log           *slog.Logger // for messages to people; nil: none are logged
-	Device        nn.Device    // that computes the model; nil: the processor
+	CheckpointDir string       // an existing directory for checkpoints; empty: none are kept
+	ArtifactDir   string       // an existing directory for artifacts; empty: none are made
+	Log           *slog.Logger // for human-readable messages; nil: none are logged
+	Device        nn.Device    // that computes the model; nil: the CPU
 	// Told says that the report file already has what was reported before the checkpoint in CheckpointDir.
 	Told bool
 	// Adjusted are the parameters that may have other values in that checkpoint.
@@ -78,7 +78,7 @@ func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*check
 	return nil
 }
 
-// Tell logs which data a training uses, and what was left out of the data set.
+// Tell logs which data a training run uses, and what was left out of the dataset.
 func (o Options) Tell(d *data.Dataset) {
 	o.Log.Info("data", "dataset", d.Name, "train_images", d.Train.Len(), "test_images", d.Test.Len(), "classes", data.SomeOf(d.Classes))
 	for _, note := range d.Notes {

@@ -13,7 +13,7 @@ import (
 type Steps[C, M any] struct {
 	// Configure checks parameters that [Decode] took. It opens no file.
 	Configure func(Values) (C, error)
-	// CheckData returns an error for each request that a data set cannot meet.
+	// CheckData returns an error for each request that a dataset cannot meet.
 	CheckData func(*C, data.Set) []error
 	Open      func(ctx context.Context, c *C, dir string) (*data.Dataset, error)
 	Model     func(nn.Device, C) (M, error)
@@ -60,7 +60,7 @@ func (s Steps[C, M]) With(t Trainer) Trainer {
 	return t
 }
 
-// Config checks a trial's parameters and returns their configuration. Whether the data set has what they need may not be known without its
+// Config checks a trial's parameters and returns their configuration. Whether the dataset has what they need may not be known without its
 // files. That is checked again when training begins.
 func (s Steps[C, M]) Config(t Trainer, params map[string]any) (c C, err error) {
 	v, err := Decode(t.Name, t.Params, params)

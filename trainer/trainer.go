@@ -1,5 +1,5 @@
 // Package trainer is what the built-in trainers share: how they describe and check
-// their parameters and data sets, the loop over epochs, and how a run ends.
+// their parameters and datasets, the loop over epochs, and how a run ends.
 //
 // # Vocabulary
 //
@@ -8,7 +8,7 @@
 //   - A [Metric] is something that a trainer reports.
 //   - [Values] are the checked parameters of one trial.
 //   - A [Loop] runs epochs, starting at a [Position].
-//   - A [History] is what a training has reported. It is saved in checkpoints (package
+//   - A [History] is what a training run has reported. It is saved in checkpoints (package
 //     checkpoint), so that a later attempt can report it again.
 //
 // # Rules
@@ -16,7 +16,7 @@
 //   - Checking parameters is pure and fast, and opens no file. So the command line checks a
 //     sweep's trials before it submits the sweep; of a large sweep only the first 10,000.
 //   - A trainer checks its parameters again when it runs. Wrong ones that nobody checked
-//     before end the trial there, as a failure that no retry would mend.
+//     before end the trial there, as a failure that no retry would fix.
 //   - A trainer takes all it needs from its arguments, reports through a protocol.Session, and
 //     keeps nothing at package level. It returns promptly with the context's error once the
 //     context is done.
@@ -40,8 +40,8 @@ type Trainer struct {
 	// what to do about it.
 	Validate func(params map[string]any) error
 
-	// CheckData checks whether a data set has what the parameters need. The parameters have passed Validate. It opens no file
-	// either. Nil: any data set will do.
+	// CheckData checks whether a dataset has what the parameters need. The parameters have passed Validate. It opens no file
+	// either. Nil: any dataset will do.
 	CheckData func(params map[string]any, set data.Set) error
 
 	// Continues says whether a trial may resume from the last checkpoint of another trial that differs only in a lower value of

@@ -151,7 +151,7 @@ func TestTrainersOutliveTheirAgent(t *testing.T) {
 		}
 		gone(t, attemptPath(r.Agent, o.Start))
 	}
-	// The keeper goes on for this agent.
+	// The keeper keeps running for this agent.
 	more := shell(3, "exit 4")
 	c.start(more)
 	if out := c.ended(more.Ref); out.ExitCode != 4 {
@@ -200,7 +200,7 @@ func TestForgottenAttemptDoesNotEndItsTrial(t *testing.T) {
 }
 
 // The records of released agents have the sweep file. If this version does not understand the file, it
-// goes on reading what the trainer prints as the earlier agent did.
+// keeps reading what the trainer prints as the earlier agent did.
 func TestTrainersOfAReleasedAgentAreAdopted(t *testing.T) {
 	t.Parallel()
 	for _, source := range []string{"method: grid\nprogram: train.py\nmetric: {name: loss}\nparameters: {lr: {value: 0.1}}\n", "a: b"} {
@@ -423,7 +423,7 @@ func TestAnotherKeeperIsTriedLater(t *testing.T) {
 }
 
 // Only a trial itself reports through the server for W&B's client, also after its agent was replaced. A trial that a released
-// agent started goes on at its old address, which has no secret.
+// agent started keeps reporting to its old address, which has no secret.
 func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 	for _, name := range []string{"WANDB_API_KEY", "WANDB_BASE_URL", "WANDB_MODE"} {
 		t.Setenv(name, "") // puts it back at the end

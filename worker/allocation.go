@@ -28,8 +28,8 @@ func (d *trialDurations) record(id sweeps.SweepID, ran time.Duration) {
 	d.longest = max(d.longest, ran)
 }
 
-// tooLate says why no further trial should begin before the machine is taken away; empty if one may. If trials take nearly as long as the
-// machine is there in all, no time is better than now: they go on from a checkpoint, if at all.
+// tooLate reports why no more trials should start before the machine is taken away; empty if one may. If trials take nearly as long as the
+// machine is there in all, no time is better than now: they resume from a checkpoint, if at all.
 func (d *trialDurations) tooLate(now, until time.Time, lent time.Duration) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -80,8 +80,8 @@ func ownerOf(dir string, ref sweeps.AttemptRef) (owner sweeps.AttemptRef, ours b
 	return owner, err == nil && owner.TrialKey == ref.TrialKey
 }
 
-// merge moves the files of a directory into another one, with all folders below it. If both
-// have an entry with the same name, and not both entries are folders, replace decides: the
+// merge moves the files of a directory into another one, with all directories below it. If both
+// have an entry with the same name, and not both entries are directories, replace decides: the
 // moved entry replaces the other, or stays behind.
 func merge(to, from string, replace bool) error {
 	files, err := os.ReadDir(from)
@@ -102,7 +102,7 @@ func merge(to, from string, replace bool) error {
 			continue
 		case taken && !replace:
 			continue
-		case taken && f.IsDir() != there.IsDir(): // Rename replaces a file with a file, but not a file with a folder
+		case taken && f.IsDir() != there.IsDir(): // Rename replaces a file with a file, but not a file with a directory
 			if err := fileio.RemoveTree(target); err != nil {
 				return err
 			}

@@ -17,7 +17,7 @@ import (
 
 // BenchmarkTrials measures what a trial of the program true costs, from Start to Forget,
 // beside a loop that only starts and awaits the same program. cpu-us/op is the time of
-// all processors in all processes, which tells more than the rate where others work, too.
+// all CPUs in all processes, which is more informative than the rate on a shared machine.
 func BenchmarkTrials(b *testing.B) {
 	const parallel = 4
 	program, err := osexec.LookPath("true")

@@ -30,14 +30,14 @@ import (
 //	                        done  the setup has succeeded
 //	                        setup/ what it printed
 //	<home>/code/program-<digest>   the archive that a copy is made of
-//	<home>/code/folder-<digest>    a copy of data; see data.go
+//	`<home>/code/folder-<digest>`  a copy of data; see data.go
 //
 // Each directory is created once, however many attempts need it, and is removed after two weeks without use.
 type dirCache struct {
 	dir string
 
 	mu     sync.Mutex
-	making map[string]*making // by folder
+	making map[string]*making // by directory
 
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]
@@ -45,9 +45,9 @@ type dirCache struct {
 	announced    map[string]bool // the copies that were reported to the coordinator
 }
 
-// making is a folder that is made ready once.
+// making is a directory that is made ready once.
 type making struct {
-	begun atomic.Bool   // the folder was not ready, and is being made
+	begun atomic.Bool   // the directory was not ready, and is being made
 	done  chan struct{} // closed when err and ended are set
 	err   error
 	ended time.Time
@@ -57,17 +57,17 @@ type making struct {
 const (
 	// retryAfter is how long a failure is returned without another try.
 	retryAfter = 30 * time.Second
-	// folderExpiry is how long an unused folder stays.
+	// folderExpiry is how long an unused directory stays.
 	folderExpiry = 14 * 24 * time.Hour
 )
 
-// contains reports whether a directory is in one of the folders.
+// contains reports whether a directory is in one of the directories.
 func (dc *dirCache) contains(dir string) bool {
 	return strings.HasPrefix(dir, dc.dir+string(os.PathSeparator))
 }
 
-// ensure makes the folder name ready, unless it is ready already. While the attempt waits, follow is called
-// regularly, and waited is set. If the attempt is stopped, it does not wait any longer, but the work goes on for
+// ensure makes the directory name ready, unless it is ready already. While the attempt waits, follow is called
+// regularly, and waited is set. If the attempt is stopped, it does not wait any longer, but the work continues for
 // other attempts.
 func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool, follow func(), do func(ctx context.Context, dir string) error) (dir string, waited bool, err error) {
 	dir = filepath.Join(dc.dir, name)
@@ -95,7 +95,7 @@ func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool
 	}
 }
 
-// find returns the state of a folder, and begins to make the folder ready if necessary.
+// find returns the state of a directory, and begins to make the directory ready if necessary.
 func (dc *dirCache) find(a *Agent, dir string, ready func(dir string) bool, do func(ctx context.Context, dir string) error) *making {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
@@ -122,7 +122,7 @@ func (dc *dirCache) find(a *Agent, dir string, ready func(dir string) bool, do f
 	return m
 }
 
-// lockAndMake makes a folder ready, unless it is ready already. A lock keeps out the other agents of the home.
+// lockAndMake makes a directory ready, unless it is ready already. A lock keeps out the other agents of the home.
 func (dc *dirCache) lockAndMake(a *Agent, dir string, m *making, ready func(string) bool, do func(context.Context, string) error) error {
 	if err := os.MkdirAll(dc.dir, 0o755); err != nil {
 		return err
@@ -152,20 +152,20 @@ func (dc *dirCache) lockAndMake(a *Agent, dir string, m *making, ready func(stri
 	return do(ctx, dir)
 }
 
-// renew makes an empty folder, in the place of one that an earlier attempt did not complete.
+// renew makes an empty directory, in the place of one that an earlier attempt did not complete.
 func renew(dir string) error { return errors.Join(fileio.RemoveTree(dir), os.Mkdir(dir, 0o755)) }
 
-// markUsed notes now and then that a folder is in use.
+// markUsed notes now and then that a directory is in use.
 func (dc *dirCache) markUsed(dir string, m *making) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
 	if now := time.Now(); m.err == nil && now.Sub(m.used) > time.Minute {
 		m.used = now
-		_ = os.Chtimes(dir+".lock", now, now) // on an error the folder may be removed too early, and made again
+		_ = os.Chtimes(dir+".lock", now, now) // on an error the directory may be removed too early, and made again
 	}
 }
 
-// removeUnused removes folders that nobody has used for long.
+// removeUnused removes directories that nobody has used for long.
 func (dc *dirCache) removeUnused() {
 	locks, _ := filepath.Glob(filepath.Join(dc.dir, "*.lock")) // the only error is a malformed pattern
 	for _, lock := range locks {
@@ -185,8 +185,8 @@ func (dc *dirCache) removeUnused() {
 	}
 }
 
-// fetch returns a folder in which the program of an attempt can run: a copy of the program's folder, with links to the data at
-// the places. The copy is fetched if necessary. Without a copy the folder has the links only.
+// fetch returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at
+// the places. The copy is fetched if necessary. Without a copy the directory has the links only.
 func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir string, err error) {
 	if c.Digest != "" && !bundle.IsDigest(c.Digest) || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
 		return "", fmt.Errorf("%w: the code snapshot has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
@@ -242,8 +242,8 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir strin
 	return filepath.Join(dir, "tree", in), nil
 }
 
-// originalOf returns the folder that a copy was made of: the working directory, or the repository that it is in. It is empty if this machine
-// does not have the folder.
+// originalOf returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
+// machine does not have the directory.
 func originalOf(workDir string, c sweeps.Code) string {
 	in := filepath.FromSlash(path.Clean(c.Dir))
 	root, is := workDir, true
@@ -256,12 +256,12 @@ func originalOf(workDir string, c sweeps.Code) string {
 	return root
 }
 
-// linkRest makes links in a copy to everything else that the original folder has, such as data that git ignores. So the program is as it was at
-// submission, and finds the rest as if it ran in the original folder.
+// linkRest makes links in a copy to everything else that the original directory has, such as data that git ignores. So the program is as
+// it was at submission, and finds the rest as if it ran in the original directory.
 func linkRest(tree, from string) error {
 	list, err := os.ReadDir(from)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil // the folder is private: the copy has all that this worker may see
+		return nil // the directory is private: the copy has all that this worker may see
 	}
 	if err != nil {
 		return err
@@ -284,7 +284,7 @@ func linkRest(tree, from string) error {
 	return nil
 }
 
-// above returns the folders that a copy of a program's folder has to be in, so that the places above it are in the tree, too.
+// above returns the directories that a copy of a program's directory has to be in, so that the places above it are in the tree, too.
 func above(dir string, places []place) string {
 	most := ""
 	for _, p := range places {
@@ -299,7 +299,7 @@ func above(dir string, places []place) string {
 	return most
 }
 
-// link makes links to data in a tree, whose folder in is the working directory.
+// link makes links to data in a tree, whose directory in is the working directory.
 func link(tree, in string, places []place) error {
 	root, err := os.OpenRoot(tree)
 	if err != nil {

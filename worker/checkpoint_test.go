@@ -114,7 +114,7 @@ save() { echo $n > "$dir/$n"; say "{\"checkpoint\": \"$n\", \"step\": $n}"; }
 step() { n=$((n + 1)); say "{\"loss\": $n, \"step\": $n}"; }
 `
 
-// A trial fails after its checkpoint; its next attempt goes on from there, on this worker
+// A trial fails after its checkpoint; its next attempt resumes from there, on this worker
 // from what it has, on another from what it fetches.
 func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
 	t.Parallel()
@@ -160,7 +160,8 @@ func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
 	}
 }
 
-// A program that knows nothing of swath resumes from what it finds in its folder. It announces nothing, and may write several files for a checkpoint.
+// A program that knows nothing of swath resumes from what it finds in its directory. It announces nothing, and may write several files for
+// a checkpoint.
 func TestAProgramThatResumesFromItsFolder(t *testing.T) {
 	t.Parallel()
 	const resumes = `dir=$SWATH_CHECKPOINT_DIR
@@ -215,7 +216,7 @@ func TestAProgramFindsItsWholeFolder(t *testing.T) {
 	}
 }
 
-// A program may save so often that its folder never rests.
+// A program may save so often that its directory is always changing.
 func TestAProgramThatSavesAllTheTime(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
@@ -229,7 +230,7 @@ func TestAProgramThatSavesAllTheTime(t *testing.T) {
 }
 
 // What was printed is carried on like what was reported, each step once: however far the trainer
-// had come when its checkpoint was found, and also where it counts its steps by itself.
+// had come when its checkpoint was found, and also where it counts its own steps.
 func TestWhatWasPrintedBelongsToTheCheckpoint(t *testing.T) {
 	t.Parallel()
 	const prints = saves + `metrics() { n=$((n + 1)); echo "step=$n loss=$n"; echo "acc=$n"; say "{\"both\": $n, \"step\": $n}"; echo "step=$n both=0"; }
@@ -292,7 +293,7 @@ func TestCheckpointsThatAreNotBrought(t *testing.T) {
 	c.ended(failing.Ref)
 	d.with(func() { d.refuses = "" })
 	for i, script := range []string{
-		"step; save", // it ended well, and nobody goes on from it
+		"step; save", // it succeeded, and nothing resumes from it
 		"step; say '{\"checkpoint\": \"1\"}'; exit 1",    // it is gone
 		"step; say '{\"checkpoint\": \"../x\"}'; exit 1", // it is none
 		"exit 1", // there never was one

@@ -7,9 +7,9 @@ import (
 	"swath/sweeps"
 )
 
-// watchDiskSpace checks regularly whether the disk has room for further trials, until the
+// watchDiskSpace checks regularly whether the disk has room for more trials, until the
 // agent shuts down. While there is no room, no waiting attempt is started, but running ones
-// go on. The sessions inform the coordinator.
+// continue. The sessions inform the coordinator.
 func (a *Agent) watchDiskSpace() {
 	if a.cfg.LowDisk == nil && a.cfg.DiskFull == nil {
 		return

@@ -76,10 +76,10 @@ func TestNothingBeginsOnAFullDisk(t *testing.T) {
 		dir := t.TempDir()
 		began, end := filepath.Join(dir, "began"), filepath.Join(dir, "end")
 		m := shell(0, "echo > "+began+"; while [ ! -e "+end+" ]; do sleep 0.01; done; exit 3")
-		if !starts { // its folder cannot be made
+		if !starts { // its directory cannot be made
 			before := shell(1, "true")
 			c.start(before)
-			c.ended(before.Ref) // the agent has looked at the folder that is removed below
+			c.ended(before.Ref) // the agent has looked at the directory that is removed below
 			full.Store(true)
 			attempts := filepath.Join(home, "worker", "0", "attempts")
 			if err := errors.Join(os.RemoveAll(attempts), os.WriteFile(attempts, nil, 0o600)); err != nil {

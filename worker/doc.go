@@ -40,11 +40,11 @@
 //	                  unsent/<sweep>-<index>-<attempt>/    checkpoints that the coordinator does not have; see package upload
 //	                  cached/<sweep>-<index>-<attempt>/    checkpoints that were uploaded lately
 //	<home>/worker/trials/<sweep>-<index>/      the checkpoint directory of the trial's current attempt; see trialdir.go
-//	<home>/code/                               copies of programs' folders and of data; see cache.go and data.go
+//	<home>/code/                               copies of programs' directories and of data; see cache.go and data.go
 //	<home>/artifacts/<sweep name>/<index>/     what trials left in their artifact directory
 //
 // A copy of a home does not work as a second worker with the same identity. Agents report the
-// folder that holds their identity, and the coordinator refuses a second folder while the lease
+// directory that holds their identity, and the coordinator refuses a second directory while the lease
 // of the first lasts.
 //
 // An agent takes the first n whose lock is free. So several agents share a machine and a home,
@@ -67,7 +67,7 @@
 //     next session's reporters read again from the acknowledged position. The same bytes
 //     yield the same points under the same sequence numbers, so the coordinator recognises
 //     repetitions.
-//   - Silence is not death: without a coordinator the trainers go on, and the agent tries to
+//   - Silence is not death: without a coordinator the trainers keep running, and the agent tries to
 //     connect for as long as it lives.
 //   - An attempt's directory is removed when Forget arrives, and not before. The files in its
 //     artifact directory are moved to the home's artifacts first. There a later attempt of the

@@ -31,7 +31,7 @@ func ForgetEnviron(root string, id sweeps.SweepID) {
 	_ = os.Remove(environFile(root, id)) // else it is removed when it is old
 }
 
-// StandBy tells the process that runs the trials of a sweep that this one can go on with them, until the returned file is closed.
+// StandBy tells the process that runs the trials of a sweep that this one can take them over, until the returned file is closed.
 func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
 	f, err := os.OpenFile(environFile(root, id), os.O_RDWR, 0)
 	if err != nil {
@@ -40,8 +40,8 @@ func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
 	return f, fileio.Lock(f)
 }
 
-// HandsOver reports whether the agent can end without a word, because another process of the home stands by for the sweep: the agent's trials
-// go on, and the agent of that process adopts them.
+// HandsOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
+// keep running, and the agent of that process adopts them.
 func (a *Agent) HandsOver(id sweeps.SweepID) bool {
 	return a.launcher.current() != nil && fileio.Locked(environFile(a.home.root, id))
 }

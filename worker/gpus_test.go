@@ -114,7 +114,7 @@ func (d driver) used(t *testing.T, format string, args ...any) {
 }
 
 // TestGPUsOfStrangersAreLeftAlone follows a device from free to used by somebody and back:
-// the coordinator is told, what it had sent meanwhile goes back, what runs goes on.
+// the coordinator is notified, attempts sent meanwhile are returned, and running attempts continue.
 func TestGPUsOfStrangersAreLeftAlone(t *testing.T) {
 	d := newDriver(t)
 	c, g := newCoordinator(t), newGate(t)

@@ -144,7 +144,7 @@ func (h *home) release() {
 }
 
 // LeftBehind returns how many attempts earlier agents have left in the home at root: trainers
-// that go on, or ends that the coordinator does not know yet. Attempts of agents that still
+// that are still running, or ends that the coordinator does not know yet. Attempts of agents that still
 // run there are counted, too.
 func LeftBehind(root string) int {
 	dirs, _ := filepath.Glob(filepath.Join(root, "worker", "*", "attempts", "*")) // the only error is a malformed pattern

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A program that goes on without a parameter ends well. The outcome says how to pass the parameter.
+// A program that ignores a parameter still succeeds. The outcome says how to pass the parameter.
 func TestIgnoredParameterIsReported(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)

@@ -51,7 +51,7 @@ func (at *attempt) logger(read exec.Position) string {
 	return ""
 }
 
-// loggersEnv returns the variables by which the program's loggers find the attempt's folder. They come before added, the
+// loggersEnv returns the variables by which the program's loggers find the attempt's directory. They come before added, the
 // user's own variables.
 func (at *attempt) loggersEnv(added []string) []string {
 	dir, err := filepath.Abs(at.dir) // the program has another working directory

@@ -62,8 +62,8 @@ func TestEventFilesAreRecorded(t *testing.T) {
 	c.check()
 }
 
-// Two trials write event files to one folder at the same time, and the files do not tell whose they are. That is said though the
-// objective has a value.
+// Two trials write event files to one directory at the same time, and the files do not tell whose they are. This is reported even though
+// the objective has a value.
 func TestEventFilesOfNobodyAreNamed(t *testing.T) {
 	t.Parallel()
 	c, g := newCoordinator(t), newGate(t)
@@ -95,7 +95,7 @@ with mlflow.start_run() as run:
 assert mlflow.get_run(run.info.run_id).data.metrics["loss"] == 1 / 3
 `
 
-// MLflow's own client logs to the trial's folder, on a machine without a network. SWATH_MLFLOW is a Python that has it;
+// MLflow's own client logs to the trial's directory, on a machine without a network. SWATH_MLFLOW is a Python that has it;
 // .ci/run makes one.
 func TestMLflowScriptRunsWithoutNetwork(t *testing.T) {
 	testutil.System(t)

@@ -38,7 +38,7 @@ type programRun struct {
 // maxAlike bounds the cached runs of a program, because each trial may have a command of its own.
 const maxAlike = 1000
 
-// submitted reports whether the program in a folder is the one that was submitted, as far as the task says which one that was.
+// submitted reports whether the program in a directory is the one that was submitted, as far as the task says which one that was.
 func (r *runs) submitted(at *attempt, dir string) bool {
 	task := at.task
 	if task.Code.Version == "" {
@@ -50,7 +50,7 @@ func (r *runs) submitted(at *attempt, dir string) bool {
 	return sweeps.SameCode(p.program.Digest()+at.named(dir), task.Code.Version)
 }
 
-// named is what the attempt's parameters add to the version of the program in a folder.
+// named is what the attempt's parameters add to the version of the program in a directory.
 func (at *attempt) named(dir string) string {
 	var values []any
 	for _, leaf := range at.start.Params.Leaves() {

@@ -25,7 +25,7 @@ import (
 // Some programs print no result, but write it to a file. What a trial wrote to such a file becomes the end of its output, so that it is read,
 // kept and read again like anything that the program prints.
 
-// resultFiles remembers the files with results in the folders of programs.
+// resultFiles remembers the files with results in the directories of programs.
 type resultFiles struct {
 	mu sync.Mutex
 	of memo.Cache[string, *resultFolder]
@@ -121,7 +121,7 @@ func (at *attempt) written() sweeps.Params {
 	return command.NamesOf(at.start.TrialID, at.start.Ref.Index, at.task.Sweep).Params(at.start.Params)
 }
 
-// beside returns the parameters of the other attempts that ran in a folder while this one did.
+// beside returns the parameters of the other attempts that ran in a directory while this one did.
 func (at *attempt) beside(dir string) (others []sweeps.Params) {
 	_, began, ended := at.span()
 	for _, other := range at.agent.held() {
@@ -149,11 +149,11 @@ func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
 // of the trial's parameters, and fewer of the other trials that ran, is the trial's own, and comes before others.
 func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Params, others []sweeps.Params, hasResult func(string) bool) (file, text string, own bool) {
 	const (
-		entries, size, deepest = 500, 256 << 10, 3     // a folder with more has data
+		entries, size, deepest = 500, 256 << 10, 3     // a directory with more has data
 		tick                   = 10 * time.Millisecond // the clock of a file system may be late
 	)
 	seen, likeliest, changed := 0, -1, time.Time{}
-	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // a folder that cannot be read has nothing
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // a directory that cannot be read has nothing
 		if seen++; seen > entries {
 			return filepath.SkipAll
 		}

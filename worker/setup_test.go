@@ -23,7 +23,7 @@ func trains(index int64) wire.Start {
 	return m
 }
 
-// A data set that a worker lacks is downloaded once, before the first trial that needs it.
+// A dataset that is missing on a worker is downloaded once, before the first trial that needs it.
 func TestMissingDataIsFetched(t *testing.T) {
 	dir := t.TempDir()
 	binary, set := filepath.Join(dir, "swath"), filepath.Join(dir, "faces")
@@ -60,7 +60,7 @@ func TestMissingDataIsFetched(t *testing.T) {
 	}
 }
 
-// Where a folder is missing that nobody can download, the worker says which, and the trial is not charged.
+// If a missing directory cannot be downloaded, the worker names it, and the attempt does not count as a retry.
 func TestMissingFolderIsNamed(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)

@@ -18,14 +18,14 @@ import (
 	"swath/worker/code"
 )
 
-// sharedFiles remembers what trials wrote in the folders of their programs. Trials that run in one folder write to the same files, unless a
-// file's name tells them apart. Then one trial may read what another has written, and only the last trial's file stays.
+// sharedFiles remembers what trials wrote in the directories of their programs. Trials that run in one directory write to the same files,
+// unless a file's name tells them apart. Then one trial may read what another has written, and only the last trial's file stays.
 type sharedFiles struct {
 	mu sync.Mutex
 	of memo.Cache[string, *writtenFiles]
 }
 
-// writtenFiles are the files that trials have written in a folder.
+// writtenFiles are the files that trials have written in a directory.
 type writtenFiles struct {
 	ended time.Time // when the last trial ended
 	files map[string]bool
@@ -36,7 +36,7 @@ type shared struct {
 	file     string
 	together bool   // the trials ran at the same time
 	loaded   bool   // the trial did not write the file, but read it
-	param    string // the parameter that names a folder above the file; empty for none
+	param    string // the parameter that names a directory above the file; empty for none
 }
 
 // look returns a file that a trial shares with an earlier one, in the project directory or at a path that a parameter names. Only files
@@ -83,11 +83,11 @@ func (s *sharedFiles) lookBelow(dir, root string, began, ended time.Time, params
 	together := before.ended.After(began)
 	before.ended = ended // not now: the next trial may have begun before this one's end is looked at
 	const (
-		entries = 2000 // a folder with more has data
+		entries = 2000 // a directory with more has data
 		deepest = 8
 	)
 	seen := 0
-	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error { // a folder that cannot be read has nothing
+	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error { // a directory that cannot be read has nothing
 		if seen++; seen > entries {
 			return filepath.SkipAll
 		}
@@ -151,8 +151,8 @@ func isModel(name string) bool {
 	}, strings.ToLower(filepath.Ext(name)))
 }
 
-// folderGiven returns the parameter that names a folder above a file, and the file's path from there. Without such a parameter, it returns the whole
-// path. Libraries choose the names of files in such a folder, so the program's source does not have them.
+// folderGiven returns the parameter that names a directory above a file, and the file's path from there. Without such a parameter, it
+// returns the whole path. Libraries choose the names of files in such a directory, so the program's source does not have them.
 func folderGiven(below string, params sweeps.Params) (param, rest string) {
 	for name, value := range params {
 		folder, is := value.(string)

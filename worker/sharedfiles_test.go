@@ -54,7 +54,7 @@ func TestTrialsThatWriteTheSameModel(t *testing.T) {
 	}
 }
 
-// A library chooses the names of the files that it writes into a folder.
+// A library chooses the names of the files that it writes into a directory.
 func TestTrialsWithTheSameFolderOfResults(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -82,7 +82,7 @@ func TestTrialsWithTheSameFolderOfResults(t *testing.T) {
 	}
 }
 
-// A program may be a binary of many megabytes, and its folder may have thousands of files.
+// A program may be a binary of many megabytes, and its directory may have thousands of files.
 func TestAProgramIsReadOnlyIfTrialsHaveWrittenFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -40,7 +40,7 @@ def train():
 wandb.agent(wandb.sweep({"method": "random", "parameters": {"lr": {"min": 1, "max": 2}}}, project="mine"), train)
 `
 
-// wandbLastEpochScript keeps its model in the ways that W&B's manual shows, and goes on with its run.
+// wandbLastEpochScript keeps its model in the ways that W&B's manual shows, and resumes its run.
 const wandbLastEpochScript = `
 import os, tempfile, wandb
 def train(epochs):

@@ -53,8 +53,8 @@ type Options struct {
 	Seeds    int     // searches of a method on a problem, unless its entry says otherwise
 	Methods  []Entry // by default random search, tpe, bayes and all of the rival
 	Rival    []string
-	Models   string // a folder of recorded models, which then are the problems; see Models
-	Record   string // a file of finished searches, from which an interrupted comparison goes on; may be empty
+	Models   string // a directory of recorded models, which then are the problems; see Models
+	Record   string // a file of finished searches, from which an interrupted comparison resumes; may be empty
 }
 
 // Row is what a method achieved on a problem, or over all of them.

@@ -1,9 +1,9 @@
 // Package search measures how well a search method finds good parameters: on problems that
-// behave like trainings and take no time, with a known best value.
+// behave like training runs and take no time, with a known best value.
 //
 // The measure is the regret: how far the true value of the best trial so far is from the best
-// value that there is. A rival, such as Optuna, is another process that proposes points over
+// value that there is. A rival, such as Optuna, is another process that proposes configurations over
 // its standard input and output; see [Rival].
 //
-// Recorded trainings of real models are problems, too; see [Models].
+// Recorded training runs of real models are problems, too; see [Models].
 package search

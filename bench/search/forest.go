@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// forest interpolates between recorded trainings. Its learning curve at a point is the mean over random trees.
+// forest interpolates between recorded training runs. Its learning curve for a configuration is the mean over random trees.
 type forest []*tree
 
-// tree divides the space into boxes. Its learning curve in a box is the mean of the trainings there.
+// tree divides the space into boxes. Its learning curve in a box is the mean of the training runs there.
 type tree struct {
 	curve        []float64
 	below, above *tree // nil in a box
@@ -17,7 +17,7 @@ type tree struct {
 	cut          float64
 }
 
-// Smaller groups of trainings are not divided, and no box has fewer trainings than smallestBox.
+// Smaller groups of training runs are not divided, and no box has fewer training runs than smallestBox.
 const (
 	smallestGroup = 10
 	smallestBox   = 4
@@ -37,7 +37,7 @@ func plant(points, curves [][]float64) forest {
 	return f
 }
 
-// grow makes a tree of the trainings with the given indices. It draws a cut in each dimension, and keeps the cut that
+// grow makes a tree of the training runs with the given indices. It draws a cut in each dimension, and keeps the cut that
 // explains most of the differences between the losses.
 func grow(points, curves [][]float64, losses []float64, members []int, r *rand.Rand) *tree {
 	t := &tree{curve: make([]float64, len(curves[0]))}

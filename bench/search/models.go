@@ -15,7 +15,7 @@ import (
 	"swath/sweeps/search"
 )
 
-// model is a model of a machine learning library, with the results of its recorded trainings. models/record.py writes it.
+// model is a model of a machine learning library, with the results of its recorded training runs. models/record.py writes it.
 type model struct {
 	Space  []modelDimension
 	Trials [][]float64 // each has a value for every dimension, and then the loss, or the losses after each epoch
@@ -26,7 +26,7 @@ type modelDimension struct {
 	Logit bool // distances are ratios of v / (1 - v); the search methods are not told
 }
 
-// Models returns a problem for each model that is recorded in a folder. The regret of a typical random trial is 1, so that
+// Models returns a problem for each model that is recorded in a directory. The regret of a typical random trial is 1, so that
 // models with different losses can be compared.
 func Models(folder string) ([]*Problem, error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*.json.gz"))

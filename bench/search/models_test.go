@@ -110,7 +110,7 @@ func valley() *Problem {
 	}
 }
 
-// A method that begins with short trainings has the epochs of the full trainings, and finds the lowest losses.
+// A method that begins with short training runs has the epoch budget of the full training runs, and finds the lowest losses.
 func TestShortFirst(t *testing.T) {
 	testutil.E2E(t)
 	for method := range shortFirst {
@@ -138,7 +138,7 @@ func TestRivalStops(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The lower ends have losses 12, 6 and 3. The first loss ends the training, so six epochs are six trainings.
+	// The lower ends have losses 12, 6 and 3. The first loss ends the training, so six epochs are six training runs.
 	if !slices.Equal(regret, []float64{12, 12}) {
 		t.Errorf("the regret is %v, want 12 and 12: trainings that stop after one epoch", regret)
 	}

@@ -10,13 +10,13 @@ import (
 	"swath/sweeps/search"
 )
 
-// vitTable has the results of the trainings that vit.yaml describes: a row each, with its parameters, its loss and its
+// vitTable has the results of the training runs that vit.yaml describes: a row each, with its parameters, its loss and its
 // state.
 //
 //go:embed vit.csv
 var vitTable string
 
-// recorded is a Vision Transformer on CIFAR-10. Between the recorded trainings the loss is interpolated.
+// recorded is a Vision Transformer on CIFAR-10. Between the recorded training runs the loss is interpolated.
 func recorded() *Problem {
 	t := newTable(vitTable)
 	return &Problem{

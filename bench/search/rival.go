@@ -109,7 +109,7 @@ type dimension struct {
 }
 
 // Run is [Run] with the proposals of one of the rival's methods. If the problem has learning curves, the rival may stop
-// trials, and the search has the epochs of as many full trainings as trials says.
+// trials, and the search has the epoch budget of `trials` full training runs.
 func (r *Rival) Run(p *Problem, method string, trials, parallel int, seed uint64) ([]float64, error) {
 	space := make([]dimension, len(p.Space))
 	for i, d := range p.Space {

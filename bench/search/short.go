@@ -28,7 +28,7 @@ type epochs struct {
 	full   int // a full training has this many
 	spent  int
 	lowest float64
-	regret []float64 // after the epochs of 1, 2, 3, … full trainings
+	regret []float64 // after the epochs of 1, 2, 3, … full training runs
 }
 
 func newEpochs(p *Problem) *epochs { return &epochs{full: p.epochs(), lowest: math.Inf(1)} }
@@ -49,8 +49,8 @@ func (p *Problem) epochs() int {
 	return len(p.Curve(search.Random(p.Space, search.History{}, 0).Point))
 }
 
-// RunEpochs is [Run] for a method that stops trials early or begins with short trainings. The search has the epochs of as many full trainings as
-// trials says.
+// RunEpochs is [Run] for a method that stops trials early or begins with short training runs. The search has the epoch budget of
+// `trials` full training runs.
 func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, error) {
 	if p.Curve == nil {
 		return nil, fmt.Errorf("method %s: problem %s has no learning curves; the models in bench/search/models/curves have them", method, p.Name)

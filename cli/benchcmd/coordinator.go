@@ -224,9 +224,9 @@ func (u *underLoad) kill() {
 	u.benchProcess.kill()
 }
 
-// benchHome makes a folder for a benchmark's files inside the home, so that they are on the
-// same disk as those of real sweeps. The system's folder for temporary files may be in memory,
-// where a sync costs nothing. remove deletes the folder.
+// benchHome makes a directory for a benchmark's files inside the home, so that they are on the
+// same disk as those of real sweeps. The system's directory for temporary files may be in memory,
+// where a sync costs nothing. remove deletes the directory.
 func (a *commands) benchHome() (dir string, remove func() error, err error) {
 	_, err = os.Stat(a.Config.Home)
 	fresh := errors.Is(err, fs.ErrNotExist)
@@ -248,5 +248,5 @@ func (a *commands) benchHome() (dir string, remove func() error, err error) {
 	}, nil
 }
 
-// processors returns how many processors this process may use.
+// processors returns how many CPUs this process may use.
 func processors() int { return runtime.GOMAXPROCS(0) }

@@ -60,11 +60,11 @@ type dispatchResult struct {
 	RSS        float64 `json:"rss_mb"`               // of the coordinator at its highest, in 10⁶ bytes
 	HalfRSS    float64 `json:"rss_half_mb"`          // the same, when half of the trials had ended
 	CPUPer1000 float64 `json:"coordinator_cpu_ms_per_1000"`
-	// WorkersCPU is the processor time of the workers' process, without that of their keepers
+	// WorkersCPU is the CPU time of the workers' process, without that of their keepers
 	// and of the trials.
 	WorkersCPU float64 `json:"workers_cpu_ms_per_1000"`
 	BytesTrial float64 `json:"bytes_per_trial"`
-	LogFiles   int     `json:"log_files,omitempty"` // that the trials' output takes, folders included
+	LogFiles   int     `json:"log_files,omitempty"` // used by the trials' output, including directories
 }
 
 func (a *commands) dispatchCommand() *cobra.Command {
@@ -268,7 +268,7 @@ func (a *commands) dispatchTrials(ctx context.Context, opt dispatchOptions, home
 	return nil
 }
 
-// countFiles returns how many files and directories are in a folder, which may not exist.
+// countFiles returns how many files and directories are in a directory, which may not exist.
 func countFiles(dir string) (n int, err error) {
 	err = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if path == dir && errors.Is(err, fs.ErrNotExist) {
@@ -326,7 +326,7 @@ func (a *commands) refills(ctx context.Context, opt dispatchOptions, home string
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
 	var refills load.Refills
-	// As many slots as processors, so that the trials themselves wait for nothing, and one
+	// As many slots as CPUs, so that the trials themselves wait for nothing, and one
 	// trial prefetched for each.
 	opt.workers, opt.slots = 1, processors()
 	opt.prefetch = opt.slots

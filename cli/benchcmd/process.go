@@ -12,13 +12,13 @@ import (
 )
 
 // The benchmarks run the coordinator and the agents in processes of their own, as in real use. So
-// the processor time and the memory of each can be told from those of the load. Each process is a
+// the CPU time and the memory of each can be told from those of the load. Each process is a
 // hidden command of this program. It prints a line when it is ready, then its usage for every line
 // that it reads. It shuts down when its input ends.
 
 // usage is what a process has used so far.
 type usage struct {
-	CPU     time.Duration // of processors, by the program and by the system on its behalf
+	CPU     time.Duration // user and system CPU time
 	RSS     int64         // resident memory now, in bytes
 	PeakRSS int64         // the highest resident memory so far, in bytes
 	// Files has the bytes in use of each of the store's files; only a coordinator has them.

@@ -93,7 +93,7 @@ func (a *commands) runSearch(ctx context.Context, opt searchOptions) (err error)
 	return nil
 }
 
-// counts is a flag with a whole number or, behind commas, several.
+// counts is a flag that takes one integer or a comma-separated list of them.
 type counts []int
 
 func (c *counts) String() string {

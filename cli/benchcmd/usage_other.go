@@ -8,7 +8,7 @@ import (
 )
 
 // processUsage returns what this process has used. Its memory is an upper bound: all that the
-// Go runtime has taken from the system. Its processor time is missing. Only Linux has a simple
+// Go runtime has taken from the system. Its CPU time is missing. Only Linux has a simple
 // way to get both.
 func processUsage() (usage, error) {
 	var s runtime.MemStats

@@ -35,8 +35,8 @@ func (a *commands) keepRepairing(ctx context.Context, program string) error {
 	return a.repairer().Keep(ctx, command, repairLater)
 }
 
-// repair looks every so often which workers are away, and starts them again. A worker may need a while to connect again
-// by itself, so it must be away twice in a row.
+// repair periodically checks which workers are disconnected, and restarts them. A worker may need a while to reconnect on its own, so it
+// must be disconnected in two consecutive checks.
 func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 	log := a.Logger(a.Stderr, slog.LevelInfo)
 	fmt.Fprintf(a.Stdout, "%s every %s\n", repairLater, opt.every)

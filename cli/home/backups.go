@@ -19,7 +19,7 @@ import (
 // DefaultBackupEvery is the time between two regular backups.
 const DefaultBackupEvery = 10 * time.Minute
 
-// backUp adds a backup of the home to a folder again and again, until ctx is done.
+// backUp periodically adds a backup of the home to a directory, until ctx is done.
 func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, log *slog.Logger) {
 	snapshot := func(add func(name string, f *os.File) error) error {
 		return s.stores.Snapshot(func(name string, f *os.File) error {
@@ -61,7 +61,7 @@ func (s *Server) backUp(ctx context.Context, dir string, every time.Duration, lo
 	}
 }
 
-// TakeOver is Restore for a coordinator that goes on in place of another one, whose backup it is. It does nothing if the other one still answers.
+// TakeOver is Restore for a coordinator that replaces another one, using its backup. It does nothing if the other one still responds.
 func TakeOver(dir, from string) (asOf time.Time, err error) {
 	old := backup.WriterOf(from)
 	if addr, err := reach(old.Address, old.Machine); err == nil && addr != "" {
@@ -96,7 +96,7 @@ func (s *Server) stepDown(by sweeps.Generation) {
 	}
 }
 
-// claimFolders names this coordinator in the folders of backups. The error says that another coordinator has replaced it.
+// claimFolders records this coordinator in the backup directories. An error means that another coordinator has replaced it.
 func (s *Server) claimFolders(o Options) error {
 	for _, folder := range []string{o.BackupTo, o.Restored} {
 		err := s.writer.Claim(folder)

@@ -42,7 +42,7 @@ const (
 	ToTidy                    // if none runs, a coordinator in this process changes the home's files, and starts no trials
 	ToAdd                     // like ToTidy, and the home is created if there is none
 	ToEnd                     // like ToTidy, for a given sweep of the home, which may be ended
-	ToWork                    // if none runs, the home's files are read: this process may go on to run the given sweep itself
+	ToWork                    // if none runs, the home's files are read: this process may then run the given sweep itself
 )
 
 // Connect returns a client of the first of these that is there:

@@ -1,12 +1,12 @@
-// Package home finds who works on a home: the folder in which swath keeps sweeps, results and logs. A command calls
+// Package home finds who works on a home: the directory in which swath keeps sweeps, results and logs. A command calls
 // [Route.Connect] and gets a [Client], whoever is behind it: a coordinator on another machine, the coordinator that
 // runs on the home, or the home's files, which this process then opens alone.
 //
 // One process at a time works on a home. The lock on its stores says whether a process does. The file coordinator.addr
 // says where that process listens; it may be left by a process that was killed, so it counts only beside the lock. The
-// folder identities has the certificates with which this home is a member of other coordinators.
+// directory identities has the certificates with which this home is a member of other coordinators.
 //
 // The package joins the stores, the coordinator and the wire. It is beside the package coordinator and not in it,
-// because a home also belongs to workers, and to people whose coordinator is elsewhere. It reads no flags and prints
+// because a home also belongs to workers, and to users whose coordinator is elsewhere. It reads no flags and prints
 // nothing: callers get facts and errors.
 package home

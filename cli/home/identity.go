@@ -72,7 +72,7 @@ func identity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error
 	return moved(dir, addr, roles)
 }
 
-// member is an identity in the folder of a home.
+// member is an identity in the directory of a home.
 type member struct {
 	*wire.Identity
 	file string
@@ -147,8 +147,8 @@ func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name
 	return addr, i, saveIdentity(file, i)
 }
 
-// lockJoining lets the workers of a home join one after the other. The first one makes the home a member, and the others find that. If each
-// joined by itself, a later worker could be another member than the one that its directory belongs to.
+// lockJoining makes the workers of a home join one at a time. The first one makes the home a member, and the others reuse that identity.
+// If each joined separately, a later worker could be a different member from the one that owns its directory.
 func (r Route) lockJoining(ctx context.Context) (*os.File, error) {
 	dir := filepath.Join(r.Home, "identities")
 	err := os.MkdirAll(dir, 0o700)

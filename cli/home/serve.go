@@ -38,10 +38,10 @@ type Options struct {
 	Dormant  func(*sweeps.Sweep) bool // selects the sweeps that a run's coordinator leaves alone; nil for a coordinator that stays
 	DiskFull func() string            // why nothing new should begin; empty if there is room
 
-	Quotas           map[string]sweeps.Quota // what people may use, by name
-	SharedPriorities bool                    // priorities count among all people
+	Quotas           map[string]sweeps.Quota // quotas by user name
+	SharedPriorities bool                    // priorities apply across all users
 
-	BackupTo    string        // folder for regular backups; empty for none
+	BackupTo    string        // directory for regular backups; empty for none
 	BackupEvery time.Duration // how long after a backup the next one begins
 	Restored    string        // the backup with which the home began; empty for none
 
@@ -78,7 +78,7 @@ type Server struct {
 	backups   sync.WaitGroup
 	noBackups context.CancelFunc // ends them
 	writer    backup.Writer
-	replaced  chan error // says that another coordinator goes on with the sweeps
+	replaced  chan error // signals that another coordinator has taken over the sweeps
 	ended     chan error // the results of Run and Serve, one each
 }
 

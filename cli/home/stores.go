@@ -47,7 +47,7 @@ func open(dir string, o opening) (*stores, error) {
 	return boltstore.Open(dir, opts)
 }
 
-// newCoordinator returns a coordinator of the stores. backups is the folder of its regular backups; empty for none.
+// newCoordinator returns a coordinator of the stores. backups is the directory of its regular backups; empty for none.
 func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
 	cfg.Blobs, cfg.Artifacts, cfg.ReadOutput = s.Blobs, s.Artifacts, exec.ReadOutput
 	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
@@ -55,7 +55,7 @@ func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordina
 	return coordinator.New(s.State, s.Metrics, s.Logs, cfg)
 }
 
-// findSaved finds a removed sweep in a backup. In a folder, it takes the latest backup that has the sweep.
+// findSaved finds a removed sweep in a backup. In a directory, it takes the latest backup that has the sweep.
 func findSaved(s *stores, from, sweep string) (coordinator.Saved, error) {
 	if from == "" {
 		return nil, fmt.Errorf("%w: this coordinator has no scheduled backups\nhint: specify the backup that contains the sweep", sweeps.ErrInvalid)
@@ -86,7 +86,7 @@ func findSaved(s *stores, from, sweep string) (coordinator.Saved, error) {
 	return nil, fmt.Errorf("%w: the backup %s has no sweep %q", sweeps.ErrNotFound, from, sweep)
 }
 
-// onThisMachine says who cannot read a backup: its path may come from a person on another machine.
+// onThisMachine adds to an error who cannot read a backup, because its path may come from a user on another machine.
 func onThisMachine(err error) error {
 	return fmt.Errorf("%w (on the machine %s, as the user %s)", err, fileio.Machine(), UserName())
 }
@@ -94,7 +94,7 @@ func onThisMachine(err error) error {
 // Exists reports whether anything was ever kept in the home.
 func Exists(dir string) bool { return boltstore.Exists(dir) }
 
-// Restore makes a home of a backup: an archive, or a folder of regular backups.
+// Restore makes a home of a backup: an archive, or a directory of regular backups.
 func Restore(dir, from string) (asOf time.Time, err error) {
 	r, err := backup.Open(from)
 	if err != nil {

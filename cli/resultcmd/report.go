@@ -220,7 +220,7 @@ func (a *commands) claimsFile(name string) (*spec.Spec, error) {
 	return file, nil
 }
 
-// writeMarkdown writes the pictures into a folder beside the report, then the report.
+// writeMarkdown writes the images into a directory beside the report, then the report.
 func (a *commands) writeMarkdown(d report.Document, out string) error {
 	folder := strings.TrimSuffix(out, filepath.Ext(out)) + "-figures"
 	write := func(name string, content []byte) error {

@@ -178,7 +178,7 @@ func (p *Dashboard) Close() {
 }
 
 // prepare checks a submission from the dashboard, as submit does. Unlike submit, the dashboard uploads no copy of the
-// program's folder, and its user is told so.
+// program's directory, and its user is told so.
 func prepare(sub *sweeps.Submission) (notes []string, err error) {
 	s, plan, err := spec.Read(sub.Source, sub.File)
 	if err != nil {

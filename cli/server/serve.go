@@ -30,7 +30,7 @@ func inJournal() bool {
 	return os.Getenv("NOTIFY_SOCKET") != "" || inode != "" && to == "socket:["+inode+"]"
 }
 
-// closeHome closes a home of an earlier version to other accounts, unless people work in the folder itself.
+// closeHome makes an earlier version's home inaccessible to other accounts, unless users work in the directory itself.
 func (a *Host) closeHome() {
 	if dir, _ := os.Getwd(); dir == a.Config.Home {
 		return

@@ -7,7 +7,7 @@ import (
 	"swath/sweeps"
 )
 
-// People who share a coordinator see whose sweeps they are.
+// Users who share a coordinator see who owns each sweep.
 func TestSweepTableNamesOthers(t *testing.T) {
 	sweep := func(by string) *sweeps.SweepStatus {
 		return &sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", By: by}}

@@ -29,7 +29,7 @@ type changedTrials struct {
 	Changed int64   `json:"changed"` // how many of them the command changed
 }
 
-// sweepEvent is the first line of JSON of a command that may go on to run the sweep and print its events.
+// sweepEvent is the first JSON line of a command that may then run the sweep and print its events.
 type sweepEvent struct {
 	Event string        `json:"event"`
 	Sweep apijson.Sweep `json:"sweep"`

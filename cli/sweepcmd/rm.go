@@ -128,7 +128,7 @@ func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed
 	return err
 }
 
-// calls reports whether a sweep, or an earlier version of it, calls a saved function, whose folder has a unique name.
+// calls reports whether a sweep, or an earlier version of it, calls a saved function, whose directory has a unique name.
 func calls(st *sweeps.SweepStatus, program string) bool {
 	name := filepath.Base(filepath.Dir(program))
 	return strings.Contains(st.WorkDir, name) || bytes.Contains(st.Source, []byte(name)) ||

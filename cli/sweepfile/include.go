@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// includeResolver finds the files that a sweep file takes values from: in the current folder, or else beside the sweep file.
+// includeResolver finds the files that a sweep file takes values from: in the current directory, or else beside the sweep file.
 type includeResolver string
 
 func (file includeResolver) list(pattern string) (names []string, err error) {

@@ -112,7 +112,7 @@ func environment(s *spec.Spec) string {
 	return cmp.Or(os.Getenv("VIRTUAL_ENV"), os.Getenv("CONDA_PREFIX"))
 }
 
-// copyFolder packs the folder dir of a program and uploads it, unless the coordinator has it. The data in the folder is left out.
+// copyFolder packs the directory dir of a program and uploads it, unless the coordinator has it. The data in the directory is left out.
 func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, program *code.Program, dir string, data []string, c *sweeps.Code) error {
 	tree, err := code.FindTree(dir, program.Files(), data, maxCode)
 	if err != nil {

@@ -97,7 +97,8 @@ func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	return list, nil
 }
 
-// sendFolder describes a folder, and uploads what the coordinator lacks. The coordinator may read the folder at source itself, unless that is empty.
+// sendFolder describes a directory, and uploads what the coordinator lacks. The coordinator may read the directory at source itself,
+// unless that is empty.
 func (a *Loader) sendFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *DataDir, source string, note func(string, ...any)) error {
 	read := a.newMove("reading "+d.Path, d.Data.Size)
 	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.Config.Home, "code"), d.Root), read.add)

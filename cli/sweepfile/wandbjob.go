@@ -24,7 +24,7 @@ func jobProgram(job string) string {
 	return ""
 }
 
-// unslashed finds the file whose path below a folder has _ for some of its slashes.
+// unslashed finds the file whose path below a directory has _ for some of its slashes.
 func unslashed(dir, name string) string {
 	if path := filepath.Join(dir, name); name != "" && IsFile(path) {
 		return path

@@ -187,7 +187,7 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
-// A revoked person does not come back with a token that she has. The tokens of machines and of other people stay.
+// A revoked user cannot rejoin with a token they hold. Tokens of machines and other users stay valid.
 func TestRevokedPeopleStayAway(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
 	_, came := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
@@ -221,7 +221,7 @@ func TestRevokedPeopleStayAway(t *testing.T) {
 	}
 }
 
-// People who name themselves get names of their own.
+// Users who choose their own names get unique names.
 func TestBrowsersAreDifferentPeople(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
 	_, shared := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})

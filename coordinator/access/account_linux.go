@@ -98,7 +98,7 @@ func look(local, remote netip.AddrPort) Account {
 	return Account{}
 }
 
-// inTable writes an address as the tables do: in words of the processor's byte order.
+// inTable formats an address as the tables do: as words in native byte order.
 func inTable(a netip.AddrPort, six bool) string {
 	b := a.Addr().Unmap().AsSlice()
 	if six {

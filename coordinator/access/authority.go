@@ -45,7 +45,7 @@ type Authority struct {
 	conns    map[string]map[io.Closer]bool // open connections, by the member's id
 }
 
-// Open reads the authority in the folder, or creates one if there is none.
+// Open reads the authority in the directory, or creates one if there is none.
 func Open(dir string, now func() time.Time) (*Authority, error) {
 	a := &Authority{now: now, conns: map[string]map[io.Closer]bool{}, speakers: map[sweeps.WorkerID]string{}}
 	if err := os.MkdirAll(dir, 0o700); err != nil {

@@ -15,11 +15,11 @@ import (
 	"swath/sweeps"
 )
 
-// Browsers do not create certificates by themselves. A person who opens the dashboard with a token becomes a member
+// Browsers do not create certificates automatically. A user who opens the dashboard with a token becomes a member
 // without a certificate. The browser keeps a secret instead.
 
-// Visit makes a member of a person who opens the dashboard with a token's secret. It returns the text that the browser
-// sends from then on. Only a digest of that text is stored.
+// Visit grants membership to a user who opens the dashboard with a token's secret. It returns the string that the
+// browser sends from then on. Only a digest of that string is stored.
 func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -48,8 +48,8 @@ func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 	return m.Member, m.ID + "." + text, a.members.put(m.ID, &m)
 }
 
-// unusedName returns a name that no other member has. Whoever names himself must not get the sweeps and the limits of another
-// person.
+// unusedName returns a name that no other member has. A user who picks a name must not get the sweeps and quotas of another
+// user.
 func (a *Authority) unusedName(name string) string {
 	names := map[string]bool{}
 	for _, m := range a.members.all {

@@ -227,9 +227,8 @@ func expired(name string, end time.Time) error {
 	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoinHint)
 }
 
-// Revoke revokes a token by its id, or members by id or name. Their connections are closed at once. With a person, these
-// tokens are revoked: the one that she joined with, those for her name, and those that she made. A machine's token stays, because
-// pools share it.
+// Revoke revokes a token by its id, or members by id or name. Their connections are closed immediately. Revoking a user also revokes
+// the token they joined with, tokens for their name, and tokens they created. A machine's token stays, because pools share it.
 func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sweeps.Member, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

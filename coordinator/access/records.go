@@ -11,7 +11,7 @@ import (
 	"swath/internal/fileio"
 )
 
-// records are a folder with one file per record, and the same records in memory.
+// records are a directory with one file per record, and the same records in memory.
 type records[T any] struct {
 	dir string
 	all map[string]*T // by id, which is the file's name

@@ -14,7 +14,7 @@ import (
 	"swath/sweeps"
 )
 
-// accessService lets machines and people join, and manages tokens and members.
+// accessService lets machines and users join, and manages tokens and members.
 type accessService struct {
 	pb.UnimplementedAccessServiceServer
 	c      *coordinator.Coordinator

@@ -262,7 +262,7 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	})
 }
 
-// The classes of error are the same on both sides, with the text that was written for people.
+// Error classes and their human-readable messages are the same on both sides.
 func TestClassesOfErrors(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -347,7 +347,7 @@ func TestGarbageFromWorkers(t *testing.T) {
 	twice.say(hello("w", 1))
 	ends(twice, sweeps.ErrInvalid, "Hello in the middle")
 
-	// Reports about nothing that is known are answered, and the session goes on.
+	// Reports about unknown attempts get a response, and the session continues.
 	p := session(t, client, hello("w", 1, sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "nobody", Index: -7}, Attempt: -1}))
 	hear[wire.Welcome](p)
 	hear[wire.Forget](p)

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-// codeService receives copies of programs' folders, and data.
+// codeService receives copies of programs' directories, and data.
 type codeService struct {
 	pb.UnimplementedCodeServiceServer
 	c        *coordinator.Coordinator

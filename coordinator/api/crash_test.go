@@ -105,10 +105,9 @@ func (v *victim) kill() {
 	_ = v.cmd.Wait() // it says that it was killed
 }
 
-// TestCrash kills the coordinator at random instants under load, and looks at its files
-// afterwards: what it acknowledged is there, all of it, and nothing that was never said.
-// The workers and the users live on and go on with the next coordinator, and at the end
-// every trial has finished, in its first attempt.
+// TestCrash kills the coordinator at random instants under load, and looks at its files afterwards: what it
+// acknowledged is there, all of it, and nothing that was never sent. The workers and the users survive and continue
+// with the next coordinator, and at the end every trial has finished, in its first attempt.
 func TestCrash(t *testing.T) {
 	seed := *crashSeed
 	if seed == 0 {

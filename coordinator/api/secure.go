@@ -121,7 +121,7 @@ func memberOf(ctx context.Context) string {
 	return ""
 }
 
-// asPerson names the person behind a call, for the records. Who is no member names itself.
+// asPerson identifies the calling user, for the records. A non-member supplies its own name.
 func asPerson(ctx context.Context) context.Context {
 	if wire.WantsToConfirm(ctx) {
 		ctx = coordinator.OnlyOwn(ctx)

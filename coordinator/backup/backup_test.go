@@ -17,7 +17,7 @@ import (
 	"swath/internal/testutil"
 )
 
-// home is a folder with files, in the order of their names.
+// home is a directory with files, in the order of their names.
 type home struct {
 	t   *testing.T
 	dir string

@@ -30,11 +30,11 @@ var gear = func() (table [256]uint64) {
 	return table
 }()
 
-// chunker cuts what is written to it into chunks, and stores those that the folder lacks.
+// chunker cuts what is written to it into chunks, and stores those missing from the directory.
 type chunker struct {
 	dir     string   // of the chunks
 	digests []string // of all chunks so far
-	stored  int64    // bytes of the chunks that the folder lacked
+	stored  int64    // bytes of the chunks missing from the directory
 	skips   bool     // what is written is known, and left out
 	chunk   []byte
 	hash    uint64 // of the last 64 bytes

@@ -1,7 +1,7 @@
-// Package backup writes the files of a home into an archive, or again and again into a folder, to which only changes travel.
+// Package backup writes the files of a home into an archive, or incrementally into a directory, copying only changes.
 //
-// An archive is a tar file. A folder has the same archive in chunks, which are named by their content. So chunks that did not
-// change since the last backup are there already. The folder has:
+// An archive is a tar file. A directory has the same archive in chunks, which are named by their content. So chunks that did not
+// change since the last backup are there already. The directory has:
 //
 //	2026-12-21T12-00-05Z.backup   a list of chunks, one for each backup that is kept
 //	chunks/ab/abcdef…             the chunks of all lists

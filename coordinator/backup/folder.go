@@ -43,7 +43,8 @@ type list struct {
 // Written says what a backup cost.
 type Written struct{ Stored, Size int64 }
 
-// WriteTo adds a backup to a folder. The error is a ReplacedError if the folder has the backups of a coordinator that replaced this one.
+// WriteTo adds a backup to a directory. The error is a ReplacedError if the directory has the backups of a coordinator that replaced this
+// one.
 func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written, err error) {
 	defer func() {
 		if err != nil {
@@ -131,7 +132,7 @@ type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { return len(p), nil }
 
-// backups returns the names of the lists in a folder, the earliest first.
+// backups returns the names of the lists in a directory, the earliest first.
 func backups(dir string) (names []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {

@@ -14,7 +14,7 @@ import (
 	"swath/sweeps"
 )
 
-// Latest returns the backups at a path, for [Open], the latest first: a folder has several.
+// Latest returns the backups at a path, for [Open], the latest first: a directory has several.
 func Latest(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -45,7 +45,7 @@ func unreadable(path string, err error) error {
 	return fmt.Errorf("%w: read the backup %s: %w", sweeps.ErrNotFound, path, err)
 }
 
-// Open opens an archive: a tar file, a folder for its latest backup, or one of the lists in a folder.
+// Open opens an archive: a tar file, a directory for its latest backup, or one of the lists in a directory.
 func Open(path string) (io.ReadSeekCloser, error) {
 	list, err := Latest(path)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-// Writer is a coordinator whose records a folder has. The folder names it, so that a coordinator that was replaced notices that.
+// Writer is a coordinator whose records a directory holds. The directory records it, so that a coordinator that was replaced notices that.
 type Writer struct {
 	Home     string `json:"home"`     // the identity of its records
 	Restored int64  `json:"restored"` // when they were restored from a backup, in ms since 1970; 0 if never
@@ -30,7 +30,7 @@ func (e *ReplacedError) Error() string {
 // Unwrap returns the class of the error.
 func (e *ReplacedError) Unwrap() error { return sweeps.ErrUnavailable }
 
-// Read returns the writer of a folder; the zero value if it names none.
+// read loads the writer of a directory; the zero value if none is recorded.
 func (w *Writer) read(dir string) error {
 	err := fileio.ReadJSON(filepath.Join(dir, writerFile), w)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -41,17 +41,18 @@ func (w *Writer) read(dir string) error {
 
 const writerFile = "writer.json"
 
-// WriterOf returns the coordinator whose records a folder has; the zero value if that is not known.
+// WriterOf returns the coordinator whose records a directory has; the zero value if that is not known.
 func WriterOf(dir string) (w Writer) {
-	_ = w.read(dir) // an archive, or a folder of an earlier version, names none
+	_ = w.read(dir) // an archive, or a directory of an earlier version, names none
 	return w
 }
 
-// Claim names the writer in a folder, if there is one. The error is a ReplacedError if the folder names a later restore of the same records.
+// Claim names the writer in a directory, if there is one. The error is a ReplacedError if the directory names a later restore of the same
+// records.
 func (w Writer) Claim(dir string) error {
 	var now Writer
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return nil //nolint:nilerr // the folder may be made, or mounted, later
+		return nil //nolint:nilerr // the directory may be made, or mounted, later
 	}
 	if err := now.read(dir); err != nil {
 		return err

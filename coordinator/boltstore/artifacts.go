@@ -22,10 +22,10 @@ import (
 	"swath/sweeps"
 )
 
-// artifactStore is the coordinator.ArtifactStore in plain files. gathered/SWEEP/list has a line of JSON
-// for each artifact; of two lines for the same artifact the later counts. The content is in
-// gathered/SWEEP/INDEX/HASH. The file is named by a hash because trainers choose the names of
-// artifacts, and this disk may not accept them. The folder artifacts of a home belongs to the workers.
+// artifactStore is the coordinator.ArtifactStore in plain files. gathered/SWEEP/list has a line of JSON for each
+// artifact; of two lines for the same artifact the later counts. The content is in gathered/SWEEP/INDEX/HASH. The
+// file is named by a hash because trainers choose the names of artifacts, and this disk may not accept them. The
+// artifacts directory of a home belongs to the workers.
 type artifactStore struct {
 	root     string
 	readOnly bool
@@ -35,7 +35,7 @@ type artifactStore struct {
 	size  int64
 }
 
-// artifactFolder is the folder in the home. listFile is the list in a sweep's folder.
+// artifactFolder is the directory in the home. listFile is the list in a sweep's directory.
 const (
 	artifactFolder = "gathered"
 	listFile       = "list"

@@ -19,10 +19,10 @@ import (
 	"swath/sweeps"
 )
 
-// accessFolder is the folder of a home with the coordinator's certificate authority, tokens and members.
+// accessFolder is the directory of a home with the coordinator's certificate authority, tokens and members.
 const accessFolder = "access"
 
-// upFolder is the folder of a home with the list of machines on which swath up started workers.
+// upFolder is the directory of a home with the list of machines on which swath up started workers.
 const upFolder = "up"
 
 // Snapshot calls add for each file of the home that belongs into a backup, as they were at one moment, while the home is in
@@ -66,7 +66,7 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 	if err := addTree(add, home, artifactFolder, isCopy); err != nil {
 		return err
 	}
-	// With the access folder, workers and people can connect to the restored coordinator as before.
+	// With the access directory, workers and users can connect to the restored coordinator as before.
 	if err := addTree(add, home, accessFolder, func(path string) bool { return filepath.Ext(path) == ".json" || filepath.Base(path) == "authority.pem" }); err != nil {
 		return err
 	}
@@ -120,8 +120,8 @@ func copyOut(tx *bbolt.Tx) (*os.File, error) {
 	return f, err
 }
 
-// attempts has the number of attempts of each trial in the snapshot, by the folder of its logs.
-// Logs of later attempts are left out, because the restored coordinator gives their numbers again.
+// attempts has the number of attempts of each trial in the snapshot, by the directory of its logs. Logs of later
+// attempts are left out, because the restored coordinator gives their numbers again.
 type attempts map[string]int
 
 func (a attempts) read(tx *bbolt.Tx) error {
@@ -148,7 +148,7 @@ func (a attempts) has(path string) bool {
 	return err == nil && n <= a[filepath.Dir(folder)]
 }
 
-// addTree adds the wanted files of a folder of the home. It skips files that are deleted meanwhile.
+// addTree adds the wanted files of a directory of the home. It skips files that are deleted meanwhile.
 func addTree(add func(name string, f *os.File) error, home, folder string, wanted func(path string) bool) error {
 	return filepath.WalkDir(filepath.Join(home, folder), func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -221,7 +221,7 @@ func Restore(dir string, r io.Reader, by string) (asOf time.Time, err error) {
 
 // restoreFile writes a file under a temporary name, and then renames it. complete may change it before; nil if it is complete.
 func restoreFile(path string, mode fs.FileMode, r io.Reader, complete func(file string) error) error {
-	folderMode := mode | mode>>2&0o111 // whoever may read the file may enter its folder
+	folderMode := mode | mode>>2&0o111 // whoever may read the file may enter its directory
 	if err := os.MkdirAll(filepath.Dir(path), folderMode); err != nil {
 		return storageError("make", filepath.Dir(path), err)
 	}

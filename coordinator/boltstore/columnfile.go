@@ -43,7 +43,7 @@ type columnEntry struct {
 	sum      uint32 // its checksum
 }
 
-// columnsTable is the polynomial of the checksums. Processors have an instruction for it.
+// columnsTable is the polynomial of the checksums. CPUs have an instruction for it.
 var columnsTable = crc32.MakeTable(crc32.Castagnoli)
 
 func (e columnEntry) encode() []byte {

@@ -39,7 +39,7 @@ func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef
 	if err != nil {
 		return nil, err
 	}
-	// Parts without a batch in memory are read in parallel, by one goroutine per processor.
+	// Parts without a batch in memory are read in parallel, by one goroutine per CPU.
 	var (
 		wait sync.WaitGroup
 		next = make(chan *part)

@@ -92,7 +92,7 @@ func TestReclaim(t *testing.T) {
 	}
 }
 
-// One that finds no room for a copy says so and goes on with the file as it is.
+// Without room for a copy, the store reports that and keeps using the existing file.
 func TestReclaimOnAFullDisk(t *testing.T) {
 	dir := smallDisk(t, 120<<20)
 	seed(t, dir)

@@ -61,7 +61,7 @@ func TestFileThatCannotGrow(t *testing.T) {
 	n, err := fillUp(t, s, 0)
 	told(t, err, sweeps.ErrStorage, "state.db", "maximum size")
 	verifyCommits(t, s, n)
-	// It goes on as soon as it may grow.
+	// It resumes as soon as the file can grow.
 	s.files[0].db.MaxSize = 512 << 10
 	more, err := fillUp(t, s, n)
 	if more <= n {

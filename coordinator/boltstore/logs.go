@@ -43,7 +43,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// folder returns the folder of a sweep's logs.
+// `folder` returns the directory of a sweep's logs.
 func (l *logStore) folder(id sweeps.SweepID) (string, error) {
 	return filepath.Join(l.root, string(id)), checkName(string(id))
 }

@@ -205,8 +205,8 @@ func (s *metricStore) write(tx *bbolt.Tx, e *blockEncoder, a *appending) error {
 	return attempts.Put([]byte(a.key), binary.AppendUvarint(nil, uint64(a.next)))
 }
 
-// inherit begins a series with the points of its metric that an earlier attempt recorded
-// below a step. A trainer that resumes from a folder of its own reports only new points.
+// inherit begins a series with the points of its metric that an earlier attempt recorded below a step. A trainer that
+// resumes from a directory of its own reports only new points.
 func (s *metricStore) inherit(tx *bbolt.Tx, attempt string, add *addition, step int64) error {
 	trial, n := attempt[:rowKeySize], binary.BigEndian.Uint32([]byte(attempt[rowKeySize:]))
 	for n--; int32(n) > 0; n-- {

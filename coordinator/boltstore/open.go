@@ -150,7 +150,7 @@ func prepareHome(dir string, readOnly bool) error {
 	switch {
 	case err == nil && info.IsDir():
 		if !readOnly {
-			_ = fileio.MakePrivate(dir) // if the folder is unusable, its files will tell
+			_ = fileio.MakePrivate(dir) // if the directory is unusable, opening its files reports the error
 		}
 		return nil
 	case err == nil:

@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// addPeople adds to what people used.
+// addPeople adds to the per-user usage totals.
 func addPeople(tx *bbolt.Tx, list []sweeps.PersonDay) error {
 	if len(list) == 0 {
 		return nil
@@ -38,7 +38,7 @@ func addPeople(tx *bbolt.Tx, list []sweeps.PersonDay) error {
 	return nil
 }
 
-// People implements coordinator.Store.
+// People returns per-user usage; it implements coordinator.Store.
 func (s *stateStore) People(from string) (list []sweeps.PersonDay, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
 		list = nil

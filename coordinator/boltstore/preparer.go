@@ -12,9 +12,8 @@ import (
 // summariesOf returns the summaries of an attempt's metrics so far.
 type summariesOf func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)
 
-// preparer makes batches of ended trials in a goroutine beside the commits. So a question finds most trials in columns, also after a
-// crash. The preparer also covers the records of earlier versions. It pauses while a question is answered, because the question
-// reads with all processors.
+// preparer makes batches of ended trials in a goroutine beside the commits. So a query finds most trials in columns, even after a
+// crash. The preparer also covers the records of earlier versions. It pauses while a query runs, because the query uses all CPUs.
 type preparer struct {
 	store     *stateStore
 	summaries summariesOf

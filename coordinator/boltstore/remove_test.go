@@ -100,7 +100,7 @@ func purgedAfterACrash(t *testing.T, dir string) {
 	}
 }
 
-// An id never leads out of the logs' folder.
+// An id never leads out of the logs' directory.
 func TestRemoveNamesAFolder(t *testing.T) {
 	s := openHome(t, t.TempDir(), quick)
 	for _, id := range []sweeps.SweepID{"", ".", "..", "a/b"} {

@@ -6,11 +6,10 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// bbolt reads its files through memory maps. Pages that were read stay resident for as long
-// as the system has memory to spare, and count as memory of the process. After a million
-// trials a coordinator that needs some tens of megabytes seems to use a gigabyte, to people
-// and to memory limits. So resident pages are bounded: above the limit all maps are emptied.
-// Pages that are read again come from the system's page cache, not from the disk.
+// bbolt reads its files through memory maps. Pages that were read stay resident for as long as the system has memory
+// to spare, and count as memory of the process. After a million trials a coordinator that needs some tens of
+// megabytes seems to use a gigabyte, to users and to memory limits. So resident pages are bounded: above the limit
+// all maps are emptied. Pages that are read again come from the system's page cache, not from the disk.
 const (
 	// maxResident is how many bytes of files may be resident. The program's own file counts, too.
 	maxResident = 128 << 20

@@ -11,8 +11,8 @@ import (
 	"swath/sweeps"
 )
 
-// restoredKey is the key of the time at which the home was last restored from a backup, in the bucket meta of state.db. Of two homes with the
-// same identity, the one that was restored later goes on.
+// restoredKey is the key of the time at which the home was last restored from a backup, in the bucket meta of state.db. Of two homes with
+// the same identity, the one that was restored later takes over.
 var restoredKey = []byte("restored")
 
 // restored returns when the home was last restored, in ms since 1970; 0 if never.
@@ -26,7 +26,7 @@ func (f *file) restored() (at int64, err error) {
 	return at, err
 }
 
-// markRestored notes in a state.db, which is not yet in its place, that a person restored it from a backup of that time.
+// markRestored notes in a state.db, which is not yet in its place, that a user restored it from a backup of that time.
 func markRestored(path, by string, backup time.Time) error {
 	f, err := openBolt(path, Options{LockTimeout: defaultLockTimeout})
 	if err != nil {

@@ -34,7 +34,7 @@ type entry struct {
 	modified time.Time
 }
 
-// copiesFolder is the folder of a home for the databases of a backup from which a sweep comes back.
+// copiesFolder is the directory of a home for the databases of a backup from which a sweep comes back.
 const copiesFolder = "restoring"
 
 // Saved finds a removed sweep in a backup. The error wraps sweeps.ErrNotFound if the backup lacks the sweep, and sweeps.ErrExists if the home

@@ -16,7 +16,7 @@ import (
 	"swath/sweeps"
 )
 
-// shortened is the file in a sweep's folder that says that output of the sweep was shortened.
+// shortened is the file in a sweep's directory that says that output of the sweep was shortened.
 const shortened = "shortened"
 
 // shortEnd is how much stays of the beginning, and of the end, of output that is shortened.
@@ -55,7 +55,7 @@ func (l *logStore) Shorten(id sweeps.SweepID, spared func(index int64) bool) (fr
 	for _, trial := range trials {
 		index, err := strconv.ParseInt(trial.Name(), 10, 64)
 		if err != nil || spared(index) {
-			continue // it is no trial's folder, or the trial's output stays
+			continue // not a trial directory, or the trial's output stays
 		}
 		streams, _ := filepath.Glob(filepath.Join(dir, trial.Name(), "*", "*")) // the pattern has no mistake
 		for _, path := range streams {

@@ -15,7 +15,7 @@ import (
 	"swath/sweeps"
 )
 
-// Most trials print little. A file for each of their streams, in two folders, would need more inodes and processor time than
+// Most trials print little. A file for each of their streams, in two directories, would need more inodes and CPU time than
 // everything else that is recorded of such a trial. So neighbouring trials share a file for their short output:
 //
 //	logs/SWEEP/short-INDEX   the output of the trials from INDEX on, groupSize of them
@@ -108,7 +108,7 @@ func (g *groups) forget() {
 	}
 }
 
-// drop forgets the groups of a folder.
+// drop forgets the groups of a directory.
 func (g *groups) drop(dir string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

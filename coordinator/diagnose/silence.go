@@ -9,7 +9,7 @@ import (
 	"swath/sweeps"
 )
 
-// A trial that hangs looks like one that works: its process lives. So people are told when a running trial last printed or
+// A trial that hangs looks like one that works: its process lives. So users are told when a running trial last printed or
 // reported something, and the status names trials that have been silent for unusually long.
 
 const (

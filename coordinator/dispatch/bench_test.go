@@ -183,7 +183,7 @@ func BenchmarkRerun(b *testing.B) {
 	b.ReportMetric(b.Elapsed().Seconds()*1e3/float64(b.N), "ms/rerun")
 }
 
-// BenchmarkPeople measures what the end of one trial costs while 50 people compete for thousands of workers.
+// BenchmarkPeople measures what the end of one trial costs while 50 users compete for thousands of workers.
 func BenchmarkPeople(b *testing.B) {
 	s := newBench(b)
 	for i := range 50 {

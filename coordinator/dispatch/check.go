@@ -126,7 +126,7 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 	account("have a queue", &s.index.queues, func(w *worker) bool { return len(w.queue) > 0 }, func(*worker) int { return 0 })
 }
 
-// keptOnly reports whether all trials on the worker are of dormant sweeps, or have ended there and go on on other machines.
+// keptOnly reports whether all trials on the worker are of dormant sweeps, or have ended there and are still running on other machines.
 func (w *worker) keptOnly(s *State) bool {
 	for key, t := range w.running {
 		if !s.sweeps[key.Sweep].policy.Dormant && t.RunsOn(w.ID) {

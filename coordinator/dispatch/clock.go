@@ -76,7 +76,7 @@ func (s *State) enforceTimeLimit(now time.Time, sw *sweep) {
 	}
 }
 
-// deadline is when the sweep's time is up if its trials go on; zero for never.
+// deadline is when the sweep's time is up if its trials continue; zero for never.
 func (sw *sweep) deadline() time.Time {
 	if sw.policy.TimeLimit <= 0 || sw.policy.Dormant || sw.State == sweeps.SweepCancelling {
 		return time.Time{}

@@ -10,21 +10,21 @@ import (
 	"swath/sweeps"
 )
 
-// While several people have trials to hand out, the next free slot goes to the person who has the fewest.
-// A worker starts the trials that it queues without asking, so it queues none meanwhile, unless all trials
-// take only moments. Priorities order the sweeps of one person only, unless [Config.SharedPriorities] is set.
+// While several users have trials to hand out, the next free slot goes to the user who has the fewest. A worker
+// starts the trials that it queues without asking, so it queues none meanwhile, unless all trials take only moments.
+// Priorities order the sweeps of one user only, unless [Config.SharedPriorities] is set.
 //
-// Small trials of others would take every piece of a worker that becomes free, and a large trial would wait
-// for ever. So a worker is reserved for a large trial against everybody who has more. If nobody has so much more, it is reserved
-// against all as soon as the large trial is overdue.
+// Small trials of others would take every piece of a worker that becomes free, and a large trial would wait forever. So a worker is
+// reserved for a large trial against everybody who has more. If nobody has so much more, it is reserved against all as soon as the
+// large trial is overdue.
 
 // Trials that take no GPU (gpus: 0) keep none from anybody. So they do not count for the next trial that may take one.
 
-// people is how many slots each person has, by the name that the sweeps have in By. Sweeps without a name
-// belong to one person.
+// `people` maps each user, by the name in the sweeps' By field, to the slots they occupy. Sweeps without a name count
+// as one user's.
 type people map[string]holding
 
-// holding is what the trials of a person have: slots, and the slots of trials that may take a GPU.
+// holding is what the trials of a user have: slots, and the slots of trials that may take a GPU.
 type holding struct{ slots, gpus int }
 
 func (s *State) countPeople() people {
@@ -45,7 +45,7 @@ func (p people) add(sw *sweep, trials int) {
 	p[sw.By] = h
 }
 
-// has returns how much the sweep's person has of what the sweep's next trial takes. That matters only while people compete.
+// has returns how much the sweep's user has of what the sweep's next trial takes. That matters only while users compete.
 func (s *State) has(sw *sweep) int {
 	if s.rivals && !sw.policy.Needs.NoGPU {
 		return s.people[sw.By].gpus
@@ -58,8 +58,8 @@ func (sw *sweep) places() int {
 	return max(1, sw.policy.Needs.GPUCount()) * sw.machines()
 }
 
-// before reports whether sweep a is served before sweep b, which has the same priority. Of one person's sweeps those come first that
-// need what the person has least of.
+// before reports whether sweep a is served before sweep b, which has the same priority. Of one user's sweeps those come first that need
+// what the user has least of.
 func (s *State) before(a, b *sweep) bool {
 	return cmp.Or(
 		cmp.Compare(s.has(a), s.has(b)),
@@ -68,9 +68,9 @@ func (s *State) before(a, b *sweep) bool {
 	) < 0
 }
 
-// compete reports whether several people have trials that could still be handed out, and it matters whose trial gets the
-// next slot. It does not if all trials take only moments: then the workers' queues save more time than anybody waits. Sweeps
-// that do not say whose they are may belong to the one person who is known, for example if that person also uses the dashboard.
+// compete reports whether several users have trials that could still be handed out, and it matters whose trial gets the next slot.
+// It does not if all trials take only moments: then the workers' queues save more time than anybody waits. Sweeps that do not say
+// whose they are may belong to the one user who is known, for example if that user also uses the dashboard.
 func (s *State) compete() bool {
 	var first *sweep
 	known, several, matters := "", false, false
@@ -101,7 +101,7 @@ func (s *State) noteLength(now time.Time, sw *sweep, t *sweeps.Trial) {
 	}
 }
 
-// shares reports whether several people compete, and priorities order only the sweeps of each.
+// shares reports whether several users compete, and priorities order only the sweeps of each.
 func (s *State) shares() bool { return s.rivals && !s.cfg.SharedPriorities }
 
 // hasMore reports whether the sweep has trials that are on no worker yet.
@@ -206,7 +206,7 @@ func compareGroups(a, b *priorityGroup) int {
 	return cmp.Or(cmp.Compare(a.slots, b.slots), cmp.Compare(a.served, b.served))
 }
 
-// outranks reports whether sweep a may keep a worker from sweep b. Of two people, the one who would have no more than the
+// outranks reports whether sweep a may keep a worker from sweep b. Of two users, the one who would have no more than the
 // other even with another trial may do so, or whose trial is overdue. The same goes for two sweeps of one priority.
 func (s *State) outranks(a, b *sweep) bool {
 	if a.By == b.By || !s.shares() {
@@ -215,7 +215,7 @@ func (s *State) outranks(a, b *sweep) bool {
 			return a.policy.Priority > b.policy.Priority
 		case a == b:
 			return false
-		case s.shares() && s.personOverdue(a): // what is kept from others is not for the person's small trials
+		case s.shares() && s.personOverdue(a): // what is kept from others is not for the user's small trials
 			return true
 		}
 		return (len(a.running)+1)*a.places() <= len(b.running)*b.places() || s.overdue(a, a.served, len(s.order))
@@ -233,7 +233,7 @@ func (s *State) overdue(sw *sweep, served uint64, others int) bool {
 	return s.begun-served >= uint64(sw.places()*others)
 }
 
-// recallForOthers recalls what waits on workers for a slot, because the next slot may be another person's. A worker that
+// recallForOthers recalls what waits on workers for a slot, because the next slot may be another user's. A worker that
 // begins everything in moments is left alone.
 func (s *State) recallForOthers(now time.Time) {
 	for _, m := range s.index.queues.list {
@@ -255,7 +255,7 @@ func (s *State) inferiors(sw *sweep) string {
 	return "a lower priority, or of sweeps with more slots,"
 }
 
-// explainPeople names the people whose trials come before those of the sweep.
+// explainPeople lists the users whose trials come before those of the sweep.
 func (s *State) explainPeople(sw *sweep) (why []string) {
 	if !s.shares() {
 		return nil
@@ -275,5 +275,5 @@ func (s *State) explainPeople(sw *sweep) (why []string) {
 	return why[:min(len(why), manyNames)]
 }
 
-// nameOf names a person. Earlier versions did not record who submitted a sweep.
+// nameOf names a user. Earlier versions did not record who submitted a sweep.
 func nameOf(by string) string { return cmp.Or(by, "an unknown user") }

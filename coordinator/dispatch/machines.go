@@ -136,7 +136,7 @@ func (s *State) stopMachine(t *sweeps.Trial, m sweeps.Machine) {
 	s.send(Stop{Worker: m.Worker, Ref: refOf(t), Message: why, Wait: s.linger(t)})
 }
 
-// linger is how long the programs on the other machines may still end by themselves. If the program has ended on one machine,
+// linger is how long the programs on the other machines are given to exit on their own. If the program has ended on one machine,
 // the others mostly fail within moments, and what they print may show the cause.
 func (s *State) linger(t *sweeps.Trial) time.Duration {
 	for _, m := range t.Machines {

@@ -8,14 +8,14 @@ import (
 	"swath/sweeps"
 )
 
-// of is a submission by a person.
+// of is a submission by a user.
 func of(by string, id sweeps.SweepID, trials int64, pol Policy) Submit {
 	sub := submission(id, trials, pol)
 	sub.Sweep.By = by
 	return sub
 }
 
-// slots counts the trials that run, by person.
+// slots counts the trials that run, by user.
 func (f *floor) slots() map[string]int {
 	n := map[string]int{}
 	for _, w := range f.workers {
@@ -39,7 +39,7 @@ func TestPeopleShareTheSlots(t *testing.T) {
 	}
 }
 
-// Whichever slot becomes free first is given to the person who has fewer, whatever others have queued there, and whatever
+// Whichever slot becomes free first is given to the user who has fewer, whatever others have queued there, and whatever
 // priority their sweeps have.
 func TestTheNextFreeSlotGoesToWhoHasLeast(t *testing.T) {
 	t.Parallel()
@@ -85,7 +85,7 @@ func TestLongTrialsDoNotPushShortOnesOut(t *testing.T) {
 	}
 }
 
-// The coordinator's settings may let priorities count among all people.
+// The coordinator's settings may let priorities count among all users.
 func TestPrioritiesOfOnePersonOrOfAll(t *testing.T) {
 	t.Parallel()
 	for shared, want := range map[bool]map[string]int{false: {"anna": 2, "ben": 2}, true: {"ben": 4}} {
@@ -104,7 +104,7 @@ func TestPrioritiesOfOnePersonOrOfAll(t *testing.T) {
 	}
 }
 
-// One person may submit sweeps in ways that do not name the person. The priorities hold among all these sweeps.
+// One user may submit sweeps in ways that do not name the user. The priorities hold among all these sweeps.
 func TestUnnamedSweepsDoNotCompeteWithOnePerson(t *testing.T) {
 	t.Parallel()
 	f := newFloor(t, computer(4, 4, 8, 0))
@@ -131,8 +131,8 @@ func TestSmallTrialsOfOthersDoNotStarveALargeOne(t *testing.T) {
 	}
 }
 
-// Nobody has much more than others where many people share few slots, or one trial takes a whole machine. Large trials get their turn there,
-// and small ones get theirs after them.
+// Nobody has much more than others where many users share few slots, or one trial takes a whole machine. Large trials get their turn
+// there, and small ones get theirs after them.
 func TestLargeTrialsGetTheirTurn(t *testing.T) {
 	t.Parallel()
 	small, pair := Policy{Needs: sweeps.Resources{CPUs: 1}}, Policy{Needs: sweeps.Resources{CPUs: 1, Machines: 2}}
@@ -166,7 +166,7 @@ func TestLargeTrialsGetTheirTurn(t *testing.T) {
 	}
 }
 
-// The queues of the workers are filled again when only one person is left.
+// The queues of the workers are filled again when only one user is left.
 func TestWorkersQueueAgainWhenOnePersonIsLeft(t *testing.T) {
 	t.Parallel()
 	f := newFloor(t, computer(2, 2, 8, 0))
@@ -188,7 +188,7 @@ func TestWorkersQueueAgainWhenOnePersonIsLeft(t *testing.T) {
 	}
 }
 
-// Explain names the people who are served first.
+// Explain names the users who are served first.
 func TestExplainNamesThePeopleWhoComeFirst(t *testing.T) {
 	t.Parallel()
 	f := newFloor(t, computer(2, 2, 8, 0))
@@ -227,7 +227,7 @@ func TestShortTrialsOfSeveralPeopleAreQueued(t *testing.T) {
 	}
 }
 
-// Trials without GPUs keep no GPU from anybody, so they cost their person none.
+// Trials without GPUs keep no GPU from anybody, so they cost their user none.
 func TestTrialsWithoutGPUsCostNoGPUs(t *testing.T) {
 	t.Parallel()
 	for name, needs := range map[string]sweeps.Resources{"asks for a GPU": {GPUs: 1}, "does not mention GPUs": {}} {

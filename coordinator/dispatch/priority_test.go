@@ -184,7 +184,7 @@ func TestPriorityGoesBeforeWhatIsQueued(t *testing.T) {
 				f.step(submission("high", c.high, Policy{Needs: c.highNeeds, Priority: high}))
 				others := f.ends("high", int(c.high))
 				if len(c.workers) > 1 {
-					others = len(f.jumped) // the last are to begin on some workers, and the others go on
+					others = len(f.jumped) // the last are to begin on some workers, and the others continue
 				}
 				if others > 0 || f.recalls > c.recalls {
 					t.Errorf("before the last of %d trials %d of a lower priority began, %d were recalled: %v", c.high, others, f.recalls, f.begun)

@@ -167,8 +167,8 @@ func TestBrokenWorkersAreSetAside(t *testing.T) {
 	}
 }
 
-// Trials that fail by themselves, wherever they run, are no reason to cordon a worker: of a
-// grid, those that need too much come in a row.
+// Trials that fail on their own, wherever they run, are no reason to cordon a worker: in a grid, the trials that need
+// too many resources are consecutive.
 func TestGoodWorkersAreNotSetAside(t *testing.T) {
 	ends := func(fails func(i int64) bool, class sweeps.Class) func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) {
 		return func(t sweeps.TrialKey) (time.Duration, sweeps.Outcome) {

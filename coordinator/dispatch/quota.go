@@ -11,12 +11,12 @@ import (
 	"swath/sweeps"
 )
 
-// ledger has what people used. Changes carries it to the store, a day at a time.
+// ledger holds per-user usage. Changes carries it to the store, a day at a time.
 type ledger struct {
 	fresh map[ownedDay]*sweeps.PersonDay // since the last TakeChanges
 	today day
 	month string                   // such as 2026-12
-	gpus  map[string]time.Duration // GPU time of the trials that ended in the month, by person
+	gpus  map[string]time.Duration // GPU time of the trials that ended in the month, by user
 }
 
 type ownedDay struct{ day, by string }
@@ -41,7 +41,7 @@ func dayOf(t time.Time) day {
 
 func (d day) has(t time.Time) bool { return !t.Before(d.begins) && t.Before(d.ends) }
 
-// RestoreUsage tells the dispatcher what people used of their GPU hours before the coordinator started.
+// RestoreUsage tells the dispatcher how many GPU hours each user had used before the coordinator started.
 func (s *State) RestoreUsage(now time.Time, list []sweeps.PersonDay) {
 	s.ledger.turn(now)
 	for _, u := range list {
@@ -126,7 +126,7 @@ func (s *State) gpusOf(t *sweeps.Trial) (n float64) {
 	return n
 }
 
-// Using returns what the running trials of each person have now, and used since an instant.
+// Using returns what the running trials of each user have now, and used since an instant.
 func (s *State) Using(now, since time.Time) map[string]*sweeps.PersonUsage {
 	using := map[string]*sweeps.PersonUsage{}
 	for _, sw := range s.order {
@@ -150,7 +150,7 @@ func (s *State) Using(now, since time.Time) map[string]*sweeps.PersonUsage {
 	return using
 }
 
-// QuotaOf returns the quota of a person.
+// QuotaOf returns the quota of a user.
 func (c Config) QuotaOf(by string) sweeps.Quota {
 	if l, own := c.Quotas[by]; own {
 		return l
@@ -158,7 +158,7 @@ func (c Config) QuotaOf(by string) sweeps.Quota {
 	return c.Quotas[sweeps.Everybody]
 }
 
-// countLimited computes what limited people use. It looks at their running trials only if there are limits on GPUs.
+// countLimited computes the usage of users with quotas. It looks at their running trials only if there are limits on GPUs.
 func (s *State) countLimited(now time.Time) {
 	s.gpus = nil
 	for _, l := range s.cfg.Quotas {
@@ -171,7 +171,7 @@ func (s *State) countLimited(now time.Time) {
 	}
 }
 
-// limited says which limit keeps the sweep's person from another trial of it; empty if none does.
+// limited says which limit keeps the sweep's user from another trial of it; empty if none does.
 func (s *State) limited(sw *sweep) string {
 	if len(s.cfg.Quotas) == 0 {
 		return ""
@@ -191,7 +191,7 @@ func (s *State) limited(sw *sweep) string {
 	return ""
 }
 
-// overQuota says which limit a trial of the sweep would break now; empty if none. passes reports whether the person is
+// overQuota says which limit a trial of the sweep would break now; empty if none. passes reports whether the user is
 // below the limit again when enough trials have ended.
 func (s *State) overQuota(sw *sweep) (why string, passes bool) {
 	l, who := s.cfg.QuotaOf(sw.By), nameOf(sw.By)
@@ -228,7 +228,7 @@ func (sw *sweep) wantsGPUs() float64 {
 	return needs.GPUs * float64(sw.machines())
 }
 
-// Limited says for each person at a limit which one it is.
+// Limited reports which quota each user has reached, if any.
 func (s *State) Limited() map[sweeps.SweepID]string {
 	if len(s.cfg.Quotas) == 0 {
 		return nil

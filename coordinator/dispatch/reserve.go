@@ -21,7 +21,7 @@ import (
 // Room is also reserved for a queued trial that is recalled to a free slot: see rebalance.
 //
 // A higher priority gets all that it can use, so room is reserved for as many of its trials as are ready. Among sweeps of equal priority
-// the room of one worker is reserved at a time, because a part of it is idle meanwhile. See outranks for the sweeps of several people.
+// the room of one worker is reserved at a time, because a part of it is idle meanwhile. See outranks for the sweeps of several users.
 
 // reservations hold until the next Assign.
 type reservations struct {

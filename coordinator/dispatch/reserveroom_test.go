@@ -11,8 +11,8 @@ import (
 	"swath/sweeps"
 )
 
-// A sweep that asks for a whole machine is served though trials that ask for little never leave one empty by themselves: also at equal
-// priority, because sweeps share the slots.
+// A sweep that requests a whole machine is scheduled although small trials would never leave one empty on their own. This holds even at
+// equal priority, because sweeps share the slots.
 func TestLargeTrialsAreServed(t *testing.T) {
 	for _, c := range []struct {
 		name         string
@@ -77,7 +77,7 @@ func servedAfter(t *testing.T, workers []sweeps.Worker, small, large Policy) (af
 			}
 		}
 		why = strings.Join(s.Explain(now, sweeps.TrialKey{Sweep: "large"}), "; ")
-		// One of those that run ends; the others go on, so that no worker is ever empty.
+		// One of those that run ends; the others continue, so that no worker is ever empty.
 		var live []Start
 		for _, r := range running {
 			w := s.workers[r.Worker]
@@ -95,7 +95,7 @@ func servedAfter(t *testing.T, workers []sweeps.Worker, small, large Policy) (af
 	return -1, why
 }
 
-// A trial on several machines is served beside small trials of the same priority, which never leave two machines with room by themselves.
+// A multi-node trial is scheduled alongside small trials of the same priority, which never leave two machines with room on their own.
 func TestTrialsOnSeveralMachinesAreServed(t *testing.T) {
 	workers := []sweeps.Worker{{ID: "a", Name: "a", Slots: 2, Prefetch: 2, Address: "10.0.0.1"}, {ID: "b", Name: "b", Slots: 2, Prefetch: 2, Address: "10.0.0.2"}}
 	if after, why := servedAfter(t, workers, Policy{}, Policy{Needs: sweeps.Resources{Machines: 2}}); after < 0 {

@@ -182,8 +182,8 @@ func (s *sim) logf(format string, args ...any) {
 	}
 }
 
-// simPlan is a plan of n indices, every excludeEvery-th of them excluded, some broken. With
-// a chain of more than 1, so many indices that lie stride apart go on from each other.
+// simPlan is a plan of n indices, every excludeEvery-th of them excluded, some broken. With a chain of more than 1,
+// that many indices that lie stride apart continue from each other.
 type simPlan struct{ n, excludeEvery, breakEvery, chain, stride int64 }
 
 // Skip looks at three indices, so that both ways of it are met: a trial is found, or not yet.
@@ -323,7 +323,7 @@ func (s *sim) step() {
 	}
 }
 
-// stall stops the coordinator for a while, longer than the leases now and then. All others go on.
+// stall stops the coordinator for a while, longer than the leases now and then. Everything else keeps running.
 func (s *sim) stall() {
 	d := time.Duration(s.rng.IntN(20_000)) * time.Millisecond
 	s.logf("the coordinator stands still for %s", d)
@@ -507,7 +507,7 @@ func (s *sim) propose(q Propose) {
 	s.post(nil, p)
 }
 
-// promote has a proposed trial go on from one that has finished, or says that nobody knows before another ends.
+// promote has a proposed trial continue from one that has finished, or says that nobody knows before another ends.
 func (s *sim) promote(p *Proposed) {
 	if s.disk.alive[p.Sweep] > 0 && s.rng.IntN(3) == 0 {
 		p.Trial, p.Err = sweeps.Planned{}, fmt.Errorf("%w: the best is not known", sweeps.ErrNotYet)

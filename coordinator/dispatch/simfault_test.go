@@ -116,9 +116,8 @@ func (s *sim) die(w *simWorker) {
 	}
 }
 
-// replaceAgent is the end of an agent, killed or upgraded. What had begun goes on, and may
-// end, while there is none; the new agent adopts it, and may have other slots. What waited
-// for a slot is lost.
+// replaceAgent simulates an agent being killed or upgraded. Started trials keep running, and may end, while there is
+// no agent. The new agent adopts them, and may have different slots. Queued trials are lost.
 func (s *sim) replaceAgent(w *simWorker) {
 	s.logf("the agent of %s is replaced", w.ID)
 	w.connected = false
@@ -234,7 +233,7 @@ func (s *sim) edit() {
 		sub.Policy.Goal = []sweeps.Goal{sweeps.Minimize, sweeps.Maximize}[s.rng.IntN(2)]
 	}
 	e := Edit{Sweep: &rec, Source: rec.Source, Policy: sub.Policy, Reuse: rec.Reuse, Renamed: s.rng.IntN(8) == 0, Anew: !sub.Policy.Chained && s.rng.IntN(2) == 0, Follow: func(int64, int64) Plan { return s.plans[id] }}
-	if rec.State.Terminal() { // it goes on, if it has trials again
+	if rec.State.Terminal() { // it continues, if it has trials again
 		delete(s.dormant, id)
 	}
 	before := len(rec.Versions) // the dispatcher takes ownership of rec

@@ -35,7 +35,7 @@ func (s *sim) checkAllOrNone(begun []Effect) {
 	}
 }
 
-// checkParts checks that when an attempt has ended on a machine, and the others cannot go on without it, they were told.
+// checkParts checks that when an attempt has ended on a machine, and the others cannot continue without it, they were told.
 func (s *sim) checkParts() {
 	for _, sw := range s.state.sweeps {
 		for _, t := range sw.running {

@@ -4,15 +4,15 @@ import "swath/sweeps"
 
 func (s *sim) shares() bool { return s.state.shares() }
 
-// competes reports whether several people still competed after the last Assign had filled the free slots.
+// competes reports whether several users still competed after the last Assign had filled the free slots.
 func (s *sim) competes() bool { return s.state.rivals && s.state.compete() }
 
-// slotsOf is how many slots a person has, if so many trials of each sweep run.
+// slotsOf is how many slots a user has, if so many trials of each sweep run.
 func (s *sim) slotsOf(by string, running map[sweeps.SweepID]int) int {
 	return s.slotsWith(by, running, func(*sweep) bool { return true })
 }
 
-// slotsWith is how many slots the trials of some of a person's sweeps have.
+// slotsWith is how many slots the trials of some of a user's sweeps have.
 func (s *sim) slotsWith(by string, running map[sweeps.SweepID]int, counts func(*sweep) bool) (n int) {
 	for id, sw := range s.state.sweeps {
 		if sw.By == by && counts(sw) {
@@ -22,7 +22,7 @@ func (s *sim) slotsWith(by string, running map[sweeps.SweepID]int, counts func(*
 	return n
 }
 
-// isBefore reports whether sweep a has to be served before sweep b, if so many trials of each sweep run. shares says that people
+// isBefore reports whether sweep a has to be served before sweep b, if so many trials of each sweep run. shares says that users
 // share the slots, whatever the priorities.
 func (s *sim) isBefore(a, b *sweep, running map[sweeps.SweepID]int, shares bool) bool {
 	has := func(of *sweep) int { // for a trial that may take a GPU, only such trials count

@@ -234,7 +234,7 @@ func (s *sim) receive(l letter) {
 		}
 	case Stop:
 		if a := w.held[e.Ref]; a != nil && !a.ended && e.Wait > 0 && !a.ends.IsZero() && s.rng.IntN(2) == 0 {
-			a.ended = true // by itself
+			a.ended = true // on its own
 		} else if a != nil && !a.ended {
 			a.ended, a.outcome = true, sweeps.Outcome{Class: cmp.Or(e.Class, sweeps.ClassCancelled), ExitCode: -1}
 		}

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// record has how a sweep's trials ended on its workers. It serves to tell a broken worker
-// from trials that fail by themselves.
+// record has how a sweep's trials ended on its workers. It serves to tell a broken worker from trials that fail on
+// their own.
 type record struct {
 	streaks  map[*worker]*streak // of the workers whose latest trial failed
 	suspects []*worker           // workers whose streak is long enough to blame them

@@ -109,7 +109,7 @@ func (s *story) play(text string) string {
 		}
 		fmt.Fprintf(&out, "%s\n----\n%s", line, s.event(line))
 		if i+1 < len(lines) && lines[i+1] == "----" {
-			// The answer that stands there goes on to the next blank line.
+			// The existing expected output extends to the next blank line.
 			for i++; i+1 < len(lines) && strings.TrimSpace(lines[i+1]) != ""; {
 				i++
 			}
@@ -375,7 +375,7 @@ func describeEffect(e Effect) string {
 type storyPlan struct {
 	n                int64
 	excluded, broken []int64
-	chain            int64 // so many indices in a row go on from each other
+	chain            int64 // this many consecutive indices continue from each other
 }
 
 func (p storyPlan) Size() int64 { return p.n }

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// onHalt stops or resumes handing out trials, on all workers. Running trials go on, and
-// their reports are recorded: the disk's reserve is for them.
+// onHalt stops or resumes handing out trials, on all workers. Running trials continue, and their reports are
+// recorded: the disk's reserve is for them.
 func (s *State) onHalt(now time.Time, e Halt) {
 	s.halted = e.Reason
 	if e.Reason != "" {

@@ -8,7 +8,7 @@ import (
 )
 
 // A worker may have to copy the data of a trial first, which takes minutes. Meanwhile it lets queued trials have the trial's slot, unless
-// the trial has a GPU. So the worker is given trials of other sweeps for these slots, also while several people compete.
+// the trial has a GPU. So the worker is given trials of other sweeps for these slots, even while several users compete.
 //
 // A GPU is not lent, because Start names the trial's GPUs: the trial would need other ones when its data is there. Instead only one trial
 // of a sweep waits with a GPU on a worker. The other trials are recalled, and their GPUs go to other sweeps until the data is there.

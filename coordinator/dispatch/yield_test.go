@@ -10,8 +10,8 @@ import (
 	"swath/sweeps"
 )
 
-// While a trial waits for its data, its worker is given trials of other sweeps, one for each slot that is yielded, also if they are another
-// person's.
+// While a trial waits for its data, its worker is given trials of other sweeps, one for each slot that is yielded, even if they are
+// another user's.
 func TestTrialsFillInForThoseThatWait(t *testing.T) {
 	for _, by := range []string{"anna", "ben"} {
 		s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)

@@ -15,13 +15,13 @@ import (
 	"time"
 )
 
-// Message is one piece of news.
+// Message is one notification.
 type Message struct {
 	Event string // ended, paused, failed, better, backup or test
 	Sweep string // the sweep's name; empty if it is about the coordinator
 	State string // of the sweep
 	By    string // who submitted the sweep; empty if it is not known
-	Text  string // for people, in several lines
+	Text  string // human-readable, multi-line
 }
 
 // Channel delivers messages: a URL or a shell command.
@@ -38,8 +38,8 @@ const (
 	ntfy    = "ntfy"
 )
 
-// ParseChannel reads the target of a channel: the URL of a webhook, or a shell command. The service is known by its host.
-// For a server of one's own it stands before the URL, as in ntfy+https://news.lab/sweeps.
+// ParseChannel parses a channel's target: a webhook URL or a shell command. The service is detected from the host. For a
+// self-hosted server, the service prefixes the URL, as in `ntfy+https://news.lab/sweeps`.
 func ParseChannel(target string) (Channel, error) {
 	target = strings.TrimSpace(target)
 	if target == "" {

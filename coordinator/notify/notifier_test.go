@@ -16,7 +16,7 @@ import (
 	"swath/sweeps"
 )
 
-// TestABetterTrialIsTold: another best trial is news, and the same one is not.
+// TestABetterTrialIsTold: a new best trial triggers a notification, and an unchanged one does not.
 func TestABetterTrialIsTold(t *testing.T) {
 	defer func(d time.Duration) { betterEvery = d }(betterEvery)
 	betterEvery = 0

@@ -166,7 +166,7 @@ func (m *Mem) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error
 	return nil, nil
 }
 
-// People implements coordinator.Store.
+// People returns per-user usage; it implements coordinator.Store.
 func (m *Mem) People(from string) ([]sweeps.PersonDay, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

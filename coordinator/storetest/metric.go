@@ -180,14 +180,14 @@ func testAnew(t *testing.T, s coordinator.MetricStore) {
 	verifyAttempt(t, s, attemptOne, append(want, more...))
 }
 
-// An attempt whose trainer resumed from its own checkpoint folder has the whole curve. An attempt that started over has
+// An attempt whose trainer resumed from its own checkpoint directory has the whole curve. An attempt that started over has
 // only its own points.
 func testGoesOn(t *testing.T, s coordinator.MetricStore) {
 	const long = 5000 // more than a block
 	attempt := func(n int) sweeps.AttemptRef { return sweeps.AttemptRef{TrialKey: attemptOne.TrialKey, Attempt: n} }
 	first := series("loss", 1, long)
 	appendPoints(t, s, long, attempt(1), 0, first)
-	// Attempt 2 reported nothing. Attempt 3 goes on a little before the first ended.
+	// Attempt 2 reported nothing. Attempt 3 resumes shortly before the step where the first ended.
 	more := series("loss", long-10, 20)
 	for range 2 { // a repetition changes nothing
 		appendPoints(t, s, 20, attempt(3), 0, more)

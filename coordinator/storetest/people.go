@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// testPeople verifies that what people used adds up, by day.
+// testPeople verifies that per-user usage accumulates, by day.
 func testPeople(t *testing.T, s coordinator.Store) {
 	used := func(list ...sweeps.PersonDay) {
 		t.Helper()

@@ -1,6 +1,6 @@
-// Package web serves the dashboard: pages for people, and JSON for programs, over HTTP. It is thin: it decodes a
-// request, calls the coordinator as the command line does, and encodes the answer. openapi.json describes the API, and
-// a test checks the answers against it.
+// Package web serves the dashboard: pages for users, and JSON for programs, over HTTP. It is thin: it decodes a request,
+// calls the coordinator as the command line does, and encodes the answer. openapi.json describes the API, and a test
+// checks the answers against it.
 //
 // The sources of the pages are in web/; static/ has the bundle that is served.
 //

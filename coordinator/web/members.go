@@ -13,14 +13,14 @@ import (
 	"swath/sweeps"
 )
 
-// On an address that other machines can reach, the dashboard answers only members. A person opens the address that
-// swath prints, which contains a token, and gets a cookie for it. A program authenticates with a member's certificate.
+// On an address that other machines can reach, the dashboard answers only members. A user opens the address that swath
+// prints, which contains a token, and gets a cookie for it. A program authenticates with a member's certificate.
 
 // ranks are the roles that may use the dashboard. Each role includes the rights of the roles before it.
 var ranks = []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin, sweeps.RoleOwner}
 
 // These response headers have the role and the name of the user, so that the page knows what the user may do, and whose sweeps are
-// another person's. The name is escaped as in a URL.
+// another user's. The name is escaped as in a URL.
 const (
 	roleHeader   = "Swath-Role"
 	personHeader = "Swath-Person"
@@ -104,7 +104,7 @@ func (s *Server) members(least sweeps.Role, next http.Handler) http.Handler {
 // login is the body of the first request from a new browser.
 type login struct {
 	Key  string `json:"key"`  // a token
-	Name string `json:"name"` // of the person, unless the token has one
+	Name string `json:"name"` // of the user, unless the token has one
 }
 
 // member is the name and the role of a caller.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// processorTime is how long this process has used the processors. It is a variable for tests, whose clock is not the processor's.
+// processorTime returns the CPU time this process has used. It is a variable for tests, whose clock is not the CPU clock.
 var processorTime = func() time.Duration {
 	var r syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &r) != nil {

@@ -50,7 +50,7 @@ var started = time.Now()
 
 func begin() work { return work{time.Now(), processorTime()} }
 
-// took is how long the work took. What it waited for a busy processor does not count: the wait slowed down nothing else.
+// took is how long the work took. Time spent waiting for a busy CPU does not count: the wait slowed down nothing else.
 func (w work) took() time.Duration { return min(time.Since(w.begun), processorTime()-w.used) }
 
 // timed is a response whose cost is counted until its first bytes are sent. After that, sending may wait for a slow

@@ -31,7 +31,7 @@ type Options struct {
 	// Prepare checks and completes a submission, as `swath submit` does before it sends one. It returns notes for the
 	// submitter.
 	Prepare func(*sweeps.Submission) (notes []string, err error)
-	Home    string // the folder of the records, for people
+	Home    string // the directory of the records, for display
 	WorkDir string // the directory of programs, unless a submission names another
 	Version string
 	Hosts   []string // names of this machine that a request may use, beside its addresses and localhost
@@ -113,7 +113,7 @@ func New(opt Options) *Server {
 	})
 	files, err := fs.Sub(static, "static")
 	if err != nil {
-		panic(err) // the folder is embedded
+		panic(err) // the directory is embedded
 	}
 	mux.Handle("/", pages(files))
 	s.handler = s.guard(ownPages(mux))

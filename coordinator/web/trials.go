@@ -14,7 +14,7 @@ import (
 	"swath/sweeps"
 )
 
-// number parses a parameter of the request as a whole number; 0 if the parameter is missing.
+// number parses a parameter of the request as an integer; 0 if the parameter is missing.
 func number(r *http.Request, name string) (int, error) {
 	text := r.FormValue(name)
 	if text == "" {
@@ -145,7 +145,7 @@ type group struct {
 	Trials int                `json:"trials"`
 	Mean   analysis.NullFloat `json:"mean"` // of the best values of the objective
 	CI     analysis.NullFloat `json:"ci"`   // half the width of the 95 % confidence interval of the mean
-	Over   int                `json:"over"` // trials that break a limit on results
+	Over   int                `json:"over"` // trials that violate a metric constraint
 }
 
 // groups answers as `swath results --group-by` does with all parameters that vary but the seed.

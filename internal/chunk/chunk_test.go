@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// lay writes files. A name that ends in a slash is a folder, and a text that begins with -> a link.
+// lay writes files. A name that ends in a slash is a directory, and content that begins with -> is a link.
 func lay(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -39,7 +39,7 @@ func lay(t *testing.T, files map[string]string) string {
 
 func nothing(int64) {}
 
-// removed removes a file of a folder that cannot be written.
+// removed removes a file of a directory that cannot be written.
 func removed(file string) error {
 	return errors.Join(os.Chmod(filepath.Dir(file), 0o755), os.Remove(file))
 }
@@ -57,7 +57,7 @@ func describe(t *testing.T, dir string) *Manifest {
 	return m
 }
 
-// travel writes a copy of a folder, and returns it with the number of pieces that it took.
+// travel writes a copy of a directory, and returns it with the number of chunks transferred.
 func travel(t *testing.T, m *Manifest, from, to string) (taken int) {
 	t.Helper()
 	text := m.Encode()

@@ -21,18 +21,18 @@ import (
 	"swath/internal/fileio"
 )
 
-// Folder is a folder of data on this machine, as it was when it was listed.
+// Folder is a data directory on this machine, as it was when it was listed.
 type Folder struct {
-	Root    string // the folder that the paths of Entries are relative to
+	Root    string // the directory that the paths of Entries are relative to
 	Entries []Entry
-	// File is the name of the one file, if the data is a single file and not a folder. Root is the folder that has it.
+	// File is the name of the one file, if the data is a single file and not a directory. Root is the directory that has it.
 	File string
 	// Parts are what the one file consists of, if it is an archive: a part that changes costs the piece that it is in. Nil for others.
 	Parts []Entry
 	infos []fs.FileInfo // of the entries; nil for links
 }
 
-// ErrChanged says that somebody wrote to the folder while it was read.
+// ErrChanged means that the directory was modified while it was read.
 var ErrChanged = errors.New("it changed while it was being read")
 
 // Scan lists a directory or a single file. It reads only names, sizes and modification times. A symbolic link that points outside
@@ -54,7 +54,7 @@ func Scan(name string) (*Folder, error) {
 	return f, f.list(root, "", []fs.FileInfo{st})
 }
 
-// On returns what the manifest describes, as it is in the folder root now. Other files there do not count. An error says that
+// On returns what the manifest describes, as it is in the directory root now. Other files there do not count. An error means that
 // something is missing.
 func (m *Manifest) On(root string) (*Folder, error) {
 	f := &Folder{Root: root, Entries: slices.Clone(m.Entries)}
@@ -77,7 +77,7 @@ func (m *Manifest) On(root string) (*Folder, error) {
 	return f, nil
 }
 
-// list adds what is in the folder dir, whose path in the data is name. above are the folders that it is in, as far as links
+// list adds what is in the directory dir, whose path in the data is name. above are the directories that it is in, as far as links
 // can lead back to them.
 func (f *Folder) list(dir, name string, above []fs.FileInfo) error {
 	entries, err := os.ReadDir(dir)
@@ -174,8 +174,8 @@ func (f *Folder) Fingerprint() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// Describe reads the folder and returns its manifest. known is a file that keeps the digests: the pieces whose files have not
-// changed since the last call are not read again. moved hears of the bytes that were read, or need not be.
+// Describe reads the directory and returns its manifest. known is a file that keeps the digests: the pieces whose files have not
+// changed since the last call are not read again. moved is called with the bytes that were read, or need not be.
 func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes int64)) (*Manifest, error) {
 	m := &Manifest{Entries: f.Entries, Pieces: cut(f.Entries, meanPiece)}
 	if f.Parts != nil {
@@ -222,7 +222,7 @@ func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes in
 // KnownFiles matches the names that [Known] gives.
 const KnownFiles = "known-*.json"
 
-// Known returns the name of the file, in the folder dir, that keeps the digests of the folder root for Describe.
+// Known returns the name of the file, in the directory dir, that keeps the digests of the directory root for Describe.
 func Known(dir, root string) string {
 	return filepath.Join(dir, strings.Replace(KnownFiles, "*", Digest([]byte(root))[:16], 1))
 }

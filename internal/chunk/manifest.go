@@ -15,9 +15,9 @@ import (
 	"strings"
 )
 
-// Entry is a file, a folder or a link of a folder of data.
+// Entry is a file, a directory or a link of a data directory.
 type Entry struct {
-	// Path is relative to the folder, with slashes. It may hold any bytes that names of files can have.
+	// Path is relative to the directory, with slashes. It may hold any bytes that names of files can have.
 	Path string
 	// Mode is 0 for a plain file, 0o111 for one that can be executed, fs.ModeDir, or fs.ModeSymlink.
 	Mode fs.FileMode
@@ -27,7 +27,7 @@ type Entry struct {
 
 func (e Entry) isFile() bool { return e.Mode.IsRegular() }
 
-// Piece is a part of a folder's content.
+// Piece is a part of a directory's content.
 type Piece struct {
 	Digest string // SHA-256 of its bytes, in hexadecimal digits
 	Size   int64
@@ -42,9 +42,9 @@ const (
 	meanOfParts = 128 << 10
 )
 
-// Manifest describes a folder of data.
+// Manifest describes a data directory.
 type Manifest struct {
-	Entries []Entry // a folder comes before what is in it
+	Entries []Entry // a directory comes before what is in it
 	Pieces  []Piece
 
 	files  []int   // the indices of the files that have content
@@ -97,8 +97,8 @@ func cut(entries []Entry, mean int64) (list []Piece) {
 	return list
 }
 
-// ends draws whether a piece ends behind a small file. The name decides, so that the same file ends a piece whatever else
-// changes in the folder. Larger files are more likely to end one.
+// ends decides pseudorandomly whether a piece ends after a small file. The name decides, so that the same file ends a piece whatever else
+// changes in the directory. Larger files are more likely to end one.
 func ends(e Entry, mean int64) bool {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(e.Path)) // never fails
@@ -189,7 +189,7 @@ func Digest(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Parse reads a manifest. It trusts nobody: no path leads out of the folder, and no piece is too large for the memory.
+// Parse reads a manifest. It treats the input as untrusted: no path leads out of the directory, and no piece is too large for the memory.
 func Parse(text []byte) (*Manifest, error) {
 	rest, ok := bytes.CutPrefix(text, []byte(Header))
 	if !ok {
@@ -250,7 +250,7 @@ func (m *Manifest) parseLine(line string) error {
 	return nil
 }
 
-// inside reports whether a path with slashes is in the folder that it is relative to, or that folder itself.
+// inside reports whether a path with slashes is in the directory that it is relative to, or that directory itself.
 func inside(p string) bool {
 	return p != "" && !strings.ContainsRune(p, 0) && path.Clean(p) != ".." && !strings.HasPrefix(path.Clean(p), "../") && !path.IsAbs(p)
 }

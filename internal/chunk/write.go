@@ -14,9 +14,10 @@ import (
 	"swath/internal/fileio"
 )
 
-// Write makes the folder dir hold what the manifest says. get returns the content of a piece that the folder does not have yet.
-// The files and folders can only be read afterwards. Other files in the folder stay. The pieces come in random order, so that machines that copy the same data at the same time have
-// different pieces for each other. arrived hears of each piece that is there.
+// Write makes the directory dir hold what the manifest says. get returns the content of a piece that the directory does not have yet.
+// The files and directories can only be read afterwards. Other files in the directory stay. The pieces come in random order, so that
+// machines that copy the same data at the same time have different pieces for each other. arrived is called for each piece that is
+// present.
 func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Context, Piece) ([]byte, error), arrived func(piece int)) (err error) {
 	if st, err := os.Lstat(dir); err == nil && !st.IsDir() {
 		return fmt.Errorf("%s is not a plain directory", dir) // behind a link may be somebody's data
@@ -105,7 +106,7 @@ func (m *Manifest) writeSpans(root *os.Root, piece int, data []byte) error {
 
 // seal makes the links, and takes away the permission to write.
 func (m *Manifest) seal(root *os.Root, dir string) error {
-	for _, e := range slices.Backward(m.Entries) { // a folder after what is in it
+	for _, e := range slices.Backward(m.Entries) { // a directory after what is in it
 		name := filepath.FromSlash(e.Path)
 		var err error
 		switch {
@@ -125,7 +126,7 @@ func (m *Manifest) seal(root *os.Root, dir string) error {
 	return os.Chmod(dir, 0o555)
 }
 
-// tidy removes what is in the way of an entry, such as a file that somebody made longer, and lets the folders be written.
+// tidy removes what is in the way of an entry, such as a file that somebody made longer, and lets the directories be written.
 func (m *Manifest) tidy(dir string) error {
 	if err := os.Chmod(dir, 0o755); err != nil {
 		return err
@@ -159,7 +160,7 @@ func (e Entry) fits(file string, info fs.FileInfo) bool {
 	return e.Mode.Type() == info.Mode().Type() && (e.Mode.IsDir() || info.Size() <= e.Size)
 }
 
-// allow lets everything in a folder be written and removed again.
+// allow lets everything in a directory be written and removed again.
 func allow(dir string) error {
 	return filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
 		if d == nil || !d.IsDir() {
@@ -169,7 +170,7 @@ func allow(dir string) error {
 	})
 }
 
-// Remove removes a folder that [Manifest.Write] made.
+// Remove removes a directory that [Manifest.Write] made.
 func Remove(dir string) error {
 	if err := allow(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -23,7 +23,7 @@ func TestReplace(t *testing.T) {
 			t.Errorf("%s: in a folder that is not there: %v", name, err)
 		}
 	}
-	// A folder in the way is an error, and nothing else stays behind.
+	// A directory in the way is an error, and nothing else stays behind.
 	if err := os.MkdirAll(filepath.Join(dir, "full", "x"), 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 
 func init() { heartbeat = 200 * time.Millisecond }
 
-// elsewhere makes the last claim of a folder that of a process on another machine, whose locks do not reach this one.
+// elsewhere makes the last claim of a directory that of a process on another machine, whose locks do not reach this one.
 func elsewhere(t *testing.T, dir string, sign time.Time) {
 	t.Helper()
 	text, err := json.Marshal(Holder{Machine: "gpu7", Place: "another boot", PID: 1, Process: "x"})
@@ -139,8 +139,8 @@ func TestLeaseOfAnotherContainer(t *testing.T) {
 	}
 }
 
-// TestClaimOfAnotherMachine: whatever its clock says, a machine that shows signs of life keeps the folder. One that is silent loses it, and
-// notices that when it wakes up.
+// TestClaimOfAnotherMachine: whatever its clock says, a machine that sends heartbeats keeps the directory. One that is silent loses it,
+// and notices that when it wakes up.
 func TestClaimOfAnotherMachine(t *testing.T) {
 	dir := t.TempDir()
 	hour := time.Now().Add(-time.Hour)

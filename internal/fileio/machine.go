@@ -2,7 +2,7 @@ package fileio
 
 import "os"
 
-// Machine returns the name of this machine, for files in a folder that machines share. It is empty if the machine has none.
+// Machine returns the name of this machine, for files in a directory that machines share. It is empty if the machine has none.
 func Machine() string {
 	host, err := os.Hostname()
 	if err != nil {

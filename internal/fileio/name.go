@@ -16,7 +16,7 @@ func Name(of string) string {
 	}, of)
 }
 
-// Existing returns the folder, or its closest parent that exists.
+// Existing returns the directory, or its closest parent that exists.
 func Existing(dir string) string {
 	for {
 		if _, err := os.Stat(dir); err == nil || filepath.Dir(dir) == dir {

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 )
 
-// closedFile is in a folder that was closed to other accounts. Whoever opens the folder since has chosen to.
+// closedFile is in a directory that was closed to other accounts. If the directory was opened up later, that was deliberate.
 const closedFile = "private"
 
-// MakePrivate makes a folder that only its owner can enter, unless there is one with something in it.
+// MakePrivate makes a directory that only its owner can enter, unless there is one with something in it.
 func MakePrivate(dir string) error {
 	if within, _ := os.ReadDir(dir); len(within) > 0 {
 		return nil
@@ -25,8 +25,8 @@ func MakePrivate(dir string) error {
 	return err
 }
 
-// ClosePrivate closes a folder to other accounts, if it has the mode that folders get by default. It does so once, and leaves every other
-// mode. It reports whether others could read what is in the folder.
+// ClosePrivate closes a directory to other accounts, if it has the mode that directories get by default. It does so once, and leaves every
+// other mode. It reports whether others could read what is in the directory.
 func ClosePrivate(dir string) (wasOpen bool, err error) {
 	info, err := os.Stat(dir)
 	if err != nil {

@@ -86,15 +86,15 @@ func Rename(from, to string) error {
 	return SyncDir(filepath.Dir(to))
 }
 
-// SyncDir makes the names in a folder durable. If the system or the file system cannot sync
-// folders, it does nothing and returns no error.
+// SyncDir makes the names in a directory durable. If the system or the file system cannot sync
+// directories, it does nothing and returns no error.
 func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil
 	}
 	d, err := os.Open(dir)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil // a folder may be written without being read
+		return nil // a directory may be written without being read
 	}
 	if err != nil {
 		return err

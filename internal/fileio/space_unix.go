@@ -4,8 +4,8 @@ package fileio
 
 import "syscall"
 
-// Space returns how many bytes a user may still write to the disk that holds a folder, and
-// the size of the disk. known is false if the folder does not exist, if the disk is
+// Space returns how many bytes a user may still write to the disk that holds a directory, and
+// the size of the disk. known is false if the directory does not exist, if the disk is
 // read-only, or if there is no disk, as for /proc.
 func Space(dir string) (free, total int64, known bool) {
 	var s syscall.Statfs_t

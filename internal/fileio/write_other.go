@@ -2,5 +2,5 @@
 
 package fileio
 
-// Writable reports whether this process may make files in a folder, as far as the system tells.
+// Writable reports whether this process may make files in a directory, as far as the system tells.
 func Writable(string) bool { return true }

@@ -10,14 +10,14 @@ import (
 	"swath/sweeps"
 )
 
-// confirmKey is the metadata of calls whose user wants to confirm changes of other people's sweeps. The coordinator answers such a call with
+// confirmKey is the metadata of calls whose user wants to confirm changes of other users' sweeps. The coordinator answers such a call with
 // ErrNotOwner. Programs that do not know this change every sweep at once.
 const confirmKey = "swath-confirm"
 
 type confirmerKey struct{}
 
-// Confirming returns a context for the calls of a user. Before a call changes the sweep of another person, confirm gets an
-// error that names the sweep and the person. Nothing is changed if confirm returns an error.
+// Confirming returns a context for the calls of a user. Before a call changes the sweep of another user, confirm gets an
+// error that names the sweep and the user. Nothing is changed if confirm returns an error.
 func Confirming(ctx context.Context, confirm func(error) error) context.Context {
 	return context.WithValue(ctx, confirmerKey{}, confirm)
 }
@@ -37,7 +37,7 @@ func confirmed(ctx context.Context, method string, req, reply any, conn *grpc.Cl
 	return err
 }
 
-// WantsToConfirm reports whether the user behind a call wants to confirm changes of other people's sweeps.
+// WantsToConfirm reports whether the user behind a call wants to confirm changes of other users' sweeps.
 func WantsToConfirm(ctx context.Context) bool {
 	return len(metadata.ValueFromIncomingContext(ctx, confirmKey)) > 0
 }

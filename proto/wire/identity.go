@@ -199,7 +199,7 @@ func DialAs(i *Identity, addr string, opts ...grpc.DialOption) (*Client, error) 
 	return Dial(addr, opts...)
 }
 
-// Join makes the caller a member, with the secret of a token. The name is for people.
+// Join enrolls the caller as an authenticated client, with the secret of a token. The name is for display.
 func Join(ctx context.Context, addr, secret, name string, opts ...grpc.DialOption) (*Identity, error) {
 	_, fingerprint, ok := strings.Cut(secret, ".")
 	if !ok {

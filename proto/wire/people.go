@@ -9,7 +9,7 @@ import (
 	"swath/sweeps"
 )
 
-// PersonToProto converts what a person uses.
+// PersonToProto converts what a user uses.
 func PersonToProto(u sweeps.PersonUsage) *pb.PersonUsage {
 	return &pb.PersonUsage{
 		Name: u.By, Slots: int64(u.SlotsNow), Gpus: u.GPUsNow, FirstDay: u.Day, Trials: u.Trials,
@@ -28,7 +28,7 @@ func PersonFromProto(p *pb.PersonUsage) sweeps.PersonUsage {
 	}
 }
 
-// People returns what each person uses, and used in a span of days; see sweeps.FirstDay.
+// People returns what each user uses, and used in a span of days; see sweeps.FirstDay.
 func (c *Client) People(ctx context.Context, span string) ([]sweeps.PersonUsage, error) {
 	r, err := c.sweeps.ListPeople(ctx, &pb.ListPeopleRequest{Span: span})
 	if err != nil {

@@ -219,7 +219,7 @@ func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layo
 	return results.WriteTable(w, results.Table, headings, rows, layout)
 }
 
-// brief formats a value for people.
+// brief formats a value for display.
 func brief(v any) string {
 	switch v := v.(type) {
 	case float64:

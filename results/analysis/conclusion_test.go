@@ -300,7 +300,7 @@ func TestEffectsOfSeveralGoals(t *testing.T) {
 	}
 }
 
-// Sentences and numbers for people have the labels of the sweep file. The answer for programs stays as it is.
+// Human-readable sentences and numbers use the sweep file's labels. The machine-readable summary is unchanged.
 func TestLabelledConclusion(t *testing.T) {
 	labels := "method: grid\nlabels: {lr: Learning rate, acc: {text: Accuracy, unit: '%', factor: 100}}\n"
 	c := concluded(t, labels, gridRows())

@@ -50,8 +50,8 @@ const chance = 0.01
 // subtracted, so a parameter of many values gains nothing by them. A parameter whose divergence is
 // probable by chance has no importance, because shares of noise would look like findings.
 //
-// It compares trials that finished with a value of the objective, and trials that diverged. Trials that diverged or break a
-// limit on results are never among the best.
+// It compares trials that finished with a value of the objective, and trials that diverged. Trials that diverged or violate a
+// metric constraint are never among the best.
 func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
 	trials, names, unit := contenders(file, rows)
 	n := len(trials)

@@ -157,7 +157,7 @@ func (c Reported) end() time.Time {
 	return c.Trial.Ended
 }
 
-// savedTime formats seconds for people.
+// savedTime formats seconds for display.
 func savedTime(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	if d < 10*time.Second {

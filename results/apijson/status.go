@@ -94,7 +94,7 @@ type Event struct {
 	Class   sweeps.Class `json:"class,omitempty"` // of a trial: how it ended
 	Error   string       `json:"error,omitempty"`
 	Best    *results.Row `json:"best,omitempty"`
-	Nearest *results.Row `json:"nearest,omitempty"` // the trial that breaks the limits on results by the least, if none keeps them
+	Nearest *results.Row `json:"nearest,omitempty"` // the trial that violates the metric constraints least, if none satisfies them
 	Left    float64      `json:"left_s,omitempty"`  // about how many seconds the sweep still takes, if that can be told
 	Page    string       `json:"page,omitempty"`    // the address of the sweep's page, in the first event
 }

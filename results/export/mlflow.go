@@ -75,7 +75,7 @@ func (m *MLflow) Export(ctx context.Context, s *Source) (n Count, err error) {
 				return fmt.Errorf("trial %d: %w", t.Index, err)
 			}
 			n.Points += written
-		} else if mark := s.Marks[t.Index]; !mark.Empty() { // people may have noted it since the run was completed
+		} else if mark := s.Marks[t.Index]; !mark.Empty() { // users may have annotated it since the run completed
 			for _, x := range markTags(mark) {
 				if err := m.call(ctx, "runs/set-tag", object{"run_id": old.id, "key": x["key"], "value": x["value"]}, nil); err != nil {
 					return err
@@ -223,7 +223,7 @@ func (e *mlflowExport) trial(ctx context.Context, t *sweeps.Trial, at results.Cu
 	return written, e.call(ctx, "runs/update", object{"run_id": run, "status": status, "end_time": millis(t.Ended)}, nil)
 }
 
-// markTags returns what people noted about a trial as tags of its run. MLflow's page shows the note as the run's description.
+// markTags returns a trial's annotations as tags of its run. MLflow's page shows the note as the run's description.
 func markTags(m sweeps.Annotation) (list []object) {
 	if len(m.Tags) > 0 {
 		list = append(list, tag("tags", strings.Join(m.Tags, " ")))

@@ -15,7 +15,7 @@ import (
 type Source struct {
 	*sweeps.SweepStatus
 	Spec  *spec.Spec                  // its file
-	Marks map[int64]sweeps.Annotation // what people noted about trials, by index
+	Marks map[int64]sweeps.Annotation // user annotations of trials, by index
 	Now   time.Time                   // bounds the duration of trials that still run
 	// Trials visits the trials in order of index. It may be called several times.
 	Trials results.Trials

@@ -16,7 +16,7 @@ import (
 // Count is what an export wrote.
 type Count struct{ Trials, Points int64 }
 
-// CSV writes trials.csv and series.csv into a folder, or the trials alone into a file whose name ends in .csv.
+// CSV writes trials.csv and series.csv into a directory, or the trials alone into a file whose name ends in .csv.
 func CSV(s *Source, path string) (Count, error) {
 	return tables(s, path, "csv", func(w io.Writer, columns []results.Column) (*results.Writer[results.Cursor], error) {
 		return results.NewWriter(w, results.CSV, results.Layout{Columns: columns})
@@ -31,7 +31,7 @@ type writer[T any] interface {
 	Close() error
 }
 
-// tables writes a table of the trials and, if path is a folder, a table of their points.
+// tables writes a table of the trials and, if path is a directory, a table of their points.
 func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	s *Source, path, ending string, trials func(io.Writer, []results.Column) (R, error), points func(io.Writer) (P, error),
 ) (n Count, err error) {

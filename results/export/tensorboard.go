@@ -17,8 +17,8 @@ import (
 	"swath/sweeps"
 )
 
-// TensorBoard writes a folder for each trial, with the points of its metrics and, for the tab HPARAMS,
-// its parameters.
+// TensorBoard writes a directory for each trial, with the points of its metrics and, for the tab HPARAMS, its
+// parameters.
 func TensorBoard(s *Source, dir string) (n Count, err error) {
 	fields, err := s.fields()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 var errNoFolder = errors.New("the directory was not written by MLflow (mlruns), W&B (wandb) or swath's export\nhint: import a CSV, JSON or Parquet file instead")
 
-// fromFolder reads the folders in which tools keep runs.
+// fromFolder reads the directories in which tools keep runs.
 func fromFolder(dir string) (*table, error) {
 	for _, ending := range []string{".parquet", ".csv"} {
 		if t, err := fromExport(dir, ending); !errors.Is(err, fs.ErrNotExist) {
@@ -83,12 +83,12 @@ func (t *table) addPoint(row int, p sweeps.Point) {
 	t.curves[row][p.Metric] = append(t.curves[row][p.Metric], p)
 }
 
-// mlflowStates maps the numbers in MLflow's folders to states.
+// mlflowStates maps the numbers in MLflow's directories to states.
 var mlflowStates = map[string]string{"1": "running", "2": "scheduled", "3": "finished", "4": "failed", "5": "killed"}
 
 // fromMLflow reads the runs of one experiment. Each file is the meta.yaml of a run.
 func fromMLflow(files []string) (*table, error) {
-	counts := map[string]int{} // the number of runs of each experiment, by its folder
+	counts := map[string]int{} // the number of runs of each experiment, by its directory
 	for _, file := range files {
 		counts[filepath.Dir(filepath.Dir(file))]++
 	}
@@ -124,7 +124,7 @@ func fromMLflow(files []string) (*table, error) {
 					at, _ := timeOf(typed(words[0]))
 					step := int64(0) // old versions of MLflow write none
 					if len(words) > 2 {
-						step, _ = strconv.ParseInt(words[2], 10, 64) // the name and the digest of a data set may follow
+						step, _ = strconv.ParseInt(words[2], 10, 64) // the name and the digest of a dataset may follow
 					}
 					points[name] = append(points[name], sweeps.Point{Metric: name, Step: step, Value: value, Time: at})
 					run["metrics."+name] = words[1]
@@ -164,7 +164,7 @@ func metaOf(file string) map[string]string {
 	return meta
 }
 
-// eachFile calls fn with each file below a folder. Names in MLflow may have slashes, so files may be in subfolders.
+// eachFile calls fn with each file below a directory. Names in MLflow may have slashes, so files may be in subdirectories.
 func eachFile(dir string, fn func(name, text string) error) error {
 	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), ".") {

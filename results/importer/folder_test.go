@@ -14,7 +14,7 @@ import (
 	"swath/internal/testutil"
 )
 
-// folder writes files, and returns the folder.
+// `folder` writes files and returns their directory.
 func folder(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "t")
@@ -30,7 +30,7 @@ func folder(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-// Tools write their folders here. Each needs a Python that has the tool, which the variable names; .ci/run makes them.
+// Tools write their directories here. Each needs a Python that has the tool, which the variable names; .ci/run makes them.
 func TestFoldersOfTools(t *testing.T) {
 	testutil.E2E(t)
 	t.Parallel()

@@ -24,7 +24,7 @@ type Figure struct {
 type Axis struct {
 	Label string
 	Log   bool // a logarithmic scale; numbers that are not positive are left out
-	Whole bool // only whole numbers get ticks
+	Whole bool // only integers get ticks
 	// Names are the labels at 0, 1, 2 and so on, if the values are not numbers.
 	Names []string
 	// Marks are the values that get ticks if there is room for all of them. Otherwise round numbers get ticks.
@@ -71,7 +71,7 @@ type Size struct {
 	Colour        bool // series have colours, by escape sequences
 }
 
-// colours are colours that colour-blind people can distinguish too, on dark and on light backgrounds.
+// colours are colours that colour-blind readers can distinguish too, on dark and on light backgrounds.
 var colours = []int{33, 208, 36, 175, 166, 244}
 
 const (

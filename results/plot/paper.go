@@ -174,7 +174,7 @@ var (
 // diverged is the colour of trials that diverged.
 var diverged = color.NRGBA{194, 65, 12, 255}
 
-// distinct are the colours of Okabe and Ito, which colour-blind people can distinguish too.
+// distinct are the colours of Okabe and Ito, which colour-blind readers can distinguish too.
 var distinct = []color.NRGBA{
 	{0, 114, 178, 255}, {213, 94, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255},
 	{230, 159, 0, 255}, {46, 143, 196, 255}, {90, 90, 90, 255},

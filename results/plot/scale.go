@@ -116,7 +116,7 @@ func numerals(numbers []float64, write func(v float64, plain bool) string) []str
 	return list
 }
 
-// rounded returns the number with four significant digits. Whole numbers stay as they are.
+// rounded returns the number with four significant digits. Integers stay as they are.
 func rounded(v float64) float64 {
 	if v == math.Trunc(v) {
 		return v
@@ -129,7 +129,7 @@ func rounded(v float64) float64 {
 func (s *scale) spaced(most int) (ticks []tick) {
 	if s.Log && s.high-s.low >= 1 {
 		every := math.Ceil((s.high - s.low) / float64(most))
-		for _, parts := range [][]float64{{1}, {1, 2, 5}} { // one label would not say how the axis goes on
+		for _, parts := range [][]float64{{1}, {1, 2, 5}} { // one label would not show the scale of the axis
 			ticks = nil
 			for e := math.Floor(s.low); e <= s.high+1e-9; e += every {
 				for _, part := range parts {

@@ -7,8 +7,8 @@ import (
 	"swath/results/tabular"
 )
 
-// Labels of an axis are numbers that people can tell apart, and whole numbers are whole.
-// An axis that covers one power of ten has labels beside it.
+// Labels of an axis are numbers that are distinguishable, and integers are shown as integers. An axis that covers one
+// power of ten has labels beside it.
 func TestLogarithmicAxisHasSeveralLabels(t *testing.T) {
 	s := newScale(Axis{Log: true})
 	s.see(4)

@@ -11,7 +11,7 @@ import (
 	"swath/results/tabular"
 )
 
-// Markdown returns the document as Markdown. Its pictures are files in a folder beside it.
+// Markdown returns the document as Markdown. Its images are files in a directory beside it.
 func (d Document) Markdown(folder string) []byte {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }

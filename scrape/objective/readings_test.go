@@ -101,7 +101,7 @@ func TestRecordedOutputs(t *testing.T) {
 	}
 }
 
-// What people are asked about outputs that leave a doubt: the entry of the likeliest reading, and its best trial.
+// What users are asked about ambiguous output: the entry of the likeliest reading, and its best trial.
 func TestDoubts(t *testing.T) {
 	for _, c := range []struct {
 		metric string

@@ -306,7 +306,7 @@ func (r *reading) isTotal(metric string, goal sweeps.Goal, recorded []float64) b
 		slices.ContainsFunc(tokens(metric, nil), func(t token) bool { return slices.Contains(spent, t.text) })
 }
 
-// parts returns the parts of a name, the longest first: people may say number of conflicts where a program prints conflicts.
+// parts returns the parts of a name, the longest first: users may say number of conflicts where a program prints conflicts.
 func parts(name string) (list []string) {
 	words := strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' })
 	for n := len(words) - 1; n > 0; n-- {
@@ -345,7 +345,7 @@ func proportional(a, b []float64) bool {
 	return ratio != ratio || ratio > 0 && math.Abs(math.Log10(ratio)-math.Round(math.Log10(ratio))) < 1e-9
 }
 
-// show returns a reading as people see it: with the shortest part of its line that finds its values, or else the same best trial. It fails
+// show returns a reading in display form: with the shortest part of its line that finds its values, or else the same best trial. It fails
 // if there is none.
 func (r *reading) show(trials []Trial, goal sweeps.Goal) (shown sweeps.Reading, ok bool) {
 	for _, read := range r.from.parts() {
@@ -385,7 +385,7 @@ func asRecorded(shown sweeps.Reading, trials []Trial, goal sweeps.Goal) sweeps.R
 	return shown
 }
 
-// seriesOf returns what a line as people write it finds in each trial.
+// seriesOf returns what a user-written line finds in each trial.
 func seriesOf(read string, trials []Trial) []*series {
 	re := regexp.MustCompile("(?m)" + sweeps.LinePattern(read))
 	found := make([]*series, len(trials))

@@ -25,7 +25,7 @@ type Builder struct {
 	nextParam, nextMetric int // positions of the expected names: most trials have the same order
 }
 
-// The fields by number: first whole numbers, then texts with few different values, then the trial's id.
+// The fields by number: first integers, then strings with few distinct values, then the trial's id.
 const (
 	fieldAttempts = iota
 	fieldStarted
@@ -90,7 +90,7 @@ func nanoseconds(t time.Time) int64 {
 	return t.UnixNano()
 }
 
-// noTime marks a time that has not come yet, or any missing whole number.
+// noTime marks a time that has not come yet, or any missing integer.
 const noTime = math.MinInt64
 
 // Param sets a parameter that is in no group. json is its value as canonical JSON.

@@ -143,8 +143,7 @@ func (c *Column) Rows() int { return c.rows }
 // Coded reports whether the values are in the Dictionary.
 func (c *Column) Coded() bool { return c.form == codes }
 
-// Numeric reports whether all values are numbers, which Float reads, and whether all are whole numbers, which Int
-// reads.
+// Numeric reports whether all values are numbers, which Float reads, and whether all are integers, which Int reads.
 func (c *Column) Numeric() (numbers, whole bool) {
 	return c.form == floats || c.form == ints, c.form == ints
 }
@@ -197,7 +196,7 @@ func (c *Column) Codes(to []uint32) []uint32 {
 	return to
 }
 
-// Int reads a whole number.
+// Int reads an integer.
 func (c *Column) Int(i int) (v int64, ok bool) {
 	raw := c.raw(i)
 	return int64(c.base + raw), raw != 0

@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// entry is a column of texts, of JSON, or of whole numbers, while the batch is built.
+// entry is a column of strings, of JSON, or of integers, while the batch is built.
 type entry struct {
 	key     Key
 	path    []string
@@ -210,7 +210,7 @@ func (e *entry) reset() {
 	clear(e.known)
 }
 
-// numberOf parses the JSON of a number of a kind. It returns a whole number itself, and the bits of a float.
+// numberOf parses the JSON of a number of a kind. It returns an integer itself, and the bits of a float.
 func numberOf(token []byte, kind Kinds) (n int64, ok bool) {
 	if kindOf(token) != kind {
 		return 0, false

@@ -27,7 +27,7 @@ func (to *summary) set(s *sweeps.Summary) {
 	to[Count-Last] = s.Count
 }
 
-// isStep reports whether a column of a metric has whole numbers.
+// isStep reports whether a column of a metric has integers.
 func isStep(s Space) bool { return s == LastStep || s == MinStep || s == MaxStep || s == Count }
 
 // set sets the summary of a trial, by its row in the batch.

@@ -15,7 +15,7 @@ func floatBits(f float64) uint64 {
 	return math.Float64bits(f)
 }
 
-// packNumbers writes whole numbers or floats. It writes nothing if no trial has a number.
+// packNumbers writes integers or floats. It writes nothing if no trial has a number.
 func packNumbers(h *Head, to []byte, all []int64, is form) []byte {
 	if h.form = is; is == ints {
 		return packInts(h, to, all, noTime)
@@ -50,8 +50,8 @@ func packFloats(h *Head, to []byte, all []int64) []byte {
 	return to
 }
 
-// packInts writes each whole number as its difference from the least one, plus 1. All take as many bytes as the
-// greatest needs. 0 marks a trial without a number.
+// packInts writes each integer as its difference from the minimum, plus 1. All take as many bytes as the maximum
+// needs. 0 marks a trial without a number.
 func packInts(h *Head, to []byte, all []int64, none int64) []byte {
 	low, high := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, n := range all {

@@ -91,7 +91,7 @@ func (d Declared) Promise() int {
 	return slices.IndexFunc(promising, func(word string) bool { return slices.Contains(words, word) })
 }
 
-// Listed reports whether a first sweep file mentions the option. Installed packages declare many options that few people change.
+// Listed reports whether a first sweep file mentions the option. Installed packages declare many options that few users change.
 func (d Declared) Listed() bool {
 	return !d.Installed || slices.ContainsFunc(d.words(), func(word string) bool { return word == "epochs" || slices.Contains(promising, word) })
 }
@@ -169,7 +169,7 @@ func (d Declared) Value() string {
 // device matches values that stand for a GPU.
 var device = lazyregexp.New(`^"(?:cuda|gpu)(?::\d+)?"$`)
 
-// OnProcessor returns the value with which a program trains on the processor, if it uses a GPU by default; else it is empty.
+// OnProcessor returns the value with which a program trains on the CPU, if it uses a GPU by default; else it is empty.
 func (d Declared) OnProcessor() string {
 	words := strings.Split(strings.ToLower(d.Parameter), "_")
 	switch value := d.Value(); {
@@ -181,8 +181,8 @@ func (d Declared) OnProcessor() string {
 	return ""
 }
 
-// Output returns the file or the folder into which a program writes by default, if the option names one; else it is empty. A folder without a
-// default is ".".
+// Output returns the file or the directory into which a program writes by default, if the option names one; else it is empty. A directory
+// without a default is ".".
 func (d Declared) Output() string {
 	words := strings.Split(strings.ToLower(d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]), "_")
 	last, file := words[len(words)-1], d.Value()

@@ -15,7 +15,7 @@ type change struct {
 	edit   edit
 }
 
-// edit replaces a text in a line. The line is 0 if only people can make the change.
+// edit replaces text in a line. The line is 0 if the change must be made manually.
 type edit struct {
 	line     int
 	old, new string
@@ -52,8 +52,8 @@ var (
 	firstImport = lazyregexp.New(`(?m)^(?:import|from[ \t]+(?:[^_]|_[^_])\S*[ \t]+import)[ \t]`)
 )
 
-// Edit returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as diff shows
-// them. Without the parameters, the program runs as before. There are no lines if only people can make the change.
+// Edit returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as
+// diff shows them. Without the parameters, the program runs as before. There are no lines if the change must be made manually.
 func (p *Program) Edit(text string, names []string) (changed string, shown []string) {
 	lines, end := strings.SplitAfter(text, "\n"), "\n"
 	if strings.Contains(text, "\r\n") {

@@ -8,10 +8,10 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// This file knows the libraries that decide by themselves how a program takes its parameters. Many make options of a function's
-// parameters, or of a class's fields.
+// This file covers the libraries that determine how a program takes its parameters. Many make options of a function's parameters,
+// or of a class's fields.
 
-// library is a library that decides by itself how a program takes its parameters.
+// library is a library that determines how a program takes its parameters.
 type library struct {
 	mark   string // the code that shows its use
 	style  style

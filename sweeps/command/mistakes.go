@@ -106,7 +106,7 @@ func initials(words []string) string {
 	return b.String()
 }
 
-// wholeNumbers reports whether the option takes whole numbers only.
+// wholeNumbers reports whether the option takes integers only.
 func (o *Option) wholeNumbers() bool {
 	types := word().FindAllString(o.Type, -1)
 	return (slices.Contains(types, "int") || slices.Contains(types, "integer")) && !slices.Contains(types, "float")

@@ -112,7 +112,7 @@ func (p *Program) forms(common []string, params sweeps.Params, names []string) [
 	return words
 }
 
-// artifact reports whether a value is a file among the trial's artifacts, or their folder.
+// artifact reports whether a value is a file among the trial's artifacts, or their directory.
 func artifact(v any) bool {
 	text, is := v.(string)
 	return is && strings.HasPrefix(text+"/", "${artifacts}/")

@@ -11,11 +11,11 @@ import (
 	"swath/sweeps"
 )
 
-// Names has the values of the macros for a trial's names and folders, by the macro's name. Unlike W&B's macros they may
-// be a part of a word, of a value of env, and of a parameter's text. A macro that has no value here stays as it is.
+// Names has the values of the macros for a trial's names and directories, by the macro's name. Unlike W&B's macros they
+// may be a part of a word, of a value of env, and of a parameter's text. A macro that has no value here stays as it is.
 type Names map[string]string
 
-// NamesOf returns the names of a trial, without those that only its worker knows: its slot and its folders.
+// NamesOf returns the names of a trial, without those that only its worker knows: its slot and its directories.
 func NamesOf(id sweeps.TrialID, index int64, sweep string) Names {
 	return Names{"trial": string(id), "index": strconv.FormatInt(index, 10), "sweep": sweep}
 }

@@ -307,7 +307,7 @@ func TestMovesNamesTheOptionAsPeopleDo(t *testing.T) {
 	}
 }
 
-// Trials write where an option says, so that each can have a folder of its own.
+// Trials write where an option says, so that each can have a directory of its own.
 func TestOptionsThatNameAnOutput(t *testing.T) {
 	const source = "import argparse\nparser = argparse.ArgumentParser()\n"
 	for _, c := range []struct{ option, want string }{

@@ -87,7 +87,7 @@ func (st pyStyle) write(b *strings.Builder, v any) {
 }
 
 // pyFloat prints f as Python's repr does: the shortest digits that read back, with an exponent below 1e-4 and from
-// 1e16, and with .0 after a whole number.
+// 1e16, and with .0 after an integer.
 func pyFloat(f float64) string {
 	s := strconv.FormatFloat(f, 'e', -1, 64)
 	_, exponent, _ := strings.Cut(s, "e")

@@ -50,7 +50,7 @@ func (p *Program) SettingsFiles(params sweeps.Params) (files []SettingsFile) {
 				name, file = spelling, given
 			}
 		}
-		if given, is := params[name].(string); SettingsFormat(file) || is && file == given { // a folder may have such a file
+		if given, is := params[name].(string); SettingsFormat(file) || is && file == given { // a directory may have such a file
 			files = append(files, SettingsFile{name, file, keys})
 		}
 	}
@@ -121,7 +121,7 @@ func CopiedSettings(items []string, params sweeps.Params) SettingsFile {
 	return SettingsFile{}
 }
 
-// copyOf returns the name of a copy among the trial's artifacts. It is empty for a folder, whose only file is copied.
+// copyOf returns the name of a copy among the trial's artifacts. It is empty for a directory, whose only file is copied.
 func copyOf(file string) string {
 	if path.Ext(file) == "" {
 		return ""
@@ -129,7 +129,7 @@ func copyOf(file string) string {
 	return path.Base(file)
 }
 
-// Mentions reports whether a command passes a parameter by itself or together with all others.
+// Mentions reports whether a command passes a parameter individually or together with all others.
 func Mentions(items []string, name string) bool {
 	return slices.ContainsFunc(items, func(item string) bool {
 		macro, _ := Macro(item)

@@ -1,5 +1,5 @@
-// Package library holds the sweeps that ship with swath, inside the binary. Each is a sweep file
-// of this folder, and runs by its name from any folder: swath run @quickstart.
+// Package library holds the sweeps that ship with swath, inside the binary. Each is a sweep file of this directory,
+// and runs by its name from any directory: swath run @quickstart.
 //
 // The first line of a file's comment is the question that the sweep answers. A line "Takes ..." says how long the
 // sweep takes.

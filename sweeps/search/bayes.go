@@ -8,7 +8,7 @@ import (
 // Proposal is a point to try next.
 type Proposal struct {
 	Point Point  // nil if every point was tried or is excluded
-	Why   string // for people: what chose the point
+	Why   string // for display: what chose the configuration
 	// Expected is the result that the model expects; nil without a model.
 	Expected *Forecast
 }

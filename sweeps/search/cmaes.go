@@ -171,8 +171,8 @@ func (c *cloud) choose(results []Result, order []int, weights []float64) {
 	}
 }
 
-// margin is the least probability that a whole number or a choice differs from the likeliest one. Without it the
-// search would never leave a value once the distribution has collapsed to it (Hamano et al. 2022, arXiv 2205.13482).
+// margin is the minimum probability that an integer or a choice differs from the likeliest one. Without it the search
+// would never leave a value once the distribution has collapsed to it (Hamano et al. 2022, arXiv 2205.13482).
 func (c *cloud) margin() float64 { return 1 / float64(c.size*len(c.space)) }
 
 func (c *cloud) draw(r *rand.Rand) Point {
@@ -199,8 +199,7 @@ func (c *cloud) draw(r *rand.Rand) Point {
 	for i, d := range c.numbers {
 		way := c.step * floats.Dot(c.root[i*n:i*n+i+1], normal[:i+1])
 		if dim := &c.space[d]; dim.Integer {
-			// A narrow distribution is widened, so that it leaves the whole number at its mean with the probability
-			// of the margin.
+			// A narrow distribution is widened, so that it leaves the integer at its mean with the probability of the margin.
 			value := dim.value(c.mean[i])
 			low, high := dim.unit(value-0.5), dim.unit(value+0.5)
 			if deviation := c.step * math.Sqrt(c.shape[i*n+i]); deviation*leave < (high-low)/2 {

@@ -141,8 +141,8 @@ func (g *process) improve(closed closed, r *rand.Rand) Point {
 	return best.point
 }
 
-// refine improves a candidate by local search: first the real numbers by their gradient, then whole numbers and
-// choices one at a time.
+// refine improves a candidate by local search: first the real numbers by their gradient, then integers and choices
+// one at a time.
 func (g *process) refine(c candidate, closed closed, fixed int, r *rand.Rand) candidate {
 	for range 3 {
 		before := c.score
@@ -199,7 +199,7 @@ func (g *process) climb(c candidate, closed closed) candidate {
 	return c
 }
 
-// neighbours tries every other choice of a dimension, or whole numbers around its value.
+// neighbours tries every other choice of a dimension, or integers around its value.
 func (g *process) neighbours(c candidate, closed closed, d int, r *rand.Rand) candidate {
 	dim := &g.space[d]
 	try := func(value float64) {

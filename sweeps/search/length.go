@@ -32,7 +32,7 @@ func OnePerEpoch(lengths map[string]int64, values int64) bool {
 
 // lengths describes the curves of the complete trials.
 type lengths struct {
-	complete map[int]bool // the numbers of values after which a trial ended by itself
+	complete map[int]bool // the numbers of values after which a trial ended on its own
 	step     int64        // the last step of the first complete trial
 	// epochs and others record whether a trial did, or did not, report once per epoch. uneven records different last steps.
 	epochs, others, uneven bool

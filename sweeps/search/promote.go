@@ -26,10 +26,10 @@ type Turn struct {
 	Of, From int
 	// Explore says that the new run changes the parameters that it takes over.
 	Explore bool
-	Why     string // for people
+	Why     string // for display
 }
 
-// Promoter decides which trainings are worth a larger budget.
+// Promoter decides which training runs are worth a larger budget.
 type Promoter interface {
 	// Next decides from the runs so far, in the order in which they began. fresh says that there are new points to
 	// begin with. Next returns false if nothing can begin before another run has ended. If all runs have ended, the

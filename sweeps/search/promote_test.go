@@ -74,7 +74,7 @@ func TestBracketsAreThoseOfThePaper(t *testing.T) {
 	}
 }
 
-// Whatever the order in which runs end, the best of each bracket go on, and no others.
+// Whatever the order in which runs end, the best of each bracket are promoted, and no others.
 func TestBracketsPromoteTheBest(t *testing.T) {
 	b := Brackets{Rungs: 4, Eta: 3}
 	for _, workers := range []int{1, 2, 7, 30, 200} {
@@ -101,12 +101,12 @@ func TestBracketsPromoteTheBest(t *testing.T) {
 			}
 		}
 	}
-	// Where there are fewer points than the first bracket has, their best third goes on.
+	// Where there are fewer points than the first bracket has, their best third is promoted.
 	runs := promoted(t, b, 3, math.MaxInt, 9, func(line int, _ *rand.Rand) float64 { return float64(line) })
 	if n := onRungs(runs, 4); !slices.Equal(n, []int{9, 3, 1, 1}) {
 		t.Errorf("9 points give %v runs on the rungs", n)
 	}
-	// Where most fail, fewer go on, and it ends all the same.
+	// Where most fail, fewer are promoted, and the search still ends.
 	runs = promoted(t, b, 5, math.MaxInt, -1, func(line int, _ *rand.Rand) float64 {
 		if line%5 > 0 {
 			return math.NaN()

@@ -98,7 +98,7 @@ func TestMethodsFindGoodPoints(t *testing.T) {
 	}
 }
 
-// Short trainings show where the best long ones are, although all long ones so far lie elsewhere.
+// Short training runs show where the best long ones are, although all long ones so far lie elsewhere.
 func TestShortTrainingsCount(t *testing.T) {
 	s := Space{{Name: "lr", Low: 1e-5, High: 1, Log: true}, {Name: "epochs", Low: 1, High: 27, Log: true, Aim: 27}}
 	value := func(p Point) float64 { return math.Pow(math.Log10(p[0])+3, 2) + 2/p[1] }
@@ -184,7 +184,7 @@ func TestProposalsAreAFunctionOfTheHistory(t *testing.T) {
 	}
 }
 
-// The search must keep away from a region where trainings diverge.
+// The search must keep away from a region where training runs diverge.
 func TestDivergedTrialsTeach(t *testing.T) {
 	s := Space{{Name: "lr", Low: 1e-4, High: 1e4, Log: true}, {Name: "momentum", High: 1}}
 	cliff := func(p Point) float64 {

@@ -10,10 +10,10 @@ import (
 // Dimension is one parameter of a search space.
 type Dimension struct {
 	Name string
-	// Choices is the number of choices of a categorical dimension, whose values are the
-	// whole numbers below it; 0 for a number.
+	// Choices is the number of choices of a categorical dimension, whose values are the integers below it; 0 for a
+	// number.
 	Choices int
-	Integer bool // whole numbers, both bounds included
+	Integer bool // integers, both bounds included
 	Log     bool // distances are ratios; both bounds are positive
 	Low     float64
 	High    float64
@@ -21,7 +21,7 @@ type Dimension struct {
 	// value has a meaning of its own.
 	Cell func(float64) float64
 	// Aim is the value of this dimension in every proposal, if it is not 0. Results may have other values. So a search
-	// learns from short trainings, and proposes what is best after a long one.
+	// learns from short training runs, and proposes what is best after a long one.
 	Aim float64
 	// When lists the choices of dimension Parent for which this dimension exists. Without
 	// any it always exists.
@@ -113,8 +113,8 @@ func (d *Dimension) scale() (to, from func(float64) float64) {
 	return same, same
 }
 
-// bounds returns the ends of the range on its scale. A whole number is the middle of a cell of width 1, so that both
-// ends are as likely as the numbers between them.
+// bounds returns the ends of the range on its scale. An integer is the middle of a cell of width 1, so that both ends
+// are as likely as the numbers between them.
 func (d *Dimension) bounds(to func(float64) float64) (low, high float64) {
 	if d.Integer {
 		return to(d.Low - 0.5), to(d.High + 0.5)

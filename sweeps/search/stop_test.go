@@ -170,7 +170,7 @@ func TestHyperbandAsWandB(t *testing.T) {
 	}
 }
 
-// The reason has the values as people know them, whichever way is better.
+// The reason shows the values as users know them, whether minimizing or maximizing.
 func TestReasonsOfStops(t *testing.T) {
 	for goal, want := range map[sweeps.Goal][]string{
 		sweeps.Minimize: {

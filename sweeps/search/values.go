@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// finite replaces the value of diverged trainings by the worst finite value. It returns false if no training has a
+// finite replaces the value of diverged training runs by the worst finite value. It returns false if no run has a
 // value.
 func finite(results []Result) (values []float64, ok bool) {
 	worst := math.Inf(-1)

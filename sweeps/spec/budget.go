@@ -13,12 +13,12 @@ import (
 	"swath/sweeps/search"
 )
 
-// Budget says how a search that promotes makes trainings longer: by larger values of one parameter, such as epochs.
+// Budget says how a search that promotes makes training runs longer: by larger values of one parameter, such as epochs.
 type Budget struct {
 	// Parameter is the dotted name of this parameter. Rungs are its values, ascending.
 	Parameter string
 	Rungs     []any
-	// Eta is the ratio between the values of neighbouring rungs. One of Eta trainings is promoted.
+	// Eta is the ratio between the values of neighbouring rungs. One in Eta training runs is promoted.
 	Eta float64
 	// Sampler is the method that chooses new points.
 	Sampler Method
@@ -29,7 +29,7 @@ type Budget struct {
 	Population int
 	// Passes is how often Hyperband runs all its rounds.
 	Passes int
-	// Guard says that ASHA checks whether short trainings predict long ones, and promotes more if they do not.
+	// Guard says that ASHA checks whether short training runs predict long ones, and promotes more if they do not.
 	Guard bool
 
 	param int // index of Parameter in Space.params

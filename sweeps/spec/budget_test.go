@@ -77,7 +77,7 @@ parameters:
 zip: [width, heads]
 `
 
-// A promoted trial differs from the one that it goes on from in its budget, and in what is computed from that.
+// A promoted trial differs from the one that it continues from in its budget, and in what is computed from that.
 func TestPromotedTrials(t *testing.T) {
 	for _, method := range []string{"asha", "hyperband"} {
 		for _, budget := range []string{"epochs", "{parameter: epochs, sampler: tpe}", "{parameter: epochs, resume: false}"} {
@@ -134,7 +134,7 @@ func TestPromotedTrials(t *testing.T) {
 	}
 }
 
-// Bad members of a population go on from the state of good ones, with parameters beside theirs.
+// Bad members of a population continue from the state of good ones, with parameters beside theirs.
 func TestPopulationExplores(t *testing.T) {
 	_, plan, err := Read([]byte(`method: pbt
 metric: {name: loss}
@@ -163,7 +163,7 @@ parameters:
 		}
 		from := trials[row.Lineage.Parent]
 		if row.Lineage.First == row.Lineage.Parent || from.Lineage.First == row.Lineage.First {
-			continue // it goes on as it is
+			continue // it continues as it is
 		}
 		explored++
 		before := from.Params["lr"].(float64)
@@ -179,7 +179,7 @@ parameters:
 	}
 }
 
-// A finite space is tried point by point; then the best goes on to the largest budget, and the search is over.
+// A finite space is tried point by point; then the best is promoted to the largest budget, and the search is over.
 func TestPromotionsOfAFiniteSpace(t *testing.T) {
 	for _, method := range []string{"asha", "hyperband"} {
 		for _, sampler := range []string{"random", "bayes"} {

@@ -46,7 +46,7 @@ func TestCompare(t *testing.T) {
 		before, old, new string
 		begun            int64  // trials, of which all but one finished
 		impossible       string // empty if the sweep can take the change
-		another          string // empty if a run goes on with the sweep
+		another          string // empty if a run resumes the sweep
 	}{
 		{grid, "", "", 1, "", ""},
 		{grid, "[1, 2]}", "[1, 2, 3]}\nrun_cap: 9\ndescription: more\nclaims: [{claim: more is better, larger_is_better: a}]\nexclude: [{a: 2}]\nearly_terminate: {type: median}", 1, "", "parameters, exclude" + trials},

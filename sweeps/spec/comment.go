@@ -2,10 +2,10 @@ package spec
 
 import "strings"
 
-// Comment returns the paragraphs of the comment that a sweep file begins with, for people. Commands in it, which are
+// Comment returns the paragraphs of the comment that a sweep file begins with, for display. Commands in it, which are
 // indented, and notes to editors are left out.
 func Comment(source []byte) (paragraphs []string) {
-	open := false // the last paragraph goes on
+	open := false // the last paragraph continues
 	for _, line := range Lines(source) {
 		text, is := strings.CutPrefix(strings.TrimSpace(line), "#")
 		switch {

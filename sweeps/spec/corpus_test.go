@@ -20,8 +20,8 @@ import (
 
 const ours = "testdata/corpus"
 
-// corpora are folders with sweep files in wandb/, and with what W&B's own engine and client make of them in the others. One
-// is ours. The other has 120 published files: it is the environment's SWATH_CORPUS, or shared/corpus beside one of the
+// corpora are directories with sweep files in wandb/, and with what W&B's own engine and client make of them in the others.
+// One is ours. The other has 120 published files: it is the environment's SWATH_CORPUS, or shared/corpus beside one of the
 // directories above.
 func corpora() []string {
 	if dir := os.Getenv("SWATH_CORPUS"); dir != "" {

@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 )
 
-// The same file as people's editors and shells save it.
+// The same file as users' editors and shells save it.
 func TestEncodings(t *testing.T) {
 	const file = "method: grid\nprogram: train.py\ndescription: größer\nparameters:\n  学习率: {values: [0.1, 0.2]}\n"
 	wide := func(order binary.AppendByteOrder, mark bool) string {

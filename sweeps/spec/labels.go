@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Label is what figures and tables for people call a parameter or a metric.
+// Label is the display name of a parameter or metric in figures and tables.
 type Label struct {
 	Text, Unit string
 	Factor     float64 // by which the values of a metric are multiplied, such as 100 for a percentage; else 1

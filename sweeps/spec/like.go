@@ -7,7 +7,7 @@ import (
 	"swath/sweeps"
 )
 
-// Like reports whether a trial of another sweep could be one of this file, as far as each parameter by itself tells: it has the same
+// Like reports whether a trial of another sweep could be one of this file, judging each parameter separately: it has the same
 // parameters, and each has one of the file's values or a number between them. So the trials of the file take about as long.
 func (s *Spec) Like(trial sweeps.Params) bool {
 	names := 0

@@ -14,13 +14,13 @@ import (
 	"swath/sweeps"
 )
 
-// This file decodes limits on results: constraints that name a metric, and W&B's metric_constraints.
+// This file decodes metric constraints: constraints that name a metric, and W&B's metric_constraints.
 
 // metricsGroup is the name under which a constraint reaches every metric, as in metrics.latency_ms <= 10. Filters of results
 // spell metrics in the same way.
 const metricsGroup = "metrics"
 
-// limits takes the limits on results out of a list of constraints, and returns the constraints on points. A name is a
+// limits takes the metric constraints out of a list of constraints, and returns the constraints on points. A name is a
 // metric if the file lists it, or if it stands behind metrics. A name of a parameter is always the parameter.
 func (d *decoder) limits(s *Spec, list []*expression) (points []*expression) {
 	for _, x := range list {
@@ -114,7 +114,7 @@ func (d *decoder) limit(s *Spec, at place, list sweeps.Limits) {
 	}
 }
 
-// metricConstraints decodes W&B's limits on results, such as "latency <= 100". W&B runs a sweep whatever they are, so mistakes
+// metricConstraints decodes W&B's metric constraints, such as "latency <= 100". W&B runs a sweep whatever they are, so mistakes
 // are only warnings.
 func (d *decoder) metricConstraints(s *Spec, n *yaml.Node) {
 	for _, item := range itemsOf(n) {

@@ -60,7 +60,7 @@ func plain(text string) (any, error) {
 	return f, nil
 }
 
-// plainInteger reads a whole number: binary after 0b, hexadecimal after 0x, octal after another 0.
+// plainInteger reads an integer: binary after 0b, hexadecimal after 0x, octal after another 0.
 func plainInteger(text, digits string) (any, error) {
 	n, err := strconv.ParseInt(digits, 0, 64)
 	if err == nil {

@@ -23,7 +23,7 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	return append(list, bf16{})
 }
 
-// bf16 requires a processor that computes matrix products in bf16.
+// bf16 requires a CPU that computes matrix products in bf16.
 type bf16 struct{}
 
 func (bf16) Met(w sweeps.Worker) bool { return w.Labels[sweeps.LabelBF16] != "" }

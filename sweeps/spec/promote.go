@@ -147,8 +147,8 @@ func (p *Plan) entries(axes []axis, space search.Space, trials []*sweeps.Trial) 
 	return points
 }
 
-// lengths returns the dimensions of the space, with the budget as the last one. So a model learns from trainings of all
-// lengths. It aims at the largest budget that several trials have had.
+// lengths returns the dimensions of the space, with the budget as the last one. So a model learns from training runs of
+// all lengths. It aims at the largest budget that several trials have had.
 func (p *Plan) lengths(trials []*sweeps.Trial) ([]axis, search.Space) {
 	const several = 2
 	b := p.spec.Budget

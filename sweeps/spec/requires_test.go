@@ -76,7 +76,7 @@ func TestLeast(t *testing.T) {
 	}
 }
 
-// TestRequirementOfPrecision: trials of a built-in trainer that compute in bf16 want a processor that does.
+// TestRequirementOfPrecision: trials of a built-in trainer that compute in bf16 want a CPU that does.
 func TestRequirementOfPrecision(t *testing.T) {
 	amx := sweeps.Worker{Labels: map[string]string{sweeps.LabelBF16: "amx"}}
 	for file, want := range map[string]bool{

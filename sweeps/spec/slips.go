@@ -34,8 +34,8 @@ var (
 	decimalComma = lazyregexp.New(`^[-+]?[0-9]+,[0-9]+$`)
 )
 
-// typographic describes the characters of a text that a word processor, a chat or a keyboard for another script has
-// changed; empty if there are none.
+// typographic describes the characters of a text that a rich-text editor, a chat app or a keyboard for another script
+// has changed; empty if there are none.
 func typographic(text string, plainText bool) string {
 	first, width := utf8.DecodeRuneInString(text)
 	next, _ := utf8.DecodeRuneInString(text[width:])

@@ -19,7 +19,7 @@ type Distribution string
 const (
 	Constant    Distribution = "constant"
 	Categorical Distribution = "categorical"
-	IntUniform  Distribution = "int_uniform"        // whole numbers, both ends included
+	IntUniform  Distribution = "int_uniform"        // integers, both ends included
 	Uniform     Distribution = "uniform"            // real numbers
 	LogUniform  Distribution = "log_uniform_values" // real numbers, uniform in their logarithm
 	Derived     Distribution = "expr"               // computed from other parameters
@@ -63,7 +63,7 @@ type param struct {
 	when         *expression // the condition under which it exists; nil for always
 	kind         kind
 	rungs        int    // for the budget's parameter: how many values it has; other code sees a constant
-	boundsInFile string // for people; empty for values that are listed
+	boundsInFile string // for display; empty for values that are listed
 
 	mu, sigma, a, b float64   // parameters of the distributions that have them
 	q               number    // for a distribution with rounding: values are multiples of it
@@ -159,7 +159,7 @@ func (p *param) real(v float64) any {
 	return c
 }
 
-// ParameterInfo describes one parameter to people.
+// ParameterInfo describes one parameter for display.
 type ParameterInfo struct {
 	Name         string // nested names joined by dots
 	Distribution Distribution

@@ -47,7 +47,7 @@ func (d *decoder) boolean(n *yaml.Node, what string) bool {
 	return false
 }
 
-// whole returns a whole number between two bounds.
+// whole returns an integer between two bounds.
 func (d *decoder) whole(n *yaml.Node, what string, least, most int64) (int64, bool) {
 	var v any
 	if n.Kind == yaml.ScalarNode {

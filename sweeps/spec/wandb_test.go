@@ -9,7 +9,7 @@ import (
 	"swath/sweeps/command"
 )
 
-// Sweep files for W&B as people publish them. Each kind of oddity that W&B runs is planned, with a warning.
+// Sweep files for W&B as users publish them. Each kind of oddity that W&B runs is planned, with a warning.
 func TestOddFilesOfWandb(t *testing.T) {
 	const plain = "program: train.py\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {lr: {values: [0.1, 0.01]}}\n"
 	for _, c := range []struct {

@@ -63,7 +63,7 @@ func TestJoin(t *testing.T) {
 	watching.Wait().Want(t, 2).Stderr(t, "the access of carl was revoked")
 	harness.Swath(t, "cancel", "slow", "--home", home, "--yes").Want(t, 0)
 
-	// All go on with a coordinator that was killed, at the same address and without another token.
+	// After the coordinator is killed and restarted, all keep working at the same address and without a new token.
 	c.Kill()
 	w.Stop().Want(t, 0)
 	if tokens := harness.Swath(t, "ls", "--home", home).Want(t, 0); !strings.Contains(tokens.Out, "joined") {

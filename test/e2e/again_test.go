@@ -107,7 +107,7 @@ func TestAgain(t *testing.T) {
 	}
 }
 
-// The sweep of a file is the one that was run in the same folder, whatever names are taken.
+// A file's sweep is the one that was run in the same directory, regardless of which names are taken.
 func TestAgainInAnotherFolder(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -131,7 +131,7 @@ func TestAgainInAnotherFolder(t *testing.T) {
 	run(dogs, "sweep-3 has all trials of this file", "starting a new sweep, sweep-2")
 }
 
-// A program that is mended after its submission runs mended.
+// If a script is fixed after submission, the fixed version runs.
 func TestRerunOfAMendedProgram(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")

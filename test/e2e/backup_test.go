@@ -43,7 +43,7 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// A standby takes over from the folder of regular backups with one command. The same command continues its own home later.
+// A standby takes over from the directory of regular backups with one command. The same command continues its own home later.
 func TestStandby(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGated(t, "moved", 2, "")
@@ -98,11 +98,11 @@ func TestBackupIsWhole(t *testing.T) {
 	})
 }
 
-// Backups that fail are seen where people and machines look, and so is it when they work again.
+// Backup failures, and the recovery from them, are visible to both users and monitoring tools.
 func TestFailingBackupsAreSeen(t *testing.T) {
 	t.Parallel()
 	home, nas, told := t.TempDir(), filepath.Join(t.TempDir(), "nas"), filepath.Join(t.TempDir(), "told")
-	if err := os.WriteFile(nas, nil, 0o600); err != nil { // nobody can make a folder in a file, not even root
+	if err := os.WriteFile(nas, nil, 0o600); err != nil { // not even root can create a directory inside a file
 		t.Fatal(err)
 	}
 	settings := harness.Write(t, "settings.yaml", "channel:\n  mail: 'echo \"$SWATH_NEWS_TITLE\" >> "+told+"'\n")
@@ -206,7 +206,7 @@ command:
 	do("restore", "--sweep", "other").Want(t, 2).Stderr(t, `has no sweep "other"`)
 }
 
-// People bring their own sweeps back, from the coordinator's own backups: another file could have anything in it.
+// Users restore their own sweeps, only from the coordinator's own backups: any other file could contain anything.
 func TestWhoMayBringASweepBack(t *testing.T) {
 	t.Parallel()
 	home, backups := t.TempDir(), t.TempDir()

@@ -12,8 +12,8 @@ import (
 	"swath/test/harness"
 )
 
-// A changed file means the same to a sweep, whichever command brings it: an edit, a run that goes on with the sweep, or a
-// run beside another one on the same home.
+// A changed file has the same effect on a sweep whichever command applies it: an edit, a run that resumes the sweep, or a run concurrent
+// with another one on the same home.
 func TestChangedFile(t *testing.T) {
 	t.Parallel()
 	const goal, setup, stops = "metric: {name: loss}", "setup: 'true'", "early_terminate: {type: median}"
@@ -105,7 +105,7 @@ func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
 	run.Wait().Want(t, 0).Stdout(t, "best trial: 1 ")
 }
 
-// A broken setup is mended while the run waits for it.
+// A broken setup is fixed while the run waits for it.
 func TestBrokenSetupIsMended(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

@@ -15,8 +15,8 @@ import (
 	"swath/test/harness"
 )
 
-// An image folder on this machine is looked into before anything is recorded: for what no
-// trial could train on, and for what the trials ask for and it does not have.
+// A local image directory is checked before anything is recorded: for contents that no trial could train on, and for anything that the
+// trials request but that is missing.
 func TestImageFolderIsLookedInto(t *testing.T) {
 	t.Parallel()
 	var picture bytes.Buffer

@@ -75,7 +75,7 @@ func points(t *testing.T, sweep string, where ...string) []string {
 	return list
 }
 
-// A program of the user's: the machine that runs it is lost, and it goes on elsewhere.
+// A user's training script resumes elsewhere when the machine that runs it is lost.
 func TestLostMachineIsTakenUpFromTheCheckpoint(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -207,7 +207,7 @@ parameters:
   threads: {value: 1}
 `
 
-// Trials that go on from each other come to what they come to by themselves.
+// Trials that continue from each other's checkpoints give the same results as independent trials.
 func TestChainEqualsIndependentTrials(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -231,7 +231,7 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 	}
 }
 
-// A program that knows nothing of swath leaves its model in the checkpoint folder. The model of the best trial can be fetched.
+// A program that knows nothing of swath leaves its model in the checkpoint directory. The model of the best trial can be fetched.
 func TestTheModelOfTheBestTrial(t *testing.T) {
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()

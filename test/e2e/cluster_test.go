@@ -48,8 +48,8 @@ func TestTwoWorkersShareAPythonSweep(t *testing.T) {
 	c.Stop().Want(t, 0)
 }
 
-// Of two workers one of whose homes is a copy of the other's, the second is refused with a word on
-// what to do, and the first goes on. One that takes over from a killed one on the same home is let in.
+// If a worker's home is a copy of another's, the second worker is rejected with a hint, and the first keeps running. A worker that takes
+// over from a killed one on the same home is accepted.
 func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGated(t, "copied-home", 1, "")
@@ -329,8 +329,8 @@ func TestBrokenPipe(t *testing.T) {
 	}
 }
 
-// A coordinator that is stopped for longer than the lease blames nobody for it; and a worker that is
-// stopped, while there is no other, has its trials again when it goes on.
+// A coordinator that is suspended for longer than the lease does not blame its workers. A suspended worker gets its trials back when it
+// resumes, if there is no other worker.
 func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 	t.Parallel()
 	const lease = time.Second // the shortest that is allowed
@@ -357,8 +357,8 @@ func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 	}
 }
 
-// What a `swath run` that was killed left running goes on beside the next one, of another sweep,
-// which takes the slots as they fall free; and the first sweep goes on with it.
+// Trials left by a killed `swath run` keep running during the next run, of another sweep, which takes the slots as they become free. The
+// first sweep then resumes with those trials.
 func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

@@ -15,8 +15,8 @@ import (
 	"swath/test/harness"
 )
 
-// Two workers that share no folder run a Python program of two files that neither has, with the changes
-// that were not committed. What ran is recorded as if it were at home.
+// Two workers with no shared directory run a two-file Python program that neither has, including its uncommitted changes. What ran is
+// recorded as for a local run.
 func TestTheProgramsFolderTravels(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
@@ -59,7 +59,7 @@ print("step=1 loss=%g" % loss())
 	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, commit[:7])
 }
 
-// Sweeps of one folder that are submitted at the same time bring one copy of it.
+// Sweeps that are submitted concurrently from one directory upload a single copy of it.
 func TestFoldersTravelAtTheSameTime(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")
@@ -85,8 +85,7 @@ func TestFoldersTravelAtTheSameTime(t *testing.T) {
 	}
 }
 
-// A folder that is too large stays where it is. A worker that does not have it says so, and no trial is
-// charged.
+// A directory that is too large is not copied. A worker that does not have it reports that, and no trial uses up a retry.
 func TestFolderTooLarge(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")
@@ -104,8 +103,8 @@ func TestFolderTooLarge(t *testing.T) {
 	})
 }
 
-// A pinned program stays as it was submitted while its folder is edited; without that, a worker that has
-// the folder runs what is in it.
+// A pinned program stays as it was submitted while its directory is edited; without that, a worker that has
+// the directory runs what is in it.
 func TestSnapshotPinsTheProgram(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

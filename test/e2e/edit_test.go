@@ -71,7 +71,7 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 	harness.Swath(t, "results", "g", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0).Stdout(t, `,"version":1}`, `,"version":2}`)
 	harness.Swath(t, "explain", "g/0", "--home", home).Want(t, 0).Stdout(t, "version 1 of 2 of the sweep file")
 
-	// Where nothing runs, a sweep that has ended is edited in the home's files, and resume goes on with it.
+	// When nothing is running, a finished sweep is edited in the home's files, and resume continues it.
 	edit(strings.Replace(second, "[1, 4, 3]", "[1, 4, 3, 5]", 1)).Want(t, 0).
 		Stdout(t, "trials that follow: 2, for a total of ", "the sweep had finished, and now resumes").Stderr(t, "`swath resume g --home ")
 	harness.Swath(t, "resume", "g", "--home", home, "--slots", "1").Want(t, 0)

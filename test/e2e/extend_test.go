@@ -11,7 +11,7 @@ import (
 	"swath/test/harness"
 )
 
-// extended is a sweep whose training counts epochs. It goes on from its checkpoint, and reports each epoch once.
+// extended is a sweep whose script counts epochs. It resumes from its checkpoint, and reports each epoch once.
 const extended = `name: e
 method: grid
 metric: {name: loss}

@@ -161,7 +161,7 @@ func TestASweepOnTheProcessorKeepsNoGPUIdle(t *testing.T) {
 	harness.Swath(t, "cancel", "slow", "--coordinator", addr).Want(t, 0)
 }
 
-// TestTrialsWaitWhileOthersUseAllGPUs: no trial starts beside another person's program, and the run's advice for programs
+// TestTrialsWaitWhileOthersUseAllGPUs: no trial starts beside another user's program, and the run's advice for programs
 // without a GPU works.
 func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
 	apps := standInGPUs(t)
@@ -199,7 +199,7 @@ func TestFilesThatChooseTheirGPUs(t *testing.T) {
 	}
 }
 
-// TestBuiltInTrainersGetGPUsWhenAsked: a trial that asked for none trains on the processor, whatever the worker itself sees.
+// TestBuiltInTrainersGetGPUsWhenAsked: a trial that asked for none trains on the CPU, whatever the worker itself sees.
 func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
 	const small = "method: grid\ntrainer: vit\nmetric: {name: test_accuracy, goal: maximize}\nparameters: {dataset: {value: shapes}, train_images: {value: 10}, test_images: {value: 10}, " +

@@ -60,7 +60,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("rm", "both", "--yes").Want(t, 0).Stdout(t, "both is removed")
 	as("status", "both").Want(t, 0).Stdout(t, "finished")
 
-	// A run on this machine goes on while the person uses the coordinator.
+	// A local run keeps running while the user works with the coordinator.
 	free := filepath.Join(dir, "free")
 	waits := harness.Write(t, "waits.yaml", "name: waits\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, \"until [ -e '"+free+"' ]; do sleep 0.1; done; echo loss=1\"]\nparameters: {x: {value: 1}}\n")
 	run := harness.Start(t, "run", waits, "--home", person, "--gpus", "none")

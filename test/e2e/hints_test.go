@@ -284,7 +284,7 @@ func TestHints(t *testing.T) {
 	t.Logf("%d hints have a command: %d executed, %d only parsed; %d other messages parsed", hints, executed, hints-executed, len(all)-hints)
 }
 
-// checkSyntax checks the command and the flags of a command line with format verbs.
+// checkSyntax checks the command and the flags of a command line that contains format specifiers.
 func checkSyntax(t *testing.T, tree map[string]string, at, command string) {
 	t.Helper()
 	words := strings.Fields(command)[1:]

@@ -114,7 +114,7 @@ func TestMoreMemoryForALostTrial(t *testing.T) {
 	l.Stop().Want(t, 0)
 }
 
-// A container may run under a number that has no account, and so no folder. Its trials can keep files all the same.
+// A container may run under a UID that has no account, and so no home directory. Its trials can still store files.
 func TestAWorkerWithoutAnAccount(t *testing.T) {
 	t.Parallel()
 	home, box := t.TempDir(), harness.WorkerHome(t)
@@ -174,8 +174,8 @@ func TestJobsThatFailFromCron(t *testing.T) {
 	testutil.Until(t, "a single job to be tried", func() bool { o := once(); return o.Code == 0 && strings.Count(o.Err, "is queued") == 1 })
 }
 
-// A home lost its certificate, or has those of several members from an earlier version. Its workers belong to another member then, and go on
-// as new ones.
+// A home lost its certificate, or has certificates of several members from an earlier version. Its workers then belong to another member,
+// and continue as new workers.
 func TestAWorkerOfAnotherMember(t *testing.T) {
 	t.Parallel()
 	home, box := t.TempDir(), harness.WorkerHome(t)

@@ -25,7 +25,7 @@ func hinted(t *testing.T, text, command string) []string {
 	return strings.Fields(m[1])
 }
 
-// Of two runs on one home the first works on both sweeps. It ends with its own, and the second run goes on with the trials that run.
+// With two runs on one home, the first runs both sweeps. It exits when its own ends, and the second takes over the running trials.
 func TestTwoRunsOnOneHome(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -65,8 +65,7 @@ func TestTwoRunsGoOnTogether(t *testing.T) {
 	}
 }
 
-// The second run takes over if the first is interrupted. What nobody waits for is named, with the
-// command that goes on with it.
+// The second run takes over if the first is interrupted. Work that no run is waiting for is reported, with the command that resumes it.
 func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -135,8 +134,8 @@ func TestRerunAfterCancel(t *testing.T) {
 	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, "5 trials: 5 finished")
 }
 
-// A file in which something changed that is not of the trials goes on with its sweep; one that
-// describes other trials is another sweep, and says so.
+// A file with a change that does not affect the trials resumes its sweep. A file that describes different trials starts a new sweep, and
+// swath reports that.
 func TestEditedFileGoesOn(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -157,8 +156,8 @@ func TestEditedFileGoesOn(t *testing.T) {
 	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Stdout(t, "3 trials: 3 finished")
 }
 
-// A file whose parameters are in another order has the same trials, so its sweep goes on. This also holds after an edit,
-// from which on trials are numbered by two versions of the file.
+// A file with reordered parameters has the same trials, so its sweep resumes. This also holds after an edit, when trials are numbered by
+// two versions of the file.
 func TestReorderedFileGoesOn(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

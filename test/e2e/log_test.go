@@ -13,7 +13,7 @@ import (
 	"swath/test/harness"
 )
 
-// TestLog: every act is on record with its person, also after the sweep is removed and where no coordinator runs.
+// TestLog: the audit log records every action with its user, even after the sweep is removed or when no coordinator is running.
 func TestLog(t *testing.T) {
 	dir := t.TempDir()
 	c, addr := harness.Coordinator(t, dir)

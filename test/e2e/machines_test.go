@@ -45,8 +45,8 @@ while not os.path.exists(os.path.join(here, "go")):
     time.sleep(0.02)
 `
 
-// A trial runs on two workers at once. It is tried again as a whole when it fails on one of them, and goes on while agents and
-// the coordinator are replaced.
+// A multi-node trial runs on two workers. It is retried as a whole when it fails on one of them, and keeps running while agents and the
+// coordinator are replaced.
 func TestATrialOnTwoMachines(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {

@@ -15,7 +15,7 @@ import (
 	"swath/test/harness"
 )
 
-// TestNews: people hear when their sweep has ended, was paused, or has a failed trial, also if the web hook fails at first.
+// TestNews: users are notified when their sweep ends, is paused or has a failed trial, even if the webhook fails at first.
 func TestNews(t *testing.T) {
 	var mu sync.Mutex
 	var heard []string

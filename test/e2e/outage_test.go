@@ -11,8 +11,8 @@ import (
 	"swath/test/harness"
 )
 
-// TestADiskThatGoesAway: the rest of a sweep does not fail because its data are gone. If a parameter names the missing file, the
-// sweep goes on.
+// TestADiskThatGoesAway: the rest of a sweep does not fail because its data is gone. If a parameter specifies the missing file, the sweep
+// keeps running.
 func TestADiskThatGoesAway(t *testing.T) {
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()

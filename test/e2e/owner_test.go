@@ -43,7 +43,7 @@ func TestAnotherPersonsSweep(t *testing.T) {
 	do("pause", "of-").Want(t, 0)
 	do("pause", "of-anna", "--yes").Want(t, 0).Stdout(t, "of-anna is paused")
 	do("resume", "of-anna", "--yes").Want(t, 0).Stdout(t, "of-anna is running")
-	// A name in a file is no reason to refuse another person's sweep, but one that was asked for is.
+	// A name conflict with another user's sweep is rejected only if the name was requested explicitly, not if it comes from the file.
 	same := sweeps.Submission{ID: "s0000000000000003", Source: []byte("name: of-anna\nmethod: grid\nparameters: {x: {values: [1]}}\ncommand: [\"true\"]\n"), File: "a.yaml", By: "ben"}
 	if st, err := cl.Submit(t.Context(), same); err != nil || st.Name != "of-anna-ben" {
 		t.Errorf("Ben's sweep: %+v, %v", st, err)

@@ -11,7 +11,7 @@ import (
 	"swath/test/harness"
 )
 
-// TestLogNamesUsersOfTheDashboard: what a person does there is on record with the person's name, also without members.
+// TestLogNamesUsersOfTheDashboard: the audit log records dashboard actions with the user's name, even without authentication.
 func TestLogNamesUsersOfTheDashboard(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -13,8 +13,8 @@ import (
 	"swath/test/harness"
 )
 
-// A coordinator that is killed while trials are promoted goes on with the same search: real trainings go on from
-// their checkpoints, and the trials are those of a run that nobody disturbed.
+// A coordinator that is killed while trials are promoted resumes the same search: real training runs resume from their checkpoints, and
+// the trials match those of an uninterrupted run.
 func TestPromotionsOfAKilledCoordinator(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "promoted.yaml", `method: asha
@@ -68,7 +68,7 @@ parameters:
 		Stdout(t, "with epochs 1, was rank 1 of ", "it resumes from the checkpoint of step 10")
 }
 
-// A built-in trainer goes on from a checkpoint that was made with another learning rate, where a population explores.
+// When PBT explores, a built-in trainer resumes from a checkpoint that was saved with a different learning rate.
 func TestPopulationOfRealTrainings(t *testing.T) {
 	t.Parallel()
 	const file = `method: pbt

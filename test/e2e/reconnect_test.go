@@ -10,8 +10,7 @@ import (
 	"swath/test/harness"
 )
 
-// Who follows a sweep or a trial goes on when the coordinator was started again, and misses
-// nothing that happened meanwhile.
+// A client that follows a sweep or a trial continues after the coordinator restarts, and misses nothing that happened meanwhile.
 func TestFollowersOutliveTheCoordinator(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGated(t, "followed", 3, "")

@@ -15,7 +15,7 @@ import (
 )
 
 // shellSweep writes a sweep file whose trials run a shell script; more is added to it. The
-// script knows its parameters as $1, "x=1", and the folder of the file as $dir.
+// script knows its parameters as $1, "x=1", and the directory of the file as $dir.
 func shellSweep(t *testing.T, name, script, more string) (file, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -42,8 +42,7 @@ func all(list []string, is string) bool {
 	return !slices.ContainsFunc(list, func(x string) bool { return x != is })
 }
 
-// A sweep that cannot work is paused before all of it has failed, and goes on when a user has
-// mended it.
+// A broken sweep is paused before all of its trials have failed, and resumes once a user has fixed it.
 func TestAllFailAlike(t *testing.T) {
 	t.Parallel()
 	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then exit 0; fi
@@ -160,8 +159,7 @@ func TestDrainAndPriority(t *testing.T) {
 	}
 }
 
-// What runs when a sweep is paused goes on, nothing else begins until it is resumed; its time
-// limit ends it in either case.
+// When a sweep is paused, its running trials continue and nothing else starts until it is resumed. Its time limit ends it in either case.
 func TestPauseAndTimeLimit(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGated(t, "limited", 4, "time_limit: 6s")

@@ -13,8 +13,8 @@ import (
 	"swath/test/harness"
 )
 
-// The first trial without the objective is told of while the sweep goes on, with what to add to the
-// sweep file. What was printed by then is read again by that, and so is what the others print.
+// The first trial without the objective is reported while the sweep is running, with what to add to the sweep file. That addition is used
+// to parse the earlier output again, and to parse the output of the other trials.
 func TestRereadWhileTheSweepRuns(t *testing.T) {
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
@@ -146,8 +146,8 @@ func TestEveryMetric(t *testing.T) {
 	}
 }
 
-// A program that prints its objective in several stages is in doubt. The advice, pasted into the file, makes the last stage count,
-// also in a sweep that has run already.
+// The objective is ambiguous if a script prints it in several stages. Pasting the hint into the file selects the last stage, even in a
+// sweep that has already run.
 func TestOnlyTheLastValueCounts(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

@@ -12,7 +12,7 @@ import (
 	"swath/test/harness"
 )
 
-// TestRoles: every role may do what the manual's table says, and nothing else. What changes a sweep of another person needs --yes.
+// TestRoles: every role may do what the manual's table lists, and nothing else. Changing another user's sweep requires --yes.
 func TestRoles(t *testing.T) {
 	t.Parallel()
 	manual, err := os.ReadFile("../../docs/admin/authentication.md")

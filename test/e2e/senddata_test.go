@@ -120,7 +120,7 @@ func TestDataThatIsThereStays(t *testing.T) {
 	if strings.Contains(w.Stderr(), "the data was copied to") || len(copiesOf(t, home)) > 0 {
 		t.Errorf("data was copied on its own machine:\n%s", w.Stderr())
 	}
-	// Another machine has the same content in its --data folder, with other times.
+	// Another machine has the same content in its --data directory, with different timestamps.
 	loss := p.Loss()
 	elsewhere := t.TempDir()
 	if err := os.CopyFS(filepath.Join(elsewhere, "faces"), os.DirFS(filepath.Join(p.Dir, "exp", "faces"))); err != nil {
@@ -197,7 +197,7 @@ func (r *road) cut() {
 	r.open = nil
 }
 
-// A copy goes on after the connection was cut, and after the worker was killed. Meanwhile people see what the trial waits for.
+// A copy resumes after the connection is cut, and after the worker is killed. Meanwhile users see what the trial is waiting for.
 func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
@@ -321,7 +321,7 @@ func TestOldDataIsRemoved(t *testing.T) {
 	harness.Swath(t, "watch", "long", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
 }
 
-// A submission goes on when the connection is cut, and when the coordinator is started again.
+// A submission resumes after the connection is cut, and after the coordinator restarts.
 func TestASubmissionGoesOn(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
@@ -349,7 +349,7 @@ func TestASubmissionGoesOn(t *testing.T) {
 	harness.AllHave(t, addr, "travels", loss)
 }
 
-// Nothing is copied for a sweep that was cancelled. The next sweep goes on where the copy stopped.
+// Nothing is copied for a cancelled sweep. The next sweep resumes the copy where it stopped.
 func TestACopyStopsWithItsSweep(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
@@ -372,7 +372,7 @@ func TestACopyStopsWithItsSweep(t *testing.T) {
 	harness.AllHave(t, addr, "next", loss)
 }
 
-// Data may be a single file, and may be outside of the program's folder and its repository.
+// Data may be a single file, and may be outside of the program's directory and its repository.
 func TestDataBesideTheProgram(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "code: snapshot\ndata: [labels.csv, ../lists/, ../../shared/deep]\n")

@@ -9,7 +9,7 @@ import (
 	"swath/test/harness"
 )
 
-// A trial that hangs is ended after silence_timeout, and one that goes on printing is not.
+// A trial that hangs is terminated after silence_timeout, and one that keeps printing is not.
 func TestSilenceTimeout(t *testing.T) {
 	t.Parallel()
 	file := harness.Write(t, "hang.yaml", `method: grid

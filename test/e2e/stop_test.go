@@ -10,7 +10,7 @@ import (
 	"swath/test/harness"
 )
 
-// TestStop stops trials of a search one by one. The sweep goes on, and counts the results that there were.
+// TestStop stops trials of a search one by one. The sweep keeps running, and counts the results reported so far.
 func TestStop(t *testing.T) {
 	t.Parallel()
 	_, addr := harness.Coordinator(t, t.TempDir())

@@ -111,7 +111,7 @@ func TestPageOnATakenPort(t *testing.T) {
 	}
 }
 
-// The dashboard brings no copy of a program's folder, as submit does, and says so before a sweep is submitted.
+// Unlike submit, the dashboard uploads no copy of the script's directory, and warns about that before a sweep is submitted.
 func TestPageTellsOfTheFolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -191,5 +191,5 @@ func TestPageForMembers(t *testing.T) {
 	enter(once, 401)
 	guest := harness.Swath(t, "token", "create", "--home", home, "--role", "viewer").Want(t, 0)
 	enter(links.FindString(guest.Err), 200)
-	harness.Swath(t, "ls", "--home", home).Want(t, 0) // the verbs need no key on this machine
+	harness.Swath(t, "ls", "--home", home).Want(t, 0) // the commands need no key on this machine
 }

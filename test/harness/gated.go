@@ -16,8 +16,7 @@ import (
 	"swath/internal/testutil"
 )
 
-// Gated is a sweep whose trials report a point, note that they began, and go on when the
-// test says so.
+// Gated is a sweep whose trials report a value, record that they started, and wait until the test releases them.
 type Gated struct {
 	t         *testing.T
 	Dir, File string
@@ -51,7 +50,7 @@ echo "step=2 loss=0.5"
 	return g
 }
 
-// Open lets the trials go on; with ids, these only.
+// Open lets the trials continue. If IDs are given, it releases only those trials.
 func (g Gated) Open(trials ...string) {
 	names := []string{"go"}
 	if len(trials) > 0 {

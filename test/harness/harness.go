@@ -79,7 +79,7 @@ func runFake() int {
 	return session.Finish(fake.Run(context.Background(), session))
 }
 
-// Write makes a file in a new folder and returns its path.
+// Write makes a file in a new directory and returns its path.
 func Write(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)

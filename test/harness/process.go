@@ -152,8 +152,8 @@ func Coordinator(t *testing.T, home string, args ...string) (*Process, string) {
 	return p, p.Printed(`coordinator ready at (\S+)`)
 }
 
-// WorkerHome returns a folder for a worker. When the test ends, the keeper may still write how the last trials ended, while the
-// folder is removed.
+// WorkerHome returns a directory for a worker. When the test ends, the keeper may still write how the last trials ended, while the
+// directory is removed.
 func WorkerHome(t *testing.T) string {
 	t.Helper()
 	home := t.TempDir()

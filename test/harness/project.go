@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// Project is a git repository whose program is in the folder exp, and needs lib beside it.
+// Project is a git repository whose program is in the directory exp, and needs lib beside it.
 type Project struct {
 	t    *testing.T
 	Dir  string
@@ -72,7 +72,7 @@ func (p *Project) Command(words string) {
 	p.Write("exp/sweep.yaml", strings.Replace(string(text), `[sh, "${program}"]`, words, 1))
 }
 
-// Submit submits the sweep and takes the folder away, as if it were on another machine.
+// Submit submits the sweep and makes the directory unavailable, as if it were on another machine.
 func (p *Project) Submit(addr string) Outcome {
 	p.t.Helper()
 	o := Swath(p.t, "submit", p.File, "--coordinator", addr).Want(p.t, 0)

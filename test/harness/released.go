@@ -18,8 +18,8 @@ import (
 	"testing"
 )
 
-// The promise to those who have data: a home that a released program wrote opens whole in
-// every later version. testdata/released has a folder for each release, see its README.md.
+// The compatibility guarantee: a home written by a released version opens intact in every later version. testdata/released has a directory
+// for each release; see its README.md.
 
 // ReleasedDir has a directory for each release; see its README.md.
 const ReleasedDir = "../../testdata/released"

@@ -10,7 +10,7 @@ import (
 
 const oneTrial = "name: one\nmethod: grid\ncommand: [echo]\nparameters: {a: {value: 1}}\n"
 
-// A value in a settings file is the text that is written: 3.10 is no number.
+// A value in a config file is kept as written: 3.10 is not parsed as a number.
 func TestSettingsAreAsWritten(t *testing.T) {
 	dir := t.TempDir()
 	sweep := harness.Write(t, "one.yaml", oneTrial)
@@ -25,7 +25,7 @@ func TestSettingsAreAsWritten(t *testing.T) {
 	}
 }
 
-// A sweep file may have the name of the settings file, and neither is taken for the other.
+// A sweep file may have the same name as the config file, and neither is mistaken for the other.
 func TestASweepCalledSwath(t *testing.T) {
 	home := t.TempDir()
 	t.Chdir(t.TempDir())

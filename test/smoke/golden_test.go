@@ -23,7 +23,7 @@ var verbs = []string{
 	"importance", "compare", "plot", "schema",
 }
 
-// Every verb of the contract is there, with a help text that has an example, and the
+// Every command of the contract is there, with a help text that has an example, and the
 // examples' flags exist.
 func TestHelp(t *testing.T) {
 	t.Parallel()

@@ -43,7 +43,7 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-// Words of other programs lead to the verb.
+// Command names from other tools lead to the matching swath command.
 func TestOtherWords(t *testing.T) {
 	t.Parallel()
 	for word, verb := range map[string]string{

@@ -7,7 +7,7 @@ import (
 	"swath/test/harness"
 )
 
-// TestVerbsTakePatterns: a pattern stands for the sweeps that the verb can change. Others are left as they are.
+// TestVerbsTakePatterns: a pattern stands for the sweeps that the command can change. Others are left as they are.
 func TestVerbsTakePatterns(t *testing.T) {
 	t.Parallel()
 	_, addr := harness.Coordinator(t, t.TempDir())

@@ -24,7 +24,7 @@ import (
 	"swath/test/harness"
 )
 
-// account is somebody's on a machine that several people use. Their folders can be entered by others, as on many machines.
+// account is a user account on a shared machine. As on many machines, other users can enter its directories.
 type account struct {
 	t    *testing.T
 	id   int
@@ -64,7 +64,7 @@ func accounts(t *testing.T) (anna, ben account) {
 	return person("anna", 54321), person("ben", 54322)
 }
 
-// start starts swath in the account's folder.
+// start starts swath in the account's directory.
 func (a account) start(args ...string) *harness.Process {
 	a.t.Helper()
 	cmd := exec.Command("env", append([]string{"HOME=" + a.dir, "ANNAS_KEY=sk-" + strconv.Itoa(a.id), a.self}, args...)...)
@@ -130,7 +130,7 @@ func (a account) asks(url, body, cookie string) (status int, answer string, set 
 	return got.StatusCode, string(b), got.Cookies()
 }
 
-// closed fails the test for each file below a folder that every account can read.
+// closed fails the test for each file below a directory that every account can read.
 func closed(t *testing.T, dir string) {
 	t.Helper()
 	files := 0
@@ -338,7 +338,7 @@ func TestOpenCoordinator(t *testing.T) {
 	program := filepath.Join(ben.dir, ben.writes("program.sh", "echo weights > model && echo loss=2\n"))
 	for _, sweep := range []struct {
 		name, command string
-		private       string // has the mode of a private file or folder
+		private       string // has the mode of a private file or directory
 		mode          os.FileMode
 	}{
 		{"private-file", "[sh, program.sh]", program, 0o600},

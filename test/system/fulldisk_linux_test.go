@@ -36,8 +36,7 @@ func fill(t *testing.T, disk string) (empty func()) {
 	}
 }
 
-// A run on a disk that fills up says so, goes on when there is room, or gives up in the end;
-// nothing that was recorded is lost.
+// A run on a disk that fills up reports that, and resumes when there is space or eventually gives up. Nothing that was recorded is lost.
 func TestRunOnADiskThatFillsUp(t *testing.T) {
 	t.Parallel()
 	for name, reserve := range map[string]string{"refused before it is full": "8MiB", "refused when it is": "0"} {

@@ -17,8 +17,8 @@ import (
 	"swath/test/harness"
 )
 
-// TestLab: five people share a coordinator, two machines with one home, and their usual mistakes. Nobody loses a trial, ends another
-// person's work, or takes over what is not theirs.
+// TestLab: five users share a coordinator, two machines with one home, and their usual mistakes. Nobody loses a trial, ends another
+// user's work, or takes over what is not theirs.
 func TestLab(t *testing.T) {
 	t.Parallel()
 	var n *network
@@ -99,7 +99,7 @@ kill $coordinator; wait; exit $code`
 	c = serve("0.0.0.0:" + addr[strings.LastIndex(addr, ":")+1:])
 	c.Printed("coordinator ready")
 
-	// Dan's laptop lends its processor, and goes to sleep. Its trial continues elsewhere.
+	// Dan's laptop contributes its CPU, and goes to sleep. Its trial continues elsewhere.
 	lent := harness.Start(t, "worker", "--join", harness.Token(t, lab, addr, "--name", "laptop"), "--home", harness.WorkerHome(t), "--name", "laptop", "--slots", "1", "--gpus", "none")
 	lent.Printed("ready")
 	testutil.Until(t, "the laptop to have a trial", func() bool {
@@ -150,7 +150,7 @@ kill $coordinator; wait; exit $code`
 	}
 }
 
-// fillDisk fills the disk of a folder while something happens.
+// fillDisk fills the disk of a directory while something happens.
 func fillDisk(t *testing.T, dir string, meanwhile func()) {
 	t.Helper()
 	ballast := filepath.Join(dir, "checkpoints-of-last-year")

@@ -85,7 +85,7 @@ func TestLabHome(t *testing.T) {
 	submit("monday", first.Printed(`coordinator ready at (\S+)`))
 	onMachine(t, "desk", serve...).Wait().Want(t, 2).Stderr(t, "in use", "on the machine laptop", "try again after")
 
-	// The laptop sleeps. Another machine goes on, and the laptop notices that when it wakes up.
+	// The laptop sleeps. Another machine takes over, and the laptop notices that when it wakes up.
 	if !signalWithin(first, syscall.SIGSTOP) {
 		t.Fatal("the laptop cannot sleep")
 	}
@@ -135,7 +135,7 @@ func TestLabTakeover(t *testing.T) {
 	harness.Swath(t, "watch", "tuesday", "--home", next).Want(t, 0)
 	harness.Swath(t, "log", "--home", next).Want(t, 0).Stdout(t, "restore", "from the backup of", "are missing")
 
-	// The first machine is back, with the folder of its backups and without it. A worker's service has the old address.
+	// The first machine is back, with the directory of its backups and without it. A worker's service has the old address.
 	harness.Start(t, append([]string{"coordinator", "--home", old, "--listen", "0.0.0.0:0"}, toNAS...)...).Wait().Want(t, 3).
 		Stderr(t, "was replaced by", addr[strings.LastIndex(addr, ":"):])
 	first, addr = serve(old)

@@ -52,8 +52,8 @@ func labNetwork(t *testing.T) (*network, *boxes) {
 // cables are the machines' names on the network.
 var cables = map[string]string{"box": "a", "crate": "b"}
 
-// hour is what goes on in the lab after the story: each person does at random what people do, and an operator lets happen what
-// happens to machines. All know what must have come of it.
+// hour simulates the lab after the scripted scenario: each user performs typical actions at random, and an operator triggers typical
+// machine events. Each of them tracks the expected outcome.
 type hour struct {
 	*boxes
 	n      *network
@@ -76,7 +76,7 @@ type hour struct {
 	said   map[string]string // refusals, each with a command line
 }
 
-// labSweep is what must have come of a person's sweep.
+// labSweep is the expected outcome of a user's sweep.
 type labSweep struct {
 	sync.Mutex
 	name, owner, id            string
@@ -111,7 +111,7 @@ func (h *hour) say(who string, o harness.Outcome) {
 	h.t.Logf("%s %s: %s → %d %s", time.Now().Format("15:04:05"), who, strings.Join(o.Args, " "), o.Code, text)
 }
 
-// as runs a command line of a person.
+// as runs a command line as a user.
 func (h *hour) as(person string, args ...string) harness.Outcome {
 	o := h.swath(append(args, "--home", h.people[person])...)
 	o.Args = args
@@ -144,7 +144,7 @@ func (h *hour) pick(r *rand.Rand, ok func(*labSweep) bool) *labSweep {
 	return nil
 }
 
-// submit submits a sweep. The person may have one of that name.
+// submit submits a sweep. The user may already have one with that name.
 func (h *hour) submit(r *rand.Rand, person string) {
 	base := []string{"lr", "width", "final", "test"}[r.IntN(4)]
 	s := &labSweep{owner: person, trials: 2 + r.IntN(10), fails: r.IntN(4) == 0}
@@ -179,7 +179,7 @@ func (h *hour) submitBad(r *rand.Rand, person string) {
 	}
 }
 
-// change is what a person does to a sweep.
+// change is what a user does to a sweep.
 func (h *hour) change(r *rand.Rand, person string, s *labSweep) {
 	verb := []string{"cancel", "edit", "edit", "rerun", "rerun", "rm", "rm", "rm", "tag", "tag", "pause", "resume"}[r.IntN(12)]
 	args := []string{verb, s.name}
@@ -249,7 +249,7 @@ func (h *hour) look(r *rand.Rand, person string) {
 	}
 }
 
-// lend starts, replaces, kills or stops workers of a person's own on the machines that all share.
+// lend starts, replaces, kills or stops a user's own workers on the shared machines.
 func (h *hour) lend(r *rand.Rand, person string) {
 	h.power.RLock()
 	defer h.power.RUnlock()
@@ -265,7 +265,7 @@ func (h *hour) lend(r *rand.Rand, person string) {
 		o = h.swath("down", "--home", home)
 	case 4:
 		for _, pid := range h.workers(home) {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // it is the person's
+			_ = syscall.Kill(pid, syscall.SIGKILL) // the process belongs to the user
 			testutil.Until(h.t, "the worker's end", func() bool { return !living(pid) })
 		}
 	}
@@ -311,7 +311,7 @@ func (h *hour) forget(which func(what string) bool) {
 	maps.DeleteFunc(h.alive, func(_ int, what string) bool { return which(what) })
 }
 
-// live is a person's time in the lab.
+// live simulates one user's activity in the lab.
 func (h *hour) live(person string, r *rand.Rand) {
 	for time.Now().Before(h.ends) {
 		time.Sleep(time.Duration(r.IntN(10_000)) * time.Millisecond)
@@ -522,8 +522,8 @@ type labListed struct {
 	Total, Finished, Failed, Cancelled, Running int
 }
 
-// unfair watches how the people share the slots. Trials take four seconds. So nobody has more than another person for long, who
-// always has trials that wait.
+// unfair monitors how users share the slots. Trials take four seconds, so no user should hold more slots for long than another user who
+// always has queued trials.
 func (h *hour) unfair(stop chan struct{}) {
 	since := map[[2]string]time.Time{}
 	for {

@@ -12,8 +12,8 @@ import (
 	"swath/test/harness"
 )
 
-// labMachines adds machines to a lab that has others: one with GPUs, one whose driver fails, and one whose worker is a service, which may read
-// people's folders and not write there.
+// labMachines adds machines to a lab that has others: one with GPUs, one whose driver fails, and one whose worker is a service, which may
+// read users' directories and not write there.
 func labMachines(t *testing.T, lab, addr string, as func(person string, args ...string) harness.Outcome) {
 	t.Helper()
 	machine := func(name, driver string) *harness.Process {

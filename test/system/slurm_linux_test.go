@@ -150,7 +150,7 @@ func TestLaunchSlurm(t *testing.T) {
 		return strings.Contains(l.Stderr(), "cannot start a worker for huge: no machine of the cluster could run it")
 	})
 
-	// A trial of a job that is told early that it must end goes on in another.
+	// When a job gets advance notice that it must end, its trial resumes in another job.
 	running := strings.Fields(s.Run("squeue", "--noheader", "--states=RUNNING", "--format=%i"))
 	s.Run("scancel", "--batch", "--signal=USR1", running[0])
 	testutil.Until(t, "another job to run", func() bool {
@@ -209,8 +209,8 @@ func TestCorrectingSlurmOptions(t *testing.T) {
 	}
 }
 
-// People also start workers with a job array. The jobs share a home, and each is a member. When Slurm ends them at their time limit, their
-// trials go on elsewhere.
+// Users also start workers with a job array. The jobs share a home, and each is a member. When Slurm ends them at their time limit, their
+// trials resume elsewhere.
 func TestSlurmArray(t *testing.T) {
 	t.Parallel()
 	s := harness.Slurm{T: t, Env: []string{startSlurm(t), "SBATCH_EXPORT=NONE"}}

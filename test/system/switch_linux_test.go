@@ -246,7 +246,7 @@ func (n *network) start(machine string, args ...string) *harness.Process {
 	return harness.Launch(n.t, exec.Command("ip", in...), args)
 }
 
-// run runs a verb on a machine to its end.
+// run runs a command on a machine and waits for it to exit.
 func (n *network) run(machine string, args ...string) harness.Outcome {
 	n.t.Helper()
 	return n.start(machine, args...).Wait()

@@ -165,7 +165,7 @@ func TestUp(t *testing.T) {
 	o := b.swath("up", "box", "nowhere.invalid", "--slots", "1", "--label", "kind=a b", "--home", home).Want(t, 1)
 	o.Stdout(t, "box: worker ", "1 slots, through ssh").Stderr(t, "coordinator ready", "nowhere.invalid: cannot start a worker: no ssh connection to the host")
 
-	// A trial goes on while its worker is replaced by one with other flags, and while the connection breaks.
+	// A trial keeps running while its worker is replaced by one with different flags, and while the connection is down.
 	free, began := filepath.Join(b.home, "free"), filepath.Join(b.home, "began")
 	script := fmt.Sprintf("touch '%s'; while ! test -e '%s'; do sleep 0.05; done; echo loss=1", began, free)
 	file := harness.Write(t, "remote.yaml", fmt.Sprintf("name: remote\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {x: {values: [1]}}\n", script))
@@ -239,7 +239,7 @@ func TestUpWithASharedHome(t *testing.T) {
 	}
 }
 
-// A worker whose machine was restarted begins again by itself, with the same flags.
+// A worker whose machine was rebooted restarts automatically, with the same flags.
 func TestUpRepairs(t *testing.T) {
 	t.Parallel()
 	b, home := newBoxes(t), t.TempDir()

@@ -12,7 +12,7 @@
 //
 // # Rules
 //
-// The trainers' own code is measured, on images of noise. So no data set is needed, and reading one is not part
+// The trainers' own code is measured, on images of noise. So no dataset is needed, and reading one is not part
 // of the figure. The whole process, its garbage collector included, is limited to the threads asked for. So a
 // figure for one thread is that of one core. Only the work is deterministic.
 package bench
@@ -38,7 +38,7 @@ const warmup = 2
 type Options struct {
 	Model   string         // a name of [Models]
 	Params  map[string]any // the trainer's parameters, as in a trial; the others have their defaults
-	Threads int            // to compute with; 0: all processors
+	Threads int            // to compute with; 0: all CPUs
 	Device  string         // a value of the trainers' parameter device; empty: cpu
 	Steps   int            // to measure, at least 1
 

@@ -11,7 +11,7 @@ import (
 // Checkpoint is the state of a training after some step.
 type Checkpoint struct {
 	Identity Identity
-	// Step is the number of optimiser steps done. A folder holds at most one checkpoint of a step.
+	// Step is the number of optimiser steps done. A directory holds at most one checkpoint of a step.
 	Step int64
 	// State is any further state of the trainer, such as counters, sums and the position in the data. It is one
 	// JSON value.

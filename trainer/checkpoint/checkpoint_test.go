@@ -202,7 +202,7 @@ func TestFolderFallsBack(t *testing.T) {
 	if len(skipped) != 1 || !errors.Is(skipped[0], ErrCorrupt) || !strings.Contains(skipped[0].Error(), newest) {
 		t.Errorf("what is said of the broken one: %v", skipped)
 	}
-	// Training went on from step 10; the broken file must not outlive it as "the last".
+	// Training resumed from step 10; the corrupt file must not remain as the latest checkpoint.
 	if err := f.Save(sample(15)); err != nil {
 		t.Fatal(err)
 	}

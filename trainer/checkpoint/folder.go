@@ -15,7 +15,7 @@ import (
 	"swath/internal/fileio"
 )
 
-// DefaultKeep is the number of checkpoints that a folder keeps: the latest, and the one before it in case the latest
+// DefaultKeep is the number of checkpoints that a directory keeps: the latest, and the one before it in case the latest
 // turns out broken.
 const DefaultKeep = 2
 
@@ -27,7 +27,7 @@ const (
 	tempSuffix = ".tmp"
 )
 
-// Folder holds the checkpoints of one training. Only one process may use it at a time.
+// Folder is a directory with the checkpoints of one training run. Only one process may use it at a time.
 type Folder struct {
 	Path     string
 	Identity Identity
@@ -37,9 +37,9 @@ type Folder struct {
 	Adjusted []string
 }
 
-// Latest returns the newest readable checkpoint of the folder, or nil if there is none. skipped has an error for each
+// Latest returns the newest readable checkpoint of the directory, or nil if there is none. skipped has an error for each
 // newer file that cannot be read; the next [Folder.Save] removes these files. If the checkpoint belongs to another
-// training, err is a [*MismatchError]. Any other err means that the folder cannot be read.
+// training, err is a [*MismatchError]. Any other err means that the directory cannot be read.
 func (f *Folder) Latest() (c *Checkpoint, skipped []error, err error) {
 	files, err := f.list()
 	if err != nil {
@@ -125,7 +125,7 @@ type file struct {
 	step int64
 }
 
-// list returns the complete files of the folder, newest first. It removes the remains of interrupted writes.
+// list returns the complete files of the directory, newest first. It removes the remains of interrupted writes.
 func (f *Folder) list() ([]file, error) {
 	entries, err := os.ReadDir(f.Path)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 const CIFAR10Archive = "cifar-10-binary.tar.gz"
 
 const (
-	cifarFolder  = "cifar-10-batches-bin" // the folder inside the archive
+	cifarFolder  = "cifar-10-batches-bin" // the directory inside the archive
 	cifarSide    = 32
 	cifarImage   = 3 * cifarSide * cifarSide
 	cifarRecord  = 1 + cifarImage // a label, then the planes of red, green and blue
@@ -67,8 +67,8 @@ func (c cifarReader) open(ctx context.Context, dir string) (*Dataset, error) {
 	return d, d.check()
 }
 
-// locateCIFAR10 returns the folder with the binary files, or the archive. It looks in this order: dir itself (which
-// may also be the archive), the archive's folder below dir, the archive in dir. A folder that lacks some of the files
+// locateCIFAR10 returns the directory with the binary files, or the archive. It looks in this order: dir itself (which
+// may also be the archive), the archive's directory below dir, the archive in dir. A directory that lacks some of the files
 // is an error only if there is no complete place.
 func locateCIFAR10(dir string) (string, error) {
 	missing := &MissingError{Set: "cifar10", Fetchable: true}

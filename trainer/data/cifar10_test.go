@@ -180,7 +180,7 @@ func TestCIFAR10IsUnpackedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// While another process unpacks, and where there is a folder of somebody's own, the archive is read alone.
+	// While another process is unpacking, or if the user has their own directory there, only the archive is read.
 	for _, there := range []string{cifarFolder + ".part123", filepath.Join(cifarFolder, "mine")} {
 		dir := t.TempDir()
 		writeArchive(t, filepath.Join(dir, CIFAR10Archive), cifarContents())
@@ -332,7 +332,7 @@ func TestCIFAR10Real(t *testing.T) {
 	}
 }
 
-// realData returns the folder that holds a real set: SWATH_DATA, or shared/data beside one of the folders above.
+// realData returns the directory that holds a real set: SWATH_DATA, or shared/data beside one of the directories above.
 func realData(t *testing.T, set string) string {
 	t.Helper()
 	testutil.E2E(t)

@@ -14,13 +14,13 @@ type Dataset struct {
 
 	// Mean and Std are the mean and the population standard deviation of the training pixels of each channel, with
 	// pixels scaled to [0, 1]. A subset or a resized set keeps the values of the whole training split as stored. So
-	// runs on different parts of a set see equal inputs. For shapes and image folders, only the requested images exist
+	// runs on different parts of a set see equal inputs. For shapes and image directories, only the requested images exist
 	// in memory, so the values are those of these images.
 	Mean, Std []float64
 
 	Train, Test Split
 
-	// Notes say which images of a folder were left out, and why.
+	// Notes say which images of a directory were left out, and why.
 	Notes []string
 
 	class string // the only class of which Train and Test have images; empty: all classes

@@ -148,7 +148,7 @@ func TestSubset(t *testing.T) {
 	}
 }
 
-// Stored class by class, as an image folder is, a split gives images of every class; of one class it gives the first.
+// A split stored class by class, like an image directory, yields images of every class. For a single class it yields the first images.
 func TestSpread(t *testing.T) {
 	d := &Dataset{Classes: []string{"cat", "dog", "wolf"}}
 	sorted := Split{Labels: []int{0, 0, 0, 0, 1, 1, 2, 2, 2, 2}}

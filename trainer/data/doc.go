@@ -14,7 +14,7 @@
 //	shapes           synthetic, generated from a seed: needs no files
 //	cifar10          the binary version of CIFAR-10, unpacked or still in its archive
 //	fashion-mnist    Fashion-MNIST in idx files, gzipped or not
-//	folder:PATH      a folder of images (JPEG, PNG, GIF, BMP, TIFF, WebP), one folder for each class; [Open] has
+//	folder:PATH      a directory of images (JPEG, PNG, GIF, BMP, TIFF, WebP), one directory for each class; [Open] has
 //	                 the layouts, and [Crop] says how images are made square
 //
 // # Rules
@@ -25,6 +25,6 @@
 //     on every machine.
 //   - Files are checked while they are read. A truncated, overlong or mislabelled file is an error that names it, before any
 //     training starts.
-//   - Images of a folder that are left out are listed in the notes.
+//   - Images of a directory that are left out are listed in the notes.
 //   - Package fetch, beside this one, downloads sets.
 package data

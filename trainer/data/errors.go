@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// MissingError says that the files of a data set were not found.
+// MissingError says that the files of a dataset were not found.
 type MissingError struct {
 	Set       string   // the set's name
-	Looked    []string // what was looked for, each as "FILE in FOLDER" or a path; empty if no folder was given
+	Looked    []string // what was looked for, each as "FILE in DIRECTORY" or a path; empty if no directory was given
 	Fetchable bool     // whether `swath data fetch` can download the set
 
 	Unfinished string // the part file of an interrupted download; empty if there is none

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// FashionMNISTFolder is the folder below the data folder that holds Fashion-MNIST. The files may also lie in
-// the data folder itself.
+// FashionMNISTFolder is the directory below the data directory that holds Fashion-MNIST. The files may also lie in
+// the data directory itself.
 const FashionMNISTFolder = "fashion-mnist"
 
 // fashionFiles are the set's files, each with or without .gz: images and labels for training, then for test.

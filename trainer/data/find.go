@@ -6,11 +6,11 @@ import (
 	"os"
 )
 
-// Find looks for the files of a data set where [Open] would, and returns what is known about the set. It does not read
-// all images. If the files are missing, the error is a [*MissingError]. For a wrong name, or an image folder with
+// Find looks for the files of a dataset where [Open] would, and returns what is known about the set. It does not read
+// all images. If the files are missing, the error is a [*MissingError]. For a wrong name, or an image directory with
 // unusable contents, it returns the same error as Open.
 //
-// For an image folder, the notes name images that cannot be read, if checking them is fast.
+// For an image directory, the notes name images that cannot be read, if checking them is fast.
 func Find(ctx context.Context, name, dir string) (Set, error) {
 	set, root, err := resolve(name, dir)
 	switch {

@@ -14,7 +14,7 @@ const (
 	cheapHeaders = 5_000    // if there are at most this many images, check reads at least their headers
 )
 
-// openFolder reads a folder of images; see [Open] for the layouts. Each image is made square as opts.Crop says, and
+// openFolder reads a directory of images; see [Open] for the layouts. Each image is made square as opts.Crop says, and
 // resized. Only the requested images are decoded, so Mean and Std are computed from these.
 func openFolder(ctx context.Context, root string, opts Options) (*Dataset, error) {
 	folder, err := scanFolder(root)

@@ -37,7 +37,7 @@ func writePNG(t *testing.T, name string, p image.Image) {
 	writeFiles(t, filepath.Dir(name), map[string][]byte{filepath.Base(name): b.Bytes()})
 }
 
-// writeClasses makes a folder for each class with n pictures, named so that they sort in the order of their tags.
+// writeClasses makes a directory for each class with n images, named so that they sort in the order of their tags.
 func writeClasses(t *testing.T, dir string, n int, classes ...string) {
 	t.Helper()
 	for _, c := range classes {
@@ -84,7 +84,7 @@ func TestFolderTrainAndVal(t *testing.T) {
 		t.Errorf("pictures %v", got)
 	}
 
-	// A test folder is preferred to val.
+	// A test directory is preferred to val.
 	writeClasses(t, filepath.Join(root, "test"), 1, "dog")
 	if d = openFolderFor(t, root, Options{Size: 4}); !slices.Equal(d.Test.Labels, []int{1}) {
 		t.Errorf("with a test folder, test labels are %v", d.Test.Labels)
@@ -319,7 +319,7 @@ func TestFolderBroken(t *testing.T) {
 	}
 }
 
-// Of a class, the images are those that a subset of the whole folder takes, and no other is opened.
+// Of a class, the images are those that a subset of the whole directory takes, and no other is opened.
 func TestFolderClass(t *testing.T) {
 	root := t.TempDir()
 	writeClasses(t, filepath.Join(root, "train"), 8, "cat", "dog")

@@ -7,19 +7,19 @@ import (
 	"path/filepath"
 )
 
-// Entry describes a data set in a list for users.
+// Entry describes a dataset in a list for users.
 type Entry struct {
 	Name        string // the name for Open
 	Description string // one line
 	Present     bool   // whether Open would find its files; always true for a set without files
-	Path        string // the file, or the folder if there are several; empty if there is none
+	Path        string // the file, or the directory if there are several; empty if there is none
 	Bytes       int64  // size of the files
 	Train, Test int    // number of images; as published if the set is not present
 	Problem     string // why existing files cannot be used; empty otherwise
 }
 
-// List describes every known set, and each image folder directly below dir that has a folder of training images. An empty dir
-// means that there is no data folder. List opens no image, so a broken file shows only when the set is opened.
+// List describes every known set, and each image directory directly below dir that has a directory of training images. An empty dir
+// means that there is no data directory. List opens no image, so a broken file shows only when the set is opened.
 func List(dir string) ([]Entry, error) {
 	var entries []Entry
 	for _, k := range registry {
@@ -53,7 +53,7 @@ func List(dir string) ([]Entry, error) {
 	for _, child := range children {
 		root := filepath.Join(dir, child.Name())
 		if s, err := splitsOf(root); err != nil || s.train == "" {
-			continue // not a folder, or not one with images
+			continue // not a directory, or not one with images
 		}
 		e := Entry{Name: folderPrefix + child.Name(), Description: "image directory", Path: root}
 		folder, err := scanFolder(root)

@@ -14,12 +14,12 @@ type Options struct {
 	// any number; there 0 means 10,000 and 2,000.
 	Train, Test int
 	// Size is the height and width to which images are resized. 0 keeps the stored size. Shapes are then drawn at 32
-	// pixels, and image folders read at 64.
+	// pixels, and image directories read at 64.
 	Size int
-	// Crop says how images of a folder are made square. The images of the known sets are square already.
+	// Crop says how images of a directory are made square. The images of the known sets are square already.
 	Crop Crop
 	// Class is the only class of which to take images; empty: all classes. The set keeps its list of classes. Its test
-	// split is empty if it has no images of this class. Of an image folder, only images of this class are read.
+	// split is empty if it has no images of this class. Of an image directory, only images of this class are read.
 	Class string
 	// Seed decides which images a subset has, and which shapes are drawn.
 	Seed uint64
@@ -75,7 +75,7 @@ const folderPrefix = "folder:"
 // maxSize is the largest size in pixels to which images can be resized.
 const maxSize = 1024
 
-// Names returns the names of the known sets. It leaves out image folders, which are opened by path.
+// Names returns the names of the known sets. It leaves out image directories, which are opened by path.
 func Names() []string {
 	names := make([]string, len(registry))
 	for i, k := range registry {
@@ -84,16 +84,16 @@ func Names() []string {
 	return names
 }
 
-// Open reads the data set called name, whose files are in the folder dir, into memory.
+// Open reads the dataset called name, whose files are in the directory dir, into memory.
 //
 // A name is one of [Names], or "folder:PATH", or a path with a separator in it ("./dogs"). A relative PATH is looked
-// up below dir first, and then below the working directory. A folder of images has one of these layouts:
+// up below dir first, and then below the working directory. A directory of images has one of these layouts:
 //
 //   - train/CLASS/*.jpg, and the same below test/ or val/ (test if both exist);
 //   - CLASS/*.jpg;
 //   - *.jpg, as a single class.
 //
-// Other image formats will do, too. If there is no folder of test images, every tenth image of a class is held out as
+// Other image formats will do, too. If there is no directory of test images, every tenth image of a class is held out as
 // a test image.
 //
 // If files are missing, the error is a [*MissingError]. If a file is broken, the error names it and says what is
@@ -139,7 +139,7 @@ func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error)
 	return d, nil
 }
 
-// resolve returns the known set with a name, or else the path of an image folder.
+// resolve returns the known set with a name, or else the path of an image directory.
 func resolve(name, dir string) (set *known, folder string, err error) {
 	for i := range registry {
 		if registry[i].Name == name {

@@ -31,7 +31,7 @@ func TestOpenUnknown(t *testing.T) {
 	}
 }
 
-// An image folder is found under the data folder, from the working directory and by its whole path.
+// An image directory is found under the data directory, from the working directory and by its whole path.
 func TestOpenFolderPaths(t *testing.T) {
 	dir := t.TempDir()
 	writeClasses(t, filepath.Join(dir, "dogs", "train"), 2, "dog")

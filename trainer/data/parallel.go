@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// parallel calls do(i) for each i in [0, n), from as many goroutines as there are processors, and waits for all of
+// parallel calls do(i) for each i in [0, n), from as many goroutines as there are CPUs, and waits for all of
 // them. It returns the error of the smallest i that failed, so that the same broken input always gives the same
 // message. If nothing failed, it returns the context's error.
 func parallel(ctx context.Context, n int, do func(i int) error) error {

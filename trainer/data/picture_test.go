@@ -42,7 +42,7 @@ func TestReadImageFormats(t *testing.T) {
 	}
 }
 
-// TestEveryFormat reads the same brown picture from every format that people save images in.
+// TestEveryFormat reads the same brown image in every common image format.
 func TestEveryFormat(t *testing.T) {
 	brown := image.NewNRGBA(image.Rect(0, 0, 8, 8))
 	deep := image.NewNRGBA64(brown.Rect)

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	folderHoldOut  = 10 // without a folder of test images, every tenth image is a test image
+	folderHoldOut  = 10 // without a directory of test images, every tenth image is a test image
 	folderOneClass = "images"
 )
 
-// The names of the folders of a split, in any letter case. Test images come from the first folder in this order that
+// The names of the directories of a split, in any letter case. Test images come from the first directory in this order that
 // fits the training images.
 var (
 	trainFolders = []string{"train", "training"}
 	testFolders  = []string{"test", "val", "valid", "validation", "testing", "dev", "eval"}
 )
 
-// imageFolder is the listing of a folder of images: paths and labels, sorted by name.
+// imageFolder is the listing of a directory of images: paths and labels, sorted by name.
 type imageFolder struct {
 	root        string
 	classes     []string
@@ -47,7 +47,7 @@ func (l fileList) take(idx []int) fileList {
 	return out
 }
 
-// set returns what is known about the folder, under the name that the user gave it.
+// set returns what is known about the directory, under the name that the user gave it.
 func (f *imageFolder) set(name string) Set {
 	s := Set{Name: name, Channels: folderChannels, MinSize: 1, MaxSize: maxSize, Classes: f.classes, Notes: f.notes}
 	for _, part := range []struct {
@@ -115,16 +115,16 @@ func scanFolder(root string) (*imageFolder, error) {
 	return f, err
 }
 
-// splits are the folders below a root that hold its splits.
+// splits are the directories below a root that hold its splits.
 type splits struct {
 	train string   // empty: root itself holds the training images
 	test  []string // the best name first
-	other []string // all other folders
+	other []string // all other directories
 }
 
-// splitsOf finds the folders of the splits. A folder with the name train is always the training split, and folders
-// with the names of test images beside it are splits, too. Without a folder train, folders with such names could also
-// be classes. They are splits only if there is no other folder beside them.
+// splitsOf finds the directories of the splits. A directory with the name train is always the training split, and directories
+// with the names of test images beside it are splits, too. Without a directory train, directories with such names could also
+// be classes. They are splits only if there is no other directory beside them.
 func splitsOf(root string) (s splits, err error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
@@ -157,14 +157,14 @@ func splitsOf(root string) (s splits, err error) {
 	return s, nil
 }
 
-// isSplit reports whether a folder has the name of a split.
+// isSplit reports whether a directory has the name of a split.
 func isSplit(name string) bool {
 	name = strings.ToLower(name)
 	return slices.Contains(trainFolders, name) || slices.Contains(testFolders, name)
 }
 
-// findTest takes the test images from the first folder with such a name that fits the training images. It adds notes
-// about images in other folders.
+// findTest takes the test images from the first directory with such a name that fits the training images. It adds notes
+// about images in other directories.
 func (f *imageFolder) findTest(l *lister, train *classFolders, s splits) error {
 	var first error
 	for _, dir := range s.test {
@@ -220,7 +220,7 @@ func (f *imageFolder) holdOut() error {
 	return nil
 }
 
-// classFolders is the contents of a split's folder: either one folder of images for each class, or only images, as a
+// classFolders is the contents of a split's directory: either one directory of images for each class, or only images, as a
 // single class.
 type classFolders struct {
 	dir     string
@@ -229,7 +229,7 @@ type classFolders struct {
 	fileList
 }
 
-// classes lists the images in dir's folders, one folder for each class, or the images in dir itself. It fails if there
+// classes lists the images in dir's directories, one directory for each class, or the images in dir itself. It fails if there
 // are both.
 func (l *lister) classes(dir string) (*classFolders, error) {
 	entries, err := os.ReadDir(dir)
@@ -280,11 +280,11 @@ func (c *classFolders) add(class string, paths []string) {
 	c.classes = append(c.classes, className(class))
 }
 
-// className normalises a name to the form in which people type it. macOS stores accented letters as two characters
+// className normalises a name to the form in which users type it. macOS stores accented letters as two characters
 // ("e" and an accent), and files copied from there keep such names.
 func className(name string) string { return norm.NFC.String(name) }
 
-// wrapped returns the folder of the only class, if it has no images of its own but several folders of images, or one
+// wrapped returns the directory of the only class, if it has no images of its own but several directories of images, or one
 // with the name of a split. These are more likely to be the classes or splits. Otherwise wrapped returns "".
 func (c *classFolders) wrapped() string {
 	if c.flat || len(c.classes) != 1 {
@@ -352,7 +352,7 @@ type lister struct {
 	left map[string][]string // paths relative to root, by the reason
 }
 
-// images returns the images in dir, sorted by name, followed by the images in its folders. above are the folders
+// images returns the images in dir, sorted by name, followed by the images in its directories. above are the directories
 // around dir. They serve to detect links that lead in a circle.
 func (l *lister) images(dir string, above []os.FileInfo) ([]string, error) {
 	here, err := os.Stat(dir)
@@ -376,7 +376,7 @@ func (l *lister) images(dir string, above []os.FileInfo) ([]string, error) {
 	return paths, nil
 }
 
-// files returns the images directly in dir, and the folders in dir, both sorted by name. It ignores hidden files.
+// files returns the images directly in dir, and the directories in dir, both sorted by name. It ignores hidden files.
 // macOS leaves such a file beside every image on disks of other systems.
 func (l *lister) files(dir string) (images, folders []string, err error) {
 	entries, err := os.ReadDir(dir)

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestNothingVanishes lays out folders as people have them. Every image is taken, or a note says where it is and why
-// it is not.
+// TestNothingVanishes uses directory layouts that real users have. Every image is either included, or a note reports where it is and why
+// it was skipped.
 func TestNothingVanishes(t *testing.T) {
 	for name, c := range map[string]struct {
 		files   []string // .png files are pictures, the others hold a line of text
@@ -115,7 +115,7 @@ func TestAccents(t *testing.T) {
 	}
 }
 
-// TestLinks follows links to images and to folders, not round in circles, and notes those that lead nowhere.
+// TestLinks checks that links to images and directories are followed, cycles are not, and dangling links are reported.
 func TestLinks(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("links need a privilege there")
@@ -148,7 +148,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestWrappedFolder points one folder down where that holds the classes.
+// TestWrappedFolder checks that the user is pointed to the subdirectory if that holds the classes.
 func TestWrappedFolder(t *testing.T) {
 	for _, inner := range []string{"", "train"} {
 		root := t.TempDir()

@@ -2,18 +2,18 @@ package data
 
 import "slices"
 
-// Set is what is known about a data set before its images are read.
+// Set is what is known about a dataset before its images are read.
 type Set struct {
 	Name     string
 	Channels int
 	// MinSize and MaxSize bound the height and width that images can have.
 	MinSize, MaxSize int
-	// Classes is nil if the contents are unknown, as for an image folder that has not been listed yet.
+	// Classes is nil if the contents are unknown, as for an image directory that has not been listed yet.
 	Classes []string
 	// Train and Test are the numbers of images of each class. For shapes, which can be drawn in any number, they are
 	// the defaults.
 	Train, Test []int
-	// Notes say which images of a folder are left out, or cannot be read.
+	// Notes say which images of a directory are left out, or cannot be read.
 	Notes []string
 
 	synthetic bool // the images are drawn on request: any number of them, and no files

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// unpackingTime is the age at which the unfinished folder of another process counts as abandoned.
+// unpackingTime is the age at which the unfinished directory of another process counts as abandoned.
 const unpackingTime = time.Hour
 
 // unpack writes a set that was read from its archive in dir into binary files beside the archive. So the next process
-// that opens the set need not decompress it. If the folder is read-only, or another process is unpacking, unpack does
-// nothing, and the archive is read again next time. The folder appears atomically.
+// that opens the set need not decompress it. If the directory is read-only, or another process is unpacking, unpack does
+// nothing, and the archive is read again next time. The directory appears atomically.
 func (c cifarReader) unpack(d *Dataset, dir string) {
 	if info, err := os.Stat(dir); err != nil || info.Mode()&0o222 == 0 {
-		return // root could write here, but somebody marked the folder as read-only
+		return // root could write here, but somebody marked the directory as read-only
 	}
 	part := filepath.Join(dir, cifarFolder+".part")
 	others, err := filepath.Glob(part + "*")
@@ -40,7 +40,7 @@ func (c cifarReader) unpack(d *Dataset, dir string) {
 			return
 		}
 	}
-	_ = os.Rename(temporary, filepath.Join(dir, cifarFolder)) // fails if another process has created the folder meanwhile
+	_ = os.Rename(temporary, filepath.Join(dir, cifarFolder)) // fails if another process has created the directory meanwhile
 }
 
 // writeFile writes one file of the set and syncs it. Without the sync, a crash could leave a short file that looks

@@ -1,4 +1,4 @@
-// Package datatest is what tests of the trainers share about image folders. It is imported by
+// Package datatest is what tests of the trainers share about image directories. It is imported by
 // tests only.
 package datatest
 
@@ -15,7 +15,7 @@ import (
 	"swath/trainer/data"
 )
 
-// WritePictures makes a folder with n pictures of 20×16 pixels: from black on the left to white
+// WritePictures makes a directory with n images of 20×16 pixels: from black on the left to white
 // on the right, 12 a pixel.
 func WritePictures(t testing.TB, dir string, n int) {
 	t.Helper()
@@ -37,9 +37,8 @@ func WritePictures(t testing.TB, dir string, n int) {
 	}
 }
 
-// CheckCrop checks that a trainer's parameter crop reaches the pictures, and makes another
-// training. open opens the data set folder:ramps in a data folder, 2 training images in batches
-// of 2 at 16×16 pixels, and returns the training's identity besides.
+// CheckCrop checks that a trainer's crop parameter is applied to the images, and changes the training run's identity. open opens the
+// dataset folder:ramps in a data directory, with 2 training images in batches of 2 at 16×16 pixels, and also returns the identity.
 func CheckCrop(t *testing.T, open func(dir, crop string) (*data.Dataset, checkpoint.Identity)) {
 	t.Helper()
 	dir := t.TempDir()

@@ -120,12 +120,12 @@ func fromValues(v trainer.Values) (Config, error) {
 	return c, trainer.Join(errs...)
 }
 
-// request returns what the configuration asks of its data set.
+// request returns what the configuration asks of its dataset.
 func (c *Config) request() data.Options {
 	return data.Options{Train: c.TrainImages, Size: c.ImageSize, Crop: c.Crop, Class: c.ImageClass}
 }
 
-// checkData returns an error for each request that the data set cannot meet.
+// checkData returns an error for each request that the dataset cannot meet.
 func (c *Config) checkData(set data.Set) []error {
 	errs := trainer.CheckData(set, c.request(), c.BatchSize)
 	if set.Channels == 1 {

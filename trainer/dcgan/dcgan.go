@@ -21,7 +21,7 @@
 // # Rules
 //
 //   - The same parameters give the same weights, bit for bit, with any number of threads (on
-//     one kind of processor).
+//     one kind of CPU).
 //   - Every random number is a function of the seed and of its purpose: training latents also
 //     of the step, noise also of step, layer and pixel.
 //   - The images in a subset do not depend on the seed.

@@ -312,7 +312,7 @@ func (r *recorder) Report(step int64, metrics map[string]float64) error {
 
 func (r *recorder) Progress(float64, int64) error { return nil }
 
-// drawn are the data sets that trainings share, by what they ask for: to draw one takes longer than most of the trainings.
+// drawn caches the datasets that training runs share, by their options: generating one takes longer than most of the runs.
 var drawn = map[data.Options]*data.Dataset{}
 
 // shapes returns the synthetic set of a configuration.
@@ -328,7 +328,7 @@ func shapes(t *testing.T, c *Config) *data.Dataset {
 	return drawn[c.request()]
 }
 
-// train runs a configuration on shapes from the checkpoints in a folder, and returns the bits of all weights.
+// train runs a configuration on shapes from the checkpoints in a directory, and returns the bits of all weights.
 func train(ctx context.Context, t *testing.T, c Config, rec *recorder, o Options) (bits []uint32, err error) {
 	t.Helper()
 	d := shapes(t, &c)
@@ -485,7 +485,7 @@ func TestArtifactsOfAttempts(t *testing.T) {
 	}
 }
 
-// contents are the files of a folder, by name.
+// contents are the files of a directory, by name.
 func contents(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -687,8 +687,8 @@ func TestCrop(t *testing.T) {
 	})
 }
 
-// TestSWDSeesEveryClass: held-out images that are stored class by class, as an image
-// folder's are, have their part in swd whatever their class.
+// TestSWDSeesEveryClass: held-out images that are stored class by class, as in an image directory, contribute to swd regardless of their
+// class.
 func TestSWDSeesEveryClass(t *testing.T) {
 	measure := func(spoil string) float64 {
 		t.Helper()

@@ -18,7 +18,7 @@ import (
 // generators are the parameters of a small model with each generator.
 var generators = map[string]map[string]any{"dcgan": {"generator": plainGenerator}, "style": {"generator": styleGenerator}}
 
-// TestDeviceStep: losses, verdicts and gradients of a step on a device are the processor's, and so are
+// TestDeviceStep: losses, verdicts and gradients of a step on a device are the CPU's, and so are
 // the losses and verdicts of the steps after it, which see the updated weights.
 func TestDeviceStep(t *testing.T) {
 	for name, params := range generators {
@@ -62,7 +62,7 @@ func TestDeviceStep(t *testing.T) {
 	}
 }
 
-// TestDeviceInBF16: with rounded factors the losses are near the processor's in float32, and not the same.
+// TestDeviceInBF16: with rounded factors the losses are near the CPU's in float32, and not the same.
 func TestDeviceInBF16(t *testing.T) {
 	d := devicetest.Open(t)
 	if err := d.SetPrecision("bf16"); err != nil {
@@ -126,8 +126,8 @@ func totals(t *testing.T, on nn.Device, weights []*nn.Trainable) (all [][]float3
 	return all
 }
 
-// TestDeviceResumes: a training goes on where its checkpoint was made elsewhere, and says so. Losses, scores and
-// swd are those of a training on the processor alone.
+// TestDeviceResumes: a training run resumes from a checkpoint saved on another device, and reports that. Losses, scores and swd match
+// those of a CPU-only run.
 func TestDeviceResumes(t *testing.T) {
 	for name, params := range generators {
 		t.Run(name, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// Open opens the data set of the configuration, below the folder dir. It takes only the
+// Open opens the dataset of the configuration, below the directory dir. It takes only the
 // requested class and number of training images, and scales pixels to [-1, 1].
 func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 	d, err := trainer.OpenData(ctx, c.Dataset, dir, c.request())
@@ -27,7 +27,7 @@ func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 	return d, nil
 }
 
-// loader fills batches of NHWC images from a data set, whose images are stored as planes.
+// loader fills batches of NHWC images from a dataset, whose images are stored as planes.
 type loader struct {
 	data    *data.Dataset
 	scratch []float32

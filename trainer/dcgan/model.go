@@ -31,7 +31,7 @@ type Model struct {
 	g generatorLearners
 	d trainer.Learner
 
-	deviceStep *deviceStep // a step on a device; nil if the processor computes
+	deviceStep *deviceStep // a step on a device; nil if the CPU computes
 
 	// mapping and synthesis are the two halves of the generator for evaluation. With the
 	// plain generator, mapping has no program, and w is z.
@@ -51,7 +51,7 @@ func (g *graph) input() []float32 { return g.Write(g.in) }
 // NewModel builds the model with its initial weights, which depend only on the seed.
 func NewModel(c Config) (*Model, error) { return NewModelOn(nil, c) }
 
-// NewModelOn builds the model on a device; nil means the processor.
+// NewModelOn builds the model on a device; nil means the CPU.
 func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	m := &Model{Config: c, Params: nn.NewParams(c.Seed), clock: &nn.Clock{Seed: c.Seed}}
 	space := nn.NewWorkspace()

@@ -58,7 +58,7 @@ func start(t *testing.T, golden *paritytest.File, m *Model) {
 	}
 }
 
-// compareStep makes the step whose tensors are in the named folder.
+// compareStep runs the step whose tensors are under the given path prefix.
 func compareStep(t *testing.T, golden *paritytest.File, m *Model, folder string) {
 	golden.Fill(t, m.Real(), folder+"/images")
 	result, err := m.Step()

@@ -17,7 +17,7 @@ const (
 	gap = 2 // pixels between the images of a grid
 )
 
-// pictures writes the artifacts of a training into a folder.
+// pictures writes the artifacts of a training run into a directory.
 type pictures struct {
 	model *Model
 	dir   string

@@ -25,9 +25,9 @@ type Options = trainer.Options
 // the epoch as step. It draws samples-epoch-NNN.png and, at the end,
 // interpolation-*.png.
 //
-// If the checkpoint folder has a checkpoint of this training, Train resumes from it, and
+// If the checkpoint directory has a checkpoint of this training run, Train resumes from it, and
 // first repeats its reports. All weights and metrics except images_per_second are then the
-// same, bit for bit, as without the interruption. A checkpoint of another training is an
+// same, bit for bit, as without the interruption. A checkpoint of another training run is an
 // error.
 func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Options) error {
 	c := &m.Config

@@ -11,7 +11,7 @@ import (
 	"swath/trainer/device/devicetest"
 )
 
-// standIn makes the program find a stand-in for CUDA's driver, which runs the compiled kernels on the processor. It has
+// standIn makes the program find a stand-in for CUDA's driver, which runs the compiled kernels on the CPU. It has
 // the tensor cores of compute capability 8.6.
 func standIn(t *testing.T) {
 	t.Helper()

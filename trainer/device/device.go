@@ -15,7 +15,7 @@ import (
 // The APIs through which a device is used.
 const (
 	CUDA   = "cuda"   // NVIDIA's driver
-	OpenCL = "opencl" // AMD, Intel, and processors
+	OpenCL = "opencl" // AMD, Intel, and CPUs
 )
 
 // ErrUnusable is in the error of [Open] if the API can use no device on this machine.

@@ -17,7 +17,7 @@ func testMatrices(t *testing.T, d *device.Device) {
 	t.Helper()
 	const m, n, k, outer, inner, at, row = 70, 67, 19, 2, 3, 5, 72
 	const matrix = row * row
-	// Small whole numbers, so that the results are exact.
+	// Small integers, so that the results are exact.
 	numbers := func(seed int) []float32 {
 		x := make([]float32, at+outer*inner*matrix)
 		for i := range x {

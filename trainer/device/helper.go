@@ -111,7 +111,7 @@ func (h *helper) move(verb wire.Verb, id int, bytes []byte, with func(shared, pa
 
 // close ends the program, which releases the device.
 func (h *helper) close() (err error) {
-	if h.process.ProcessState == nil { // otherwise it has ended by itself, and an earlier call returned the error
+	if h.process.ProcessState == nil { // otherwise it has already exited, and an earlier call returned the error
 		err = errors.Join(h.in.Close(), h.process.Wait())
 	}
 	h.release()

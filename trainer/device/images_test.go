@@ -7,7 +7,7 @@ import (
 	"swath/trainer/nn"
 )
 
-// TestImageOperations: what the generators and the discriminator are made of gives the processor's
+// TestImageOperations: what the generators and the discriminator are made of gives the CPU's
 // numbers and gradients. In front of each is a convolution, whose gradients show what the operation passes back.
 func TestImageOperations(t *testing.T) {
 	const batch, size, channels = 5, 6, 7

@@ -7,7 +7,7 @@ import (
 	"swath/trainer/nn"
 )
 
-// TestOperations: each operation gives the processor's numbers and gradients, in the first run,
+// TestOperations: each operation gives the CPU's numbers and gradients, in the first run,
 // which is recorded, and in the next. In front of each is a linear layer, whose gradients show what
 // the operation passes back.
 func TestOperations(t *testing.T) {

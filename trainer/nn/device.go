@@ -18,11 +18,11 @@ type Recorder interface {
 	Launch(kernel string, grid Grid, args ...any)
 }
 
-// Device is a GPU, or another device that computes instead of the processor. All nets of a
+// Device is a GPU, or another device that computes instead of the CPU. All nets of a
 // [Workspace] compute on its device. An operation that devices compute has a method launch beside Do.
 type Device interface {
 	Recorder
-	// String is the device's name, for people.
+	// String returns the device's name, for display.
 	String() string
 	// Run computes the kernels that record launches. It calls record only the first time that it
 	// sees the key, and replays these launches from then on.
@@ -74,7 +74,7 @@ func (p *Program) runOn(d Device) error {
 	return d.Run(p, func() error { return p.net.launchAll(d) })
 }
 
-// dirty returns the memory that the processor may have changed since the last run.
+// dirty returns the memory that the CPU may have changed since the last run.
 func (p *Program) dirty() []any {
 	n := p.net
 	var fresh []any
@@ -149,7 +149,7 @@ func (n *Net) download(x any) error {
 	return nil
 }
 
-// deviceOf is the device that computes the gradients of the weights; nil if the processor does.
+// deviceOf is the device that computes the gradients of the weights; nil if the CPU does.
 func deviceOf(weights []*Trainable) Device {
 	if len(weights) == 0 || weights[0].net == nil { // a weight may be without a net
 		return nil

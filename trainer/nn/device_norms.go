@@ -7,7 +7,7 @@ import (
 	"gorgonia.org/gorgonia"
 )
 
-// norms is what [channelNorm] is for the processor: it normalises channels on a device, over groups of rows. Each group
+// norms is what [channelNorm] is for the CPU: it normalises channels on a device, over groups of rows. Each group
 // has its own mean and variance. Its gains are one + scale, and its shifts begin at element shiftFrom of shift. Both are
 // nextGroup elements further for the next group.
 type norms struct {

@@ -44,8 +44,8 @@ func (m *mask) row(dst, src []float32, row int) {
 	kernel.Dropout(dst, src, key(m.clock.Seed, m.clock.Step, m.id, uint64(row)), m.drop, m.scale)
 }
 
-// forDevice returns the two halves of the hash of (seed, step), from which kernels go on to
-// operation and row. It always returns the same memory, because launches are replayed.
+// forDevice returns the two halves of the hash of (seed, step), which kernels extend with the operation and row. It always returns the
+// same memory, because launches are replayed.
 func (c *Clock) forDevice() []int32 {
 	if c.key == nil {
 		c.key = make([]int32, 2)

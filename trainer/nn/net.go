@@ -25,7 +25,7 @@ type Clock struct {
 // are never run at the same moment (training and evaluation of one model) share a
 // workspace, and with it the memory.
 type Workspace struct {
-	// Device computes all nets of the workspace; if it is nil, the processor does. Set it before the first net is made.
+	// Device computes all nets of the workspace; if it is nil, the CPU does. Set it before the first net is made.
 	Device Device
 
 	tensors map[string]*tensor.Dense

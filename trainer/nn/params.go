@@ -70,7 +70,7 @@ func (p *Param) Shape() []int { return slices.Clone(p.value.Shape()) }
 // first asked for them. Nets that share Params share the weights' memory.
 type Params struct {
 	seed   uint64
-	device Device // updates the weights; if it is nil, the processor does
+	device Device // updates the weights; if it is nil, the CPU does
 	list   []*Param
 	byName map[string]*Param
 }

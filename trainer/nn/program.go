@@ -69,7 +69,7 @@ func (p *Program) Write(input *Tensor) []float32 { return input.node.Value().Dat
 func (p *Program) WriteLabels(input *Tensor) []int32 { return input.node.Value().Data().([]int32) }
 
 // Take copies a tensor of another net, as that net's last run left it, into an input. The copy serves the next run
-// only. On a device, nothing goes through the processor's memory.
+// only. On a device, nothing goes through the CPU's memory.
 func (p *Program) Take(input, from *Tensor, of *Program) {
 	x, y := p.Write(input), of.net.value(from.node).Data().([]float32)
 	if d := p.net.space.Device; d != nil {

@@ -10,7 +10,7 @@ import (
 type Sequence struct {
 	device Device
 	nets   []*Program              // that run in it
-	dirty  []func() ([]any, error) // each returns what the processor may have changed since the last step
+	dirty  []func() ([]any, error) // each returns what the CPU may have changed since the last step
 	bad    []float32               // 1 after the first check of the step that failed, else 0
 	kept   []any                   // downloaded after each step
 }

@@ -106,7 +106,7 @@ func read(path string) (*File, error) {
 	return f, nil
 }
 
-// Names returns the names of the tensors in the folder prefix, without it, in the order of the file.
+// Names returns the names of the tensors under prefix, with the prefix removed, in file order.
 func (f *File) Names(prefix string) []string {
 	var names []string
 	for _, name := range f.names {

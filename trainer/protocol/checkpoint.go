@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// WholeFolder is the name with which the worker announces the whole checkpoint folder, for a program that names no checkpoint.
+// WholeFolder is the name with which the worker announces the whole checkpoint directory, for a program that names no checkpoint.
 const WholeFolder = "."
 
-// Checkpoint is a report line that names a complete entry of the checkpoint folder.
+// Checkpoint is a report line that names a complete entry of the checkpoint directory.
 type Checkpoint struct {
-	Name string // of the file or folder, relative to the checkpoint folder
+	Name string // of the file or directory, relative to the checkpoint directory
 	Step int64  // of the training; the checkpoint's number, from 1, if the line has no step
 	End  int64  // offset in the report file behind the line
 
@@ -140,7 +140,7 @@ func LastValue(lines []byte, metric string) (value float64, ok bool) {
 	return value, ok
 }
 
-// Checkpoint reports that an entry of the checkpoint folder is complete: the state of the
+// Checkpoint reports that an entry of the checkpoint directory is complete: the state of the
 // training at a step.
 func (s *Session) Checkpoint(name string, step int64) error {
 	if s.ReportPath == "" {

@@ -56,7 +56,7 @@ func TestCheckpointLinesAreNoPoints(t *testing.T) {
 	}
 }
 
-// The worker's line for the whole folder may come just behind the program's own line, and must not hide it.
+// The worker's line for the whole directory may come just behind the program's own line, and must not hide it.
 func TestANamedCheckpointWinsOverTheWholeFolder(t *testing.T) {
 	const folder, named = `{"checkpoint": "."}` + "\n", `{"checkpoint": "a", "step": 7}` + "\n"
 	for lines, want := range map[string]string{folder + folder: ".", folder + named: "a", named + folder: "a"} {

@@ -41,7 +41,7 @@ type Session struct {
 
 // FromEnv returns the session that the environment describes. Without SWATH_REPORT, the
 // trainer was started by hand. Metrics are then printed on standard output, and
-// parameters are read from SWATH_PARAMS if it is set. Folders without a variable are made
+// parameters are read from SWATH_PARAMS if it is set. Directories without a variable are made
 // below "swath-out" in the working directory.
 func FromEnv() (*Session, error) {
 	s := &Session{
@@ -82,7 +82,7 @@ func FromEnv() (*Session, error) {
 }
 
 // NewSession returns a session without a worker, for tests and for running a trainer by
-// hand: params is one JSON object (nil for none), the folders are made below dir, and
+// hand: params is one JSON object (nil for none), the directories are made below dir, and
 // metrics are printed to out as lines that package scrape understands.
 func NewSession(params json.RawMessage, dir string, out io.Writer) (*Session, error) {
 	if len(params) == 0 {

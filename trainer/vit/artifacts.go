@@ -27,8 +27,8 @@ const (
 	margin          = 8
 )
 
-// writeArtifacts writes two artifacts into a folder. One is the confusion matrix of the test images, as a table and as a
-// picture, with a row for each true class and a column for each predicted class. The other is a picture of the class
+// writeArtifacts writes two artifacts into a directory. One is the confusion matrix of the test images, as a table and as a
+// image, with a row for each true class and a column for each predicted class. The other is an image of the class
 // token's attention on some test images.
 func writeArtifacts(dir string, m *Model, d *data.Dataset, test *evaluation) error {
 	if err := writeConfusion(filepath.Join(dir, confusionCSV), d.Classes, test.confusion); err != nil {
@@ -47,7 +47,7 @@ func writeArtifacts(dir string, m *Model, d *data.Dataset, test *evaluation) err
 	return c.Save(filepath.Join(dir, attentionPNG))
 }
 
-// className returns the name of a label. A model may have more labels than its data set has classes.
+// className returns the name of a label. A model may have more labels than its dataset has classes.
 func className(classes []string, label int) string {
 	if label < len(classes) {
 		return classes[label]

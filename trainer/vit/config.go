@@ -134,7 +134,7 @@ func fromValues(v trainer.Values) (Config, error) {
 // experiments the library's sweeps repeat.
 func (c *Config) defaultEmbedDim() int { return c.PatchSize * c.PatchSize * c.Channels * 5 }
 
-// channels returns the number of channels of a data set's images. It must not open the set,
+// channels returns the number of channels of a dataset's images. It must not open the set,
 // because the default of embed_dim depends on the number when parameters are checked.
 func channels(dataset string) int {
 	if set, err := data.Known(dataset); err == nil {
@@ -169,18 +169,18 @@ func (c *Config) check() error {
 	if c.WarmupEpochs > float64(c.Epochs) {
 		add("warmup_epochs: %v are more than the %d epochs (use at most as many)", c.WarmupEpochs, c.Epochs)
 	}
-	if len(errs) == 0 { // checkSize needs whole numbers of tokens
+	if len(errs) == 0 { // checkSize needs an integer number of tokens
 		errs = append(errs, c.checkSize())
 	}
 	return trainer.Join(errs...)
 }
 
-// request returns what the configuration asks of its data set.
+// request returns what the configuration asks of its dataset.
 func (c *Config) request() data.Options {
 	return data.Options{Train: c.TrainImages, Test: c.TestImages, Size: c.ImageSize, Crop: c.Crop}
 }
 
-// checkData returns an error for each request that the data set cannot meet.
+// checkData returns an error for each request that the dataset cannot meet.
 func (c *Config) checkData(set data.Set) []error {
 	errs := trainer.CheckData(set, c.request(), c.BatchSize)
 	if err := c.checkClasses(set.Classes); err != nil {
@@ -189,7 +189,7 @@ func (c *Config) checkData(set data.Set) []error {
 	return errs
 }
 
-// checkClasses returns an error for a data set with more classes than the model.
+// checkClasses returns an error for a dataset with more classes than the model.
 func (c *Config) checkClasses(classes []string) error {
 	if n := len(classes); n > c.Classes {
 		return fmt.Errorf("classes: dataset %s has %d classes, more than %d (set classes to %d)", c.Dataset, n, c.Classes, n)

@@ -46,7 +46,7 @@ func TestFashionMNIST(t *testing.T) {
 	}
 }
 
-// TestImageFolder trains on a folder of pictures of other sizes than the model's.
+// TestImageFolder trains on a directory of images of other sizes than the model's.
 func TestImageFolder(t *testing.T) {
 	dir := t.TempDir()
 	for _, split := range []string{"train", "val"} {

@@ -15,7 +15,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// trainOn trains on a device, or on the processor, and returns what was reported.
+// trainOn trains on a device, or on the CPU, and returns what was reported.
 func trainOn(ctx context.Context, t *testing.T, on nn.Device, c Config, o Options) (*recorder, *Model, error) {
 	t.Helper()
 	d, err := Open(t.Context(), &c, "")
@@ -31,7 +31,7 @@ func trainOn(ctx context.Context, t *testing.T, on nn.Device, c Config, o Option
 	return rec, m, Train(ctx, m, d, rec, o)
 }
 
-// compare holds what was reported on a device against the processor's report.
+// compare checks the metrics reported on a device against those reported on the CPU.
 func compare(t *testing.T, got, want *recorder) {
 	t.Helper()
 	if !slices.Equal(got.steps, want.steps) {
@@ -47,7 +47,7 @@ func compare(t *testing.T, got, want *recorder) {
 }
 
 // TestDeviceTrainsAlike: batches, an incomplete one too, dropout, schedule, optimisers, evaluation and
-// probes are those of the processor.
+// probes are those of the CPU.
 func TestDeviceTrainsAlike(t *testing.T) {
 	for name, params := range map[string]map[string]any{
 		"adamw": {"optimizer": "adamw", "weight_decay": 0.1},
@@ -68,7 +68,7 @@ func TestDeviceTrainsAlike(t *testing.T) {
 	}
 }
 
-// TestDeviceInBF16: with rounded factors the losses are near the processor's in float32, and not the same.
+// TestDeviceInBF16: with rounded factors the losses are near the CPU's in float32, and not the same.
 func TestDeviceInBF16(t *testing.T) {
 	d := devicetest.Open(t)
 	if err := d.SetPrecision("bf16"); err != nil {
@@ -92,7 +92,7 @@ func TestDeviceInBF16(t *testing.T) {
 	devicetest.Near(t, losses[1], losses[0], 1e-6, 1e-2)
 }
 
-// TestDeviceResumes: a training goes on where its checkpoint was made elsewhere, and says so.
+// TestDeviceResumes: a training run resumes from a checkpoint saved on another device, and reports that.
 func TestDeviceResumes(t *testing.T) {
 	c, gpu := elaborate(t, map[string]any{"optimizer": "adamw"}), devicetest.Open(t)
 	want, _, err := trainOn(t.Context(), t, nil, c, Options{})

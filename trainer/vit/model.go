@@ -39,7 +39,7 @@ type head struct {
 // NewModel builds the model with its initial weights, which depend only on the seed.
 func NewModel(c Config) (*Model, error) { return NewModelOn(nil, c) }
 
-// NewModelOn builds the model on a device; nil means the processor.
+// NewModelOn builds the model on a device; nil means the CPU.
 func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	m := &Model{Config: c, Params: nn.NewParams(c.Seed), clock: &nn.Clock{Seed: c.Seed}}
 	// The two graphs never run at the same time, so they share their memory.

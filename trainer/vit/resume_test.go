@@ -113,7 +113,7 @@ func TestResumedEqualsUninterrupted(t *testing.T) {
 	}
 }
 
-// kept returns what is in a checkpoint folder.
+// kept returns what is in a checkpoint directory.
 func kept(t *testing.T, dir string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*"))
@@ -202,7 +202,7 @@ func TestResumeRefusesAnotherTraining(t *testing.T) {
 			t.Errorf("%v ends with %v, want %q", params, err, want)
 		}
 	}
-	// More epochs, other threads: it goes on, to what a training of that length comes to.
+	// With more epochs and a different thread count, training resumes and matches an uninterrupted run of that length.
 	longer := tiny(t, map[string]any{"epochs": 3, "threads": 1, "checkpoint_every": 1})
 	got, said, err := attempt(t.Context(), t, longer, dir, &recorder{})
 	if err != nil {

@@ -17,7 +17,7 @@
 // # Rules
 //
 //   - The same parameters give the same weights, bit for bit, with any number of threads (on one kind
-//     of processor).
+//     of CPU).
 //   - The images in a subset do not depend on the seed. So repeats of a trial with other seeds see the
 //     same data.
 package vit
@@ -58,7 +58,7 @@ func continues(param string, params map[string]any) error {
 	return nil
 }
 
-// Open opens the data set of the configuration, below the folder dir, and checks that it fits the
+// Open opens the dataset of the configuration, below the directory dir, and checks that it fits the
 // model.
 func Open(ctx context.Context, c *Config, dir string) (*data.Dataset, error) {
 	d, err := trainer.OpenData(ctx, c.Dataset, dir, c.request())

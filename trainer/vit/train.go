@@ -27,9 +27,9 @@ type Options = trainer.Options
 // Metric loss, the mean over the last report_every steps, has the optimiser's step as its
 // step.
 //
-// If the checkpoint folder has a checkpoint of this training, Train resumes from it, and
+// If the checkpoint directory has a checkpoint of this training run, Train resumes from it, and
 // first repeats its reports. All weights and metrics except images_per_second are then the
-// same, bit for bit, as without the interruption. A checkpoint of another training is an
+// same, bit for bit, as without the interruption. A checkpoint of another training run is an
 // error. At the end, Train leaves three artifacts: see [writeArtifacts].
 func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Options) error {
 	r, err := newRun(m, d, rec)

@@ -1,4 +1,4 @@
-// Package advice says what people should change, from what a trial left behind. Nothing depends on it: without it, trials run and are
+// Package advice suggests what users should change, from what a trial left behind. Nothing depends on it: without it, trials run and are
 // recorded as before.
 //
 // [About] looks at one trial that has ended. arguments.go has the advice about its parameters.

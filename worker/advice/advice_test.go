@@ -141,7 +141,7 @@ func TestMisnamedOption(t *testing.T) {
 	}
 }
 
-// A program may expect to run in its own folder, or above the folder of the sweep file.
+// A program may expect to run in its own directory, or above the directory of the sweep file.
 func TestFilesInAnotherFolder(t *testing.T) {
 	for _, c := range []struct{ program, file, want string }{
 		{"src/t.py", "src/conf/a.txt", `[sh, -c, "cd src && python t.py ${args}"]`},
@@ -241,7 +241,7 @@ func refusedOn(printed string) string {
 	return line
 }
 
-// Some programs complain about an option and go on without it.
+// Some programs complain about an option and continue without it.
 func TestIgnoredParametersAreFound(t *testing.T) {
 	p := sweeps.Params{"cuts": "on", "learning_rate": 0.1, "k": int64(3)}
 	for printed, want := range map[string]bool{
@@ -266,7 +266,7 @@ func TestIgnoredParametersAreFound(t *testing.T) {
 	}
 }
 
-// A program in a folder may import a package beside that folder, as people start it with python -m.
+// A program in a directory may import a package beside that directory, because users start it with python -m.
 func TestAModuleOfTheFolderIsFound(t *testing.T) {
 	trial := printing(t, "")
 	trial.Task.WorkDir = t.TempDir()

@@ -19,10 +19,10 @@ import (
 // Archive is the name of the file that PackTree writes.
 const Archive = "program.tar"
 
-// PackTree writes files of the folder root to a tar file. parts says how many bytes of it belong to each file, so that it can travel in pieces.
-// The names have slashes and are sorted. Like a bundle, the same files always give the same bytes. Executable files stay executable. A link
-// within the folder stays a link. A link that leads out of the folder keeps its absolute target, such as a folder of data sets that other
-// machines may have, too.
+// PackTree writes files of the directory root to a tar file. parts says how many bytes of it belong to each file, so that it can be
+// transferred in chunks. The names have slashes and are sorted. Like a bundle, the same files always give the same bytes. Executable files
+// stay executable. A link within the directory stays a link. A link that leads out of the directory keeps its absolute target, such as a
+// directory of datasets that other machines may have, too.
 func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry, err error) {
 	out, finish, err := create(file)
 	if err != nil {
@@ -80,7 +80,7 @@ func packNamed(root, name string) (*tar.Header, []byte, error) {
 	return h, content, err
 }
 
-// linkTarget is where a link in the folder dir leads: relative within root, and absolute otherwise.
+// linkTarget is where a link in the directory dir leads: relative within root, and absolute otherwise.
 func linkTarget(root, dir, to string) string {
 	if !filepath.IsAbs(to) {
 		to = filepath.Join(dir, to)
@@ -93,7 +93,7 @@ func linkTarget(root, dir, to string) string {
 	return to
 }
 
-// UnpackTree unpacks what PackTree wrote into the folder dir, which exists. A link that leads out of the folder is
+// UnpackTree unpacks what PackTree wrote into the directory dir, which exists. A link that leads out of the directory is
 // made only if its target exists.
 func UnpackTree(r io.Reader, dir string) error {
 	return unpack(r, dir, "the code directory", func(root *os.Root, t io.Reader, h *tar.Header) error {

@@ -126,7 +126,7 @@ func TestAnEditCostsItsPiece(t *testing.T) {
 	}
 }
 
-// Whatever a file holds, nothing is written outside of the folder.
+// Whatever a file holds, nothing is written outside of the directory.
 func TestTreesDoNotLeadOut(t *testing.T) {
 	outside := t.TempDir()
 	for what, entries := range map[string][]tar.Header{

@@ -71,7 +71,8 @@ func restoreTimes(dir string, times map[string]time.Time) {
 	}
 }
 
-// unpack calls do for each entry of a tar file. The root is the folder dir, so that nothing is written outside of it, whatever the file holds.
+// unpack calls do for each entry of a tar file. The root is the directory dir, so that nothing is written outside of it, whatever the file
+// holds.
 func unpack(r io.Reader, dir, what string, do func(root *os.Root, t io.Reader, h *tar.Header) error) (err error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -92,7 +93,7 @@ func unpack(r io.Reader, dir, what string, do func(root *os.Root, t io.Reader, h
 	}
 }
 
-// unpackNamed makes a file or a folder. how says what happens to a file that is there.
+// unpackNamed makes a file or a directory. how says what happens to a file that is there.
 func unpackNamed(root *os.Root, r io.Reader, h *tar.Header, how int) error {
 	name := filepath.FromSlash(strings.TrimSuffix(h.Name, "/"))
 	if h.Typeflag == tar.TypeDir {

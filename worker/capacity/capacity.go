@@ -52,7 +52,7 @@ func total(root fs.FS) int64 {
 	return 0
 }
 
-// group is the folder of a control group, and which files in it may have limits.
+// group is the directory of a control group, and which files in it may have limits.
 type group struct {
 	dir    string
 	quota  []string // of cores: one file with the quota and the period, or two

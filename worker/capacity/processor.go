@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// Processor names the processor's model, or its architecture where the system does not tell the model.
+// Processor names the CPU model, or its architecture where the system does not tell the model.
 func Processor() string { return cmp.Or(strings.TrimSpace(processor()), runtime.GOARCH) }
 
-// modelName is what Linux calls the processor. ARM's have no name there.
+// modelName is what Linux calls the CPU. ARM's have no name there.
 func modelName(root fs.FS) string {
 	for line := range strings.Lines(read(root, "proc", "cpuinfo")) {
 		if key, value, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == "model name" {

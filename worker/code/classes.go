@@ -39,7 +39,7 @@ func readProgram(files []command.Source) *command.Program {
 // class is the file of an installed package that defines a class.
 type class struct {
 	command.Source
-	root string // the folder of the package
+	root string // the directory of the package
 }
 
 func sourcesOf(found []class) (files []command.Source) {
@@ -68,7 +68,7 @@ func findClass(name string, files []command.Source, found []class) (c class) {
 	return c
 }
 
-// importedFrom returns the folders of the installed packages from which a file imports a name. own is the package of the file itself.
+// importedFrom returns the directories of the installed packages from which a file imports a name. own is the package of the file itself.
 func importedFrom(source []byte, name, own string) (roots []string) {
 	for _, m := range importing.FindAllSubmatch(source, -1) {
 		names := strings.FieldsFunc(string(m[2]), func(r rune) bool { return strings.ContainsRune("(), \t\r\n", r) })
@@ -113,7 +113,7 @@ func packageRoots(name string) (roots []string) {
 	return slices.DeleteFunc(roots, func(root string) bool { return !isDir(root) })
 }
 
-// packageFolders returns the folders in which the Python that runs programs finds installed packages.
+// packageFolders returns the directories in which the Python that runs programs finds installed packages.
 func packageFolders() (dirs []string) {
 	for _, name := range []string{"python", "python3"} {
 		if python, err := exec.LookPath(name); err == nil {
@@ -131,7 +131,7 @@ func defining(name, root string) class {
 	}
 	head := regexp.MustCompile(`(?m)^class ` + regexp.QuoteMeta(name) + `\b`)
 	for dirs, seen := []string{root}, 0; len(dirs) > 0 && seen < most; dirs = dirs[1:] {
-		entries, _ := os.ReadDir(dirs[0]) // a folder that cannot be read has nothing
+		entries, _ := os.ReadDir(dirs[0]) // a directory that cannot be read has nothing
 		for _, e := range entries {
 			path := filepath.Join(dirs[0], e.Name())
 			if e.IsDir() {

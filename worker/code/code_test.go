@@ -11,7 +11,7 @@ import (
 	"swath/sweeps"
 )
 
-// folder is a program's folder of a test.
+// folder is a program's directory of a test.
 type folder struct {
 	t   *testing.T
 	dir string
@@ -84,7 +84,7 @@ func counting(files, others []string) map[string]bool {
 	return m
 }
 
-// packages is a folder of programs.
+// packages is a directory of programs.
 var packages = map[string]string{
 	"train.py":          "import os, model as m\nfrom nets import (vit,\n  deep)\nif 1:\n    from lib.util import x # nets.unused\n",
 	"model.py":          "from nets.deep import norm\n",
@@ -176,7 +176,7 @@ func TestCommit(t *testing.T) {
 	}
 }
 
-// Where a program is copied, its command has to name it relative to its folder.
+// Where a program is copied, its command has to name it relative to its directory.
 func TestLocal(t *testing.T) {
 	dir := t.TempDir()
 	lay(t, dir, map[string]int{"train.py": 1, ".venv/bin/python": 1, "pkg/run.py": 1})

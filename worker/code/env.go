@@ -9,7 +9,7 @@ import (
 )
 
 // Environ returns the variables of a virtual environment of Python or Conda, as its activate script sets
-// them; nothing if the folder is no such environment.
+// them; nothing if the directory is no such environment.
 func Environ(dir string) []string {
 	bin := filepath.Join(dir, "bin")
 	if runtime.GOOS == "windows" {
@@ -30,8 +30,8 @@ func Environ(dir string) []string {
 }
 
 // EnvironTime is when packages were last installed into a virtual environment or removed from it; zero if
-// it has none. If a folder with the same name on another machine has the same time, it is the same
-// folder, or a copy.
+// it has none. If a directory with the same name on another machine has the same time, it is the same
+// directory, or a copy.
 func EnvironTime(dir string) (last time.Time) {
 	if dir == "" {
 		return last
@@ -44,7 +44,7 @@ func EnvironTime(dir string) (last time.Time) {
 	return last
 }
 
-// packagesIn returns the folders of the packages that are installed into an environment, or with the system's Python.
+// packagesIn returns the directories of the packages that are installed into an environment, or with the system's Python.
 func packagesIn(dir string) (dirs []string) {
 	for _, pattern := range []string{"lib/python*/site-packages", "Lib/site-packages", "lib/python3/dist-packages", "local/lib/python*/dist-packages"} {
 		names, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // the only error is a malformed pattern

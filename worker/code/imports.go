@@ -14,7 +14,7 @@ import (
 var importing = regexp.MustCompile(`(?m)^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]*)|import[ \t]+([^\n#;]+))`)
 
 // imports returns the paths of the files that a Python file imports. Absolute names are looked up
-// below the roots. Python does the same for a script that is run, and for a folder that was
+// below the roots. Python does the same for a script that is run, and for a directory that was
 // installed in editable mode.
 func imports(source []byte, dir string, roots []string) (paths []string) {
 	for _, m := range importing.FindAllSubmatch(source, -1) {
@@ -98,8 +98,8 @@ func modules(roots []string, name string) (paths []string) {
 	return nil
 }
 
-// Elsewhere returns the folder in which a Python script's own modules are, relative to the folder in which the script is started, if Python
-// does not look there: it looks beside the script. It is empty if all are found, or none.
+// Elsewhere returns the directory in which a Python script's own modules are, relative to the directory in which the script is started, if
+// Python does not look there: it looks beside the script. It is empty if all are found, or none.
 func Elsewhere(dir, script string) string {
 	p := Program{dir: dir}
 	source, err := os.ReadFile(p.abs(script))
@@ -121,7 +121,7 @@ func Elsewhere(dir, script string) string {
 	return ""
 }
 
-// Folder returns the folder near dir in which a module of Python is, relative to dir; empty for none.
+// Folder returns the directory near dir in which a module of Python is, relative to dir; empty for none.
 func Folder(dir, module string) string {
 	module, _, _ = strings.Cut(module, ".")
 	for _, folder := range []string{".", "src", ".."} {

@@ -10,7 +10,7 @@ import (
 	"swath/sweeps/command"
 )
 
-// SetIn returns the text of a program's file of settings with parameters in it, and the file's name. If the path is a folder, its only file
+// SetIn returns the text of a program's config file with parameters in it, and the file's name. If the path is a directory, its only file
 // counts. rest has the parameters that are no keys of the file. The name is empty if the file has none of them.
 func SetIn(dir string, f command.SettingsFile, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
 	path := f.Path
@@ -33,7 +33,7 @@ func SetIn(dir string, f command.SettingsFile, params sweeps.Params) (name strin
 	return name, text, rest, err
 }
 
-// namedFiles are the files that [Named] has read, as programs, by folder and name.
+// namedFiles are the files that [Named] has read, as programs, by directory and name.
 var namedFiles = memo.Cache[[2]string, *Program]{Most: 1000}
 
 // Named returns what the values of parameters add to the version of a program in a folder: the names and digests of the files of settings and

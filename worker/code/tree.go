@@ -15,13 +15,13 @@ import (
 	"swath/internal/bytesize"
 )
 
-// Tree is the part of a program's folder that is copied for machines without the folder.
+// Tree is the part of a program's directory that is copied for machines without the directory.
 type Tree struct {
-	Root  string   // the folder that is copied: the git repository, or the program's folder
-	Dir   string   // the program's folder in it, with slashes
+	Root  string   // the directory that is copied: the git repository, or the program's directory
+	Dir   string   // the program's directory in it, with slashes
 	Files []string // with slashes, in order
 	Size  int64    // of all files, in bytes
-	data  []string // folders and files that are not copied, from Root
+	data  []string // directories and files that are not copied, from Root
 	Left  []Left   // files that are not copied: git does not track them, and they do not look like code
 }
 
@@ -40,15 +40,15 @@ const (
 	listTimeout = time.Minute
 )
 
-// ErrTooLarge says that a folder is too large to be copied. The message names the largest files.
+// ErrTooLarge says that a directory is too large to be copied. The message names the largest files.
 var ErrTooLarge = errors.New("too large to copy")
 
-// FindTree chooses the files to copy for a program that runs in a folder. In a git repository these
+// FindTree chooses the files to copy for a program that runs in a directory. In a git repository these
 // are all files that git does not ignore, in the whole repository, as they are now. If the
-// repository is too large, only its files in the folder are chosen. Outside of a repository all
-// files of the folder are chosen. Some files are copied only if git tracks them: hidden files,
+// repository is too large, only its files in the directory are chosen. Outside of a repository all
+// files of the directory are chosen. Some files are copied only if git tracks them: hidden files,
 // which may be keys, environments, caches, checkpoints and files of more than 10 MiB. The program's
-// own files are always copied. Nothing is copied of data, whose paths begin at the program's folder.
+// own files are always copied. Nothing is copied of data, whose paths begin at the program's directory.
 func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
@@ -60,7 +60,7 @@ func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 		if err != nil {
 			return t, err
 		}
-		if t.covers() { // else git ignores the folder as a whole
+		if t.covers() { // else git ignores the directory as a whole
 			err := t.complete(own, limit)
 			if errors.Is(err, ErrTooLarge) && top != dir {
 				if part, partErr := gitTree(dir, dir, data); partErr == nil && part.complete(own, limit) == nil {
@@ -74,12 +74,12 @@ func FindTree(dir string, own, data []string, limit int64) (Tree, error) {
 	return t, cmp.Or(err, t.complete(own, limit))
 }
 
-// covers reports whether any of the files is in the program's folder.
+// covers reports whether any of the files is in the program's directory.
 func (t *Tree) covers() bool {
 	return slices.ContainsFunc(t.Files, func(name string) bool { return t.Dir == "." || strings.HasPrefix(name, t.Dir+"/") })
 }
 
-// gitTree lists the files of a folder that git tracks or would track.
+// gitTree lists the files of a directory that git tracks or would track.
 func gitTree(root, dir string, data []string) (Tree, error) {
 	in, err := filepath.Rel(root, dir)
 	if err != nil {
@@ -100,7 +100,7 @@ func gitTree(root, dir string, data []string) (Tree, error) {
 	for name := range strings.SplitSeq(tracked, "\x00") {
 		t.add(name, true)
 	}
-	made := map[string]bool{} // whether a folder is a cache or an environment
+	made := map[string]bool{} // whether a directory is a cache or an environment
 	for name := range strings.SplitSeq(others, "\x00") {
 		if !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), made) {
 			t.add(name, false)
@@ -109,7 +109,7 @@ func gitTree(root, dir string, data []string) (Tree, error) {
 	return t, nil
 }
 
-// inGenerated reports whether a folder, or one of its parents, is hidden or was made by tools.
+// inGenerated reports whether a directory, or one of its parents, is hidden or was made by tools.
 func (t *Tree) inGenerated(dir string, known map[string]bool) bool {
 	if dir == "." {
 		return false
@@ -122,7 +122,7 @@ func (t *Tree) inGenerated(dir string, known map[string]bool) bool {
 	return is
 }
 
-// walkTree lists the files of a folder that is in no repository.
+// walkTree lists the files of a directory that is in no repository.
 func walkTree(dir string, data []string, limit int64) (Tree, error) {
 	t := Tree{Root: dir, Dir: "."}
 	for _, name := range data {
@@ -150,7 +150,7 @@ func walkTree(dir string, data []string, limit int64) (Tree, error) {
 	return t, err
 }
 
-// complete adds the program's own files that are in the folder, as git may ignore them. It sorts all
+// complete adds the program's own files that are in the directory, as git may ignore them. It sorts all
 // files, and returns an error if they are too many or too large.
 func (t *Tree) complete(own []string, limit int64) error {
 	slices.Sort(t.Files)
@@ -195,7 +195,7 @@ func (t *Tree) add(name string, tracked bool) {
 	t.Size += st.Size()
 }
 
-// isData reports whether a file or folder belongs to the data.
+// isData reports whether a file or directory belongs to the data.
 func (t *Tree) isData(name string) bool {
 	return slices.ContainsFunc(t.data, func(data string) bool { return name == data || strings.HasPrefix(name, data+"/") })
 }
@@ -240,7 +240,7 @@ func Largest(list []Left) string {
 // checkpoints are the extensions of files with trained models.
 var checkpoints = []string{".pt", ".pth", ".ckpt", ".safetensors", ".h5", ".hdf5", ".keras", ".onnx", ".npz"}
 
-// isPrivate reports whether a file or folder of this name is hidden, or made by tools that can make it again.
+// isPrivate reports whether a file or directory of this name is hidden, or made by tools that can make it again.
 func isPrivate(name string) bool {
 	switch name {
 	case "__pycache__", "node_modules", "wandb", "mlruns", "lightning_logs":
@@ -249,7 +249,7 @@ func isPrivate(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".pyc")
 }
 
-// isEnvironment reports whether a folder is a virtual environment, or a home of swath.
+// isEnvironment reports whether a directory is a virtual environment, or a home of swath.
 func isEnvironment(dir string) bool {
 	return isFile(filepath.Join(dir, "pyvenv.cfg")) || isDir(filepath.Join(dir, "conda-meta")) || isHome(dir)
 }

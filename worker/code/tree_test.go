@@ -80,13 +80,13 @@ func TestTreeOfARepository(t *testing.T) {
 	}
 	exp := filepath.Join(dir, "exp")
 	wantTree(t, exp, 1<<20, "exp", ".gitignore", "exp/new.py", "exp/tracked.pt", "exp/train.py", "lib/net.py", "old.py")
-	// Of a repository that is too large, the folder alone.
+	// Of a repository that is too large, the directory alone.
 	wantTree(t, exp, 60, ".", "new.py", "tracked.pt", "train.py")
-	// Data travels by itself, wherever in the repository it is.
+	// Data is transferred separately, wherever in the repository it is.
 	if tree, err := FindTree(exp, nil, []string{"../lib", "new.py"}, 1<<20); err != nil || !slices.Equal(tree.Files, []string{".gitignore", "exp/tracked.pt", "exp/train.py", "old.py"}) {
 		t.Errorf("without data the files are %q, %v", tree.Files, err)
 	}
-	// Of a folder that git ignores, everything; and the program's own files wherever they are.
+	// Of a directory that git ignores, everything; and the program's own files wherever they are.
 	wantTree(t, filepath.Join(dir, "ignored"), 1<<20, ".", "prog.py")
 	own, err := FindTree(exp, []string{filepath.Join(dir, "runs", "out.txt"), filepath.Join(exp, "train.py"), "/etc/passwd"}, nil, 1<<20)
 	if err != nil || !slices.Contains(own.Files, "runs/out.txt") || len(own.Files) != 7 || own.Size != 173 {

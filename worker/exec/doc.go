@@ -6,7 +6,7 @@
 //
 //   - The attempt directory holds everything of one attempt: the parameters (params.json),
 //     the report file (report.jsonl), standard output and error (stdout, stderr), the
-//     folders checkpoint and artifacts unless they are elsewhere, process.json while the
+//     checkpoint and artifacts directories unless they are elsewhere, process.json while the
 //     trainer runs, and ended.json if the end had to be saved.
 //   - The leader is the process that was started; its group is all its descendants that
 //     did not leave the group on purpose.

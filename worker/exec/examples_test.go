@@ -34,7 +34,7 @@ func follow(t *testing.T, spec exec.Spec) (sweeps.Outcome, map[string][]sweeps.P
 	return o, points
 }
 
-// TestExamplesLearn runs the first and the last trial of each sweep file in the folder
+// TestExamplesLearn runs the first and the last trial of each sweep file in the directory
 // examples, as a worker would.
 func TestExamplesLearn(t *testing.T) {
 	testutil.E2E(t)

@@ -53,7 +53,7 @@ func birth(pid int) string {
 	return bootID() + "/" + st.start
 }
 
-// Place identifies a file or folder by the machine's boot, the device and the inode number. It
+// Place identifies a file or directory by the machine's boot, the device and the inode number. It
 // distinguishes the file from all copies, on this machine and on others, until the machine boots
 // again. It is empty where one of the three is not known.
 func Place(path string) string {

@@ -12,7 +12,7 @@ import (
 // While a process has work, and for a while afterwards, a thread of the Go runtime checks
 // every 20 microseconds whether another thread is stuck. A coordinator, an agent or a keeper
 // of short trials does a little work many times a second. It wakes up for that thread more
-// often than for its work, and each time it takes a processor from a trainer. The kernel can
+// often than for its work, and each time it takes a CPU from a trainer. The kernel can
 // let timers fire late, so that several fire together (timer slack, prctl(2)). A thread
 // inherits its slack from the thread that started it, and the runtime's thread starts before
 // any code of ours.
@@ -37,7 +37,7 @@ func SetTimerSlack() {
 		return
 	}
 	_ = syscall.Exec(path, os.Args, os.Environ())                 // returns only if it fails
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, defaultSlack, 0, 0, 0) // then the program goes on with the default
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, defaultSlack, 0, 0, 0) // then the program continues with the default
 }
 
 // timerSlackSet reports whether SetTimerSlack has changed the slack.

@@ -12,7 +12,7 @@ import (
 // but reading the environment of all processes takes milliseconds. So strays are looked for in
 // two cases. If the attempt was stopped, the strays may be the whole training. If the attempt
 // lasted a while and its output is still open for writing, strays may be left. A process that
-// left the group and closed the output, of an attempt that ended by itself, meant to stay.
+// left the group and closed the output, of an attempt that exited on its own, meant to stay.
 
 // clearStrays ends the attempt's processes that left its group: with SIGTERM, and with SIGKILL at
 // the deadline.

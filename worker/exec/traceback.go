@@ -38,7 +38,7 @@ func pythonException(lines []string) (cause, bool) {
 	r := all[died]
 	said := lines[r.at:r.end]
 	if last := lastOwnLine(said); last > 0 && plainError().MatchString(said[last]) {
-		return cause{}, false // the program went on after that exception, and ended for another reason
+		return cause{}, false // the program continued after that exception, and ended for another reason
 	}
 	if launcherFailed().MatchString(said[0]) {
 		if c, ok := errorIn(lines[:r.from]); ok {

@@ -42,7 +42,7 @@ func readNVIDIA(ctx context.Context) (Reading, error) {
 //	0, GPU-73fe8c24-959a-…, 00000000:00:06.0, NVIDIA H200, 143771, 0
 //
 // with memory in MiB. Other lines are skipped, such as warnings, or errors of cards that fell
-// off the bus. A GPU that shares the processor's memory has none of its own:
+// off the bus. A GPU that shares the CPU's memory has none of its own:
 //
 //	0, GPU-73fe8c24-959a-…, 0000000F:01:00.0, NVIDIA GB10, [N/A], [N/A]
 func parseNVIDIA(text string) (list []Device) {

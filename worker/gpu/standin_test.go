@@ -7,9 +7,9 @@ import (
 )
 
 // standIn puts programs into PATH, and nothing else beside the shell's, that replay a
-// recording: a folder of testdata with a file for each question, gpu, modes, apps and list of
-// nvidia-smi, rocm of rocm-smi, static, list, metric and process of amd-smi, and exit, the exit code. A question without a file is one that the
-// tool does not know. It returns the folder of the
+// recording: a directory of testdata with a file for each question, gpu, modes, apps and list of
+// nvidia-smi, rocm of rocm-smi, static, list, metric and process of amd-smi, and exit, the exit code. A question without a file is one
+// that the tool does not know. It returns the directory of the
 // programs.
 func standIn(t *testing.T, recording string) string {
 	t.Helper()

@@ -191,7 +191,7 @@ func (c *Client) Quit() error {
 	return err
 }
 
-// Leave closes the connection to the keeper, which goes on with its attempts.
+// Leave closes the connection to the keeper, which keeps running its attempts.
 func (c *Client) Leave() {
 	c.mu.Lock()
 	c.leaving = true

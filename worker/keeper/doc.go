@@ -16,7 +16,7 @@
 //
 //   - The keeper is the same program as the agent, run again with [EnvPlace] set. This
 //     package checks the variable when it is initialised. So every program that links the
-//     package can be its own keeper, tests included, and needs no verb for it. With a verb,
+//     package can be its own keeper, tests included, and needs no subcommand for it. With a subcommand,
 //     a program that did not know it would run in full instead, once for each trial.
 //   - Package exec does the work, in the keeper instead of the agent. So time limits, the
 //     grace, the end of leftover processes and the class of the outcome do not depend on an

@@ -8,7 +8,8 @@ import (
 	"swath/sweeps"
 )
 
-// A keeper of a released version goes on with its trials when the agent is updated. Its outcomes had texts where today's have records.
+// A keeper of a released version keeps running its trials when the agent is updated. Its outcomes had strings where current ones have
+// records.
 func TestOutcomesOfReleasedKeepers(t *testing.T) {
 	type released struct {
 		Class                                sweeps.Class

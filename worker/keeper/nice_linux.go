@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// keepNice gives the keeper's session the niceness of the worker that started it. Linux divides the processor between
+// keepNice gives the keeper's session the niceness of the worker that started it. Linux divides the CPU between
 // sessions first (autogroup). So without this, the trials of `nice -n 19 swath worker` slow down all other work.
 func keepNice() {
 	if priority, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0); err == nil && priority < 20 { // the call returns 20 - niceness

@@ -2,5 +2,5 @@
 
 package keeper
 
-// keepNice does nothing: only Linux divides the processor between sessions.
+// keepNice does nothing: only Linux divides the CPU between sessions.
 func keepNice() {}

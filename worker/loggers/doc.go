@@ -5,21 +5,21 @@
 // # Vocabulary
 //
 //   - An event file is what PyTorch, tensorboardX, TensorFlow, Keras and Lightning write for TensorBoard. It has events,
-//     one behind the other. An event has a time, a step, and values with tags.
+//     one after the other. An event has a time, a step, and values with tags.
 //   - A scalar is a value that is one number. Images, histograms and texts are left out.
-//   - A run is what one mlflow.start_run makes: a folder with a file for each metric.
+//   - A run is what one mlflow.start_run makes: a directory with a file for each metric.
 //   - The watcher looks for the files of all running trials of a worker, and follows them.
 //
 // # Which files are a trial's
 //
-//   - Files in the trial's own folders, for artifacts and checkpoints. MLflow's runs are there: see [Environ].
+//   - Files in the trial's own directories, for artifacts and checkpoints. MLflow's runs are there: see [Environ].
 //   - Event files that a process of the trial has open.
 //   - Event files below the working directory that were made since the trial began, if their name has the number of
 //     a process of the trial. If the name has no such number, no other trial may have run there at the same time.
 //
 // # Names
 //
-// A metric has the name that the program gave to the logger. If several folders have the same name, the metric's name
+// A metric has the name that the program gave to the logger. If several directories have the same name, the metric's name
 // says which: see names.metric.
 //
 // # Rules

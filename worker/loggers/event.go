@@ -44,8 +44,8 @@ func (f *file) readEvents() ([]value, int64, error) {
 	})
 }
 
-// readScalars returns the scalars in a piece of an event file, from an offset on, and the offset behind the piece.
-// The last event may be incomplete, as its writer goes on. An offset that does not move says that there is nothing
+// readScalars returns the scalars in a piece of an event file, from an offset on, and the offset after the piece.
+// The last event may be incomplete, as it is still being written. An unchanged offset means that there is nothing
 // new.
 func readScalars(f *os.File, offset int64) (scalars []protocol.Point, next int64, err error) {
 	st, err := f.Stat()

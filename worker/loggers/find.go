@@ -45,19 +45,19 @@ var host = sync.OnceValue(func() string {
 })
 
 const (
-	// maxEntries is how many files and folders a search looks at. Folders with data sets may have millions.
+	// maxEntries is how many files and directories a search looks at. Directories with datasets may have millions.
 	maxEntries = 200_000
 	// perSecond is how many it looks at for each second that the trial has run, so that it costs little beside the trial.
 	perSecond = 10_000
-	// piece is how many are read at a time. A piece without a folder and an event file tells a data set.
+	// piece is how many are read at a time. A piece without a directory and an event file indicates a dataset.
 	piece = 2_000
-	// manyFolders is how many folders in one folder are a collection, such as one of runs. There, only the folders that
+	// manyFolders is how many directories in one directory are a collection, such as one of runs. There, only the directories that
 	// have changed are searched.
 	manyFolders = 100
 )
 
-// search returns the event files below a folder, those in near folders first. since is when the trial began. The search
-// leaves out the folder skipped, and folders that hold no results.
+// search returns the event files below a directory, those in near directories first. since is when the trial began. The search
+// leaves out the directory skipped, and directories that hold no results.
 func search(root, skipped string, since time.Time) (found []string) {
 	left := int(min(maxEntries, piece+perSecond*time.Since(since).Seconds()))
 	for queue := []string{root}; len(queue) > 0 && left > 0; queue = queue[1:] {
@@ -92,7 +92,7 @@ func search(root, skipped string, since time.Time) (found []string) {
 	return found
 }
 
-// changed reports whether something may have been made in a folder since a time.
+// changed reports whether something may have been made in a directory since a time.
 func changed(dir string, since time.Time) bool {
 	const tick = 10 * time.Millisecond // the times of files are that coarse
 	st, err := os.Lstat(dir)

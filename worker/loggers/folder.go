@@ -14,7 +14,7 @@ import (
 // clients.
 type client struct {
 	tool  tool
-	title string // as people write it
+	title string // for display
 	// read returns the next values in a file, and the offset behind them. The offset does not move if nothing is new.
 	read func(*file) (values []value, next int64, err error)
 
@@ -23,7 +23,8 @@ type client struct {
 	places  []string                         // the variables by which a user says where the client keeps its runs
 	environ func(attemptDir string) []string // makes the client keep them in the directory, which is absolute
 	find    func(*trial)                     // adds new files in the directory to those of the trial
-	// logged are the folders with files that a program gave to the client, below the attempt's directory. artifact names such a folder.
+	// logged are the directories with files that a program gave to the client, below the attempt's directory. artifact names such a
+	// directory.
 	logged   []string
 	artifact func(dir string) string
 }

@@ -19,7 +19,7 @@ import (
 	"swath/worker/exec"
 )
 
-// newTrial returns an attempt that began a moment ago, with the usual folders.
+// newTrial returns an attempt that began a moment ago, with the usual directories.
 func newTrial(t *testing.T, key string) Trial {
 	t.Helper()
 	dir := t.TempDir()
@@ -57,7 +57,7 @@ func reported(t *testing.T, of Trial) (list []string) {
 	}
 }
 
-// The files of testdata were written by the tools after which their folders are named. They also have an image, a
+// The files of testdata were written by the tools after which their directories are named. They also have an image, a
 // histogram and a text.
 func TestScalarsOfAllWriters(t *testing.T) {
 	curves := []string{"Loss/val 0 0.31", "Loss/val 10 0.25", "Loss/val 20 NaN", "both/a 0 0", "both/a 1 1", "both/a 2 2", "both/b 0 0", "both/b 1 -1", "both/b 2 -2"}
@@ -81,7 +81,7 @@ func TestScalarsOfAllWriters(t *testing.T) {
 	}
 }
 
-// Runs of MLflow's client are in the attempt's folder. A value without a step follows the one before.
+// Runs of MLflow's client are in the attempt's directory. A value without a step follows the one before.
 func TestRunsOfMLflow(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
 	if err := os.CopyFS(runsFolder(of.Dir), os.DirFS(filepath.Join("testdata", "mlflow"))); err != nil {
@@ -185,7 +185,7 @@ func TestTwoLoggers(t *testing.T) {
 	}
 }
 
-// A file is read while it grows, by whatever pieces, and an agent goes on where the last one ended.
+// A file is read while it grows, by whatever pieces, and an agent resumes where the previous one stopped.
 func TestGrowingFile(t *testing.T) {
 	whole, err := os.ReadFile(filepath.Join("testdata", "pytorch", "both_a", "events.out.tfevents.1.host.2.1"))
 	if err != nil {
@@ -220,7 +220,7 @@ func TestGrowingFile(t *testing.T) {
 	}
 }
 
-// Two trials run in one folder. Each gets the files of its own processes.
+// Two trials run in one directory. Each gets the files of its own processes.
 func TestWhoseFile(t *testing.T) {
 	content, err := os.ReadFile(filepath.Join("testdata", "pytorch", "both_a", "events.out.tfevents.1.host.2.1"))
 	if err != nil {
@@ -263,7 +263,7 @@ func TestWhoseFile(t *testing.T) {
 	}
 }
 
-// The folder of runs grows with each trial of a sweep, and data sets are large. The newest run is found all the same.
+// The directory of runs grows with each trial of a sweep, and datasets are large. The newest run is found all the same.
 func TestSearchAmongManyRuns(t *testing.T) {
 	root := t.TempDir()
 	long := time.Now().Add(-time.Hour)

@@ -15,9 +15,9 @@ import (
 	"swath/trainer/protocol"
 )
 
-// MLflow's client can keep its runs in a folder, without a server. An attempt gets such a folder. A metric of a run is
+// MLflow's client can keep its runs in a directory, without a server. An attempt gets such a directory. A metric of a run is
 // the file EXPERIMENT/RUN/metrics/NAME, with a line for each value: its time in milliseconds, the value and the step.
-// The client refuses a folder below one with the name artifacts. So what the program logs becomes artifacts at the end.
+// The client refuses a directory below one with the name artifacts. So what the program logs becomes artifacts at the end.
 
 var mlflowClient = client{
 	tool: "mlflow", title: "MLflow",
@@ -26,7 +26,7 @@ var mlflowClient = client{
 	logged: []string{"mlruns/*/*/artifacts", "mlruns/*/models/*/artifacts"}, artifact: func(dir string) string { return filepath.Base(filepath.Dir(dir)) },
 }
 
-// mlflowEnviron returns the variables by which the client finds the folder for its runs.
+// mlflowEnviron returns the variables by which the client finds the directory for its runs.
 func mlflowEnviron(attemptDir string) []string {
 	path := filepath.ToSlash(runsFolder(attemptDir))
 	if strings.Contains(path, "/artifacts/") {
@@ -35,7 +35,7 @@ func mlflowEnviron(attemptDir string) []string {
 	folder := url.URL{Scheme: "file", Path: path}
 	return []string{
 		"MLFLOW_TRACKING_URI=" + folder.String(),
-		"MLFLOW_ALLOW_FILE_STORE=true", // recent versions refuse a folder without it
+		"MLFLOW_ALLOW_FILE_STORE=true", // recent versions refuse a directory without it
 		"MLFLOW_DISABLE_TELEMETRY=true",
 	}
 }

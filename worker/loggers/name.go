@@ -7,25 +7,25 @@ import (
 	"strings"
 )
 
-// phases are folders for the parts of one training. Keras writes to train and to validation.
+// phases are directories for the parts of one training. Keras writes to train and to validation.
 var phases = []string{"train", "training", "val", "valid", "validation", "eval", "evaluation", "dev", "test", "testing"}
 
 // names gives the metrics that a logger recorded their names.
 type names struct {
 	// Folders are those with metrics, in the order in which they were read.
 	Folders []string `json:"folders,omitempty"`
-	// Owner has the folder from which the metric with the name of a tag comes.
+	// Owner has the directory from which the metric with the name of a tag comes.
 	Owner map[string]string `json:"owner,omitempty"`
 
 	oneRun bool // numbered directories continue each other
 }
 
-// metric returns the name of the metric for a tag in a folder's files. It is the tag, with three exceptions:
+// metric returns the name of the metric for a tag in a directory's files. It is the tag, with three exceptions:
 //
-//   - add_scalars("loss", {"a": …}) makes a folder for each line. The name is loss/a.
-//   - In a folder for a part of the training, the name begins with the folder's: validation/loss.
-//   - If an earlier folder has the tag, too, the name begins with the folder's: discriminator/loss. A name with
-//     digits may hold the time. The folder's number takes its place: run2/loss.
+//   - add_scalars("loss", {"a": …}) makes a directory for each line. The name is loss/a.
+//   - In a directory for a part of the training, the name begins with the directory's: validation/loss.
+//   - If an earlier directory has the tag, too, the name begins with the directory's: discriminator/loss. A name with
+//     digits may hold the time. The directory's number takes its place: run2/loss.
 func (n *names) metric(folder, tag string) string {
 	base := filepath.Base(folder)
 	if !slices.Contains(n.Folders, folder) {

@@ -14,7 +14,7 @@ import (
 	"swath/trainer/protocol"
 )
 
-// trackio's client can write its records as lines of JSON, in place of a database. Each process has a folder below
+// trackio's client can write its records as lines of JSON, in place of a database. Each process has a directory below
 // inbox, with numbered files. A file is complete when it appears, and never changes.
 
 var trackioClient = client{
@@ -24,14 +24,14 @@ var trackioClient = client{
 	logged: []string{"trackio/media", "trackio/artifacts"}, artifact: filepath.Base,
 }
 
-// trackioEnviron returns the variables by which the client writes to a folder of the attempt.
+// trackioEnviron returns the variables by which the client writes to a directory of the attempt.
 func trackioEnviron(attemptDir string) []string {
 	return []string{"TRACKIO_DIR=" + trackioFolder(attemptDir), "TRACKIO_STORAGE_MODE=jsonl"}
 }
 
 func trackioFolder(attemptDir string) string { return filepath.Join(attemptDir, "trackio") }
 
-// takeInbox adds the folders of the client's processes to the trial's files.
+// takeInbox adds the directories of the client's processes to the trial's files.
 func (t *trial) takeInbox() {
 	found, _ := filepath.Glob(filepath.Join(trackioFolder(t.Dir), "inbox", "*")) // the pattern is a good one
 	for _, dir := range found {

@@ -23,7 +23,7 @@ type Trial struct {
 	WorkDir string // empty for that of the process
 	// CheckpointDir may hold the event files of earlier attempts, whose values the report already has.
 	CheckpointDir string
-	// Others is a folder that may be below the working directory, with the files of other trials.
+	// Others is a directory that may be below the working directory, with the files of other trials.
 	Others string
 }
 
@@ -128,7 +128,7 @@ func (w *Watcher) running() []*trial {
 }
 
 // glance looks only at the files that processes have open, and returns when to do so again. A file's name may not say
-// whose it is. If several trials run in a folder, the open file says it, and a short training closes it soon.
+// whose it is. If several trials run in a directory, the open file says it, and a short training run closes it soon.
 func (w *Watcher) glance(trials []*trial) (again time.Duration) {
 	again = pause
 	for _, t := range trials {
@@ -171,7 +171,7 @@ func (w *Watcher) look(trials []*trial) {
 
 // End reads the rest of an attempt's files, after its processes have ended. reported says that the report has metrics of
 // loggers. doubt says why others are not in it; it is empty if there are none. untouched says that the attempt has left
-// nothing in its own folders.
+// nothing in its own directories.
 func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	w.mu.Lock()
 	w.prepare()

@@ -15,8 +15,8 @@ import (
 	"swath/worker/exec"
 )
 
-// Artifacts come to the coordinator while a trial runs, so that the pictures of an epoch can be seen
-// before the next one ends. One goroutine looks for new files in the artifact folders and uploads
+// Artifacts come to the coordinator while a trial runs, so that the images of an epoch can be seen
+// before the next one ends. One goroutine looks for new files in the artifact directories and uploads
 // them, many in one call. The files themselves stay on the worker.
 
 // Gatherer takes artifacts to the coordinator; *wire.Client is one.
@@ -161,7 +161,7 @@ func (g *gathered) addRemoved(dir string) {
 	}
 }
 
-// add adds a file of the artifact folder, unless it has not changed since its upload, or is being
+// add adds a file of the artifact directory, unless it has not changed since its upload, or is being
 // written.
 func (g *gathered) add(dir, path string, info fs.FileInfo, now time.Time) {
 	name, err := filepath.Rel(dir, path)

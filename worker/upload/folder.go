@@ -16,7 +16,7 @@ import (
 // directory as that directory. The worker then announces the whole directory in the script's place. No entry is left out: a name cannot
 // tell whether fold-2 replaces fold-1, as checkpoint-200 replaces checkpoint-100.
 
-// folderLine is the line of a report that announces the whole checkpoint folder.
+// folderLine is the line of a report that announces the whole checkpoint directory.
 const folderLine = `{"checkpoint": "` + protocol.WholeFolder + `"}` + "\n"
 
 // minSilence is the shortest time without a write after which the directory counts as complete even if the script prints nothing.

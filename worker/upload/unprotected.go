@@ -21,7 +21,7 @@ type exposure struct {
 // staleAfter is how long saved work may stay only on the worker before users are warned.
 func (u *Uploader) staleAfter() time.Duration { return max(30*u.Every, 10*time.Second) }
 
-// noteProgress updates the exposure of a running attempt. news says that it has announced a checkpoint.
+// noteProgress updates the exposure of a running attempt. `news` is true if it has announced a checkpoint.
 func (at *Attempt) noteProgress(news bool) {
 	s := &at.saving
 	l := s.scanner.last

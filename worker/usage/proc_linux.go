@@ -69,7 +69,7 @@ func memoryOf(pids []int) (bytes int64) {
 	return bytes
 }
 
-// spent returns the processor time of this thread.
+// spent returns the CPU time of this thread.
 func spent() time.Duration {
 	var t unix.Timespec
 	if unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) != nil {

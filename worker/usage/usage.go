@@ -1,9 +1,9 @@
-// Package usage measures what trials use of their machine: processor, memory, GPUs, disks and network. The measurements become the
+// Package usage measures what trials use of their machine: CPU, memory, GPUs, disks and network. The measurements become the
 // series of [sweeps.Usage].
 //
 // A meter looks at all trials at once, every few seconds. A look reads a few files of /proc for each process, so many trials
 // cost little more than one. Looks become rarer where they take long. A series has a point for every hundredth of the trial's age, so
-// a training of a day has a few hundred points. A point is the mean since the last one; for memory it is the greatest value.
+// a day-long training run has a few hundred points. A point is the mean since the last one; for memory it is the maximum.
 package usage
 
 import (
@@ -19,7 +19,7 @@ import (
 const (
 	// Every is the time between two looks.
 	Every = 5 * time.Second
-	// share bounds the processor time of looks: the next look waits share times as long as the last one took. Counting the memory of
+	// share bounds the CPU time of looks: the next look waits share times as long as the last one took. Counting the memory of
 	// several processes takes longest, and waits on its own.
 	share = 1000
 	// young is the age below which a trial is not measured: its first point would say little.
@@ -84,7 +84,7 @@ func (m *Meter) Look(now time.Time, trials []Trial) (due []Points, pause time.Du
 		m.trials, m.looked = nil, time.Time{}
 		return nil, 0
 	}
-	runtime.LockOSThread() // its processor time is what the look costs
+	runtime.LockOSThread() // its CPU time is what the look costs
 	defer runtime.UnlockOSThread()
 	began := spent()
 	leaders := make([]int, len(trials))

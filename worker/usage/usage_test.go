@@ -13,7 +13,7 @@ import (
 	"swath/sweeps"
 )
 
-// program runs a shell script until it prints a line. The script goes on when the test ends.
+// program runs a shell script until it prints a line. The script continues when the test ends.
 func program(t testing.TB, script string) (pid int) {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", "exec 3<&0; "+script) // a program in the background has no standard input
@@ -60,7 +60,7 @@ func TestProcessesOfATrial(t *testing.T) {
 			}
 		}
 	}
-	// The loop takes some processor time, and at most all time since the start.
+	// The loop takes some CPU time, and at most all time since the start.
 	if cores := got[0][sweeps.UsageCPU]; cores < 0.005 || cores > time.Since(began).Seconds()/10 {
 		t.Errorf("a program that worked kept %v cores busy", cores)
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 // artifacts has what a trial's script logs with log_artifact, log_model and the like. Version 3 of the artifact
-// "model" has its files in the folder model/v3, and its record in model/v3.json. So the next agent's server knows
+// "model" has its files in the directory model/v3, and its record in model/v3.json. So the next agent's server knows
 // the version, too.
 type artifacts struct {
 	dir string // made with the first version
@@ -43,10 +43,10 @@ type version struct {
 	Complete    bool      `json:"complete"`            // all files have arrived
 }
 
-// folder returns the folder of the version's files.
+// folder returns the directory of the version's files.
 func (v *version) folder() string { return path.Join(v.Name, "v"+strconv.Itoa(v.Number)) }
 
-// manifest returns the file with the client's list of the version's files. It is hidden, as people do not need it.
+// manifest returns the file with the client's list of the version's files. It is hidden, as users do not need it.
 func (v *version) manifest() string {
 	return path.Join(v.Name, ".v"+strconv.Itoa(v.Number)+"-manifest.json")
 }
@@ -325,7 +325,7 @@ func (a *artifacts) serve(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Time{}, f)
 }
 
-// write makes a file below dir, and the folders above the file. Its name comes from the script, and cannot leave dir.
+// write makes a file below dir, and the directories above the file. Its name comes from the script, and cannot leave dir.
 func write(dir, file string, content io.Reader) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -79,7 +79,7 @@ func TestArtifactsAreKept(t *testing.T) {
 	}
 }
 
-// What a script saves is a link in the run's folder. The file may be gone after the trial.
+// What a script saves is a link in the run's directory. The file may be gone after the trial.
 func TestSavedFilesAreKept(t *testing.T) {
 	c := newClient(t, newServer(t))
 	run := filepath.Join(c.dir, "wandb", "run-20260301_120000-r1")

@@ -16,7 +16,7 @@ type Trial struct {
 	Key    string // names the trial in the server's paths; whoever knows it can report for the trial
 	Sweep  string // an id
 	Config string // the file with what Config returns
-	Dir    string // where the client puts its folder
+	Dir    string // where the client puts its directory
 	Report string // the report file, where the metrics go
 	Params sweeps.Params
 	// Earlier returns the artifacts that earlier attempts of the trial left on this machine; empty for none.

@@ -40,7 +40,7 @@ func (q query) list(variable string) (list []query) {
 	return list
 }
 
-// answerQuery answers the client's queries before, during and after a run. The client goes on if a
+// answerQuery answers the client's queries before, during and after a run. The client continues if a
 // query is refused.
 func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 	var q struct {

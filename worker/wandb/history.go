@@ -19,7 +19,7 @@ import (
 type trial struct {
 	mu      sync.Mutex
 	report  string        // the file; empty when the trial has ended
-	dir     string        // has the client's folder
+	dir     string        // has the client's directory
 	earlier func() string // returns the artifacts of the trial's earlier attempts; may be nil
 	params  sweeps.Params
 	given   bool // W&B's agent has received the parameters; see agent.go

@@ -12,9 +12,9 @@ import (
 	"swath/trainer/protocol"
 )
 
-// resumed returns the run that the client goes on with, as W&B's server would describe it; nil for none. The
+// resumed returns the run that the client resumes, as W&B's server would describe it; nil for none. The
 // client asks for it if the script calls wandb.init with resume="allow". In a sweep, the client ignores the id that the
-// script gives to the run. So the runs of a trial count as one, as with W&B's agent: the next run goes on after the
+// script gives to the run. So the runs of a trial count as one, as with W&B's agent: the next run continues after the
 // last step of the trial, or of the trial's earlier attempts on this machine.
 func (t *trial) resumed(run string) any {
 	if t == nil {
@@ -45,7 +45,7 @@ func (t *trial) resumed(run string) any {
 	}
 }
 
-// lastReported returns the highest step of a report file, or -1. An attempt that goes on from a checkpoint begins with
+// lastReported returns the highest step of a report file, or -1. An attempt that resumes from a checkpoint begins with
 // the report up to there.
 func lastReported(file string) int64 {
 	last := int64(-1)

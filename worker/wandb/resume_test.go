@@ -16,7 +16,7 @@ func (c *client) start() any {
 	return run["historyLineCount"]
 }
 
-// A run that the script resumes goes on after the trial's last step.
+// A run that the script resumes continues after the trial's last step.
 func TestRunIsResumed(t *testing.T) {
 	s := newServer(t)
 	c := newClient(t, s)

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// keepSaved receives a file of a run. The run's folder lies in the trial's artifacts, and has the file already. But
+// keepSaved receives a file of a run. The run's directory lies in the trial's artifacts, and has the file already. But
 // what a script saves with wandb.save is only a link there, perhaps to a file that is gone after the trial.
 func (t *trial) keepSaved(w http.ResponseWriter, r *http.Request) {
 	file := r.PathValue("file")
@@ -27,7 +27,7 @@ func (t *trial) keepSaved(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body) // the content is not needed
 }
 
-// saved returns a file that a run of the trial has saved, or left in its folder; empty for none. A later run counts more
+// saved returns a file that a run of the trial has saved, or left in its directory; empty for none. A later run counts more
 // than an earlier one, and this attempt more than the others.
 func (t *trial) saved(file string) string {
 	if !filepath.IsLocal(file) {

@@ -202,7 +202,7 @@ func TestStoppedTrialIsTold(t *testing.T) {
 	}
 }
 
-// The processes of a killed agent go on, and report to the next one.
+// The processes of a killed agent keep running, and report to the next one.
 func TestNextServerIsFound(t *testing.T) {
 	s := newServer(t)
 	c := newClient(t, s)
@@ -237,7 +237,7 @@ func TestUsersChoiceStays(t *testing.T) {
 	if err != nil || len(env) != 1 || env[0] != "WANDB_SWEEP_PARAM_PATH=config.yaml" {
 		t.Errorf("with a mode of the user's the trial gets %q, %v", env, err)
 	}
-	// A user with an account goes on seeing the runs there.
+	// A user with an account still sees the runs there.
 	keys := filepath.Join(t.TempDir(), "keys")
 	if err := os.WriteFile(keys, []byte("machine api.wandb.ai\n  login user\n  password key\n"), 0o600); err != nil {
 		t.Fatal(err)

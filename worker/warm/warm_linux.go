@@ -52,11 +52,11 @@ type template struct {
 	refused string        // why trials cannot be forked; empty if they can
 	remark  string        // which imports were left out
 	forks   atomic.Int64  // how many trials were forked
-	idle    bool          // it ended by itself after the trial for which it was started; set before gone
+	idle    bool          // it exited on its own after the trial for which it was started; set before gone
 }
 
 // Start starts a process like [os.StartProcess]: as a fork of the program's template if possible, or else plainly. how
-// says which, and why, for people. Start does not wait for a template any more when hurry is closed.
+// is a human-readable description of which, and why. Start does not wait for a template any more when hurry is closed.
 func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <-chan struct{}) (p *os.Process, how string, err error) {
 	why := "the command is not a Python interpreter with a script"
 	if options, program := script(path, argv); program > 0 {
@@ -116,7 +116,7 @@ func (t *Templates) fork(path string, argv []string, options, program int, attr 
 	return p, why
 }
 
-// Close ends the templates, also those that are still importing. Trials go on.
+// Close ends the templates, including those that are still importing. Trials keep running.
 func (t *Templates) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -330,7 +330,7 @@ func adoptOrphans() (stop func()) {
 		if adopting.n > 0 {
 			on = 1
 		}
-		_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, on, 0, 0, 0) // without it the fork ends by itself
+		_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, on, 0, 0, 0) // without it the fork exits on its own
 	}
 	add(1)
 	return func() { add(-1) }

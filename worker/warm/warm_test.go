@@ -39,7 +39,7 @@ func python(t *testing.T) string {
 // result is what a process leaves.
 type result struct{ Stdout, Stderr, End string }
 
-// place is a folder with a program, and what its processes get.
+// place is a directory with a program, and what its processes get.
 type place struct {
 	dir  string
 	argv []string
@@ -96,7 +96,7 @@ func plainly(path string, argv []string, attr *os.ProcAttr) (*os.Process, string
 	return p, "", err
 }
 
-// program writes files into a folder; the first one is the program.
+// program writes files into a directory; the first one is the program.
 func program(t *testing.T, text string, args ...string) place {
 	t.Helper()
 	dir := t.TempDir()
@@ -191,7 +191,7 @@ func TestSameAsPlain(t *testing.T) {
 
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-// installed adds a folder of installed packages to a program's search path.
+// installed adds a directory of installed packages to a program's search path.
 func (p place) installed() place {
 	p.env = append(p.env, "PYTHONPATH="+filepath.Join(p.dir, "site-packages"))
 	return p
@@ -399,7 +399,7 @@ func TestImportsOnce(t *testing.T) {
 	}
 }
 
-// TestLibraries runs small trainings with the usual libraries, if they are installed. Forks must print the same digits.
+// TestLibraries runs small training runs with the usual libraries, if they are installed. Forks must print the same digits.
 func TestLibraries(t *testing.T) {
 	for name, text := range map[string]string{
 		"torch": `import torch
@@ -473,7 +473,7 @@ func TestCallerDies(t *testing.T) {
 			t.Fatal(err)
 		}
 		caller := exec.Command(os.Args[0], "-test.run=^TestCallerDies$")
-		caller.Env = append(os.Environ(), callerPlace+"="+p.dir, "TMPDIR="+t.TempDir()) // it cannot remove its folders
+		caller.Env = append(os.Environ(), callerPlace+"="+p.dir, "TMPDIR="+t.TempDir()) // it cannot remove its directories
 		if err := caller.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -501,7 +501,7 @@ func TestCallerDies(t *testing.T) {
 	}
 }
 
-// left reports whether a process works in a folder.
+// left reports whether a process works in a directory.
 func left(t *testing.T, dir string) bool {
 	t.Helper()
 	links, err := filepath.Glob("/proc/[0-9]*/cwd")

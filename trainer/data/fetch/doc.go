@@ -1,4 +1,4 @@
-// Package fetch downloads the public data sets that package data reads.
+// Package fetch downloads the public datasets that package data reads.
 //
 // # Vocabulary
 //

@@ -88,7 +88,7 @@ func (d *download) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		// publish has synced the part, so an error of Close would be no news.
+		// publish has synced the part, so an error from Close would add no information.
 		_ = d.part.Close()
 	}()
 	if err := d.transfer(ctx); err != nil {

@@ -16,7 +16,7 @@ import (
 
 // Options says how to fetch a set. The zero value downloads the published files from their authors.
 type Options struct {
-	// URL is another address to download from. If it ends in a slash, or the set has several files, it is a folder
+	// URL is another address to download from. If it ends in a slash, or the set has several files, it is a directory
 	// with the published file names. Otherwise it is the address of the set's only file.
 	URL string
 	// SHA256 is a checksum, in hexadecimal, that replaces the published one. It works only for sets of one file.
@@ -25,7 +25,7 @@ type Options struct {
 	// includes bytes from earlier calls. total is -1 if it is unknown. Progress is called in the goroutine of Fetch,
 	// several times for each megabyte.
 	Progress func(done, total int64)
-	// Space returns how many bytes may still be written to the disk of a folder, and the disk's size. It serves to
+	// Space returns how many bytes may still be written to the disk of a directory, and the disk's size. It serves to
 	// reject a download that will not fit before it begins. Nil means that the space is unknown.
 	Space func(dir string) (free, total int64, known bool)
 	// Client makes the requests. Nil means a client without a time limit for the whole download.
@@ -38,13 +38,13 @@ type Options struct {
 
 // Result says what Fetch found and downloaded.
 type Result struct {
-	Path       string // the file, or the folder if there are several
+	Path       string // the file, or the directory if there are several
 	Bytes      int64  // size of the set's files
 	Downloaded int64  // bytes that this call received over the network; 0 if all files were there
 	Resumed    int64  // bytes from an earlier, interrupted call
 }
 
-// Fetch downloads the files of a set into the data folder dir, and verifies them. It creates dir if necessary.
+// Fetch downloads the files of a set into the data directory dir, and verifies them. It creates dir if necessary.
 //
 // Files with the right checksum are kept without a request. A file with other contents under the final name is never
 // changed; Fetch returns an error that says so. When ctx ends, the received bytes are kept for the next call.

@@ -9,8 +9,8 @@ import (
 // source says where to download a set.
 type source struct {
 	set    string
-	folder string // below the data folder; "" for the data folder itself
-	base   string // URL of the folder that holds the files; ends in a slash
+	folder string // relative to the data directory; "" for the data directory itself
+	base   string // URL of the directory that holds the files; ends in a slash
 	files  []file
 }
 
@@ -98,7 +98,7 @@ func (s source) mirrored(at, sum string) (source, error) {
 	return s, nil
 }
 
-// url returns the address of a file of the set. base is the folder of the files; for a set of one file it may be
+// url returns the address of a file of the set. base is the directory of the files; for a set of one file it may be
 // the file's own address.
 func (s source) url(f file) string {
 	if len(s.files) == 1 && !strings.HasSuffix(s.base, "/") {

@@ -1,4 +1,4 @@
-// Package devicetest opens a device for tests, and compares its results with the processor's.
+// Package devicetest opens a device for tests, and compares its results with the CPU's.
 package devicetest
 
 import (
@@ -25,7 +25,7 @@ func Asked(t *testing.T) {
 	}
 }
 
-// Open opens the device that [Required] names. With OpenCL a processor can stand in for a GPU: Debian's
+// Open opens the device that [Required] names. With OpenCL a CPU can stand in for a GPU: Debian's
 // pocl-opencl-icd does that.
 func Open(t *testing.T) *device.Device {
 	t.Helper()
@@ -52,7 +52,7 @@ type Net struct {
 	Results []*nn.Tensor
 }
 
-// Compare builds the same net for the processor and for the device, runs a few steps of both on the same
+// Compare builds the same net for the CPU and for the device, runs a few steps of both on the same
 // inputs, and compares loss, results and gradients. fill fills the inputs of a step.
 func Compare(t *testing.T, d nn.Device, build func(n *nn.Net) Net, fill func(p *nn.Program, step int)) {
 	t.Helper()

@@ -127,7 +127,7 @@ func openCUDA() (driver, error) {
 
 func (c *cuda) about() wire.Device {
 	name, memory := make([]byte, 256), uintptr(0)
-	// Errors are ignored: a name or size that the driver does not know stays empty, and only people read them.
+	// Errors are ignored: a name or size that the driver does not report stays empty, and both are only for display.
 	c.DeviceGetName(&name[0], int32(len(name)), c.device)
 	c.DeviceTotalMem(&memory, c.device)
 	text, _, _ := strings.Cut(string(name), "\x00")

@@ -20,7 +20,7 @@ func Source() string {
 	var s strings.Builder
 	names, err := files.ReadDir(".")
 	if err != nil {
-		panic(err) // the folder is embedded
+		panic(err) // the directory is embedded
 	}
 	for _, header := range []bool{true, false} {
 		for _, f := range names {

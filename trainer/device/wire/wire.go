@@ -11,7 +11,7 @@ const Shared = 3
 // Verb is what a command asks for.
 type Verb uint8
 
-// The verbs. The fields of a command say which verbs read them.
+// The opcodes. Each field of a command documents which opcodes read it.
 const (
 	Open     Verb = iota + 1 // open a device and compile the kernels
 	Allocate                 // make a buffer, of zeros
@@ -24,7 +24,7 @@ const (
 	Finish                   // wait until all earlier commands are done
 )
 
-// Answered reports whether a command of this verb has an answer.
+// Answered reports whether a command with this opcode has a response.
 func (v Verb) Answered() bool { return v == Open || v == Allocate || v == Recorded || v == Finish }
 
 // Command is a request to the helper.
@@ -57,7 +57,7 @@ type Device struct {
 	API    string // "cuda" or "opencl"
 	Name   string
 	Memory int64 // in bytes
-	GPU    bool  // false for a processor that OpenCL can use, too
+	GPU    bool  // false for a CPU that OpenCL can use, too
 	// Precisions lists the formats beside float32 that it multiplies matrices in: tf32, bf16. Each has a kernel, such as product_tf32.
 	Precisions []string
 }

@@ -17,7 +17,7 @@ const (
 	xfeatureTileData = 18
 )
 
-// How products in bf16 are made; variables, since tests imitate the processor.
+// How bf16 products are computed. These are variables because tests emulate the CPU.
 var (
 	// lacksBF16 says why products of a kernel set cannot be in bf16, and changes nothing.
 	lacksBF16 = func(s *set) error {
@@ -38,7 +38,7 @@ var (
 	}
 )
 
-// lacksAMX returns an error if the processor or the operating system has no AMX.
+// lacksAMX returns an error if the CPU or the operating system has no AMX.
 var lacksAMX = sync.OnceValue(func() error {
 	if x := &cpu.X86; !x.HasAMXTile || !x.HasAMXBF16 || !x.HasAVX512BF16 {
 		return errNoBF16

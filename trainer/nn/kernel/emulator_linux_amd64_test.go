@@ -17,9 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A machine without AMX tests the products in bf16, too. The tests run in a process of their own. Where it meets an
-// instruction that the processor does not know, it stops; this process does what the instruction should, and has it
-// go on behind it.
+// The bf16 products are tested even on machines without AMX. The tests run in a separate process, which stops at each instruction that the
+// CPU does not support. This process emulates the instruction and resumes the test process after it.
 
 func init() {
 	if emulated {
@@ -200,7 +199,7 @@ func (e *emulator) copyTile(t *tileState, i instruction, regs *syscall.PtraceReg
 }
 
 // convert is VCVTNE2PS2BF16, for the registers Z16 to Z31. Where they are in the state that ptrace shows is the same
-// for all processors that lack the instruction.
+// for all CPUs that lack the instruction.
 func convert(tid int, i instruction) error {
 	if cpu.X86.HasAVX512BF16 || i.reg < 16 || i.rm < 16 || i.v < 16 {
 		return errors.New("the processor has the instruction, or the registers are others than Z16 to Z31")

@@ -92,7 +92,7 @@ var (
 )
 
 // share calls work once on this goroutine, and at most once on each of several others, whose number is helpers. It returns
-// when all calls that have begun are done. The processor of a helper may be busy with something else, so that the helper
+// when all calls that have begun are done. The CPU of a helper may be busy with something else, so that the helper
 // comes when nothing is left to begin. share does not wait for such a helper.
 func share(helpers int, work func()) {
 	j := &job{work: work, last: make(chan struct{}, 1)}
@@ -152,7 +152,7 @@ func (j *job) join() {
 const spins = 64
 
 // nextJob spins until a job other than done is offered. It returns nil when it runs out of patience. It does not spin
-// if as many helpers wait as there are processors, because others need them.
+// if as many helpers wait as there are CPUs, because others need them.
 func nextJob(done *job) *job {
 	if waiting.Add(1) < int64(runtime.GOMAXPROCS(0)) {
 		for start := time.Now(); time.Since(start) < spinTime; {

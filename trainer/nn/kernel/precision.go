@@ -22,7 +22,7 @@ const bf16Work = 1 << 18
 // inBF16 reports whether the product is computed in bf16 while the precision is [BF16].
 func (p *product) inBF16() bool { return p.alpha == 1 && p.m*p.n*p.k >= bf16Work }
 
-// errNoBF16 is the error on processors that do not compute products in bf16.
+// errNoBF16 is the error on CPUs that do not compute products in bf16.
 var errNoBF16 = errors.New("the CPU has no AMX (Intel Xeons have it since 2023)")
 
 // LacksBF16 returns nil if this machine computes products in bf16 with the kernel set in use, and otherwise says why it

@@ -12,7 +12,7 @@ type tileState struct {
 	x           [8][16][16]uint32 // what a tile has beyond its size is 0
 }
 
-// errUndefined is what a processor answers with an exception.
+// errUndefined stands for the cases in which a CPU raises an exception.
 var errUndefined = errors.New("the tiles' sizes do not allow the instruction")
 
 // configure is LDTILECFG.

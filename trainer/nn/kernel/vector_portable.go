@@ -311,7 +311,7 @@ func squaresPortable(x []float32, mean float32) float64 {
 	return (s0 + s1) + (s2 + s3)
 }
 
-// A conversion rounds each product before it is added. Without it Go may fuse both operations on some processors, which
+// A conversion rounds each product before it is added. Without it Go may fuse both operations on some CPUs, which
 // rounds differently.
 
 func normalizePortable(y, x, gamma, beta []float32, mean, rstd float32) {

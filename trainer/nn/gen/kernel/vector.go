@@ -104,7 +104,7 @@ const (
 	log2e       = 1.44269504088896341
 	ln2Hi       = 0.693359375
 	ln2Lo       = -2.12194440e-4
-	expMax      = 89 // rounds to +Inf by itself
+	expMax      = 89 // rounds to +Inf without special handling
 	expMin      = -104
 	tanhSmall   = 0.625
 	phiC        = 0.24
