@@ -4,9 +4,11 @@ import (
 	"go/scanner"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -35,24 +37,16 @@ var nonstandardTerms = map[string]string{
 // releasedTerms matches released names, and texts that released versions wrote and that are still read.
 var releasedTerms = regexp.MustCompile(`folder:|--people\b|^folder 1\n$|^in doubt$|best trial: in doubt`)
 
-// TestMessagesUseStandardTerms checks the string literals of the product. A literal without a space is a name, and is not checked.
-func TestMessagesUseStandardTerms(t *testing.T) {
-	patterns := map[*regexp.Regexp]string{}
-	var all []string
-	for word, standard := range nonstandardTerms {
-		patterns[regexp.MustCompile(`(?i)\b(?:`+word+`)\b`)] = standard
-		all = append(all, word)
-	}
-	anyTerm := regexp.MustCompile(`\b(?:` + strings.Join(all, "|") + `)\b`)
-
-	checked := 0
+// forEachToken calls visit for each string literal and comment of the Go files that are not generated.
+func forEachToken(t *testing.T, visit func(at token.Position, kind token.Token, literal string)) {
+	t.Helper()
 	err := filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case e.IsDir() && (path == "test" || e.Name() == "testdata" || e.Name() == "node_modules" || path != "." && e.Name()[0] == '.'):
+		case e.IsDir() && (e.Name() == "testdata" || e.Name() == "node_modules" || path != "." && e.Name()[0] == '.'):
 			return filepath.SkipDir
-		case !strings.HasSuffix(path, ".go"), strings.HasSuffix(path, "_test.go"), strings.HasSuffix(path, ".pb.go"):
+		case !strings.HasSuffix(path, ".go"), strings.HasSuffix(path, ".pb.go"):
 			return nil
 		}
 		source, err := os.ReadFile(path)
@@ -61,28 +55,66 @@ func TestMessagesUseStandardTerms(t *testing.T) {
 		}
 		file := token.NewFileSet().AddFile(path, -1, len(source))
 		var s scanner.Scanner
-		s.Init(file, source, nil, 0)
+		s.Init(file, source, nil, scanner.ScanComments)
 		for pos, kind, literal := s.Scan(); kind != token.EOF; pos, kind, literal = s.Scan() {
-			if kind != token.STRING || !strings.Contains(literal, " ") {
-				continue
-			}
-			text, err := strconv.Unquote(literal)
-			if err != nil {
-				return err
-			}
-			checked++
-			text = strings.ToLower(strings.Join(strings.Fields(releasedTerms.ReplaceAllString(text, "")), " "))
-			for _, word := range anyTerm.FindAllString(text, -1) {
-				for pattern, standard := range patterns {
-					if pattern.MatchString(word) {
-						t.Errorf("%s: write %s instead of %q", file.Position(pos), standard, word)
-					}
-				}
+			if kind == token.STRING || kind == token.COMMENT {
+				visit(file.Position(pos), kind, literal)
 			}
 		}
 		return nil
 	})
-	if err != nil || checked < 1000 {
-		t.Fatalf("checked %d literals: %v", checked, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+var anyNonstandardTerm = regexp.MustCompile(`\b(?:` + strings.Join(slices.Sorted(maps.Keys(nonstandardTerms)), "|") + `)\b`)
+
+// checkTerms reports the nonstandard terms of a text.
+func checkTerms(t *testing.T, at token.Position, text string) {
+	t.Helper()
+	text = strings.ToLower(strings.Join(strings.Fields(releasedTerms.ReplaceAllString(text, "")), " "))
+	for _, word := range anyNonstandardTerm.FindAllString(text, -1) {
+		for pattern, standard := range nonstandardTerms {
+			if regexp.MustCompile(`^(?:` + pattern + `)$`).MatchString(word) {
+				t.Errorf("%s: write %s instead of %q", at, standard, word)
+			}
+		}
+	}
+}
+
+// TestMessagesUseStandardTerms checks the string literals of the product. A literal without a space is a name, and is not checked.
+func TestMessagesUseStandardTerms(t *testing.T) {
+	checked := 0
+	forEachToken(t, func(at token.Position, kind token.Token, literal string) {
+		if kind != token.STRING || !strings.Contains(literal, " ") || strings.HasPrefix(at.Filename, "test/") || strings.HasSuffix(at.Filename, "_test.go") {
+			return
+		}
+		text, err := strconv.Unquote(literal)
+		if err != nil {
+			t.Fatalf("%s: %v", at, err)
+		}
+		checked++
+		checkTerms(t, at, text)
+	})
+	if checked < 1000 {
+		t.Fatalf("checked only %d literals", checked)
+	}
+}
+
+// quotedInComment matches what a comment cites: quoted text, code, a link to an identifier, and the identifier that a doc comment starts with.
+var quotedInComment = regexp.MustCompile("\"[^\"]*\"|`[^`]*`|\\[[\\w.*]+\\]|\\w\\.[A-Z]\\w*|^// \\w+ (?:is|are|has|returns|reports|names)\\b")
+
+// TestCommentsUseStandardTerms checks the comments of the product and of its tests.
+func TestCommentsUseStandardTerms(t *testing.T) {
+	checked := 0
+	forEachToken(t, func(at token.Position, kind token.Token, literal string) {
+		if kind == token.COMMENT {
+			checked++
+			checkTerms(t, at, quotedInComment.ReplaceAllString(literal, ""))
+		}
+	})
+	if checked < 1000 {
+		t.Fatalf("checked only %d comments", checked)
 	}
 }
