@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"strconv"
-	"strings"
 )
 
 // WholeFolder is the name with which the worker announces the whole checkpoint directory, for a program that names no checkpoint.
@@ -115,29 +114,6 @@ func parseWorkers(fields map[string]json.RawMessage, key string) (metrics map[st
 		return nil // a number is a metric with the name of the key
 	}
 	return metrics
-}
-
-// LastValue returns the last value of a metric in a report's lines; false if they have none.
-func LastValue(lines []byte, metric string) (value float64, ok bool) {
-	quoted := appendString(nil, metric[strings.LastIndexByte(metric, '.')+1:])[1:] // the metric may be in a nested object
-	count := counter{}
-	for len(lines) > 0 {
-		line, rest, _ := bytes.Cut(lines, []byte{'\n'})
-		lines = rest
-		if !bytes.Contains(line, quoted) {
-			continue
-		}
-		record, err := parseRecord(bytes.TrimSpace(line), &count)
-		if err != nil {
-			continue
-		}
-		for _, p := range record.Points {
-			if p.Metric == metric {
-				value, ok = p.Value, true
-			}
-		}
-	}
-	return value, ok
 }
 
 // Checkpoint reports that an entry of the checkpoint directory is complete: the state of the

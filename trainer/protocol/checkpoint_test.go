@@ -48,12 +48,6 @@ func TestCheckpointLinesAreNoPoints(t *testing.T) {
 			t.Errorf("line %d: %+v, %v", i+1, rec, err)
 		}
 	}
-	if v, ok := protocol.LastValue([]byte(text), "loss"); v != 2 || !ok {
-		t.Errorf("last loss %v, %v", v, ok)
-	}
-	if _, ok := protocol.LastValue([]byte(text), "accuracy"); ok {
-		t.Error("found a metric that is not there")
-	}
 }
 
 // The worker's line for the whole directory may come just behind the program's own line, and must not hide it.

@@ -117,7 +117,7 @@
 //
 // If a script writes to the directory without naming a checkpoint, the worker names the whole directory, as `"."`. The next
 // attempt then finds all of its entries. The final checkpoint of a finished trial is the whole directory too, if the script has
-// saved anything there besides its numbered checkpoints.
+// saved anything there besides its numbered checkpoints. A checkpoint without a `step` gets the step of the objective's last value.
 //
 // Within a checkpoint, a symbolic link to a file in the checkpoint directory is stored as that file. Other links are stored as links.
 //

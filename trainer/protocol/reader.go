@@ -103,5 +103,8 @@ func (r *Reader) Position() Position {
 	}
 }
 
+// Offset returns the offset behind the line that Next returned last.
+func (r *Reader) Offset() int64 { return r.lines.offset }
+
 // Close closes the file.
 func (r *Reader) Close() error { return r.lines.Close() }

@@ -5,9 +5,11 @@ import (
 	"io"
 	"os"
 	"slices"
+	"time"
 
 	"swath/scrape"
 	"swath/sweeps"
+	"swath/trainer/protocol"
 )
 
 // Moment is when a trainer announced a checkpoint, as offsets in its report and its standard
@@ -22,6 +24,8 @@ type Moment struct {
 	// ErrorsBefore and ErrorsBy are the offsets in standard error.
 	ErrorsBefore int64 `json:"sure_err,omitempty"`
 	ErrorsBy     int64 `json:"most_err,omitempty"`
+	// Finished says that the script has finished, so that its last line counts even if it is a progress bar or has no newline.
+	Finished bool `json:"finished,omitempty"`
 }
 
 // Printed returns the points that the attempt in a directory printed before a moment, without
@@ -45,29 +49,71 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (point
 		}
 		t.register(rec)
 	}
+	err = t.eachPrinted(before, func(p Placed, sure bool) {
+		if p.Anew {
+			points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
+		}
+		t.join(&p) // for the step; the next attempt repeats the cut when it reads the report
+		if sure || p.Step <= before.Step {
+			points = append(points, p)
+		}
+	})
+	return points, err
+}
+
+// eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
+func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error {
 	for i, offsets := range [][2]int64{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
+		if before.Finished {
+			t.printed[i].Until(offsets[1])
+		}
 		for {
 			line, err := t.printed[i].Next()
 			if err != nil && !errors.Is(err, io.EOF) {
-				return nil, err
+				return err
 			}
 			at := t.printed[i].Position().Offset
 			if err != nil || at > offsets[1] {
 				break
 			}
 			for _, p := range line {
-				if p.Anew {
-					points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
-				}
-				own := Placed{p, t.printed[i].Place(p)}
-				t.join(&own) // for the step; the next attempt repeats the cut when it reads the report
-				if at <= offsets[0] || own.Step <= before.Step {
-					points = append(points, own)
-				}
+				visit(Placed{p, t.printed[i].Place(p)}, at <= offsets[0])
 			}
 		}
 	}
-	return points, t.curves.err
+	return t.curves.err
+}
+
+// CurveAt returns a metric's curve as it was at a checkpoint, including the inherited part, whichever source the metric has. Later
+// lines of the report count if they have the checkpoint's step, or if a logger recorded them by the time at which it was written.
+func CurveAt(attemptDir string, rules []sweeps.MetricRule, metric string, then Moment, written time.Time) ([]Placed, error) {
+	t, err := OpenTail(attemptDir, rules, Position{})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = t.Close() }() // opened for reading
+	t.curves.history = map[string][]Placed{}
+	for {
+		rec, err := t.report.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		if t.report.Offset() > then.Report {
+			rec.Points = slices.DeleteFunc(rec.Points, func(p protocol.Point) bool {
+				return p.Step != then.Step && (!rec.Logged || p.Time.IsZero() || p.Time.After(written))
+			})
+		}
+		t.register(rec)
+	}
+	err = t.eachPrinted(then, func(p Placed, sure bool) {
+		if p.Metric == metric && (sure || p.Step <= then.Step) {
+			t.splice([]protocol.Point{p.Point}, func(protocol.Point) protocol.Place { return p.Place })
+		}
+	})
+	return t.curves.history[metric], err
 }
 
 // ReadOutput reads the metrics from the printed output of an attempt. lines has the line of each

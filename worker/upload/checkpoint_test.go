@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"swath/internal/fileio"
 	"swath/proto/wire"
@@ -67,5 +68,53 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 	want = began + "{\"checkpoint\":\"b\"}\n{\"printed\":{\"loss\":1},\"step\":1}\n{\"printed\":{\"loss\":2},\"step\":2}\n{\"checkpoint\":\"c\"}\n"
 	if got := look(next); got != want {
 		t.Errorf("of its own: %q, want %q", got, want)
+	}
+}
+
+func TestCheckpointHasTheStepAndValueOfTheObjective(t *testing.T) {
+	for _, c := range []struct {
+		name, printed string
+		report        []string
+		step          int64
+		value         float64
+	}{
+		{"printed", "epoch=9 loss=0.4\nepoch=10 loss=0.5\n", nil, 10, 0.5},
+		{"printed without a newline", "epoch=9 loss=0.4\nepoch=10 loss=0.5", nil, 10, 0.5},
+		{"validation before training", "Epoch 3 val loss: 0.5\nEpoch 4 train loss: 0.1\n", nil, 3, 0.5},
+		{"logged under a similar name", "", []string{`{"logged":{"val/loss":0.5},"step":320}`}, 320, 0.5},
+		{"named without a step", "", []string{`{"step":10,"loss":0.5}`, `{"checkpoint":"model"}`, `{"step":11,"loss":0.3}`}, 10, 0.5},
+		{"named before its value", "", []string{`{"step":9,"loss":0.4}`, `{"checkpoint":"model","step":10}`, `{"step":10,"loss":0.5}`}, 10, 0.5},
+	} {
+		f := newFixture(t)
+		f.task.Metrics = []sweeps.MetricRule{{Name: "loss"}}
+		at := f.attempt(0, 1)
+		at.Begin()
+		f.setAge(f.write(at.CheckpointDir, "model", "weights"), time.Minute)
+		f.write(at.Dir, wire.Stdout, c.printed)
+		for _, line := range c.report {
+			f.report(at, line)
+		}
+		f.end(at, sweeps.ClassOK)
+		if got := f.lastCheckpoint(); got.Step != c.step || got.Value != c.value {
+			t.Errorf("%s: step %d and value %g, want %d and %g", c.name, got.Step, got.Value, c.step, c.value)
+		}
+	}
+}
+
+// A coordinator would ignore the newer checkpoint.
+func TestCheckpointStepsNeverGoBack(t *testing.T) {
+	f := newFixture(t)
+	at := f.attempt(0, 1)
+	at.Begin()
+	for _, step := range []string{"5", "1"} { // the next fold
+		f.write(at.CheckpointDir, "model", "weights "+step)
+		f.report(at, `{"step":`+step+`,"loss":`+step+`}`)
+		f.report(at, `{"checkpoint":"model"}`)
+		f.uploadDue(at)
+		at = f.up.Attempt(at.Info) // another agent adopts it
+		at.Begin()
+	}
+	if got := f.lastCheckpoint(); got.Step != 5 || got.Value != 1 {
+		t.Errorf("step %d and value %g, want 5 and 1", got.Step, got.Value)
 	}
 }

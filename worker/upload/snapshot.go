@@ -107,14 +107,24 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 	if s.lines, err = at.linesUpTo(last.At); err != nil {
 		return nil, err
 	}
+	objective, has, err := at.objectiveAt(last.At, l.written)
+	if err != nil {
+		return nil, err
+	}
+	if last.At.Step == unstepped {
+		if has {
+			last.Step = objective.Step
+		}
+		last.Step = at.monotonic(last.Step)
+	}
 	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: math.NaN()}
 	if overwritten { // its value belongs to weights that are gone
 		if s.lines, err = at.linesUntilNow(last); err != nil {
 			return nil, err
 		}
 	} else {
-		if value, has := protocol.LastValue(s.lines, at.Task.Objective); has && at.Task.Retention.Best > 0 {
-			s.ckpt.Value = value
+		if has {
+			s.ckpt.Value = objective.Value
 		}
 		s.lines = at.withLateLogs(s.lines, last.At)
 	}
@@ -125,6 +135,31 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
 	s.ckpt.Tentative = overwritten || !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
 	return s, nil
+}
+
+// objectiveAt returns the last value of the objective at a checkpoint, whose newest file was written at a time.
+func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (last exec.Placed, has bool, err error) {
+	if at.Task.Objective == "" {
+		return last, false, nil
+	}
+	curve, err := exec.CurveAt(at.Dir, at.Task.Metrics, at.Task.Objective, then, written)
+	if len(curve) == 0 {
+		return last, false, err
+	}
+	return curve[len(curve)-1], true, err
+}
+
+// monotonic returns the step for a checkpoint that was announced without one. Coordinators ignore a checkpoint with a lower step than
+// the attempt's previous one, so the result never goes back, even if the script's steps do.
+func (at *Attempt) monotonic(step int64) int64 {
+	s := &at.saving
+	if step > s.step {
+		s.step = step
+		if err := fileio.ReplaceJSON(filepath.Join(at.Dir, stepFile), s.step); err != nil {
+			at.Log.Warn("cannot save the step of a checkpoint", "err", err)
+		}
+	}
+	return s.step
 }
 
 // freeze fixes the content of a running script's snapshot: it packs a copy if there is room, and computes the digest.
