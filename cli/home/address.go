@@ -50,6 +50,9 @@ func reach(addr, machine string) (string, error) {
 // runFile has the address of the home's coordinator if a `swath run` has it, which ends with its sweeps.
 func runFile(dir string) string { return filepath.Join(dir, "run.addr") }
 
+// stoppedFile has the time at which the home's coordinator was told to stop. It is removed when a coordinator starts.
+func stoppedFile(dir string) string { return filepath.Join(dir, "coordinator.stopped") }
+
 // pageFile has the address of the home's dashboard.
 func pageFile(dir string) string { return filepath.Join(dir, "page.addr") }
 

@@ -43,6 +43,7 @@ const (
 	ToAdd                     // like ToTidy, and the home is created if there is none
 	ToEnd                     // like ToTidy, for a given sweep of the home, which may be ended
 	ToWork                    // if none runs, the home's files are read: this process may then run the given sweep itself
+	ToRun                     // like ToChange, but if none runs, this process goes on to start one
 )
 
 // Connect returns a client of the first of these that is there:
@@ -126,10 +127,13 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 	if !Exists(r.Home) {
 		return nil, nil
 	}
+	if to == ToWork || to == ToEnd || to == ToRun {
+		r.awaitRestart(ctx)
+	}
 	for began := time.Now(); ; {
 		c, err := alone(r.Home, to == ToTidy || to == ToAdd || to == ToEnd, sweep)
 		switch {
-		case err == nil && (to == ToChange || (to == ToEnd || to == ToWork) && !c.has(ctx, sweep)):
+		case err == nil && (to == ToChange || to == ToRun || (to == ToEnd || to == ToWork) && !c.has(ctx, sweep)):
 			c.Close()
 			return nil, nil
 		case err == nil:

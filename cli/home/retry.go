@@ -54,11 +54,26 @@ func (r Route) Retry(ctx context.Context, try func() (again bool)) {
 	}
 }
 
-// Crashed reports whether the home's coordinator left its address behind. If it is not running, it was killed, and its service
+// crashed reports whether the home's coordinator left its address behind. If it is not running, it was killed, and its service
 // manager may be restarting it. A `swath run` is never restarted.
-func (r Route) Crashed() bool {
+func (r Route) crashed() bool {
 	addr := Address(r.Home)
 	return addr != "" && readLine(runFile(r.Home)) != addr
+}
+
+// justStopped reports whether the home's coordinator was told to stop less than RestartWait ago, and has no successor yet.
+func (r Route) justStopped() bool {
+	stopped, err := time.Parse(time.RFC3339Nano, readLine(stoppedFile(r.Home)))
+	return err == nil && time.Since(stopped).Abs() < RestartWait && Address(r.Home) == ""
+}
+
+// MayRestart reports whether the home's coordinator, if it is not running, may be about to start again.
+func (r Route) MayRestart() bool { return r.crashed() || r.justStopped() }
+
+// awaitRestart waits while the home's coordinator may be restarting. A command that took over the home meanwhile would keep the
+// coordinator from starting, or would give up the trials that its workers still run.
+func (r Route) awaitRestart(ctx context.Context) {
+	r.Retry(ctx, func() bool { return r.justStopped() || r.crashed() && !InUse(r.Home) })
 }
 
 // silentError marks the errors that mean that no coordinator answered, as opposed to one that refused.
@@ -70,7 +85,7 @@ func (e silentError) Unwrap() error { return e.error }
 func (r Route) connectPatiently(ctx context.Context, connect func() (*Client, error)) (c *Client, err error) {
 	r.Retry(ctx, func() bool {
 		c, err = connect()
-		return errors.As(err, new(silentError)) && (r.Login() != "" || r.Crashed())
+		return errors.As(err, new(silentError)) && (r.Login() != "" || r.MayRestart())
 	})
 	return c, err
 }

@@ -110,3 +110,38 @@ func TestOnlySafeCallsAreRepeated(t *testing.T) {
 		}
 	}
 }
+
+// A command that would take over the home waits for a coordinator that was just stopped, and then uses its successor.
+func TestCommandsDoNotTakeOverDuringARestart(t *testing.T) {
+	defer func(d time.Duration) { RestartWait = d }(RestartWait)
+	RestartWait = time.Hour
+	opt := Options{Listen: "127.0.0.1:0", Lease: time.Minute, Log: slog.New(slog.DiscardHandler), ArtifactQuota: -1}
+	r := Route{Home: t.TempDir()}
+	s, err := Serve(r.Home, opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Say = func(string, ...any) { // the command has been waiting
+		if s, err = Serve(r.Home, opt); err != nil {
+			t.Fatal(err)
+		}
+	}
+	signalled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, to := range []Purpose{ToWork, ToEnd, ToRun} {
+		if err := s.Wait(signalled); err != nil {
+			t.Fatal(err)
+		}
+		c, err := r.OnHome(t.Context(), to, "s")
+		if err != nil || c == nil || c.Offline {
+			t.Fatalf("purpose %d: the client is %+v, and the error %v", to, c, err)
+		}
+		c.Close()
+	}
+	if err := s.Wait(signalled); err != nil {
+		t.Fatal(err)
+	}
+	if RestartWait = 0; r.MayRestart() {
+		t.Error("commands still wait when the time for a restart is over")
+	}
+}

@@ -179,6 +179,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	}
 	if err == nil {
 		err = writeLine(addressFile(dir), s.Addr, "write the coordinator's address")
+		_ = os.Remove(stoppedFile(dir))
 	}
 	if err == nil && s.dashboard != nil {
 		s.page = s.dashboard.Serve(s.Coordinator, ofPages)
@@ -237,7 +238,7 @@ func (s *Server) Client() (*Client, error) {
 func (s *Server) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
-		return s.Stop()
+		return s.stopForRestart()
 	case err := <-s.ended:
 		s.ended <- nil // Stop receives two results
 		stopErr := s.Stop()
@@ -300,4 +301,15 @@ func (s *Server) Stop() error {
 		}
 	}
 	return errors.Join(append(errs, s.stores.Close())...)
+}
+
+// stopForRestart is Stop for a coordinator that may be started again. It leaves a note, so that commands wait for that instead of
+// taking over the home. The wait begins anew once the files are closed, because stopping may take a while.
+func (s *Server) stopForRestart() error {
+	note := func() { _ = writeLine(stoppedFile(s.dir), time.Now().Format(time.RFC3339Nano), "") } // without it, commands only do not wait
+	if readLine(runFile(s.dir)) != s.Addr {
+		note()
+		defer note()
+	}
+	return s.Stop()
 }

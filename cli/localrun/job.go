@@ -83,7 +83,7 @@ var errTaken = errors.New("another swath process took the home")
 // coordinator that is ending, running waits until it has ended.
 func (a *Runner) running(ctx context.Context, j *Job) (*home.Client, error) {
 	for until := time.Now().Add(time.Minute); ; {
-		cl, err := a.Config.OnHome(ctx, home.ToChange)
+		cl, err := a.Config.OnHome(ctx, home.ToRun)
 		if j.target == nil || !errors.Is(err, sweeps.ErrUnavailable) || time.Now().After(until) {
 			return cl, err
 		}

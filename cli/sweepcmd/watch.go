@@ -106,7 +106,7 @@ func (a *commands) connectToWatch(ctx context.Context, sweep string) (cl *home.C
 		err = fmt.Errorf("%w: sweep %q has not ended, and no coordinator runs in %s\n"+
 			"hint: resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
 			sweeps.ErrUnavailable, st.Name, a.Config.Home, command.Quoted(st.Name))
-		return a.Config.Crashed()
+		return a.Config.MayRestart()
 	})
 	return cl, st, err
 }
