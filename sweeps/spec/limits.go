@@ -11,6 +11,7 @@ import (
 	"github.com/expr-lang/expr/parser"
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -120,9 +121,9 @@ func (d *decoder) metricConstraints(s *Spec, n *yaml.Node) {
 	for _, item := range itemsOf(n) {
 		mistakes := len(d.errs)
 		text, _ := d.text(item, "an item of metric_constraints")
-		at := strings.IndexAny(text, "<>")
+		at := strings.LastIndexAny(text, "<>") // a quoted name may have these signs
 		if at > 0 {
-			metric, rest := strings.TrimSpace(text[:at]), text[at+1:]
+			metric, rest := constrainedMetric(text[:at]), text[at+1:]
 			rest, closed := strings.CutPrefix(rest, "=")
 			if bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64); err == nil && metric != "" && bound-bound == 0 {
 				d.limit(s, placeOf(item), sweeps.Limits{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
@@ -136,3 +137,18 @@ func (d *decoder) metricConstraints(s *Spec, n *yaml.Node) {
 		d.downgrade(mistakes, "the constraint has no effect: ")
 	}
 }
+
+// constrainedMetric returns the metric on the left side of a constraint. That is its literal name, or metrics["NAME"] as in other
+// expressions. It is empty if the side has another comparison.
+func constrainedMetric(side string) string {
+	side = strings.TrimSpace(side)
+	if m := indexedMetric().FindStringSubmatch(side); m != nil {
+		return m[1] + m[2]
+	}
+	if strings.ContainsAny(side, "<>") {
+		return ""
+	}
+	return side
+}
+
+var indexedMetric = lazyregexp.New(`^metrics\[\s*(?:"([^"]*)"|'([^']*)')\s*\]$`)

@@ -17,6 +17,7 @@ func TestLimits(t *testing.T) {
 		{"constraints: ['metrics[\"val/loss\"] <= -0.5 and 4 > acc']", "val/loss <= -0.5, acc < 4"},
 		{"metrics: [size, {name: val.loss, pattern: 'v (.*)'}]\nconstraints: [size < 7, val.loss >= 0]", "size < 7, val.loss >= 0"},
 		{"metric_constraints: ['latency <= 100', val/loss >= 1e-3]", "latency <= 100, val/loss >= 0.001"},
+		{`metric_constraints: ['metrics["P99 TTFT"] <= 200', "metrics['a>b'] > 1"]`, "P99 TTFT <= 200, a>b > 1"},
 		{"metric_constraints: lr <= 2", "lr <= 2"}, // W&B means the metric
 		{"constraints: [val_size > 1, lr != 2]", ""},
 	} {
