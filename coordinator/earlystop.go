@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -19,16 +20,19 @@ type earlyStoppers map[sweeps.SweepID]*earlyStopper
 // earlyStopper applies a sweep's pruner and target to the points of its trials.
 type earlyStopper struct {
 	file     *spec.Spec
-	pruner   *search.Pruners     // nil if the sweep only has a target
-	attempts map[int64]seen      // by the index of the trial
-	reached  map[int64]string    // trials that reached the target, even if they violate the constraints
-	last     map[lastKey]float64 // the last values of constrained metrics
+	pruner   *search.Pruners        // nil if the sweep only has a target
+	others   []string               // the metrics that the pruner needs besides the objective
+	curves   map[int64]*judgedCurve // what the pruner has of each trial; see pruning.go
+	attempts map[int64]seen         // by the index of the trial
+	reached  map[int64]string       // trials that reached the target, even if they violate the constraints
+	last     map[lastKey]float64    // the last values of constrained metrics
 }
 
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
 	e := &earlyStopper{file: file, attempts: map[int64]seen{}, reached: map[int64]string{}, last: map[lastKey]float64{}}
 	if file.EarlyStop != nil {
-		e.pruner = search.NewPruners(file.EarlyStop)
+		criteria := file.Criteria()
+		e.pruner, e.others, e.curves = search.NewPruners(file.EarlyStop, criteria), criteria.Metrics(), map[int64]*judgedCurve{}
 	}
 	return e
 }
@@ -51,13 +55,16 @@ type lastKey struct {
 type seen struct {
 	attempt int
 	points  int64
+	values  int // of the objective in the attempt's series
 }
 
 // addEarlyStoppers creates the missing earlyStoppers of the batches' sweeps. It must run before their points are recorded.
-func (c *Coordinator) addEarlyStoppers(batches []Batch) {
+func (c *Coordinator) addEarlyStoppers(ctx context.Context, batches []Batch) {
 	for _, b := range batches {
 		if _, edited := c.edited.LoadAndDelete(b.Ref.Sweep); edited {
 			delete(c.earlyStoppers, b.Ref.Sweep)
+			// Its successor reads the decisions from the store, so wait for their commit. This fails only during a shutdown.
+			_ = c.inLoop(ctx, func(*dispatch.State) {})
 		}
 		if _, known := c.earlyStoppers[b.Ref.Sweep]; known {
 			continue
@@ -106,25 +113,16 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 		return nil, err
 	}
 	for _, t := range trials {
-		if t.Discarded() {
-			continue
-		}
-		points, err := c.earlyStopPoints(e, t.Latest())
-		if err != nil {
+		if err := c.restoreCurve(e, t); err != nil {
 			return nil, err
-		}
-		e.pruner.Begin(t.Index, l.spec.Entrant(t.Index, t.Params))
-		e.observe(t.Index, points)
-		if t.State.Terminal() {
-			e.end(t)
 		}
 	}
 	return e, nil
 }
 
-// earlyStopPoints reads an attempt's recorded points of the objective and of the constrained metrics.
+// earlyStopPoints reads an attempt's recorded points of the metrics that the pruner and the target depend on.
 func (c *Coordinator) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
-	metrics := []string{e.file.Objective.Name}
+	metrics := append([]string{e.file.Objective.Name}, e.others...)
 	for _, l := range e.limits() {
 		if !slices.Contains(metrics, l.Metric) {
 			metrics = append(metrics, l.Metric)
@@ -146,21 +144,24 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 			continue // a gap: nothing was recorded
 		}
 		for _, t := range c.trialEnds.take(b.Ref.Sweep) {
-			if t.Attempt >= e.attempts[t.Index].attempt {
-				e.end(t)
+			if e.pruner != nil && t.Attempt >= e.attempts[t.Index].attempt { // an edit may have removed the rule
+				c.endCurve(e, t)
 			}
 		}
 		known := e.attempts[b.Ref.Index]
 		if b.Ref.Attempt < known.attempt || b.Ref.Attempt == known.attempt && next[i] <= known.points {
 			continue
 		}
-		points, have := b.Points, next[i]
+		points, now := b.Points, seen{b.Ref.Attempt, next[i], 0}
 		if b.Ref.Attempt == known.attempt {
 			points = points[max(known.points-b.First, 0):]
-		} else { // its series may begin with points of the attempt before
+			now.values = known.values + e.countValues(points)
+		}
+		// The recorded series of an attempt may begin with points of the attempt before.
+		if b.Ref.Attempt != known.attempt || e.mayHaveCaughtUp(b.Ref, known.values, now.values) {
 			recorded, err := c.earlyStopPoints(e, b.Ref)
 			if err == nil {
-				err = c.beginAttempt(e, b.Ref.TrialKey)
+				err = c.beginAttempt(e, b, recorded)
 			}
 			if err != nil { // the next points try again
 				c.cfg.Log.Error("early stopping waits until the metrics can be read", "attempt", b.Ref, "err", err)
@@ -168,16 +169,16 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 			}
 			for k := range batches {
 				if batches[k].Ref == b.Ref {
-					have = max(have, next[k])
+					now.points = max(now.points, next[k])
 				}
 			}
-			points = recorded
+			points, now.values = recorded, e.countValues(recorded)
 		}
-		e.attempts[b.Ref.Index] = seen{b.Ref.Attempt, have}
-		stop, enough := e.observe(b.Ref.Index, points)
-		if stop != "" {
+		e.attempts[b.Ref.Index] = now
+		if stop := c.prune(e, b.Ref, points); stop != "" {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
+		enough := e.observe(b.Ref.Index, points)
 		if enough != "" {
 			c.enqueue(dispatch.TargetReached{Sweep: b.Ref.Sweep, Why: enough})
 		}
@@ -185,36 +186,24 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 	return stops
 }
 
-// beginAttempt forgets the values of a trial's earlier attempts.
-func (c *Coordinator) beginAttempt(e *earlyStopper, trial sweeps.TrialKey) error {
-	delete(e.reached, trial.Index)
+// beginAttempt prepares for all recorded points of a batch's attempt.
+func (c *Coordinator) beginAttempt(e *earlyStopper, b Batch, recorded []sweeps.Point) error {
+	delete(e.reached, b.Ref.Index)
 	for _, l := range e.limits() {
-		delete(e.last, lastKey{trial.Index, l.Metric})
+		delete(e.last, lastKey{b.Ref.Index, l.Metric})
 	}
 	if e.pruner == nil {
 		return nil
 	}
-	rows, err := c.store.Rows(trial.Sweep, []int64{trial.Index})
+	rows, err := c.store.Rows(b.Ref.Sweep, []int64{b.Ref.Index})
 	if err == nil && rows[0] != nil {
-		e.pruner.Begin(trial.Index, e.file.Entrant(trial.Index, rows[0].Params))
+		e.resumeCurve(rows[0], b, e.countValues(recorded))
 	}
 	return err
 }
 
-// end tells the pruner how a trial has ended.
-func (e *earlyStopper) end(t *sweeps.Trial) {
-	switch {
-	case e.pruner == nil: // an edit has removed the rule
-	case t.Discarded():
-		e.pruner.Drop(t.Index)
-	default:
-		e.pruner.End(t.Index, t.State == sweeps.TrialFinished && t.Outcome.OK())
-	}
-}
-
-// observe processes new points of a trial. It returns the reason to stop the trial and the reason why the sweep needs no more
-// trials; either may be empty. The first value that meets a rule decides, unless the trial has meanwhile finished its training.
-func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (stop, enough string) {
+// observe compares new points of a trial with the target. It returns the reason why the sweep needs no more trials, if any.
+func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (enough string) {
 	objective := e.file.Objective
 	for _, p := range points {
 		if p.Partial {
@@ -231,23 +220,14 @@ func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (stop, enough
 		}
 		if p.Anew { // a better source of the metric was found: values read before do not count
 			delete(e.reached, trial)
-			stop, enough = "", ""
+			enough = ""
 		}
 		if why := reaches(trial, objective, p.Value, e.file.Target); why != "" && enough == "" {
 			e.reached[trial] = why
 			enough = e.keeping(trial)
 		}
-		if e.pruner != nil {
-			p.Value = objective.Goal.Cost(p.Value)
-			if v := e.pruner.Report(trial, p); stop == "" {
-				stop = v.Why(objective.Goal)
-			}
-		}
 	}
-	if stop != "" && e.pruner.AtEnd(trial) {
-		stop = ""
-	}
-	return stop, enough
+	return enough
 }
 
 // keeping returns the reason to end the sweep if a trial has reached the target and meets the metric constraints.

@@ -14,7 +14,7 @@ func stopperOf(limits ...sweeps.Limit) *earlyStopper {
 	e := earlyStopperOf(&spec.Spec{
 		Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, Target: &target, Limits: limits, EarlyStop: search.Threshold{Limit: 1, MinIter: 3},
 	})
-	e.pruner.Begin(0, search.Entrant{})
+	e.beginCurve(&sweeps.Trial{}, &judgedCurve{})
 	return e
 }
 
@@ -36,7 +36,7 @@ func TestValuesThatCountForEarlyStopping(t *testing.T) {
 		{"a result may reach the target", []sweeps.Point{loss(1, 5), loss(2, 5), loss(3, 5), {Metric: "loss", Step: 4, Value: 0.1, Result: true}}, 3, false, true},
 	} {
 		e := stopperOf()
-		if stop, enough := e.observe(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || (enough != "") != c.enough {
+		if stop, enough := e.judge(0, c.points), e.observe(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || (enough != "") != c.enough {
 			t.Errorf("%s: %d values count, the reason to stop is %q, and to end the sweep %q", c.name, e.pruner.Reported(0), stop, enough)
 		}
 	}
@@ -54,7 +54,7 @@ func TestJudgeTargetWithLimits(t *testing.T) {
 		{0, "loss", 0.1, false}, {0, "ms", 12, false}, {1, "ms", 9, false}, {0, "loss", 0.05, false}, {1, "loss", 0.3, false},
 		{2, "loss", 0.1, false}, {2, "ms", 10, true}, {1, "loss", 0.2, true}, {0, "ms", 3, true},
 	} {
-		if _, enough := j.observe(c.trial, []sweeps.Point{{Metric: c.metric, Value: c.value}}); (enough != "") != c.enough {
+		if enough := j.observe(c.trial, []sweeps.Point{{Metric: c.metric, Value: c.value}}); (enough != "") != c.enough {
 			t.Errorf("point %d, %+v: the judge says %q", i, c, enough)
 		}
 	}

@@ -239,6 +239,9 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 		return p
 	}
 	p.Step = c.next(v.Metric, v.Step, v.Form)
+	if v.Step.Reached > 0 {
+		p.HasEpoch, p.Epoch = true, v.Step.Reached-1
+	}
 	p.Rewound = rewound && p.Step != v.Step.N
 	s.Shown.add(p)
 	s.Shown.OnBar = s.Shown.OnBar || v.onBar

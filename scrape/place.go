@@ -7,8 +7,9 @@ import (
 	"swath/trainer/protocol"
 )
 
-// reach records the epoch behind its label. Unlike a step, it may have a fraction, or be quoted as in 'epoch': '0.5'.
-func (p *page) reach(rest string) {
+// reach records the epoch behind its label, and reports whether there is one. Unlike a step, it may have a fraction, or be
+// quoted as in 'epoch': '0.5'.
+func (p *page) reach(rest string) bool {
 	for _, quote := range []string{`'`, `"`} {
 		if quoted, is := strings.CutPrefix(rest, quote+": "+quote); is {
 			rest, _, _ = strings.Cut(quoted, quote)
@@ -16,7 +17,9 @@ func (p *page) reach(rest string) {
 	}
 	if epoch, how := numberAfter(rest); how > nothing && epoch >= 0 && epoch < math.MaxInt64 {
 		p.Reached = epoch + 1
+		return true
 	}
+	return false
 }
 
 // Place returns how far the training had come when it printed one of the points that Next returned last.

@@ -229,7 +229,7 @@ func firstByte(line []byte) byte {
 func (s *Scanner) byPattern(p *pattern, line string, step Step) {
 	for _, m := range p.find(line) {
 		if n, ok := readStep(m.step); ok {
-			step = Step{n, assigned}
+			step = Step{N: n, Says: assigned}
 		}
 		from := len(s.found)
 		s.byMatch(unclear{m, line, step})

@@ -14,10 +14,12 @@ import (
 type Step struct {
 	N    int64 `json:"n,omitempty"`
 	Says says  `json:"says,omitempty"`
+	// Reached is the line's epoch plus one if that epoch is no step, because it may have a fraction; otherwise 0.
+	Reached float64 `json:"reached,omitempty"`
 }
 
 // StepAt returns the step of a value that was recorded with its step.
-func StepAt(n int64) Step { return Step{n, assigned} }
+func StepAt(n int64) Step { return Step{N: n, Says: assigned} }
 
 // says is how a line gives a step, from vague to clear.
 type says int
@@ -45,6 +47,7 @@ func (s *Scanner) contextOn(line string) Step {
 	s.phases, s.parts = s.phases[:0], s.parts[:0]
 	best, rank := Step{}, len(labels)   // rank is the index in labels of the label of best
 	epoch, hasEpoch := int64(-1), false // an epoch with a fraction or in quotes is no step
+	reached := 0.0
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
 		kind := phaseWord(line, start, end)
 		if kind == 0 && len(s.phases) > 0 {
@@ -63,7 +66,10 @@ func (s *Scanner) contextOn(line string) Step {
 		n, how, ok := stepAfter(line[start+len(labels[i]):])
 		if labels[i] == "epoch" {
 			hasEpoch = hasEpoch || how > nothing || quotedNumber.MatchString(line[start+len("epoch"):])
-			p.reach(line[start+len(labels[i]):])
+			isRate := strings.HasSuffix(line[:start], "/") || strings.HasSuffix(line[:start], "per ") // time/epoch: 12.5
+			if p.reach(line[start+len(labels[i]):]) && reached == 0 && !isRate {
+				reached = p.Reached
+			}
 			// If some epochs have fractions, the integral ones are not steps either.
 			if p.Fractions = p.Fractions || !ok && how > nothing; p.Fractions {
 				continue
@@ -73,7 +79,7 @@ func (s *Scanner) contextOn(line string) Step {
 			}
 		}
 		if ok && (how > best.Says || how == best.Says && i < rank) {
-			best, rank = Step{n, how}, i
+			best, rank = Step{N: n, Says: how}, i
 		}
 	}
 	if epoch >= 0 && !p.Fractions {
@@ -86,7 +92,7 @@ func (s *Scanner) contextOn(line string) Step {
 		_, line, _ = strings.Cut(line[i:], "] ")
 	}
 	if n, is := roundOf(line); is && best.Says == nothing {
-		best = Step{n, told}
+		best = Step{N: n, Says: told}
 	}
 	if best.Says != nothing || hasEpoch {
 		p.Phase = 0 // no line of a block about an evaluation has a step of its own
@@ -94,10 +100,13 @@ func (s *Scanner) contextOn(line string) Step {
 	if best.Says > told || best.Says == told && epoch < 0 {
 		return best
 	}
-	if p.Epoch > 0 {
-		return Step{p.Epoch - 1, told}
+	if epoch >= 0 && !p.Fractions {
+		reached = 0
 	}
-	return Step{}
+	if p.Epoch > 0 {
+		return Step{p.Epoch - 1, told, reached}
+	}
+	return Step{Reached: reached}
 }
 
 // quotedNumber matches what follows the key of a number that is printed as a string: {'epoch': '0.25'}.

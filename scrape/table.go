@@ -95,7 +95,7 @@ func (s *Scanner) inTable(line string, step Step) bool {
 	for i, h := range t.Headings {
 		if isStep(h.Text) {
 			if n, _, ok := stepAfter(cells[i].Text); ok {
-				step = Step{n, labelled}
+				step = Step{N: n, Says: labelled}
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package resultcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,7 +75,7 @@ func (a *commands) replay(ctx context.Context, sweep string, opt replayOptions) 
 	if rule == nil {
 		return fmt.Errorf("sweep %s has no early-stopping rule\nhint: specify one, as in --early-terminate '{type: hyperband, min_iter: 3}'", st.Name)
 	}
-	trials, err := reported(ctx, cl, string(st.ID), file.Objective.Name)
+	trials, err := reported(ctx, cl, string(st.ID), file)
 	if err != nil {
 		return err
 	}
@@ -104,8 +105,8 @@ func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, e
 	return spec.ParseEarlyStop(source, name, o)
 }
 
-// reported returns the trials that ran in a sweep, with their points of a metric.
-func reported(ctx context.Context, cl *home.Client, sweep, metric string) (list []analysis.Reported, err error) {
+// reported returns the trials that ran in a sweep, with the points that a pruner needs.
+func reported(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.Reported, err error) {
 	at := map[int64]int{}
 	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 		if !t.Reused() {
@@ -116,12 +117,26 @@ func reported(ctx context.Context, cl *home.Client, sweep, metric string) (list 
 	if err != nil {
 		return nil, err
 	}
-	err = cl.Series(ctx, sweep, metric, "", func(p wire.SeriesPiece) bool {
+	err = cl.Series(ctx, sweep, file.Objective.Name, "", func(p wire.SeriesPiece) bool {
 		if i, known := at[p.Index]; known {
 			list[i].Points = append(list[i].Points, p.Points...)
 		}
 		return true
 	})
+	for _, metric := range file.Criteria().Metrics() {
+		if err != nil {
+			break
+		}
+		err = cl.Series(ctx, sweep, metric, "", func(p wire.SeriesPiece) bool {
+			if i, known := at[p.Index]; known {
+				list[i].Others = append(list[i].Others, p.Points...)
+			}
+			return true
+		})
+		if errors.Is(err, sweeps.ErrNotFound) { // no trial has reported it
+			err = nil
+		}
+	}
 	return slices.DeleteFunc(list, func(r analysis.Reported) bool { return len(r.Points) == 0 }), err
 }
 

@@ -23,13 +23,15 @@ import (
 //	uvarint  number of exceptions: values that do not become an integer that way
 //	         each: uvarint distance from the one before, 8 bytes
 //	column   the other values' integers
-//	column   only in version 2: 1 for a partial point, 2 for a trial's result, 3 for a rewound point, 0 for any other
+//	column   from version 2: 1 for a partial point, 2 for a trial's result, 3 for a rewound point, 0 for any other
+//	values   only in version 3: the fractional epochs, encoded like the values; -1 for a point without one
 //
 // Steps and values are restored bit for bit, also a NaN. Times are kept to the
 // millisecond, rounded down.
 const (
 	blockVersion   = 1
 	partialVersion = 2 // of blocks with such points
+	epochVersion   = 3
 	// maxBlock is how many points a block may have; a decoder refuses more.
 	maxBlock = 4096
 	// decimals is the greatest e.
@@ -40,20 +42,25 @@ const (
 
 // point is a measurement as a block holds it.
 type point struct {
-	step    int64
-	ms      int64
-	value   float64
-	part    bool
-	final   bool // the trial's result
-	rewound bool
+	step     int64
+	ms       int64
+	value    float64
+	part     bool
+	final    bool // the trial's result
+	rewound  bool
+	hasEpoch bool
+	epoch    float64
 }
 
 func fromPoint(p sweeps.Point) point {
-	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result, rewound: p.Rewound}
+	return point{step: p.Step, ms: p.Time.UnixMilli(), value: p.Value, part: p.Partial, final: p.Result, rewound: p.Rewound, hasEpoch: p.HasEpoch, epoch: p.Epoch}
 }
 
 func (p point) point(metric string) sweeps.Point {
-	return sweeps.Point{Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final, Rewound: p.rewound}
+	return sweeps.Point{
+		Metric: metric, Step: p.step, Value: p.value, Time: time.UnixMilli(p.ms).UTC(), Partial: p.part, Result: p.final, Rewound: p.rewound,
+		HasEpoch: p.hasEpoch, Epoch: p.epoch,
+	}
 }
 
 // blockEncoder encodes blocks and reuses its memory.
@@ -66,11 +73,13 @@ type blockEncoder struct {
 // append encodes up to maxBlock points.
 func (e *blockEncoder) append(b []byte, points []point) []byte {
 	partial := slices.ContainsFunc(points, func(p point) bool { return p.part || p.final || p.rewound })
-	if partial {
-		b = append(b, partialVersion)
-	} else {
-		b = append(b, blockVersion)
+	version := byte(blockVersion)
+	if slices.ContainsFunc(points, func(p point) bool { return p.hasEpoch }) {
+		version = epochVersion
+	} else if partial {
+		version = partialVersion
 	}
+	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(len(points)))
 	e.ints = e.ints[:0]
 	for _, p := range points {
@@ -83,7 +92,7 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 	}
 	b = e.column.append(b, e.ints)
 	b = e.appendValues(b, points)
-	if !partial {
+	if version == blockVersion {
 		return b
 	}
 	e.ints = e.ints[:0]
@@ -98,7 +107,17 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 		}
 		e.ints = append(e.ints, n)
 	}
-	return e.column.append(b, e.ints)
+	b = e.column.append(b, e.ints)
+	if version == partialVersion {
+		return b
+	}
+	epochs := make([]point, len(points))
+	for i, p := range points {
+		if epochs[i].value = -1; p.hasEpoch {
+			epochs[i].value = p.epoch
+		}
+	}
+	return e.appendValues(b, epochs)
 }
 
 // appendValues encodes the values in each way that may suit them, and keeps the
@@ -151,7 +170,7 @@ func (e *blockEncoder) appendAs(b []byte, points []point, way byte) []byte {
 func decodeBlock(points []point, b []byte) ([]point, error) {
 	d := &decoder{b: b}
 	version := d.byte()
-	if version != blockVersion && version != partialVersion {
+	if version < blockVersion || version > epochVersion {
 		return nil, errCorrupt
 	}
 	n := d.uvarint()
@@ -162,9 +181,7 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 	ints := make([]int64, 0, 3*count)
 	ints = d.readInts(ints, count)
 	ints = d.readInts(ints, count)
-	way := d.byte()
-	exceptions := d.uvarint()
-	if d.err != nil || len(ints) != 2*count || exceptions > n || !validWay(way) {
+	if d.err != nil || len(ints) != 2*count {
 		return nil, errCorrupt
 	}
 	first := len(points)
@@ -173,35 +190,62 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 	for i := range block {
 		block[i] = point{step: ints[i], ms: ints[count+i]}
 	}
+	if !d.readValues(block, ints[2*count:]) {
+		return nil, errCorrupt
+	}
+	if version >= partialVersion {
+		kinds := d.readInts(nil, count)
+		if len(kinds) != count {
+			return nil, errCorrupt
+		}
+		for i, n := range kinds {
+			block[i].part, block[i].final, block[i].rewound = n != 0 && n != 2 && n != 3, n == 2, n == 3
+		}
+	}
+	if version >= epochVersion {
+		epochs := make([]point, count)
+		if !d.readValues(epochs, nil) {
+			return nil, errCorrupt
+		}
+		for i, e := range epochs {
+			if e.value >= 0 {
+				block[i].hasEpoch, block[i].epoch = true, e.value
+			}
+		}
+	}
+	if d.end() != nil {
+		return nil, errCorrupt
+	}
+	return points, nil
+}
+
+// readValues reads what appendValues wrote into the values of a block's points, and reports whether it is intact. scratch is an
+// empty slice whose memory it may use.
+func (d *decoder) readValues(block []point, scratch []int64) bool {
+	way, exceptions, n := d.byte(), d.uvarint(), uint64(len(block))
+	if d.err != nil || exceptions > n || !validWay(way) {
+		return false
+	}
 	at := make(map[int]bool, exceptions)
 	position := uint64(0)
 	for range exceptions {
 		position += d.uvarint()
 		if d.err != nil || position >= n || at[int(position)] {
-			return nil, errCorrupt
+			return false
 		}
 		at[int(position)] = true
 		block[position].value = d.float()
 	}
-	values := d.readInts(ints[2*count:], count-len(at))
-	var partial []int64
-	if version == partialVersion {
-		partial = d.readInts(nil, count)
-	}
-	if err := d.end(); err != nil || len(values) != count-len(at) || version == partialVersion && len(partial) != count {
-		return nil, errCorrupt
-	}
-	for i, n := range partial {
-		block[i].part, block[i].final, block[i].rewound = n != 0 && n != 2 && n != 3, n == 2, n == 3
+	values := d.readInts(scratch, len(block)-len(at))
+	if d.err != nil || len(values) != len(block)-len(at) {
+		return false
 	}
 	for i := range block {
-		if at[i] {
-			continue
+		if !at[i] {
+			block[i].value, values = fromInt(values[0], way), values[1:]
 		}
-		block[i].value = fromInt(values[0], way)
-		values = values[1:]
 	}
-	return points, nil
+	return true
 }
 
 func validWay(way byte) bool { return way <= decimals || way >= byBits && way < 2*byBits }

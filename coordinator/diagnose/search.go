@@ -137,12 +137,16 @@ func unevenSteps(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	for _, c := range curves[1:] {
 		first := curves[0]
 		k := min(len(c.points), len(first.points)) - 1
-		a, b := first.points[k].Step, c.points[k].Step
-		if float64(max(a, b)) > 1.1*float64(min(a, b))+1 {
+		a, b := first.points[k].Progress(), c.points[k].Progress()
+		unit, slack := "step", 1.0 // steps may count from 0 or from 1
+		if first.points[k].HasEpoch || c.points[k].HasEpoch {
+			unit, slack = "epoch", 0.01 // printed epochs are rounded
+		}
+		if max(a, b) > 1.1*min(a, b)+slack {
 			return []sweeps.Warning{{
 				Kind: sweeps.WarnUnevenSteps, Trial: c.trial.Index,
-				Problem: fmt.Sprintf("reports %s at different steps than trial %d, but hyperband counts values: value %d is at step %d in one, and at step %d in the other",
-					file.Objective.Name, first.trial.Index, k+1, b, a),
+				Problem: fmt.Sprintf("reports %s at different %ss than trial %d, but hyperband counts values: value %d is at %[2]s %.12[5]g in one, and at %[2]s %.12[6]g in the other",
+					file.Objective.Name, unit, first.trial.Index, k+1, b, a),
 				Fix: "use `early_terminate: {type: asha}`, which compares trials at equal progress",
 			}}
 		}

@@ -94,7 +94,7 @@ func samePoints(t *testing.T, what string, got, want []sweeps.Point) {
 	for i, g := range got {
 		w := want[i]
 		if g.Metric != w.Metric || g.Step != w.Step || math.Float64bits(g.Value) != math.Float64bits(w.Value) || !g.Time.Equal(w.Time) ||
-			g.Partial != w.Partial || g.Result != w.Result || g.Rewound != w.Rewound {
+			g.Partial != w.Partial || g.Result != w.Result || g.Rewound != w.Rewound || g.HasEpoch != w.HasEpoch || g.Epoch != w.Epoch {
 			t.Errorf("%s: point %d is %+v, want %+v", what, i, g, w)
 			return
 		}
@@ -155,6 +155,13 @@ func testPoints(t *testing.T, s coordinator.MetricStore) {
 	points = append(points, sweeps.Point{Metric: "no time", Value: 1})
 	for i := range 20 {
 		points = append(points, sweeps.Point{Metric: "bar", Step: int64(i), Value: 0.5, Time: epoch.Truncate(time.Millisecond), Partial: i%3 > 0, Rewound: i%6 == 3})
+	}
+	for i := range int64(300) {
+		p := sweeps.Point{Metric: "fractions", Step: i, Value: 0.5, Time: epoch.Truncate(time.Millisecond)}
+		if i%7 != 6 {
+			p.HasEpoch, p.Epoch = true, float64(i)/3
+		}
+		points = append(points, p)
 	}
 	points = append(points, sweeps.Point{Metric: "returned", Value: 1, Time: epoch.Truncate(time.Millisecond), Result: true})
 	appendPoints(t, s, int64(len(points)), attemptOne, 0, points)

@@ -166,7 +166,6 @@ class Call:
         if len(goals) == 1 and "early_terminate" not in spec and not spec.get("settle"):  # it needs complete runs
             repeated = settings["repetitions"] != 1  # the guard prunes whole configurations, and not unlucky seeds
             spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
-            self._muted.append("partial-pruning")  # the objective may not prune at all
         return settings
 
     @property

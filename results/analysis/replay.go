@@ -17,6 +17,7 @@ import (
 type Reported struct {
 	Trial  *sweeps.Trial
 	Points []sweeps.Point
+	Others []sweeps.Point // of the metrics of [spec.Spec.Criteria]
 }
 
 // Replay shows what an early-stopping rule would have done to trials that ran without it.
@@ -55,13 +56,13 @@ type ReplayedStop struct {
 // know which other trials would have started in the time that is saved.
 func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay {
 	type report struct {
-		curve, value int
+		curve, value int  // value is the number of the objective's point; -1 for another metric
 		ends         bool // it is no point, but the end of the trial
 		sweeps.Point
 	}
 	var reports []report
 	r := Replay{Stopped: []ReplayedStop{}}
-	o, limits, pruner := file.Objective, file.Limits, search.NewPruners(rule)
+	o, limits, pruner := file.Objective, file.Limits, search.NewPruners(rule, file.Criteria())
 	for i, c := range curves {
 		n := 0
 		for _, p := range c.Points {
@@ -71,6 +72,9 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		}
 		if n == 0 {
 			continue
+		}
+		for _, p := range c.Others { // before the objective's values of the same time, as in a running sweep
+			reports = append(reports, report{i, -1, false, p})
 		}
 		reports = append(reports, report{i, n, true, sweeps.Point{Time: c.end()}})
 		r.Trials++
@@ -82,7 +86,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 	slices.SortStableFunc(reports, func(a, b report) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.value, b.value))
 	})
-	stopped := make([]bool, len(curves))
+	begun, stopped := make([]bool, len(curves)), make([]bool, len(curves))
 	all, left := make([]*Scored, len(curves)), make([]*Scored, len(curves))
 	for _, p := range reports {
 		t := curves[p.curve].Trial
@@ -90,8 +94,15 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 			pruner.End(t.Index, t.Outcome.OK())
 			continue
 		}
-		if p.value == 0 {
+		if !begun[p.curve] {
+			begun[p.curve] = true
 			pruner.Begin(t.Index, file.Entrant(t.Index, t.Params))
+		}
+		if p.value < 0 {
+			if !stopped[p.curve] {
+				pruner.Note(t.Index, p.Point)
+			}
+			continue
 		}
 		all[p.curve] = all[p.curve].better(t, o.Goal, p.Value)
 		if stopped[p.curve] {

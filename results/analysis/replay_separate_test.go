@@ -53,3 +53,31 @@ func TestReplayComparesWithinSeparateValues(t *testing.T) {
 		}
 	}
 }
+
+// A replay knows the constrained metrics, as the pruner of a running sweep does.
+func TestReplayComparesOnlyWithRivals(t *testing.T) {
+	file, err := spec.Parse([]byte(`{program: train.py, method: grid, metric: {name: loss, goal: minimize}, early_terminate: {type: asha},
+  constraints: [metrics.size <= 10], parameters: {x: {values: [0, 1, 2, 3]}}}`), "sweep.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var trials []Reported
+	for i, size := range []float64{64, 32, 8, 9} { // each has a worse loss than the one before
+		start := 10 * int64(i)
+		r := Reported{
+			Trial:  &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}},
+			Others: []sweeps.Point{{Metric: "size", Value: size, Time: time.Unix(start, 0)}},
+		}
+		for step := range int64(3) {
+			r.Points = append(r.Points, sweeps.Point{Metric: "loss", Step: step, Value: float64(i), Time: time.Unix(start+step, 0)})
+		}
+		trials = append(trials, r)
+	}
+	var stopped []int64
+	for _, s := range ReplayStops(file.EarlyStop, file, trials).Stopped {
+		stopped = append(stopped, s.Index)
+	}
+	if !slices.Equal(stopped, []int64{1, 3}) {
+		t.Errorf("stopped %v, want all but the best trial and the best feasible one", stopped)
+	}
+}

@@ -56,7 +56,7 @@ type guard struct {
 	longest        int         // the most values of one trial
 	audits         int         // trials, including the other seeds of an audited configuration
 	configurations map[string]*seeds
-	rank           float64 // the quantile of the value that isBehind compared last
+	rank           float64 // the quantile of the value that guardSpares compared last
 }
 
 // seeds are the trials of one configuration. They are stopped together or not at all, because the mean of the seeds that
@@ -81,8 +81,12 @@ func (g *guard) add(t *training) {
 func (g *guard) remove(t *training) {
 	is := func(other *training) bool { return other == t }
 	g.complete = slices.DeleteFunc(g.complete, is)
+	g.values -= t.reported
+	if t.decided.Audit {
+		g.audits--
+	}
 	if t.seeds.trials = slices.DeleteFunc(t.seeds.trials, is); len(t.seeds.trials) == 0 {
-		*t.seeds = seeds{audit: t.seeds.audit} // a retry is judged again
+		*t.seeds = seeds{} // a rerun is judged again, and a resumed trial recalls its decisions
 	}
 }
 
@@ -93,7 +97,9 @@ func (g *guard) count(t *training) {
 
 func (g *guard) addComplete(t *training) {
 	t.seeds.keep = true
-	i, _ := slices.BinarySearchFunc(g.complete, t, func(a, b *training) int { return cmp.Compare(a.final(), b.final()) })
+	i, _ := slices.BinarySearchFunc(g.complete, t, func(a, b *training) int {
+		return cmp.Or(cmp.Compare(a.final(), b.final()), cmp.Compare(a.index, b.index))
+	})
 	g.complete = slices.Insert(g.complete, i, t)
 }
 
@@ -106,35 +112,47 @@ func (t *training) final() float64 {
 	return best
 }
 
-// isBehind reports whether a trial with this value at a position is behind a rule's threshold. It returns the value that it
-// compared, which with a guard is the mean over the configuration's seeds.
-func (p *Pruner) isBehind(t *training, at position, value, threshold float64) (float64, bool) {
+// meanOfSeeds returns the value by which a trial is compared at a position: with a guard, the mean over its configuration's seeds.
+// It is false while one of them has yet to reach the position.
+func (p *Pruner) meanOfSeeds(t *training, at position, value float64) (float64, bool) {
 	if p.guard == nil {
-		return value, value > threshold
+		return value, true
 	}
 	n := 1.0
 	for _, seed := range t.seeds.trials {
 		if v, has := p.valueAt(seed, at); has && seed != t {
 			value, n = value+v, n+1
 		} else if !has && !seed.ended && p.position(seed.latest).compare(at) < 0 {
-			return value, false // wait for that seed
+			return value, false
 		}
 	}
-	if value /= n; value <= threshold {
-		return value, false
-	}
+	return value / n, true
+}
+
+// guardSpares reports whether the best complete trials show that a trial should continue although it is behind.
+func (p *Pruner) guardSpares(s standing, at position, isRival func(*training) bool) bool {
 	var early []float64
 	for _, c := range p.guard.complete {
-		if v, has := p.valueAt(c, at); has {
+		if v, has := p.valueAt(c, at); has && isRival(c) {
 			if early = append(early, v); len(early) == witnesses {
 				break
 			}
 		}
 	}
-	values := p.valuesAt(at)
-	rank, _ := slices.BinarySearch(values, value)
-	p.guard.rank = float64(rank) / float64(len(values))
-	return value, !spares(early, value)
+	p.guard.rank = float64(s.rank()) / float64(len(s.values))
+	return spares(early, s.own)
+}
+
+// restoreStop stops a trial's configuration again if the latest restored value is the one at which the trial was stopped. The seed
+// that was stopped earliest decided for the others.
+func (p *Pruner) restoreStop(t *training) {
+	s := t.seeds
+	if t.decided.Stop == "" || t.reported != t.decided.Values {
+		return
+	}
+	if !s.stopped.Stop || p.position(t.latest).compare(p.position(s.stopping)) < 0 {
+		s.stopped, s.stopping = stop("%s", t.decided.Stop), t.latest
+	}
 }
 
 // judgeGuarded applies the rule and the guard to a trial's configuration.
@@ -142,7 +160,7 @@ func (p *Pruner) judgeGuarded(trial int64, t *training) Verdict {
 	g, s := p.guard, t.seeds
 	switch {
 	case s.audit:
-		t.audit = true
+		t.decided.Audit = true
 		g.audits++
 		return Verdict{}
 	case s.keep, p.AtEnd(trial):
@@ -157,7 +175,7 @@ func (p *Pruner) judgeGuarded(trial int64, t *training) Verdict {
 		return v
 	}
 	if g.rank <= auditRank && float64(g.audits*g.longest) <= auditShare*float64(g.values) {
-		s.audit, t.audit = true, true
+		s.audit, t.decided.Audit = true, true
 		g.audits++
 		return Verdict{}
 	}

@@ -62,7 +62,7 @@ func TestAuditsHaveTheirShare(t *testing.T) {
 	for i := range int64(300) {
 		loss := float64(i * 37 % 100)
 		train(p, i, Entrant{Configuration: string(rune(i))}, straight(loss, loss))
-		if p.trials[i].audit {
+		if p.Audited(i) {
 			audited += p.Reported(i)
 		}
 	}

@@ -33,7 +33,7 @@ func OnePerEpoch(lengths map[string]int64, values int64) bool {
 // lengths describes the curves of the complete trials.
 type lengths struct {
 	complete map[int]bool // the numbers of values after which a trial ended on its own
-	step     int64        // the last step of the first complete trial
+	step     float64      // the last step of the first complete trial
 	// epochs and others record whether a trial did, or did not, report once per epoch. uneven records different last steps.
 	epochs, others, uneven bool
 }
@@ -46,7 +46,7 @@ func (l *lengths) add(t *training) {
 	l.uneven = l.uneven || l.step != t.latest.step
 	if !OnePerEpoch(t.Lengths, int64(t.latest.n)) {
 		l.others = true
-	} else if t.latest.step > int64(t.latest.n) {
+	} else if t.latest.step > float64(t.latest.n) {
 		l.epochs = true
 	}
 }
@@ -67,7 +67,7 @@ func (p *Pruner) AtEnd(trial int64) bool {
 		return false
 	}
 	for _, length := range t.Lengths {
-		if length > 0 && (length == int64(t.reported) || length == t.last.Step) {
+		if length > 0 && (length == int64(t.reported) || float64(length) == t.last.Progress()) {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strconv"
 
 	"swath/sweeps"
 )
@@ -12,14 +13,16 @@ import (
 // Pruner applies an early-stopping rule to the learning curves of a sweep's trials. Values of stopped and ended trials
 // still count.
 //
-// Trials are compared at equal progress, which is the step of a value. A step that goes back begins a new curve, such as
+// Trials are compared at equal progress, which is the step of a value or its fractional epoch. A step that goes back begins a new curve, such as
 // the next fold of a cross-validation, and that curve is compared with the same curve of the other trials.
 type Pruner struct {
 	rule   Rule
 	bands  []int // of a Hyperband rule
 	counts bool  // the rule is W&B's, which ignores steps
 	guard  *guard
-	trials map[int64]*training
+	// criteria decide which trials may stop a trial; see rivals.go.
+	criteria Criteria
+	trials   map[int64]*training
 	// ladder caches the sorted values of all trials that have reached a position. rungs are its keys, in order.
 	ladder  map[position][]float64
 	rungs   []position
@@ -29,17 +32,19 @@ type Pruner struct {
 // position is a point of progress that is comparable between trials.
 type position struct {
 	curve int
-	step  int64
+	step  float64
+	tie   int // see sample
 }
 
 func (a position) compare(b position) int {
-	return cmp.Or(cmp.Compare(a.curve, b.curve), cmp.Compare(a.step, b.step))
+	return cmp.Or(cmp.Compare(a.curve, b.curve), cmp.Compare(a.step, b.step), cmp.Compare(a.tie, b.tie))
 }
 
 // sample is a finite value of a learning curve.
 type sample struct {
 	curve, n    int // n counts the values of the curve, from 1
-	step        int64
+	step        float64
+	tie         int     // counts the earlier values with the same epoch, because printed epochs are rounded
 	value, best float64 // best is the best value of the curve so far
 }
 
@@ -55,11 +60,13 @@ type Entrant struct {
 type training struct {
 	Entrant
 
-	last     sweeps.Point // as reported
-	reported int          // the number of values, including NaN and infinities
-	result   bool         // the last value was the trial's result
+	index    int64
+	sides    map[string]sideCurve // by metric
+	last     sweeps.Point         // as reported
+	reported int                  // the number of values, including NaN and infinities
+	result   bool                 // the last value was the trial's result
 	curve    int
-	origin   int64 // the step before the current curve, if the steps were numbered across curves
+	origin   float64 // the step before the current curve, if the steps were numbered across curves
 
 	// samples has every value up to the 40th, then one per 5 %, and those at bands, so that long curves stay small.
 	samples []sample
@@ -72,7 +79,8 @@ type training struct {
 
 	ended bool
 	seeds *seeds // nil without a guard
-	audit bool   // the guard lets the trial run to the end
+	// decided is what was decided about the trial before its values were restored, and has the guard's audits since.
+	decided sweeps.Pruning
 }
 
 // NewPruner returns a pruner that applies a rule.
@@ -94,7 +102,7 @@ func NewPruner(rule Rule) *Pruner {
 // Begin announces a trial that starts from scratch, and drops its earlier values.
 func (p *Pruner) Begin(trial int64, e Entrant) {
 	p.Drop(trial)
-	t := &training{Entrant: e}
+	t := &training{Entrant: e, index: trial}
 	p.trials[trial] = t
 	if p.guard != nil {
 		p.guard.add(t)
@@ -135,36 +143,39 @@ func (p *Pruner) End(trial int64, complete bool) {
 	}
 }
 
+// Recall gives a trial that has just begun the decisions that were made about it earlier, by this pruner or another one. They
+// depend on the order in which trials reported, so they cannot be derived from the restored values.
+func (p *Pruner) Recall(trial int64, decided sweeps.Pruning) {
+	t := p.trials[trial]
+	if t == nil || p.guard == nil {
+		return
+	}
+	if t.decided = decided; decided.Audit {
+		t.seeds.audit = true
+		p.guard.audits++
+	}
+}
+
+// Audited reports whether the guard lets a trial run to the end although the rule would stop it.
+func (p *Pruner) Audited(trial int64) bool {
+	t := p.trials[trial]
+	return t != nil && t.decided.Audit
+}
+
+// Restore records a value that was judged before. Judging it again, against trials that ran later, could stop a trial for a
+// position that it has long passed.
+func (p *Pruner) Restore(trial int64, point sweeps.Point) {
+	t := p.trials[trial]
+	if p.take(t, point) && p.guard != nil {
+		p.restoreStop(t)
+	}
+}
+
 // Report records a trial's next value, of which smaller is better, and decides whether to stop the trial. It ignores
 // trials that have not begun.
 func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	t := p.trials[trial]
-	if t == nil || point.Partial {
-		return Verdict{}
-	}
-	if point.Anew && t.reported > 0 { // a better source of the metric was found
-		p.clearLadder()
-		*t = training{Entrant: t.Entrant, seeds: t.seeds, audit: t.audit}
-	}
-	if t.result = point.Result; t.result || t.reported > 0 && Repeats(point, t.last) {
-		return Verdict{}
-	}
-	if t.reported > 0 && !p.counts && (point.Rewound || point.Step < t.last.Step) {
-		t.curve, t.origin = t.curve+1, 0
-		if point.Step > t.last.Step {
-			t.origin = t.last.Step
-		}
-	}
-	t.last = point
-	t.reported++
-	if p.guard != nil {
-		p.guard.count(t)
-	}
-	if !usable(point.Value) {
-		return Verdict{}
-	}
-	p.record(t, point)
-	if t.Baseline || t.audit {
+	if !p.take(t, point) || t.Baseline || t.decided.Audit {
 		return Verdict{}
 	}
 	if p.guard != nil {
@@ -174,6 +185,39 @@ func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 		return v
 	}
 	return Verdict{}
+}
+
+// take records a point, and reports whether it is a new finite value of the trial's curve.
+func (p *Pruner) take(t *training, point sweeps.Point) bool {
+	if t == nil || point.Partial {
+		return false
+	}
+	if point.Anew && t.reported > 0 { // a better source of the metric was found
+		p.clearLadder()
+		if p.guard != nil {
+			p.guard.values -= t.reported
+		}
+		*t = training{Entrant: t.Entrant, index: t.index, sides: t.sides, seeds: t.seeds, decided: t.decided}
+	}
+	if t.result = point.Result; t.result || t.reported > 0 && Repeats(point, t.last) {
+		return false
+	}
+	if now, before := point.Progress(), t.last.Progress(); t.reported > 0 && !p.counts && (point.Rewound || now < before) {
+		t.curve, t.origin = t.curve+1, 0
+		if now > before {
+			t.origin = before
+		}
+	}
+	t.last = point
+	t.reported++
+	if p.guard != nil {
+		p.guard.count(t)
+	}
+	if !usable(point.Value) {
+		return false
+	}
+	p.record(t, point)
+	return true
 }
 
 // Reported returns how many values a trial has reported, without repetitions and its result.
@@ -192,13 +236,19 @@ func Repeats(p, previous sweeps.Point) bool {
 // record adds a finite value to a trial's curve.
 func (p *Pruner) record(t *training, point sweeps.Point) {
 	previous := t.latest
-	s := sample{curve: t.curve, n: 1, step: point.Step - t.origin, value: point.Value, best: point.Value}
+	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, value: point.Value, best: point.Value}
 	if previous.n > 0 && previous.curve == s.curve {
 		s.n, s.best = previous.n+1, min(s.best, previous.best)
+		if point.HasEpoch && s.step == previous.step {
+			s.tie = previous.tie + 1
+		}
 	} else {
 		t.next, t.band = 1, sample{}
 	}
 	t.latest, t.sampled = s, s.n == t.next
+	if r, is := p.rule.(Plateau); is && (s.n == 1 || s.value < t.improved.value-r.MinDelta) {
+		t.improved = s
+	}
 	if t.sampled {
 		t.next += max(1, s.n/20)
 	}
@@ -230,20 +280,23 @@ func (p *Pruner) byCount() bool { return p.counts || p.lengths.perEpoch() }
 
 func (p *Pruner) position(s sample) position {
 	if p.byCount() {
-		return position{s.curve, int64(s.n)}
+		return position{s.curve, float64(s.n), 0}
 	}
-	return position{s.curve, s.step}
+	return position{s.curve, s.step, s.tie}
 }
 
-func (p *Pruner) describe(at position) string {
-	unit := "step"
+// describe names a position on a trial's curve.
+func (p *Pruner) describe(t *training, at position) string {
+	text := "step " + strconv.FormatFloat(at.step, 'f', -1, 64)
 	if p.byCount() {
-		unit = "iteration"
+		text = fmt.Sprintf("iteration %.0f", at.step)
+	} else if t.last.HasEpoch {
+		text = fmt.Sprintf("epoch %.6g", at.step)
 	}
 	if at.curve > 0 {
-		return fmt.Sprintf("%s %d of curve %d", unit, at.step, at.curve+1)
+		return fmt.Sprintf("%s of curve %d", text, at.curve+1)
 	}
-	return fmt.Sprintf("%s %d", unit, at.step)
+	return text
 }
 
 // valueAt returns a trial's last value up to a position. It is false if the trial has not reached the position, or had

@@ -105,3 +105,30 @@ func TestFoldsAreCurves(t *testing.T) {
 		}
 	}
 }
+
+// With a fixed number of steps between evaluations, a small batch size gives several values per epoch.
+func TestFractionalEpochsAreProgress(t *testing.T) {
+	curve := func(perEpoch int64, floor float64) (points []sweeps.Point) {
+		for n := int64(1); n <= 6*perEpoch; n++ {
+			epoch := float64(n) / float64(perEpoch)
+			p := sweeps.Point{Step: n, Value: floor + 1/epoch}
+			if perEpoch > 1 {
+				p.HasEpoch, p.Epoch = true, epoch
+			}
+			points = append(points, p)
+		}
+		return points
+	}
+	for _, rule := range comparingRules {
+		p := NewPruner(rule)
+		for i, floor := range []float64{0.3, 0.25, 0.2} {
+			train(p, int64(i), Entrant{}, curve(1, floor))
+		}
+		if got := train(p, 3, Entrant{}, curve(4, 0.1)); got != 0 {
+			t.Errorf("%+v: the best trial at every epoch was stopped at value %d", rule, got)
+		}
+		if got := train(p, 4, Entrant{}, curve(4, 0.9)); got == 0 {
+			t.Errorf("%+v: the worst trial was not stopped", rule)
+		}
+	}
+}

@@ -6,13 +6,14 @@ import "swath/sweeps"
 // comparable. Its methods are those of the trial's own pruner.
 type Pruners struct {
 	rule      Rule
+	criteria  Criteria
 	byProblem map[string]*Pruner
 	problems  map[int64]string // by trial
 }
 
 // NewPruners returns pruners that apply a rule.
-func NewPruners(rule Rule) *Pruners {
-	return &Pruners{rule: rule, byProblem: map[string]*Pruner{}, problems: map[int64]string{}}
+func NewPruners(rule Rule, criteria Criteria) *Pruners {
+	return &Pruners{rule: rule, criteria: criteria, byProblem: map[string]*Pruner{}, problems: map[int64]string{}}
 }
 
 // of returns the pruner of a trial. If the trial has not begun, that pruner ignores it.
@@ -20,6 +21,7 @@ func (p *Pruners) of(trial int64) *Pruner {
 	problem := p.problems[trial]
 	if p.byProblem[problem] == nil {
 		p.byProblem[problem] = NewPruner(p.rule)
+		p.byProblem[problem].criteria = p.criteria
 	}
 	return p.byProblem[problem]
 }
@@ -47,3 +49,15 @@ func (p *Pruners) Reported(trial int64) int { return p.of(trial).Reported(trial)
 
 // AtEnd calls [Pruner.AtEnd].
 func (p *Pruners) AtEnd(trial int64) bool { return p.of(trial).AtEnd(trial) }
+
+// Recall calls [Pruner.Recall].
+func (p *Pruners) Recall(trial int64, decided sweeps.Pruning) { p.of(trial).Recall(trial, decided) }
+
+// Restore calls [Pruner.Restore].
+func (p *Pruners) Restore(trial int64, point sweeps.Point) { p.of(trial).Restore(trial, point) }
+
+// Note calls [Pruner.Note].
+func (p *Pruners) Note(trial int64, point sweeps.Point) { p.of(trial).Note(trial, point) }
+
+// Audited calls [Pruner.Audited].
+func (p *Pruners) Audited(trial int64) bool { return p.of(trial).Audited(trial) }

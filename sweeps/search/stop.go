@@ -88,9 +88,9 @@ func (h Hyperband) judge(p *Pruner, t *training) Verdict {
 		own = t.band.value
 	}
 	at := p.position(t.band)
-	values := p.valuesAt(at)
-	threshold := values[min(int(1/h.Eta*float64(len(values))), len(values)-1)]
-	own, behind := p.isBehind(t, at, own, threshold)
+	s, behind := p.isBehind(t, at, own, func(values []float64) float64 {
+		return values[min(int(1/h.Eta*float64(len(values))), len(values)-1)]
+	})
 	if !behind {
 		return Verdict{}
 	}
@@ -98,9 +98,8 @@ func (h Hyperband) judge(p *Pruner, t *training) Verdict {
 	if h.ASHA {
 		name = "asha"
 	}
-	rank, _ := slices.BinarySearch(values, own)
 	return stop("%s: at %s, %.6g ranks %d of %d; only the best 1/%g continue, with %.6g or better",
-		name, p.describe(at), cost(own), rank+1, len(values), h.Eta, cost(threshold))
+		name, p.describe(t, at), cost(s.own), s.rank()+1, len(s.values), h.Eta, cost(s.threshold))
 }
 
 // Median stops a trial whose best value is worse than the median of all trials at the same step.
@@ -118,16 +117,17 @@ func (m Median) judge(p *Pruner, t *training) Verdict {
 		return Verdict{}
 	}
 	at := p.position(t.latest)
-	values := p.valuesAt(at)
-	if len(values)-1 < max(m.MinTrials, 1) {
-		return Verdict{}
-	}
-	middle := values[(len(values)-1)/2]
-	own, behind := p.isBehind(t, at, t.latest.best, middle)
+	s, behind := p.isBehind(t, at, t.latest.best, func(values []float64) float64 {
+		if len(values)-1 < max(m.MinTrials, 1) {
+			return math.Inf(1)
+		}
+		return values[(len(values)-1)/2]
+	})
 	if !behind {
 		return Verdict{}
 	}
-	return stop("median: at %s, the best value so far is %.6g, and the median of %d trials is %.6g", p.describe(at), cost(own), len(values), cost(middle))
+	return stop("median: at %s, the best value so far is %.6g, and the median of %d trials is %.6g",
+		p.describe(t, at), cost(s.own), len(s.values), cost(s.threshold))
 }
 
 // Threshold stops a trial whose value is worse than a limit.
@@ -143,7 +143,7 @@ func (r Threshold) judge(p *Pruner, t *training) Verdict {
 	if t.latest.n < r.MinIter || t.latest.value <= r.Limit {
 		return Verdict{}
 	}
-	return stop("threshold: at %s, %.6g is worse than the threshold of %.6g", p.describe(p.position(t.latest)), cost(t.latest.value), cost(r.Limit))
+	return stop("threshold: at %s, %.6g is worse than the threshold of %.6g", p.describe(t, p.position(t.latest)), cost(t.latest.value), cost(r.Limit))
 }
 
 // Plateau stops a trial that no longer improves.
@@ -156,9 +156,6 @@ type Plateau struct {
 func (r Plateau) Needs() int { return r.Patience + 1 }
 
 func (r Plateau) judge(_ *Pruner, t *training) Verdict {
-	if t.latest.n == 1 || t.latest.value < t.improved.value-r.MinDelta {
-		t.improved = t.latest
-	}
 	since := t.latest.n - t.improved.n
 	if since < r.Patience {
 		return Verdict{}

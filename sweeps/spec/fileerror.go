@@ -20,9 +20,8 @@ type FileError struct {
 
 // The kinds of errors and warnings in a sweep file.
 const (
-	KindDuplicateKey   = "duplicate-key"   // a mapping has a key twice
-	KindPartialPruning = "partial-pruning" // early stopping ignores a goal or a metric constraint
-	KindGridRange      = "grid-range"      // a grid cannot enumerate a parameter
+	KindDuplicateKey = "duplicate-key" // a mapping has a key twice
+	KindGridRange    = "grid-range"    // a grid cannot enumerate a parameter
 )
 
 // newFileError makes an error whose message is one line, even if a text from the file has several.

@@ -106,7 +106,7 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	case name == "asha":
 		h.ASHA = true
 		h.MinIter = whole("min_iter", 1)
-	case given["max_iter"] != nil:
+	case given["max_iter"] != nil && (given["s"] != nil || given["min_iter"] == nil): // without s, min_iter sets the bands
 		h.MaxIter = whole("max_iter", 0)
 		if given["s"] == nil {
 			d.unstoppedf(given["max_iter"], "early_terminate has max_iter without s; hint: add the number of brackets, as in s: 2, or use min_iter")
@@ -150,6 +150,14 @@ func (s *Spec) Entrant(index int64, params sweeps.Params) search.Entrant {
 	}
 	e.Configuration = string(key)
 	return e
+}
+
+// Criteria returns what a pruner must consider besides the objective. A constraint on the objective itself is left out, because a
+// trial that is ahead is no further from meeting it.
+func (s *Spec) Criteria() (c search.Criteria) {
+	c.Limits = slices.DeleteFunc(slices.Clone(s.Limits), func(l sweeps.Limit) bool { return l.Metric == s.Objective.Name })
+	c.Goals = slices.DeleteFunc(s.Objectives(), func(o sweeps.Objective) bool { return o.Name == s.Objective.Name })
+	return c
 }
 
 // problemOf identifies a trial's values of the parameters with role: separate. An inferred role must not change which trials stop.

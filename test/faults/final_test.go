@@ -143,9 +143,6 @@ func (r *run) checkStates(trials map[int]trial) {
 			}
 		case t.State != "failed":
 		case strings.Contains(t.Error, "no new result"): // `extend` asked for epochs that were already trained
-		case strings.Contains(t.Error, "lost its worker"):
-			// Known limitation, tolerated here: five lost machines fail a trial, even if it made progress on each.
-			r.t.Logf("tolerated: trial %d %s", t.Index, t.Error)
 		default:
 			r.t.Errorf("trial %d failed: %s: %s", t.Index, t.Class, t.Error)
 		}
@@ -156,9 +153,7 @@ func (r *run) checkStates(trials map[int]trial) {
 }
 
 // checkCurves compares the curve and the result of every finished trial with the model.
-//
-// Known limitation, tolerated here: early stopping judges a resumed trial again. So any trial may have been stopped at any epoch, and
-// the seeds of a configuration need not have been stopped together.
+// Which trials are stopped depends on the order of their values, so TestInterruptionsDoNotChangeEarlyStopping checks that in a simulation.
 func (r *run) checkCurves(trials map[int]trial) {
 	curves := map[int][]float64{}
 	for _, row := range r.table("series s --metric loss") {

@@ -100,6 +100,9 @@ func AppendPrinted(b []byte, p Point) []byte {
 	if p.Partial {
 		b = append(b, `,"partial":true`...)
 	}
+	if p.HasEpoch {
+		b = appendValue(append(b, `,"at_epoch":`...), p.Epoch)
+	}
 	if p.Rewound {
 		b = append(b, `,"rewound":true`...)
 	}

@@ -20,6 +20,9 @@ type Point struct {
 	Result bool
 	// Rewound says that the printed epoch went back, although Step keeps counting.
 	Rewound bool
+	// HasEpoch says that Step only counts values, because the script prints fractional epochs. Epoch is then the printed one.
+	HasEpoch bool
+	Epoch    float64
 }
 
 // Position is how far a file has been read, with the state that a [Reader] needs to

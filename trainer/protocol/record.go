@@ -130,6 +130,10 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		}
 	}
 	slices.Sort(names) // map iteration has no fixed order
+	epoch, hasEpoch := 0.0, false
+	if raw := fields["at_epoch"]; r.Printed && raw != nil {
+		epoch, hasEpoch = rawNumber(raw)
+	}
 	for _, name := range names {
 		v, ok := rawNumber(values[name])
 		switch {
@@ -141,7 +145,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 			warnings = append(warnings, fmt.Sprintf("%.40q cannot be a metric's name", name))
 		default:
 			r.Points = append(r.Points, Point{
-				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at,
+				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at, HasEpoch: hasEpoch, Epoch: epoch,
 				Partial: r.Printed && string(fields["partial"]) == "true",
 				Rewound: r.Printed && string(fields["rewound"]) == "true",
 				Result:  !flat && string(fields["result"]) == "true",

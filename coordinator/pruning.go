@@ -1,0 +1,181 @@
+package coordinator
+
+import (
+	"slices"
+
+	"swath/coordinator/dispatch"
+	"swath/sweeps"
+)
+
+// This file feeds a sweep's pruner so that each value of a trial is judged once. A value reaches the pruner again when a trial
+// resumes, and when the pruner is rebuilt after a restart or an edit. It then only restores the pruner's state.
+
+// judgedCurve describes the curve that a pruner has of a trial. That is the curve of the attempt that came furthest: until a resumed
+// attempt catches up, other trials are compared with the values from before the interruption.
+type judgedCurve struct {
+	attempt int
+	values  int // of the objective
+	judged  int // values up to this number get no verdict
+	decided sweeps.Pruning
+}
+
+func (e *earlyStopper) isValue(p sweeps.Point) bool {
+	return p.Metric == e.file.Objective.Name && !p.Partial
+}
+
+func (e *earlyStopper) countValues(points []sweeps.Point) (n int) {
+	for _, p := range points {
+		if e.isValue(p) {
+			n++
+		}
+	}
+	return n
+}
+
+// beginCurve replaces what the pruner has of a trial with an empty curve.
+func (e *earlyStopper) beginCurve(t *sweeps.Trial, curve *judgedCurve) {
+	// A trial that continues another one repeats that trial's values.
+	var parent *judgedCurve
+	if t.Origin.Kind == sweeps.OriginContinued {
+		parent = e.curves[t.Origin.Parent]
+	} else if t.Lineage != nil && slices.ContainsFunc(t.Checkpoints, func(c sweeps.Checkpoint) bool { return c.Attempt == 0 }) {
+		parent = e.curves[t.Lineage.Parent]
+	}
+	if parent != nil {
+		curve.judged = max(curve.judged, parent.values)
+	}
+	e.curves[t.Index] = curve
+	e.pruner.Begin(t.Index, e.file.Entrant(t.Index, t.Params))
+	e.pruner.Recall(t.Index, curve.decided)
+}
+
+// mayHaveCaughtUp reports whether an attempt that was behind an earlier one may no longer be. before and now count its values. Its
+// first value may bring those of the earlier attempt with it; see [MetricStore].
+func (e *earlyStopper) mayHaveCaughtUp(ref sweeps.AttemptRef, before, now int) bool {
+	curve := e.curves[ref.Index]
+	return curve != nil && curve.attempt != ref.Attempt && now > before && (before == 0 || now >= curve.values)
+}
+
+// resumeCurve prepares the pruner for all recorded values of a batch's attempt, unless an earlier attempt came further.
+func (e *earlyStopper) resumeCurve(t *sweeps.Trial, b Batch, values int) {
+	old := e.curves[t.Index]
+	curve := &judgedCurve{attempt: b.Ref.Attempt, decided: t.Pruning}
+	switch {
+	case old == nil || old.attempt <= t.FreshAfter: // a rerun is a new training run
+	case old.attempt != b.Ref.Attempt && values < old.values:
+		return
+	case old.attempt == b.Ref.Attempt && slices.ContainsFunc(b.Points, func(p sweeps.Point) bool { return p.Anew && p.Metric == e.file.Objective.Name }):
+		curve.decided = old.decided
+	default:
+		curve.judged, curve.decided = old.values, old.decided
+	}
+	e.beginCurve(t, curve)
+}
+
+// restoreCurve gives the pruner a trial's recorded values and decisions.
+func (c *Coordinator) restoreCurve(e *earlyStopper, t *sweeps.Trial) error {
+	if t.Discarded() {
+		return nil
+	}
+	refs := []sweeps.AttemptRef{t.Latest()}
+	if !isComplete(t) {
+		refs = nil
+		for attempt := t.FreshAfter + 1; attempt <= t.Attempt; attempt++ {
+			refs = append(refs, sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: attempt})
+		}
+	}
+	var curve *judgedCurve
+	var furthest []sweeps.Point
+	for _, ref := range refs {
+		points, err := c.earlyStopPoints(e, ref)
+		if err != nil {
+			return err
+		}
+		if len(points) == 0 { // a trial enters the pruner with its first point of any metric
+			if all, err := c.metrics.Summaries(ref); err != nil {
+				return err
+			} else if len(all) == 0 {
+				continue
+			}
+		}
+		if n := e.countValues(points); curve == nil || n >= curve.judged {
+			curve, furthest = &judgedCurve{attempt: ref.Attempt, judged: n, decided: t.Pruning}, points
+		}
+	}
+	if curve == nil {
+		return nil
+	}
+	e.beginCurve(t, curve)
+	e.judge(t.Index, furthest)
+	if t.State.Terminal() {
+		e.pruner.End(t.Index, isComplete(t))
+	}
+	return nil
+}
+
+func isComplete(t *sweeps.Trial) bool { return t.State == sweeps.TrialFinished && t.Outcome.OK() }
+
+// endCurve tells the pruner how a trial has ended.
+func (c *Coordinator) endCurve(e *earlyStopper, t *sweeps.Trial) {
+	curve := e.curves[t.Index]
+	switch {
+	case t.Discarded():
+		delete(e.curves, t.Index)
+		e.pruner.Drop(t.Index)
+	case t.Reused(), isComplete(t) && curve != nil && curve.attempt != t.Attempt: // the pruner has not seen the curve that counts
+		if err := c.restoreCurve(e, t); err != nil {
+			c.cfg.Log.Error("early stopping ignores a trial whose metrics cannot be read", "trial", t.TrialKey, "err", err)
+		}
+	default:
+		e.pruner.End(t.Index, isComplete(t))
+	}
+}
+
+// prune passes points of an attempt to the pruner, stores new decisions, and returns the reason to stop the attempt, if any. The
+// reason is repeated until the trial has ended, because a message or an attempt may be lost.
+func (c *Coordinator) prune(e *earlyStopper, ref sweeps.AttemptRef, points []sweeps.Point) (stop string) {
+	curve := e.curves[ref.Index]
+	if curve == nil {
+		return ""
+	}
+	if before := curve.decided; curve.attempt == ref.Attempt {
+		if e.judge(ref.Index, points); curve.decided != before {
+			c.enqueue(dispatch.Judged{Ref: ref, Pruning: curve.decided})
+		}
+	}
+	if e.pruner.AtEnd(ref.Index) {
+		return ""
+	}
+	return curve.decided.Stop
+}
+
+// judge adds points to a trial's curve, and returns the reason to stop the trial, if any. The first value that meets the rule decides,
+// unless the trial has meanwhile finished its training.
+func (e *earlyStopper) judge(trial int64, points []sweeps.Point) string {
+	curve, goal := e.curves[trial], e.file.Objective.Goal
+	for _, p := range points { // first, because a line may have them after the objective
+		if slices.Contains(e.others, p.Metric) {
+			e.pruner.Note(trial, p)
+		}
+	}
+	stop, values := "", 0
+	for _, p := range points {
+		if !e.isValue(p) {
+			continue
+		}
+		if p.Anew && curve.values > 0 { // a better source of the metric was found: values read before do not count
+			stop, curve.values, curve.judged = "", 0, 0
+		}
+		p.Value = goal.Cost(p.Value)
+		if curve.values++; curve.values <= curve.judged || stop != "" || curve.decided.Stop != "" {
+			e.pruner.Restore(trial, p)
+		} else if v := e.pruner.Report(trial, p); v.Stop {
+			stop, values = v.Why(goal), e.pruner.Reported(trial)
+		}
+	}
+	curve.decided.Audit = e.pruner.Audited(trial)
+	if stop != "" && !e.pruner.AtEnd(trial) {
+		curve.decided.Stop, curve.decided.Values = stop, values
+	}
+	return curve.decided.Stop
+}

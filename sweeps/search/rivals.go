@@ -1,0 +1,155 @@
+package search
+
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"swath/sweeps"
+)
+
+// A trial is stopped only because of trials that could replace it in the sweep's result: those that satisfy the metric constraints
+// and are no worse in the other objectives. Other trials that are ahead of it are left out of the comparison. Those that are behind it
+// stay, because a ranking of only the trials that survived long enough to report every metric would be far stricter than the rule.
+
+// Criteria are what decides a sweep's result besides its objective.
+type Criteria struct {
+	Limits sweeps.Limits
+	Goals  []sweeps.Objective
+}
+
+// Metrics returns the names of the metrics that a pruner needs besides the objective.
+func (c Criteria) Metrics() []string {
+	var names []string
+	for _, l := range c.Limits {
+		names = append(names, l.Metric)
+	}
+	for _, g := range c.Goals {
+		names = append(names, g.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// sideCurve is a trial's curve of a metric of the [Criteria]. It is thinned like the objective's.
+type sideCurve struct {
+	samples []sample
+	latest  sample
+	varies  bool // by more than the noise of a measurement
+}
+
+// measurementNoise is the relative change up to which a metric, such as a latency, counts as constant during training.
+const measurementNoise = 0.1
+
+// Note records a trial's next value of a metric of the [Criteria]. It ignores trials that have not begun.
+func (p *Pruner) Note(trial int64, point sweeps.Point) {
+	t := p.trials[trial]
+	if t == nil || point.Partial {
+		return
+	}
+	if t.sides == nil {
+		t.sides = map[string]sideCurve{}
+	}
+	c := t.sides[point.Metric]
+	if point.Anew {
+		c = sideCurve{}
+	}
+	c.latest = sample{n: c.latest.n + 1, step: point.Progress(), value: point.Value}
+	if n := len(c.samples); n == 0 || c.latest.n >= c.samples[n-1].n+max(1, c.samples[n-1].n/20) {
+		c.samples = append(c.samples, c.latest)
+	}
+	first := c.samples[0].value
+	c.varies = c.varies || math.Abs(point.Value-first) > measurementNoise*math.Abs(first)
+	t.sides[point.Metric] = c
+}
+
+// sideValueAt returns the last value of a curve up to a position, or else its first. So a metric that is reported once applies to
+// every step.
+func (p *Pruner) sideValueAt(c sideCurve, at position) float64 {
+	if p.position(c.latest).compare(at) <= 0 {
+		return c.latest.value
+	}
+	i := sort.Search(len(c.samples), func(i int) bool { return p.position(c.samples[i]).compare(at) > 0 })
+	return c.samples[max(i-1, 0)].value
+}
+
+// rivalsOf returns a function that reports whether another trial could replace t.
+func (p *Pruner) rivalsOf(t *training) func(*training) bool {
+	// If a trial cannot be the result, every other trial may stop it, so that violators do not continue more easily.
+	if slices.ContainsFunc(p.criteria.Limits, func(l sweeps.Limit) bool { return p.willViolate(t, l) }) {
+		return func(*training) bool { return true }
+	}
+	return func(other *training) bool {
+		for _, l := range p.criteria.Limits {
+			if c, has := other.sides[l.Metric]; !has || l.Over(c.latest.value) > 0 {
+				return false
+			}
+		}
+		for _, g := range p.criteria.Goals {
+			own, known := t.sides[g.Name]
+			theirs, has := other.sides[g.Name]
+			if !known || !has {
+				return false
+			}
+			if v := p.sideValueAt(theirs, p.position(own.latest)); !usable(v) || g.Goal.Better(own.latest.value, v) {
+				return false
+			}
+		}
+		return true
+	}
+}
+
+// willViolate reports whether a trial violates a constraint on a metric that training does not change. Other constraints, such as one
+// on a sparsity that grows gradually, may still be met later.
+func (p *Pruner) willViolate(t *training, l sweeps.Limit) bool {
+	own, has := t.sides[l.Metric]
+	if !has {
+		return false
+	}
+	if over := l.Over(own.latest.value); over <= 0 || over < l.Over(own.samples[0].value) { // it meets the constraint, or is getting closer
+		return false
+	}
+	for _, other := range p.trials {
+		// One value does not show whether a metric that is reported repeatedly is constant.
+		if c := other.sides[l.Metric]; c.varies || c.latest.n > 1 && own.latest.n == 1 {
+			return false
+		}
+	}
+	return true
+}
+
+// standing is a trial's place among the trials at a position.
+type standing struct {
+	own       float64   // the value that was compared; with a guard, the mean over the configuration's seeds
+	values    []float64 // of the trials that it was compared with, including itself; sorted
+	threshold float64
+}
+
+func (s standing) rank() int {
+	rank, _ := slices.BinarySearch(s.values, s.own)
+	return rank
+}
+
+// isBehind reports whether a trial with this value at a position is behind a rule's threshold. threshold computes that from sorted
+// values, and returns infinity if they are too few.
+func (p *Pruner) isBehind(t *training, at position, own float64, threshold func(values []float64) float64) (standing, bool) {
+	own, ready := p.meanOfSeeds(t, at, own)
+	s := standing{own: own, values: p.valuesAt(at)}
+	if s.threshold = threshold(s.values); !ready || own <= s.threshold {
+		return s, false
+	}
+	isRival := p.rivalsOf(t)
+	if len(p.criteria.Limits)+len(p.criteria.Goals) > 0 {
+		s.values = nil
+		for _, other := range p.trials {
+			if v, has := p.valueAt(other, at); has && (other == t || v >= own || isRival(other)) {
+				s.values = append(s.values, v)
+			}
+		}
+		slices.Sort(s.values)
+		if s.threshold = threshold(s.values); own <= s.threshold {
+			return s, false
+		}
+	}
+	return s, p.guard == nil || !p.guardSpares(s, at, isRival)
+}
