@@ -100,6 +100,9 @@ func (s *prunedSweep) interrupt(trials []int64, faults *rand.Rand) {
 		s.worker = s.connect("a", simulatedSlots, held...)
 		s.listen()
 	case 1:
+		if faults.IntN(4) > 0 {
+			return // an edit is slow, because it reads all earlier versions of the file
+		}
 		if err := s.editText(simulatedValues, fmt.Sprintf("%s\ntimeout: %dh", s.file, 1+faults.IntN(100_000)), "", ""); err != nil {
 			s.Fatal(err)
 		}
