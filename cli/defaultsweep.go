@@ -18,7 +18,7 @@ import (
 )
 
 // readers are the commands that only read a sweep.
-var readers = []string{"results", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
+var readers = []string{"results", "best", "status", "watch", "importance", "artifacts", "checkpoints", "series", "export", "plot", "replay"}
 
 // defaultSweepArg lets a command that only reads a sweep omit its name, which then defaults to the latest sweep of this directory.
 func (a *invocation) defaultSweepArg(command *cobra.Command) {

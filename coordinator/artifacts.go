@@ -186,12 +186,15 @@ func (c *Coordinator) TrimArtifacts() {
 // evictArtifacts evicts contents in the order of their worth. It returns their number, and the size of the rest.
 func (c *Coordinator) evictArtifacts(quota int64) (dropped int, size int64, err error) {
 	limit := c.ArtifactLimit()
-	leaders := map[sweeps.SweepID]int64{} // -1 for none
+	winners := map[sweeps.SweepID][]int64{}
 	isBest := func(trial sweeps.TrialKey) bool {
-		if _, known := leaders[trial.Sweep]; !known {
-			leaders[trial.Sweep] = c.leaderIndex(trial.Sweep)
+		if _, known := winners[trial.Sweep]; !known {
+			winners[trial.Sweep] = nil
+			if sw, err := c.store.Sweep(string(trial.Sweep)); err == nil {
+				winners[trial.Sweep], _ = c.winningTrials(sw) // the workers keep the originals
+			}
 		}
-		return leaders[trial.Sweep] == trial.Index
+		return slices.Contains(winners[trial.Sweep], trial.Index)
 	}
 	// Large files of a trial that is about to finish wait for its result. Until then they must not displace anything.
 	var waiting int64
@@ -236,22 +239,6 @@ func (c *Coordinator) evictArtifacts(quota int64) (dropped int, size int64, err 
 		dropped++
 	}
 	return dropped, size, nil
-}
-
-// leaderIndex returns the index of a sweep's best trial, or -1 if there is none or it cannot be read.
-func (c *Coordinator) leaderIndex(id sweeps.SweepID) int64 {
-	sw, err := c.store.Sweep(string(id))
-	if err != nil {
-		return -1
-	}
-	l, err := c.specs.get(sw)
-	if err != nil {
-		return -1
-	}
-	if best, err := c.leader(sw, l); err == nil && best != nil {
-		return best.Index
-	}
-	return -1
 }
 
 // ListedArtifact is an artifact, listed for the trial Index. A trial whose result was reused shows the artifacts of the

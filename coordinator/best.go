@@ -1,15 +1,31 @@
 package coordinator
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
 )
 
-// findBest returns the trial that SWEEP/best names: the one that the summary of a run prints as the best. Where the summary
-// prints none, the error says why.
-func (c *Coordinator) findBest(sw *sweeps.Sweep) (*sweeps.Trial, error) {
+// rank returns the ranking of a sweep's trials by a file. Of a large sweep, it has only the leading configurations and those of the
+// trials in include.
+func (c *Coordinator) rank(sw *sweeps.Sweep, file *spec.Spec, include ...int64) (analysis.Ranking, error) {
+	batches, err := c.Columns(string(sw.ID))
+	if err != nil {
+		return analysis.Ranking{}, err
+	}
+	return analysis.RankDataset(results.NewDataset(results.Source{Name: sw.Name, File: file, Batches: batches}, c.cfg.Now()), include...)
+}
+
+// findBest returns the trial that SWEEP/best names: the best trial of the winning configuration. A selector, as in
+// SWEEP/best:dataset=mnist, chooses among the values of the separate parameters. If there is no such trial, the error says why.
+func (c *Coordinator) findBest(sw *sweeps.Sweep, selector string) (*sweeps.Trial, error) {
 	l, err := c.specs.get(sw)
 	if err != nil {
 		return nil, err
@@ -26,27 +42,111 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep) (*sweeps.Trial, error) {
 	case len(c.checks.Candidates(sw, l.spec)) > 0:
 		return nil, none(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
 	}
-	best, err := c.leader(sw, l)
-	if err == nil && best == nil {
+	ranking, err := c.rank(sw, l.spec)
+	if err != nil {
+		return nil, err
+	}
+	winner := ranking.Winner()
+	if selector != "" && winner.Trial != nil {
+		if winner, err = selectWinner(sw, l.spec, ranking.Winners(), selector); err != nil {
+			return nil, err
+		}
+	}
+	if !winner.Feasible {
 		why := fmt.Sprintf("no trial has a valid value of %q", objective)
 		if len(l.spec.Limits) > 0 {
-			why += " and satisfies the metric constraints"
+			why = fmt.Sprintf("no configuration has a valid value of %q and satisfies the metric constraints", objective)
 		}
-		err = none(why, fmt.Sprintf("`swath results %s` lists the trials", sw.Name))
+		return nil, none(why, fmt.Sprintf("`swath results %s` lists the trials", sw.Name))
 	}
-	return best, err
+	found, err := c.TrialsAt(sw.ID, []int64{winner.Trial.Index})
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return nil, fmt.Errorf("%w: sweep %q was removed", sweeps.ErrNotFound, sw.Name)
+	}
+	return found[0], nil
 }
 
-// leader returns the best trial by the sweep's objective, or nil if no trial qualifies.
-func (c *Coordinator) leader(sw *sweeps.Sweep, l *parsedSpec) (best *sweeps.Trial, err error) {
-	objective, objectives, now := l.spec.Objective, results.ObjectivesOf(l.spec), c.cfg.Now()
-	var leading results.Row
-	err = c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
-		row := results.FromTrial(t, objectives, now)
-		if row.Qualifies(objective.Name) && (best == nil || results.Better(objective, &row, &leading)) {
-			best, leading = t, row
+// selectWinner returns the only winner that a selector names.
+func selectWinner(sw *sweeps.Sweep, file *spec.Spec, winners []analysis.Winner, selector string) (analysis.Winner, error) {
+	found := slices.DeleteFunc(slices.Clone(winners), func(w analysis.Winner) bool { return !w.Matches(selector, file) })
+	if len(found) == 1 {
+		return found[0], nil
+	}
+	problem, class := "no winner", sweeps.ErrNotFound
+	if len(found) > 1 {
+		problem, class, winners = "several winners", sweeps.ErrInvalid, found
+	}
+	var names []string
+	for _, w := range winners[:min(len(winners), 8)] {
+		names = append(names, command.Quoted(sw.Name+"/"+sweeps.BestTrial+w.Selector()))
+	}
+	return analysis.Winner{}, fmt.Errorf("%w: sweep %q has %s for %q\nhint: use %s", class, sw.Name, problem, selector, strings.Join(names, " or "))
+}
+
+// winningTrials returns the best trial of each winner of a sweep, and of each configuration on its Pareto front.
+func (c *Coordinator) winningTrials(sw *sweeps.Sweep) (indices []int64, err error) {
+	l, err := c.specs.get(sw)
+	if err != nil {
+		return nil, err
+	}
+	ranking, err := c.rank(sw, l.spec)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range ranking.Front() {
+		indices = append(indices, *s.BestTrial)
+	}
+	for _, w := range ranking.Winners() {
+		if w.Feasible && l.spec.Front() == nil && !slices.Contains(indices, w.Trial.Index) {
+			indices = append(indices, w.Trial.Index)
 		}
-		return true
+	}
+	return indices, nil
+}
+
+// missingModelWarnings warns about the winners of an ended sweep whose models were deleted. That happens if more configurations could
+// win than are kept, and if an edit or a discarded trial changes the ranking.
+func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Spec, others sweeps.Warnings) (list sweeps.Warnings) {
+	if !st.State.Terminal() || file.DiscardOutput || len(st.MayBe) > 0 || !c.savesModels(st.Sweep) {
+		return nil
+	}
+	indices, err := c.winningTrials(st.Sweep)
+	var trials []*sweeps.Trial
+	if err == nil {
+		trials, err = c.TrialsAt(st.ID, indices)
+	}
+	files, unread := c.files.get(st.ID)
+	if err = errors.Join(err, unread); err != nil {
+		c.cfg.Log.Warn("cannot check whether the best models are kept", "sweep", st.Name, "err", err)
+		return nil
+	}
+	for _, t := range trials {
+		switch {
+		case t.State != sweeps.TrialFinished || len(t.Checkpoints) == 0 || c.Kept(t.Checkpoints[0].Digest):
+		case slices.ContainsFunc(files.Unsent, func(u sweeps.Unsent) bool { return u.Ref.Index == t.Index && u.Complete }):
+		case slices.ContainsFunc(files.Evicted, func(e sweeps.Eviction) bool { return e.Index == t.Index }) && others.Has(sweeps.WarnEvicted):
+		default:
+			list.Add(sweeps.Warning{
+				Kind: sweeps.WarnNoModel, Trial: t.Index, Problem: "is the best trial of a winning configuration, but its model has been deleted",
+				Fix: fmt.Sprintf("`swath rerun %s` trains it again", command.Quoted(fmt.Sprintf("%s/%d", st.Name, t.Index))),
+			})
+		}
+	}
+	return list
+}
+
+// savesModels reports whether one of a sweep's first trials has saved a checkpoint. It spares other sweeps a ranking for each status.
+func (c *Coordinator) savesModels(sw *sweeps.Sweep) (saves bool) {
+	finished := 0
+	err := c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
+		if t.State == sweeps.TrialFinished {
+			finished++
+		}
+		saves = len(t.Checkpoints) > 0
+		return !saves && finished < sweeps.SampledTrials && t.Index < 100*sweeps.SampledTrials
 	})
-	return best, err
+	return saves && err == nil
 }

@@ -32,7 +32,10 @@ type blobs struct {
 	parts   map[owner]string     // the digest that each owner uploads, or uploaded when its connection broke
 
 	outputs  map[sweeps.SweepID]map[int64]standing // the finished trials whose output is not beaten, by index; see outputs.go
-	unranked map[sweeps.SweepID]bool               // the sweeps whose outputs must be compared again
+	unranked map[sweeps.SweepID]int64              // how many outputs of a sweep are new since the last comparison
+	// inherited has the state that each sweep had at the start, until one of its trials finishes or it ends. Its outputs are not deleted
+	// before that: an earlier release may have kept them by another rule, and an upgrade must delete nothing.
+	inherited map[sweeps.SweepID]sweeps.SweepState
 }
 
 // arriving is the space that an upload under way still claims; zero when its file is complete.
@@ -73,7 +76,7 @@ func (k *blobs) load(records Store) error {
 	defer k.mu.Unlock()
 	k.sizes, k.owners, k.names = sizes, map[owner]owned{}, map[string]int{}
 	k.data, k.sources = map[string]int{}, map[string]source{}
-	k.outputs, k.unranked = map[sweeps.SweepID]map[int64]standing{}, map[sweeps.SweepID]bool{}
+	k.outputs, k.unranked = map[sweeps.SweepID]map[int64]standing{}, map[sweeps.SweepID]int64{}
 	if k.busy == nil {
 		k.busy, k.parts = map[string]*arriving{}, map[owner]string{}
 	}
@@ -91,7 +94,11 @@ func (k *blobs) load(records Store) error {
 	if err != nil {
 		return fmt.Errorf("load the checkpoints' records: %w", err)
 	}
+	k.inherited = map[sweeps.SweepID]sweeps.SweepState{}
 	for _, sw := range list {
+		if len(k.outputs[sw.ID]) > 0 {
+			k.inherited[sw.ID], k.unranked[sw.ID] = sw.State, due
+		}
 		if sw.State.Terminal() {
 			k.settle(sw)
 		}
@@ -125,6 +132,7 @@ func (k *blobs) update(changes dispatch.Changes) (dropped []string) {
 	}
 	for _, id := range changes.Removed {
 		delete(k.outputs, id)
+		delete(k.inherited, id)
 		for by := range k.owners {
 			if by.Sweep == id {
 				dropped = append(dropped, k.set(by, owned{})...)
@@ -222,7 +230,8 @@ func (k *blobs) kept(digest string) bool {
 // remove a file. Its last round follows the end of ctx, so that a run leaves only what it keeps.
 func (c *Coordinator) collect(ctx context.Context) {
 	for last := false; !last; {
-		c.rankOutputs()
+		c.checkTargets()
+		c.rankDueOutputs()
 		select {
 		case <-ctx.Done():
 			last = true
@@ -245,7 +254,7 @@ func (c *Coordinator) collect(ctx context.Context) {
 // tidy applies committed changes to the account of the blobs, and wakes collect if they give it work.
 func (c *Coordinator) tidy(changes dispatch.Changes) {
 	c.drop(c.blobs.update(changes))
-	if c.blobs.needsRanking() || c.overQuota.Load() && slices.ContainsFunc(changes.Trials, func(t *sweeps.Trial) bool { return t.State.Terminal() }) {
+	if c.noteTargets(changes) || c.blobs.needsRanking() || c.overQuota.Load() && slices.ContainsFunc(changes.Trials, func(t *sweeps.Trial) bool { return t.State.Terminal() }) {
 		c.wakeCollector()
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// The sweep file may say that the last value of a metric counts, or a mean, instead of the best value. The rule is applied here, to
-// the recorded series of an attempt that has ended, so it holds for every source of metrics and for workers of every version.
+// A sweep's [sweeps.ResultRule] is applied here, to the recorded series of an attempt that has ended, so it holds for every source of
+// metrics and for workers of every version.
 
 // currentSpec returns the file of a sweep. It returns nil if the sweep was removed, or if this version cannot read the file.
 func (c *Coordinator) currentSpec(id sweeps.SweepID) (*spec.Spec, error) {
@@ -35,7 +35,6 @@ func (c *Coordinator) finalSummaries(id sweeps.SweepID, ref sweeps.AttemptRef) (
 	return metrics, c.applyCounting(id, ref, metrics)
 }
 
-// applyCounting changes the summaries of an ended attempt as the file of a sweep says.
 func (c *Coordinator) applyCounting(id sweeps.SweepID, ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) error {
 	if len(metrics) == 0 {
 		return nil
@@ -44,20 +43,33 @@ func (c *Coordinator) applyCounting(id sweeps.SweepID, ref sweeps.AttemptRef, me
 	if file == nil {
 		return err
 	}
-	for name, rule := range file.Countings() {
-		summary, has := metrics[name]
-		if !has {
-			continue
+	rule := file.ResultRule()
+	return rule.Apply(metrics, func(name string) (points []sweeps.Point, err error) {
+		if rule.Countings[name].Last == sweeps.AllValues && c.printsMean(file, ref, name, metrics[name]) {
+			return nil, nil
 		}
-		var points []sweeps.Point
-		if rule.Last != 1 && summary.Count > 1 && (rule.Last != sweeps.AllValues || !c.printsMean(file, ref, name, summary)) {
-			if err := c.metrics.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
-				return fmt.Errorf("read %q of %s: %w", name, ref, err)
-			}
+		if err := c.metrics.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
+			return nil, fmt.Errorf("read %q of %s: %w", name, ref, err)
 		}
-		metrics[name] = rule.Apply(summary, points)
+		return points, nil
+	})
+}
+
+// recountReused gives a trial of another sweep the result that it has by the rule of the sweep that reuses it.
+func (c *Coordinator) recountReused(id sweeps.SweepID, t *sweeps.Trial) error {
+	own, err := c.currentSpec(id)
+	if own == nil {
+		return err
 	}
-	return nil
+	other, err := c.currentSpec(t.Sweep)
+	if other == nil || own.ResultRule().Equal(other.ResultRule()) {
+		return err
+	}
+	metrics, err := c.finalSummaries(id, t.Latest())
+	if len(metrics) > 0 { // the series may have been removed with its sweep
+		t.Metrics = metrics
+	}
+	return err
 }
 
 // printsMean reports whether the last value of a series is the mean already. Workers average printed values themselves, because only
@@ -81,12 +93,12 @@ func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID) error {
 	change := dispatch.Remeasure{Rules: sw.Reread}
 	var failed error
 	err = c.Trials(string(id), func(t *sweeps.Trial) bool {
-		if !t.State.Terminal() || len(t.Metrics) == 0 || t.Reused() {
+		if !t.State.Terminal() || len(t.Metrics) == 0 {
 			return true
 		}
 		var metrics map[string]sweeps.Summary
-		if metrics, failed = c.finalSummaries(id, t.Latest()); failed == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
-			change.Of = append(change.Of, dispatch.Remeasured{Ref: t.Latest(), Metrics: metrics})
+		if metrics, failed = c.finalSummaries(id, t.Latest()); len(metrics) > 0 && failed == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
+			change.Of = append(change.Of, dispatch.Remeasured{Ref: sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: t.Attempt}, Metrics: metrics})
 		}
 		if failed == nil && len(change.Of) == batch {
 			failed, change.Of = c.remeasure(ctx, id, change), nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
@@ -104,6 +105,14 @@ func (c *Coordinator) dropBeatenUnsent(sw *sweeps.Sweep, l *parsedSpec, list []j
 			delete(stored, j.Ref.Index) // only an earlier checkpoint is stored
 		}
 	}
+	all := slices.Collect(maps.Keys(stored))
+	for _, j := range list {
+		all = append(all, j.Ref.Index)
+	}
+	judge, err := c.outputJudge(sw, l, all)
+	if err != nil {
+		return err
+	}
 	for i := range list {
 		j := &list[i]
 		if !isOutput(*j) || mayBeAmongBest(sw, l, j.Unsent) {
@@ -116,14 +125,7 @@ func (c *Coordinator) dropBeatenUnsent(sw *sweeps.Sweep, l *parsedSpec, list []j
 				rivals[o.Ref.Index] = true
 			}
 		}
-		_, beaten, err := c.compareOutputs(sw, l, slices.Sorted(maps.Keys(rivals)))
-		if err != nil {
-			return err
-		}
-		if len(beaten) == 0 {
-			return nil // no trial can be called better
-		}
-		if beaten[j.Ref.Index] {
+		if judge(slices.Collect(maps.Keys(rivals)))[j.Ref.Index] == analysis.Beaten {
 			j.disposition = sweeps.DispositionDelete
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
@@ -24,31 +23,19 @@ type earlyStopper struct {
 	others   []string               // the metrics that the pruner needs besides the objective
 	curves   map[int64]*judgedCurve // what the pruner has of each trial; see pruning.go
 	attempts map[int64]seen         // by the index of the trial
-	reached  map[int64]string       // trials that reached the target, even if they violate the constraints
-	last     map[lastKey]float64    // the last values of constrained metrics
+	target   *float64               // nil unless a single value can reach it; see target.go for the others
 }
 
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
-	e := &earlyStopper{file: file, attempts: map[int64]seen{}, reached: map[int64]string{}, last: map[lastKey]float64{}}
+	e := &earlyStopper{file: file, attempts: map[int64]seen{}}
+	if file.TargetIsLive() {
+		e.target = file.Target
+	}
 	if file.EarlyStop != nil {
 		criteria := file.Criteria()
 		e.pruner, e.others, e.curves = search.NewPruners(file.EarlyStop, criteria), criteria.Metrics(), map[int64]*judgedCurve{}
 	}
 	return e
-}
-
-// limits returns the metric constraints that a trial must meet to reach the target.
-func (e *earlyStopper) limits() sweeps.Limits {
-	if e.file.Target == nil {
-		return nil
-	}
-	return e.file.Limits
-}
-
-// lastKey names a metric of a trial.
-type lastKey struct {
-	trial  int64
-	metric string
 }
 
 // seen is how much of a trial an earlyStopper has processed: the attempt, and the number of its points.
@@ -100,7 +87,7 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 		return nil, err
 	}
 	l, err := c.specs.get(sw)
-	if err != nil || l.spec.EarlyStop == nil && l.spec.Target == nil {
+	if err != nil || l.spec.EarlyStop == nil && !l.spec.TargetIsLive() {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
 	e := earlyStopperOf(l.spec)
@@ -122,13 +109,7 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 
 // earlyStopPoints reads an attempt's recorded points of the metrics that the pruner and the target depend on.
 func (c *Coordinator) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
-	metrics := append([]string{e.file.Objective.Name}, e.others...)
-	for _, l := range e.limits() {
-		if !slices.Contains(metrics, l.Metric) {
-			metrics = append(metrics, l.Metric)
-		}
-	}
-	for _, metric := range metrics {
+	for _, metric := range append([]string{e.file.Objective.Name}, e.others...) {
 		readErr := c.metrics.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
 		err = cmp.Or(err, readErr)
 	}
@@ -188,10 +169,6 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 
 // beginAttempt prepares for all recorded points of a batch's attempt.
 func (c *Coordinator) beginAttempt(e *earlyStopper, b Batch, recorded []sweeps.Point) error {
-	delete(e.reached, b.Ref.Index)
-	for _, l := range e.limits() {
-		delete(e.last, lastKey{b.Ref.Index, l.Metric})
-	}
 	if e.pruner == nil {
 		return nil
 	}
@@ -206,42 +183,17 @@ func (c *Coordinator) beginAttempt(e *earlyStopper, b Batch, recorded []sweeps.P
 func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (enough string) {
 	objective := e.file.Objective
 	for _, p := range points {
-		if p.Partial {
-			continue
-		}
-		if slices.ContainsFunc(e.limits(), func(l sweeps.Limit) bool { return l.Metric == p.Metric }) {
-			e.last[lastKey{trial, p.Metric}] = p.Value
-			if enough == "" {
-				enough = e.keeping(trial)
-			}
-		}
-		if p.Metric != objective.Name {
+		if p.Partial || p.Metric != objective.Name {
 			continue
 		}
 		if p.Anew { // a better source of the metric was found: values read before do not count
-			delete(e.reached, trial)
 			enough = ""
 		}
-		if why := reaches(trial, objective, p.Value, e.file.Target); why != "" && enough == "" {
-			e.reached[trial] = why
-			enough = e.keeping(trial)
+		if enough == "" {
+			enough = reaches(trial, objective, p.Value, e.target)
 		}
 	}
 	return enough
-}
-
-// keeping returns the reason to end the sweep if a trial has reached the target and meets the metric constraints.
-func (e *earlyStopper) keeping(trial int64) string {
-	value := func(metric string) float64 {
-		if v, has := e.last[lastKey{trial, metric}]; has {
-			return v
-		}
-		return math.NaN()
-	}
-	if e.limits().Violation(value) > 0 {
-		return ""
-	}
-	return e.reached[trial]
 }
 
 // reaches says that a value of a trial reached the sweep's target; it is empty if the value did not.

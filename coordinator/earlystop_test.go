@@ -9,10 +9,10 @@ import (
 )
 
 // stopperOf returns an earlyStopper that stops trial 0 at its third value if that is above 1, and has a target of 0.2.
-func stopperOf(limits ...sweeps.Limit) *earlyStopper {
+func stopperOf() *earlyStopper {
 	target := 0.2
 	e := earlyStopperOf(&spec.Spec{
-		Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, Target: &target, Limits: limits, EarlyStop: search.Threshold{Limit: 1, MinIter: 3},
+		Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, Target: &target, EarlyStop: search.Threshold{Limit: 1, MinIter: 3},
 	})
 	e.beginCurve(&sweeps.Trial{}, &judgedCurve{})
 	return e
@@ -38,24 +38,6 @@ func TestValuesThatCountForEarlyStopping(t *testing.T) {
 		e := stopperOf()
 		if stop, enough := e.judge(0, c.points), e.observe(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || (enough != "") != c.enough {
 			t.Errorf("%s: %d values count, the reason to stop is %q, and to end the sweep %q", c.name, e.pruner.Reported(0), stop, enough)
-		}
-	}
-}
-
-// A trial reaches the target once it also meets the metric constraints, whichever metric comes last.
-func TestJudgeTargetWithLimits(t *testing.T) {
-	j := stopperOf(sweeps.Limit{Metric: "ms", Bound: 10})
-	for i, c := range []struct {
-		trial  int64
-		metric string
-		value  float64
-		enough bool
-	}{
-		{0, "loss", 0.1, false}, {0, "ms", 12, false}, {1, "ms", 9, false}, {0, "loss", 0.05, false}, {1, "loss", 0.3, false},
-		{2, "loss", 0.1, false}, {2, "ms", 10, true}, {1, "loss", 0.2, true}, {0, "ms", 3, true},
-	} {
-		if enough := j.observe(c.trial, []sweeps.Point{{Metric: c.metric, Value: c.value}}); (enough != "") != c.enough {
-			t.Errorf("point %d, %+v: the judge says %q", i, c, enough)
 		}
 	}
 }

@@ -4,15 +4,16 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
 
-	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 )
 
 // The output of a trial is its last checkpoint, which the worker uploads after the training script has exited. It is usually the
-// trained model. The record of every finished trial refers to its output, but the file is deleted as soon as a better trial has an
-// output. So a sweep stores only the best trial's output, or the outputs of its Pareto front. As long as no trial can be called
-// better, for example because the objective is missing or ambiguous, all outputs stay, within the quota.
+// trained model. The record of every finished trial refers to its output, but the file is deleted once it cannot win any more and a
+// better one is stored; [analysis.Ranking.JudgeModels] decides. As long as no trial can be called better, for example because the
+// objective is missing or ambiguous, all outputs stay, within the quota.
 //
 // The comparison reads the current records and the current sweep file. It therefore needs no stored state, and follows an edit or a
 // reread.
@@ -23,7 +24,7 @@ type standing int
 const (
 	// unbeaten outputs are evicted last; see quota.go.
 	unbeaten standing = iota + 1
-	// leading outputs are never evicted: the best one of a sweep that has not ended, and new ones until they are compared.
+	// leading outputs are never evicted: the best one of each part of a sweep that has not ended, and new ones until they are compared.
 	leading
 )
 
@@ -36,7 +37,9 @@ func (k *blobs) enter(trial sweeps.TrialKey, o owned) {
 	if k.outputs[trial.Sweep] == nil {
 		k.outputs[trial.Sweep] = map[int64]standing{}
 	}
-	k.outputs[trial.Sweep][trial.Index], k.unranked[trial.Sweep] = leading, true
+	k.outputs[trial.Sweep][trial.Index] = leading
+	k.unranked[trial.Sweep]++
+	delete(k.inherited, trial.Sweep)
 }
 
 // withdraw removes an output from the comparison. The caller holds mu.
@@ -46,32 +49,49 @@ func (k *blobs) withdraw(trial sweeps.TrialKey) {
 	}
 }
 
+// trialsPerComparison bounds the cost of comparisons, which read all trials of a sweep: one is due when a sweep has this many trials
+// for each new output. So a sweep's size does not change the cost per trial, and few outputs wait.
+const trialsPerComparison = 250
+
+// due is the count in blobs.unranked of a sweep that needs a comparison regardless of its size.
+const due = math.MaxInt32
+
 // closeRanking requests a last comparison for a sweep that has ended, after which its best output may be evicted. The caller holds mu.
 func (k *blobs) closeRanking(id sweeps.SweepID) {
+	if !k.inherited[id].Terminal() {
+		delete(k.inherited, id)
+	}
 	for _, s := range k.outputs[id] {
 		if s == leading {
-			k.unranked[id] = true
+			k.unranked[id] = due
 		}
 	}
 }
 
-// takeUnranked returns the outputs of the sweeps that need a comparison: the digest of each, by sweep and trial index.
-func (k *blobs) takeUnranked() map[sweeps.SweepID]map[int64]string {
+// takeUnranked returns the outputs of the sweeps that need a comparison: the digest of each, by sweep and trial index. It leaves out
+// sweeps that should wait for more new outputs than they have.
+func (k *blobs) takeUnranked(waitFor func(sweeps.SweepID) int64) map[sweeps.SweepID]map[int64]string {
 	k.mu.Lock()
-	defer k.mu.Unlock()
+	ids := slices.Collect(maps.Keys(k.unranked))
+	k.mu.Unlock()
 	all := map[sweeps.SweepID]map[int64]string{}
-	for id := range k.unranked {
-		all[id] = map[int64]string{}
-		for index := range k.outputs[id] {
-			trial := owner{Sweep: id, Index: index}
-			if digest := k.storedOutput(trial); digest != "" {
-				all[id][index] = digest
-			} else { // evicted, so it must not replace another output
-				k.withdraw(trial)
+	for _, id := range ids {
+		least := waitFor(id)
+		k.mu.Lock()
+		if k.unranked[id] >= least {
+			delete(k.unranked, id)
+			all[id] = map[int64]string{}
+			for index := range k.outputs[id] {
+				trial := owner{Sweep: id, Index: index}
+				if digest := k.storedOutput(trial); digest != "" {
+					all[id][index] = digest
+				} else { // evicted, so it must not replace another output
+					k.withdraw(trial)
+				}
 			}
 		}
+		k.mu.Unlock()
 	}
-	clear(k.unranked)
 	return all
 }
 
@@ -88,7 +108,7 @@ func (k *blobs) requestRanking(id sweeps.SweepID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.outputs[id]) > 0 {
-		k.unranked[id] = true
+		k.unranked[id] = due
 	}
 }
 
@@ -99,11 +119,23 @@ func (k *blobs) needsRanking() bool {
 	return len(k.unranked) > 0
 }
 
-// rankOutputs compares the outputs of the sweeps in which trials have finished, and deletes those that are beaten.
-func (c *Coordinator) rankOutputs() {
+// rankOutputs compares the outputs of all sweeps in which trials have finished, and deletes those that are beaten.
+func (c *Coordinator) rankOutputs() { c.rankOutputsAfter(func(sweeps.SweepID) int64 { return 0 }) }
+
+// rankDueOutputs is like rankOutputs, but lets the outputs of a large sweep accumulate.
+func (c *Coordinator) rankDueOutputs() {
+	c.rankOutputsAfter(func(id sweeps.SweepID) int64 {
+		if sw, err := c.store.Sweep(string(id)); err == nil {
+			return sw.Counts.Ended() / trialsPerComparison
+		}
+		return 0
+	})
+}
+
+func (c *Coordinator) rankOutputsAfter(waitFor func(sweeps.SweepID) int64) {
 	c.ranking.Lock()
 	defer c.ranking.Unlock()
-	for id, outputs := range c.blobs.takeUnranked() {
+	for id, outputs := range c.blobs.takeUnranked(waitFor) {
 		if err := c.rankOutputsOf(id, outputs); err != nil && !isNotFound(err) {
 			c.cfg.Log.Warn("cannot compare the outputs of finished trials, so all are kept", "sweep", id, "err", err)
 		}
@@ -111,6 +143,9 @@ func (c *Coordinator) rankOutputs() {
 }
 
 func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string) error {
+	if len(outputs) == 0 {
+		return nil
+	}
 	sw, err := c.store.Sweep(string(id))
 	if err != nil {
 		return err
@@ -127,23 +162,25 @@ func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string)
 	indices := slices.DeleteFunc(slices.Sorted(maps.Keys(outputs)), func(index int64) bool {
 		return slices.ContainsFunc(f.Unsent, func(u sweeps.Unsent) bool { return u.Ref.Index == index && u.Complete })
 	})
-	best, beaten, err := c.compareOutputs(sw, l, indices)
+	judge, err := c.outputJudge(sw, l, indices)
 	if err != nil {
 		return err
 	}
+	verdicts := judge(indices)
 	ended, needed := sw.State.Terminal(), keepsBeatenOutputs(sw, l)
 	var dropped []string
 	k := &c.blobs
 	k.mu.Lock()
+	_, inherited := k.inherited[id]
 	for index, digest := range outputs {
 		trial := owner{Sweep: id, Index: index}
 		switch o := k.owners[trial]; {
 		case k.outputs[id][index] == 0 || len(o.digests) == 0 || o.digests[0] != digest: // rerun or removed meanwhile
-		case beaten[index]:
+		case verdicts[index] == analysis.Beaten && (needed || !inherited):
 			if k.withdraw(trial); !needed {
 				dropped = append(dropped, k.set(trial, owned{})...)
 			}
-		case index == best && !ended:
+		case verdicts[index] == analysis.Leads && !ended:
 			k.outputs[id][index] = leading
 		default:
 			k.outputs[id][index] = unbeaten
@@ -158,70 +195,26 @@ func keepsBeatenOutputs(sw *sweeps.Sweep, l *parsedSpec) bool {
 	return l.spec.Retention.Last > 0 || l.spec.Method.Promotes() && !sw.State.Terminal()
 }
 
-// compareOutputs returns the best of the trials at the indices, or -1, and the trials whose output is no longer wanted.
-func (c *Coordinator) compareOutputs(sw *sweeps.Sweep, l *parsedSpec, indices []int64) (best int64, beaten map[int64]bool, err error) {
-	beaten = map[int64]bool{}
+// outputJudge returns a function that decides about the outputs of some trials, given that only those are stored. indices has all
+// trials that it may be asked about.
+func (c *Coordinator) outputJudge(sw *sweeps.Sweep, l *parsedSpec, indices []int64) (func(stored []int64) map[int64]analysis.Verdict, error) {
 	if l.spec.DiscardOutput {
-		for _, index := range indices {
-			beaten[index] = true
-		}
-		return -1, beaten, nil
-	}
-	goals := l.spec.Objectives()
-	if len(goals) == 0 {
-		return -1, nil, nil
-	}
-	trials, err := c.store.Rows(sw.ID, indices)
-	if err != nil {
-		return -1, nil, err
-	}
-	var rows []results.Row
-	objectives := results.ObjectivesOf(l.spec)
-	for _, t := range trials {
-		if t != nil && t.State == sweeps.TrialFinished { // a discarded trial keeps its output for `discard --undo`
-			rows = append(rows, results.FromTrial(t, objectives, t.Ended))
-		}
-	}
-	var leader *results.Row
-	for i := range rows {
-		if _, valid := rows[i].Result(goals[0].Name); valid && (leader == nil || results.Better(goals[0], &rows[i], leader)) {
-			leader = &rows[i]
-		}
-	}
-	if leader == nil {
-		return -1, nil, nil
-	}
-	if len(rows) == 1 || c.checks.IsAmbiguous(sw, l.spec) {
-		return leader.Index, nil, nil
-	}
-	for i := range rows {
-		beaten[rows[i].Index] = rows[i].Index != leader.Index
-	}
-	if len(goals) > 1 {
-		for _, i := range paretoFront(rows, goals) {
-			beaten[rows[i].Index] = false
-		}
-	}
-	return leader.Index, beaten, nil
-}
-
-// paretoFront returns the positions of the rows that no other row dominates.
-func paretoFront(rows []results.Row, goals []sweeps.Objective) []int {
-	costs := make([][]float64, len(rows))
-	for i := range rows {
-		for _, goal := range goals {
-			v, ok := rows[i].Contends(goal.Name)
-			switch {
-			case !ok:
-				v = math.NaN()
-			case goal.Goal == sweeps.Maximize:
-				v = -v
+		return func(stored []int64) map[int64]analysis.Verdict {
+			verdicts := map[int64]analysis.Verdict{}
+			for _, index := range stored {
+				verdicts[index] = analysis.Beaten
 			}
-			costs[i] = append(costs[i], v)
-		}
+			return verdicts
+		}, nil
 	}
-	if fronts := sweeps.Fronts(costs, 1); len(fronts) > 0 {
-		return fronts[0]
+	ranking, err := c.rank(sw, l.spec, indices...)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	isAmbiguous := sync.OnceValue(func() bool { return c.checks.IsAmbiguous(sw, l.spec) })
+	return func(stored []int64) map[int64]analysis.Verdict {
+		verdicts := ranking.JudgeModels(stored)
+		maps.DeleteFunc(verdicts, func(_ int64, v analysis.Verdict) bool { return v == analysis.Beaten && isAmbiguous() })
+		return verdicts
+	}, nil
 }

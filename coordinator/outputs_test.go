@@ -32,7 +32,7 @@ func TestOutputOfTheBestTrialIsKept(t *testing.T) {
 		kept       string
 		best       int64 // -1 for none
 	}{
-		{"the best value counts, not the last", "", [][]float64{{3}, {1, 4}, {2}}, "1 at 1", 1},
+		{"the leader by last value is kept too", "", [][]float64{{3}, {1, 4}, {2}}, "1 at 1, 2 at 1", 1},
 		{"the lower index wins a tie", "", [][]float64{{2}, {1}, {1}}, "1 at 1", 1},
 		{"a diverged trial loses", "", [][]float64{{1, math.NaN()}, {3}, {2}}, "2 at 1", 2},
 		{"a trial without a value loses", "", [][]float64{{}, {3}, {}}, "1 at 1", 1},

@@ -19,16 +19,16 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 			}
 		}
 	}
+	files := c.fileWarnings(sw)
 	switch l, err := c.specs.get(sw); {
 	case err == nil:
-		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), objectiveWarnings(st, l.spec.Objective.Name))
+		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), objectiveWarnings(st, l.spec.Objective.Name), c.missingModelWarnings(st, l.spec, files))
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
 		}
 	case !sw.State.Terminal():
 		add(sweeps.WarnUnreadable, describeUnread(err))
 	}
-	files := c.fileWarnings(sw)
 	list = slices.Concat(list, files)
 	if n, last := c.refused.in(sw.ID); n > 0 && !files.Has(sweeps.WarnUnsent) && !files.Has(sweeps.WarnUnprotected) { // these say more
 		add(sweeps.WarnRefused, "the last checkpoints of some trials were not uploaded: "+last.Reason)

@@ -114,7 +114,10 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 		begun: layout.headless,
 	}
 	for _, c := range layout.Columns {
-		s.headings = append(s.headings, heading{name: c.field.name, style: c.field.style, rank: c.rank, whole: c.asked, spare: (c.field.points != nil || c.field.mark) && !c.asked})
+		s.headings = append(s.headings, heading{
+			name: c.field.name, style: c.field.style, rank: c.rank, whole: c.asked, spare: (c.field.points != nil || c.field.mark) && !c.asked,
+			state: c.field.key == columns.Key{Name: columns.State},
+		})
 	}
 	if len(layout.Columns) == 0 {
 		s.object = func(c *Cursor, b []byte) []byte {
@@ -229,6 +232,7 @@ type heading struct {
 	name  string
 	style style
 	rank  int  // see tabular.Column
+	state bool // it shows the state of trials
 	whole bool // its texts are shortened only to make the table fit
 	spare bool // the column is left out if no row has a value
 }

@@ -10,6 +10,7 @@ import (
 // is as good in all keys and better in one.
 type front struct {
 	keys    []sortKey
+	given   map[int64]bool // the trials of the front, if a ranking of configurations has determined it
 	costs   [][]float64
 	lacking int // trials without a number for each key
 	over    int // trials that violate a metric constraint
@@ -73,6 +74,12 @@ func (f *front) add(c Cursor) bool {
 			costs[i] = -costs[i]
 		}
 	}
+	if f.given != nil {
+		costs = nil // equal costs put all of them on the front
+		if !f.given[c.Index] {
+			return false
+		}
+	}
 	f.costs = append(f.costs, costs)
 	return true
 }
@@ -103,4 +110,12 @@ func (f *front) hints() (notes []string) {
 		names = append(names, k.field.name)
 	}
 	return append(notes, intValue(int64(f.lacking)).plain()+" trials have no value of "+strings.Join(names, " or ")+", and were not compared")
+}
+
+func setOf(indices []int64) map[int64]bool {
+	set := make(map[int64]bool, len(indices))
+	for _, i := range indices {
+		set[i] = true
+	}
+	return set
 }

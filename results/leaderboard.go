@@ -9,29 +9,46 @@ import (
 
 	"swath/results/tabular"
 	"swath/sweeps"
+	"swath/sweeps/columns"
 )
 
-// WriteLeaderboard prints a compact table of the trials, best first. For a multi-objective sweep, it prints only the Pareto front.
-// rows are the dataset's trials. limit bounds the rows and maxWidth the width; 0 means no limit. total includes the trials that
-// limit omits.
-func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, limit, maxWidth int) (total int, err error) {
+// WriteLeaderboard prints a compact table of the trials: first those in ranked, in that order, and then the others by their own values.
+// For a multi-objective sweep, it prints only those in ranked. rows are the dataset's trials. limit bounds the rows and maxWidth the
+// width; 0 means no limit. total includes the trials that limit omits.
+func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, ranked []int64, limit, maxWidth int) (total int, err error) {
 	fields := d.fieldsOfFile()
-	q := query{order: d.bestFirst()}
-	if goals := d.sweep.File.Front(); len(goals) > 0 {
-		if q.where, err = Compile(`state != "failed"`, fields); err != nil {
-			return 0, err
-		}
-		q.front = frontOf(goals)
-	}
 	s := d.Selection
-	if err := s.run(q); err != nil {
+	if err := s.run(query{order: d.bestFirst()}); err != nil {
 		return 0, err
+	}
+	indices, err := s.Indices()
+	if err != nil {
+		return 0, err
+	}
+	position := make(map[int64]int, len(ranked))
+	for at, index := range ranked {
+		position[index] = at
+	}
+	picks, empty := make([]columns.Place, len(ranked)), "no trial was started"
+	for i, index := range indices {
+		if at, is := position[index]; is {
+			picks[at] = s.picks[i]
+			delete(position, index)
+		} else if d.sweep.File.Front() == nil {
+			picks = append(picks, s.picks[i])
+		}
+	}
+	if len(position) > 0 {
+		return 0, fmt.Errorf("the ranking has %d trials that the sweep does not have", len(position))
+	}
+	if s.picks = picks; len(indices) > 0 {
+		empty = "the Pareto front is empty"
 	}
 	total = s.Count()
 	if limit > 0 {
 		s.picks = s.picks[:min(total, limit)]
 	}
-	err = s.Write(w, Table, Layout{Columns: d.leaderboardColumns(fields, rows), MaxWidth: maxWidth, Empty: "no trial was started"})
+	err = s.Write(w, Table, Layout{Columns: d.leaderboardColumns(fields, rows), MaxWidth: maxWidth, Empty: empty})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
 	}

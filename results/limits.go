@@ -51,6 +51,9 @@ func (c Cursor) last(metric string) float64 {
 
 // byViolation sorts trials that keep the limits before the others, and the others by how far they break them.
 var byViolation = sortKey{field: field{name: breaks, kind: float, get: func(c Cursor) value {
+	if c.abandoned() {
+		return floatValue(math.NaN())
+	}
 	return floatValue(c.objectives.Limits.Violation(c.last))
 }}}
 

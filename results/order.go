@@ -2,6 +2,7 @@ package results
 
 import (
 	"cmp"
+	"math"
 	"strings"
 
 	"swath/sweeps"
@@ -55,12 +56,27 @@ func (o Order) Hints() []string {
 	return hints
 }
 
-// ObjectiveOrder sorts by the best value of the objective, the best first. Trials that diverged come after all others.
+// ObjectiveOrder sorts single trials by their best value of the objective. Trials that diverged, failed or were cancelled come after the
+// others that have a value.
 func ObjectiveOrder(o sweeps.Objective) Order {
 	if o.Name == "" {
 		return Order{}
 	}
-	return Order{keys: []sortKey{{field: steadyField(o.Name), descending: o.Goal == sweeps.Maximize}}}
+	f := steadyField(o.Name)
+	steady := f.get
+	f.get = func(c Cursor) value {
+		if v := steady(c); v.kind == missing || !c.abandoned() {
+			return v
+		}
+		return floatValue(math.NaN())
+	}
+	return Order{keys: []sortKey{{field: f, descending: o.Goal == sweeps.Maximize}}}
+}
+
+// abandoned reports whether the trial failed or was cancelled.
+func (c Cursor) abandoned() bool {
+	state := sweeps.TrialState(c.value(columns.Key{Name: columns.State}).str)
+	return state == sweeps.TrialFailed || state == sweeps.TrialCancelled
 }
 
 // splitNames splits at commas outside brackets, so params["a,b"] and loss.at(5, epoch) are one name each. It

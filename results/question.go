@@ -22,6 +22,8 @@ type Question struct {
 
 	// Pareto asks for the trials that no other trial dominates in the given numbers: names as in Sort, or Goals.
 	Pareto string
+	// Front replaces the comparison of single trials for Pareto, unless it is nil: it has the trials to list.
+	Front []int64
 }
 
 // Goals in Question.Pareto stands for the best values of all metrics that have a goal in the sweep's file.
@@ -75,7 +77,9 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 		a.Hints = append(a.Hints, found.order.Hints()...)
 	}
 	if q.Pareto != "" {
-		found.front, err = newFront(q.Pareto, a)
+		if found.front, err = newFront(q.Pareto, a); err == nil && q.Front != nil {
+			found.front.given = setOf(q.Front)
+		}
 	}
 	return found, nil, err
 }

@@ -48,7 +48,7 @@ func TestQuestion(t *testing.T) {
 		Question
 		want []int64
 	}{
-		{Question{}, []int64{3, 2, 1, 0}},
+		{Question{}, []int64{3, 2, 0, 1}},
 		{Question{Limit: 2}, []int64{3, 2}},
 		{Question{Where: `width == 8`}, []int64{2, 0}},
 		{Question{Where: `state == "finished"`, Sort: "index", Limit: 2}, []int64{0, 2}},

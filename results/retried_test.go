@@ -13,7 +13,7 @@ func TestComparingDurationsWarnsAboutRetries(t *testing.T) {
 	}
 	trials[2].Attempt, trials[2].Ended = 2, start0.Add(time.Minute) // its width is 8
 	const warning = "1 of 4 trials had more than one attempt, but duration_s covers only the latest; --where 'attempts == 1' excludes them"
-	for question, want := range map[Question]string{
+	for question, want := range map[*Question]string{
 		{Pareto: "f1,duration_s"}:                         warning,
 		{Sort: "duration_s", Limit: 1}:                    warning,
 		{GroupBy: "width", Agg: "mean(duration_s)"}:       warning,

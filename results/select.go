@@ -101,7 +101,7 @@ func (s *Selection) run(q query) error {
 		if q.order.byLimits() { // usually enough trials keep the limits, and are found by column
 			top := &topK{order: Order{keys[1:]}, k: q.limit, keeping: true}
 			err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
-				if c.objectives.Limits.Violation(c.last) == 0 {
+				if c.objectives.Limits.Violation(c.last) == 0 && !c.abandoned() {
 					top.offer(c, p)
 				}
 				return true

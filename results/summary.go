@@ -3,7 +3,6 @@ package results
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -13,18 +12,14 @@ import (
 // SeedParam is the parameter in which the repeats of a trial differ.
 const SeedParam = sweeps.SeedParam
 
-// Summary counts the trials of a sweep by state and identifies the best single trial.
+// Summary counts the trials of a sweep by state, and qualifies its best trial.
 type Summary struct {
 	Total   int
 	Counts  sweeps.Counts
 	Waiting int64 // trials on a worker that have not started
 	Stopped int64 // finished trials that were stopped early
-	// Best is the row with the best finite value of the objective. Only finished trials count, or all trials while none has finished. In
-	// a tie the lower index wins. A row that violates a metric constraint or has diverged is never the best. Best is nil if no other row
-	// has a value.
-	Best *Row
-	// Nearest is the row that breaks the limits by the least, if none keeps them.
-	Nearest *Row
+	// Best is the best trial of the winning configuration, or nil. Nearest takes its place if no configuration satisfies the constraints.
+	Best, Nearest *Row
 	// Over is how many finished trials break a limit, and Broken counts them for each limit.
 	Over   int64
 	Broken []Broken
@@ -49,9 +44,9 @@ type Broken struct {
 	Trials int64
 }
 
-// Summarise returns the [Summary] of a sweep's rows.
-func Summarise(rows []Row, objective sweeps.Objective) Summary {
-	s := Summary{Total: len(rows)}
+// Summarise returns the [Summary] of a sweep's rows. best and nearest come from the ranking of package analysis.
+func Summarise(rows []Row, objective sweeps.Objective, best, nearest *Row) Summary {
+	s := Summary{Total: len(rows), Best: best, Nearest: nearest}
 	for i := range rows {
 		r := &rows[i]
 		s.Counts.Add(r.State, r.Attempts, 1)
@@ -70,25 +65,10 @@ func Summarise(rows []Row, objective sweeps.Objective) Summary {
 			if v, ok := r.Best[objective.Name]; ok && finite(v) && (s.Lost == nil || objective.Goal.Better(v, s.Lost.Best[objective.Name])) {
 				s.Lost = r
 			}
-			continue
-		}
-		if v, ok := r.Best[objective.Name]; ok && finite(v) {
-			if !r.Qualifies(objective.Name) {
-				if !math.IsInf(r.Violation, 1) && (s.Nearest == nil || Better(objective, r, s.Nearest)) {
-					s.Nearest = r
-				}
-				continue
-			}
-			if s.Best == nil || Better(objective, r, s.Best) {
-				s.Best = r
-			}
 		}
 	}
-	if s.Best != nil {
-		s.Nearest = nil
-		if s.Lost != nil && !objective.Goal.Better(s.Lost.Best[objective.Name], s.Best.Best[objective.Name]) {
-			s.Lost = nil
-		}
+	if s.Best != nil && s.Lost != nil && !objective.Goal.Better(s.Lost.Best[objective.Name], s.Best.Best[objective.Name]) {
+		s.Lost = nil
 	}
 	slices.SortStableFunc(s.Broken, func(a, b Broken) int { return cmp.Or(cmp.Compare(b.Trials, a.Trials), cmp.Compare(a.Limit, b.Limit)) })
 	for i := range rows {
@@ -199,29 +179,10 @@ func (r *Row) Contends(metric string) (v float64, ok bool) {
 	return v, ok && r.Violation == 0
 }
 
-// Qualifies reports whether the row can be [Summary.Best]: it has a finite value of the metric, has not diverged, and breaks no limit.
+// Qualifies reports whether the row has a finite value of the metric, has not diverged, and satisfies the constraints.
 func (r *Row) Qualifies(metric string) bool {
 	v, has := r.Best[metric]
 	return has && finite(v) && !r.Diverged(metric) && r.Violation == 0
-}
-
-// Better reports whether a is the better answer: it finished and b did not, or else it breaks the limits by less, or else it did
-// not diverge and b did, or else its value is better.
-func Better(o sweeps.Objective, a, b *Row) bool {
-	if x, y := a.State == sweeps.TrialFinished, b.State == sweeps.TrialFinished; x != y {
-		return x
-	}
-	if a.Violation != b.Violation {
-		return a.Violation < b.Violation
-	}
-	if x, y := a.Diverged(o.Name), b.Diverged(o.Name); x != y {
-		return y
-	}
-	x, y := a.Best[o.Name], b.Best[o.Name]
-	if x == y {
-		return a.Index < b.Index
-	}
-	return o.Goal.Better(x, y)
 }
 
 // Sentence counts the trials in each state: "6 trials: 5 finished (2 stopped early), 1 failed".

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"swath/results/tabular"
+	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
@@ -93,6 +94,9 @@ func (g *grid) columns() []tabular.Column {
 		}
 		c := tabular.Column{Head: tabular.Clean(h.name), Cells: render(values, h), Right: numeric(values), Rank: h.rank}
 		c.Whole = c.Right || h.style == styleID
+		if h.state && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
+			c.Rank, c.Whole = 0, true // without it, the value of a failed or pruned trial looks like a result
+		}
 		columns = append(columns, c)
 	}
 	return columns

@@ -28,6 +28,7 @@ const (
 	WarnUnsent      WarningKind = "unsent"
 	WarnUnprotected WarningKind = "unprotected"
 	WarnEvicted     WarningKind = "evicted"
+	WarnNoModel     WarningKind = "no-model"
 	WarnRefused     WarningKind = "refused"
 
 	WarnFewValues   WarningKind = "few-values"
@@ -108,6 +109,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnUnsent:      {LevelWarning, 0, "a resume point or a final model is only on a worker", true, false},
 	WarnUnprotected: {LevelWarning, 0, "a running trial has files, but no recent resume point", true, false},
 	WarnEvicted:     {LevelWarning, 0, "one of the best models was deleted to make room", true, false},
+	WarnNoModel:     {LevelWarning, 0, "the model of a winner was deleted before it became the winner", true, false},
 	WarnRefused:     {LevelWarning, 0, "the coordinator had no room for checkpoints", false, false},
 
 	WarnFewValues:   {LevelWarning, 0, "trials report too few values for early stopping", true, false},

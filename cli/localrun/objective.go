@@ -66,7 +66,7 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
 	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.Result())
-	for _, line := range a.progress.DescribeOutput(ctx, cl, st.Sweep, f.Spec) {
+	for _, line := range a.progress.DescribeOutput(ctx, cl, st.Sweep, f.Spec, nil) {
 		fmt.Fprintln(a.Stdout, a.WithConnFlags(line))
 	}
 	return err

@@ -4,15 +4,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
+	"swath/cli/console"
 	"swath/cli/home"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
-// BestTrial tracks the best finished trial of a sweep. If no trial satisfies the metric constraints, it is the one with
-// the smallest violation.
+// BestTrial is the best finished trial of a sweep, as the coordinator's ranking names it. If no configuration satisfies the metric
+// constraints, it is the trial with the smallest violation.
 type BestTrial struct {
 	aims      results.Objectives
 	Objective sweeps.Objective // without a name: the sweep has none, or several
@@ -20,23 +22,35 @@ type BestTrial struct {
 	Trial     *sweeps.Trial    // nil if there is none yet
 	row       results.Row      // of the trial
 	Value     float64
-	differ    bool // in their values
-	varied    bool // in their parameters, apart from the seed
+	feasible  bool
+
+	sample *sweeps.Trial // a finished trial that the others are compared with
+	differ bool          // in their values
+	varied bool          // in their parameters, apart from the seed
+
+	stale bool      // a trial has ended since the coordinator was asked
+	next  time.Time // when it may be asked again
 }
 
-// NewBestTrial returns a tracker that has seen no trials.
-func NewBestTrial(file *spec.Spec) BestTrial {
-	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file)}
+func newBestTrial(file *spec.Spec) BestTrial {
+	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file), stale: true}
 	if file.Front() == nil {
 		l.Objective = file.Objective
 	}
 	return l
 }
 
-// BestTrialOf asks the coordinator for the best trial. If the request fails, only trials that end later are considered.
+// FindBestTrial asks the coordinator for the best trial. If the request fails, there is none.
+func FindBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
+	l := newBestTrial(file)
+	l.refresh(ctx, cl, id)
+	return l
+}
+
+// BestTrialOf is like [FindBestTrial], and also finds out whether the parameters had any effect.
 func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
-	l := NewBestTrial(file)
-	if l.Objective.Name == "" {
+	l := FindBestTrial(ctx, cl, id, file)
+	if l.Trial == nil {
 		return l
 	}
 	worst := results.BestName(l.Objective.Name)
@@ -44,31 +58,67 @@ func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *
 		worst = "-" + worst
 	}
 	// The two worst trials tell whether the trials differ at all: equal trials are sorted by their index.
-	for i, order := range []string{"", worst} {
-		_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished"`, order, i+1, func(t *sweeps.Trial) bool {
-			l.Add(t)
-			return true
-		})
-	}
+	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished"`, worst, 2, func(t *sweeps.Trial) bool {
+		l.compare(t)
+		return true
+	})
 	return l
 }
 
-// Add updates the best trial with a trial that has ended.
-func (l *BestTrial) Add(t *sweeps.Trial) {
+// idleShare is how many times as long as a request took the next one waits, so that a live view does not slow a large sweep.
+const idleShare = 50
+
+// refresh asks the coordinator again if a trial has ended.
+func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
+	began := console.Now()
+	if !l.stale || l.Objective.Name == "" || began.Before(l.next) {
+		return
+	}
+	var best *sweeps.Trial
+	found, err := cl.FindTrials(ctx, string(id)+"/"+sweeps.BestTrial)
+	feasible := err == nil && len(found) == 1
+	if feasible {
+		best = found[0]
+	} else if len(l.aims.Limits) > 0 {
+		_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" and breaks != ""`, "", 1, func(t *sweeps.Trial) bool {
+			best = t
+			return false
+		})
+	}
+	now := console.Now()
+	l.stale, l.next = false, now.Add(idleShare*now.Sub(began))
+	if best != nil {
+		l.set(best, feasible)
+	}
+}
+
+// set records the best trial, if it has finished.
+func (l *BestTrial) set(best *sweeps.Trial, feasible bool) {
+	row := results.FromTrial(best, l.aims, best.Ended)
+	if v, ok := row.Result(l.Objective.Name); ok {
+		l.Trial, l.row, l.Value, l.feasible = best, row, v, feasible
+		l.compare(best)
+	}
+}
+
+// add notes that a trial has ended.
+func (l *BestTrial) add(t *sweeps.Trial) {
+	l.stale = true
+	l.compare(t)
+}
+
+// compare notes whether a trial differs from the others.
+func (l *BestTrial) compare(t *sweeps.Trial) {
 	s, has := t.Metrics[l.Objective.Name]
 	if !has || t.State != sweeps.TrialFinished {
 		return
 	}
+	l.sample = cmp.Or(l.sample, t)
+	first := l.sample.Metrics[l.Objective.Name]
 	v, _ := s.Best(l.Objective.Goal)
-	if l.Trial != nil {
-		first := l.Trial.Metrics[l.Objective.Name]
-		l.differ = l.differ || v != l.Value || s.Last != first.Last || s.Count != first.Count
-		l.varied = l.varied || !results.SameSetting(t.Params, l.Trial.Params)
-	}
-	row := results.FromTrial(t, l.aims, t.Ended)
-	if _, ok := row.Result(l.Objective.Name); ok && (l.Trial == nil || results.Better(l.Objective, &row, &l.row)) {
-		l.Trial, l.row, l.Value = t, row, v
-	}
+	other, _ := first.Best(l.Objective.Goal)
+	l.differ = l.differ || v != other || s.Last != first.Last || s.Count != first.Count
+	l.varied = l.varied || !results.SameSetting(t.Params, l.sample.Params)
 }
 
 // alike reports whether the parameters had no effect on the metric. Then no trial is the best.
@@ -82,15 +132,15 @@ func (l *BestTrial) String() string {
 	if l.alike() {
 		return fmt.Sprintf("none, because all trials have the same %s, %s", l.Objective.Name, results.Short(l.Value, 4))
 	}
-	if len(l.row.Breaks) > 0 {
-		return fmt.Sprintf("none, because no trial meets the constraints; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.Short(l.Value, 4), l.row.Broken())
+	if !l.feasible {
+		return fmt.Sprintf("none, because no configuration meets the constraints; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.Short(l.Value, 4), l.row.Broken())
 	}
 	return fmt.Sprintf("%s %s, trial %d", l.Objective.Name, results.Short(l.Value, 4), l.Trial.Index)
 }
 
 // Result returns the best trial in the form of the final report: its index, its parameters and its value.
 func (l *BestTrial) Result() string {
-	if l.Trial == nil || l.alike() || len(l.row.Breaks) > 0 {
+	if l.Trial == nil || l.alike() || !l.feasible {
 		return cmp.Or(l.String(), "none")
 	}
 	params := results.InlineParams(l.Trial.Params, l.names)

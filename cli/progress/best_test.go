@@ -18,7 +18,7 @@ func TestLeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := NewBestTrial(file)
+	l := newBestTrial(file)
 	if l.String() != "" {
 		t.Errorf("%q leads before any trial ended", &l)
 	}
@@ -31,18 +31,21 @@ func TestLeader(t *testing.T) {
 		if i == 4 {
 			trial.State = sweeps.TrialFailed
 		}
-		l.Add(trial)
+		if l.add(trial); i >= 2 && i != 3 { // the coordinator names a failed trial only if none has finished
+			l.set(trial, true)
+		}
 	}
 	if got := l.String() + ":" + l.Parameters(); got != "accuracy 0.7, trial 2: heads=2" {
 		t.Errorf("%q leads", got)
 	}
-	same := NewBestTrial(file)
+	same := newBestTrial(file)
 	for i := range 3 {
 		trial := &sweeps.Trial{
 			State: sweeps.TrialFinished, Params: sweeps.Params{"heads": int64(i)},
 			Metrics: map[string]sweeps.Summary{"accuracy": sweeps.Summary{}.Add(sweeps.Point{Value: 0.5})},
 		}
-		same.Add(trial)
+		same.add(trial)
+		same.set(trial, true)
 	}
 	if got := same.String() + ":" + same.Parameters(); got != "none, because all trials have the same accuracy, 0.5: the parameters had no effect" {
 		t.Errorf("%q leads, though the trials do not differ", got)

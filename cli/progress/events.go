@@ -86,7 +86,7 @@ func (v *jsonView) progress(p *sweeps.Progress, interval time.Duration) error {
 	}
 	v.printed = at
 	e := apijson.Event{Event: "progress", Sweep: apijson.FromSweep(&p.SweepStatus), Workers: p.Workers, Slots: p.Slots}
-	if v.best.Trial != nil && len(v.best.row.Breaks) == 0 {
+	if v.bestSoFar().feasible {
 		e.Best = &v.best.row
 	}
 	if o, ok := v.pace.ETA(&p.SweepStatus, v.f, at); ok {
@@ -138,7 +138,7 @@ func (v *jsonView) close() {}
 func (v *jsonView) report(_ context.Context, _ *home.Client, end *ending) error {
 	v.warn(end.warnings(v.f.Spec))
 	v.emitWarnings(end.Progress)
-	best := results.Summarise(end.rows, v.f.Spec.Objective)
+	best := end.ranking(v.f.Spec).Summary(end.rows)
 	sweep := apijson.FromSweep(&end.SweepStatus)
 	if end.summary != nil {
 		sweep.Answer = end.summary.Listed()

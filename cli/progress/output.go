@@ -3,36 +3,52 @@ package progress
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/proto/wire"
+	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/worker"
 )
 
-// DescribeOutput returns the lines that say where the output of a sweep's best trial is, and how to fetch it. There are none if the
-// trial saved nothing, or if the coordinator does not answer: the results matter more.
-func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, file *spec.Spec) (lines []string) {
-	checkpoints, _ := cl.Checkpoints(ctx, string(sw.ID), "")
-	// Finding the best trial reads all records. That is too slow for a very large sweep whose trials save nothing.
-	const small = 20_000
-	if len(checkpoints) == 0 && sw.Dispatched > small {
-		return nil
+// mostOutputs limits the winners whose outputs are described.
+const mostOutputs = 4
+
+// DescribeOutput returns the lines that say where the outputs of a sweep's winners are, and how to fetch them. winners may be nil for a
+// sweep with one ranking. There are no lines if the trials saved nothing, or if the coordinator does not answer: the results matter more.
+func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, file *spec.Spec, winners []analysis.Winner) (lines []string) {
+	if len(winners) == 0 {
+		winners = []analysis.Winner{{}}
 	}
-	found, err := cl.FindTrials(ctx, string(sw.ID)+"/"+sweeps.BestTrial)
-	if err != nil || len(found) != 1 {
-		if len(checkpoints) > 0 {
-			return []string{"checkpoints:  swath checkpoints " + sw.Name}
+	for _, w := range winners[:min(len(winners), mostOutputs)] {
+		selector := "/" + sweeps.BestTrial + w.Selector()
+		if found, err := cl.FindTrials(ctx, string(sw.ID)+selector); err == nil && len(found) == 1 {
+			for _, line := range a.describeOutputOf(ctx, cl, sw, file, found[0], command.Quoted(sw.Name+selector)) {
+				if w.For != "" {
+					line = "for " + w.For + ", " + line
+				}
+				lines = append(lines, line)
+			}
 		}
-		return nil
 	}
-	best, name := found[0], sw.Name+"/"+sweeps.BestTrial
+	if len(lines) == 0 || len(winners) > mostOutputs {
+		if checkpoints, _ := cl.Checkpoints(ctx, string(sw.ID), ""); len(checkpoints) > 0 {
+			lines = append(lines, "checkpoints:  swath checkpoints "+sw.Name)
+		}
+	}
+	return lines
+}
+
+// describeOutputOf describes the output of a best trial, which name selects on the command line.
+func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, file *spec.Spec, best *sweeps.Trial, name string) (lines []string) {
 	trial := fmt.Sprintf("%s/%d", sw.ID, best.Index)
-	checkpoints, _ = cl.Checkpoints(ctx, "", trial)
+	checkpoints, _ := cl.Checkpoints(ctx, "", trial)
 	unsent, _ := cl.Unsent(ctx, "", trial)
 	final := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete })
 	switch {
@@ -41,9 +57,17 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	case best.Outcome.Hint.Kind == sweeps.WarnOutput:
 		lines = append(lines, "its checkpoint was not uploaded; see the warning above")
 	case len(checkpoints) > 0:
-		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  swath checkpoints get %s --out DIR", console.ByteSize(checkpoints[0].Size), name))
+		k := checkpoints[max(slices.IndexFunc(checkpoints, func(k wire.ListedCheckpoint) bool { return k.Last }), 0)]
+		about := console.ByteSize(k.Size)
+		if score := ModelScore(file, k.Checkpoint); score != "" {
+			about += fmt.Sprintf(", step %d, %s", k.Step, score)
+		}
+		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  swath checkpoints get %s --out DIR", about, name))
+		if note := BestStepNote(file, best, k, checkpoints, name); note != "" {
+			lines = append(lines, note)
+		}
 	case len(best.Checkpoints) > 0:
-		lines = append(lines, "warning: the checkpoint of the best trial has been deleted", "hint: `swath rerun "+name+"` trains it again")
+		lines = append(lines, "the best trial's checkpoint has been deleted; `swath rerun "+name+"` trains it again")
 	case file.DiscardOutput:
 		lines = append(lines, "its checkpoint was not kept, because the sweep file has `keep_best: 0`")
 	}
@@ -68,4 +92,28 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 		where = dir
 	}
 	return append(lines, fmt.Sprintf("best trial's artifacts (%s):  %s", console.ByteSize(size), where))
+}
+
+// ModelScore formats the value of the objective at which a checkpoint was saved, as "acc 0.92". It is empty if that is unknown.
+func ModelScore(file *spec.Spec, k sweeps.Checkpoint) string {
+	if file.Objective.Name == "" || math.IsNaN(k.Value) {
+		return ""
+	}
+	return file.Objective.Name + " " + results.FormatNumber(k.Value)
+}
+
+// BestStepNote says how to get the model of a trial's best step, if its checkpoint k is of another step. kept are the trial's
+// checkpoints, and name selects it on the command line.
+func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint, name string) string {
+	o := file.Objective
+	summary := t.Metrics[o.Name]
+	value, step := summary.Best(o.Goal)
+	if summary.Count == 0 || !file.Counting(o.Name).Best() || math.IsNaN(k.Value) || !o.Goal.Better(value, k.Value) {
+		return ""
+	}
+	note := fmt.Sprintf("its best %s, %s, was at step %d. ", o.Name, results.FormatNumber(value), step)
+	if slices.ContainsFunc(kept, func(other wire.ListedCheckpoint) bool { return other.Best && other.Value == value }) {
+		return note + fmt.Sprintf("`swath checkpoints get %s --best` fetches that model", name)
+	}
+	return note + "That model is in the checkpoint only if the script keeps it; otherwise, set `checkpoints: {keep_best: 1}` and fetch it with --best"
 }

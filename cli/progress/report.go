@@ -27,7 +27,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	if end.Created.After(r.a.Began) && end.State.Terminal() { // an older sweep may have been idle for days
 		opt.Took = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
-	for _, line := range r.a.DescribeOutput(ctx, cl, end.Sweep, file) {
+	for _, line := range r.a.DescribeOutput(ctx, cl, end.Sweep, file, end.ranking(file).Winners()) {
 		opt.Output = append(opt.Output, r.a.WithConnFlags(line))
 	}
 	var text bytes.Buffer
@@ -62,12 +62,24 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	return nil
 }
 
+// ranking returns the ranking of the sweep's trials.
+func (e *ending) ranking(file *spec.Spec) analysis.Ranking {
+	if e.summary != nil {
+		return e.summary.Ranking()
+	}
+	ranking, err := analysis.RankDataset(e.data)
+	if err != nil {
+		return analysis.Rank(file, e.rows)
+	}
+	return ranking
+}
+
 // worthRepeating returns how many of the best trials are worth repeating with more seeds. It is 0 if the sweep has no ranking, or
 // already has repeats.
 func (e *ending) worthRepeating(file *spec.Spec) int {
 	// Trials of multi-fidelity methods continue each other, and imported trials cannot run.
 	plain := !slices.Contains([]spec.Method{spec.ASHA, spec.Hyperband, spec.PBT}, file.Method) && file.Trainer != spec.Imported
-	if !plain || e.State != sweeps.SweepFinished || len(e.MayBe) > 0 || file.Front() != nil || results.Summarise(e.rows, file.Objective).Alike {
+	if !plain || e.State != sweeps.SweepFinished || len(e.MayBe) > 0 || file.Front() != nil || e.ranking(file).Summary(e.rows).Alike {
 		return 0
 	}
 	if !file.CanSet("seed") {

@@ -58,6 +58,8 @@ type reporter struct {
 	f    *sweepfile.File
 	pace TrialTimes
 	best BestTrial
+	// refreshBest updates best before it is shown; nil until judge is called.
+	refreshBest func()
 
 	// What has been printed, so that nothing is printed twice.
 	warned       map[string]bool // by warningKey
@@ -68,6 +70,7 @@ type reporter struct {
 
 func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	r.best = BestTrialOf(ctx, cl, id, r.f.Spec)
+	r.refreshBest = func() { r.best.refresh(ctx, cl, id) }
 }
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them
@@ -79,11 +82,19 @@ func (r *reporter) waits(_ *sweeps.Progress, why []string) {
 	}
 }
 
+// bestSoFar returns the best trial.
+func (r *reporter) bestSoFar() *BestTrial {
+	if r.refreshBest != nil {
+		r.refreshBest()
+	}
+	return &r.best
+}
+
 // learn updates the trial times and the best trial with the trials that ended since the last message.
 func (r *reporter) learn(p *sweeps.Progress) {
 	for _, t := range p.Ended {
 		r.pace.add(t)
-		r.best.Add(t)
+		r.best.add(t)
 	}
 	p.Ended = nil // refresh may show the same message again
 }
@@ -135,7 +146,7 @@ func (v *logView) update(p *sweeps.Progress) error {
 	}
 	v.printed = at
 	line := v.headline(p, at)
-	if best := v.best.String(); best != "" && len(p.MayBe) == 0 {
+	if best := v.bestSoFar().String(); best != "" && len(p.MayBe) == 0 {
 		line += ", best " + best
 	}
 	if paused {

@@ -17,10 +17,13 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/internal/fileio"
 	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
 	"swath/worker/bundle"
 	"swath/worker/upload"
 )
@@ -44,7 +47,8 @@ func (a *commands) checkpointsGetCommand() *cobra.Command {
 		Use:   "get TRIAL --out DIR",
 		Short: "Download a trial's last checkpoint",
 		Long: `Download a trial's last checkpoint into a new directory, under the name that the training script gave it. TRIAL is
-SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
+SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/best is the best trial of the winning configuration, and
+SWEEP/best:dataset=mnist that of one value of a separate parameter.
 
 If the last checkpoint could not be uploaded, the command copies it from the worker's home directory if that is on this
 machine, and otherwise says where it is.`,
@@ -79,11 +83,12 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
 	}
 	t := trials[0]
-	if strings.HasSuffix(trial, "/"+sweeps.BestTrial) {
-		st, err := cl.Sweep(ctx, string(t.Sweep))
-		if err != nil {
-			return err
-		}
+	st, err := cl.Sweep(ctx, string(t.Sweep))
+	if err != nil {
+		return err
+	}
+	_, index, _ := strings.Cut(trial, "/")
+	if _, isBest := sweeps.CutBest(index); isBest {
 		a.warnAbout(st, "")
 	}
 	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
@@ -109,7 +114,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		found = &list[0]
 	}
 	if found == nil {
-		return errNoCheckpoint(trial, t, unsent, len(list) > 0)
+		return errNoCheckpoint(trial, st.Name, t, unsent, len(list) > 0)
 	}
 	err = fillDirectory(opt.out, func(dir string) error {
 		return bundle.Extract(func(w io.Writer) error { return cl.ReadCheckpoint(ctx, found.Digest, 0, w) }, found.Digest, dir, "")
@@ -120,18 +125,28 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err != nil {
 		return err
 	}
-	a.Note("checkpoint of step %d of trial %s is in %s", found.Step, found.Trial, opt.out)
+	file := &spec.Spec{} // a file that another version wrote has no known objective
+	if f, err := sweepfile.ParseRecorded(st); err == nil {
+		file = f.Spec
+	}
+	score := progress.ModelScore(file, found.Checkpoint)
+	if score != "" {
+		score = ", with " + score + ","
+	}
+	a.Note("checkpoint of step %d of trial %s%s is in %s", found.Step, found.Trial, score, opt.out)
 	switch {
 	case opt.best:
-		if err := a.noteBetter(ctx, cl, found); err != nil {
-			return err
-		}
+		a.noteBetter(file.Objective, t, found)
 	case newer >= 0:
 		a.Warn("this is an earlier checkpoint: %s", unsent[newer].Describe())
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput && t.State == sweeps.TrialFinished:
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
+	default:
+		if note := progress.BestStepNote(file, t, *found, list, command.Quoted(trial)); note != "" {
+			a.Note("%s", note)
+		}
 	}
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
 }
@@ -164,30 +179,16 @@ type fetchedCheckpoint struct {
 }
 
 // noteBetter says if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
-func (a *commands) noteBetter(ctx context.Context, cl *home.Client, k *wire.ListedCheckpoint) error {
-	found, err := cl.FindTrials(ctx, string(k.Trial))
-	if err != nil || len(found) != 1 {
-		return err
-	}
-	st, err := cl.Sweep(ctx, string(found[0].Sweep))
-	if err != nil {
-		return err
-	}
-	f, err := sweepfile.ParseRecorded(st)
-	if err != nil {
-		return err
-	}
-	o := f.Spec.Objective
-	if value, step := found[0].Metrics[o.Name].Best(o.Goal); found[0].Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
+func (a *commands) noteBetter(o sweeps.Objective, t *sweeps.Trial, k *wire.ListedCheckpoint) {
+	if value, step := t.Metrics[o.Name].Best(o.Goal); t.Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
 		a.Warn("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d\n"+
 			"hint: swath uploads a checkpoint at most every %s; to upload more, pass --checkpoint-every 1s to swath run or swath worker",
 			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
 	}
-	return nil
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
-func errNoCheckpoint(name string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLast bool) error {
+func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLast bool) error {
 	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}; `swath artifacts get` fetches ${artifacts}"
 	switch {
@@ -199,7 +200,7 @@ func errNoCheckpoint(name string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLa
 		kind, hint = kindNotUploaded, unsent[0].Describe()
 	case len(t.Checkpoints) > 0:
 		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
-			"`swath rerun` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs"
+			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", command.Quoted(fmt.Sprintf("%s/%d", sweep, t.Index)))
 	}
 	return &app.KindError{Kind: kind, Err: fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)}
 }

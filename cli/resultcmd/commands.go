@@ -21,7 +21,7 @@ type commands struct {
 func Commands(a *app.App) []*cobra.Command {
 	c := &commands{App: a, files: sweepfile.NewLoader(a), query: query.NewRunner(a), host: server.NewHost(a)}
 	return []*cobra.Command{
-		c.resultsCommand(), c.uiCommand(), c.seriesCommand(), c.compareCommand(), c.importanceCommand(), c.plotCommand(),
+		c.resultsCommand(), c.bestCommand(), c.uiCommand(), c.seriesCommand(), c.compareCommand(), c.importanceCommand(), c.plotCommand(),
 		c.reportCommand(), c.artifactsCommand(), c.checkpointsCommand(), c.replayCommand(), c.exportCommand(), c.importCommand(),
 	}
 }

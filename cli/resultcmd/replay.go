@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -105,13 +104,14 @@ func (a *commands) earlyStop(text string, o sweeps.Objective) (spec.EarlyStop, e
 	return spec.ParseEarlyStop(source, name, o)
 }
 
-// reported returns the trials that ran in a sweep, with the points that a pruner needs.
+// reported returns the trials of a sweep, with the points that a pruner needs.
 func reported(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.Reported, err error) {
 	at := map[int64]int{}
 	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 		if !t.Reused() {
-			at[t.Index], list = len(list), append(list, analysis.Reported{Trial: t})
+			at[t.Index] = len(list)
 		}
+		list = append(list, analysis.Reported{Trial: t}) // a reused trial cannot be stopped, but it can win
 		return true
 	})
 	if err != nil {
@@ -137,7 +137,7 @@ func reported(ctx context.Context, cl *home.Client, sweep string, file *spec.Spe
 			err = nil
 		}
 	}
-	return slices.DeleteFunc(list, func(r analysis.Reported) bool { return len(r.Points) == 0 }), err
+	return list, err
 }
 
 func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Replay) error {
@@ -164,6 +164,8 @@ func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Repl
 		fmt.Fprintf(a.Stdout, "%s, would have been stopped with %.6g, and would still be the best\n", best, r.Left.Value)
 	case r.BestStopped:
 		fmt.Fprintf(a.Stdout, "%s, would have been stopped: the best trial would be %d with %.6g\n", best, r.Left.Index, r.Left.Value)
+	case r.Left.Index != r.Best.Index:
+		fmt.Fprintf(a.Stdout, "%s, would have run to its end, but other trials would not: the best trial would be %d with %.6g\n", best, r.Left.Index, r.Left.Value)
 	default:
 		fmt.Fprintf(a.Stdout, "%s, would have run to its end\n", best)
 	}

@@ -108,7 +108,7 @@ func whyNoPoints(ctx context.Context, cl *home.Client, sweep, metric, trial stri
 	}
 	goesOn, last := !st.State.Terminal() && trial == "", int64(-1)
 	look := func(t *sweeps.Trial) bool {
-		if trial == "" || trial == sweeps.BestTrial || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
+		if _, isBest := sweeps.CutBest(trial); trial == "" || isBest || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
 			last = t.Index
 			goesOn = goesOn || !t.State.Terminal()
 		}

@@ -1,12 +1,10 @@
 package sweepcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -18,6 +16,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -221,8 +220,8 @@ func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, 
 	return st, nil
 }
 
-// bestOf returns the trials of the best configurations that satisfy the metric constraints and did not diverge. A configuration is
-// ranked by its mean over seeds and folds, and each value of a separate parameter has its own best configurations.
+// bestOf returns the trials of the best configurations among the trials that match where. Each value of a separate parameter has
+// its own best configurations.
 func (a *commands) bestOf(ctx context.Context, cl *home.Client, file *spec.Spec, sweep, where string, most int) (indices []int64, err error) {
 	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {
@@ -232,43 +231,8 @@ func (a *commands) bestOf(ctx context.Context, cl *home.Client, file *spec.Spec,
 	if objective.Name == "" {
 		return nil, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
 	}
-	type key struct{ problem, tuned string }
-	type configuration struct {
-		key
-		cost    float64 // the sum over its trials
-		indices []int64
-	}
-	all, roles := map[key]*configuration{}, map[string]spec.Role{}
-	for _, r := range found.Rows {
-		v, ok := r.Contends(objective.Name)
-		if !ok {
-			continue
-		}
-		parts := map[spec.Role][]byte{}
-		for _, leaf := range r.Params.Leaves() {
-			if roles[leaf.Path] == "" {
-				roles[leaf.Path] = file.RoleOf(leaf.Path).Role
-			}
-			role := roles[leaf.Path]
-			parts[role] = sweeps.AppendPoint(append(parts[role], leaf.Path...), leaf.Value)
-		}
-		k := key{string(parts[spec.Separate]), string(parts[spec.Tune])}
-		if all[k] == nil {
-			all[k] = &configuration{key: k}
-		}
-		all[k].cost += objective.Goal.Cost(v)
-		all[k].indices = append(all[k].indices, r.Index)
-	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q", sweep, objective.Name)
-	}
-	taken := map[string]int{}
-	for _, c := range slices.SortedFunc(maps.Values(all), func(a, b *configuration) int {
-		return cmp.Or(cmp.Compare(a.cost/float64(len(a.indices)), b.cost/float64(len(b.indices))), cmp.Compare(a.indices[0], b.indices[0]))
-	}) {
-		if taken[c.problem]++; taken[c.problem] <= most {
-			indices = append(indices, c.indices...)
-		}
+	if indices = analysis.Rank(file, found.Rows).Top(most); len(indices) == 0 {
+		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q in a feasible configuration", sweep, objective.Name)
 	}
 	return indices, nil
 }

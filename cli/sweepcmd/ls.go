@@ -127,11 +127,7 @@ func bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) str
 	if err != nil { // another version wrote it
 		return "-"
 	}
-	best := progress.NewBestTrial(file)
-	_, _, _ = cl.QueryTrials(ctx, string(st.ID), `state == "finished"`, "", 1, func(t *sweeps.Trial) bool {
-		best.Add(t)
-		return true
-	})
+	best := progress.FindBestTrial(ctx, cl, st.ID, file)
 	if best.Trial == nil {
 		return "-"
 	}

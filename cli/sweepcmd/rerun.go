@@ -74,10 +74,11 @@ func (a *commands) namedTrials(ctx context.Context, commandName string, args []s
 			return arg, nil, nil
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
-		if err != nil && index != sweeps.BestTrial || n < 0 || i > 0 && name != sweep {
+		_, isBest := sweeps.CutBest(index)
+		if err != nil && !isBest || n < 0 || i > 0 && name != sweep {
 			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX or SWEEP/best", commandName, strings.Join(args, " "))
 		}
-		if index == sweeps.BestTrial {
+		if isBest {
 			if n, err = a.indexOf(ctx, arg); err != nil {
 				return "", nil, err
 			}

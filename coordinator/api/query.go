@@ -11,6 +11,7 @@ import (
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -32,6 +33,11 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	}
 	if len(ids) > 1 && !q.Grouped() && !byColumn {
 		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)
+	}
+	if len(sources) == 1 {
+		if q, err = analysis.WithFront(q, results.NewDataset(sources[0], time.Now())); err != nil {
+			return err
+		}
 	}
 	answer, err := q.SelectFrom(sources, time.Now())
 	if err != nil {

@@ -39,7 +39,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading 
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, metric)
+	trials, err := c.firstOutputs(sw, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1)
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -62,7 +62,7 @@ func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 const maxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
-func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials []objective.Trial, err error) {
+func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selectsStep bool) (trials []objective.Trial, err error) {
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
 			return nil, err
@@ -79,8 +79,13 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective) (trials
 		if len(text) == 1 {
 			continue
 		}
-		recorded := math.NaN()
-		if values, has := t.Metrics[metric.Name]; has {
+		recorded, summaries := math.NaN(), t.Metrics
+		if selectsStep { // the readings are best values of whole curves, and the record has that of one step
+			if summaries, err = c.Metrics.Summaries(t.Latest()); err != nil {
+				return nil, err
+			}
+		}
+		if values, has := summaries[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
 		}
 		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == maxComparedOutputs {

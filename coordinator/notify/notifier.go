@@ -154,7 +154,7 @@ func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *leader) {
 	if err != nil {
 		return // the message at the end says why
 	}
-	if now := results.Summarise(rows, data.Objective).Best; now != nil && now.State == sweeps.TrialFinished && now.Index != best.trial {
+	if now := analysis.Rank(file, rows).Summary(rows).Best; now != nil && now.State == sweeps.TrialFinished && now.Index != best.trial {
 		best.trial = now.Index
 		n.notify(file.Notify, Message{
 			Event: "better", Sweep: sw.Name, State: string(sw.State), By: sw.By,

@@ -61,6 +61,7 @@ type Conclusion struct {
 	race     *race             // nil unless settling has added trials
 	lead     string            // the first sentence
 	remarks  []string          // the sentences between the first and the notes
+	ahead    int               // stopped trials that count, because they had already beaten the complete ones
 	common   int64             // the last step that all trials reached, if some were stopped early; else 0
 	at       map[int64]float64 // values at this step, by trial, which count instead of the results
 	budget   float64           // the largest budget with a result in a multi-fidelity search
@@ -79,7 +80,7 @@ type Conclusion struct {
 
 // Conclude summarizes a sweep from its trials.
 func Conclude(file *spec.Spec, rows []results.Row) *Conclusion {
-	return ConcludeFor(results.Metric(file.Objective, rows), file, rows)
+	return ConcludeFor(rankedMetric(file, rows), file, rows)
 }
 
 // ConcludeDataset is like [Conclude] for the trials of a dataset that match a filter expression. If some trials were stopped early,
@@ -114,6 +115,33 @@ func ConcludeFor(metric string, file *spec.Spec, rows []results.Row, tuned ...st
 
 // conclude summarizes a sweep, or the part of it with the given name.
 func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part string) *Conclusion {
+	c := newConclusion(metric, file, rows, r, part)
+	c.Saved = c.estimateSaving()
+	if parts := r.split(rows); parts != nil {
+		c.concludeParts(parts)
+		return c
+	}
+	valued := c.rankConfigurations()
+	c.Names, c.Count = append(c.Names, c.varying()...), len(c.Settings)
+	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
+		s.Name = c.name(s)
+	}
+	c.Baseline = c.findBaseline()
+	if len(valued) == 0 {
+		return c
+	}
+	if c.Goal != "" {
+		c.compareBaseline()
+		c.checkBudgetRanks()
+		c.effects(valued[0])
+		c.adoptRace()
+		c.crash, c.atEdge = c.bestCrash(rows), c.findEdges()
+	}
+	c.say()
+	return c
+}
+
+func newConclusion(metric string, file *spec.Spec, rows []results.Row, r roles, part string) *Conclusion {
 	c := &Conclusion{
 		Settings: []*Setting{}, Names: []string{}, Effects: []Effect{}, Metric: metric, Goal: results.GoalsOf(file)[metric], Trials: len(rows),
 		Adaptive: file.Method.Searches(), Averaged: r.ofRole(spec.Average), For: part,
@@ -126,34 +154,23 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 		c.Rule = RuleOf(file, metric)
 	}
 	c.countTrials()
-	c.Saved = c.estimateSaving()
-	if parts := r.split(rows); parts != nil {
-		c.concludeParts(parts)
-		return c
-	}
-	c.Settings = append(c.Settings, c.settings(c.findRace(r.latest(rows)))...)
-	c.Names, c.Count = append(c.Names, c.varying()...), len(c.Settings)
-	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
-		s.Name = c.name(s)
-	}
-	c.Baseline = c.findBaseline()
-	valued := withResult(c.Settings)
-	if len(valued) == 0 {
-		return c
+	return c
+}
+
+// rankConfigurations ranks the configurations of one part, and returns those with a result. If settling has added seeds, adoptRace
+// completes the ranking.
+func (c *Conclusion) rankConfigurations() (valued []*Setting) {
+	c.Settings = append(c.Settings, c.settings(c.findRace(c.roles.latest(c.rows)))...)
+	if valued = withResult(c.Settings); len(valued) == 0 {
+		return nil
 	}
 	c.IdenticalSeeds = c.noise.identical()
 	c.compared = slices.DeleteFunc(slices.Clone(valued), func(s *Setting) bool { return s.Over > 0 })
 	if c.Goal != "" {
 		compare(valued, c.Goal, len(valued)-1, count(c.Settings, func(s *Setting) bool { return s.Count == 0 && s.Stopped > 0 }))
-		c.compareBaseline()
-		c.checkBudgetRanks()
 		c.tradeoffs()
-		c.effects(valued[0])
-		c.adoptRace()
-		c.crash, c.atEdge = c.bestCrash(rows), c.findEdges()
 	}
-	c.say()
-	return c
+	return valued
 }
 
 // countTrials counts the trials that were stopped early, and finds how far the trials trained.

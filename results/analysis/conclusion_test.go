@@ -167,6 +167,8 @@ func TestAnswers(t *testing.T) {
 	stopped.Class = sweeps.ClassStopped
 	diverged.Metrics = map[string]float64{"acc": math.NaN()}
 	seeds := []results.Row{tried(0.8, "x", int64(1), "seed", int64(0)), tried(0.82, "x", int64(1), "seed", int64(1)), tried(0.5, "x", int64(2), "seed", int64(0)), tried(0.52, "x", int64(2), "seed", int64(1))}
+	behind := tried(0.75, "x", int64(3))
+	behind.Class = sweeps.ClassStopped
 	for name, c := range map[string]struct {
 		rows []results.Row
 		says string
@@ -176,7 +178,8 @@ func TestAnswers(t *testing.T) {
 		"clearly worse":          {seeds, "Best is x 1, with the highest acc 0.810 ± 0.043 (mean of 2 trials, 95% confidence interval). All other configurations are significantly worse."},
 		"one more, tried once":   {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "Best is x 1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). The difference from x 3 is not statistically significant."},
 		"a seed of it diverged":  {append(slices.Clone(seeds), diverged, other), "acc 0.81 (mean of 2 of 3 trials; 1 diverged). The best configuration without a diverged or failed trial is x 2. " + survived},
-		"stopped while it led":   {append(slices.Clone(seeds), stopped), "All other configurations with a result are significantly worse. 1 of 5 trials was stopped early and is excluded."},
+		"stopped while it led":   {append(slices.Clone(seeds), stopped), "1 trial counts although it was stopped early, because it had already beaten the complete ones."},
+		"stopped while behind":   {append(slices.Clone(seeds), behind), "All other configurations with a result are significantly worse. 1 of 5 trials was stopped early and is excluded."},
 		"all were stopped early": {[]results.Row{stopped}, "The trials reach acc 0.95 (one trial; 1 stopped early). All trials were stopped early, so their values are from shorter training runs."},
 		"all alike":              {[]results.Row{tried(0.5, "x", int64(1)), tried(0.5, "x", int64(2))}, "No configuration is best: all 2 have the same acc, 0.5."},
 	} {
@@ -265,6 +268,7 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 		if i%2 == 0 {
 			r.Params["optimizer"], r.Class, r.Reached = "adam", sweeps.ClassStopped, 3
 			values[i] -= 0.1
+			r.Best["acc"], r.Metrics["acc"] = values[i], values[i]
 		}
 		rows = append(rows, r)
 	}

@@ -6,6 +6,7 @@
 //
 // # Entry points
 //
+//   - [Rank] and [RankDataset] return the [Ranking]: the winner, the Pareto front, and which models can still win.
 //   - [Conclude] and [ConcludeDataset] group trials that differ only in averaged parameters, such as the seed, into a [Setting]
 //     (a configuration), rank the configurations by their means, and estimate the [Effect] of each parameter. [Conclusion.By] regroups
 //     them, [Conclusion.Factor] compares the values of a parameter for claims, and [Conclusion.CheckConvergence] warns if longer

@@ -10,10 +10,14 @@ import (
 // Brief returns the text of a notification about a sweep: the number of trials in each state, and the best trial with its
 // parameters, as [Report] prints them. rows are the dataset's trials, as [results.Dataset.Rows] returns them.
 func Brief(d *results.Dataset, rows []results.Row) string {
-	summary := results.Summarise(rows, d.Objective)
+	file := d.Source().File
+	found := Conclude(file, rows)
+	summary := found.Ranking().Summary(rows)
 	b := bytes.NewBufferString(summary.Sentence() + "\n")
-	if file := d.Source().File; len(file.Front()) == 0 {
-		Conclude(file, rows).reportResult(b, d, rows, summary, false)
+	if len(file.Front()) == 0 {
+		found.reportResult(b, d, rows, summary, false)
+	} else if len(found.Tradeoffs) > 0 {
+		b.WriteString(found.Headline())
 	}
 	return strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n", "\n"))
 }

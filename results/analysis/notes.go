@@ -122,7 +122,7 @@ func (c *Conclusion) repeatedSeed() string {
 
 // luckySeeds warns if early stopping judged the seeds of a configuration one by one.
 func (c *Conclusion) luckySeeds() string {
-	if c.Short || !slices.ContainsFunc(c.compared, func(s *Setting) bool { return s.Stopped > 0 }) {
+	if c.Short || !slices.ContainsFunc(c.compared, func(s *Setting) bool { return s.Stopped > 0 && s.survivors }) {
 		return ""
 	}
 	return "Early stopping kept only the better seeds, so the means are optimistic."
@@ -161,13 +161,7 @@ func (c *Conclusion) lastValues() string {
 	if !c.peaks || c.Goal == "" || len(c.compared) < 2 || len(c.Tradeoffs) > 0 {
 		return ""
 	}
-	leader := c.compared[0]
-	winner := leader
-	for _, s := range c.compared {
-		if c.Goal.Better(s.last, winner.last) {
-			winner = s
-		}
-	}
+	leader, winner := c.compared[0], c.leaderByLastValue()
 	_, factor := c.labels.Of(c.Metric)
 	ahead, behind := results.FormatNumber(factor*winner.last), results.FormatNumber(factor*leader.last)
 	if ahead == behind {

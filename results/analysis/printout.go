@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"
@@ -39,7 +40,6 @@ type ReportOptions struct {
 func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
 	source := d.Source()
 	name, goals := source.Name, source.File.Front()
-	summary := results.Summarise(rows, d.Objective)
 	found := opt.Answer
 	if found == nil {
 		var err error
@@ -47,13 +47,18 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 			return err
 		}
 	}
+	ranking := found.Ranking()
+	summary, ranked := ranking.Summary(rows), ranking.FrontTrials()
+	if len(goals) == 0 {
+		ranked = ranking.Order()
+	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s: %s", tabular.Clean(name), summary.Sentence())
 	if opt.Took != "" {
 		b.WriteString(" in " + opt.Took)
 	}
 	b.WriteString("\n\n")
-	shown, err := d.WriteLeaderboard(&b, rows, opt.Limit, opt.MaxWidth)
+	shown, err := d.WriteLeaderboard(&b, rows, ranked, opt.Limit, opt.MaxWidth)
 	if err != nil {
 		return err
 	}
@@ -65,7 +70,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
 	if len(goals) > 0 {
-		if reportFront(&b, summary, goals, shown); found.Parts != nil {
+		if reportFront(&b, summary, goals, len(ranking.Front()), shown); found.Parts != nil {
 			fmt.Fprintln(&b, tabular.Clean(found.Answer))
 		}
 	} else {
@@ -135,7 +140,7 @@ func (c *Conclusion) reportRepeats(b *bytes.Buffer, maxWidth int) error {
 }
 
 // reportFront explains the table of a multi-objective sweep.
-func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective, trials int) {
+func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective, configurations, trials int) {
 	var names []string
 	for _, goal := range goals {
 		names = append(names, tabular.Clean(goal.Name))
@@ -147,6 +152,11 @@ func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Object
 	}
 	if trials == 0 {
 		fmt.Fprintf(b, "\nno trial reported all of %s\n", all)
+		return
+	}
+	if configurations < trials {
+		fmt.Fprintf(b, "\nthe Pareto front of %s, %s: no other configuration has a better mean in one of these metrics without being worse in another\n",
+			all, plural.Count(configurations, "configuration"))
 		return
 	}
 	fmt.Fprintf(b, "\nthe Pareto front of %s, %d trials: no other trial is better in one of these metrics without being worse in another\n", all, trials)
@@ -169,7 +179,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			// The part's own rows may come from a query that omits the steps of the best values.
 			key := pointKey(part.rows[0].Params, c.roles.separate...)
 			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
-			summary = results.Summarise(own, d.Objective)
+			summary = part.winner().summary(own, d.Objective)
 		}
 		if reportBest(b, names, d.Objective, summary, part) {
 			printed++
@@ -184,8 +194,8 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 	}
 }
 
-// reportBest prints the best trial and its parameters, and returns false if there is none. With several seeds, the best trial may have had
-// the luckiest seed, so the configuration with the best mean follows. For several objectives, it prints the Pareto front instead.
+// reportBest prints the best trial and its parameters, and returns false if there is none. With several seeds, it had the luckiest seed of
+// the winning configuration, so the mean follows. For several objectives, it prints the Pareto front instead.
 func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, summary results.Summary, found *Conclusion) bool {
 	switch {
 	case summary.Total == 0 || objective.Name == "":
@@ -203,6 +213,9 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 	r, called := summary.Best, "best trial"
 	if r == nil {
 		r, called = summary.Nearest, "no trial meets the metric constraints. The closest"
+		if summary.Over < summary.Counts.Finished && found.repeated() {
+			called = "no configuration meets the metric constraints in all of its trials. The closest"
+		}
 	}
 	if summary.Alike {
 		fmt.Fprintf(b, "\nno trial is the best: all %d have the same %s to the last digit, %s at step %d.\nEither the metric is saturated, or the parameters had no effect. Check that the script reads them.\n",

@@ -159,8 +159,8 @@ func TestReportNamesTheBestMean(t *testing.T) {
 	if err := reportOf(&b, &spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows, ReportOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, last, _ := strings.Cut(b.String(), "best trial: 0 "); !strings.Contains(last, "best over seeds: ") || !strings.Contains(last, "(heads=4), ") {
-		t.Errorf("the best trial has 2 heads, the best mean 4:\n%s", &b)
+	if _, last, _ := strings.Cut(b.String(), "best trial: 4 "); !strings.Contains(last, "best over seeds: ") || !strings.Contains(last, "(heads=4), ") {
+		t.Errorf("the best trial must be of the configuration with the best mean, which has 4 heads:\n%s", &b)
 	}
 }
 
@@ -230,7 +230,8 @@ func TestLimitedReport(t *testing.T) {
 		want   []string
 	}{
 		{limitedSweep(t, underTen, 3, 12, math.NaN(), 30), []string{
-			"3 of 4 finished trials violate a metric constraint: latency <= 10 (2), latency is missing (1)\n", "\nbest trial: 0 (", "12  latency <= 10",
+			"3 of 4 finished trials violate a metric constraint: latency <= 10 (2), latency is missing (1)\n", "12  latency <= 10",
+			"\nno configuration meets the metric constraints in all of its trials. The closest: 1 (", // trial 0 is its other seed
 		}},
 		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial meets the metric constraints. The closest: 1 (", "acc 0.1 at step 0, limits broken: latency <= 10\n"}},
 		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials violates a metric constraint: latency is missing (1)\n", "\nno trial is the best: none meets the metric constraints\n"}},

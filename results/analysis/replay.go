@@ -3,7 +3,6 @@ package analysis
 import (
 	"cmp"
 	"io"
-	"math"
 	"slices"
 	"time"
 
@@ -27,8 +26,8 @@ type Replay struct {
 	// Seconds is the total running time of the trials, and Saved is how much of it the rule would have saved.
 	Seconds float64 `json:"seconds"`
 	Saved   float64 `json:"saved_seconds"`
-	// Best is the trial with the best value. Left is the trial with the best value if the rule had applied: a
-	// trial that would have been stopped counts only with its values until then.
+	// Best is the sweep's best trial, and Left the best trial if the rule had applied. With separate parameters, they are of a part whose
+	// winner the rule affects, if there is one.
 	Best        *Scored `json:"best,omitempty"`
 	BestStopped bool    `json:"best_stopped"`
 	Left        *Scored `json:"best_left,omitempty"`
@@ -62,7 +61,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 	}
 	var reports []report
 	r := Replay{Stopped: []ReplayedStop{}}
-	o, limits, pruner := file.Objective, file.Limits, search.NewPruners(rule, file.Criteria())
+	o, pruner := file.Objective, search.NewPruners(rule, file.Criteria())
 	for i, c := range curves {
 		n := 0
 		for _, p := range c.Points {
@@ -87,7 +86,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.value, b.value))
 	})
 	begun, stopped := make([]bool, len(curves)), make([]bool, len(curves))
-	all, left := make([]*Scored, len(curves)), make([]*Scored, len(curves))
+	cut := map[int64]sweeps.Point{}
 	for _, p := range reports {
 		t := curves[p.curve].Trial
 		if p.ends {
@@ -104,11 +103,10 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 			}
 			continue
 		}
-		all[p.curve] = all[p.curve].better(t, o.Goal, p.Value)
 		if stopped[p.curve] {
 			continue
 		}
-		left[p.curve] = left[p.curve].better(t, o.Goal, p.Value)
+		reported := p.Point
 		p.Value = o.Goal.Cost(p.Value)
 		v := pruner.Report(t.Index, p.Point)
 		if !v.Stop {
@@ -116,40 +114,13 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		}
 		pruner.End(t.Index, false)
 		saved := max(curves[p.curve].end().Sub(p.Time).Seconds(), 0)
-		stopped[p.curve] = true
+		stopped[p.curve], cut[t.Index] = true, reported
 		r.Saved += saved
 		r.Stopped = append(r.Stopped, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.Reported(t.Index), Step: p.Step, Saved: saved, Why: v.Why(o.Goal)})
 	}
 	slices.SortFunc(r.Stopped, func(a, b ReplayedStop) int { return cmp.Compare(a.Index, b.Index) })
-	best := -1
-	for i := range curves {
-		if all[i] == nil {
-			continue
-		}
-		keeps := limits.Violation(curves[i].Trial.LastValue) == 0
-		if keeps && (r.Best == nil || o.Goal.Better(all[i].Value, r.Best.Value)) {
-			r.Best, best = all[i], i
-		}
-		if keeps && (r.Left == nil || o.Goal.Better(left[i].Value, r.Left.Value)) {
-			r.Left = left[i]
-		}
-		if at, is := slices.BinarySearchFunc(r.Stopped, all[i].Index, func(s ReplayedStop, i int64) int { return cmp.Compare(s.Index, i) }); is {
-			r.Stopped[at].Scored = *all[i]
-		}
-	}
-	r.BestStopped = best >= 0 && stopped[best]
+	r.nameBest(file, curves, cut)
 	return r
-}
-
-// better returns the trial with the better of two values. It ignores NaN and infinities.
-func (s *Scored) better(t *sweeps.Trial, g sweeps.Goal, value float64) *Scored {
-	if math.IsNaN(value) || math.IsInf(value, 0) {
-		return s
-	}
-	if s == nil || g.Better(value, s.Value) {
-		return &Scored{Index: t.Index, Trial: t.ID, Value: value}
-	}
-	return s
 }
 
 // begin and end return when the trial ran, as far as it is known. Its first points may be older: they belong to

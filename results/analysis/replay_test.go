@@ -23,6 +23,11 @@ func TestReplayStops(t *testing.T) {
 			at := began.Add(time.Duration(step+1)*time.Minute + time.Duration(i)*time.Second)
 			r.Points = append(r.Points, sweeps.Point{Metric: "acc", Step: int64(step), Value: v, Time: at}, sweeps.Point{Metric: "acc", Step: int64(step), Value: 0.99, Time: at, Partial: true})
 		}
+		var summary sweeps.Summary
+		for step, v := range values {
+			summary = summary.Add(sweeps.Point{Step: int64(step), Value: v})
+		}
+		r.Trial.State, r.Trial.Metrics = sweeps.TrialFinished, map[string]sweeps.Summary{"acc": summary}
 		trials = append(trials, r)
 	}
 	replay := func(text string) Replay {
@@ -31,7 +36,7 @@ func TestReplayStops(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := ReplayStops(rule, &spec.Spec{Objective: objective}, trials)
+		r := ReplayStops(rule, &spec.Spec{Space: &spec.Space{}, Objective: objective}, trials)
 		if _, err := json.Marshal(r); err != nil {
 			t.Error(err)
 		}
@@ -47,7 +52,7 @@ func TestReplayStops(t *testing.T) {
 	if r := replay("early_terminate: {type: plateau, patience: 5}"); len(r.Stopped) != 0 || r.BestStopped || r.Left.Value != 0.9 || r.Saved != 0 {
 		t.Errorf("plateau: %+v", r)
 	}
-	if r := ReplayStops(search.Plateau{Patience: 1}, &spec.Spec{Objective: objective}, nil); r.Best != nil || r.Trials != 0 {
+	if r := ReplayStops(search.Plateau{Patience: 1}, &spec.Spec{Space: &spec.Space{}, Objective: objective}, nil); r.Best != nil || r.Trials != 0 {
 		t.Errorf("of no trials: %+v", r)
 	}
 }
@@ -68,7 +73,7 @@ func TestReplaySparesCompleteTrials(t *testing.T) {
 	}
 	trials[0].Trial.Params = sweeps.Params{"epochs": int64(2)}
 	trials[4].Points[0].Result = true
-	r := ReplayStops(search.Threshold{Limit: 5}, &spec.Spec{Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}}, trials)
+	r := ReplayStops(search.Threshold{Limit: 5}, &spec.Spec{Space: &spec.Space{}, Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}}, trials)
 	if len(r.Stopped) != 1 || r.Stopped[0].Index != 3 || r.Stopped[0].Values != 4 {
 		t.Errorf("stopped %+v, want only trial 3, at its fourth value", r.Stopped)
 	}

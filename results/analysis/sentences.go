@@ -113,13 +113,22 @@ func (c *Conclusion) general() (said []string) {
 	if c.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.Unpromoted(&r) }) {
 		say("Only configurations that reached %s %s are ranked.", c.called(c.roles.progress[0]), results.FormatNumber(c.budget))
 	}
-	switch {
+	ahead := 0
+	for _, part := range c.Each() {
+		ahead += part.ahead
+	}
+	switch excluded := c.Stopped - ahead; {
 	case c.Short:
 		say("All trials were stopped early, so their values are from shorter training runs.")
-	case c.Stopped == 1:
+	case excluded == 1:
 		say("1 of %d trials was stopped early and is excluded.", c.Trials)
-	case c.Stopped > 1:
-		say("%d of %d trials were stopped early and are excluded.", c.Stopped, c.Trials)
+	case excluded > 1:
+		say("%d of %d trials were stopped early and are excluded.", excluded, c.Trials)
+	}
+	if ahead == 1 {
+		say("1 trial counts although it was stopped early, because it had already beaten the complete ones.")
+	} else if ahead > 1 {
+		say("%d trials count although they were stopped early, because they had already beaten the complete ones.", ahead)
 	}
 	return append(said, c.savingSentences()...)
 }

@@ -15,6 +15,8 @@ type Setting struct {
 	Name   string        `json:"name"`   // the values of the parameters that vary: "lr 0.1, width 64"
 	Params sweeps.Params `json:"params"` // without the averaged parameters
 	Trials []int64       `json:"trials"` // the indices of its trials
+	// BestTrial is the index of the trial with the best result among them; nil if none has a result.
+	BestTrial *int64 `json:"best_trial,omitempty"`
 	// Count is the number of trials in the mean. The others are running, were stopped early, diverged or failed.
 	Count    int `json:"count"`
 	Stopped  int `json:"stopped,omitempty"`
@@ -40,6 +42,7 @@ type Setting struct {
 	last      float64              // the mean of the trials' last values
 	goals     map[string][]float64 // the values of each metric in Goals
 	parts     []*Setting           // the configurations of a group, unless they are a random sample
+	ranked    []rankedTrial        // the trials with a result, the best first
 	violation float64
 	leader    bool
 	survivors bool // the mean lacks seeds that did badly
@@ -67,9 +70,15 @@ func (f NullFloat) MarshalJSON() ([]byte, error) {
 
 func isFinite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
+// rankedTrial is a trial with a result. The costs are smaller if the value is better.
+type rankedTrial struct {
+	index          int64
+	cost, lastCost float64
+}
+
 // settings groups the trials by configuration, ranks the configurations, and fits the noise.
 func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
-	place, seeds := make(map[string]*Setting, len(rows)), map[string]int{}
+	place, seeds, stopped := make(map[string]*Setting, len(rows)), map[string]int{}, map[*Setting][]*results.Row{}
 	for i := range rows {
 		r := &rows[i]
 		key := c.roles.key(r.Params)
@@ -79,41 +88,24 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
-		v, ok := c.value(r)
 		switch {
 		case r.Diverged(c.Metric) || r.Class == sweeps.ClassDiverged:
 			s.Diverged, s.survivors = s.Diverged+1, true
-			continue
 		case r.State == sweeps.TrialFailed:
 			s.Failed++
-			continue
-		case r.Stopped():
-			if s.Stopped++; !c.Short {
-				s.survivors = true
-				continue
+		case r.Stopped() && !c.Short:
+			s.Stopped, s.survivors, stopped[s] = s.Stopped+1, true, append(stopped[s], r)
+		default:
+			if r.Stopped() {
+				s.Stopped++
 			}
+			c.include(s, r, seeds)
 		}
-		if !ok || c.Unpromoted(r) {
-			continue
-		}
-		seed := pointKey(r.Params, c.roles.average...)
-		if _, known := seeds[seed]; !known {
-			seeds[seed] = len(seeds)
-		}
-		s.values, s.seeds, s.Count = append(s.values, v), append(s.seeds, seeds[seed]), s.Count+1
-		if last, has := r.Metrics[c.Metric]; has && c.at == nil {
-			c.peaks, v = c.peaks || last != v, last
-		}
-		s.last += v
-		if r.Violation > 0 {
-			s.Over++
-			s.violation = max(s.violation, r.Violation)
-		}
-		s.Time += r.Duration
-		for _, goal := range c.Goals {
-			if v, has := r.Best[goal.Name]; has && isFinite(v) {
-				s.goals[goal.Name] = append(s.goals[goal.Name], v)
-			}
+	}
+	for _, s := range c.aheadWhenStopped(list, stopped) {
+		s.survivors, c.ahead = s.Diverged > 0, c.ahead+s.Stopped
+		for _, r := range stopped[s] {
+			c.include(s, r, seeds)
 		}
 	}
 	for _, s := range list {
@@ -128,9 +120,96 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 	return list
 }
 
+// include adds a trial to the means of its configuration, if it has a result. seeds numbers the combinations of averaged parameters.
+func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
+	v, ok := c.value(r)
+	if !ok || c.Unpromoted(r) {
+		return
+	}
+	seed := pointKey(r.Params, c.roles.average...)
+	if _, known := seeds[seed]; !known {
+		seeds[seed] = len(seeds)
+	}
+	s.values, s.seeds, s.Count = append(s.values, v), append(s.seeds, seeds[seed]), s.Count+1
+	last, has := r.Metrics[c.Metric]
+	if !has || c.at != nil {
+		last = v
+	}
+	c.peaks, s.last = c.peaks || last != v, s.last+last
+	s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(last)})
+	if r.Violation > 0 {
+		s.Over++
+		s.violation = max(s.violation, r.Violation)
+	}
+	s.Time += r.Duration
+	for _, goal := range c.Goals {
+		if v, has := r.Best[goal.Name]; has && isFinite(v) {
+			s.goals[goal.Name] = append(s.goals[goal.Name], v)
+		}
+	}
+}
+
+// aheadWhenStopped returns the feasible configurations whose stopped trials count, because even with these no other configuration
+// is as good. More training could only have improved their best values. A rule such as plateau often stops the best trial.
+// Under a stated rule, such as the mean of all folds, a partial result proves nothing.
+func (c *Conclusion) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*results.Row) (ahead []*Setting) {
+	goals := c.Goals
+	if goals == nil {
+		goals = []sweeps.Objective{{Name: c.Metric, Goal: c.Goal}}
+	}
+	if len(stopped) == 0 || c.Goal == "" || slices.ContainsFunc(goals, func(o sweeps.Objective) bool { return !c.file.Counting(o.Name).Best() }) {
+		return nil
+	}
+	// costs returns the mean cost of each objective over the trials of s and more; NaN if one of them lacks it.
+	costs := func(s *Setting, more []*results.Row) (means []float64) {
+		for _, o := range goals {
+			values := s.values
+			if c.Goals != nil {
+				values = s.goals[o.Name]
+			}
+			values = slices.Clone(values)
+			for _, r := range more {
+				v, ok := r.Contends(o.Name)
+				if !ok || c.Unpromoted(r) {
+					v = math.NaN()
+				}
+				values = append(values, v)
+			}
+			sum := 0.0
+			for _, v := range values {
+				sum += v
+			}
+			means = append(means, o.Goal.Cost(sum/float64(len(values))))
+		}
+		return means
+	}
+	var complete [][]float64
+	for _, s := range list {
+		if s.Count > 0 && s.Over == 0 {
+			complete = append(complete, costs(s, nil))
+		}
+	}
+	front := slices.Concat(sweeps.Fronts(complete, 1)...)
+	for _, s := range list {
+		if stopped[s] == nil || s.Over > 0 {
+			continue
+		}
+		own := costs(s, stopped[s])
+		isAsGood := func(i int) bool { return slices.EqualFunc(complete[i], own, func(a, b float64) bool { return a <= b }) }
+		if !slices.ContainsFunc(own, math.IsNaN) && !slices.ContainsFunc(front, isAsGood) {
+			ahead = append(ahead, s)
+		}
+	}
+	return ahead
+}
+
 // finish computes the means, once all trials are known.
 func (s *Setting) finish() {
 	slices.Sort(s.Trials) // rows may be in any order
+	slices.SortFunc(s.ranked, func(a, b rankedTrial) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.index, b.index)) })
+	if len(s.ranked) > 0 {
+		s.BestTrial = &s.ranked[0].index
+	}
 	mean, _, _ := results.Interval(s.values)
 	s.Mean, s.CI, s.Behind, s.BehindCI = NullFloat(mean), NullFloat(math.NaN()), NullFloat(math.NaN()), NullFloat(math.NaN())
 	s.last /= float64(len(s.values))
@@ -149,18 +228,22 @@ func (c *Conclusion) order(list []*Setting) {
 	// Sorting keys with their position is several times as fast as a stable sort of pointers.
 	type key struct {
 		setting         *Setting
-		empty, at       int
+		empty           int
+		first           int64 // breaks ties, whatever the order of the rows
 		violation, cost float64
 	}
 	keys := make([]key, len(list))
 	for i, s := range list {
-		keys[i] = key{setting: s, empty: 1 - min(s.Count, 1), at: i}
+		keys[i] = key{setting: s, empty: 1 - min(s.Count, 1), first: int64(i)}
+		if len(s.Trials) > 0 && s.parts == nil && c.Goal != "" && s.Count > 0 {
+			keys[i].first = s.Trials[0]
+		}
 		if s.Count > 0 && c.Goal != "" {
 			keys[i].violation, keys[i].cost = s.violation, c.Goal.Cost(float64(s.Mean))
 		}
 	}
 	slices.SortFunc(keys, func(a, b key) int {
-		return cmp.Or(a.empty-b.empty, cmp.Compare(a.violation, b.violation), cmp.Compare(a.cost, b.cost), a.at-b.at)
+		return cmp.Or(a.empty-b.empty, cmp.Compare(a.violation, b.violation), cmp.Compare(a.cost, b.cost), cmp.Compare(a.first, b.first))
 	})
 	for i, k := range keys {
 		list[i] = k.setting

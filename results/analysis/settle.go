@@ -291,6 +291,7 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 			}
 		}
 		if s.Count > 0 {
+			s.ranked = e.results(objective)
 			s.finish()
 			e.setting, ranked = s, append(ranked, e)
 		}
@@ -304,6 +305,18 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 	})
 	compare(standings(ranked), objective.Goal, len(ranked)-1, 0)
 	return ranked
+}
+
+// results returns the entrant's trials that have a result, of all phases: any of them may have the best model.
+func (e *entrant) results(o sweeps.Objective) (list []rankedTrial) {
+	for _, run := range e.seeds {
+		for _, row := range run.rows {
+			if v, ok := row.Contends(o.Name); ok && !row.Stopped() {
+				list = append(list, rankedTrial{row.Index, o.Goal.Cost(v), o.Goal.Cost(row.Metrics[o.Name])})
+			}
+		}
+	}
+	return list
 }
 
 func standings(ranked []*entrant) []*Setting {

@@ -25,6 +25,34 @@ func (s *Spec) Countings() (rules map[string]sweeps.Counting) {
 	return rules
 }
 
+// ResultRule returns the rule that selects a trial's result from its series.
+func (s *Spec) ResultRule() sweeps.ResultRule {
+	return sweeps.ResultRule{Goals: s.Objectives(), Limits: s.Limits, Countings: s.Countings()}
+}
+
+// TargetIsLive reports whether a single value of a running trial can reach the sweep's target. Otherwise the result of a whole
+// configuration must reach it, which is known only when its trials have ended.
+func (s *Spec) TargetIsLive() bool {
+	if s.Target == nil || s.Repeat > 1 || len(s.Limits) > 0 || len(s.Objectives()) > 1 || !s.Counting(s.Objective.Name).Best() {
+		return false
+	}
+	return s.GridSize(Average) == 1 && s.GridSize(Separate) == 1
+}
+
+// GridSize returns how many combinations the parameters of a role have, without repeat. It is 0 if one of them is continuous.
+func (s *Spec) GridSize(role Role) int64 {
+	size := int64(1)
+	if s.Space == nil {
+		return size
+	}
+	for _, p := range s.Space.Parameters() {
+		if r := s.RoleOf(p.Name); r.Role == role && r.Follows == "" {
+			size *= p.Size
+		}
+	}
+	return size
+}
+
 // last decodes the key last of a metric: a boolean, or the number of final values whose mean counts.
 func (d *decoder) last(n *yaml.Node, rule *sweeps.MetricRule) {
 	var v any

@@ -1,0 +1,166 @@
+package resultcmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/home"
+	"swath/results"
+	"swath/results/analysis"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+)
+
+// bestOptions are the flags of `swath best`.
+type bestOptions struct {
+	format   string
+	selector string
+}
+
+func (a *commands) bestCommand() *cobra.Command {
+	var opt bestOptions
+	cmd := &cobra.Command{
+		Use:   "best SWEEP",
+		Short: "Print the winning configuration as YAML or JSON",
+		Long: `Print the parameters of the winning configuration, without seeds and folds. The format yaml is a config file for a script,
+and the format parameters is the key parameters of another sweep file.
+
+A sweep with a separate parameter has a winner for each value, and a multi-objective sweep has a Pareto front. Each
+configuration is then a YAML document, or a line of JSON.`,
+		Example: `  swath best quickstart > best.yaml
+  swath best quickstart --format parameters >> final.yaml
+  swath best tuning --for dataset=mnist --format json`,
+		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		RunE: func(cmd *cobra.Command, args []string) error { return a.printBest(cmd.Context(), args[0], opt) },
+	}
+	cmd.Flags().StringVar(&opt.format, "format", "yaml", "output `format`: yaml, json or parameters")
+	cmd.Flags().StringVar(&opt.selector, "for", "", "print only the winner for this `value` of the separate parameters, such as dataset=mnist")
+	a.AddJSONFlag(cmd.Flags(), "print each configuration as a JSON object, with its parameters, its result and its best trial")
+	return cmd
+}
+
+// jsonBest is the JSON output of `swath best`.
+type jsonBest struct {
+	Sweep  string                        `json:"sweep"`
+	For    string                        `json:"for,omitempty"`
+	Params sweeps.Params                 `json:"params"`
+	Metric string                        `json:"metric"`
+	Mean   analysis.NullFloat            `json:"mean"`
+	CI     analysis.NullFloat            `json:"ci"`
+	Count  int                           `json:"count"`
+	Goals  map[string]analysis.NullFloat `json:"goals,omitempty"`
+	Trial  int64                         `json:"best_trial"`
+}
+
+func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions) error {
+	if !slices.Contains([]string{"yaml", "json", "parameters"}, opt.format) {
+		return fmt.Errorf("%w: unknown format %q\nhint: use yaml, json or parameters", sweeps.ErrInvalid, opt.format)
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead, sweep)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index"}, "", "")
+	if err != nil {
+		return err
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return err
+	}
+	a.warnAbout(st, "")
+	list, err := bestConfigurations(st, file, analysis.Rank(file, found.Rows), opt.selector)
+	if err != nil {
+		return err
+	}
+	if !st.State.Terminal() {
+		a.Warn("sweep %s has not ended, so the winner may change", st.Name)
+	}
+	for i, best := range list {
+		if err := a.printConfiguration(best, opt.format, i > 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// bestConfigurations returns the winner or the Pareto front of each part that a selector names.
+func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysis.Ranking, selector string) (list []jsonBest, err error) {
+	goals := file.Objectives()
+	switch {
+	case len(goals) == 0:
+		return nil, fmt.Errorf("%w: sweep %q has no objective\nhint: set `metric` in the sweep file", sweeps.ErrNotFound, st.Name)
+	case len(st.MayBe) > 0:
+		return nil, fmt.Errorf("%w: sweep %q has no winner, because its objective is ambiguous\nhint: `swath status %s` lists the candidates",
+			sweeps.ErrNotFound, st.Name, command.Quoted(st.Name))
+	}
+	var others []string
+	for _, w := range ranking.Winners() {
+		if w.Setting == nil || !w.Feasible {
+			continue
+		}
+		if selector != "" && !w.Matches(selector, file) {
+			others = append(others, "--for "+command.Quoted(strings.TrimPrefix(w.Selector(), ":")))
+			continue
+		}
+		settings := []*analysis.Setting{w.Setting}
+		if file.Front() != nil {
+			settings = w.Front
+		}
+		for _, s := range settings {
+			list = append(list, jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial})
+		}
+	}
+	switch {
+	case len(list) > 0:
+		return list, nil
+	case len(others) > 0 && ranking.Winner().For == "":
+		return nil, fmt.Errorf("%w: sweep %q has only one ranking\nhint: remove --for", sweeps.ErrInvalid, st.Name)
+	case len(others) > 0:
+		return nil, fmt.Errorf("%w: sweep %q has no winner for %q\nhint: use %s", sweeps.ErrNotFound, st.Name, selector, strings.Join(others[:min(len(others), 8)], " or "))
+	}
+	return nil, fmt.Errorf("%w: sweep %q has no winner, because no feasible configuration has a result\nhint: `swath results %s` lists the trials",
+		sweeps.ErrNotFound, st.Name, command.Quoted(st.Name))
+}
+
+func (a *commands) printConfiguration(best jsonBest, format string, follows bool) error {
+	if a.JSON {
+		return a.PrintJSON(best)
+	}
+	if format == "json" {
+		_, err := fmt.Fprintf(a.Stdout, "%s\n", best.Params.JSON())
+		return err
+	}
+	text, err := command.ParamsYAML(best.Params, format == "parameters")
+	if err != nil {
+		return err
+	}
+	values := []string{best.Metric + " " + analysis.PlusMinus(float64(best.Mean), float64(best.CI))}
+	for _, name := range slices.Sorted(maps.Keys(best.Goals)) {
+		if name != best.Metric {
+			values = append(values, name+" "+results.FormatNumber(float64(best.Goals[name])))
+		}
+	}
+	comment := fmt.Sprintf("%s/%d: %s", best.Sweep, best.Trial, strings.Join(values, ", "))
+	if best.Count > 1 {
+		comment += fmt.Sprintf(" (mean of %d trials)", best.Count)
+	}
+	if best.For != "" {
+		comment += ", for " + best.For
+	}
+	separator := ""
+	if follows {
+		separator = "---\n"
+	}
+	_, err = fmt.Fprintf(a.Stdout, "%s# %s\n%s", separator, tabular.Clean(comment), text)
+	return err
+}

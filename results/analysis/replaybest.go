@@ -1,0 +1,66 @@
+package analysis
+
+import (
+	"maps"
+	"slices"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// nameBest ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
+func (r *Replay) nameBest(file *spec.Spec, curves []Reported, cut map[int64]sweeps.Point) {
+	metric, objectives := file.Objective.Name, results.ObjectivesOf(file)
+	var ran, left []results.Row
+	for _, c := range curves {
+		row := results.FromTrial(c.Trial, objectives, c.Trial.Ended)
+		ran = append(ran, row)
+		if last, isCut := cut[row.Index]; isCut {
+			row = results.FromTrial(c.stoppedAt(file, last), objectives, c.Trial.Ended)
+		}
+		left = append(left, row)
+	}
+	scored := func(row *results.Row) *Scored {
+		return &Scored{Index: row.Index, Trial: row.Trial, Value: row.Best[metric]}
+	}
+	for i := range r.Stopped {
+		s := &r.Stopped[i]
+		if s.Scored = *scored(rowAt(ran, s.Index)); !isFinite(s.Value) { // it has no result, and JSON has no NaN
+			s.Value = cut[s.Index].Value
+		}
+	}
+	isStopped := func(w Winner) bool { _, is := cut[w.Trial.Index]; return is && w.Feasible }
+	ranking := Rank(file, ran)
+	winner, winners := ranking.Winner(), ranking.Winners()
+	if at := slices.IndexFunc(winners, isStopped); at >= 0 {
+		winner = winners[at]
+	}
+	if !winner.Feasible {
+		return
+	}
+	r.Best, r.BestStopped = scored(winner.Trial), isStopped(winner)
+	r.Left = r.Best
+	for _, w := range Rank(file, left).Winners() {
+		if w.For == winner.For {
+			r.Left = scored(w.Trial)
+		}
+	}
+}
+
+// stoppedAt returns the record that the trial would have if it had been stopped at a point of the objective.
+func (c Reported) stoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Trial {
+	t, metric := *c.Trial, file.Objective.Name
+	at := slices.IndexFunc(c.Points, func(p sweeps.Point) bool { return p.Step == last.Step && p.Time.Equal(last.Time) && !p.Partial })
+	points := c.Points[:at+1]
+	var summary sweeps.Summary
+	for _, p := range points {
+		if !p.Partial {
+			summary = summary.Add(p)
+		}
+	}
+	t.State, t.Outcome, t.Metrics = sweeps.TrialFinished, sweeps.Outcome{Class: sweeps.ClassStopped}, map[string]sweeps.Summary{}
+	maps.Copy(t.Metrics, c.Trial.Metrics)
+	t.Metrics[metric] = file.Counting(metric).Apply(summary, points)
+	return &t
+}

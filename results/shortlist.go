@@ -1,0 +1,194 @@
+package results
+
+import (
+	"cmp"
+	"hash/maphash"
+	"maps"
+	"math"
+	"slices"
+	"sort"
+
+	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/spec"
+)
+
+const (
+	// fewTrials is the size up to which reading all rows is faster than selecting some.
+	fewTrials = 2000
+	// shortlisted is how many configurations of each part are selected by each criterion.
+	shortlisted = 50
+)
+
+// Shortlist returns the trials that a ranking needs to find the best configurations: all trials of a small sweep. For a large one, it scans
+// the columns, which is about a hundred times as fast as reading rows. It then returns the trials of the configurations that lead by
+// their plain means, and of those that have a trial in include.
+func (d *Dataset) Shortlist(include []int64) ([]Row, error) {
+	file, unique := d.sweep.File, d.hasUniqueConfigurations()
+	severalGoals := len(file.Objectives()) > 1
+	if d.Trials() <= fewTrials || file.Budget != nil || file.Settle != nil || severalGoals && !unique {
+		return d.Rows()
+	}
+	chosen := setOf(include)
+	// A stopped trial may lead by its value and still not count, so the complete trials are also searched on their own.
+	for _, where := range []string{"", `state == "finished" and class != "` + string(sweeps.ClassStopped) + `"`} {
+		q, _, err := Question{Where: where, Limit: shortlisted}.compile(&Answer{Objective: d.Objective, Fields: d.Fields, objectives: d.objectives})
+		if err != nil {
+			return nil, err
+		}
+		queries := []query{q}
+		if name := d.Objective.Name; where != "" && d.Fields.peaked[name] {
+			byLast := Order{[]sortKey{{field: metricField(name), descending: d.Objective.Goal == sweeps.Maximize}}}
+			queries = append(queries, query{where: q.where, order: byLast, limit: shortlisted})
+		}
+		if severalGoals {
+			queries = append(queries, query{where: q.where, front: frontOf(file.Objectives())})
+		}
+		for _, q := range queries {
+			s := d.Selection
+			if err := s.run(q); err != nil {
+				return nil, err
+			}
+			if err := s.each(func(_ int, c Cursor) { chosen[c.Index] = true }); err != nil {
+				return nil, err
+			}
+		}
+	}
+	s := d.Selection
+	var err error
+	if unique {
+		s.pick(chosen)
+	} else {
+		err = s.pickConfigurations(file, chosen)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.Read()
+}
+
+// hasUniqueConfigurations reports whether each trial has its own configuration, and all trials are compared with each other.
+func (d *Dataset) hasUniqueConfigurations() bool {
+	file := d.sweep.File
+	if slices.ContainsFunc(d.Fields.Varying(), func(name string) bool { return file.RoleOf(name).Role != spec.Tune }) {
+		return false
+	}
+	return file.Method == spec.Grid || slices.ContainsFunc(file.Space.Parameters(), func(p spec.ParameterInfo) bool {
+		return p.When == "" && (p.Distribution == spec.Uniform || p.Distribution == spec.LogUniform)
+	})
+}
+
+// pick selects the trials with the given indices. It opens only the batches that may have one.
+func (s *Selection) pick(indices map[int64]bool) {
+	c := &cells{objectives: s.objectives, now: s.now}
+	sorted := slices.Sorted(maps.Keys(indices))
+	for i, b := range s.batches {
+		first, last := b.Range()
+		if at, _ := slices.BinarySearch(sorted, first); at == len(sorted) || sorted[at] > last {
+			continue
+		}
+		c.move(s.sources[i], b)
+		for row := range b.Rows() {
+			if indices[c.at(row).Index] {
+				s.picks = append(s.picks, columns.Place{Batch: uint32(i), Row: uint32(row)})
+			}
+		}
+	}
+}
+
+// tally sums the results of a configuration's trials.
+type tally struct {
+	part      uint64
+	violation float64
+	// The costs of the complete trials, of those and the stopped ones, and of the last values of the complete ones.
+	sums, counts [3]float64
+	chosen       bool
+}
+
+// pickConfigurations selects all trials of the leading configurations of each part, and of those that have a chosen trial.
+func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) error {
+	keys := map[spec.Role][]columns.Key{}
+	for _, name := range s.Fields.Varying() {
+		role := file.RoleOf(name).Role
+		keys[role] = append(keys[role], columns.Key{Space: columns.Param, Name: name})
+	}
+	seed := maphash.MakeSeed()
+	hash := func(c Cursor, sum uint64, keys []columns.Key) uint64 {
+		for _, k := range keys {
+			v := c.value(k)
+			own := uint64(v.kind)
+			if v.kind.number() {
+				own = math.Float64bits(v.float())
+			} else if v.kind != missing {
+				own = maphash.String(seed, v.plain())
+			}
+			sum = maphash.Comparable(seed, [2]uint64{sum, own})
+		}
+		return sum
+	}
+	var tallies []tally
+	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
+	result, goal := steadyField(s.Objective.Name), s.Objective.Goal
+	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
+		part := hash(c, 0, keys[spec.Separate])
+		key := hash(c, part, keys[spec.Tune])
+		at, known := places[key]
+		if !known {
+			at = int32(len(tallies))
+			places[key], tallies = at, append(tallies, tally{part: part})
+		}
+		tallyOf = append(tallyOf, at)
+		t, v := &tallies[at], result.get(c).floatOrNaN()
+		t.chosen = t.chosen || chosen[c.Index]
+		if !finite(v) || c.value(columns.Key{Name: columns.State}).str != string(sweeps.TrialFinished) {
+			return true
+		}
+		stopped := c.value(columns.Key{Name: columns.Class}).str == string(sweeps.ClassStopped)
+		for i, v := range [3]float64{v, v, c.last(s.Objective.Name)} {
+			if i == 1 || !stopped {
+				t.sums[i], t.counts[i] = t.sums[i]+goal.Cost(v), t.counts[i]+1
+			}
+		}
+		if !stopped {
+			t.violation = max(t.violation, s.objectives.Limits.Violation(c.last))
+		}
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	for criterion := range 3 {
+		chooseLeaders(tallies, criterion)
+	}
+	next := 0
+	return s.scan(nil, nil, func(_ Cursor, p columns.Place) bool {
+		if tallies[tallyOf[next]].chosen {
+			s.picks = append(s.picks, p)
+		}
+		next++
+		return true
+	})
+}
+
+// chooseLeaders marks the best configurations of each part by one of their means.
+func chooseLeaders(tallies []tally, criterion int) {
+	compare := func(a, b *tally) int {
+		return cmp.Or(cmp.Compare(a.violation, b.violation), cmp.Compare(a.sums[criterion]/a.counts[criterion], b.sums[criterion]/b.counts[criterion]))
+	}
+	leaders := map[uint64][]*tally{}
+	for i := range tallies {
+		t := &tallies[i]
+		list := leaders[t.part]
+		if t.counts[criterion] == 0 || len(list) == shortlisted && compare(t, list[shortlisted-1]) >= 0 {
+			continue
+		}
+		at := sort.Search(len(list), func(i int) bool { return compare(t, list[i]) < 0 })
+		list = slices.Insert(list, at, t)
+		leaders[t.part] = list[:min(len(list), shortlisted)]
+	}
+	for _, list := range leaders {
+		for _, t := range list {
+			t.chosen = true
+		}
+	}
+}

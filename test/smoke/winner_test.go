@@ -1,0 +1,308 @@
+package smoke
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+var (
+	winnerCount = flag.Uint64("winner.count", 10, "one winner: how many seeds to run")
+	winnerFirst = flag.Uint64("winner.first", 0, "one winner: the first seed")
+)
+
+// TestEveryCommandNamesOneWinner generates sweeps with random combinations of the features that affect a ranking. Every command must name
+// the winner that bruteForce computes from the script's table of values, and hand over its model or say how to train it again.
+func TestEveryCommandNamesOneWinner(t *testing.T) {
+	t.Parallel()
+	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount; seed++ {
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			t.Parallel()
+			c := newContest(t, seed)
+			c.check(c.swath("run", "s.yaml", "--slots", "2", "--http", "off").Want(t, 0).Out, c.settle)
+			if c.change() {
+				c.check(c.swath("watch", "s").Out, true)
+			}
+			c.checkExtend()
+		})
+	}
+}
+
+// contestTrainer prints the rows of its table, and saves its parameters as its model.
+const contestTrainer = `seed=0 fold=0 dataset=a
+for a; do eval "${a#--}"; done
+echo "$x $dataset $fold $seed $epochs" >"$SWATH_CHECKPOINT_DIR/model"
+grep "^$x $dataset $fold $((seed % 5)) " "$TABLE" | head -n "$epochs" | while read -r _ _ _ _ epoch acc size cost; do
+  echo "{\"step\": $epoch, \"metrics\": {\"acc\": $acc, \"size\": $size, \"cost\": $cost}}" >>"$SWATH_REPORT"
+  [ -z "$PAUSE" ] || sleep "$PAUSE"
+done
+`
+
+// contest is a generated sweep.
+type contest struct {
+	contestRules
+	t       *testing.T
+	rng     *rand.Rand
+	dir     string
+	history []string
+}
+
+func newContest(t *testing.T, seed uint64) *contest {
+	c := &contest{t: t, rng: rand.New(rand.NewPCG(seed, 84)), dir: t.TempDir()}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("%s\n\nreplay it with -run TestEveryCommandNamesOneWinner -winner.count 1 -winner.first %d", strings.Join(c.history, "\n"), seed)
+		}
+	})
+	c.write("train.sh", contestTrainer)
+	c.write("table", c.drawValues(c.rng))
+	for range 100 { // some features exclude each other
+		chance := func(p float64) bool { return c.rng.Float64() < p }
+		c.repeat, c.folds, c.datasets, c.constraint, c.twoGoals = chance(0.5), chance(0.35), chance(0.35), chance(0.4), chance(0.2)
+		c.pruner, c.asha, c.settle, c.last = chance(0.3), chance(0.3), chance(0.35), max(0, c.rng.IntN(5)-2)
+		c.history = []string{c.sweepFile()}
+		if c.write("s.yaml", c.sweepFile()); c.swath("plan", "s.yaml").Code == 0 {
+			return c
+		}
+	}
+	t.Fatal("no valid sweep file was drawn")
+	return nil
+}
+
+func (c *contest) sweepFile() string {
+	lines := []string{"name: s", "program: train.sh", `command: [sh, "${program}", "${args}"]`}
+	add := func(wanted bool, more ...string) {
+		if wanted {
+			lines = append(lines, more...)
+		}
+	}
+	rule, pause := "", ""
+	if c.last > 0 {
+		rule = fmt.Sprintf(", last: %d", c.last)
+	}
+	if c.pruner {
+		pause = "0.15"
+	}
+	add(true, fmt.Sprintf("env: {TABLE: %q, PAUSE: %q}", filepath.Join(c.dir, "table"), pause))
+	add(c.twoGoals, "metrics: [{name: acc, goal: maximize"+rule+"}, {name: cost, goal: minimize}]")
+	add(!c.twoGoals, "metric: {name: acc, goal: maximize}")
+	add(!c.twoGoals && rule != "", "metrics: [{name: acc"+rule+"}]")
+	add(c.repeat, "repeat: 2")
+	add(c.constraint, fmt.Sprintf("constraints: [metrics.size <= %d]", maxSize))
+	add(c.pruner, "early_terminate: {type: median, min_iter: 1, min_trials: 2}")
+	add(c.settle, "settle: {max_seeds: 4}")
+	add(c.asha, "method: asha", "run_cap: 12", "budget: {parameter: epochs, eta: 2, resume: false}")
+	add(!c.asha, "method: grid")
+	add(true, "parameters:", "  x: {values: [0, 1, 2, 3]}")
+	add(c.asha, "  epochs: {min: 1, max: 4}")
+	add(!c.asha, "  epochs: {value: 4}")
+	add(c.folds, "  fold: {values: [0, 1], role: average}")
+	add(c.datasets, "  dataset: {values: [a, b], role: separate}")
+	return strings.Join(lines, "\n") + "\n"
+}
+
+func (c *contest) write(name, text string) {
+	if err := os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *contest) swath(args ...string) harness.Outcome {
+	c.history = append(c.history, strings.Join(args, " "))
+	if i := slices.Index(args, "s.yaml"); i >= 0 {
+		args[i] = filepath.Join(c.dir, "s.yaml")
+	}
+	return harness.Swath(c.t, append(args, "--home", filepath.Join(c.dir, "home"))...)
+}
+
+func decodeLines[T any](t *testing.T, text string) (list []T) {
+	t.Helper()
+	for line := range strings.Lines(text) {
+		var v T
+		if err := json.Unmarshal([]byte(line), &v); err != nil {
+			t.Fatalf("%v in %s", err, line)
+		}
+		list = append(list, v)
+	}
+	return list
+}
+
+// trials returns the sweep's trials. Only their parameters and how they ended come from swath.
+func (c *contest) trials() []contestTrial {
+	list := decodeLines[contestTrial](c.t, c.swath("results", "s", "--sort", "index", "--format", "jsonl").Want(c.t, 0).Out)
+	steps := decodeLines[map[string]any](c.t, c.swath("results", "s", "--sort", "index", "--format", "jsonl", "--columns", "acc.last_step,class").Want(c.t, 0).Out)
+	for i := range list {
+		step, _ := steps[i]["acc.last_step"].(float64)
+		list[i].reached = int(step)
+		list[i].Class, _ = steps[i]["class"].(string)
+	}
+	return list
+}
+
+// change adds trials or discards one, and reports whether it did.
+func (c *contest) change() (changed bool) {
+	trials := c.trials()
+	if c.rng.IntN(3) == 0 && !c.asha {
+		index := fmt.Sprint("s/", c.rng.IntN(len(trials)))
+		changed = c.swath(slices.Concat([]string{"extend", index}, [][]string{{"--seeds", "3"}, {"epochs=6"}}[c.rng.IntN(2)])...).Code == 0
+	}
+	if parts := c.bruteForce(trials); c.rng.IntN(2) == 0 && len(parts) > 0 {
+		c.swath("discard", fmt.Sprint("s/", parts[0].winners[0].best.Index)).Want(c.t, 0)
+		changed = true
+	}
+	return changed
+}
+
+// expected returns the winners by brute force. It is false if the summary has adjusted the means for missing seeds, which bruteForce does not.
+func (c *contest) expected() (parts []contestPart, status contestStatus, comparable bool) {
+	status = decodeLines[contestStatus](c.t, c.swath("status", "s", "--json").Want(c.t, 0).Out)[0]
+	return c.bruteForce(c.trials()), status, c.twoGoals || !strings.Contains(status.Answer.Answer, "are adjusted")
+}
+
+type contestSetting struct {
+	Trials    []int64
+	BestTrial int64 `json:"best_trial"`
+	Mean      float64
+}
+
+type contestStatus struct {
+	Answer struct {
+		Answer              string
+		Settings, Tradeoffs []contestSetting
+		Parts               []struct{ Settings []contestSetting }
+	}
+	Warnings []struct{ Kind, Message, Hint string }
+}
+
+// check compares all commands with the brute-force ranking. printed is the final report. mayLackModel says that the ranking has changed
+// after models were deleted.
+func (c *contest) check(printed string, mayLackModel bool) {
+	parts, status, comparable := c.expected()
+	if !comparable {
+		c.t.Skip("the means are adjusted")
+	}
+	var want, wantTrials []int64
+	for _, part := range parts {
+		for _, w := range part.winners {
+			want, wantTrials = append(want, w.best.Index), append(wantTrials, w.trials...)
+		}
+	}
+	same := func(what string, got, want []int64) {
+		c.t.Helper()
+		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+			c.t.Errorf("%s names the trials %v, want %v\n%s", what, got, want, printed)
+		}
+	}
+	bestTrials := func(list []contestSetting) (indices []int64) {
+		for _, s := range list {
+			indices = append(indices, s.BestTrial)
+		}
+		return indices
+	}
+	best := c.swath("best", "s", "--json")
+	if len(want) == 0 {
+		if best.Code == 0 || c.swath("checkpoints", "get", "s/best", "--out", c.t.TempDir()).Code == 0 || strings.Contains(printed, "\nbest trial") {
+			c.t.Errorf("there is a winner, although no configuration is feasible:\n%s%s", best.Out, printed)
+		}
+		return
+	}
+	named := decodeLines[contestSetting](c.t, best.Want(c.t, 0).Out)
+	same("swath best", bestTrials(named), want)
+	if c.twoGoals {
+		same("the summary", bestTrials(status.Answer.Tradeoffs), want)
+		same("the leaderboard", numbersIn(printed, `(?m)^ *(\d+)  `, len(wantTrials)), wantTrials)
+		same("--pareto", numbersIn(c.swath("results", "s", "--pareto", "--format", "csv", "--columns", "index").Want(c.t, 0).Out, `(?m)^(\d+)`, -1), wantTrials)
+		for _, part := range parts {
+			for _, w := range part.winners {
+				c.checkModel(fmt.Sprint("s/", w.best.Index), w.best, status, mayLackModel)
+			}
+		}
+		return
+	}
+	same("the final report", numbersIn(printed, `(?m)^best trial(?: for dataset .)?: (\d+)`, -1), want)
+	overall := parts[0].winners[0]
+	for i, part := range parts {
+		w := part.winners[0]
+		if i < len(named) && !near(named[i].Mean, w.means[0]) {
+			c.t.Errorf("the winner's mean is %v, want %v", named[i].Mean, w.means[0])
+		}
+		if w.means[0] > overall.means[0] {
+			overall = w
+		}
+		if len(status.Answer.Parts) > 1 {
+			c.checkModel("s/best:dataset="+part.dataset, w.best, status, mayLackModel)
+			same("the summary", bestTrials(status.Answer.Parts[part.dataset[0]-'a'].Settings[:1]), []int64{w.best.Index})
+		}
+	}
+	one := []int64{overall.best.Index}
+	if len(status.Answer.Parts) == 0 {
+		c.checkModel("s/best", overall.best, status, mayLackModel)
+		same("the summary", bestTrials(status.Answer.Settings[:1]), one)
+		same("the leaderboard", numbersIn(printed, `(?m)^ *(\d+)  `, 1), one)
+		same("status", numbersIn(c.swath("status", "s").Out, `(?m)^best +acc \S+, trial (\d+)`, -1), one)
+		c.swath("report", "s", "-o", filepath.Join(c.dir, "report.md")).Want(c.t, 0)
+		report, _ := os.ReadFile(filepath.Join(c.dir, "report.md"))
+		same("the report", numbersIn(string(report), `Best trial\W+(\d+):`, -1), one)
+	}
+	same("replay", numbersIn(c.swath("replay", "s", "--early-terminate", "{type: plateau, patience: 9}", "--json").Want(c.t, 0).Out, `"best":\{"index":(\d+)`, -1), one)
+	if listed := c.swath("ls").Out; !strings.Contains(listed, fmt.Sprintf("acc %.4g", overall.best.result[0])) {
+		c.t.Errorf("ls does not show acc %v:\n%s", overall.best.result[0], listed)
+	}
+}
+
+// numbersIn returns the numbers in the first n matches of a pattern.
+func numbersIn(text, pattern string, n int) (list []int64) {
+	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, n) {
+		number, _ := strconv.ParseInt(m[1], 10, 64)
+		list = append(list, number)
+	}
+	return list
+}
+
+// checkModel fetches the model of a winner. If it may be missing, swath must say so, with the command that trains it again.
+func (c *contest) checkModel(name string, want contestTrial, status contestStatus, mayLack bool) {
+	out := filepath.Join(c.t.TempDir(), "model")
+	if o := c.swath("checkpoints", "get", name, "--out", out); o.Code != 0 {
+		rerun := fmt.Sprintf("swath rerun s/%d ", want.Index)
+		warned := slices.ContainsFunc(status.Warnings, func(w struct{ Kind, Message, Hint string }) bool { return w.Kind == "no-model" })
+		if !mayLack || !warned || !strings.Contains(o.Err, rerun) {
+			c.t.Errorf("the model is missing; the warnings are %v\n%s", status.Warnings, o.Transcript())
+		}
+		return
+	}
+	model, _ := os.ReadFile(filepath.Join(out, "model"))
+	if p := want.Params; string(model) != fmt.Sprintf("%d %s %d %d %d\n", p.X, p.dataset(), p.Fold, p.Seed, p.Epochs) {
+		c.t.Errorf("%s is the model %q, want that of %+v", name, model, p)
+	}
+}
+
+// checkExtend checks that extend --best continues the winners.
+func (c *contest) checkExtend() {
+	parts, _, comparable := c.expected()
+	if !comparable || c.twoGoals || c.settle || len(parts) == 0 {
+		return
+	}
+	before := len(c.trials())
+	c.swath("extend", "s", "--best", "1", "epochs=7").Want(c.t, 0)
+	added := c.trials()[before:]
+	for _, trial := range added {
+		if !slices.ContainsFunc(parts, func(p contestPart) bool {
+			return p.dataset == trial.Params.dataset() && p.winners[0].best.Params.X == trial.Params.X
+		}) {
+			c.t.Errorf("extend --best added %+v, which continues no winner", trial.Params)
+		}
+	}
+	if len(added) < len(parts) {
+		c.t.Errorf("extend --best added %d trials for %d winners", len(added), len(parts))
+	}
+}
