@@ -48,7 +48,7 @@ type Source struct {
 	Step int64 `json:"step,omitempty"`
 	// Summary is the first value that is better than those of the series.
 	Summary *summary `json:"summary,omitempty"`
-	// Continued says that an earlier attempt has points of the metric. Its series never begins anew.
+	// Continued says that an earlier attempt has points of the metric, and left no [Memory] of their kind. Its series never begins anew.
 	Continued bool `json:"continued,omitempty"`
 	// Parts are the values whose mean counts: see [Rule].
 	Parts []part `json:"parts,omitempty"`

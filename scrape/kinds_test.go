@@ -13,6 +13,7 @@ import (
 // read.
 func values(t *testing.T, metric, printed string) (got []float64, steps []int64, from scrape.Source) {
 	t.Helper()
+	checkResumes(t, metric, printed)
 	path := filepath.Join(t.TempDir(), "stdout")
 	write(t, path, printed)
 	choice := scrape.NewChoice(nil, nil)

@@ -15,6 +15,8 @@ type Reader struct {
 	scanner *Scanner
 	choice  *Choice
 	line    int64
+	stopped bool     // the limit was reached
+	limit   int64    // see StopAfter; negative for none
 	final   bool     // nobody writes to the file any more
 	at      Position // behind the last line whose values were returned
 	behind  []Value  // of the line behind a bar, after the values of the bar were returned
@@ -43,19 +45,22 @@ func newReader(lines *protocol.Lines, rules []Rule, choice *Choice, stderr bool)
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{lines: lines, scanner: s, choice: choice}, nil
+	return &Reader{lines: lines, scanner: s, choice: choice, limit: -1}, nil
 }
 
 // Next returns the points of the next line that has any. It returns io.EOF if no further line
 // is complete, or if there is no rule; a later call may find one. Any other error means that the file cannot be read.
 func (r *Reader) Next() ([]protocol.Point, error) {
-	for !r.Idle() {
+	for !r.Idle() && !r.stopped {
 		values := r.behind
 		if r.behind = nil; values == nil {
 			before := r.end()
 			line, restarted, err := r.lines.Next()
 			if restarted {
 				r.line = 0
+			}
+			if r.limit >= 0 && !r.final && (errors.Is(err, io.EOF) || err == nil && r.lines.Offset() > r.limit) {
+				return r.stop(before, line)
 			}
 			if errors.Is(err, io.EOF) && r.final && len(r.scanner.held) > 0 {
 				values, r.scanner.held, r.at = r.scanner.held, nil, r.end()
@@ -82,6 +87,22 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 	return nil, io.EOF
 }
 
+// stop ends the reading at the limit, and returns the points of the values that are held back. A script may save right after it has
+// drawn a full bar, so those count even if next, the line after the limit, does not show that the bar is over.
+func (r *Reader) stop(at Position, next []byte) ([]protocol.Point, error) {
+	values := slices.DeleteFunc(slices.Clone(r.scanner.held), func(v Value) bool { return v.Partial })
+	if len(next) > 0 {
+		if earlier, _ := r.scanner.settle(next, r.scanner.read(next)); len(earlier) > 0 {
+			values = earlier
+		}
+	}
+	r.scanner.state, r.at, r.stopped = at.Page, at, true
+	if points := r.choice.Take(values); len(points) > 0 {
+		return points, nil
+	}
+	return nil, io.EOF
+}
+
 // end returns the position behind the last line that was read.
 func (r *Reader) end() Position {
 	return Position{Offset: r.lines.Offset(), Line: r.line, Page: r.scanner.page()}
@@ -99,6 +120,10 @@ func (r *Reader) Until(offset int64) {
 	r.lines.Until(offset)
 	r.final = true
 }
+
+// StopAfter makes Next return io.EOF at the first line that ends after an offset. Unlike Until, it does
+// not cut a line in two. The reader cannot continue afterward.
+func (r *Reader) StopAfter(offset int64) { r.limit = offset }
 
 // Idle reports whether there is no rule, so that no metric can be found.
 func (r *Reader) Idle() bool { return r.scanner.Idle() }

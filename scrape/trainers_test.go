@@ -204,6 +204,7 @@ loss: <tf.Tensor: shape=(), dtype=float32, numpy=0.26>
 		{"colours", "val_acc", points{{1, 0.8}}, "\x1b[32mval_acc\x1b[0m: \x1b[1m0.8\x1b[0m\n"},
 	} {
 		t.Run(tc.trainer, func(t *testing.T) {
+			checkResumes(t, tc.objective, tc.lines)
 			s := newScanner(t, scrape.Rule{Name: tc.objective})
 			var got points
 			for _, p := range s.Line([]byte(tc.lines)) {

@@ -103,6 +103,9 @@ func AppendPrinted(b []byte, p Point) []byte {
 	if p.HasEpoch {
 		b = appendValue(append(b, `,"at_epoch":`...), p.Epoch)
 	}
+	if p.Anew {
+		b = append(b, `,"`+anewKey+`":true`...)
+	}
 	if p.Rewound {
 		b = append(b, `,"rewound":true`...)
 	}

@@ -25,6 +25,8 @@ type Record struct {
 	Place Place
 	// Resumed says that an attempt resumed from the checkpoint that this line names.
 	Resumed bool
+	// Memory is the state of the reader of printed metrics at that checkpoint, as JSON; empty for none.
+	Memory string
 	// Progress is the fraction done, 0 to 1; nil where the line has none.
 	Progress *float64
 	// End is how the trainer says that it ends; nil where it does not.
@@ -98,7 +100,9 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	}
 	_, checkpoint := parseCheckpoint(fields)
 	understood = understood || checkpoint
-	r.Resumed = checkpoint && string(fields[resumedKey]) == "true"
+	if checkpoint {
+		r.Resumed, r.Memory = string(fields[resumedKey]) == "true", stringIn(fields[memoryKey])
+	}
 	if !flat {
 		values = nil
 	}
@@ -147,6 +151,7 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 			r.Points = append(r.Points, Point{
 				Metric: name, Step: count.Take(name, step, known), Value: v, Time: at, HasEpoch: hasEpoch, Epoch: epoch,
 				Partial: r.Printed && string(fields["partial"]) == "true",
+				Anew:    r.Printed && string(fields[anewKey]) == "true",
 				Rewound: r.Printed && string(fields["rewound"]) == "true",
 				Result:  !flat && string(fields["result"]) == "true",
 			})

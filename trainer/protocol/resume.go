@@ -12,6 +12,9 @@ import (
 const (
 	directoryKey = "_directory" // on the last line of a packed report: the path of the checkpoint directory
 	resumedKey   = "_resumed"   // on the last line of a restored report
+	memoryKey    = "_memory"    // on the last line of a packed report: see [Record.Memory]
+	trainingKey  = "_training"  // on the last line of a packed report: see [WithTraining]
+	anewKey      = "_anew"      // on a line with printed points: see [Point.Anew]
 	placeKey     = "_place"     // on a line with printed points: [epoch, step]
 )
 
@@ -60,13 +63,40 @@ func WithDirectory(lines []byte, dir string) []byte {
 func WithResumed(lines []byte) []byte { return withKey(lines, resumedKey, []byte("true")) }
 
 // Directory returns the path that [WithDirectory] added to the last of a report's lines; empty for none.
-func Directory(lines []byte) (dir string) {
-	lines = bytes.TrimSpace(lines)
-	fields, err := DecodeObject(lines[bytes.LastIndexByte(lines, '\n')+1:])
-	if err != nil || json.Unmarshal(fields[directoryKey], &dir) != nil {
+func Directory(lines []byte) string { return stringIn(lastField(lines, directoryKey)) }
+
+// WithMemory adds a JSON value to the last of a report's lines; see [Record.Memory].
+func WithMemory(lines, value []byte) []byte { return withJSON(lines, memoryKey, value) }
+
+// WithTraining adds a JSON value to the last of a report's lines. It describes the training for a trial that continues it.
+func WithTraining(lines, value []byte) []byte { return withJSON(lines, trainingKey, value) }
+
+// Training returns the value that [WithTraining] added; empty for none.
+func Training(lines []byte) []byte { return []byte(stringIn(lastField(lines, trainingKey))) }
+
+// withJSON adds a JSON value as a string. Released workers might take the numbers in a nested object for metrics.
+func withJSON(lines []byte, key string, value []byte) []byte {
+	return withKey(lines, key, appendString(nil, string(value)))
+}
+
+// stringIn returns a JSON string; empty for any other value.
+func stringIn(raw json.RawMessage) (s string) {
+	if len(raw) == 0 || json.Unmarshal(raw, &s) != nil {
 		return ""
 	}
-	return dir
+	return s
+}
+
+// BeforeLastLine inserts lines into a report before its last line, which announces a checkpoint.
+func BeforeLastLine(report, lines []byte) []byte {
+	return slices.Insert(report, bytes.LastIndexByte(bytes.TrimRight(report, "\n"), '\n')+1, lines...)
+}
+
+// lastField returns the value of a key on the last line; nil for none.
+func lastField(lines []byte, key string) json.RawMessage {
+	lines = bytes.TrimSpace(lines)
+	fields, _ := DecodeObject(lines[bytes.LastIndexByte(lines, '\n')+1:]) // a line that is no object has no keys
+	return fields[key]
 }
 
 // withKey adds a key to the object on the last line. It reuses the memory of lines.

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -28,14 +29,34 @@ type Moment struct {
 	Finished bool `json:"finished,omitempty"`
 }
 
-// Printed returns the points that the attempt in a directory printed before a moment, without
-// the points that it inherited from earlier attempts. The result is that of a [Tail], with one
-// exception: a metric that was reported before the moment has no printed points, even if it was
-// printed first.
-func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (points []Placed, err error) {
+// Inheritance is what an attempt that resumes needs to know about the printed output before its checkpoint.
+type Inheritance struct {
+	// Points do not include those that the attempt inherited itself. They are those of a [Tail], with one exception: a metric that
+	// was reported before the checkpoint has no printed points, even if it was printed first.
+	Points []Placed
+	Memory scrape.Memory
+}
+
+// AddTo adds the inheritance to a report whose last line announces the checkpoint.
+func (h Inheritance) AddTo(report []byte) ([]byte, error) {
+	var lines []byte
+	for _, p := range h.Points {
+		lines = protocol.WithPlace(protocol.AppendPrinted(lines, p.Point), p.Place)
+	}
+	report = protocol.BeforeLastLine(report, lines)
+	if len(h.Memory.Metrics) == 0 {
+		return report, nil
+	}
+	memory, err := json.Marshal(h.Memory)
+	return protocol.WithMemory(report, memory), err
+}
+
+// Printed returns the inheritance of the attempt in a directory at a moment.
+func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (Inheritance, error) {
+	var points []Placed
 	t, err := OpenTail(attemptDir, rules, Position{})
 	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.printed[0].Idle() {
-		return nil, err
+		return Inheritance{}, err
 	}
 	defer func() { _ = t.Close() }() // opened for reading
 	t.report.Until(before.Report)
@@ -45,7 +66,7 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (point
 			break
 		}
 		if err != nil {
-			return nil, err
+			return Inheritance{}, err
 		}
 		t.register(rec)
 	}
@@ -58,24 +79,24 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (point
 			points = append(points, p)
 		}
 	})
-	return points, err
+	return Inheritance{points, scrape.Remember(t.printed, scanRules(rules), before.Finished)}, err
 }
 
 // eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
 func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error {
 	for i, offsets := range [][2]int64{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
-		if before.Finished {
+		if t.printed[i].StopAfter(offsets[1]); before.Finished {
 			t.printed[i].Until(offsets[1])
 		}
 		for {
 			line, err := t.printed[i].Next()
-			if err != nil && !errors.Is(err, io.EOF) {
+			if errors.Is(err, io.EOF) {
+				break
+			}
+			if err != nil {
 				return err
 			}
 			at := t.printed[i].Position().Offset
-			if err != nil || at > offsets[1] {
-				break
-			}
 			for _, p := range line {
 				visit(Placed{p, t.printed[i].Place(p)}, at <= offsets[0])
 			}

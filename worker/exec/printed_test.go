@@ -24,7 +24,7 @@ func TestPrintedIsCarriedOn(t *testing.T) {
 		Report: int64(len(lines)), PrintedBefore: int64(len(before)), PrintedBy: int64(len(before + around)), Step: 3,
 	})
 	var got []protocol.Point
-	for _, p := range placed {
+	for _, p := range placed.Points {
 		got = append(got, p.Point)
 	}
 	want := []protocol.Point{{Metric: "acc", Step: 8, Value: 1}, {Metric: "loss", Step: 90, Value: 9, Partial: true}, {Metric: "loss", Step: 3, Value: 3}}

@@ -22,6 +22,7 @@ type Resumed struct {
 	Line   int64           `json:"line,omitempty"`   // the last line of the report at which an attempt resumed; 0 for none
 	Joined map[string]bool `json:"joined,omitempty"` // the metrics that have had a value since
 	// Restarted has the metrics whose whole curve was replaced, each with the number of values that it had.
+	// The number is 0 if a single value was merely repeated, as it is by a script that evaluates the model that it has loaded.
 	Restarted map[string]int `json:"restarted,omitempty"`
 }
 
@@ -38,6 +39,11 @@ func (r Resumed) StartedOver(objective string) bool {
 		}
 	}
 	return false
+}
+
+// ProvesRestart is StartedOver without the case that a script which resumed correctly can also cause.
+func (r Resumed) ProvesRestart(objective string) bool {
+	return r.StartedOver("") || r.Restarted[objective] > 0
 }
 
 // Placed is a point, and where the training was when the script printed it.
@@ -119,11 +125,14 @@ func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 		p.Step = curve[n].Step
 	}
 	t.choice.Rewind(p.Metric, p.Step)
+	p.Rewound = false
 	if n == 0 {
 		if c.Restarted == nil {
 			c.Restarted = map[string]int{}
 		}
-		c.Restarted[p.Metric] = len(curve)
+		if c.Restarted[p.Metric] = len(curve); len(curve) == 1 && curve[0].Value == p.Value {
+			c.Restarted[p.Metric] = 0
+		}
 	}
 	return curve[:n], true
 }

@@ -38,10 +38,9 @@ func resumeChain(t *testing.T, attempts []string) (curve string, startedOver boo
 		check(os.WriteFile(ReportFile(dir), report, 0o600))
 		printed, err := Printed(dir, rules, Moment{Report: int64(len(report)), PrintedBefore: int64(len(stdout)), PrintedBy: int64(len(stdout))})
 		check(err)
-		for _, p := range printed {
-			report = protocol.WithPlace(protocol.AppendPrinted(report, p.Point), p.Place)
-		}
-		report = protocol.WithResumed(append(report, announcement...))
+		report, err = printed.AddTo(append(report, announcement...))
+		check(err)
+		report = protocol.WithResumed(report)
 	}
 	var points []string
 	for at := (Position{}); ; { // a new Tail for each batch, as after a reconnection

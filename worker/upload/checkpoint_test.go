@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -41,7 +42,7 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		return string(lines)
+		return regexp.MustCompile(`,"_memory":".*"`).ReplaceAllString(string(lines), "")
 	}
 	began := "{\"checkpoint\":\"a\"}\n"
 	report := filepath.Base(exec.ReportFile(""))

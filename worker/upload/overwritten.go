@@ -3,7 +3,6 @@ package upload
 import (
 	"bytes"
 	"encoding/json"
-	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -53,10 +52,10 @@ func (at *Attempt) linesUntilNow(a *announced) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	printed, err := at.printedLines(exec.Moment{Report: end, PrintedBy: sizes[0], ErrorsBy: sizes[1], Step: math.MaxInt64})
+	announcement, err := json.Marshal(map[string]any{"checkpoint": a.Name, "step": a.Step})
 	if err != nil {
 		return nil, err
 	}
-	announcement, err := json.Marshal(map[string]any{"checkpoint": a.Name, "step": a.Step})
-	return append(append(append(report[:end], printed...), announcement...), '\n'), err
+	now := exec.Moment{Report: end, PrintedBy: sizes[0], ErrorsBy: sizes[1], Step: unstepped}
+	return at.withPrinted(append(append(report[:end], announcement...), '\n'), now)
 }

@@ -1,7 +1,6 @@
 package upload
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -9,7 +8,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"swath/internal/fileio"
@@ -213,20 +211,16 @@ func (at *Attempt) linesUpTo(then exec.Moment) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	printed, err := at.printedLines(then)
+	return at.withPrinted(lines, then)
+}
+
+// withPrinted adds the metrics that were printed before a moment to a report whose last line announces a checkpoint.
+func (at *Attempt) withPrinted(report []byte, then exec.Moment) ([]byte, error) {
+	printed, err := exec.Printed(at.Dir, at.Task.Metrics, then)
 	if err != nil {
 		return nil, err
 	}
-	return beforeLastLine(lines, printed), nil
-}
-
-// printedLines returns the metrics that were printed before a moment, as lines of a report.
-func (at *Attempt) printedLines(then exec.Moment) (lines []byte, err error) {
-	points, err := exec.Printed(at.Dir, at.Task.Metrics, then)
-	for _, p := range points {
-		lines = protocol.WithPlace(protocol.AppendPrinted(lines, p.Point), p.Place)
-	}
-	return lines, err
+	return printed.AddTo(report)
 }
 
 // withLateLogs adds the values of loggers that reached the report after a checkpoint was announced. Loggers are read with a delay, so
@@ -236,10 +230,5 @@ func (at *Attempt) withLateLogs(lines []byte, then exec.Moment) []byte {
 	if err != nil || int64(len(report)) < then.Report {
 		return lines
 	}
-	return beforeLastLine(lines, protocol.LoggedLines(report[then.Report:]))
-}
-
-// beforeLastLine inserts lines into a report before its last line, which announces a checkpoint.
-func beforeLastLine(report, lines []byte) []byte {
-	return slices.Insert(report, bytes.LastIndexByte(bytes.TrimRight(report, "\n"), '\n')+1, lines...)
+	return protocol.BeforeLastLine(lines, protocol.LoggedLines(report[then.Report:]))
 }

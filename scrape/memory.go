@@ -1,0 +1,81 @@
+package scrape
+
+import (
+	"fmt"
+	"hash/fnv"
+)
+
+// Memory is what the readers of an attempt have learned about its output. A checkpoint stores it as JSON, so that the attempt that resumes
+// selects the same values as an uninterrupted one. It has nothing of the current table, because a new process prints its own.
+type Memory struct {
+	Metrics map[string]remembered `json:"metrics,omitempty"`
+	Streams [2]habits             `json:"streams,omitzero"`
+}
+
+type remembered struct {
+	Source
+	Rules uint32 `json:"rules"` // see fingerprint
+}
+
+// habits are the parts of a page that outlast a process.
+type habits struct {
+	Fractions bool        `json:"fractions,omitempty"`
+	Marks     decimalMark `json:"marks,omitempty"`
+	Block     string      `json:"block,omitempty"`
+}
+
+// Remember returns what the readers of standard output and standard error have learned. finished says that the script has finished.
+func Remember(readers [2]*Reader, rules []Rule, finished bool) Memory {
+	m := Memory{Metrics: map[string]remembered{}}
+	for i, r := range readers {
+		p := &r.scanner.state
+		if m.Streams[i] = (habits{Fractions: p.Fractions, Marks: p.Marks}); !finished {
+			m.Streams[i].Block = p.Block
+		}
+	}
+	for metric, s := range readers[0].choice.Sources() {
+		if s.Kind == 0 || s.Kind == Reported || s.Kind == Logged && s.Hidden == nil { // the report has all that is known
+			continue
+		}
+		// A trial that continues this one prints a closing summary too. Two summaries would be taken for a better curve.
+		if last := s.Summary; finished && last != nil && last.Step.Says <= told && !mayHaveEpoch([]byte(last.Place.Line)) {
+			s.Summary = nil
+		}
+		m.Metrics[metric] = remembered{s, fingerprint(rules, metric)}
+	}
+	return m
+}
+
+// Recall gives new readers the memory of earlier ones. The choice must have counted the inherited points. A metric whose rules were
+// edited is not recalled, so it continues with whatever the new rules find.
+func Recall(readers [2]*Reader, rules []Rule, m Memory) {
+	for i, r := range readers {
+		p, h := &r.scanner.state, m.Streams[i]
+		p.Fractions, p.Marks, p.Block = h.Fractions, h.Marks, h.Block
+		r.at = r.end()
+	}
+	for metric, then := range m.Metrics {
+		s := readers[0].choice.sources[metric]
+		switch {
+		case s == nil, s.Kind == Reported, then.Rules != fingerprint(rules, metric):
+		case s.Kind == Logged && then.Kind == Logged:
+			s.Hidden = then.Hidden
+		case s.Kind == Logged: // the logger's late values have replaced the printed ones
+			s.Hidden = &then.Source
+		case then.Kind != Logged:
+			then.Logger = s.Logger
+			*s = then.Source
+		}
+	}
+}
+
+// fingerprint identifies the rules that may find a metric.
+func fingerprint(rules []Rule, metric string) uint32 {
+	h := fnv.New32a()
+	for _, r := range rules {
+		if r.Name == metric || r.Pattern != "" {
+			_, _ = fmt.Fprintf(h, "%q %q %t %t\n", r.Name, r.Pattern, r.Last, r.Mean) // a hash does not fail
+		}
+	}
+	return h.Sum32()
+}
