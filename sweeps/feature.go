@@ -22,6 +22,8 @@ const (
 	FeatureLinks Feature = "checkpoint-links"
 	// FeatureFileReports sends a [FileReport] when the coordinator requests one.
 	FeatureFileReports Feature = "file-reports"
+	// FeatureIfResume replaces the macro of that name.
+	FeatureIfResume Feature = "${if_resume:WORD}"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -54,7 +56,9 @@ var history = []struct {
 }
 
 // Features returns the features of this version. Add new ones here.
-func Features() []Feature { return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports) }
+func Features() []Feature {
+	return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports, FeatureIfResume)
+}
 
 // Releases returns the releases that do not list their features, newest first.
 func Releases() (list []Release) {

@@ -14,10 +14,11 @@ import (
 	"swath/sweeps"
 )
 
-// This file implements ${resume} and ${resume:PATTERN}, the path of the checkpoint that an attempt resumes from.
+// This file implements ${resume} and ${resume:PATTERN}, the path of the checkpoint that an attempt resumes from. It also
+// implements ${if_resume:WORD}, which is the word if ${resume} has a value.
 
-// resumeMacro matches both forms, and their escaped forms. ${resume:+word} tests a parameter, and is not matched.
-var resumeMacro = lazyregexp.New(`\$?\$\{resume(?::([^+{}][^{}]*))?\}`)
+// resumeMacro matches all forms, and their escaped forms. ${resume:+word} tests a parameter, and is not matched.
+var resumeMacro = lazyregexp.New(`\$?\$\{(?:resume(?::([^+{}][^{}]*))?|if_resume:([^{}]+))\}`)
 
 // Resumes reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
 func Resumes(task *sweeps.Task, p sweeps.Params) bool {
@@ -26,7 +27,7 @@ func Resumes(task *sweeps.Task, p sweeps.Params) bool {
 }
 
 func hasResume(text string) bool {
-	return strings.Contains(text, "${resume") && resumeMacro().MatchString(text)
+	return strings.Contains(text, "resume") && resumeMacro().MatchString(text)
 }
 
 // anyString reports whether a value is, or contains, a string that satisfies is.
@@ -95,7 +96,7 @@ func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern str
 
 // isValueOf reports whether a word is the value of the option that precedes it.
 func isValueOf(option, word string) bool {
-	before, _, _ := strings.Cut(word, "${")
+	before, _, _ := strings.Cut(strings.TrimPrefix(word, "${if_resume:"), "${")
 	return strings.HasPrefix(option, "-") && option != "--" && !strings.Contains(option, "=") &&
 		!strings.HasPrefix(before, "-") && !strings.Contains(before, "=")
 }
@@ -117,9 +118,10 @@ func (r *resumption) replace(text, skip string) (replaced string, found bool) {
 		if strings.HasPrefix(m, "$$") {
 			return m[1:]
 		}
-		at := r.find(resumeMacro().FindStringSubmatch(m)[1])
+		parts := resumeMacro().FindStringSubmatch(m)
+		at := r.find(parts[1])
 		found = found && at != ""
-		return at
+		return cmp.Or(parts[2], at)
 	})
 	return replaced, found
 }

@@ -26,6 +26,10 @@ func TestResumeMacro(t *testing.T) {
 		{"t --from ${ckpt}", sweeps.Params{"ckpt": "${resume}"}, nil, "t", "t --from " + at},
 		{"t --from ${resume}", sweeps.Params{"resume": "${resume}"}, nil, "t", "t --from " + at},
 		{"t --from ${resume} ${resume:+-r}", sweeps.Params{"resume": "mine"}, nil, "t --from mine -r", "t --from mine -r"},
+		{"t -v ${if_resume:--init_from=resume}", nil, nil, "t -v", "t -v --init_from=resume"},
+		{"t --init_from ${if_resume:resume}", nil, nil, "t", "t --init_from resume"},
+		{"t ${args}", sweeps.Params{"init_from": "${if_resume:resume}"}, nil, "t", "t --init_from=resume"},
+		{"t $${if_resume:x}", nil, nil, "t ${if_resume:x}", "t ${if_resume:x}"},
 		{"t $${resume}", nil, nil, "t ${resume}", "t ${resume}"},
 		{"sh -c ${resume}", nil, nil, "sh -c ${resume}", "sh -c ${resume}"},
 	} {

@@ -29,6 +29,7 @@ var macroFeatures = []struct {
 	{"${NAME?YES:NO}", lazyregexp.New(`^\$\{[\w.-]+\?[^{}:]*:[^{}]*\}$`)},
 	{"${args_rest}", lazyregexp.New(`^\$\{args_rest\}$`)},
 	{"${resume}", lazyregexp.New(`\$\{resume(:[^+{}][^{}]*)?\}`)},
+	{sweeps.FeatureIfResume, lazyregexp.New(`\$\{if_resume:[^{}]+\}`)},
 }
 
 // needs are the features that a sweep file needs.

@@ -20,6 +20,8 @@ func TestFeaturesOfFile(t *testing.T) {
 		{x + "early_terminate: {type: asha, guard: false}", "early_terminate", ""},
 		{x + "command: [sh, '${resume}']", "${resume}", "${resume}"},
 		{x + "command: [sh, '--from=${resume:*.pt}']", "", "${resume}"},
+		{x + "command: [sh, '${if_resume:-r}']", "${if_resume:WORD}", "${if_resume:WORD}"},
+		{x + "env: {INIT: '${if_resume:resume}'}", "", "${if_resume:WORD}"},
 		{x + "env: {FROM: '${resume}'}", "", "${resume}"},
 		{"parameters: {g: {parameters: {from: {value: '${resume}'}}}}", "", "${resume}"},
 		{"parameters: {resume: {value: 1}}\ncommand: [sh, '${resume}']", "", ""},
