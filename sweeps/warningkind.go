@@ -31,6 +31,10 @@ const (
 	WarnNoModel     WarningKind = "no-model"
 	WarnRefused     WarningKind = "refused"
 
+	WarnNotContinued  WarningKind = "not-continued"
+	WarnDiscontinuous WarningKind = "discontinuous"
+	WarnFromScratch   WarningKind = "from-scratch"
+
 	WarnFewValues   WarningKind = "few-values"
 	WarnUnevenSteps WarningKind = "uneven-steps"
 	WarnColdStart   WarningKind = "cold-start"
@@ -111,6 +115,10 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnEvicted:     {LevelWarning, 0, "one of the best models was deleted to make room", true, false},
 	WarnNoModel:     {LevelWarning, 0, "the model of a winner was deleted before it became the winner", true, false},
 	WarnRefused:     {LevelWarning, 0, "the coordinator had no room for checkpoints", false, false},
+
+	WarnNotContinued:  {LevelResults, ByRerun, "a trial that should continue another one counted its steps from the beginning", true, false},
+	WarnDiscontinuous: {LevelResults, ByRerun, "a trial that continued another one may not equal a plain run with its parameters", true, false},
+	WarnFromScratch:   {LevelWarning, ByRerun, "promoted trials run from the beginning, because the script did not resume", true, false},
 
 	WarnFewValues:   {LevelWarning, 0, "trials report too few values for early stopping", true, false},
 	WarnUnevenSteps: {LevelResults, 0, "early stopping compares values of different steps", true, false},

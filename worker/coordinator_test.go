@@ -321,6 +321,9 @@ func (c *coordinator) values(ref sweeps.AttemptRef, metric string) []float64 {
 	var list []float64
 	for _, p := range c.points[ref] {
 		if p.Metric == metric {
+			if p.Anew {
+				list = nil
+			}
 			list = append(list, p.Value)
 		}
 	}

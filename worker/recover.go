@@ -128,8 +128,10 @@ func (at *attempt) giveUp() sweeps.Outcome {
 func (a *Agent) salvageAttempt(dir string) error {
 	name := filepath.Base(dir)
 	err := a.uploads.Salvage(exec.PrivateCheckpointDir(dir), name)
-	if trial := name[:max(0, strings.LastIndexByte(name, '-'))]; trial != "" && len(a.home.attemptsOf(trial)) == 1 {
-		err = errors.Join(err, a.uploads.Salvage(filepath.Join(a.home.trials(), trial), name))
+	for _, trial := range []string{borrowed(dir), name[:max(0, strings.LastIndexByte(name, '-'))]} {
+		if trial != "" && len(a.home.attemptsOf(trial)) == 1 {
+			err = errors.Join(err, a.uploads.Salvage(filepath.Join(a.home.trials(), trial), name))
+		}
 	}
 	if ref, ok := upload.ParseAttemptName(name); ok && err == nil {
 		_, err = keepArtifacts(a.home.root, exec.ArtifactDir(dir), string(ref.Sweep), ref) // the sweep's name is not known

@@ -65,6 +65,36 @@ func TestCheckpointDirectoryKeepsItsPath(t *testing.T) {
 	}
 }
 
+func TestContinuedTrialBorrowsItsParentsPath(t *testing.T) {
+	t.Parallel()
+	const script = saves + "cd $dir; pwd -P; step; save"
+	d, c := &depot{}, newCoordinator(t)
+	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer = d })
+	run(t, a)
+	parent := shell(0, script+"; exit 1")
+	c.start(parent)
+	c.ended(parent.Ref)
+	path := c.log(parent.Ref, wire.Stdout)
+	continued := func(index int64, script string) wire.Start {
+		m := d.resumed(parent, script)
+		m.Ref.Index, m.Ref.Attempt, m.From.Attempt = index, 1, 0
+		return m
+	}
+	first, second := continued(1, "cd $SWATH_CHECKPOINT_DIR; pwd -P; while :; do sleep 0.01; done"), continued(2, script)
+	c.start(first)
+	c.until("the first child", func() bool { return c.logs[first.Ref][wire.Stdout] != "" })
+	a.salvageAbandonedTrials() // as another agent of the home does when it starts
+	if got := c.log(first.Ref, wire.Stdout); got != path || empty(strings.TrimSpace(path)) || !isDir(strings.TrimSpace(path)) {
+		t.Errorf("the first child runs in %q, want its parent's files in %q", got, path)
+	}
+	c.start(second)
+	if got := observed(c.ended(second.Ref)); got != "moved" || c.log(second.Ref, wire.Stdout) == path {
+		t.Errorf("the second child ran in %q and reported %q", c.log(second.Ref, wire.Stdout), got)
+	}
+	c.stop(first.Ref)
+	c.ended(first.Ref)
+}
+
 // An attempt that was given up may still be running, on another machine that shares the home.
 func TestTwoAttemptsNeverShareADirectory(t *testing.T) {
 	t.Parallel()

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/worker/exec"
+	"swath/worker/upload"
 )
 
 // Frameworks store the path of their output directory in checkpoints, and forget their best model if it changes. So all attempts of
@@ -17,6 +19,19 @@ import (
 //
 // The directory belongs to the attempt that created it. An attempt creates it after its own directory, and removes it before its own
 // directory. So it is abandoned if the home has no directory of an attempt of the trial.
+//
+// A trial that continues another one borrows the path that its checkpoint was saved in, if that is free. It then counts as an attempt
+// of that path's trial as well: it writes borrowedFile before it creates the directory. A previous owner's files have always been
+// released or salvaged by then.
+
+// borrowedFile is in an attempt's directory, and has the name of the checkpoint directory that the attempt borrows.
+const borrowedFile = "borrowed"
+
+// borrowed returns the name of the checkpoint directory that the attempt in a directory borrows; empty for none.
+func borrowed(attemptDir string) string {
+	name, _ := os.ReadFile(filepath.Join(attemptDir, borrowedFile)) // most attempts borrow nothing
+	return string(name)
+}
 
 // trials returns the parent of the checkpoint directories. The agents of a machine share it.
 func (h *home) trials() string { return filepath.Join(h.root, "worker", "trials") }
@@ -29,8 +44,8 @@ func (h *home) attemptsOf(trial string) (dirs []string) {
 		attempts := filepath.Join(parent, agent.Name(), "attempts")
 		entries, _ := os.ReadDir(attempts)
 		for _, e := range entries {
-			if strings.HasPrefix(e.Name(), trial+"-") {
-				dirs = append(dirs, filepath.Join(attempts, e.Name()))
+			if dir := filepath.Join(attempts, e.Name()); strings.HasPrefix(e.Name(), trial+"-") || borrowed(dir) == trial {
+				dirs = append(dirs, dir)
 			}
 		}
 	}
@@ -73,20 +88,37 @@ func (at *attempt) claimCheckpointDir() error {
 
 // createTrialDir creates the trial's checkpoint directory, and reports whether it could. The previous attempt is cleared at about the
 // time at which this one arrives, so createTrialDir waits for that.
-func (at *attempt) createTrialDir(dir string) bool {
+func (at *attempt) createTrialDir(dir string) (created bool) {
+	at.await(at.agent.timeouts.handOver, func() (done bool) {
+		created, done = at.tryTrialDir(dir)
+		return done
+	})
+	return created
+}
+
+// tryTrialDir is one try of createTrialDir. done is false if another attempt has the directory.
+func (at *attempt) tryTrialDir(dir string) (created, done bool) {
+	err := os.Mkdir(dir, 0o755)
+	if errors.Is(err, fs.ErrNotExist) && os.MkdirAll(filepath.Dir(dir), 0o755) == nil {
+		err = os.Mkdir(dir, 0o755)
+	}
+	if !errors.Is(err, fs.ErrExist) {
+		return err == nil, true
+	}
+	if !at.isOnlyAttemptOf(filepath.Base(dir)) {
+		return false, false
+	}
+	return at.agent.salvageTrialDir(dir) == nil && os.Mkdir(dir, 0o755) == nil, true
+}
+
+func (at *attempt) isOnlyAttemptOf(trial string) bool {
+	return !slices.ContainsFunc(at.agent.home.attemptsOf(trial), func(other string) bool { return other != at.dir })
+}
+
+// await polls a condition, and reports whether it held before the time was up or the attempt was halted.
+func (at *attempt) await(patience time.Duration, holds func() bool) bool {
 	const poll = 10 * time.Millisecond
-	for deadline := time.Now().Add(at.agent.timeouts.handOver); ; {
-		err := os.Mkdir(dir, 0o755)
-		if errors.Is(err, fs.ErrNotExist) && os.MkdirAll(filepath.Dir(dir), 0o755) == nil {
-			err = os.Mkdir(dir, 0o755)
-		}
-		if !errors.Is(err, fs.ErrExist) {
-			return err == nil
-		}
-		owners := slices.DeleteFunc(at.agent.home.attemptsOf(filepath.Base(dir)), func(other string) bool { return other == at.dir })
-		if len(owners) == 0 {
-			return at.agent.salvageTrialDir(dir) == nil && os.Mkdir(dir, 0o755) == nil
-		}
+	for deadline := time.Now().Add(patience); !holds(); {
 		if time.Now().After(deadline) {
 			return false
 		}
@@ -96,4 +128,42 @@ func (at *attempt) createTrialDir(dir string) bool {
 		case <-time.After(poll):
 		}
 	}
+	return true
+}
+
+// relocate moves the restored checkpoint to the directory that it was saved in, if that is a free trial directory of this machine.
+func (at *attempt) relocate(saved string) error {
+	trials, err := filepath.Abs(at.agent.home.trials())
+	name := filepath.Base(saved)
+	// The attempt has already tried its own trial's directory.
+	if err != nil || saved != filepath.Join(trials, name) || name == trialName(at.start.Ref.TrialKey) {
+		return err
+	}
+	if _, ok := upload.ParseAttemptName(name + "-0"); !ok {
+		return nil
+	}
+	patience := at.agent.timeouts.handOver
+	if at.task.Adjusted { // the member of the population whose checkpoint was copied is usually training there
+		patience = 0
+	}
+	// A free path is not enough: after a crash, the next agent would release it again for an attempt whose record still exists.
+	if !at.await(patience, func() bool { return at.isOnlyAttemptOf(name) }) {
+		return nil
+	}
+	marker := filepath.Join(at.dir, borrowedFile)
+	at.pooled = nil // the next attempt must not find the marker
+	if err := os.WriteFile(marker, []byte(name), 0o644); err != nil {
+		return err
+	}
+	if created, _ := at.tryTrialDir(saved); !created {
+		return os.Remove(marker)
+	}
+	// Renaming onto the empty directory is not portable, and removing it first would give up the claim.
+	from := at.uploads.CheckpointDir
+	at.uploads.CheckpointDir = saved
+	entries, err := os.ReadDir(from)
+	for _, e := range entries {
+		err = errors.Join(err, os.Rename(filepath.Join(from, e.Name()), filepath.Join(saved, e.Name())))
+	}
+	return errors.Join(err, fileio.RemoveTree(from)) // it has only a copy of the checkpoint
 }

@@ -64,7 +64,30 @@ func (p *Plan) promote(index int64, trials, earlier []*sweeps.Trial) (sweeps.Pla
 	if !is {
 		return sweeps.Planned{}, cmp.Or(stalled, ErrSearched)
 	}
-	return p.continueTrial(index, turn, rows[turn.Of], rows[turn.From])
+	return p.continueTrial(index, turn, rows[turn.Of], rows[turn.From], unresumable(trials))
+}
+
+// unresumable returns the promoted trial which showed that the script cannot continue from a checkpoint; nil for none. A failure may have
+// other causes, so it counts only if the trial works from the beginning, and if no other promotion has resumed.
+func unresumable(trials []*sweeps.Trial) (failed *sweeps.Trial) {
+	resumed := false
+	for _, t := range trials {
+		if t.Lineage == nil {
+			continue
+		}
+		switch state := t.Lineage.Resume; {
+		case state == sweeps.ResumeIgnored:
+			return t
+		case state == sweeps.ResumeFailed && t.State != sweeps.TrialFailed:
+			failed = cmp.Or(failed, t)
+		case state == sweeps.ResumeExpected && t.State == sweeps.TrialFinished:
+			resumed = true
+		}
+	}
+	if resumed {
+		return nil
+	}
+	return failed
 }
 
 // reached returns the result by which a trial is ranked; smaller is better. For a population it is the last value,
@@ -193,7 +216,7 @@ func (p *Plan) expectEntry(index int64) (sweeps.Planned, error) {
 const mostExpected = 100
 
 // continueTrial computes the trial with this index that continues another one with a larger budget.
-func (p *Plan) continueTrial(index int64, turn search.Turn, of, from *sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) continueTrial(index int64, turn search.Turn, of, from, unresumed *sweeps.Trial) (sweeps.Planned, error) {
 	b := p.spec.Budget
 	e := newEvaluator(p.spec.Space)
 	e.set(b.param, b.Rungs[turn.Rung])
@@ -224,7 +247,12 @@ func (p *Plan) continueTrial(index int64, turn search.Turn, of, from *sweeps.Tri
 	switch {
 	case !b.Resume:
 		how = "it starts from scratch"
+	case unresumed != nil:
+		how = fmt.Sprintf("it starts from scratch, because trial %d could not continue from its checkpoint", unresumed.Index)
 	case len(from.Checkpoints) > 0:
+		if p.spec.Method != PBT { // a population's history of parameters cannot be repeated from the beginning
+			planned.Lineage.Resume = sweeps.ResumeExpected
+		}
 		c := from.Checkpoints[0]
 		c.Attempt = 0
 		planned.Checkpoint, how = &c, fmt.Sprintf("it resumes from the checkpoint of step %d", c.Step)

@@ -121,7 +121,8 @@
 //
 // Within a checkpoint, a symbolic link to a file in the checkpoint directory is stored as that file. Other links are stored as links.
 //
-// The checkpoint directory has the same path in all attempts of a trial on a machine. If the steps or epochs of a resumed attempt go
+// The checkpoint directory has the same path in all attempts of a trial on a machine, and in a trial that continues it if that
+// path is free. If the steps or epochs of a resumed attempt go
 // back, its values replace the earlier ones from that point on. If it fails before it reports a value, the next attempt gets the
 // previous checkpoint.
 //

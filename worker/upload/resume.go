@@ -26,6 +26,8 @@ type restored struct {
 	From      string    `json:"moved_from,omitempty"` // the earlier path of the checkpoint directory, if it differs
 	Signature uint64    `json:"signature,omitempty"`  // see listing
 	Local     string    `json:"local,omitempty"`      // the unsent directory that it came from, if any
+	Inherited bool      `json:"inherited,omitempty"`  // the checkpoint is that of the trial which this one continues
+	Parent    *training `json:"parent,omitempty"`     // nil if the trial continues no other, or that one is not described
 }
 
 // noteRestored records what the attempt has inherited, so that its own work can be told apart.
@@ -35,12 +37,20 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 	if err != nil {
 		return err
 	}
-	r := restored{Local: local}
-	// A trial that continues another one may count its steps from the beginning, and its directory is always another one.
-	if from.Attempt > 0 {
-		if before := protocol.Directory(lines); before != at.CheckpointDir && at.Task.Trainer == "" && !at.Stays {
+	r := restored{Local: local, Inherited: from.Attempt == 0}
+	if at.Task.Trainer == "" && !at.Stays {
+		r.Parent = parentIn(lines, r.Inherited)
+		before := protocol.Directory(lines)
+		if before != "" && before != at.CheckpointDir && at.Relocate != nil {
+			if err := at.Relocate(before); err != nil {
+				return err
+			}
+		}
+		if before != at.CheckpointDir {
 			r.From = before
 		}
+	}
+	if !r.Inherited || at.Task.Trainer == "" { // a built-in trainer that continues another trial may count its steps from the beginning
 		lines = protocol.WithResumed(lines)
 		if err := os.WriteFile(report, lines, 0o644); err != nil {
 			return err
@@ -103,13 +113,7 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 	if crashed || read.Report.Offset > 0 {
 		r = at.restored()
 	}
-	if read.Resumed.StartedOver(at.Task.Objective) {
-		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: it trained from the beginning, and its earlier values were replaced",
-			"pass the checkpoint to the script, as in `resume_from_checkpoint: {value: \"${resume}\"}`")
-	} else if r.From != "" {
-		at.warn(sweeps.WarnMoved, fmt.Sprintf("resumed in %s, but its checkpoint was saved in %s", at.CheckpointDir, r.From),
-			"scripts that store this path, such as Lightning's, forget their best model; give all workers the same --home path")
-	}
+	at.checkResumed(r, out, read)
 	stalled := crashed && !at.pointsAfter(exec.Moment{Report: r.Report}, restoredFile)
 	if stalled && r.Local != "" {
 		at.up.distrust(r.Local)
@@ -120,4 +124,28 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 		return nil
 	}
 	return &sweeps.Resumption{Stalled: stalled, Local: r.Local != "", Warnings: slices.Clone(at.warnings)}
+}
+
+// checkResumed warns about the ways in which an attempt did not continue from its checkpoint.
+func (at *Attempt) checkResumed(r restored, out sweeps.Outcome, read exec.Position) {
+	const passCheckpoint = "pass the checkpoint to the script, as in `resume_from_checkpoint: {value: \"${resume}\"}`"
+	switch {
+	case r.Inherited && read.Resumed.ProvesRestart(at.Task.Objective):
+		at.warn(sweeps.WarnNotContinued,
+			"counted its steps from the beginning instead of continuing another trial: the script ignored the checkpoint, or trained for the full length again",
+			passCheckpoint+", and make the script count from the checkpoint's step")
+		return
+	case !r.Inherited && read.Resumed.StartedOver(at.Task.Objective):
+		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: it trained from the beginning, and its earlier values were replaced", passCheckpoint)
+		return
+	case r.From != "" && !(r.Inherited && at.Task.Adjusted): // the members of a population copy each other's checkpoints all the time
+		fix := "scripts that store this path, such as Lightning's, forget their best model; give all workers the same --home path"
+		if filepath.Dir(r.From) == filepath.Dir(at.CheckpointDir) {
+			fix = "scripts that store this path, such as Lightning's, forget their best model; continue a trial with one other trial at a time"
+		}
+		at.warn(sweeps.WarnMoved, fmt.Sprintf("resumed in %s, but its checkpoint was saved in %s", at.CheckpointDir, r.From), fix)
+	}
+	if r.Report > 0 && at.Task.Trainer == "" {
+		at.checkContinued(r, out, read)
+	}
 }

@@ -126,7 +126,9 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 		}
 		s.lines = at.withLateLogs(s.lines, last.At)
 	}
-	s.lines = protocol.WithDirectory(s.lines, at.CheckpointDir)
+	if s.lines, err = at.withTraining(protocol.WithDirectory(s.lines, at.CheckpointDir), last.At, objective.Place); err != nil {
+		return nil, err
+	}
 	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.lines, at.isLog); err != nil {
 		return nil, err
 	}
@@ -137,7 +139,7 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 
 // objectiveAt returns the last value of the objective at a checkpoint, whose newest file was written at a time.
 func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (last exec.Placed, has bool, err error) {
-	if at.Task.Objective == "" {
+	if last.Place = protocol.Nowhere; at.Task.Objective == "" {
 		return last, false, nil
 	}
 	curve, err := exec.CurveAt(at.Dir, at.Task.Metrics, at.Task.Objective, then, written)

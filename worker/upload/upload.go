@@ -115,14 +115,17 @@ func (u *Uploader) progressed() { u.moved.Store(time.Now().UnixNano()) }
 type Info struct {
 	Ref     sweeps.AttemptRef
 	TrialID sweeps.TrialID
+	Params  sweeps.Params
 	Dir     string // the attempt's directory; empty if it never has one
 	// CheckpointDir is the script's checkpoint directory. It must be set before Restore and Begin are called.
 	CheckpointDir string
-	Grace         time.Duration // between SIGTERM and SIGKILL
-	Task          *sweeps.Task
-	Log           *slog.Logger
-	Changed       chan struct{} // nudged when the end may have become reportable
-	Stays         bool          // nothing of it is uploaded
+	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
+	Relocate func(saved string) error
+	Grace    time.Duration // between SIGTERM and SIGKILL
+	Task     *sweeps.Task
+	Log      *slog.Logger
+	Changed  chan struct{} // nudged when the end may have become reportable
+	Stays    bool          // nothing of it is uploaded
 }
 
 // Attempt is what the uploader knows of an attempt.

@@ -1,0 +1,95 @@
+//go:build e2e
+
+package e2e_test
+
+import (
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// continuedScript trains x up to epochs. The loss of an epoch is 1000 - 100*epoch + x. load decides what it does with a checkpoint.
+func continuedScript(load, rate string) string {
+	return `dir=$SWATH_CHECKPOINT_DIR epoch=0 end=$epochs
+if [ -e $dir/last.pt ]; then ` + load + `; fi
+while [ $epoch -lt $end ]; do
+  epoch=$((epoch + 1))
+  echo "epoch=$epoch lr=$((` + rate + `))e-4 loss=$((1000 - 100 * epoch + x))"
+  echo $epoch $dir > $dir/last.pt
+done`
+}
+
+func TestPromotedTrialEqualsAPlainRun(t *testing.T) {
+	t.Parallel()
+	const (
+		resumes = "read epoch saved < $dir/last.pt"
+		plain   = "901 801 701 601 501 401 301 201"
+	)
+	for name, c := range map[string]struct{ load, rate, curve, attempts, warning, why string }{
+		"resumes in its parent's path": {resumes + "; [ $saved = $dir ] || exit 1", "10", plain, "1 1", "", "it resumes from the checkpoint of step 4"},
+		"starts over":                  {":", "10", plain, "2 1", "later promotions run from the beginning", "trial 2 could not continue"},
+		"refuses to resume":            {"exit 1", "10", plain, "2 1", "failed to continue", "trial 2 could not continue"},
+		"restarts its schedule":        {resumes, "100 - 100 * epoch / (epochs + 1)", plain, "1 1", "learning rate jumped from 0.0034 to 0.004", "it resumes"},
+		"adds the length":              {resumes + "; end=$((epoch + epochs))", "10", "", "1 1", "trained for about 6 instead of 4", "it resumes"},
+		"trains no further":            {"exit 0", "10", "901 801", "1 1", "reported no new loss", "it resumes"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			home := t.TempDir()
+			file := harness.Write(t, "s.yaml", `name: s
+method: asha
+budget: {parameter: epochs, eta: 2}
+metric: {name: loss, goal: minimize}
+parameters: {x: {values: [1, 2]}, epochs: {values: [2, 4, 8]}}
+command:
+  - sh
+  - -c
+  - |
+    `+strings.ReplaceAll(continuedScript(c.load, c.rate), "\n", "\n    ")+"\n")
+			o := harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Stderr(t, c.warning)
+			if c.warning == "" && strings.Contains(o.Err, "warning:") {
+				t.Errorf("a script that resumes causes a warning:\n%s", o.Transcript())
+			}
+			column := func(n int, args ...string) string {
+				var cells []string
+				for _, line := range strings.Fields(harness.Swath(t, append(args, "--home", home, "--format", "csv")...).Want(t, 0).Out)[1:] {
+					cells = append(cells, strings.Split(line, ",")[n])
+				}
+				return strings.Join(cells, " ")
+			}
+			if got := column(4, "series", "s/3", "--metric", "loss"); c.curve != "" && got != c.curve {
+				t.Errorf("the last promotion has the curve %s, want %s", got, c.curve)
+			}
+			if got := column(0, "results", "s", "--columns", "attempts", "--where", "epochs > 2", "--sort", "index"); got != c.attempts {
+				t.Errorf("the promotions took %s attempts, want %s", got, c.attempts)
+			}
+			harness.Swath(t, "explain", "s/3", "--home", home).Want(t, 0).Stdout(t, c.why)
+		})
+	}
+}
+
+func TestContinueOnlyWarnsIfTheScriptStartsOver(t *testing.T) {
+	t.Parallel()
+	for switched, warning := range map[string]bool{"${if_resume:--resume}": false, "--": true} {
+		home := t.TempDir()
+		file := harness.Write(t, "s.yaml", `name: s
+method: grid
+continue: epochs
+metric: {name: loss, goal: minimize}
+parameters: {x: {value: 1}, epochs: {values: [2, 3]}}
+command:
+  - sh
+  - -c
+  - |
+    [ "$1" != --resume ] || [ -e $SWATH_CHECKPOINT_DIR/last.pt ] || exit 1
+    `+strings.ReplaceAll(continuedScript(`[ "$1" = --resume ] && read epoch saved < $dir/last.pt`, "10"), "\n", "\n    ")+`
+  - train
+  - "`+switched+"\"\n")
+		harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+		o := harness.Swath(t, "results", "s", "--home", home, "--format", "csv", "--columns", "attempts,loss.last_step", "--sort", "index").Stdout(t, "1,2\n1,3\n")
+		if strings.Contains(o.Err, "trial 1 counted its steps from the beginning") != warning {
+			t.Errorf("with %s, want the warning: %t\n%s", switched, warning, o.Transcript())
+		}
+	}
+}
