@@ -1,7 +1,7 @@
 //go:build e2e
 
-// Package frameworks_test runs the examples for the Hugging Face Trainer and for Lightning with the real frameworks. It is separate from
-// test/e2e because it needs PyTorch, which only `.ci/run frameworks` installs.
+// Package frameworks_test runs the examples for the Hugging Face Trainer and for Lightning with the real frameworks, and a script for Stable-Baselines3.
+// It is separate from test/e2e because it needs PyTorch, which only `.ci/run frameworks` installs.
 package frameworks_test
 
 import (
@@ -44,6 +44,9 @@ type framework struct {
 	moves bool
 	// load is Python code that loads `model` from the directory `out`.
 	load string
+	// rate and length name parameters. resumable has the other parameters of a training that can be continued.
+	rate, length string
+	resumable    []string
 }
 
 var frameworks = []framework{{
@@ -53,12 +56,21 @@ var frameworks = []framework{{
 	last:      func(epoch int) string { return fmt.Sprintf("checkpoint-%d/trainer_state.json", 32*epoch) },
 	moves:     true,
 	load:      "model = train.BertForSequenceClassification.from_pretrained(out)",
+	rate:      "learning_rate",
+	length:    "num_train_epochs",
+	resumable: []string{
+		"lr_scheduler_type: {value: constant}", "per_device_train_batch_size: {value: 16}", "logging_strategy: {value: epoch}",
+		"eval_strategy: {value: epoch}", "save_strategy: {value: epoch}", "resume_from_checkpoint: {value: '${resume:checkpoint-*}'}",
+	},
 }, {
 	name:      "lightning",
 	objective: "val_loss",
 	first:     func(epoch int) string { return fmt.Sprintf("best-epoch=%d*.ckpt", epoch-1) },
 	last:      func(int) string { return "last.ckpt" },
 	load:      "model = train.Classifier.load_from_checkpoint(max(out.glob('best-*.ckpt')))",
+	rate:      "lr",
+	length:    "max_epochs",
+	resumable: []string{"ckpt_path: {value: '${resume:last.ckpt}'}"},
 }}
 
 // A sweep that is interrupted with SIGTERM, and then loses its machine during a save, has the same curves, the same winner and the same
@@ -84,6 +96,7 @@ func TestInterruptionsDoNotChangeTheResult(t *testing.T) {
 type job struct {
 	framework
 	t      *testing.T
+	python string
 	file   string
 	pauses string // the directory that testdata/sitecustomize.py watches
 }
@@ -99,7 +112,7 @@ func newJob(t *testing.T, f framework) *job {
 	if err := os.CopyFS(dir, os.DirFS(f.example())); err != nil {
 		t.Fatal(err)
 	}
-	j := &job{framework: f, t: t, file: filepath.Join(dir, "sweep.yaml"), pauses: t.TempDir()}
+	j := &job{framework: f, t: t, python: python, file: filepath.Join(dir, "sweep.yaml"), pauses: t.TempDir()}
 	// An epoch is so short that the trial would otherwise train on, for a varying time, until the signal to stop arrives.
 	j.pauseAt(loser, "before", f.first(3))
 	return j
@@ -134,7 +147,7 @@ func (j *job) runInterrupted() result {
 	startWorker()
 	j.awaitPause(winner, addr)
 	if j.moves {
-		j.awaitUpload(j.last(4), addr)
+		j.awaitUpload(winner, j.last(4), addr)
 	}
 	j.pauseAt(winner, "during", j.last(5))
 	j.release(winner, "before")
@@ -222,7 +235,7 @@ func (j *job) start(args ...string) *harness.Process {
 	if err != nil {
 		j.t.Fatal(err)
 	}
-	env := []string{"PATH=" + filepath.Dir(python) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + testdata, "TEST_PAUSES=" + j.pauses}
+	env := []string{"PATH=" + filepath.Dir(j.python) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + testdata, "TEST_PAUSES=" + j.pauses}
 	return harness.Launch(j.t, exec.Command("env", slices.Concat(env, []string{harness.Self(j.t)}, args)...), args)
 }
 
@@ -257,13 +270,13 @@ func (j *job) awaitPause(trial int, addr string) {
 	paused = true
 }
 
-// awaitUpload waits until the winner's checkpoint on the coordinator has a file.
-func (j *job) awaitUpload(name, addr string) {
+// awaitUpload waits until a trial's checkpoint on the coordinator has a file.
+func (j *job) awaitUpload(trial int, name, addr string) {
 	j.t.Helper()
 	out := filepath.Join(j.t.TempDir(), "checkpoint")
 	testutil.Until(j.t, "the upload of "+name, func() bool {
 		defer os.RemoveAll(out)
-		harness.Swath(j.t, "checkpoints", "get", fmt.Sprintf("%s/%d", j.name, winner), "--out", out, "--coordinator", addr)
+		harness.Swath(j.t, "checkpoints", "get", fmt.Sprintf("%s/%d", j.name, trial), "--out", out, "--coordinator", addr)
 		_, err := os.Stat(filepath.Join(out, name))
 		return err == nil
 	})
