@@ -15,5 +15,6 @@ parameters:
   eval_strategy: {value: epoch} # early stopping needs a value per epoch
   save_strategy: {value: epoch}
   save_total_limit: {value: 2}
+  load_best_model_at_end: {value: true} # otherwise, save_total_limit may delete the best epoch
   output_dir: {value: "${checkpoints}"}
   resume_from_checkpoint: {value: "${resume:checkpoint-*}"}
