@@ -124,6 +124,9 @@ func uncertain(means, around []float64) (texts, halves []string) {
 	if !known {
 		places = decimals(values)
 	}
+	for most := decimals(values); places < most && hidesDetail(means, around, places); {
+		places++
+	}
 	for i, v := range means {
 		half := ""
 		if around[i] > 0 {
@@ -134,4 +137,20 @@ func uncertain(means, around []float64) (texts, halves []string) {
 		texts, halves = append(texts, fixedFloat(v, places)), append(halves, half)
 	}
 	return texts, halves
+}
+
+// hidesDetail reports whether rounding makes two different means look equal, although one of them is known more precisely. One wide
+// interval must not do that to the other rows.
+func hidesDetail(means, around []float64, places int) bool {
+	uncertainAt := func(i int) bool { return around[i] >= math.Pow10(-places) } // false for NaN
+	first := map[string]int{}                                                   // the first row with each text
+	for i, v := range means {
+		text := fixedFloat(v, places)
+		if j, seen := first[text]; !seen {
+			first[text] = i
+		} else if math.Abs(v-means[j]) > 0 && (!uncertainAt(i) || !uncertainAt(j)) {
+			return true
+		}
+	}
+	return false
 }
