@@ -58,6 +58,10 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 	agg.state, _ = fixedField(columns.State)
 	agg.class, _ = fixedField(columns.Class)
 	trials, unfinished, over, stopped, lacking := 0, 0, 0, 0, make([]int, len(g.of))
+	copies, err := s.findCopies()
+	if err != nil {
+		return false, err
+	}
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
 		if c.turn != agg.batch.turn {
 			agg.open(c.cells)
@@ -65,6 +69,9 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 		var group *groupState
 		if group, err = agg.group(c); err != nil {
 			return false
+		}
+		if copies.repeats(c, group) {
+			return true
 		}
 		trials++
 		group.trials++
@@ -97,6 +104,7 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 	if stopped > 0 && stopped == trials-unfinished {
 		return false, nil
 	}
+	s.Hints = append(s.Hints, copies.hints()...)
 	if stopped > 0 && slices.ContainsFunc(g.of, func(f field) bool { return f.trained() }) {
 		s.Hints = append(s.Hints, intValue(int64(stopped)).plain()+" of "+intValue(int64(trials-unfinished)).plain()+" finished trials were stopped early, and count only in count(); to compare all, use a step that all reached, as in loss.at(3)")
 	}
