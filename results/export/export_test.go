@@ -179,3 +179,19 @@ func TestExportThatFails(t *testing.T) {
 		t.Errorf("half a file is there: %v", err)
 	}
 }
+
+func TestExportOfAFrontBeginsWithItsGoals(t *testing.T) {
+	s, dir := source(t), t.TempDir()
+	var err error
+	if s.Spec, err = spec.Parse([]byte("program: x\nmethod: grid\nmetrics: [{name: loss, goal: minimize}, {name: size, goal: minimize}]\nparameters: {lr: {value: 1}}\n"), "front.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := CSV(s, dir); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"trials.csv": ",loss,size,größe,best.loss,best.size,", spec.RankingRulesFile: `{"metric":"size","goal":"minimize"}],"front":true`} {
+		if got, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(got), want) {
+			t.Errorf("%s has no %s: %s, %v", name, want, got, err)
+		}
+	}
+}

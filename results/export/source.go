@@ -42,7 +42,9 @@ func (s *Source) fields() (results.Fields, error) {
 	for _, p := range s.Spec.Space.Parameters() {
 		fields.AddParam(p.Name)
 	}
-	fields.AddObjective(s.Spec.Objective)
+	for _, o := range s.Spec.Objectives() { // an import takes the columns before the first objective for parameters
+		fields.AddObjective(o)
+	}
 	if len(s.Marks) > 0 {
 		fields.AddMarks()
 	}

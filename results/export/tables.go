@@ -2,6 +2,7 @@ package export
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"swath/internal/fileio"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // Count is what an export wrote.
@@ -31,7 +33,7 @@ type writer[T any] interface {
 	Close() error
 }
 
-// tables writes a table of the trials and, if path is a directory, a table of their points.
+// tables writes a table of the trials and, if path is a directory, a table of their points and the rules that rank them.
 func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	s *Source, path, ending string, trials func(io.Writer, []results.Column) (R, error), points func(io.Writer) (P, error),
 ) (n Count, err error) {
@@ -59,6 +61,10 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		return out.Close()
 	})
 	if err != nil || alone {
+		return n, err
+	}
+	err = write(filepath.Join(dir, spec.RankingRulesFile), func(w io.Writer) error { return json.NewEncoder(w).Encode(s.Spec.RankingRules()) })
+	if err != nil {
 		return n, err
 	}
 	err = write(filepath.Join(dir, "series."+ending), func(w io.Writer) error {

@@ -17,24 +17,66 @@ import (
 func describe(f *Found) []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# These trials ran elsewhere, and were imported.\nname: %s\ntrainer: %s\nmethod: random\nrun_cap: %d\n", strconv.Quote(f.Name), spec.Imported, len(f.Trials))
-	if f.Objective.Name != "" {
-		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}\n", strconv.Quote(f.Objective.Name), f.Objective.Goal)
+	objective := f.Objective.Name
+	if f.rules.Front {
+		objective = ""
 	}
-	if len(f.countings) > 0 {
-		b.WriteString("metrics:\n")
+	if objective != "" {
+		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}\n", strconv.Quote(objective), f.Objective.Goal)
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.countings)) {
-		rule := fmt.Sprint("last: ", f.countings[name].Last)
-		if f.countings[name].Last == sweeps.AllValues {
-			rule = "mean: true"
-		}
-		fmt.Fprintf(&b, "  - {name: %s, %s}\n", strconv.Quote(name), rule)
-	}
+	describeMetrics(&b, f, objective)
 	b.WriteString("parameters:\n")
 	for _, name := range f.Params {
-		fmt.Fprintf(&b, "  %s: %s\n", strconv.Quote(name), tried(f.Trials, name))
+		values := tried(f.Trials, name)
+		if role, stated := f.rules.Roles[name]; stated {
+			values = fmt.Sprintf("{role: %q, %s", role, strings.TrimPrefix(values, "{"))
+		}
+		fmt.Fprintf(&b, "  %s: %s\n", strconv.Quote(name), values)
 	}
 	return []byte(b.String())
+}
+
+// describeMetrics writes the goals other than the objective, which values of the curves count, and the metric constraints.
+func describeMetrics(b *strings.Builder, f *Found, objective string) {
+	var names []string // the goals keep their order, because the first one sorts the front
+	keys := map[string]string{}
+	add := func(name, key string) {
+		if keys[name] == "" {
+			names = append(names, name)
+		}
+		keys[name] += ", " + key
+	}
+	for _, g := range f.rules.Goals {
+		if g.Metric != objective {
+			add(g.Metric, fmt.Sprintf("goal: %q", g.Goal))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.countings)) {
+		if last := f.countings[name].Last; last == sweeps.AllValues {
+			add(name, "mean: true")
+		} else {
+			add(name, fmt.Sprint("last: ", last))
+		}
+	}
+	if len(names) > 0 {
+		b.WriteString("metrics:\n")
+	}
+	for _, name := range names {
+		fmt.Fprintf(b, "  - {name: %s%s}\n", strconv.Quote(name), keys[name])
+	}
+	if len(f.rules.Constraints) > 0 {
+		b.WriteString("constraints:\n")
+	}
+	for _, c := range f.rules.Constraints {
+		operator := "<"
+		if c.Least {
+			operator = ">"
+		}
+		if !c.Strict {
+			operator += "="
+		}
+		fmt.Fprintf(b, "  - %q\n", fmt.Sprintf("metrics[%q] %s %v", c.Metric, operator, c.Bound))
+	}
 }
 
 // mostTried bounds the list of a parameter's values in the sweep file, in bytes. Long texts, such as prompts, seldom repeat, and each trial has

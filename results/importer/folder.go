@@ -44,6 +44,9 @@ func fromExport(dir, ending string) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+	if t.rules, err = readRules(dir); err != nil {
+		return nil, err
+	}
 	series, err := read(filepath.Join(dir, "series"+ending), nil)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNoRuns) {
 		return t, nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // Options say what a file does not tell, or tells wrongly.
@@ -33,6 +34,7 @@ type Found struct {
 	Notes           []string // warnings; each may end in a "hint:" line
 
 	countings map[string]sweeps.Counting // of the metrics whose best value is not their result
+	rules     spec.RankingRules
 }
 
 // Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
@@ -98,6 +100,11 @@ func (o Options) runs(t *table) (*Found, error) {
 	f.countings, notes = t.countings(columns)
 	f.Notes = append(f.Notes, notes...)
 	f.name()
+	if f.rules = t.rankingRules(columns, f); len(f.rules.Goals) > 0 && len(o.Metrics) == 0 && o.Goal == "" {
+		f.Objective = sweeps.Objective{Name: f.rules.Goals[0].Metric, Goal: f.rules.Goals[0].Goal}
+		return f, nil
+	}
+	f.rules.Front = false // the user has chosen the objective
 	if objective == "" && len(f.Metrics) == 1 {
 		objective = f.Metrics[0]
 	}

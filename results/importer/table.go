@@ -23,7 +23,8 @@ type table struct {
 	lines []int   // the line number of each row in the file; nil if the format has none
 	// curves has the points of each run, by metric; nil if only the last values are known.
 	curves   []map[string][]sweeps.Point
-	exported bool // by swath, with curves
+	exported bool               // by swath, with curves
+	rules    *spec.RankingRules // of an export; nil if the file does not have them
 	warnings []string
 }
 

@@ -1,0 +1,67 @@
+package importer
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// readRules reads the ranking rules of an export. It returns nil for an export of an earlier release, which has none.
+func readRules(dir string) (*spec.RankingRules, error) {
+	source, err := os.ReadFile(filepath.Join(dir, spec.RankingRulesFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	rules := &spec.RankingRules{}
+	if err == nil {
+		err = json.Unmarshal(source, rules)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", spec.RankingRulesFile, err)
+	}
+	return rules, nil
+}
+
+// rankingRules returns the rules that apply to the imported metrics.
+func (t *table) rankingRules(columns []column, f *Found) spec.RankingRules {
+	if t.rules == nil {
+		return t.inferRules(columns)
+	}
+	rules := *t.rules
+	rules.Goals = slices.DeleteFunc(rules.Goals, func(g spec.RankingGoal) bool { return !slices.Contains(f.Metrics, g.Metric) })
+	rules.Constraints = slices.DeleteFunc(rules.Constraints, func(c spec.RankingConstraint) bool {
+		missing := !slices.Contains(f.Metrics, c.Metric)
+		if missing {
+			f.Notes = append(f.Notes, fmt.Sprintf("the constraint %s is dropped, because its metric is not imported", sweeps.Limit(c)))
+		}
+		return missing
+	})
+	rules.Front = rules.Front && len(rules.Goals) > 1
+	return rules
+}
+
+// inferRules finds the goals of a multi-objective sweep in its table alone, where each objective has a column of best values.
+func (t *table) inferRules(columns []column) (rules spec.RankingRules) {
+	for _, c := range columns {
+		if c.role != best {
+			continue
+		}
+		goal := cmp.Or(t.goal(columns, c.name), sweeps.InferGoal(c.name))
+		if goal == "" {
+			return spec.RankingRules{}
+		}
+		rules.Goals = append(rules.Goals, spec.RankingGoal{Metric: c.name, Goal: goal})
+	}
+	if len(rules.Goals) < 2 {
+		return spec.RankingRules{}
+	}
+	return rules
+}
