@@ -133,9 +133,13 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 	if c.Goal != "" {
 		c.compareBaseline()
 		c.checkBudgetRanks()
-		c.effects(valued[0])
+		if !file.Adjusts() { // the values of the last round do not explain a member's result
+			c.effects(valued[0])
+		}
 		c.adoptRace()
-		c.crash, c.atEdge = c.bestCrash(rows), c.findEdges()
+		if c.crash = c.bestCrash(rows); !file.Adjusts() {
+			c.atEdge = c.findEdges()
+		}
 	}
 	c.say()
 	return c
@@ -160,7 +164,7 @@ func newConclusion(metric string, file *spec.Spec, rows []results.Row, r roles, 
 // rankConfigurations ranks the configurations of one part, and returns those with a result. If settling has added seeds, adoptRace
 // completes the ranking.
 func (c *Conclusion) rankConfigurations() (valued []*Setting) {
-	c.Settings = append(c.Settings, c.settings(c.findRace(c.roles.latest(c.rows)))...)
+	c.Settings = append(c.Settings, c.candidates(c.findRace(c.roles.latest(c.rows)))...)
 	if valued = withResult(c.Settings); len(valued) == 0 {
 		return nil
 	}

@@ -87,6 +87,8 @@ func (c *Conclusion) sentences() (said []string) {
 		say("%s", c.traded())
 	case len(c.compared) > 1 && c.compared[0].Mean == c.compared[len(c.compared)-1].Mean:
 		say("No configuration is best: all %d have the same %s, %s.", len(c.compared), metric, results.FormatNumber(float64(best.Mean)))
+	case c.file.Adjusts():
+		said = c.populationSentences(extreme)
 	case c.limits != "":
 		say("Best is %s, with the %s %s among the configurations that meet the constraint %s.", best.Name, extreme, reached, c.limits)
 		said = append(said, c.rivals()...)
