@@ -596,6 +596,44 @@ class Objectives(InDirectory):
         with self.assertRaisesRegex(swath.Error, "returned 2 values for 1 goal"):
             swath.run(objective, trials=1, home=self.home)
 
+    def test_the_winner_is_a_configuration_not_a_lucky_seed(self):
+        def train(x, dataset, seed):
+            return {1: [9, 9], 2: [1, 20]}[x][seed] + (dataset == "hard") * 100 - seed / 10
+
+        space = {"dataset": {"values": ["hard", "easy"], "role": "separate"}, "x": [1, 2], "seed": [0, 1]}
+        s = swath.run(train, space, home=self.home)
+        self.assertEqual(2, s.results()[0]["x"])
+        self.assertEqual({"dataset": "easy", "x": 1, "seed": 1}, s.best.params)
+        self.assertIn(repr(s.best.params["x"]), repr(s).partition("'x': ")[2])
+        self.assertEqual([("easy", 1, 1), ("hard", 1, 1)], [(t["dataset"], t["x"], t["seed"]) for t in s.best_trials])
+
+    def test_the_front_has_one_trial_for_each_configuration(self):
+        Path("train.sh").write_text('echo "loss=$((9 - $1 % 3 - $2)) latency=$1"\n')
+        goals = [{"name": "loss", "goal": "minimize"}, {"name": "latency", "goal": "minimize"}]
+        for keys in ({"metrics": goals}, {"metric": goals[0], "metrics": goals[1:]}):
+            file = {
+                "command": ["sh", "train.sh", "${x}", "${seed}"],
+                "method": "grid",
+                "parameters": {"x": {"values": [1, 2, 3]}, "seed": {"values": [0, 1]}},
+            }
+            s = swath.run({**file, **keys}, home=self.home)
+            self.assertEqual([(2, 1), (1, 1)], [(t["x"], t["seed"]) for t in s.best_trials])
+
+    def test_pruned_rows_are_marked(self):
+        class TrialPruned(Exception):
+            pass
+
+        def objective(trial):
+            trial.suggest_float("x", 0, 1)
+            if trial.number == 1:
+                trial.report(0.99, 0)
+                raise TrialPruned
+            return 0.8
+
+        s = swath.run(objective, n_trials=3, n_jobs=1, direction="maximize", home=self.home)
+        self.assertEqual([False, True, False], [row["pruned"] for row in s.results(sort="index")])
+        self.assertIn("pruned", s._repr_html_())
+
     def test_differences_from_optuna_are_not_silent(self):
         scores = []
 

@@ -24,6 +24,9 @@ func (r *Row) AppendJSON(b []byte) []byte {
 	b = strconv.AppendInt(b, r.Index, 10)
 	b = append(b, `,"state":`...)
 	b = sweeps.AppendText(b, string(r.State))
+	if r.Stopped() { // its state is that of a complete trial
+		b = sweeps.AppendText(append(b, `,"class":`...), string(r.Class))
+	}
 	b = append(b, `,"params":`...)
 	b = sweeps.AppendValue(b, r.Params, appendTypedFloat)
 	b = append(b, `,"metrics":`...)
