@@ -183,7 +183,11 @@ func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysi
 		if labelled {
 			found = found.Labelled(d.file.Labels)
 		}
-		return found.Listed(), nil
+		listed := found.Listed()
+		for i, part := range listed.Each() {
+			part.Tradeoffs = found.Each()[i].Tradeoffs // the scatter plot draws the whole front
+		}
+		return listed, nil
 	})
 }
 

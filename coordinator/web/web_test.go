@@ -102,6 +102,7 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 			t.Fatal(err)
 		}
 	}
+	blobs := saveModels(t, changes.Trials)
 	if err := store.Commit(changes); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +119,7 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 			t.Fatal(err)
 		}
 	}
-	c := coordinator.New(store, metrics, logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Artifacts: artifacts})
+	c := coordinator.New(store, metrics, logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Artifacts: artifacts, Blobs: blobs})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- c.Run(ctx) }()
@@ -187,6 +188,9 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 		{"get", "/api/sweeps/{sweep}/importance", "/api/sweeps/shapes/importance", ""},
 		{"get", "/api/sweeps/{sweep}/answer", "/api/sweeps/shapes/answer", ""},
 		{"get", "/api/sweeps/{sweep}/answer", "/api/sweeps/shapes/answer?labelled=true", ""},
+		{"get", "/api/sweeps/{sweep}/best", "/api/sweeps/shapes/best", ""},
+		{"get", "/api/sweeps/{sweep}/models/{index}", "/api/sweeps/shapes/models/1", ""},
+		{"get", "/api/sweeps/{sweep}/models/{index}/archive", "/api/sweeps/shapes/models/0/archive", ""},
 		{"get", "/api/sweeps/{sweep}/groups", "/api/sweeps/shapes/groups", ""},
 		{"get", "/api/sweeps/{sweep}/log/{index}", "/api/sweeps/shapes/log/1", ""},
 		{"get", "/api/sweeps/{sweep}/columns", "/api/sweeps/shapes/columns", ""},

@@ -1,7 +1,7 @@
 // The summary of a sweep: its best configuration, how certain that is, and the effect of each parameter. The coordinator computes it.
 
 import { type ComponentChildren } from 'preact'
-import { type Answer, type Effect, type Setting, type SweepDetails, mayChange, post, sweepPath, trialPath } from './api'
+import { type Answer, type Effect, type Setting, type SweepDetails, type Winner, mayChange, post, sweepPath, trialPath } from './api'
 import { nameOf } from './column'
 import { apart, duration, flat, number, plural, shortNames, telling, value, whole, within } from './format'
 import { called, factorOf } from './labels'
@@ -13,6 +13,7 @@ import { SearchProgress } from './progress'
 import { linear } from './scale'
 import { Scatter } from './scatter'
 import { Settle, offersSettle } from './settle'
+import { Configuration, ModelDownload } from './winner'
 
 const deciding = 5 // at most so many settings are run again to find the best one
 
@@ -29,10 +30,11 @@ interface Props {
   model: Model
   sweep: SweepDetails
   found: Answer | null
+  winners: Winner[]
 }
 
 // Summary is the card with the main result.
-export function Summary({ model, sweep, found }: Props) {
+export function Summary({ model, sweep, found, winners }: Props) {
   useChanges(model, ['data', 'filter'])
   const settings = ranking(found)
   if (sweep.in_doubt) {
@@ -45,16 +47,16 @@ export function Summary({ model, sweep, found }: Props) {
   if (found?.tradeoffs) {
     return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><div class="scroll"><Tradeoffs model={model} found={found} /></div></section>
   }
-  if (found && settings.length > 0) return <Best model={model} sweep={sweep} found={found} settings={settings} />
-  return <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} />}</section>
+  if (found && settings.length > 0) return <Best model={model} sweep={sweep} found={found} settings={settings} winner={winners.find((w) => w.best_trial === settings[0]!.best_trial)} />
+  return <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} winner={winners[0]} />}</section>
 }
 
 // Details has the cards below the summary: the runners-up, the progress of a search, and the effects of the parameters.
-export function Details({ model, sweep, found, important }: Props & { important: string[] }) {
+export function Details({ model, sweep, found, winners, important }: Props & { important: string[] }) {
   useChanges(model, ['data', 'filter'])
   useTheme()
   if (!found || sweep.in_doubt) return null
-  if (found.parts) return <>{found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} important={important} />)}</>
+  if (found.parts) return <>{found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} important={important} />)}</>
   const settings = ranking(found)
   const effects = settings.length > 0 || found.tradeoffs ? found.effects.filter((e) => e.sentence) : []
   const short = shortNames(found.names)
@@ -63,7 +65,7 @@ export function Details({ model, sweep, found, important }: Props & { important:
   return (
     <>
       <div class="answer cards">
-        {found.for && <Summary model={model} sweep={sweep} found={found} />}
+        {found.for && <Summary model={model} sweep={sweep} found={found} winners={winners} />}
         {found.tradeoffs && <Scatter model={model} important={[]} />}
         {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && <SearchProgress model={model} />}
         {settings.length > 1 && <section><h2>{settings.length > 5 ? 'Top five configurations' : 'Configurations'}{settings[0]!.ci !== null && <span>shaded: not significantly worse</span>}</h2><Intervals model={model} settings={settings.slice(0, 5)} names={found.names} important={important} /></section>}
@@ -83,21 +85,21 @@ export function Details({ model, sweep, found, important }: Props & { important:
 }
 
 // SoFar is the best trial before any setting has a result.
-function SoFar({ model }: { model: Model }) {
-  const row = model.leader
+function SoFar({ model, winner }: { model: Model; winner: Winner | undefined }) {
+  const row = winner?.feasible ? model.row(winner.best_trial) : -1
   if (row < 0) {
-    return <p class="quiet">{model.objective ? `No trial has a value of ${called(model.objective)} yet.` : 'The sweep file names no metric, so no configuration is the best.'}</p>
+    return <p class="quiet">{winner && !winner.feasible ? 'No trial meets the constraints yet.' : model.objective ? `No trial has a value of ${called(model.objective)} yet.` : 'The sweep file names no metric, so no configuration is the best.'}</p>
   }
   return <p class="headline"><b>{model.text(model.result, row)}</b> {called(model.objective)} <Link to={trialPath(model.sweep, model.index(row))}>trial {model.index(row)}</Link> <span class="quiet">so far</span></p>
 }
 
-function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDetails; found: Answer; settings: Setting[] }) {
+function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: SweepDetails; found: Answer; settings: Setting[]; winner: Winner | undefined }) {
   const best = settings[0]!
   const [mean, around] = within(best.mean!, best.ci ?? NaN).split(' ± ')
   const rivals = settings.filter((s) => s.rival)
   const lost = [[best.diverged, 'diverged'], [best.failed, 'failed'], [best.stopped, 'stopped early']].filter(([n]) => n).map(([n, how]) => `${n} ${how}`)
   const { budget } = model
-  const lucky = model.leader
+  const trial = best.best_trial!
   const values = flat(best.params).filter(([name]) => found.names.includes(name))
   const short = shortNames(values.map(([name]) => name))
   const others = found.count - 1
@@ -108,11 +110,11 @@ function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDet
       <h2>{title(found)}</h2>
       <p class="headline">
         <b>{best.ci === null ? telling(settings.slice(0, 10).map((s) => s.mean!))(best.mean!) : mean}</b>{around && ` ± ${around}`} {called(found.metric)}
-        {best.count === 1 ? <Link to={trialPath(model.sweep, best.trials[0]!)}>trial {best.trials[0]}</Link> : <span class="quiet"> {plural(best.count, 'trial')}</span>}
+        {best.count === 1 ? <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link> : <span class="quiet"> {plural(best.count, 'trial')}</span>}
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name} ${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
       {found.baseline && others > 0 && <Baseline model={model} found={found} rivals={rivals} />}
-      {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(best.trials[0]!))} are ranked.</p>}
+      {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(trial))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
       {found.settle && <p>{found.settle.text}</p>}
       {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : `Not significantly worse: ${whole(rivals.length)} of ${plural(others, 'other configuration')}.`}</p>}
@@ -122,7 +124,9 @@ function Best({ model, sweep, found, settings }: { model: Model; sweep: SweepDet
         {sweep.alive && mayChange() && !found.settle && <Decide model={model} sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
-      {best.count > 1 && lucky >= 0 && !found.for && <p class="quiet">Mean of each trial's {found.rule}{around && ', with its 95% confidence interval'}. Best single trial: {model.text(model.result, lucky)}, <Link to={trialPath(model.sweep, model.index(lucky))}>trial {model.index(lucky)}</Link>.</p>}
+      <ModelDownload sweep={sweep.id} index={trial} metric={sweep.metric} stamp={found} />
+      {winner && <Configuration winner={winner} />}
+      {best.count > 1 && <p class="quiet">Mean of each trial's {found.rule}{around && ', with its 95% confidence interval'}.{model.row(trial) >= 0 && <> Its best trial: {model.text(model.result, model.row(trial))}, <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link>.</>}</p>}
       {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early, so their values are from shorter training runs.' : `${plural(found.stopped, 'trial')} stopped early and excluded from means.`}</p>}
       {found.saved && found.saved.share >= 0.01 && <p class="quiet">Early stopping saved about {Math.min(99, Math.round(100 * found.saved.share))}% of the training{found.saved.seconds >= 1 && ` (${duration(found.saved.seconds)} of trial time)`}.</p>}
     </section>
@@ -186,7 +190,7 @@ function Intervals({ model, settings, names, important }: { model: Model; settin
           <tr key={i} title={s.name}>
             {shown.map((n, k) => <td key={n}>{cells[k]![i]}</td>)}
             <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}</td>
-            <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!), background: color(model.row(s.trials[0]!)) }} /></td>
+            <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!), background: color(model.row(s.best_trial!)) }} /></td>
           </tr>
         ))}
       </tbody>
@@ -245,7 +249,7 @@ function Tradeoffs({ model, found }: { model: Model; found: Answer }): Component
           <tr key={i} title={s.name}>
             {goals.map((g) => <td key={g.name} class="number">{g.text(s.goals![g.name]!)}</td>)}
             {names.map((n) => <td key={n}>{value(new Map(flat(s.params)).get(n))}</td>)}
-            <td><Link to={trialPath(model.sweep, s.trials[0]!)}>trial {s.trials[0]}</Link></td>
+            <td><Link to={trialPath(model.sweep, s.best_trial!)}>trial {s.best_trial}</Link></td>
           </tr>
         ))}
       </tbody>

@@ -167,6 +167,7 @@ export interface Setting {
   name: string
   params: Record<string, unknown>
   trials: number[] // the indices of all its trials
+  best_trial?: number // the one with the best result, if any has one
   count: number // how many of them count in the mean
   stopped?: number
   diverged?: number
@@ -176,6 +177,26 @@ export interface Setting {
   ci: number | null // half the width of its 95 % confidence interval
   rival: boolean // whether it may be as good as the best one
   goals?: Record<string, number>
+}
+
+// Winner is the best configuration of a sweep, or of one value of its separate parameters.
+export interface Winner {
+  for?: string
+  best_trial: number
+  mean: number | null
+  count: number // of the trials in the mean; 0 while none has finished
+  feasible: boolean
+  yaml: string
+}
+
+// StoredModel describes a trial's last stored checkpoint.
+export interface StoredModel {
+  kept: boolean
+  step: number
+  value: number | null // of the objective at that step
+  size: number
+  note?: string // why a saved model is missing, or is not the final one
+  rerun?: string // the command that trains it again
 }
 
 // Effect is what a parameter does.

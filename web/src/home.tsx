@@ -1,13 +1,14 @@
 // The first page: the sweeps with their progress, and the workers.
 
 import { useEffect, useState } from 'preact/hooks'
-import { type Answer, type Home, type Row, type Setting, type Sweep, type Worker, get, mayAdmit, mayChange, plainNumber, post, query, sweepPath } from './api'
+import { type Home, type Sweep, type Worker, get, mayAdmit, mayChange, post } from './api'
 import { bytes, number, plural, when, whole } from './format'
 import { called, factorOf } from './labels'
 import { Link } from './link'
 import { useLive } from './live'
 import { Ask, Page, Problem, Progress, SweepState, stateOf, took, useClock } from './parts'
 import { useView } from './view'
+import { useWinners } from './winner'
 
 export function HomePage() {
   const [home, setHome] = useState<Home | null>(null)
@@ -100,25 +101,14 @@ const load_ = (workers: Worker[]): string => {
   return `${sum((w) => w.running)} of ${plural(sum((w) => w.slots), 'slot')} in use`
 }
 
-const mostSummarized = 1000 // finished trials; summarizing every larger sweep would slow down the list
-
 function SweepRow({ sweep: s, alive, known, owned, chosen, choose }: { sweep: Sweep; alive: boolean; known: number | undefined; owned: boolean; chosen: boolean | undefined; choose(): void }) {
-  const [best, setBest] = useState<Row | null>(null)
-  const [mean, setMean] = useState<Setting | undefined>() // the best configuration, if it has several seeds
-  const ended = s.finished
-  useEffect(() => {
-    if (!s.metric || ended === 0) return
-    get<Row[]>(sweepPath(s.id) + '/trials' + query({ limit: 1, where: 'state in ["finished", "running"]' })).then((rows) => setBest(rows[0] ?? null), () => setBest(null))
-    if (ended > mostSummarized) setMean(undefined)
-    else get<Answer>(sweepPath(s.id) + '/answer').then((a) => setMean(a.parts ? undefined : a.settings.slice(0, 1).find((c) => c.count > 1 && c.mean !== null)), () => setMean(undefined))
-  }, [s.id, ended])
-  const value = mean ? mean.mean! : best && s.metric ? plainNumber(best.best[s.metric]) : NaN
+  const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`)
   return (
     <tr>
       <td>{chosen !== undefined && <input type="checkbox" checked={chosen} onChange={choose} aria-label={`Compare ${s.name}`} />}<Link to={`/sweep/${encodeURIComponent(s.name)}`} title={s.name}>{s.name}</Link></td>
       <td><SweepState sweep={s} alive={alive} />{(s.reason || s.why) && <span class="quiet" title={s.reason || s.why}> {s.reason || s.why}</span>}</td>
       <td><Progress sweep={s} />{s.failed > 0 && <span class="bad"> {s.failed} failed</span>}</td>
-      <td>{best?.breaks?.length ? <span class="quiet">no trial meets the constraints</span> : Number.isNaN(value) ? '' : <><b>{number(value * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}, {mean ? `mean of ${mean.count} trials` : `trial ${best!.index}`}</span></>}</td>
+      <td>{!best || best.mean === null ? '' : !best.feasible ? <span class="quiet">no configuration meets the constraints</span> : <><b>{number(best.mean * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}, {best.count > 1 ? `mean of ${best.count} trials` : `trial ${best.best_trial}`}{best.for && `, ${best.for}`}</span></>}</td>
       <td>{took(s, alive, known)}</td>
       <td>{when(s.created)}</td>
       {owned && <td>{s.by}</td>}

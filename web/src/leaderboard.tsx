@@ -1,4 +1,5 @@
-// A short list of the best trials beside the curves, which is also their legend. Running trials and the baseline are always listed.
+// A short list of the trials of the best configurations beside the curves, which is also their legend.
+// Running trials and the baseline are always listed.
 
 import { trialName, trialPath } from './api'
 import { nameOf } from './column'
@@ -21,7 +22,10 @@ export function Leaderboard({ model }: { model: Model }) {
   const rows = new Set(baseline === undefined ? pinned : [baseline, ...pinned])
   // A multi-fidelity search trains a configuration several times. Only its best run is listed.
   const repeats = (row: number) => budget !== undefined && [...rows].some((r) => kinds[r] !== Kind.running && tuned.every((c) => Object.is(c.values[r], c.values[row])))
-  for (let i = 0; i < ranked.length && rows.size < listed(); i++) if (!repeats(ranked[i]!)) rows.add(ranked[i]!)
+  // A lucky seed must not head the list, so the summary's ranking comes first, and the other trials follow by their values.
+  const leaders = model.leaders(listed())
+  for (const list of [leaders, ranked]) for (let i = 0; i < list.length && rows.size < listed(); i++) if (!repeats(list[i]!)) rows.add(list[i]!)
+  const rankOf = (row: number) => (leaders.includes(row) ? leaders.indexOf(row) : leaders.length + ranked.indexOf(row))
   const color = painterOf(model)
   const status = (row: number) => {
     if (kinds[row] === Kind.stopped) return 'stopped'
@@ -37,7 +41,7 @@ export function Leaderboard({ model }: { model: Model }) {
     <section class="figure leaderboard" aria-label="Leaderboard">
       <header><h2>Leaderboard</h2>{model.judged && <small class="quiet">{nameOf(best)}{Number.isFinite(baselineResult) && ', vs. baseline'}</small>}</header>
       <ol onPointerLeave={() => model.setHover(-1)}>
-        {[...rows].map((row) => ({ row, rank: ranked.indexOf(row) })).sort((a, b) => a.rank - b.rank).map(({ row }) => (
+        {[...rows].map((row) => ({ row, rank: rankOf(row) })).sort((a, b) => a.rank - b.rank).map(({ row }) => (
           <li
             key={row}
             class={(row === model.hover ? 'hover ' : '') + (model.selected.has(model.index(row)) ? 'selected' : '')}

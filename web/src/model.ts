@@ -1,7 +1,7 @@
 // The trials of a sweep as columns of numbers, the trials that pass the filters, and the trial under the pointer.
 // All views of a page share one Model, which notifies them of changes.
 
-import { type Answer, type Num, type Parameter, type Row, isJoint, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
+import { type Answer, type Setting, type Num, type Parameter, type Row, isJoint, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
 import { type Column, telling as important, textsOf } from './column'
 import { compared } from './comparisons'
 import { alike, flat, number, shortNames, telling } from './format'
@@ -59,7 +59,9 @@ export class Model {
   color = '' // the column that colors the trials, byRank or byBest; empty for the objective
   baseline = new Set<number>() // numbers of the trials that run the baseline
   baselineResult = NaN // their mean; NaN if there is none, or one for each dataset
-  private winners: number[] = [] // a trial of each configuration that the summary ranks, the best first
+  fronts: Setting[][] = [] // the Pareto front of each part of the summary
+  private winners: number[] = [] // the best trial of each configuration that the summary ranks, the best first
+  private configurations: Setting[] = [] // the feasible ones that the summary ranks, the best first
   private podium: { version: number; places: Int8Array } | null = null
   whole = false // whether the views leave out trials that were stopped early
   private level: Column | null = null // has the objective at a step that all trials reached, while the views compare them there
@@ -136,8 +138,13 @@ export class Model {
 
   // summarize takes the best configurations and the baseline from the sweep's summary.
   summarize(found: Answer | null): void {
-    const ranked = found && !found.parts ? (found.tradeoffs ?? found.settings).filter((s) => s.mean !== null && !s.over) : []
-    this.winners = ranked.map((s) => s.trials[0]!)
+    const parts = found?.parts ?? (found ? [found] : [])
+    // The parts take turns, so that the winner of each comes before any runner-up.
+    const inTurns = (of: (part: Answer) => Setting[]) =>
+      parts.flatMap((part) => of(part).filter((s) => s.mean !== null && !s.over).map((s, place) => ({ s, place }))).sort((a, b) => a.place - b.place).map(({ s }) => s)
+    this.configurations = inTurns((part) => part.settings)
+    this.winners = inTurns((part) => part.tradeoffs ?? part.settings).map((s) => s.best_trial!)
+    this.fronts = parts.flatMap((part) => (part.tradeoffs ? [part.tradeoffs] : []))
     this.baseline = new Set((found?.parts ?? [found]).flatMap((part) => part?.baseline?.trials ?? []))
     this.baselineResult = found?.baseline?.mean ?? NaN
     this.tell('filter')
@@ -177,12 +184,19 @@ export class Model {
     return this.level !== null
   }
 
-  // leader is the trial with the best result; -1 if there is none.
-  get leader(): number {
-    const v = this.result.values
-    let best = -1
-    if (this.judged) for (let r = 0; r < this.rows; r++) if (!this.barred[r] && v[r]! - v[r]! === 0 && (best < 0 || (this.maximize ? v[r]! > v[best]! : v[r]! < v[best]!))) best = r
-    return best
+  // leaders returns up to about `most` rows that pass, by the rank of their configurations in the summary, each with its best trial
+  // first. Trials that the summary does not rank are missing.
+  leaders(most: number): number[] {
+    const rows: number[] = []
+    if (this.levelled) return rows // the summary compares results, not the values at one step
+    const { kinds } = this
+    const [values, sign] = [this.result.values, this.maximize ? -1 : 1]
+    for (const s of this.configurations) {
+      if (rows.length >= most) break
+      const others = s.trials.filter((t) => t !== s.best_trial).map((t) => this.row(t)).filter((r) => kinds[r] === Kind.finished && Number.isFinite(values[r]))
+      rows.push(...[this.row(s.best_trial!), ...others.sort((a, b) => sign * (values[a]! - values[b]!))].filter((r) => this.mask[r]))
+    }
+    return rows
   }
 
   // result has the results of the trials. Without an objective it is the first metric, which the views show, but which ranks nothing.

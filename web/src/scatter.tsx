@@ -1,7 +1,7 @@
 // A scatter plot of any two columns, with a dot for each trial.
 
 import { useMemo, useRef } from 'preact/hooks'
-import { isJoint, trialName } from './api'
+import { type Setting, isJoint, trialName } from './api'
 import { colors } from './colors'
 import { type Column, nameOf } from './column'
 import { Density, pictureOf } from './density'
@@ -33,24 +33,26 @@ function soFar(pen: Pen, model: Model, f: Frame, x: Placed, y: Placed): void {
   pen.stroke()
 }
 
-// front joins the trials that no other trial beats in two metrics, with steps: nothing between two of them is known to be reached.
+// front draws the summary's Pareto fronts through the means of their configurations, with steps: nothing between two of them is known
+// to be reached. With more than two goals, the line is the outline of the front in these two.
 function front(pen: Pen, model: Model, f: Frame, x: Column, y: Column, px: Placed, py: Placed): void {
-  const cost = (c: Column, r: number) => (c.goal === 'maximize' ? -c.values[r]! : c.values[r]!)
-  const rows = model.shown.filter((r) => !model.barred[r] && cost(x, r) - cost(x, r) + cost(y, r) - cost(y, r) === 0)
-  rows.sort((a, b) => cost(x, a) - cost(x, b) || cost(y, a) - cost(y, b))
-  let least = Infinity
+  const mean = (c: Column, s: Setting) => (s.goals?.[c.label] ?? NaN) / (c.factor ?? 1) // the summary has the units of the labels
+  const cost = (c: Column, s: Setting) => (c.goal === 'maximize' ? -mean(c, s) : mean(c, s))
   pen.strokeStyle = colors.accent
   pen.lineWidth = 1.5
-  pen.beginPath()
-  let before = NaN // the height of the previous one
-  for (const r of rows) {
-    if (cost(y, r) >= least) continue
-    least = cost(y, r)
-    const [across, up] = [f.x + f.w * px.at[r]!, f.y + f.h * (1 - py.at[r]!)]
-    if (before === before) pen.lineTo(across, before)
-    pen.lineTo(across, (before = up))
+  for (const settings of model.fronts) {
+    let least = Infinity
+    let before = NaN // the height of the previous one
+    pen.beginPath()
+    for (const s of settings.filter((s) => Number.isFinite(cost(x, s) + cost(y, s))).sort((a, b) => cost(x, a) - cost(x, b) || cost(y, a) - cost(y, b))) {
+      if (cost(y, s) >= least) continue
+      least = cost(y, s)
+      const [across, up] = [f.x + f.w * px.scale.at(mean(x, s)), f.y + f.h * (1 - py.scale.at(mean(y, s)))]
+      if (before === before) pen.lineTo(across, before)
+      pen.lineTo(across, (before = up))
+    }
+    pen.stroke()
   }
-  pen.stroke()
 }
 
 // heightOf is the place of a trial from the top, from 0 to 1. A trial that failed, or diverged before it had a value, is at the lower edge.
@@ -69,7 +71,7 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
   const x = model.byName.get(xName) ?? across
   const y = model.byName.get(yName) ?? first
 
-  const tradeOff = x !== y && x.goal !== undefined && y.goal !== undefined
+  const tradeOff = x !== y && x.goal !== undefined && y.goal !== undefined && !isJoint(model.sweep) // each sweep has its own front
   const searches = x.name === 'index' && y === model.best && model.judged && !isJoint(model.sweep) // then the figure shows how the search went
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {

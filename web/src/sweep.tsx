@@ -24,6 +24,7 @@ import { Table } from './table'
 import { Timeline } from './timeline'
 import { go, useView, view } from './view'
 import { ResultWarnings, StatusWarnings } from './warnings'
+import { useWinners } from './winner'
 
 // gone removes the fields that a sweep no longer has when it runs again: updates do not mention them.
 const gone: Partial<SweepDetails> = { ended: undefined, reason: undefined, why: undefined }
@@ -196,12 +197,14 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
     setSeparating(parameters.filter((p) => p.importance > 0).map((p) => p.parameter))
   }, [found?.trials], 500)
   const important = [...separating, ...importantOf(found)]
+  // Before the first result, running trials change the leader without changing the summary.
+  const winners = useWinners(hasGoal(sweep) ? sweep.id : '', found?.answer ? found : model.dataVersion, where)
   useLayoutEffect(() => model.summarize(found), [model, found])
   const warnings = sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt)) // the summary says that itself
   return (
-    <Figures model={model} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} />}>
+    <Figures model={model} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} winners={winners} />}>
       <Failures model={model} />
-      <Details model={model} sweep={sweep} found={found} important={important} />
+      <Details model={model} sweep={sweep} found={found} winners={winners} important={important} />
     </Figures>
   )
 }

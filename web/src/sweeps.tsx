@@ -1,7 +1,7 @@
-// The page of several sweeps: the best trial of each, and the views of all their trials together.
+// The page of several sweeps: the winner of each, and the views of all their trials together.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Home, type Sweep, type SweepDetails, type Warning, get, mayChange, sweepPath, trialPath } from './api'
+import { type Home, type Sweep, type SweepDetails, type Warning, type Winner, get, mayChange, sweepPath, trialPath } from './api'
 import { restore } from './filter'
 import { nameOf } from './column'
 import { take } from './labels'
@@ -75,10 +75,14 @@ const counts = (s: Sweep) => [s.running, s.finished, s.failed, s.cancelled]
 
 function Together({ model, sweeps, alive, running }: { model: Model; sweeps: Sweep[]; alive: boolean; running: boolean }) {
   useChanges(model, ['data', 'filter'])
-  const of = model.column('sweep')
-  const best = new Map<string, number>() // the row of the best trial of each sweep
-  if (model.judged) for (const row of model.ranked()) if (!model.barred[row] && !best.has(model.text(of, row))) best.set(model.text(of, row), row)
-  const value = (s: Sweep) => model.best.values[best.get(s.name) ?? -1] ?? NaN
+  const [best, setBest] = useState(new Map<string, Winner | undefined>()) // by the id of the sweep
+  useEffect(() => {
+    let gone = false
+    Promise.all(sweeps.map(async (s) => [s.id, (await get<Winner[]>(sweepPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible)] as const))
+      .then((list) => { if (!gone) setBest(new Map(list)) }, () => undefined) // the page reports a lost connection
+    return () => { gone = true }
+  }, [model.dataVersion])
+  const value = (s: Sweep) => best.get(s.id)?.mean ?? NaN
   const sorted = [...sweeps].sort((a, b) => (model.maximize ? value(b) - value(a) : value(a) - value(b)) || 0)
   return (
     <>
@@ -86,17 +90,17 @@ function Together({ model, sweeps, alive, running }: { model: Model; sweeps: Swe
         <header class="head"><h1>{sweeps.length} sweeps</h1>{!model.judged && <span class="quiet">They have different objectives, so no trial is the best.</span>}</header>
         <div class="scroll">
           <table class="list">
-            <thead><tr><th>name</th><th>state</th><th>trials</th>{model.judged && <th>{nameOf(model.best)}</th>}{model.judged && <th>trial</th>}</tr></thead>
+            <thead><tr><th>name</th><th>state</th><th>trials</th>{model.judged && <th>{nameOf(model.result)}</th>}{model.judged && <th>trial</th>}</tr></thead>
             <tbody>
               {sorted.map((s) => {
-                const row = best.get(s.name)
+                const winner = best.get(s.id)
                 return (
                   <tr key={s.id}>
                     <td><Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link></td>
                     <td><SweepState sweep={s} alive={alive} /></td>
                     <td><Progress sweep={s} /></td>
-                    {model.judged && <td>{row !== undefined && <b>{model.text(model.best, row)}</b>}</td>}
-                    {model.judged && <td>{row !== undefined && <Link to={trialPath(model.sweep, model.index(row))}>{model.column('index').values[row]}</Link>}</td>}
+                    {model.judged && <td>{winner && <><b>{model.format(model.result, value(s))}</b>{winner.count > 1 && <span class="quiet"> mean of {winner.count} trials</span>}</>}</td>}
+                    {model.judged && <td>{winner && <Link to={trialPath(s.name, winner.best_trial)}>{winner.best_trial}</Link>}</td>}
                   </tr>
                 )
               })}

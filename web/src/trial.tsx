@@ -12,6 +12,7 @@ import { rest, usePaced } from './pace'
 import { Ask, Page, Pairs, Problem, useClock } from './parts'
 import { Files } from './pictures'
 import { State } from './table'
+import { ModelDownload } from './winner'
 
 interface Piece {
   attempt: number
@@ -91,6 +92,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           <section>
             <h2>Results</h2>
             <Results last={t.metrics} best={t.best} atBest={trial.at_best ?? {}} objective={objective ?? ''} />
+            <ModelDownload sweep={sweep} index={index} metric={Object.keys(t.best).length === 1 ? objective : undefined} stamp={`${stamp} ${state}`} />
           </section>
         )}
       </div>

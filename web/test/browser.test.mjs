@@ -444,6 +444,42 @@ parameters: {x: {values: [3, 1, 2]}}
   }
 })
 
+test('every view names the winning configuration, and its model can be downloaded', async () => {
+  const work = folder()
+  const home = join(work, 'home')
+  // The best single trial is a lucky seed of x = 2.
+  writeFileSync(join(work, 'train.sh'), `case $1$2 in 10) loss=5 ;; 11) loss=4 ;; 20) loss=1 ;; *) loss=20 ;; esac
+echo step=1 loss=$loss
+echo "weights of $1 with seed $2" >"$3/model.txt"
+`)
+  writeFileSync(join(work, 'lucky.yaml'), `name: lucky
+method: grid
+metric: {name: loss, goal: minimize}
+program: train.sh
+command: [sh, "\${program}", "\${x}", "\${seed}", "\${checkpoints}"]
+parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
+`)
+  run(['run', join(work, 'lucky.yaml'), '--slots', '1', '--home', home], {}, work)
+  const other = await serve(home, 0)
+  const tab = await page.context().newPage()
+  try {
+    await tab.goto(other.address)
+    await tab.getByRole('row', { name: /lucky.*4\.5 loss, mean of 2 trials/ }).waitFor()
+    await tab.getByRole('link', { name: 'lucky' }).click()
+    await tab.getByText('Configuration as YAML').click()
+    assert.equal((await tab.locator('details[open] pre').innerText()).trim(), 'x: 1')
+    assert.deepEqual(await tab.getByRole('region', { name: 'Leaderboard' }).locator('li .number').allInnerTexts(), ['4', '5', '1', '20'])
+    await tab.locator('.model').filter({ hasText: /step 1, loss 4,/ }).waitFor()
+    const [download] = await Promise.all([tab.waitForEvent('download'), tab.getByRole('link', { name: 'Download model' }).click()])
+    assert.match(readFileSync(await download.path(), 'utf8'), /checkpoint\/model\.txt[^]*weights of 1 with seed 1/)
+    await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('link').last().click()
+    await tab.getByText(/is not kept\. swath rerun lucky\/3 trains it again/).waitFor()
+  } finally {
+    await tab.close()
+    await other.stop()
+  }
+})
+
 test('a page whose coordinator has gone says so, and comes back by itself with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
   await until('the trials', async () => (await count()) === '24 trials')

@@ -222,7 +222,7 @@ test('the summary decides which configurations have a color, and the best other 
     ['acc', 'best', [0.9, 0.1, 0.8, 0.8, 0.2, 0.5, 0.4, 0.3]],
   ])
   assert.deepEqual([...m.standings], [0, 0, 1, 1, -1, 2, 3, 4])
-  m.summarize({ settings: [{ mean: 0.8, trials: [2, 3] }], baseline: { trials: [4], mean: 0.2 } })
+  m.summarize({ settings: [{ mean: 0.8, trials: [2, 3], best_trial: 2 }], baseline: { trials: [4], mean: 0.2 } })
   assert.deepEqual([...m.standings], [1, 1, 0, 0, -1, 2, 3, 4])
   assert.deepEqual([m.isBaseline(4), m.isBaseline(0), m.baselineResult], [true, false, 0.2])
 })
