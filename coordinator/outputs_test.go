@@ -102,3 +102,20 @@ func TestBestFollowsDiscardAndReuse(t *testing.T) {
 		w.wantKept("s", "1 at 1") // for discard --undo
 	})
 }
+
+// An earlier release may have kept a model that today's rule would delete.
+func TestRestartDeletesNoOutput(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 2, "")
+		m.train(0, 1, 4)
+		m.train(1, 2)
+		w.wantKept("s", "0 at 1, 1 at 1")
+		sw := w.sweep("s")
+		source := string(sw.Source) + "\nmetrics: [{name: loss, last: 1}]\n" // by this rule, trial 0 is beaten
+		_, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: []byte(source), File: sw.File, Of: 1})
+		must(w.T, err)
+		w.restart()
+		w.wantKept("s", "0 at 1, 1 at 1")
+	})
+}

@@ -87,8 +87,9 @@ func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) (
 	return nil
 }
 
-// bestFeasible returns the objective's best value at a step that satisfies the constraints; NaN if there is none. At each step, a metric
-// has its latest value at or before it.
+// bestFeasible returns the objective's best value at a step that satisfies the constraints; NaN if there is none. At each step, a
+// constrained metric has its latest value at or before it. Only the objective's own steps count, because an older value of it may be of a
+// model that violated the constraints.
 func bestFeasible(objective Objective, limits Limits, points []Point) (best float64, step int64) {
 	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.Step, b.Step) })
 	latest := map[string]float64{}
@@ -103,10 +104,13 @@ func bestFeasible(objective Objective, limits Limits, points []Point) (best floa
 		if !p.Partial {
 			latest[p.Metric] = p.Value
 		}
-		endsStep := i+1 == len(points) || points[i+1].Step != p.Step
-		if endsStep && limits.Violation(value) == 0 && objective.Goal.Better(value(objective.Name), best) {
+		if i+1 < len(points) && points[i+1].Step == p.Step {
+			continue
+		}
+		if limits.Violation(value) == 0 && objective.Goal.Better(value(objective.Name), best) {
 			best, step = value(objective.Name), p.Step
 		}
+		delete(latest, objective.Name)
 	}
 	return best, step
 }

@@ -23,7 +23,8 @@ func (a *commands) checkpointsCommand() *cobra.Command {
 		Use:   "checkpoints SWEEP",
 		Short: "List and download checkpoints, such as the best model",
 		Long: `List the checkpoints that the coordinator keeps for a sweep. It keeps the last checkpoint of each unfinished trial, from
-which the next attempt resumes, and the final checkpoint of the best trial, which is usually the trained model. To keep
+which the next attempt resumes, and the final checkpoints of the winner and up to five contenders, which are usually the
+trained models. To keep
 more, set checkpoints in the sweep file. To download one, use swath checkpoints get.
 
 A checkpoint that could not be uploaded stays on its worker. The list ends with the paths of these.`,
