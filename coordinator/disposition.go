@@ -67,7 +67,7 @@ func dispositionOf(u sweeps.Unsent, t *sweeps.Trial, others []sweeps.Unsent, fre
 }
 
 // isSuperseded reports whether the trial has a newer checkpoint that makes an unsent one useless. A later attempt may have resumed
-// from an older checkpoint, so it must have caught up, or finished.
+// from an older checkpoint, so it must have caught up, or finished. Step 0 is unknown, and proves nothing.
 func isSuperseded(u sweeps.Unsent, t *sweeps.Trial, others []sweeps.Unsent) bool {
 	finished := t.State == sweeps.TrialFinished || t.Discarded()
 	replaces := func(attempt int, step int64) bool {
@@ -75,7 +75,7 @@ func isSuperseded(u sweeps.Unsent, t *sweeps.Trial, others []sweeps.Unsent) bool
 		if finished && (u.Trial == "" || u.Ref.Attempt > t.Attempt) {
 			return attempt == t.Attempt
 		}
-		return attempt > u.Ref.Attempt && (finished || step >= u.Step) || attempt == u.Ref.Attempt && u.Complete && step > u.Step
+		return attempt > u.Ref.Attempt && (finished || step > 0 && step >= u.Step) || attempt == u.Ref.Attempt && u.Complete && step > u.Step
 	}
 	return slices.ContainsFunc(t.Checkpoints, func(c sweeps.Checkpoint) bool {
 		return !c.Failed && (finished || !c.Tentative) && replaces(c.Attempt, c.Step)

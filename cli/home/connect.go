@@ -43,7 +43,7 @@ const (
 	ToAdd                     // like ToTidy, and the home is created if there is none
 	ToEnd                     // like ToTidy, for a given sweep of the home, which may be ended
 	ToWork                    // if none runs, the home's files are read: this process may then run the given sweep itself
-	ToRun                     // like ToChange, but if none runs, this process goes on to start one
+	ToRun                     // like ToChange, but if none runs, this process then starts one
 )
 
 // Connect returns a client of the first of these that is there:
