@@ -24,6 +24,8 @@ type Question struct {
 	Pareto string
 	// Front replaces the comparison of single trials for Pareto, unless it is nil: it has the trials to list.
 	Front []int64
+	// Shortlist asks only for the trials of [Dataset.Shortlist], if the question is about all trials of one sweep.
+	Shortlist bool
 }
 
 // Goals in Question.Pareto stands for the best values of all metrics that have a goal in the sweep's file.

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"maps"
 	"math"
+	"math/bits"
 	"slices"
 	"sort"
 
@@ -21,13 +22,21 @@ const (
 )
 
 // Shortlist returns the trials that a ranking needs to find the best configurations: all trials of a small sweep. For a large one, it scans
-// the columns, which is about a hundred times as fast as reading rows. It then returns the trials of the configurations that lead by
+// the columns, which is much faster than reading rows. It then returns the trials of the configurations that lead by
 // their plain means, and of those that have a trial in include.
 func (d *Dataset) Shortlist(include []int64) ([]Row, error) {
+	s, err := d.shortlist(include)
+	if err != nil {
+		return nil, err
+	}
+	return s.Read()
+}
+
+func (d *Dataset) shortlist(include []int64) (*Selection, error) {
 	file, unique := d.sweep.File, d.hasUniqueConfigurations()
 	severalGoals := len(file.Objectives()) > 1
 	if d.Trials() <= fewTrials || file.Budget != nil || file.Settle != nil || severalGoals && !unique {
-		return d.Rows()
+		return d.Where("")
 	}
 	chosen := setOf(include)
 	// A stopped trial may lead by its value and still not count, so the complete trials are also searched on their own.
@@ -55,16 +64,11 @@ func (d *Dataset) Shortlist(include []int64) ([]Row, error) {
 		}
 	}
 	s := d.Selection
-	var err error
 	if unique {
 		s.pick(chosen)
-	} else {
-		err = s.pickConfigurations(file, chosen)
+		return &s, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	return s.Read()
+	return &s, s.pickConfigurations(file, chosen)
 }
 
 // hasUniqueConfigurations reports whether each trial has its own configuration, and all trials are compared with each other.
@@ -122,20 +126,26 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 			} else if v.kind != missing {
 				own = maphash.String(seed, v.plain())
 			}
-			sum = maphash.Comparable(seed, [2]uint64{sum, own})
+			high, low := bits.Mul64(sum^own^0x9e3779b97f4a7c15, 0xd1342543de82ef95) // a collision only lengthens or perturbs the shortlist
+			sum = high ^ low
 		}
 		return sum
 	}
 	var tallies []tally
+	var previous uint64
+	var at int32
 	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
 	result, goal := steadyField(s.Objective.Name), s.Objective.Goal
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		part := hash(c, 0, keys[spec.Separate])
 		key := hash(c, part, keys[spec.Tune])
-		at, known := places[key]
-		if !known {
-			at = int32(len(tallies))
-			places[key], tallies = at, append(tallies, tally{part: part})
+		if key != previous || len(tallies) == 0 { // the seeds of a configuration are usually adjacent
+			var known bool
+			if at, known = places[key]; !known {
+				at = int32(len(tallies))
+				places[key], tallies = at, append(tallies, tally{part: part})
+			}
+			previous = key
 		}
 		tallyOf = append(tallyOf, at)
 		t, v := &tallies[at], result.get(c).floatOrNaN()

@@ -172,7 +172,7 @@ func TestGrowingLogDoesNotBlockCheckpoints(t *testing.T) {
 	m := shell(0, `cd $SWATH_CHECKPOINT_DIR
 while :; do
   n=$((n + 1)); echo "9.0,$n" >> 0.monitor.csv; echo "step=$n loss=1"
-  [ $n = 20 ] && echo weights > model.zip
+  [ $((n % 300)) = 20 ] && echo weights > model.zip
   sleep 0.001
 done`)
 	c.start(m)

@@ -102,6 +102,10 @@ func ModelScore(file *spec.Spec, k sweeps.Checkpoint) string {
 	return file.Objective.Name + " " + results.FormatNumber(k.Value)
 }
 
+// MissedBestHint explains why keep_best did not keep the checkpoint of a trial's best step.
+const MissedBestHint = "the checkpoint of that step was not uploaded, or other trials' checkpoints were better. " +
+	"If epochs are short, lower --checkpoint-every or let the script report its checkpoints"
+
 // BestStepNote says how to get the model of a trial's best step, if its checkpoint k is of another step. kept are the trial's
 // checkpoints, and name selects it on the command line.
 func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint, name string) string {
@@ -114,6 +118,9 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 	note := fmt.Sprintf("its best %s, %s, was at step %d. ", o.Name, results.FormatNumber(value), step)
 	if slices.ContainsFunc(kept, func(other wire.ListedCheckpoint) bool { return other.Best && other.Value == value }) {
 		return note + fmt.Sprintf("`swath checkpoints get %s --best` fetches that model", name)
+	}
+	if file.Retention.Best > 0 {
+		return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint
 	}
 	return note + "That model is in the checkpoint only if the script keeps it; otherwise, set `checkpoints: {keep_best: 1}` and fetch it with --best"
 }

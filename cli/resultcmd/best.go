@@ -2,6 +2,7 @@ package resultcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
+	"swath/internal/lazyregexp"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
@@ -18,6 +20,11 @@ import (
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
+
+// kindNoWinner is the kind of the error of `swath best` for a sweep that has no winner.
+const kindNoWinner = "no-winner"
+
+var trialMacro = lazyregexp.New(`\$\{(checkpoints|artifacts|resume|if_resume)[:}]`)
 
 // bestOptions are the flags of `swath best`.
 type bestOptions struct {
@@ -58,6 +65,8 @@ type jsonBest struct {
 	Count  int                           `json:"count"`
 	Goals  map[string]analysis.NullFloat `json:"goals,omitempty"`
 	Trial  int64                         `json:"best_trial"`
+
+	setting *analysis.Setting
 }
 
 func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions) error {
@@ -69,7 +78,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 		return err
 	}
 	defer cl.Close()
-	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index"}, "", "")
+	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index", Shortlist: true}, "", "")
 	if err != nil {
 		return err
 	}
@@ -79,13 +88,23 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	}
 	a.warnAbout(st, "")
 	list, err := bestConfigurations(st, file, analysis.Rank(file, found.Rows), opt.selector)
+	if errors.Is(err, sweeps.ErrNotFound) {
+		return &app.KindError{Kind: kindNoWinner, Err: err}
+	}
 	if err != nil {
 		return err
 	}
 	if !st.State.Terminal() {
 		a.Warn("sweep %s has not ended, so the winner may change", st.Name)
 	}
+	for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnNoModel }) {
+		a.Warning("", w)
+	}
 	for i, best := range list {
+		if s := best.setting; s.Count < len(s.Trials) && s.Lost() != "" {
+			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
+				best.Trial, s.Of(), s.Lost(), command.Quoted(st.Name))
+		}
 		if err := a.printConfiguration(best, opt.format, i > 0); err != nil {
 			return err
 		}
@@ -117,7 +136,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 			settings = w.Front
 		}
 		for _, s := range settings {
-			list = append(list, jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial})
+			list = append(list, jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, s})
 		}
 	}
 	switch {
@@ -135,6 +154,10 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 func (a *commands) printConfiguration(best jsonBest, format string, follows bool) error {
 	if a.JSON {
 		return a.PrintJSON(best)
+	}
+	if format != "parameters" { // a script cannot expand the macros for a trial's own directories
+		best.Params = maps.Clone(best.Params)
+		maps.DeleteFunc(best.Params, func(_ string, v any) bool { text, _ := v.(string); return trialMacro().MatchString(text) })
 	}
 	if format == "json" {
 		_, err := fmt.Fprintf(a.Stdout, "%s\n", best.Params.JSON())

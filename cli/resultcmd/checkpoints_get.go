@@ -113,6 +113,16 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if found == nil && !opt.best && len(list) > 0 { // the sweep keeps only the best ones
 		found = &list[0]
 	}
+	file := &spec.Spec{} // a file that another version wrote has no known objective
+	if f, err := sweepfile.ParseRecorded(st); err == nil {
+		file = f.Spec
+	}
+	if selector, isBest := sweeps.CutBest(index); isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
+		a.Warn("each value of a separate parameter has its own winner, and this is the one with the best value\nhint: choose one with %s/best:NAME=VALUE", st.Name)
+	}
+	if found == nil && len(list) > 0 && file.Retention.Best > 0 {
+		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
+	}
 	if found == nil {
 		return errNoCheckpoint(trial, st.Name, t, unsent, len(list) > 0)
 	}
@@ -125,15 +135,15 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err != nil {
 		return err
 	}
-	file := &spec.Spec{} // a file that another version wrote has no known objective
-	if f, err := sweepfile.ParseRecorded(st); err == nil {
-		file = f.Spec
-	}
 	score := progress.ModelScore(file, found.Checkpoint)
 	if score != "" {
 		score = ", with " + score + ","
 	}
-	a.Note("checkpoint of step %d of trial %s%s is in %s", found.Step, found.Trial, score, opt.out)
+	step := fmt.Sprintf(" of step %d", found.Step)
+	if found.Step == 0 && score == "" { // the step is that of the objective, so it is unknown without one
+		step = ""
+	}
+	a.Note("checkpoint%s of trial %s%s is in %s", step, found.Trial, score, opt.out)
 	switch {
 	case opt.best:
 		a.noteBetter(file.Objective, t, found)

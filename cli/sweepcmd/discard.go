@@ -10,6 +10,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/sweeps"
 )
 
 // discardOptions are the flags of `swath discard`.
@@ -63,6 +64,9 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 	err = a.printResult(changedTrials{st.Name, indices, n}, "results of %s of %s are %s", console.TrialCount(n), st.Name, done)
 	if had := int64(len(indices)) - n; had > 0 {
 		a.Note("results of %s were %s", console.TrialCount(had), before)
+	}
+	for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnNoModel }) {
+		a.Warning("", w)
 	}
 	if !opt.undo && n > 0 {
 		var names []string // by index, because SWEEP/best now means another trial

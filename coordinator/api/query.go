@@ -26,6 +26,7 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	}
 	q := results.Question{
 		Where: r.GetWhere(), Sort: r.GetSort(), Limit: wire.MaxAnswer, GroupBy: r.GetGroupBy(), Agg: r.GetAgg(), Pareto: r.GetPareto(),
+		Shortlist: r.GetShortlist(),
 	}
 	byColumn := r.GetByColumn() && !q.Grouped()
 	if n := r.GetLimit(); n > 0 && n < wire.MaxAnswer || q.Grouped() || byColumn {

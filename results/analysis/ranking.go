@@ -293,7 +293,7 @@ func (r Ranking) TargetReached() string {
 			return ""
 		}
 		s := part.compared[at]
-		why = fmt.Sprintf("trial %d reached %s %g, the target is %g", *s.BestTrial, part.Metric, float64(s.Mean), *file.Target)
+		why = fmt.Sprintf("trial %d reached %s %.6g, the target is %g", *s.BestTrial, part.Metric, float64(s.Mean), *file.Target)
 		if s.Count > 1 {
 			why = fmt.Sprintf("the configuration of trial %d reached a mean %s of %.6g in %d trials, the target is %g", *s.BestTrial, part.Metric, float64(s.Mean), s.Count, *file.Target)
 		}

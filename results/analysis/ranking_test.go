@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -148,6 +149,43 @@ func TestShortlistHasTheWinner(t *testing.T) {
 		}
 		if got, want := winners(short), winners(all); !slices.Equal(got, want) || len(want) <= strings.Count(keys, "dataset") {
 			t.Errorf("%s: the shortlist gives %v, and all trials give %v", keys, got, want)
+		}
+	}
+}
+
+// BenchmarkRankLargeSweep compares the ranking of a million trials with a query for the ten best.
+func BenchmarkRankLargeSweep(b *testing.B) {
+	for _, repeat := range []int{1, 4} {
+		file, err := spec.Parse(fmt.Appendf(nil, "program: t.py\nmethod: grid\nmetric: {name: acc, goal: maximize}\nrepeat: %d\nparameters: {x: {min: 0, max: 999999}}", repeat), "s.yaml")
+		if err != nil {
+			b.Fatal(err)
+		}
+		random := rand.New(rand.NewPCG(8, 4))
+		batches, err := results.Trials(func(fn func(*sweeps.Trial) bool) error {
+			for i := range 1_000_000 {
+				fn(&sweeps.Trial{
+					TrialKey: sweeps.TrialKey{Index: int64(i)}, State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
+					Params:  sweeps.Params{"x": int64(i / repeat), "seed": int64(i % repeat)},
+					Metrics: map[string]sweeps.Summary{"acc": sweeps.Summary{}.Add(sweeps.Point{Value: random.Float64()})},
+				})
+			}
+			return nil
+		}).ByColumn()
+		if err != nil {
+			b.Fatal(err)
+		}
+		d := results.NewDataset(results.Source{File: file, Batches: batches}, start0)
+		for name, run := range map[string]func() error{
+			"winner": func() error { _, err := RankDataset(d); return err },
+			"top-10": func() error { _, err := d.Select(results.Question{Limit: 10}); return err },
+		} {
+			b.Run(fmt.Sprintf("seeds=%d/%s", repeat, name), func(b *testing.B) {
+				for b.Loop() {
+					if err := run(); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
 		}
 	}
 }
