@@ -117,7 +117,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnRefused:     {LevelWarning, 0, "the coordinator had no room for checkpoints", false, false},
 
 	WarnNotContinued:  {LevelResults, ByRerun, "a trial that should continue another one counted its steps from the beginning", true, false},
-	WarnDiscontinuous: {LevelResults, ByRerun, "a trial that continued another one may not equal a plain run with its parameters", true, false},
+	WarnDiscontinuous: {LevelResults, ByRerun, "a trial that resumed or continued another one may not equal a plain run with its parameters", true, false},
 	WarnFromScratch:   {LevelWarning, ByRerun, "promoted trials run from the beginning, because the script did not resume", true, false},
 
 	WarnFewValues:   {LevelWarning, 0, "trials report too few values for early stopping", true, false},

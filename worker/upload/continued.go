@@ -22,6 +22,8 @@ type training struct {
 	Params map[string]float64 `json:"params,omitempty"` // the numeric ones
 	Place  protocol.Place     `json:"place"`            // of the objective's last value
 	Rates  []float64          `json:"rates,omitempty"`  // the last learning rates
+	// Counters are those that the script had printed; see counters.go.
+	Counters counters `json:"counters,omitempty"`
 	// Parent is the training that the trial continues, so that all its attempts can be compared with it.
 	Parent *training `json:"parent,omitempty"`
 }
@@ -36,21 +38,22 @@ func (at *Attempt) withTraining(lines []byte, then exec.Moment, place protocol.P
 	}
 	r := at.restored()
 	rates := exec.LastRates(at.Dir, r.Report, then)
-	value, err := json.Marshal(training{numbersIn(at.Params), place, rates[max(0, len(rates)-maxRates):], r.Parent})
+	value, err := json.Marshal(training{numbersIn(at.Params), place, rates[max(0, len(rates)-maxRates):], at.countersAt(then, r.Counters), r.Parent})
 	return protocol.WithTraining(lines, value), err
 }
 
-// parentIn returns the training that a trial continues, from the report of the checkpoint that it resumes from; nil for none.
-func parentIn(lines []byte, inherited bool) *training {
+// trainingIn returns the training that a trial continues, nil for none, and the counters of the checkpoint that it resumes from.
+// lines is the report of that checkpoint.
+func trainingIn(lines []byte, inherited bool) (parent *training, printed counters) {
 	var t training
 	if json.Unmarshal(protocol.Training(lines), &t) != nil {
-		return nil // a released worker saved it
+		return nil, nil // a released worker saved it
 	}
 	if !inherited {
-		return t.Parent
+		return t.Parent, t.Counters
 	}
-	t.Parent = nil
-	return &t
+	printed, t.Parent, t.Counters = t.Counters, nil, nil
+	return &t, printed
 }
 
 func numbersIn(params sweeps.Params) map[string]float64 {
@@ -85,10 +88,23 @@ func (at *Attempt) checkContinued(r restored, out sweeps.Outcome, read exec.Posi
 	if r.Inherited && at.Task.Continued && read.Resumed.Line > 0 && read.Has(objective) && !read.Resumed.Joined[objective] {
 		at.warn(sweeps.WarnDiscontinuous, "has only the result of the shorter trial that it continued, because it reported no new "+objective, plainRuns)
 	}
+	end := at.moment()
+	if len(r.Counters) > 0 {
+		if name, length := recounted(r.Counters, countersIn(at.printedLines(end)), params); name != "" {
+			fix := "make the script load its checkpoint and train up to " + length + " in total\n"
+			if r.Inherited {
+				fix += plainRuns
+			} else {
+				fix += "for the result of a plain run, rerun the trial from the beginning"
+			}
+			at.warn(sweeps.WarnDiscontinuous, fmt.Sprintf(
+				"may not equal a plain run: it resumed at about %s %d, but counted from the beginning up to %s=%.10g, so it trained too long or ignored its checkpoint",
+				name, r.Counters[name].Last, length, params[length]), fix)
+		}
+	}
 	if r.Parent == nil {
 		return
 	}
-	end := at.moment()
 	end.Step, end.Finished = unstepped, true
 	curve, err := exec.CurveAt(at.Dir, at.Task.Metrics, objective, end, time.Now())
 	if err != nil {

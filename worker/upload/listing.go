@@ -211,17 +211,20 @@ func (at *Attempt) moment() (now exec.Moment) {
 }
 
 // readTail returns the last bytes before an offset of a file; nil if they cannot be read.
-func readTail(path string, end int64) []byte {
+func readTail(path string, end int64) []byte { return readRange(path, max(0, end-tailSize), end) }
+
+// readRange returns the bytes between two offsets of a file; nil if they cannot be read.
+func readRange(path string, from, to int64) []byte {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	tail := make([]byte, min(end, tailSize))
-	if _, err := f.ReadAt(tail, end-int64(len(tail))); err != nil {
+	data := make([]byte, to-from)
+	if _, err := f.ReadAt(data, from); err != nil {
 		return nil
 	}
-	return tail
+	return data
 }
 
 // isText reports whether bytes are text, in UTF-8 or an 8-bit encoding.

@@ -28,6 +28,7 @@ type restored struct {
 	Local     string    `json:"local,omitempty"`      // the unsent directory that it came from, if any
 	Inherited bool      `json:"inherited,omitempty"`  // the checkpoint is that of the trial which this one continues
 	Parent    *training `json:"parent,omitempty"`     // nil if the trial continues no other, or that one is not described
+	Counters  counters  `json:"counters,omitempty"`   // those that were printed before the checkpoint
 }
 
 // noteRestored records what the attempt has inherited, so that its own work can be told apart.
@@ -39,7 +40,7 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 	}
 	r := restored{Local: local, Inherited: from.Attempt == 0}
 	if at.Task.Trainer == "" && !at.Stays {
-		r.Parent = parentIn(lines, r.Inherited)
+		r.Parent, r.Counters = trainingIn(lines, r.Inherited)
 		before := protocol.Directory(lines)
 		if before != "" && before != at.CheckpointDir && at.Relocate != nil {
 			if err := at.Relocate(before); err != nil {
