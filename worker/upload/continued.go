@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"swath/internal/lazyregexp"
@@ -76,7 +77,7 @@ func (at *Attempt) checkContinued(r restored, out sweeps.Outcome, read exec.Posi
 	const plainRuns = "to train each length from the beginning, set `resume: false` under `budget`, or run it as a trial of its own"
 	objective, params := at.Task.Objective, numbersIn(at.Params)
 	if r.Inherited && r.Parent != nil && !at.Task.Adjusted && sameRate(r.Parent.Params, params) {
-		if after := exec.FirstRates(at.Dir, r.Report); rateJumps(r.Parent.Rates, after) {
+		if after := withoutPlaceholder(exec.FirstRates(at.Dir, r.Report), at.printedLines(at.moment())); rateJumps(r.Parent.Rates, after) {
 			at.warn(sweeps.WarnDiscontinuous,
 				fmt.Sprintf("may not equal a plain run: its learning rate jumped from %g to %g where it continued the shorter trial", r.Parent.Rates[len(r.Parent.Rates)-1], after[0]),
 				"a schedule that depends on the total length cannot be continued; use a constant rate, or `method: bayes` with early stopping\n"+plainRuns)
@@ -127,6 +128,33 @@ func sameRate(a, b map[string]float64) bool {
 		}
 	}
 	return true
+}
+
+var (
+	barCount = lazyregexp.New(`(\d+)(?:/\d+|it) \[[\d:]+[<,]`) // as in "10/40 [00:01<00:03"
+	number   = lazyregexp.New(`\d+\.?\d*(?:e[-+]?\d+)?`)
+)
+
+// withoutPlaceholder drops the first rate if the only progress bars that show it are empty. A script may create its bar with the initial
+// rate before it loads the checkpoint, and no step is trained with that rate.
+func withoutPlaceholder(rates []float64, lines []string) []float64 {
+	if len(rates) == 0 {
+		return rates
+	}
+	isFirst := func(text string) bool {
+		value, err := strconv.ParseFloat(text, 64)
+		return err == nil && value == rates[0]
+	}
+	trained := rates
+	for _, line := range lines {
+		if count := barCount().FindStringSubmatch(line); count != nil && slices.ContainsFunc(number().FindAllString(line, -1), isFirst) {
+			if count[1] != "0" {
+				return rates
+			}
+			trained = rates[1:]
+		}
+	}
+	return trained
 }
 
 // rateJumps reports whether a learning rate rises where a training is continued, although neither a warmup nor a cycle explains it.

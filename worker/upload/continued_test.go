@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"swath/proto/wire"
+	"swath/sweeps"
 	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
@@ -37,6 +38,29 @@ func TestRatesAreThoseOfTheTraining(t *testing.T) {
 		"Train: 2 [  10/390]  LR: 3.000e-02\niter 30: lr 0.02\niter 40: lr 0.02\n")
 	if got, want := exec.FirstRates(at.Dir, 0), []float64{0.04, 0.03, 0.02}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestEmptyProgressBarIsNoJump(t *testing.T) {
+	const empty = "\rEpoch 0 - lr: 0.0500:   0%|          | 0/40 [00:00<?, ?it/s]"
+	bar := func(rate string) string {
+		return "\rEpoch 3 - lr: " + rate + ":  25%|##  | 10/40 [00:01<00:03,  6.00it/s]\n"
+	}
+	for output, want := range map[string]bool{
+		empty + bar("0.0125"):                 false,
+		empty + "\nepoch 3: lr 0.0125\n":      false,
+		empty + bar("0.0500") + bar("0.0250"): true,
+		empty + bar("0.0400"):                 true,
+		"epoch 3: lr 0.05\n":                  true,
+	} {
+		f := newFixture(t)
+		f.task.Metrics = []sweeps.MetricRule{{Name: "loss"}}
+		at := f.attempt(0, 1)
+		f.write(at.Dir, wire.Stderr, output)
+		at.checkContinued(restored{Inherited: true, Parent: &training{Rates: []float64{0.05, 0.025}}}, sweeps.Outcome{Class: sweeps.ClassExit}, exec.Position{})
+		if got := len(at.warnings) > 0; got != want {
+			t.Errorf("%q: the warnings are %v", output, at.warnings)
+		}
 	}
 }
 
