@@ -20,6 +20,7 @@ type remembered struct {
 // habits are the parts of a page that outlast a process.
 type habits struct {
 	Fractions bool        `json:"fractions,omitempty"`
+	Epochless bool        `json:"epochless,omitempty"`
 	Marks     decimalMark `json:"marks,omitempty"`
 	Block     string      `json:"block,omitempty"`
 }
@@ -29,7 +30,7 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) Memory {
 	m := Memory{Metrics: map[string]remembered{}}
 	for i, r := range readers {
 		p := &r.scanner.state
-		if m.Streams[i] = (habits{Fractions: p.Fractions, Marks: p.Marks}); !finished {
+		if m.Streams[i] = (habits{Fractions: p.Fractions, Epochless: p.Epochless, Marks: p.Marks}); !finished {
 			m.Streams[i].Block = p.Block
 		}
 	}
@@ -51,7 +52,7 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) Memory {
 func Recall(readers [2]*Reader, rules []Rule, m Memory) {
 	for i, r := range readers {
 		p, h := &r.scanner.state, m.Streams[i]
-		p.Fractions, p.Marks, p.Block = h.Fractions, h.Marks, h.Block
+		p.Fractions, p.Epochless, p.Marks, p.Block = h.Fractions, h.Epochless, h.Marks, h.Block
 		r.at = r.end()
 	}
 	for metric, then := range m.Metrics {

@@ -137,3 +137,26 @@ func TestTheReaderResumes(t *testing.T) {
 		}
 	}
 }
+
+func TestAResumeMessageChangesNoCurve(t *testing.T) {
+	rules := [][]sweeps.MetricRule{{{Name: "acc"}}}
+	for _, c := range []struct{ name, epoch, message, want string }{
+		{
+			"means over batches", "Test: [0/3] acc: 100.0 (100.0)\nTest: [3/3] acc: 25.0 (5#.0)\nsaved\n",
+			"Loaded checkpoint 'last.pt' (epoch #)\n", "1:51 2:52 3:53",
+		},
+		{"an evaluation every tenth epoch", "acc: 0.#\n", "Resuming from epoch #0\n", "1:0.1 2:0.2 3:0.3"},
+		{"the loaded model is evaluated again", "Epoch #\nacc: 0.#\n", "Restored epoch #\nacc: 0.#\n", "1:0.1 2:0.2 3:0.3"},
+	} {
+		at := func(text, n string) string { return strings.ReplaceAll(text, "#", n) }
+		if got := curveOf(t, rules, false, at(c.epoch, "1")+at(c.epoch, "2")+at(c.epoch, "3")); got != c.want {
+			t.Errorf("%s: the plain curve is %s, want %s", c.name, got, c.want)
+		}
+		for _, finished := range []bool{false, true} {
+			got := curveOf(t, rules, finished, at(c.epoch, "1"), at(c.message, "1")+at(c.epoch, "2"), at(c.message, "2")+at(c.epoch, "3"))
+			if got != c.want {
+				t.Errorf("%s, finished %t: the curve is %s, want %s", c.name, finished, got, c.want)
+			}
+		}
+	}
+}

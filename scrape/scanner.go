@@ -54,6 +54,8 @@ type page struct {
 	Fractions bool `json:"fractions,omitempty"`
 	// Reached is the last epoch that was printed, with its fraction, plus one; 0 for none.
 	Reached float64 `json:"reached,omitempty"`
+	// Epochless says that the latest values were printed before any epoch, so that the program may not number its values at all.
+	Epochless bool `json:"epochless,omitempty"`
 	// Marks is the decimal separator.
 	Marks decimalMark `json:"marks,omitempty"`
 	// Table is the table that is being printed.
@@ -187,6 +189,9 @@ func (s *Scanner) byRules(line []byte) []Value {
 		if v.onBar = s.bar == barLive || s.bar == barOpen; sanity {
 			v.Kind, v.Form, v.Label, v.guess = Running, Column, "", true
 		}
+	}
+	if len(s.found) > 0 {
+		s.state.Epochless = s.state.Reached == 0
 	}
 	if len(s.found) > 0 && !s.whole && s.partial(text) {
 		for i := range s.found {

@@ -60,7 +60,7 @@ func (s *Scanner) contextOn(line string) Step {
 			s.parts = append(s.parts, start)
 		}
 		i := labelAt(line, start)
-		if i < 0 {
+		if i < 0 || labels[i] == "epoch" && p.Epochless && loading.MatchString(line[:start]) {
 			continue
 		}
 		n, how, ok := stepAfter(line[start+len(labels[i]):])
@@ -108,6 +108,10 @@ func (s *Scanner) contextOn(line string) Step {
 	}
 	return Step{Reached: reached}
 }
+
+// loading matches the words with which a program says where it resumes. If its values have had no epoch, they do not get one from such
+// a line. An uninterrupted run does not print it, and a step changes both how values are numbered and which of them count.
+var loading = regexp.MustCompile(`(?i)\b(?:resum\w+|restor\w+|(?:re)?load(?:ed|ing)?|continu\w+|(?:re)?start\w* (?:\w+ )?(?:from|at))\b`)
 
 // quotedNumber matches what follows the key of a number that is printed as a string: {'epoch': '0.25'}.
 var quotedNumber = regexp.MustCompile(`^['"]: ?['"]\d`)
