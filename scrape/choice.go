@@ -48,6 +48,11 @@ type Source struct {
 	Step int64 `json:"step,omitempty"`
 	// Summary is the first value that is better than those of the series.
 	Summary *summary `json:"summary,omitempty"`
+	// Closing is set while the last point may be the value with which the script ends. It is replaced and never changed.
+	Closing *closing `json:"closing,omitempty"`
+	// Reached is that of the last value's [Step]. Repeats says that some value has repeated the epoch and the number of its predecessor.
+	Reached float64 `json:"reached,omitempty"`
+	Repeats bool    `json:"repeats,omitempty"`
 	// Continued says that an earlier attempt has points of the metric, and left no [Memory] of their kind. Its series never begins anew.
 	Continued bool `json:"continued,omitempty"`
 	// Parts are the values whose mean counts: see [Rule].
@@ -223,6 +228,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		points = append(points, c.point(s, first, anew))
 		anew = false
 	}
+	s.noteClosing(v, before == nil && s.Summary != nil)
 	return append(points, c.point(s, v, anew))
 }
 

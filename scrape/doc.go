@@ -20,6 +20,8 @@
 // overall. One [Choice] sees the values of all readers of an attempt, and keeps those of the best [Kind]. In a tie, it keeps the
 // first. Package objective reconsiders the choice once several trials have ended, using all of their output.
 //
+// An attempt that resumes inherits the points and the readers' [Memory], but not the value of a final evaluation (closing.go).
+//
 // # Supporting more output
 //
 // A new kind of output needs code that turns each number into a Value, and a Kind that ranks these values against others.

@@ -26,8 +26,9 @@ type habits struct {
 }
 
 // Remember returns what the readers of standard output and standard error have learned. finished says that the script has finished.
-func Remember(readers [2]*Reader, rules []Rule, finished bool) Memory {
-	m := Memory{Metrics: map[string]remembered{}}
+// closed has the metrics whose last point is a closing value, which the next attempt must not inherit.
+func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed []string) {
+	m = Memory{Metrics: map[string]remembered{}}
 	for i, r := range readers {
 		p := &r.scanner.state
 		if m.Streams[i] = (habits{Fractions: p.Fractions, Epochless: p.Epochless, Marks: p.Marks}); !finished {
@@ -38,13 +39,17 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) Memory {
 		if s.Kind == 0 || s.Kind == Reported || s.Kind == Logged && s.Hidden == nil { // the report has all that is known
 			continue
 		}
+		if s.reopen(finished) {
+			closed = append(closed, metric)
+		}
 		// A trial that continues this one prints a closing summary too. Two summaries would be taken for a better curve.
-		if last := s.Summary; finished && last != nil && last.Step.Says <= told && !mayHaveEpoch([]byte(last.Place.Line)) {
+		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
 		}
+		s.Closing = nil // only the attempt that printed a point can withhold it
 		m.Metrics[metric] = remembered{s, fingerprint(rules, metric)}
 	}
-	return m
+	return m, closed
 }
 
 // Recall gives new readers the memory of earlier ones. The choice must have counted the inherited points. A metric whose rules were

@@ -160,3 +160,47 @@ func TestAResumeMessageChangesNoCurve(t *testing.T) {
 		}
 	}
 }
+
+func TestAFinalEvaluationIsNotInherited(t *testing.T) {
+	const (
+		quoted  = "{'eval_loss': '0.#12', 'epoch': '#'}\n"
+		bare    = "{'loss': 1.5, 'epoch': #.0}\n{'eval_loss': 0.#12, 'epoch': #.0}\n"
+		summary = "***** eval metrics *****\n  epoch     = #.0\n  eval_loss = 0.#123\n"
+	)
+	rules := [][]sweeps.MetricRule{{{Name: "eval_loss"}}}
+	for _, c := range []struct {
+		name, epoch, end string
+		repeats          bool // the final value is that of the last epoch
+		want             string
+	}{
+		{"a summary with more digits", quoted, summary, true, "1:0.112 2:0.212 3:0.312 4:0.412 5:0.4123"},
+		{"epochs that are steps", bare, summary, true, "1:0.112 2:0.212 3:0.312 4:0.412 5:0.4123"},
+		{"the same line again", quoted, quoted, true, "1:0.112 2:0.212 3:0.312 4:0.412 5:0.412"},
+		{"a summary of the best model", quoted, "eval_loss = 0.112\n", false, "1:0.112 2:0.212 3:0.312 4:0.412 5:0.112"},
+		{"every value twice", quoted + quoted, "", false, ""},
+	} {
+		run := func(from, to int) (output string) {
+			for n := from; n <= to; n++ {
+				output += strings.ReplaceAll(c.epoch, "#", fmt.Sprint(n))
+			}
+			return output + strings.ReplaceAll(c.end, "#", fmt.Sprint(to))
+		}
+		want := curveOf(t, rules, true, run(1, 4))
+		if c.want != "" && want != c.want {
+			t.Errorf("%s: the plain curve is %s, want %s", c.name, want, c.want)
+		}
+		check := func(finished bool, outputs ...string) {
+			t.Helper()
+			if got := curveOf(t, rules, finished, outputs...); got != want {
+				t.Errorf("%s, finished %t: the curve is %s, want %s", c.name, finished, got, want)
+			}
+		}
+		check(true, run(1, 2), run(3, 4))
+		if c.end != "" {
+			check(true, run(1, 1), run(2, 2), run(3, 4))
+		}
+		if c.repeats || c.end == "" { // the checkpoint was taken before the script exited
+			check(false, run(1, 2), run(3, 3), run(4, 4))
+		}
+	}
+}

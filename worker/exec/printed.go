@@ -31,8 +31,9 @@ type Moment struct {
 
 // Inheritance is what an attempt that resumes needs to know about the printed output before its checkpoint.
 type Inheritance struct {
-	// Points do not include those that the attempt inherited itself. They are those of a [Tail], with one exception: a metric that
-	// was reported before the checkpoint has no printed points, even if it was printed first.
+	// Points do not include those that the attempt inherited itself. They are those of a [Tail], with two exceptions. A metric that
+	// was reported before the checkpoint has no printed points, even if it was printed first. The value of a final evaluation is left
+	// out, because a longer run does not have it there.
 	Points []Placed
 	Memory scrape.Memory
 }
@@ -70,16 +71,33 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (Inher
 		}
 		t.register(rec)
 	}
+	keptLast := map[string]bool{} // whether points has the metric's last point
 	err = t.eachPrinted(before, func(p Placed, sure bool) {
 		if p.Anew {
 			points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
 		}
 		t.join(&p) // for the step; the next attempt repeats the cut when it reads the report
-		if sure || p.Step <= before.Step {
+		if keptLast[p.Metric] = sure || p.Step <= before.Step; keptLast[p.Metric] {
 			points = append(points, p)
 		}
 	})
-	return Inheritance{points, scrape.Remember(t.printed, scanRules(rules), before.Finished)}, err
+	memory, closed := scrape.Remember(t.printed, scanRules(rules), before.Finished)
+	for _, metric := range closed {
+		if keptLast[metric] {
+			points = withoutLast(points, metric)
+		}
+	}
+	return Inheritance{points, memory}, err
+}
+
+// withoutLast removes the last point of a metric.
+func withoutLast(points []Placed, metric string) []Placed {
+	for i, p := range slices.Backward(points) {
+		if p.Metric == metric {
+			return slices.Delete(points, i, i+1)
+		}
+	}
+	return points
 }
 
 // eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
