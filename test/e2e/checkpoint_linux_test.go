@@ -226,8 +226,8 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 			t.Errorf("trial %d, want it to go on from step %d:\n%s%s", index, step, o.Out, o.Err)
 		}
 	}
-	if kept := harness.Swath(t, "checkpoints", "chain", "--json", "--home", home).Want(t, 0).Out; strings.Count(kept, "\n") != 1 {
-		t.Errorf("want only the output of the best trial:\n%s", kept)
+	if kept := harness.Swath(t, "checkpoints", "chain", "--json", "--home", home).Want(t, 0).Out; strings.Count(kept, "\n") != 6 {
+		t.Errorf("want only the outputs of the winner and five contenders, without the checkpoints that the chains passed on:\n%s", kept)
 	}
 }
 

@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"swath/test/harness"
@@ -46,5 +47,8 @@ command:
 	do("edit", "s", write("last: 3", "last: 1"), "--yes")
 	check("an edit", "4,7")
 	do("edit", "s", write("last: true", "last: false"), "--yes")
-	check("an edit to the best value", "7,1")
+	check("an edit to the default rule, by which two curves count at their last step", "7,7")
+	single := strings.Replace(fmt.Sprintf(file, "last: false", "last: false"), "name: printed, goal: minimize", "name: printed", 1)
+	do("edit", "s", harness.Write(t, "s.yaml", single), "--yes")
+	do("results", "s", "--format", "csv", "--columns", "best.reported").Stdout(t, "best.reported\n1\n")
 }

@@ -94,11 +94,17 @@ var hintScenarios = map[string]string{
 		! swath restore backup.tar --sweep s`,
 	"no objective": `
 		sed 's/name: loss/name: accuracy/' sweep.yaml > other.yaml
-		! swath run other.yaml`,
+		! swath run other.yaml
+		! swath best s`,
 	"ambiguous objective": `
 		echo 'x=$SWATH_INDEX; echo "first_loss=0.$((1 + x)) second_loss=0.$((9 - x))"' > train.sh
 		! swath run sweep.yaml
+		! swath best s
 		! swath results s --json > /dev/null`,
+	"winner with a failed seed": `
+		echo '[ $SWATH_INDEX != 1 ] && echo "loss=0.$SWATH_INDEX"' > train.sh; echo 'repeat: 2' >> sweep.yaml
+		swath run sweep.yaml || true
+		! swath best s`,
 	"script edited while it runs": `
 		touch wait
 		swath coordinator &
@@ -106,7 +112,7 @@ var hintScenarios = map[string]string{
 		swath submit sweep.yaml
 		until [ -e started ]; do sleep 0.05; done; echo '# edited' >> train.sh; rm wait
 		! swath watch s 2>&1 | grep index,code
-		! swath status s | grep 'versions of the code'
+		! swath status s | grep -A1 'versions of the code'
 		! swath explain s/0`,
 	"script without a sweep file": `
 		printf '#!/bin/sh\nLR=${LR:-0.1}\necho "loss=$LR"\n' > script.sh
@@ -218,6 +224,7 @@ var notProvoked = map[string]string{
 	"open the address that `swath ui`":    "only the dashboard shows it",
 	"create a user token with":            "only the dashboard shows it",
 	"lists such directories":              "needs a full checkpoint quota",
+	"enable them with `swath edit`":       "needs a home of a released coordinator that ignored a key",
 	"it was deleted for a better":         "names commands without their arguments",
 	"trains it again":                     "needs a full checkpoint quota",
 	"use `swath submit FILE`":             "only the dashboard shows it",

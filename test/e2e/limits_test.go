@@ -32,5 +32,5 @@ command: [sh, -c, 'echo acc=0.$1; test $1 = 6 || echo ms=${1}2', sh, "${x}"]
 	do("edit", "s", harness.Write(t, "s.yaml", strings.Replace(text, "<= 30", "<= 55", 1)), "--yes").Want(t, 0).Stdout(t, "the best trial must satisfy ms <= 55")
 	do("status", "s").Want(t, 0).Stdout(t, "acc 0.5, trial 4: x=5")
 	do("edit", "s", harness.Write(t, "s.yaml", strings.Replace(text, "<= 30", "< 12", 1)), "--yes").Want(t, 0)
-	do("status", "s").Want(t, 0).Stdout(t, "no trial meets the constraints; the nearest is trial 0, acc 0.1, limits broken: ms < 12")
+	do("status", "s").Want(t, 0).Stdout(t, "no configuration meets the constraints; the nearest is trial 0, acc 0.1, limits broken: ms < 12")
 }

@@ -115,6 +115,7 @@ swath results s
 swath results s --group-by x
 swath series s --metric loss
 swath compare s/0 s/1
+swath best s
 swath importance s
 swath explain s/0
 swath replay s --early-terminate '{type: median}'

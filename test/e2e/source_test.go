@@ -140,7 +140,7 @@ metric: {name: cells, goal: minimize}
 command: [sh, -c, 'if [ "$x" = 1 ]; then echo Number of cells: 500; else echo Removed a total of 9 cells.; fi']
 parameters: {x: {values: [1, 2]}}
 `)
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, "the objective is ambiguous: trial ", `"Removed of cells"`)
+	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, ": the objective is ambiguous: it is printed on a line", `"Removed of cells"`)
 }
 
 // A program that asks a question gets no answer. The question is shown, with a command that answers it.
