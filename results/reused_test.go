@@ -10,10 +10,10 @@ import (
 
 func TestReusedResultCountsOnceInItsGroup(t *testing.T) {
 	file, _ := askable(t)
-	trial := func(index int64, f1 float64, hour time.Duration, from sweeps.Origin) *sweeps.Trial {
+	trial := func(index int64, f1 float64, hour int, from sweeps.Origin) *sweeps.Trial {
 		return &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: index}, State: sweeps.TrialFinished, Attempt: 1, Params: sweeps.Params{"width": int64(8)}, ReusedFrom: from,
-			Started: start0.Add(hour * time.Hour), Metrics: map[string]sweeps.Summary{"f1": sweeps.Summary{}.Add(sweeps.Point{Metric: "f1", Value: f1})},
+			Started: start0.Add(time.Duration(hour) * time.Hour), Metrics: map[string]sweeps.Summary{"f1": sweeps.Summary{}.Add(sweeps.Point{Metric: "f1", Value: f1})},
 		}
 	}
 	origin := sweeps.Origin{SweepName: "a", AttemptRef: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s1", Index: 1}, Attempt: 1}}

@@ -162,3 +162,15 @@ func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
 		}
 	}
 }
+
+// The script may save again while the worker records an announcement. The next agent must not take that record for one of the new files.
+func TestAnnouncementCoversOnlyTheFilesThatWereSeen(t *testing.T) {
+	at := newTestAttempt(t)
+	first := time.Now().Add(-at.up.Every)
+	save(t, at, "state1", "1", first)
+	next := at.up.Attempt(at.Info)
+	next.checkAnnounced()
+	if !next.isCurrent(at.scan(true).written) || next.isCurrent(first.Add(time.Millisecond)) {
+		t.Errorf("the next agent takes the announcement to cover writes until %v, want %v", next.saving.announcing, first)
+	}
+}

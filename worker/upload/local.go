@@ -84,7 +84,9 @@ func (u *Uploader) load() error {
 		entries, _ := os.ReadDir(parent) // it was just created
 		for _, e := range entries {
 			path := filepath.Join(parent, e.Name())
-			if dir := strings.TrimSuffix(path, filepath.Ext(path)); !e.IsDir() && !isDir(dir) && attemptName.MatchString(filepath.Base(dir)) {
+			dir := strings.TrimSuffix(path, filepath.Ext(path))
+			// Records without their directory, and temporary files of an interrupted write, are of no use.
+			if !e.IsDir() && (!isDir(dir) && attemptName.MatchString(filepath.Base(dir)) || filepath.Ext(path) == ".tmp") {
 				_ = os.Remove(path) // the next agent tries again
 			}
 		}
