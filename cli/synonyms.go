@@ -27,7 +27,7 @@ var commandSynonyms = map[string][]string{
 	"agent": {"worker"}, "node": {"worker"}, "nodes": {"workers"}, "server": {"coordinator"}, "serve": {"coordinator"}, "controller": {"coordinator"},
 	"retry": {"rerun"}, "restart": {"rerun", "resume"}, "continue": {"resume"}, "unpause": {"resume"}, "suspend": {"pause"},
 	"tail": {"logs"}, "output": {"logs"}, "follow": {"watch"}, "attach": {"watch"}, "monitor": {"watch"}, "progress": {"watch"},
-	"best": {"results"}, "table": {"results"}, "query": {"results"}, "trials": {"results"},
+	"table": {"results"}, "query": {"results"}, "trials": {"results"},
 	"metrics": {"series", "results"}, "history": {"series"}, "curves": {"plot", "series"}, "figure": {"plot"},
 	"validate": {"plan"}, "check": {"plan"}, "preview": {"plan"}, "dry-run": {"plan"}, "expand": {"plan"},
 	"download": {"data"}, "dataset": {"data"}, "datasets": {"data"}, "web": {"ui"}, "gui": {"ui"}, "board": {"ui"}, "browser": {"ui"}, "tensorboard": {"ui", "export"}, "studies": {"ls"}, "runs": {"results", "ls"},

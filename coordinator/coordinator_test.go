@@ -663,6 +663,9 @@ func TestLeaseOutlastsAStuckPointOrLogStore(t *testing.T) {
 							return
 						}
 						m.RenewLease()
+						if i == 0 { // otherwise the first commit may take all messages, and none is left to wait for the store
+							time.Sleep(time.Second)
+						}
 					}
 				}()
 				if what == "the end" {
