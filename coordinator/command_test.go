@@ -569,3 +569,22 @@ func TestChangeOfASweepThatJustEnded(t *testing.T) {
 		})
 	}
 }
+
+func TestFollowReportsASweepThatChanges(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.submit("s", 1, "")
+		synctest.Wait()
+		ctx, cancel := context.WithCancel(w.Context())
+		defer cancel()
+		var states []sweeps.SweepState
+		go w.Follow(ctx, func(sw *sweeps.Sweep) { states = append(states, sw.State) })
+		synctest.Wait()
+		if _, err := w.Pause(ctx, "s", false); err != nil {
+			w.Fatal(err)
+		}
+		synctest.Wait()
+		if want := []sweeps.SweepState{sweeps.SweepRunning, sweeps.SweepPaused}; !slices.Equal(states, want) {
+			w.Errorf("the follower was told %v, want %v", states, want)
+		}
+	})
+}

@@ -153,3 +153,22 @@ func TestWhoListens(t *testing.T) {
 		t.Errorf("another account's port belongs to %+v", a)
 	}
 }
+
+// addressed is a connection that has only its addresses.
+type addressed struct {
+	net.Conn
+	local, remote net.Addr
+}
+
+func (c addressed) LocalAddr() net.Addr  { return c.local }
+func (c addressed) RemoteAddr() net.Addr { return c.remote }
+
+// Only both addresses identify a connection. In IPv6, one alone would match a socket that listens there.
+func TestConnectionWithoutTwoTCPAddressesHasNoAccount(t *testing.T) {
+	tcp, other := listen(t, "tcp", "[::1]:0").Addr(), &net.UnixAddr{Net: "unix"}
+	for _, c := range []addressed{{local: other, remote: other}, {local: tcp, remote: other}, {local: other, remote: tcp}} {
+		if a := Behind(c); a != (Account{}) {
+			t.Errorf("a connection from %q to %q belongs to %+v", c.remote, c.local, a)
+		}
+	}
+}

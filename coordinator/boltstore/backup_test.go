@@ -120,3 +120,19 @@ func TestSnapshotDoesNotBeginDuringACommit(t *testing.T) {
 		}
 	}
 }
+
+// A checkpoint may have been evicted before the backup. The error must say so, because the sweep is then restored without it.
+func TestCheckpointThatABackupLacksIsNotFound(t *testing.T) {
+	archive := struct {
+		io.ReadSeeker
+		io.Closer
+	}{bytes.NewReader(archiveOfHome(t)), io.NopCloser(nil)}
+	from, err := openHome(t, t.TempDir(), quick).Saved(archive, "first")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer from.Close()
+	if _, err := from.Blob(strings.Repeat("a", 64)); !errors.Is(err, sweeps.ErrNotFound) {
+		t.Errorf("got %v, want %v", err, sweeps.ErrNotFound)
+	}
+}

@@ -158,3 +158,35 @@ func withGPUs(name string, n int) sweeps.Worker {
 func submission(id sweeps.SweepID, trials int64, pol Policy) Submit {
 	return Submit{Sweep: &sweeps.Sweep{ID: id, Name: string(id)}, Plan: simPlan{n: trials, chain: 1, stride: 1}, Policy: pol}
 }
+
+// Room is reserved only for as many trials as a sweep may run at a time. Lower priorities keep using the other workers.
+func TestRoomIsReservedOnlyUpToMaxConcurrent(t *testing.T) {
+	workers := []sweeps.WorkerID{"a", "b", "c"}
+	for limit, want := range map[int]int{0: 0, 1: 2, 2: 1} {
+		s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
+		step := func(ev Event) {
+			t.Helper()
+			if err := s.Step(now, ev); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for i, id := range workers {
+			step(Hello{Worker: sweeps.Worker{ID: id, Name: string(id), Slots: 2, Total: sweeps.Resources{CPUs: 2}}, Session: uint64(i + 1)})
+		}
+		step(submission("small", 40, Policy{Needs: sweeps.Resources{CPUs: 1}}))
+		s.Assign(now)
+		running := startsOf(s)
+		step(submission("large", 10, Policy{Needs: sweeps.Resources{CPUs: 2}, Priority: 1, MaxConcurrent: limit}))
+		for _, id := range workers { // half of each worker becomes free
+			r := running[slices.IndexFunc(running, func(r Start) bool { return r.Worker == id })]
+			step(Exited{Worker: id, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+		}
+		s.Assign(now)
+		if err := s.Check(); err != nil {
+			t.Fatal(err)
+		}
+		if got := len(startsOf(s)); got != want {
+			t.Errorf("with MaxConcurrent %d for the large trials, %d small ones start, want %d", limit, got, want)
+		}
+	}
+}

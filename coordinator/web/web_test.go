@@ -693,3 +693,15 @@ func TestMeansOfCurves(t *testing.T) {
 		t.Errorf("step, mean and band are %v, want %v ± %v", got, want, math.Sqrt(0.5))
 	}
 }
+
+func TestPlanOfAnEndlessSweepHasNoTrialCount(t *testing.T) {
+	server, _ := site(t)
+	const endless = "method: random\ncommand: [train]\nmetric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}}\n"
+	for source, want := range map[string]int64{endless: -1, file: 6} {
+		status, body := call(t, server, http.MethodPost, "/api/plan", fmt.Sprintf(`{"source": %q}`, source), nil)
+		var plan struct{ Trials int64 }
+		if err := json.Unmarshal(body, &plan); err != nil || status != http.StatusOK || plan.Trials != want {
+			t.Errorf("status %d, %d trials (%v), want %d trials: %s", status, plan.Trials, err, want, body)
+		}
+	}
+}

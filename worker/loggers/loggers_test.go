@@ -316,3 +316,17 @@ func FuzzScalars(f *testing.F) {
 		}
 	})
 }
+
+// MLflow's client creates a directory for the files of every run. Only those with files become artifacts.
+func TestEmptyDirectoriesOfLoggersAreNotArtifacts(t *testing.T) {
+	w, of := newWatcher(t), newTrial(t, "a")
+	empty, used := filepath.Join(runsFolder(of.Dir), "0", "empty", "artifacts"), filepath.Join(runsFolder(of.Dir), "0", "used", "artifacts")
+	if err := errors.Join(os.MkdirAll(empty, 0o755), os.MkdirAll(used, 0o755), os.WriteFile(filepath.Join(used, "note.txt"), nil, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	w.End(of, false)
+	kept, err := os.ReadDir(filepath.Join(exec.ArtifactDir(of.Dir), "mlflow"))
+	if err != nil || len(kept) != 1 || kept[0].Name() != "used" {
+		t.Errorf("the artifacts have the runs %v (%v), want only the one with a file", kept, err)
+	}
+}

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
 
 	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/worker/exec"
 )
 
 func TestReleaseDeletesOnlyAcknowledgedOrUnwantedCheckpoints(t *testing.T) {
@@ -185,4 +187,33 @@ func TestCacheKeepsOneDirectoryOfEachRecentTrial(t *testing.T) {
 		t.Errorf("reported the cached sweeps %v", got)
 	}
 	f.wantEmpty(f.up.cachedDir())
+}
+
+// A worker runs any number of attempts, so none may leave a file descriptor behind.
+func TestReleaseClosesTheReport(t *testing.T) {
+	const descriptors = "/proc/self/fd"
+	if !isDir(descriptors) {
+		t.Skip("this system does not list the open files of a process")
+	}
+	f := newFixture(t)
+	at := f.attempt(0, 1)
+	at.Begin()
+	f.save(at, 1, 0.5)
+	report, err := os.Stat(exec.ReportFile(at.Dir))
+	f.must(err)
+	isOpen := func() bool {
+		entries, err := os.ReadDir(descriptors)
+		f.must(err)
+		return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+			st, err := os.Stat(filepath.Join(descriptors, e.Name()))
+			return err == nil && os.SameFile(st, report)
+		})
+	}
+	if f.uploadDue(at); !isOpen() {
+		t.Fatal("the report of a running attempt is not open")
+	}
+	if f.end(at, sweeps.ClassOK); isOpen() {
+		t.Error("the report of a released attempt is still open")
+	}
+	runtime.KeepAlive(at) // otherwise the garbage collector may close the file
 }

@@ -146,3 +146,22 @@ func TestFetchContinuesAndVerifiesDownloads(t *testing.T) {
 		}
 	})
 }
+
+// A resumed attempt begins with the values of the one before. They are no evidence that its own pauses are the ends of saves.
+func TestInheritedValuesDoNotMakePausesRegular(t *testing.T) {
+	f := newFixture(t)
+	f.run(0, 1, 3, sweeps.ClassExit)
+	at := f.download()
+	if at.restored().Report == 0 {
+		t.Fatal("the attempt has inherited no report")
+	}
+	at.noteRest() // the script has written its configuration
+	f.report(at, `{"step":4,"loss":0.4}`)
+	if at.noteRest(); at.saving.rhythm.isRegular() {
+		t.Error("the pauses are regular after only one epoch of this attempt")
+	}
+	f.report(at, `{"step":5,"loss":0.3}`)
+	if at.noteRest(); !at.saving.rhythm.isRegular() {
+		t.Error("the pauses are not regular after two epochs of this attempt")
+	}
+}
