@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -153,12 +152,14 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 		t.Errorf("trials %v began twice: the new agent did not adopt those of the old one", twice)
 	}
 
-	testutil.Until(t, "worker a to have trials again, over its poor network", func() bool {
-		o := n.run("c", "workers", "--coordinator", addr, "--home", home["c"])
-		return regexp.MustCompile(`(?m)^a +\S+ +busy`).MatchString(o.Out)
+	// A worker is busy as soon as it is assigned a trial, but only one that has started there can begin twice.
+	testutil.Until(t, "worker a to run trials again, over its poor network", func() bool {
+		const started = `worker == "a" and state == "running" and duration_s < 1`
+		o := n.run("c", "results", "network", "--where", started, "--format", "jsonl", "--coordinator", addr, "--home", home["c"])
+		return strings.Contains(o.Out, `"running"`)
 	})
-	say("worker a is cut off until its trials go to b, and what it says of them later is refused")
 	n.set("a", cut)
+	say("worker a is cut off until its trials go to b, and what it says of them later is refused")
 	testutil.Until(t, "the trials of worker a to begin again", func() bool { return len(repeated(t, began)) > 0 })
 	n.set("a", poor)
 	progress(4)
