@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 
 // fakeCoordinator stores uploads in memory, and fails or refuses them on request.
 type fakeCoordinator struct {
+	reportsMu sync.Mutex // for tests that read reports while the uploader runs
+
 	refusal                           string
 	uploadErr, readErr, reportErr     error
 	order                             sweeps.Disposition // for every unsent directory
@@ -61,7 +64,9 @@ func (c *fakeCoordinator) ReportFiles(_ context.Context, r sweeps.FileReport) (s
 	if c.reportErr != nil {
 		return sweeps.FileOrders{}, c.reportErr
 	}
+	c.reportsMu.Lock()
 	c.reports = append(c.reports, r)
+	c.reportsMu.Unlock()
 	orders := c.orders
 	for range r.Unsent {
 		orders.Unsent = append(orders.Unsent, c.order)

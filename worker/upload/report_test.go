@@ -95,7 +95,10 @@ func TestIdleWorkerReportsRarelyAndExpiresItsCache(t *testing.T) {
 		f.run(0, 1, 3, sweeps.ClassExit)
 		f.background(f.up.manageFiles)
 		pass(10 * idleEvery)
-		if n := len(f.reports); n < 9 || n > 11 || isEmpty(f.up.cachedDir()) {
+		f.reportsMu.Lock()
+		n := len(f.reports)
+		f.reportsMu.Unlock()
+		if n < 9 || n > 11 || isEmpty(f.up.cachedDir()) {
 			t.Errorf("%d reports in 10 intervals; cache empty: %v", n, isEmpty(f.up.cachedDir()))
 		}
 		pass(maxUnused)
