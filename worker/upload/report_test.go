@@ -13,24 +13,25 @@ import (
 func TestUnsentDirectoryFollowsTheCoordinatorsOrder(t *testing.T) {
 	for _, c := range []struct {
 		name                           string
-		coordinator                    fakeCoordinator
+		coordinator                    *fakeCoordinator
 		stays, uploaded, awaits, again bool
 	}{
-		{name: "keep", coordinator: fakeCoordinator{order: sweeps.DispositionKeep}, stays: true},
-		{name: "unknown order", coordinator: fakeCoordinator{order: "archive"}, stays: true},
-		{name: "delete", coordinator: fakeCoordinator{order: sweeps.DispositionDelete}, again: true},
-		{name: "upload", coordinator: fakeCoordinator{order: sweeps.DispositionUpload}, uploaded: true, again: true},
-		{name: "refused upload", coordinator: fakeCoordinator{order: sweeps.DispositionUpload, refusal: "full"}, stays: true, awaits: true, again: true},
-		{name: "failed upload", coordinator: fakeCoordinator{order: sweeps.DispositionUpload, uploadErr: sweeps.ErrStorage}, stays: true, awaits: true, again: true},
-		{name: "interrupted upload", coordinator: fakeCoordinator{order: sweeps.DispositionUpload, uploadErr: sweeps.ErrUnavailable}, stays: true, awaits: true, again: true},
-		{name: "coordinator away", coordinator: fakeCoordinator{reportErr: sweeps.ErrUnavailable}, stays: true, again: true},
-		{name: "old coordinator", coordinator: fakeCoordinator{reportErr: errors.ErrUnsupported}, stays: true},
+		{name: "keep", coordinator: &fakeCoordinator{order: sweeps.DispositionKeep}, stays: true},
+		{name: "unknown order", coordinator: &fakeCoordinator{order: "archive"}, stays: true},
+		{name: "delete", coordinator: &fakeCoordinator{order: sweeps.DispositionDelete}, again: true},
+		{name: "upload", coordinator: &fakeCoordinator{order: sweeps.DispositionUpload}, uploaded: true, again: true},
+		{name: "refused upload", coordinator: &fakeCoordinator{order: sweeps.DispositionUpload, refusal: "full"}, stays: true, awaits: true, again: true},
+		{name: "failed upload", coordinator: &fakeCoordinator{order: sweeps.DispositionUpload, uploadErr: sweeps.ErrStorage}, stays: true, awaits: true, again: true},
+		{name: "interrupted upload", coordinator: &fakeCoordinator{order: sweeps.DispositionUpload, uploadErr: sweeps.ErrUnavailable}, stays: true, awaits: true, again: true},
+		{name: "coordinator away", coordinator: &fakeCoordinator{reportErr: sweeps.ErrUnavailable}, stays: true, again: true},
+		{name: "old coordinator", coordinator: &fakeCoordinator{reportErr: errors.ErrUnsupported}, stays: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFixture(t)
 			dir := f.leaveUnsent(1, 3)
 			c.coordinator.blobs = f.blobs
-			*f.fakeCoordinator = c.coordinator
+			f.fakeCoordinator = c.coordinator
+			f.startAgent("a")
 			again := f.up.reconcile(t.Context(), true)
 			if isDir(dir) != c.stays || (len(f.checkpoints) > 0) != c.uploaded || f.up.AwaitsUpload() != c.awaits || again != c.again {
 				t.Errorf("stays %v, uploaded %d, awaits %v, again %v", isDir(dir), len(f.checkpoints), f.up.AwaitsUpload(), again)
