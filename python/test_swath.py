@@ -770,6 +770,27 @@ class Notebook(InDirectory):
         with self.assertRaisesRegex(swath.Error, r"uses the variable data\['lock'\]"):
             swath.run(lambda x: helper(), {"x": 1}, home=self.home)
 
+    def test_special_modules_and_globals(self):
+        package = Path("site-packages/special").absolute()
+        package.mkdir(parents=True)
+        (package / "__init__.py").write_text("from . import backend")
+        (package / "backend.py").write_text(
+            "import sys, types\n"
+            "class Backend(types.ModuleType):\n    speed = property(lambda self: 10)\n"
+            "sys.modules[__name__] = Backend(__name__)"
+        )
+        source = (
+            "import special, threading\n"
+            "lock, data_b = threading.Lock(), 5\n"
+            "def locked(): return lock\n"
+            "def b(): return 100\n"
+            "def train(name): return special.backend.speed + globals()[name]() + globals()[f'data_{name}']"
+        )
+        names = {"__name__": "__main__"}
+        with unittest.mock.patch.object(sys, "path", [*sys.path, str(package.parent)]):
+            exec(source, names)
+            self.assertEqual(115, swath.run(names["train"], {"name": ["b"]}, home=self.home).best["value"])
+
     def test_warnings_come_before_anything_runs(self):
         generator = random.Random(0)
         for arguments, text in (

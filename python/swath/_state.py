@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import dis
 import functools
+import importlib
 import itertools
 import os
 import random
@@ -70,6 +72,37 @@ def _names(code: CodeType) -> Iterator[str]:
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
             yield from _names(constant)
+
+
+def looked_up(function: FunctionType) -> list[tuple[str, Any]]:
+    """Return what a function may find through `globals()` or `eval`: functions, classes, and variables that it spells.
+
+    Other variables, such as the previous sweep, would make every call look like a changed function.
+    """
+    if not _looks_up(function.__code__):
+        return []
+    words = tuple(_strings(function.__code__))
+    return [
+        (name, value)
+        for name, value in sorted(function.__globals__.items())
+        if not name.startswith("_")
+        and (isinstance(value, (FunctionType, type, ModuleType)) or name.startswith(words) or name.endswith(words))
+    ]
+
+
+def _looks_up(code: CodeType) -> bool:
+    names = {"globals", "eval"}.intersection(code.co_names)  # but not model.eval()
+    if names and any(i.opname == "LOAD_GLOBAL" and i.argval in names for i in dis.get_instructions(code)):
+        return True
+    return any(_looks_up(inner) for inner in code.co_consts if isinstance(inner, CodeType))
+
+
+def _strings(constant: Any) -> Iterator[str]:
+    if isinstance(constant, str) and constant:
+        yield constant
+    elif isinstance(constant, (CodeType, tuple, frozenset)):
+        for part in constant.co_consts if isinstance(constant, CodeType) else constant:
+            yield from _strings(part)
 
 
 def unpicklable(function: Any, dumps: Callable[[Any], Any]) -> tuple[str, Any] | None:
@@ -144,6 +177,16 @@ def register_all(function: Any, registry: dict[type, Any]) -> None:
     """Restore the implementations of a `functools.singledispatch` function."""
     for kind, implementation in registry.items():
         function.register(kind, implementation)
+
+
+def load_matrix(saved: memoryview) -> Any:
+    """Restore an xgboost.DMatrix."""
+    import tempfile  # most trials do not need it
+
+    with tempfile.TemporaryDirectory() as directory:
+        file = Path(directory, "matrix")
+        file.write_bytes(saved)
+        return importlib.import_module("xgboost").DMatrix(str(file))
 
 
 def _is_users(module: str | None) -> bool:
