@@ -111,7 +111,7 @@ func TestBrokenConnectionsLoseAndRepeatNoPoint(t *testing.T) {
 			return pass
 		}
 		switch n++; {
-		case n > 400:
+		case connections > 30: // a busy machine needs many more connections to send its backlog
 			return pass
 		case n%7 == 3:
 			return lose
