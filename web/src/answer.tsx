@@ -45,7 +45,7 @@ export function Summary({ model, sweep, found, winners }: Props) {
     return <section><h2>Best configurations</h2>{found.parts.slice(0, deciding).map((part) => line(part))}{found.own_notes?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
   }
   if (found?.tradeoffs) {
-    return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><div class="scroll"><Tradeoffs model={model} found={found} /></div></section>
+    return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><Tradeoffs model={model} found={found} /></section>
   }
   if (found && settings.length > 0) return <Best model={model} sweep={sweep} found={found} settings={settings} winner={winners.find((w) => w.best_trial === settings[0]!.best_trial)} />
   return <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} winner={winners[0]} />}</section>
@@ -166,13 +166,27 @@ function Baseline({ model, found, rivals }: { model: Model; found: Answer; rival
   return <p><b>{within(gain * factor, (gain_ci ?? NaN) * factor)}</b> better than the {link} ({number(mean * factor)}){chance && ', which is not statistically significant'}.</p>
 }
 
-// Intervals shows settings with their means on one axis.
+type Values = Map<string, unknown> // the parameters of a configuration
+
+const varying = (names: string[], of: Values[]) => names.filter((n) => new Set(of.map((k) => value(k.get(n)))).size > 1)
+const cellsOf = (name: string, of: Values[]) => apart(of.map((k) => (typeof k.get(name) === 'number' ? number(k.get(name) as number, 3) : value(k.get(name)))))
+
+// identifying returns the first few of the parameters, and as many more as are needed to tell the configurations apart.
+function identifying(names: string[], of: Values[], few: number): string[] {
+  const different = (some: string[]) => {
+    const cells = some.map((n) => cellsOf(n, of))
+    return new Set(of.map((_, i) => JSON.stringify(cells.map((c) => c[i])))).size
+  }
+  return names.reduce<string[]>((chosen, n) => (chosen.length < few || different([...chosen, n]) > different(chosen) ? [...chosen, n] : chosen), [])
+}
+
+// Intervals shows configurations with their means on one axis.
 function Intervals({ model, settings, names, important }: { model: Model; settings: Setting[]; names: string[]; important: string[] }) {
   const known = settings.map((s) => new Map(flat(s.params)))
   const order = [...important, ...names]
-  const shown = names.filter((n) => new Set(known.map((k) => value(k.get(n)))).size > 1).sort((a, b) => order.indexOf(a) - order.indexOf(b)).slice(0, innerWidth < 600 ? 2 : 3)
+  const shown = identifying(varying(names, known).sort((a, b) => order.indexOf(a) - order.indexOf(b)), known, innerWidth < 600 ? 2 : 3)
   const short = shortNames(names)
-  const cells = shown.map((n) => apart(known.map((k) => (typeof k.get(n) === 'number' ? number(k.get(n) as number, 3) : value(k.get(n))))))
+  const cells = shown.map((n) => cellsOf(n, known))
   const ends = settings.flatMap((s) => [s.mean! - (s.ci ?? 0), s.mean! + (s.ci ?? 0)])
   const [low, high] = [Math.min(...ends), Math.max(...ends)]
   const x = linear(low - (high - low) * 0.04, high + (high - low) * 0.04)
@@ -234,25 +248,28 @@ function Strip({ effect, ordered }: { effect: Effect; ordered: boolean }) {
   )
 }
 
-// Tradeoffs lists settings of which none is better than another in all goals.
+// Tradeoffs lists the whole Pareto front. A long table scrolls.
 function Tradeoffs({ model, found }: { model: Model; found: Answer }): ComponentChildren {
-  const all = found.tradeoffs!
-  const some = all.length <= 7 ? all : Array.from({ length: 7 }, (_, i) => all[Math.round((i * (all.length - 1)) / 6)]!)
-  const goals = Object.keys(some[0]!.goals ?? {}).map((name) => ({ name, text: telling(some.map((s) => s.goals![name]!)) }))
-  const names = found.names.filter((n) => new Set(some.map((s) => value(new Map(flat(s.params)).get(n)))).size > 1).slice(0, 3)
+  const front = found.tradeoffs!
+  const known = front.map((s) => new Map(flat(s.params)))
+  const goals = Object.keys(front[0]!.goals ?? {}).map((name) => ({ name, text: telling(front.map((s) => s.goals![name]!)) }))
+  const names = front.length > 1 ? varying(found.names, known) : found.names
+  const cells = names.map((n) => cellsOf(n, known))
   const short = shortNames(found.names)
   return (
-    <table class="intervals">
-      <thead><tr>{goals.map((g) => <th key={g.name}>{called(g.name)}</th>)}{names.map((n) => <th key={n} title={n}>{short.get(n)}</th>)}<th /></tr></thead>
-      <tbody>
-        {some.map((s, i) => (
-          <tr key={i} title={s.name}>
-            {goals.map((g) => <td key={g.name} class="number">{g.text(s.goals![g.name]!)}</td>)}
-            {names.map((n) => <td key={n}>{value(new Map(flat(s.params)).get(n))}</td>)}
-            <td><Link to={trialPath(model.sweep, s.best_trial!)}>trial {s.best_trial}</Link></td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <div class="scroll front" role="region" aria-label={title(found, 'Pareto front')} tabIndex={0}>
+      <table class="intervals">
+        <thead><tr><th>trial</th>{goals.map((g) => <th key={g.name}>{called(g.name)}</th>)}{names.map((n) => <th key={n} title={n}>{short.get(n)}</th>)}</tr></thead>
+        <tbody>
+          {front.map((s, i) => (
+            <tr key={i} title={s.name}>
+              <td><Link to={trialPath(model.sweep, s.best_trial!)}>trial {s.best_trial}</Link></td>
+              {goals.map((g) => <td key={g.name} class="number">{g.text(s.goals![g.name]!)}</td>)}
+              {names.map((n, k) => <td key={n}>{cells[k]![i]}</td>)}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   )
 }

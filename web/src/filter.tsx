@@ -157,16 +157,18 @@ function Colors({ model }: { model: Model }) {
   const by = model.byName.get(name)
   const ramp = steps(5)
   const texts = (by && textsOf(by)) ?? []
+  const { multiObjective } = model
+  const best: [string, string][] = multiObjective ? [[byBest, 'Pareto front']] : model.judged ? [[byBest, 'best five']] : []
   const [low, high] = by || model.judged ? ends(model, by) : ['', '']
   return (
     <span class="colors">
-      <Select label="color" value={by || name === byRank || name === byBest ? name : byObjective} options={[...(model.judged ? [[byBest, 'best five'] as [string, string]] : []), [byObjective, model.judged ? nameOf(model.best) : 'none'], ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []), ...model.parameters.map((p): [string, string] => [p.name, nameOf(p)])]} choose={setName} />
-      {!by && !model.judged ? null : name === byBest ? (
+      <Select label="color" value={by || name === byRank || name === byBest ? name : byObjective} options={[...best, [byObjective, model.judged ? nameOf(model.best) : 'none'], ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []), ...[...(multiObjective ? model.objectives.filter((c) => !model.judged || c !== model.best) : []), ...model.parameters].map((p): [string, string] => [p.name, nameOf(p)])]} choose={setName} />
+      {name === byBest && best.length > 0 ? (
         <>
-          <span class="legend">{colors.series.slice(0, highlighted).map((color) => <i key={color} class="swatch" style={{ background: color }} />)}</span>
+          <span class="legend">{colors.series.slice(0, multiObjective ? 1 : highlighted).map((color) => <i key={color} class="swatch" style={{ background: color }} />)}</span>
           <span class="legend"><i class="swatch" style={{ background: colors.muted }} />others</span>
         </>
-      ) : huesOf(model) > 0 ? (
+      ) : !by && !model.judged ? null : huesOf(model) > 0 ? (
         texts.map((t, i) => <span key={t}><i class="swatch" style={{ background: css(hueAt(i)) }} />{cut(t, 14)}</span>)
       ) : (
         <>{low}<i class="ramp" style={{ background: `linear-gradient(90deg, ${ramp.join()})` }} />{high}</>
@@ -207,7 +209,7 @@ function Marks({ model }: { model: Model }) {
 
 // defaultColor is the color of the trials until the user chooses one. Among thousands of trials, five would be lost, so they get a scale.
 const byObjective = '-' // no column has this name
-const defaultColor = (model: Model): string => (isJoint(model.sweep) ? 'sweep' : model.judged && model.rows <= 1000 ? byBest : byObjective)
+const defaultColor = (model: Model): string => (isJoint(model.sweep) ? 'sweep' : model.multiObjective || (model.judged && model.rows <= 1000) ? byBest : byObjective)
 
 // brushText has the brushes for the address, as name:low:high, separated by semicolons.
 const brushText = (model: Model): string => [...model.brushes].map(([n, r]) => [encodeURIComponent(n), r.low, r.high].join(':')).join(';')

@@ -8,6 +8,10 @@ export const highlighted = 5
 // the summary ranks come first, so that the colors agree with it. If it ranks too few, the best remaining trials follow.
 export function placesOf(model: Model, ranked: number[]): Int8Array {
   const places = new Int8Array(model.rows).fill(-1)
+  if (model.multiObjective) { // no configuration on the front is better than another, so all have one color
+    for (const s of model.fronts.flat()) for (const trial of s.trials) places[model.row(trial)] = 0
+    return places
+  }
   const tuned = model.tuned.map((c) => c.values)
   const results = model.best.values
   let next = 0

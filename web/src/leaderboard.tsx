@@ -2,8 +2,8 @@
 // Running trials and the baseline are always listed.
 
 import { trialName, trialPath } from './api'
-import { nameOf } from './column'
-import { whole } from './format'
+import { type Column, byImportance, nameOf } from './column'
+import { number, plural, whole } from './format'
 import { Link } from './link'
 import { Kind, type Model } from './model'
 import { painterOf } from './paint'
@@ -12,11 +12,13 @@ import { useChanges, useTheme } from './parts'
 const listed = () => (innerWidth < 600 ? 8 : 13)
 const mostRunning = 5
 
-export function Leaderboard({ model }: { model: Model }) {
+export function Leaderboard({ model, important }: { model: Model; important: string[] }) {
   useChanges(model, ['data', 'filter', 'hover', 'select'])
   useTheme()
   const ranked = model.ranked()
-  const { kinds, best, budget, tuned, baselineResult } = model
+  const { kinds, best, budget, tuned, baselineResult, multiObjective } = model
+  const results = multiObjective ? model.objectives : model.judged ? [best] : []
+  const parameters = byImportance(tuned, important)
   const pinned = model.counts[Kind.running] ? [...ranked.filter((r) => kinds[r] === Kind.running).subarray(0, mostRunning)] : []
   const baseline = model.baseline.size > 0 ? ranked.find((r) => model.isBaseline(r)) : undefined
   const rows = new Set(baseline === undefined ? pinned : [baseline, ...pinned])
@@ -26,6 +28,7 @@ export function Leaderboard({ model }: { model: Model }) {
   const leaders = model.leaders(listed())
   for (const list of [leaders, ranked]) for (let i = 0; i < list.length && rows.size < listed(); i++) if (!repeats(list[i]!)) rows.add(list[i]!)
   const rankOf = (row: number) => (leaders.includes(row) ? leaders.indexOf(row) : leaders.length + ranked.indexOf(row))
+  const unlisted = model.fronts.flat().filter((s) => model.mask[model.row(s.best_trial!)] && !rows.has(model.row(s.best_trial!))).length
   const color = painterOf(model)
   const status = (row: number) => {
     if (kinds[row] === Kind.stopped) return 'stopped'
@@ -34,12 +37,13 @@ export function Leaderboard({ model }: { model: Model }) {
     if (model.isBaseline(row)) return 'baseline'
     if (model.breaks(row)) return 'infeasible'
     if (budget) return `${nameOf(budget)} ${model.text(budget, row)}`
-    return tuned.length <= 2 ? tuned.map((c) => model.text(c, row)).join(', ') : ''
+    const text = (c: Column) => (c.texts || c.choices ? model.text(c, row) : number(c.values[row]!, 3))
+    return parameters.filter((c) => text(c) !== '–').map((c) => <span key={c.name}>{nameOf(c)}={text(c)}</span>)
   }
   const gain = (row: number) => (model.isBaseline(row) || model.levelled ? NaN : best.values[row]! - baselineResult)
   return (
     <section class="figure leaderboard" aria-label="Leaderboard">
-      <header><h2>Leaderboard</h2>{model.judged && <small class="quiet">{nameOf(best)}{Number.isFinite(baselineResult) && ', vs. baseline'}</small>}</header>
+      <header><h2>Leaderboard</h2>{results.length > 0 && <small class="quiet">{results.map(nameOf).join(', ')}{Number.isFinite(baselineResult) && ', vs. baseline'}</small>}</header>
       <ol onPointerLeave={() => model.setHover(-1)}>
         {[...rows].map((row) => ({ row, rank: rankOf(row) })).sort((a, b) => a.rank - b.rank).map(({ row }) => (
           <li
@@ -51,11 +55,12 @@ export function Leaderboard({ model }: { model: Model }) {
             <i class={model.isBaseline(row) ? 'line dashed' : 'line'} style={{ color: color(row) }} />
             <Link to={trialPath(model.sweep, model.index(row))}>{trialName(model.sweep, model.index(row))}</Link>
             <small>{status(row)}</small>
-            {model.judged && <span class="number">{model.text(best, row)}</span>}
+            {results.map((c) => <span key={c.name} class="number">{model.text(c, row)}</span>)}
             {Number.isFinite(baselineResult) && <small class="number gain">{Number.isFinite(gain(row)) && (gain(row) > 0 ? '+' : '') + model.format(best, gain(row))}</small>}
           </li>
         ))}
       </ol>
+      {unlisted > 0 && <p class="quiet">{plural(unlisted, 'more configuration')} on the Pareto front</p>}
       {ranked.length > rows.size && <button class="quiet" onClick={() => document.getElementById('trials')?.scrollIntoView({ block: 'center' })}>Show all {whole(ranked.length)}</button>}
     </section>
   )

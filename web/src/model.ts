@@ -30,7 +30,7 @@ export const Kind = { finished: 0, stopped: 1, running: 2, diverged: 3, failed: 
 // byRank is the color of trials by their rank, instead of a column.
 export const byRank = '-rank' // no column has this name
 
-// byBest colors only the best configurations.
+// byBest colors only the best configurations, or those on the Pareto front.
 export const byBest = '-best'
 
 // Ramp is the color scale of the trials: the values that have its palest and its strongest color.
@@ -61,7 +61,7 @@ export class Model {
   baselineResult = NaN // their mean; NaN if there is none, or one for each dataset
   fronts: Setting[][] = [] // the Pareto front of each part of the summary
   private winners: number[] = [] // the best trial of each configuration that the summary ranks, the best first
-  private configurations: Setting[] = [] // the feasible ones that the summary ranks, the best first
+  private configurations: Setting[] = [] // the feasible ones that the summary ranks: the Pareto front, and then the best first
   private podium: { version: number; places: Int8Array } | null = null
   whole = false // whether the views leave out trials that were stopped early
   private level: Column | null = null // has the objective at a step that all trials reached, while the views compare them there
@@ -142,7 +142,8 @@ export class Model {
     // The parts take turns, so that the winner of each comes before any runner-up.
     const inTurns = (of: (part: Answer) => Setting[]) =>
       parts.flatMap((part) => of(part).filter((s) => s.mean !== null && !s.over).map((s, place) => ({ s, place }))).sort((a, b) => a.place - b.place).map(({ s }) => s)
-    this.configurations = inTurns((part) => part.settings)
+    const dominated = (part: Answer) => part.settings.filter((s) => !part.tradeoffs?.some((t) => t.best_trial === s.best_trial))
+    this.configurations = [...inTurns((part) => part.tradeoffs ?? []), ...inTurns(dominated)]
     this.winners = inTurns((part) => part.tradeoffs ?? part.settings).map((s) => s.best_trial!)
     this.fronts = parts.flatMap((part) => (part.tradeoffs ? [part.tradeoffs] : []))
     this.baseline = new Set((found?.parts ?? [found]).flatMap((part) => part?.baseline?.trials ?? []))
@@ -177,6 +178,17 @@ export class Model {
   // best is the column that ranks the trials in the views.
   get best(): Column {
     return this.level ?? this.result
+  }
+
+  // objectives has the results that decide which trials are good: one column for each goal.
+  get objectives(): Column[] {
+    const goals = this.columns.filter((c) => c.goal && c !== this.level)
+    return goals.length > 1 && !this.levelled ? goals : [this.best]
+  }
+
+  // multiObjective reports whether the best trials are those on a Pareto front. Several sweeps have no common front.
+  get multiObjective(): boolean {
+    return this.objectives.length > 1 && !isJoint(this.sweep)
   }
 
   // levelled reports whether the views compare all trials at the same step.

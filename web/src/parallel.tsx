@@ -1,4 +1,4 @@
-// Parallel coordinates: an axis for each parameter and for the objective, and a line for each trial. Dragging along an axis
+// Parallel coordinates: an axis for each parameter and each objective, and a line for each trial. Dragging along an axis
 // filters the trials whose lines cross the axis there.
 
 import { useMemo, useRef } from 'preact/hooks'
@@ -32,10 +32,11 @@ export function Parallel({ model, important }: { model: Model; important: string
   const shown = useRef<{ axes: Axis[]; height: number }>({ axes: [], height: 1 })
 
   const axesOf = (width: number, height: number): Axis[] => {
-    const all = model.axes
-    const columns = all.length < most() ? all : byImportance(all, important).slice(0, most() - 1)
-    const letters = Math.max(4, Math.floor(width / (columns.length + 1) / 2 / letter)) // of a value's name: at most half of the width is for names
-    const list = [...columns, model.best].map((column) => {
+    const { axes: all, objectives } = model
+    const fitting = Math.max(1, most() - objectives.length)
+    const columns = [...(all.length <= fitting ? all : byImportance(all, important).slice(0, fitting)), ...objectives]
+    const letters = Math.max(4, Math.floor(width / columns.length / 2 / letter)) // of a value's name: at most half of the width is for names
+    const list = columns.map((column) => {
       const place = placed(model, column)
       const ticks = place.scale.ticks(Math.floor(height / 28)).map((t) => ({ ...t, text: column.texts ? cut(t.text, letters) : t.text }))
       return { ...place, column, ticks, wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12 }
@@ -81,7 +82,7 @@ export function Parallel({ model, important }: { model: Model; important: string
         pen.textBaseline = 'top'
         pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
         pen.fillStyle = colors.ink
-        pen.font = font(12, last)
+        pen.font = font(12, a.column.of !== 'parameter')
         const room = (axes[1]!.x - axes[0]!.x) / letter
         pen.fillText(cutName(width < 600 && last ? a.column.label : nameOf(a.column), Math.floor(i === 0 || last ? room * 0.7 : room - 2)), i === 0 ? a.x : last ? a.end : middle, 8)
         pen.font = font()

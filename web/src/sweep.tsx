@@ -239,7 +239,7 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
       <div class="answer overview">
         {summary}
         {(running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}
-        {several && <Leaderboard model={model} />}
+        {several && <Leaderboard model={model} important={important} />}
       </div>
       {children}
       <div class={several ? 'views' : 'views alone'}>

@@ -480,6 +480,38 @@ parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
   }
 })
 
+test('the table, the colors and the leaderboard of a sweep with two objectives show its whole Pareto front', async () => {
+  const work = folder()
+  const home = join(work, 'home')
+  // The nine configurations without waste are on the front. Ordered by accuracy alone, the two kinds would alternate.
+  writeFileSync(join(work, 'train.sh'), 'echo accuracy=$(($1 * 10 - $2)) latency=$(($1 + $2))\n')
+  writeFileSync(join(work, 'front.yaml'), `name: front
+method: grid
+metrics: [{name: accuracy, goal: maximize}, {name: latency, goal: minimize}]
+program: train.sh
+command: [sh, "\${program}", "\${size}", "\${waste}"]
+parameters: {size: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9]}, waste: {values: [0, 1]}}
+`)
+  run(['run', join(work, 'front.yaml'), '--home', home], {}, work)
+  const other = await serve(home, 0)
+  const tab = await page.context().newPage()
+  try {
+    await tab.goto(`${other.address}/sweep/front`)
+    const front = tab.getByRole('region', { name: 'Pareto front' }).locator('tbody tr')
+    await front.first().waitFor()
+    assert.equal(await front.count(), 9)
+    const listed = tab.getByRole('region', { name: 'Leaderboard' }).getByRole('listitem')
+    await listed.nth(8).filter({ hasText: 'waste=0' }).waitFor()
+    await listed.nth(1).filter({ hasText: 'waste=0' }).waitFor()
+    assert.deepEqual(await listed.first().locator('.number').allInnerTexts(), ['90', '9'])
+    const colors = await listed.locator('i').evaluateAll((all) => all.map((e) => e.style.color))
+    assert.deepEqual(colors.map((c) => c === colors[0]), colors.map((_, i) => i < 9))
+  } finally {
+    await tab.close()
+    await other.stop()
+  }
+})
+
 test('a page whose coordinator has gone says so, and comes back by itself with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
   await until('the trials', async () => (await count()) === '24 trials')
