@@ -22,6 +22,8 @@ const (
 	FeatureLinks Feature = "checkpoint-links"
 	// FeatureFileReports sends a [FileReport] when the coordinator requests one.
 	FeatureFileReports Feature = "file-reports"
+	// FeatureRetryDelay is the sweep-file key of that name.
+	FeatureRetryDelay Feature = "retry_delay"
 	// FeatureIfResume replaces the macro of that name.
 	FeatureIfResume Feature = "${if_resume:WORD}"
 )
@@ -57,7 +59,7 @@ var history = []struct {
 
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
-	return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports, FeatureIfResume)
+	return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports, FeatureRetryDelay, FeatureIfResume)
 }
 
 // Releases returns the releases that do not list their features, newest first.

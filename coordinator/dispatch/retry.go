@@ -144,3 +144,11 @@ func (c Config) backoff(n int) time.Duration {
 	}
 	return min(d, c.BackoffMax)
 }
+
+// withDelay returns the configuration for a sweep that sets its own delay before the first retry.
+func (c Config) withDelay(first time.Duration) Config {
+	if first > 0 {
+		c.Backoff, c.BackoffMax = first, max(first, c.BackoffMax)
+	}
+	return c
+}

@@ -410,7 +410,8 @@ func (s *story) submission(id sweeps.SweepID, args map[string]string) Event {
 		Sweep: &sweeps.Sweep{ID: id, Name: name, Reuse: args["reuse"] != ""},
 		Plan:  storyPlan{n: s.number(args["trials"]), excluded: s.numbers(args["excluded"]), broken: s.numbers(args["broken"]), chain: s.number(args["chain"])},
 		Policy: Policy{Searches: args["search"] != "", Chained: args["chain"] != "", Retention: sweeps.Retention{Last: int(s.number(args["keep"]))}, After: strings.Fields(args["after"]), RetryOn: retryOn, RunCap: s.number(args["cap"]), MaxConcurrent: int(s.number(args["most"])), Retries: int(s.number(args["retries"])), Needs: sweeps.Resources{CPUs: float64(s.number(args["cpus"])), Machines: int(s.number(args["machines"]))},
-			Priority: int(s.number(args["priority"])), TimeLimit: time.Duration(s.number(args["limit"])) * time.Second, TrainTime: time.Duration(s.number(args["train"])) * time.Second},
+			RetryDelay: time.Duration(s.number(args["delay"])) * time.Second,
+			Priority:   int(s.number(args["priority"])), TimeLimit: time.Duration(s.number(args["limit"])) * time.Second, TrainTime: time.Duration(s.number(args["train"])) * time.Second},
 	}
 	if _, known := s.subs[id]; !known {
 		s.subs[id] = sub

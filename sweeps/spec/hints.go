@@ -50,6 +50,7 @@ var (
 		"memory":          "resources",
 		"depends_on":      "after",
 		"dependency":      "after",
+		"backoff":         "retry_delay",
 		"walltime":        "time_limit",
 		"time_total_s":    "train_time",
 		"checkpoint":      "checkpoints",

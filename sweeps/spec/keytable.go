@@ -70,6 +70,7 @@ var fileKeys = []fileKey{
 	{"grace", editable, false, "grace", "grace"},
 	{"retries", editable, false, anyVersion, anyVersion},
 	{"retry_on", editable, false, "retry_on", anyVersion},
+	{"retry_delay", editable, false, sweeps.FeatureRetryDelay, anyVersion},
 	{"priority", editable, false, anyVersion, anyVersion},
 	{"time_limit", editable, false, anyVersion, anyVersion},
 	{"checkpoints", editable, false, anyVersion, anyVersion},
