@@ -90,8 +90,8 @@ func TestSettingsWithTheirOwnDeviation(t *testing.T) {
 		}
 	}
 	c := concluded(t, "method: grid\n", rows)
-	// The noisy configuration has about its own interval of 0.927, and does not widen those of the others, about 0.002.
-	for i, want := range [][2]float64{{0.002, 0.003}, {0.8, 0.93}, {0.0017, 0.003}} {
+	// The noisy configuration keeps its standard deviation of 0.75. Five quiet seeds may have missed such a run, so the others get part of it.
+	for i, want := range [][2]float64{{0.2, 0.45}, {0.8, 0.93}, {0.2, 0.45}} {
 		if ci := float64(c.Settings[i].CI); ci < want[0] || ci > want[1] {
 			t.Errorf("the interval of %s is ± %v, want %v", c.Settings[i].Name, ci, want)
 		}

@@ -100,7 +100,7 @@ func (n *noise) sum(terms []term) Estimate {
 		e.variance, welch = e.variance+share*variance, welch+share*variance*share*variance/freedom
 		weights, leverage = weights+t.weight, leverage+share
 	}
-	if n.moderated() {
+	if n.moderated {
 		e.freedom = min(n.freedom, e.variance*e.variance/welch)
 	}
 	if b := n.blocks; b != nil {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"gonum.org/v1/gonum/mat"
-	"gonum.org/v1/gonum/mathext"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"swath/results"
@@ -15,15 +14,14 @@ import (
 // noise models how the trials of a configuration vary: a value is the configuration's mean, plus the shift of its seed, plus an error.
 type noise struct {
 	pooled, freedom float64 // the variance of the errors over all configurations, and its degrees of freedom
-	// If the variances differ, each is a mix of the configuration's own and a prior, which counts for weight degrees of freedom
-	// (moderated variances, Smyth 2004). weight is 0 if the variances are pooled.
-	prior, weight float64
+	// moderated is true if the variances differ. Then each is a mix of the configuration's own and its prior, as in Smyth (2004).
+	moderated bool
 	// floor is the variance that rounding alone causes. Rounded values are often equal by chance, which does not make them certain.
 	floor  float64
 	blocks *blocks // nil unless the seeds shift all configurations alike
 }
 
-// fitNoise fits the model to configurations that have a result, and attaches it to them. seeds is the number of distinct seeds.
+// fitNoise fits the model to configurations that have a result, the best first, and attaches it to them. seeds is the number of distinct seeds.
 func fitNoise(list []*Setting, seeds int) *noise {
 	n := &noise{floor: roundingVariance(list)}
 	squares := 0.0
@@ -45,17 +43,19 @@ func (n *noise) identical() bool {
 	return n != nil && n.freedom > 0 && n.pooled == 0 && n.blocks == nil
 }
 
-func (n *noise) moderated() bool { return n.weight > 0 }
+// priorWeight is the number of degrees of freedom for which the prior of a moderated variance counts.
+const priorWeight = 2
 
 // of returns the variance of one trial of a configuration, and its degrees of freedom.
 func (n *noise) of(s *Setting) (variance, freedom float64) {
 	switch {
-	case !n.moderated():
+	case !n.moderated:
 		return max(n.pooled, n.floor), n.freedom
 	case s.freedom == 0: // a single trial may be of the noisy kind
-		return max(n.pooled, n.floor), max(n.weight, 2)
+		return max(n.pooled, n.floor), priorWeight
 	}
-	return max((n.weight*n.prior+s.squares)/(n.weight+s.freedom), n.floor), n.weight + s.freedom
+	// Seeds that agree may have missed a bad run, but seeds that disagree prove the noise. So the prior can only raise a variance.
+	return max((priorWeight*s.prior+s.squares)/(priorWeight+s.freedom), s.squares/s.freedom, n.floor), priorWeight + s.freedom
 }
 
 // roundingVariance returns the variance of the rounding error of numbers with as many decimals as the values have.
@@ -72,16 +72,18 @@ func roundingVariance(list []*Setting) float64 {
 	return step * step / 12
 }
 
-// moderate gives each configuration its own variance if Bartlett's test rejects equal variances. The prior and its weight follow from the
-// mean and the spread of the log variances.
+// moderate gives each configuration its own variance if Bartlett's test rejects equal variances.
+//
+// The prior is a pooled variance. A mean of log variances would be far too small, because in real sweeps, all seeds of some configurations
+// fail alike or reach the maximum. The worst quarter of the configurations is left out of the prior of the others, so that an unstable
+// configuration far behind does not hide the differences among the best.
 func (n *noise) moderate(list []*Setting) {
-	trigamma := func(x float64) float64 { return mathext.Zeta(2, x) }
-	logVariance := func(s *Setting) float64 { return math.Log(max(s.squares/s.freedom, n.floor)) }
 	var repeated []*Setting
 	var weighted, inverse float64
 	for _, s := range list {
 		if s.freedom > 0 {
-			repeated, weighted, inverse = append(repeated, s), weighted+s.freedom*logVariance(s), inverse+1/s.freedom
+			repeated, inverse = append(repeated, s), inverse+1/s.freedom
+			weighted += s.freedom * math.Log(max(s.squares/s.freedom, n.floor))
 		}
 	}
 	k := float64(len(repeated) - 1)
@@ -89,22 +91,17 @@ func (n *noise) moderate(list []*Setting) {
 	if k < 1 || !(bartlett > 0) || (distuv.ChiSquared{K: k}).Survival(bartlett) > chance {
 		return
 	}
-	logs, expected := make([]float64, len(repeated)), 0.0
-	for i, s := range repeated {
-		logs[i] = logVariance(s) - mathext.Digamma(s.freedom/2) + math.Log(s.freedom/2)
-		expected += trigamma(s.freedom/2) / (k + 1)
+	n.moderated = true
+	better := repeated[:len(repeated)-(len(repeated)+1)/4]
+	var squares, freedom float64
+	for _, s := range better {
+		squares, freedom = squares+s.squares, freedom+s.freedom
 	}
-	mean, sd, _ := results.Interval(logs)
-	// The upper bound keeps a single unstable configuration among many from being treated like the others.
-	low, high := 0.1, 8.0
-	for range 12 {
-		if n.weight = math.Sqrt(low * high); trigamma(n.weight/2) > sd*sd-expected {
-			low = n.weight
-		} else {
-			high = n.weight
+	for i, s := range repeated {
+		if s.prior = n.pooled; i < len(better) {
+			s.prior = squares / freedom
 		}
 	}
-	n.prior = math.Exp(mean + mathext.Digamma(n.weight/2) - math.Log(n.weight/2))
 }
 
 // blocks describes seeds that shift all configurations alike, as when the seed also selects the data split. The shifts cancel in differences.

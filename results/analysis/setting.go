@@ -49,6 +49,7 @@ type Setting struct {
 
 	noise            *noise
 	squares, freedom float64 // of the errors
+	prior            float64 // of the variance, if it is moderated
 }
 
 // Values returns the numbers behind the mean: those of the trials, or the means of the configurations in a group.

@@ -299,10 +299,12 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 	if len(ranked) == 0 {
 		return nil
 	}
-	fitNoise(standings(ranked), len(seeds))
-	slices.SortStableFunc(ranked, func(a, b *entrant) int {
+	byMean := func(a, b *entrant) int {
 		return cmp.Compare(objective.Goal.Cost(float64(a.setting.Mean)), objective.Goal.Cost(float64(b.setting.Mean)))
-	})
+	}
+	slices.SortStableFunc(ranked, byMean)
+	fitNoise(standings(ranked), len(seeds)) // may adjust the means
+	slices.SortStableFunc(ranked, byMean)
 	compare(standings(ranked), objective.Goal, len(ranked)-1, 0)
 	return ranked
 }
