@@ -9,18 +9,18 @@ import (
 type Proposal struct {
 	Point Point  // nil if every point was tried or is excluded
 	Why   string // for display: what chose the configuration
-	// Expected is the result that the model expects; nil without a model.
-	Expected *Forecast
+	// Expected has the result that the model expects for each goal; nil without a model.
+	Expected []Forecast
 }
 
 // Forecast is a result that a model expects. Two of three results lie between Low and High, if the model is right.
 type Forecast struct{ Result, Low, High float64 }
 
 // forecast returns the result that the model expects at a point.
-func (g *process) forecast(p Point) *Forecast {
+func (g *process) forecast(p Point) Forecast {
 	mean, deviation := g.predict(g.space.features(p))
 	deviation = math.Sqrt(deviation*deviation + g.noise)
-	return &Forecast{g.result(mean), g.result(mean - deviation), g.result(mean + deviation)}
+	return Forecast{g.result(mean), g.result(mean - deviation), g.result(mean + deviation)}
 }
 
 // When Bayes changes its method, counted in trials.
@@ -47,11 +47,15 @@ func begin(s Space, h History, seed uint64, number, of int) Proposal {
 	return Proposal{Point: h.closed(s).open(Halton(s, seed, number), generator(seed, number, 's')), Why: why}
 }
 
-// Bayes proposes the point from which the model expects the largest improvement.
+// Bayes proposes the point from which the model expects the largest improvement: of the best value, or of the Pareto front if the
+// results have several costs.
 func Bayes(s Space, h History, seed uint64) Proposal {
 	number := h.trials()
 	if h.begins() {
 		return Start(s, h, seed, number)
+	}
+	if len(h.Finished[0].Costs) > 1 {
+		return bayesFront(s, h, seed)
 	}
 	if h.flat() {
 		proposal := Start(s, h, seed, number)
@@ -72,7 +76,7 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 		proposal = TPE(s, h, seed)
 	}
 	if proposal.Point != nil {
-		proposal.Expected = g.forecast(proposal.Point)
+		proposal.Expected = []Forecast{g.forecast(proposal.Point)}
 	}
 	return proposal
 }

@@ -23,5 +23,8 @@
 // plateaus. Running trials count as points whose result is the model's own prediction, so parallel workers get
 // different points. A diverged training counts as the worst result so far, so the search keeps away from it.
 //
+// With several goals, [Bayes] fits a process to each, and maximizes the expected gain in hypervolume. [NSGA2] proposes faster, but
+// needs more trials.
+//
 // [CMAES] learns how numbers depend on each other, but needs more trials.
 package search

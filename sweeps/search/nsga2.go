@@ -36,18 +36,7 @@ func NSGA2(s Space, h History, seed uint64) Proposal {
 // survivors returns the best points, front by front. Within a front, points with a larger crowding distance come
 // first. Points that break a limit follow.
 func survivors(results []Result, most int) (points []Point) {
-	costs := make([][]float64, len(results))
-	var broken []Result
-	for i, f := range results {
-		costs[i] = f.Costs
-		if v := f.violation(); v > 0 && !math.IsInf(v, 1) {
-			broken = append(broken, f)
-		}
-		if f.violation() == 0 && !slices.ContainsFunc(f.Costs, func(v float64) bool { return !usable(v) }) {
-			continue
-		}
-		costs[i] = []float64{math.NaN()} // on no front
-	}
+	costs := feasibleCosts(results)
 	for _, front := range sweeps.Fronts(costs, 0) {
 		gaps := gaps(costs, front)
 		slices.SortStableFunc(front, func(a, b int) int { return cmp.Compare(gaps[b], gaps[a]) })
@@ -57,11 +46,29 @@ func survivors(results []Result, most int) (points []Point) {
 			}
 		}
 	}
+	var broken []Result
+	for _, f := range results {
+		if v := f.violation(); v > 0 && !math.IsInf(v, 1) {
+			broken = append(broken, f)
+		}
+	}
 	slices.SortStableFunc(broken, func(a, b Result) int { return cmp.Compare(a.violation(), b.violation()) })
 	for _, f := range broken[:min(len(broken), most-len(points))] {
 		points = append(points, f.Point)
 	}
 	return points
+}
+
+// feasibleCosts returns the costs of each result. A result that failed or breaks a limit gets NaN, which is on no front.
+func feasibleCosts(results []Result) [][]float64 {
+	costs := make([][]float64, len(results))
+	for i, f := range results {
+		costs[i] = f.Costs
+		if f.violation() > 0 || slices.ContainsFunc(f.Costs, func(v float64) bool { return !usable(v) }) {
+			costs[i] = []float64{math.NaN()}
+		}
+	}
+	return costs
 }
 
 // gaps returns the crowding distance of each point of a front: the distance between its neighbours, summed over the

@@ -35,19 +35,7 @@ func covered(h History) (area float64) {
 // exploreTrade runs a search for a front with four trials at a time.
 func exploreTrade(t *testing.T, propose func(Space, History, uint64) Proposal, trials int, seed uint64) History {
 	t.Helper()
-	var h History
-	for len(h.Finished) < trials {
-		p := propose(mixed, h, seed).Point
-		check(t, mixed, p)
-		if h.closed(mixed).has(p) {
-			t.Fatalf("%v is proposed twice", p)
-		}
-		if h.Running = append(h.Running, p); len(h.Running) == 4 {
-			h.Finished = append(h.Finished, Result{Point: h.Running[0], Costs: trade(h.Running[0])})
-			h.Running = h.Running[1:]
-		}
-	}
-	return h
+	return frontProblem{space: mixed, result: func(p Point) Result { return Result{Costs: trade(p)} }}.search(t, propose, trials, seed)
 }
 
 // The front after 100 trials lies well beyond that of random points: closer to the best possible one by half.

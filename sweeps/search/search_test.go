@@ -137,7 +137,7 @@ func TestForecasts(t *testing.T) {
 		for range 40 {
 			p := Bayes(s, h, seed)
 			v := 100 + 10*math.Pow(math.Log10(p.Point[0])+3, 2) + math.Pow(p.Point[1]-5, 2) + r.NormFloat64()
-			if f := p.Expected; f != nil {
+			for _, f := range p.Expected {
 				if of++; f.Low > f.Result || f.Result > f.High {
 					t.Fatalf("the model expects %+v", f)
 				}

@@ -86,10 +86,10 @@ func room(nearest, farthest float64) float64 {
 	return nearest * math.Pow(max(wide*nearest/farthest, 1), 6)
 }
 
-// scale returns the mapping to the scale on which a search draws random points, and its inverse. For a range such as 0.0001 to
+// Scale returns the mapping to the scale on which a search draws random points, and its inverse. For a range such as 0.0001 to
 // 0.1 that is the logarithm, because many published sweep files give a learning rate as a plain range. For 0 to 0.99, as of a
 // momentum or a discount, it is the logarithm of the distance from 1. The model of [Bayes] bends this scale; see bend.
-func (d *Dimension) scale() (to, from func(float64) float64) {
+func (d *Dimension) Scale() (to, from func(float64) float64) {
 	same := func(v float64) float64 { return v }
 	if d.Log {
 		return math.Log, math.Exp
@@ -127,7 +127,7 @@ func (d *Dimension) unit(value float64) float64 {
 	if d.Choices > 0 || math.IsNaN(value) {
 		return value
 	}
-	to, _ := d.scale()
+	to, _ := d.Scale()
 	low, high := d.bounds(to)
 	if high == low {
 		return 0.5
@@ -140,7 +140,7 @@ func (d *Dimension) value(unit float64) float64 {
 	if d.Choices > 0 {
 		return min(max(math.Floor(unit), 0), float64(d.Choices-1))
 	}
-	to, from := d.scale()
+	to, from := d.Scale()
 	low, high := d.bounds(to)
 	v := from(low + min(max(unit, 0), 1)*(high-low))
 	return d.near(v)

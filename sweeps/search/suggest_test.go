@@ -27,7 +27,7 @@ func BenchmarkSuggest(b *testing.B) {
 				if i < 8 {
 					h.Running = append(h.Running, p)
 				} else {
-					h.Finished = append(h.Finished, Result{Point: p, Value: loss(p), Costs: []float64{loss(p), p[1]}})
+					h.Finished = append(h.Finished, Result{Point: p, Value: loss(p)})
 				}
 			}
 			for _, name := range []string{"tpe", "bayes", "cmaes"} {
@@ -37,6 +37,28 @@ func BenchmarkSuggest(b *testing.B) {
 					}
 				})
 			}
+		}
+	}
+}
+
+// BenchmarkSuggestFront measures a proposal of Bayes for several goals after 200 trials, eight of which still run.
+func BenchmarkSuggestFront(b *testing.B) {
+	for _, goals := range []int{2, 3, 6} {
+		for _, dimensions := range []int{7, 15} {
+			s, r := cube(dimensions), rand.New(rand.NewPCG(1, 1))
+			var h History
+			for range 192 {
+				p := s.Random(r)
+				h.Finished = append(h.Finished, Result{Point: p, Costs: sphere(p, goals)})
+			}
+			for range 8 {
+				h.Running = append(h.Running, s.Random(r))
+			}
+			b.Run(fmt.Sprintf("goals=%d/dimensions=%d", goals, dimensions), func(b *testing.B) {
+				for i := range b.N {
+					Bayes(s, h, uint64(i))
+				}
+			})
 		}
 	}
 }

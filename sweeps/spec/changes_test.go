@@ -67,6 +67,8 @@ func TestCompare(t *testing.T) {
 		{bayes, "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because method bayes has used it to choose trials" + remedy,
 			"metric, which cannot change, because method bayes has used it to choose trials"},
 		{bayes, "loss", "loss, target: 0.1", 1, "", ""},
+		{strings.Replace(front, "nsga2", "bayes", 1), "program", "metric: {name: loss, goal: minimize}\nprogram", 2, "sweep.yaml:3:1: metric cannot change",
+			"metric, which cannot change, because method bayes has used it to choose trials"},
 		{front, "size, goal: minimize", "size, goal: maximize", 2, "sweep.yaml:2:1: metrics cannot change, because method nsga2 has used it to choose trials", "metrics, which cannot change, because method nsga2 has used it to choose trials"},
 		{grid + "early_terminate: {type: median}\n", "loss", "loss, goal: maximize", 2, "sweep.yaml:2:1: metric cannot change, because early_terminate has used it to compare trials",
 			"metric, which cannot change, because early_terminate has used it to compare trials"},

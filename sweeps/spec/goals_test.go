@@ -1,6 +1,8 @@
 package spec
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,12 +17,18 @@ parameters: {width: {min: 1, max: 100}, depth: {min: 1, max: 10}, act: {values: 
 
 // Several metrics with a goal make a search for their front, and trials that failed are on none.
 func TestSeveralGoals(t *testing.T) {
-	p := mustRead(t, twoGoals)
-	if s := p.spec; s.Method != NSGA2 || len(s.Front()) != 2 || s.Objective.Name != "acc" {
+	t.Run("nsga2", func(t *testing.T) { searchFront(t, twoGoals, NSGA2, 60) })
+	t.Run("bayes", func(t *testing.T) { searchFront(t, twoGoals+"method: bayes", Bayes, 32) })
+}
+
+func searchFront(t *testing.T, file string, method Method, trials int64) {
+	t.Helper()
+	p := mustRead(t, file)
+	if s := p.spec; s.Method != method || len(s.Front()) != 2 || s.Objective.Name != "acc" {
 		t.Fatalf("method %s with the goals %v and the objective %v", s.Method, s.Front(), s.Objective)
 	}
 	var rows []*sweeps.Trial
-	for i := range int64(60) {
+	for i := range trials {
 		planned, err := p.Propose(i, rows, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -37,7 +45,7 @@ func TestSeveralGoals(t *testing.T) {
 		rows = append(rows, row)
 	}
 	shallow := 0 // the front has depth 1
-	for _, row := range rows[40:] {
+	for _, row := range rows[trials-20:] {
 		if asNumber(row.Params["depth"]) <= 2 {
 			shallow++
 		}
@@ -57,7 +65,8 @@ func TestSeveralGoals(t *testing.T) {
 
 func TestGoalsAndMethods(t *testing.T) {
 	for change, want := range map[string]string{
-		"lr] -> lr]\nmethod: bayes":                                      "use method: nsga2",
+		"lr] -> lr]\nmethod: tpe":                                        "use method: bayes",
+		"lr] -> lr]\nmethod: bayes\npatience: 5":                         "patience does not apply",
 		"minimize}, lr] -> minimize}]\nmethod: grid":                     "",
 		", {name: size, goal: minimize} -> ":                             "method is missing",
 		"{name: size, goal: minimize}, lr] -> lr]\nmethod: nsga2":        "needs several objectives",
@@ -71,5 +80,53 @@ func TestGoalsAndMethods(t *testing.T) {
 		case err == nil && s.Method == Bayes && s.Front() != nil:
 			t.Errorf("bayes has one goal, not %v", s.Front())
 		}
+	}
+}
+
+func TestSeveralGoalsWithoutAMethodGetAHint(t *testing.T) {
+	for keys, want := range map[string]string{
+		"":                     "hint: add method: bayes",
+		"metric: {name: loss}": "hint: move metric to metrics, and add method: bayes",
+		"method: nsga2":        "",
+		"method: bayes":        "",
+	} {
+		warnings := mustRead(t, twoGoals+keys).spec.Warnings
+		if len(warnings) != min(len(want), 1) || want != "" && !strings.Contains(warnings[0].Error(), want) {
+			t.Errorf("with %q, the warnings are %v, want %q", keys, warnings, want)
+		}
+	}
+}
+
+// The model learns from the mean over the seeds of a configuration, and predicts each goal in its own direction.
+func TestBayesPredictsEveryGoal(t *testing.T) {
+	p := mustRead(t, twoGoals+"method: bayes\nrepeat: 2")
+	var rows []*sweeps.Trial
+	var why []string
+	for i := range int64(22) {
+		planned, err := p.Propose(i, rows, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		width, luck := asNumber(planned.Params["width"]), float64(i%2*200-100)
+		rows = append(rows, &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: i}, Params: planned.Params, State: sweeps.TrialFinished, Metrics: map[string]sweeps.Summary{
+			"acc":  sweeps.Summary{}.Add(sweeps.Point{Value: 520 + width/2 + luck}),
+			"size": sweeps.Summary{}.Add(sweeps.Point{Value: 720 + width/2 + luck}),
+		}})
+		why = append(why, planned.Why)
+	}
+	want := regexp.MustCompile(`hypervolume.*; the model predicted acc 5\d\d.* of 5\d\d\S* to 5\d\d\S*, and size 7\d\d.* of 7\d\d\S* to 7\d\d\S*$`)
+	if !want.MatchString(why[20]) || !strings.Contains(why[21], "another seed") {
+		t.Errorf("the reasons of the last two trials are %q", why[20:])
+	}
+}
+
+func TestDefineByRunWithSeveralGoals(t *testing.T) {
+	p := mustRead(t, "program: t.py\ndefine_by_run: true\nmethod: bayes\nmetrics: [{name: loss, goal: minimize}, {name: size, goal: minimize}]")
+	trials := runByRun(t, p, 25, 3, nil, branching)
+	if why := trials[24].Why; !strings.Contains(why, "hypervolume") || !strings.Contains(why, ", and size") {
+		t.Errorf("the reason of the last trial is %q", why)
+	}
+	if !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return t.Metrics["loss"].Min < 0.1 }) {
+		t.Error("no trial is near the optimum")
 	}
 }

@@ -113,9 +113,6 @@ func mean(point search.Point, results []search.Result) search.Result {
 // costs returns, for a search with several goals, the best value that a trial reported for each goal; smaller is
 // better. The costs of a failed trial are NaN.
 func (p *Plan) costs(t *sweeps.Trial) (costs []float64) {
-	if p.spec.Method != NSGA2 {
-		return nil
-	}
 	for _, goal := range p.spec.Front() {
 		cost := math.NaN()
 		if summary, has := t.Metrics[goal.Name]; has && t.State != sweeps.TrialFailed {

@@ -17,6 +17,8 @@ func (d *decoder) patience(s *Spec, n *yaml.Node) {
 		d.errorf(n, "patience ends a search, but this sweep runs each configuration of a grid; hint: remove it, or use method: bayes")
 	case s.Method == NSGA2, s.Method == PBT:
 		d.errorf(n, "patience does not apply to method %s; hint: remove it, and limit the sweep with run_cap", s.Method)
+	case s.searchesFront:
+		d.errorf(n, "patience does not apply to a search with several objectives; hint: remove it, and limit the sweep with run_cap")
 	case s.Objective.Name == "":
 		d.errorf(n, "patience needs an objective; hint: add metric: {name: loss, goal: minimize}")
 	case !s.Method.Searches() && s.crossing() != nil && s.crossing().problems > 1:

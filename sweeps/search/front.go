@@ -1,0 +1,134 @@
+package search
+
+import (
+	"cmp"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// frontModel has a Gaussian process for each goal, and the costs that would improve the Pareto front, on the processes' scales.
+type frontModel struct {
+	space  Space
+	goals  []*process // the first one also has the models of the limits
+	open   *region
+	starts []Point // where the search for a proposal begins
+
+	means, deviations []float64 // scratch of score
+}
+
+// bayesFront is [Bayes] for several goals: it proposes the point with the largest expected gain in hypervolume.
+func bayesFront(s Space, h History, seed uint64) Proposal {
+	m, ok := fitFront(s, h)
+	if !ok {
+		return Start(s, h, seed, h.trials())
+	}
+	r, closed := generator(seed, h.trials(), 'v'), h.closed(s)
+	proposal := Proposal{Point: m.improve(closed, r), Why: "largest expected gain in the hypervolume of the Pareto front"}
+	if proposal.Point == nil {
+		return Proposal{Point: closed.open(s.Random(r), r), Why: "random: the configurations near the Pareto front were tried"}
+	}
+	for _, g := range m.goals {
+		proposal.Expected = append(proposal.Expected, g.forecast(proposal.Point))
+	}
+	return proposal
+}
+
+// fitFront fits the model to a history. It returns false if a goal has too few results.
+func fitFront(s Space, h History) (*frontModel, bool) {
+	goals := len(h.Finished[0].Costs)
+	m := &frontModel{space: s, means: make([]float64, goals), deviations: make([]float64, goals)}
+	reference := make([]float64, goals)
+	for k := range goals {
+		one := History{Running: h.Running}
+		for i, f := range h.Finished {
+			if i >= h.Earlier || usable(f.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
+				one.Finished = append(one.Finished, Result{Point: f.Point, Value: f.Costs[k]})
+			}
+		}
+		g, ok := fit(s, one)
+		if !ok {
+			return nil, false
+		}
+		// The reference is the worst result, so that the ends of the front count. It is no outlier on the model's scale; see squash.
+		m.goals, reference[k] = append(m.goals, g), g.values[len(g.known)-1]
+	}
+	m.goals[0].limit(h)
+
+	// The front has the model's means, so that a lucky result does not hide its neighborhood. A running trial counts with its
+	// predicted costs if it probably keeps the limits, so that parallel trials aim at different parts of the front.
+	m.starts = feasibleFront(h.Finished)
+	var front [][]float64
+	for i, p := range slices.Concat(m.starts, h.Running) {
+		if x := s.aimed(p); i < len(m.starts) || m.goals[0].keeps(x, nil) > -math.Ln2 {
+			m.predict(x)
+			front = append(front, slices.Clone(m.means))
+		}
+	}
+	m.open = newRegion(front, reference)
+	if len(m.starts) == 0 {
+		m.starts = survivors(h.Finished, refined) // those that are closest to the limits
+	}
+	return m, true
+}
+
+// feasibleFront returns the points of the Pareto front of the results that keep the limits.
+func feasibleFront(results []Result) (points []Point) {
+	for _, front := range sweeps.Fronts(feasibleCosts(results), 1) {
+		for _, i := range front {
+			points = append(points, results[i].Point)
+		}
+	}
+	return points
+}
+
+func (m *frontModel) predict(x []float64) {
+	for k, g := range m.goals {
+		m.means[k], m.deviations[k] = g.predict(x)
+	}
+}
+
+// score is the logarithm of the expected gain at a point, times the probability that it keeps the limits.
+func (m *frontModel) score(p Point) float64 {
+	x := m.space.features(p)
+	m.predict(x)
+	return math.Log(m.open.gain(m.means, m.deviations)+math.SmallestNonzeroFloat64) + m.goals[0].keeps(x, nil)
+}
+
+// improve returns the untried point with the highest score that it finds; nil if it finds none. It samples the whole space and the
+// neighborhood of the front, and then ever closer to the best candidates.
+func (m *frontModel) improve(closed closed, r *rand.Rand) Point {
+	const perRound = 60
+	s, changed := m.space, 2/float64(len(m.space))
+	fixed, choice := -1, 0.0
+	if len(m.starts) > 0 {
+		fixed, choice = s.leave(m.starts[r.IntN(len(m.starts))], r)
+	}
+	var list []candidate
+	consider := func(p Point) {
+		if (fixed < 0 || p[fixed] == choice) && !closed.has(p) {
+			list = append(list, candidate{p, m.score(p)})
+		}
+	}
+	steps := []float64{0.3, 0.2, 0.2, 0.1, 0.1, 0.05, 0.02}
+	for i := range nearPoints {
+		if consider(s.Random(r)); len(m.starts) > 0 {
+			consider(s.Near(m.starts[r.IntN(len(m.starts))], steps[i%len(steps)], changed, r))
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	bestFirst := func(a, b candidate) int { return cmp.Compare(b.score, a.score) }
+	for _, step := range steps {
+		slices.SortStableFunc(list, bestFirst)
+		kept := min(len(list), refined)
+		list = list[:kept]
+		for i := range perRound {
+			consider(s.Near(list[i%kept].point, step, changed, r))
+		}
+	}
+	return slices.MinFunc(list, bestFirst).point
+}
