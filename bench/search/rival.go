@@ -27,10 +27,14 @@ import (
 //
 // The second one begins a new search. A method that is slow may say that it takes fewer seeds. A point has null where a
 // dimension does not exist.
+//
+// swath searches some plain ranges on a logarithmic scale by itself. An experienced user would choose such a scale for the rival
+// too, so the rival gets these ranges and their values on swath's scale.
 type Rival struct {
 	process *exec.Cmd
 	in      io.WriteCloser
 	out     *bufio.Scanner
+	space   search.Space // of the current search
 }
 
 // StartRival starts the program with its arguments. It is killed when the context ends.
@@ -48,7 +52,7 @@ func StartRival(ctx context.Context, command []string) (*Rival, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the rival: %w", err)
 	}
-	return &Rival{cmd, in, bufio.NewScanner(out)}, nil
+	return &Rival{process: cmd, in: in, out: bufio.NewScanner(out)}, nil
 }
 
 // Close ends the process.
@@ -108,13 +112,24 @@ type dimension struct {
 	Exists  func(search.Point) bool `json:"-"`
 }
 
+// rivalScale returns the mapping of a dimension's values to those that the rival sees, and its inverse.
+func rivalScale(d search.Dimension) (to, from func(float64) float64) {
+	if d.Log { // the rival applies a declared scale itself
+		d = search.Dimension{}
+	}
+	return d.Scale()
+}
+
 // Run is [Run] with the proposals of one of the rival's methods. If the problem has learning curves, the rival may stop
 // trials, and the search has the epoch budget of `trials` full training runs.
 func (r *Rival) Run(p *Problem, method string, trials, parallel int, seed uint64) ([]float64, error) {
 	space := make([]dimension, len(p.Space))
 	for i, d := range p.Space {
+		to, _ := rivalScale(d)
+		d.Low, d.High = to(d.Low), to(d.High)
 		space[i] = dimension(d)
 	}
+	r.space = p.Space
 	if err := r.send(map[string]any{"space": space, "epochs": p.epochs(), "method": method, "seed": seed, "parallel": parallel}); err != nil {
 		return nil, fmt.Errorf("begin a search of the rival: %w", err)
 	}
@@ -166,7 +181,12 @@ func (r *Rival) runStopping(p *Problem, trials int) ([]float64, error) {
 }
 
 func (r *Rival) tell(point search.Point, value float64) error {
-	return r.send(map[string]any{"tell": nullable(point), "value": nullable(search.Point{value})[0]})
+	scaled := make(search.Point, len(point))
+	for i, v := range point {
+		to, _ := rivalScale(r.space[i])
+		scaled[i] = to(v)
+	}
+	return r.send(map[string]any{"tell": nullable(scaled), "value": nullable(search.Point{value})[0]})
 }
 
 // ask sets point to the rival's next proposal.
@@ -181,7 +201,11 @@ func (r *Rival) ask(point search.Point) error {
 	for i := range point {
 		point[i] = math.NaN()
 		if i < len(answer.Point) && answer.Point[i] != nil {
-			point[i] = *answer.Point[i]
+			d := r.space[i]
+			_, from := rivalScale(d)
+			if point[i] = from(*answer.Point[i]); d.Choices == 0 {
+				point[i] = min(max(point[i], d.Low), d.High) // against rounding errors
+			}
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// answer proposes the best told point again, or at first the lower ends.
+// answer proposes the best told point again, or at first the lower ends. Its method middle starts in the middle.
 func answer() {
 	var space []dimension
 	var best []*float64
@@ -29,6 +29,7 @@ func answer() {
 	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
 		var m struct {
 			Methods, Ask bool
+			Method       string
 			Space        []dimension
 			Tell         []*float64
 			Value        *float64
@@ -44,6 +45,11 @@ func answer() {
 			fmt.Printf("{\"stop\": %t}\n", *m.Report > 9)
 		case m.Space != nil:
 			space, best, lowest = m.Space, nil, math.Inf(1)
+			if m.Method == "middle" {
+				for _, d := range space {
+					best = append(best, new((d.Low+d.High)/2))
+				}
+			}
 		case m.Tell != nil && m.Value != nil && *m.Value < lowest:
 			best, lowest = m.Tell, *m.Value
 		case m.Ask:
@@ -79,6 +85,28 @@ func TestRival(t *testing.T) {
 		}
 		if len(regret) != 6 || math.Abs(regret[5]-want) > 1e-9 {
 			t.Errorf("the rival's regret is %v, want 6 times %g", regret, want)
+		}
+	}
+	if err := r.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+// A rival searches a wide plain range on the same logarithmic scale as swath, and a declared scale is left to it.
+func TestRivalGetsTheSameScales(t *testing.T) {
+	t.Setenv("SWATH_TEST_RIVAL", "1")
+	r, err := StartRival(t.Context(), []string{os.Args[0]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got search.Point
+	space := search.Space{number("decay", 1e-5, 0.1), number("momentum", 0, 0.99), number("dropout", 0, 0.5), ratio("lr", 1, 9)}
+	if _, err := r.Run(&Problem{Space: space, Loss: func(p search.Point) float64 { got = p; return 1 }}, "middle", 2, 1, 1); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []float64{1e-3, 0.9, 0.25, 5} {
+		if math.Abs(got[i]/want-1) > 1e-6 {
+			t.Errorf("the middle of the rival's range of %s is %g, want %g", space[i].Name, got[i], want)
 		}
 	}
 	if err := r.Close(); err != nil {
