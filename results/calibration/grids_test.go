@@ -53,9 +53,9 @@ var grids = []world{
 	{name: "clear winner, the worst value 20 times as noisy", levels: []int{4}, repeat: 3, truth: byA(-12, -6, 0, -40), noise: deviations(1, 1, 1, 20),
 		bounds: bounds{powerWorse: atLeast(70), powerEffect: atLeast(98)}},
 	// As in reinforcement learning, all seeds of some values fail alike, and the others end at one of a few levels.
-	{name: "a third of the values always fail, the others' seeds often agree", levels: []int{12}, repeat: 3,
-		truth: byA(-9, -9, -9, -9, -3, -2, -1, 0, 0, 1, 2, 3), noise: func(x []int, r *rand.Rand) float64 {
-			if x[0] < 4 {
+	{name: "a third of the values always fail, the others' seeds often agree", levels: []int{6, 2}, repeat: 3,
+		truth: byA(-9, -9, -3, -1, 0, 3), noise: func(x []int, r *rand.Rand) float64 {
+			if x[0] < 2 {
 				return 0
 			}
 			return 2 * float64(r.IntN(3)-1)
