@@ -86,7 +86,9 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		return chosen
 	}
 	scatter := func() (figures.Figure, error) {
-		slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.Named(a), d.Named(b)) })
+		if len(ranked) == 2 && len(by) == 0 && d.Colors(ranked[0]) { // the figure shows both, and names suit colors better than an axis
+			slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.Named(a), d.Named(b)) })
+		}
 		x := next(opt.x)
 		if x == "" {
 			return figures.Figure{}, errNothingVaries(st.Name, "\nhint: choose a parameter with --x")

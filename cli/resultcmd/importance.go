@@ -29,12 +29,11 @@ func (a *commands) importanceCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "importance SWEEP",
 		Short: "Show which hyperparameters matter most",
-		Long: `Show how much each hyperparameter separates the best trials from the rest (PED-ANOVA), and describe its effect. The best
-trials are the top tenth: at least 10, but at most a third. The shares add up to 1, and a parameter gets none if its
-difference is not statistically significant.
+		Long: `Estimate each hyperparameter's share of the objective's variance, and describe its effect. The columns low and high are
+a 95% interval. If low is 0, the trials do not prove that the hyperparameter matters. What the shares leave of 1 is
+unexplained, and mostly noise.
 
-With --pairs, show instead how much of the objective's variance each parameter explains, and how much more each pair of
-parameters explains together (fANOVA).`,
+An interaction counts half for each of its two hyperparameters. With --pairs, it has a row of its own.`,
 		Example: `  swath importance vit-patch-size
   swath importance vit-patch-size --where 'learning_rate < 0.01'
   swath importance vit-patch-size --pairs`,
@@ -44,7 +43,7 @@ parameters explains together (fANOVA).`,
 		},
 	}
 	cmd.Flags().StringVar(&opt.where, "where", "", "compare only the trials that match this `filter`")
-	cmd.Flags().BoolVar(&opt.pairs, "pairs", false, "show how much of the objective's variance parameters and pairs of parameters explain")
+	cmd.Flags().BoolVar(&opt.pairs, "pairs", false, "list the interactions of pairs of parameters separately")
 	a.addFormat(cmd.Flags(), &opt.format)
 	return cmd
 }
@@ -73,43 +72,28 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	a.warnAboutResults(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
-	if opt.pairs {
-		list := analysis.InteractionsOf(file, found.Rows)
-		empty := fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", file.Objective.Name, list.Trials, analysis.Noun(list.Unit))
-		if list.Trials < analysis.FewestInteractions {
-			empty = tooFew(st.Name, file.Objective.Name, list.Trials, analysis.Noun(list.Unit))
-		}
-		layout := results.Layout{MaxWidth: width, Empty: empty}
-		if err := analysis.WriteImportances(out, format, analysis.Importances{Parameters: list.Parts}, layout); err != nil || len(list.Parts) == 0 {
-			return err
-		}
-		a.Note("share of the variance of %s over %d %[3]ss; an estimated %.0[4]f%% is not explained by the parameters",
-			file.Objective.Name, list.Trials, analysis.Noun(list.Unit), 100*(1-list.Explained))
-		return nil
-	}
 	list := analysis.ImportancesOf(file, found.Rows)
-	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, analysis.Noun(list.Unit), st.Name, file.Objective.Name)
-	if list.Best == 0 {
-		empty = tooFew(st.Name, file.Objective.Name, list.Trials, analysis.Noun(list.Unit))
+	metric, unit, shares := file.Objective.Name, analysis.Noun(list.Unit), list.Parameters
+	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, unit, st.Name, metric)
+	switch {
+	case list.Trials < analysis.FewestCompared:
+		empty = fmt.Sprintf("too few %ss of %s have a value of %s yet to be compared: %d", unit, st.Name, metric, list.Trials)
+	case opt.pairs && len(shares) > 0:
+		shares, empty = list.Parts, fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", metric, list.Trials, unit)
 	}
-	if err := analysis.WriteImportances(out, format, list, results.Layout{MaxWidth: width, Empty: empty}); err != nil {
+	if err := analysis.WriteImportances(out, format, shares, results.Layout{MaxWidth: width, Empty: empty}); err != nil {
 		return err
 	}
-	if len(list.Parameters) > 0 {
-		a.Note("importance: how much a parameter separates the best %s from the rest; - means not statistically significant", list.Compared())
+	if len(shares) > 0 {
+		a.Note("importance: %s", list.Describe(metric))
+	}
+	if opt.pairs {
+		return nil
 	}
 	if answer := a.query.Conclude(ctx, cl, st, opt.where); answer != nil {
-		if answer.Adaptive && len(list.Parameters) > 0 {
-			a.Note("warning: an adaptive search chose these trials, so a parameter without effect can appear important")
-		}
 		for _, effect := range answer.Told() {
 			a.Note("%s", tabular.Clean(effect))
 		}
 	}
 	return nil
-}
-
-// tooFew is the message if too few trials have a value for importances.
-func tooFew(sweep, metric string, n int, unit string) string {
-	return fmt.Sprintf("too few %ss of %s have a value of %s yet to be compared: %d", unit, sweep, metric, n)
 }

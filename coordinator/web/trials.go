@@ -203,18 +203,32 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, c *coordinator.C
 // maxGroups is how many groups an answer has. Only the best of them decide.
 const maxGroups = 20
 
-// importances says how much each parameter decides whether a trial is among the best.
+// importances divides the variance of the objective among the parameters; see [analysis.Importances].
 type importances struct {
 	Trials     int          `json:"trials"` // how many trials or settings were compared
 	Unit       string       `json:"unit"`   // "trial" or "setting"
 	Of         int          `json:"of"`     // how many trials there are
-	Best       int          `json:"best"`
+	Best       int          `json:"best"`   // released, but the estimate no longer depends on it
+	Penalized  int          `json:"penalized"`
+	Explained  float64      `json:"explained"`
+	Note       string       `json:"note"`
 	Parameters []importance `json:"parameters"`
+	Parts      []importance `json:"parts"`
 }
 
 type importance struct {
 	Parameter string  `json:"parameter"`
 	Share     float64 `json:"importance"`
+	Low       float64 `json:"low"`
+	High      float64 `json:"high"`
+}
+
+func importancesOf(list []analysis.Importance) []importance {
+	out := make([]importance, len(list))
+	for i, p := range list {
+		out[i] = importance(p)
+	}
+	return out
 }
 
 // maxCompared bounds the trials that are compared. More trials hardly change the result, and take seconds.
@@ -228,11 +242,11 @@ func (s *Server) importance(w http.ResponseWriter, r *http.Request, c *coordinat
 	where := r.FormValue("where")
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
 		found, of, err := analysis.SampledImportances(d.Dataset, d.file, where, maxCompared)
-		out := importances{Trials: found.Trials, Unit: found.Unit, Of: of, Best: found.Best, Parameters: []importance{}}
-		for _, p := range found.Parameters {
-			out.Parameters = append(out.Parameters, importance{p.Parameter, p.Share})
-		}
-		return out, err
+		return importances{
+			Trials: found.Trials, Unit: found.Unit, Of: of, Best: max(found.Trials/10, min(found.Trials/3, 10)),
+			Penalized: found.Penalized, Explained: found.Explained, Note: found.Describe(d.file.Objective.Name),
+			Parameters: importancesOf(found.Parameters), Parts: importancesOf(found.Parts),
+		}, err
 	})
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 )
 
 // An adaptive search narrows all parameters together, so its good late trials share arbitrary values of parameters that have no effect.
-// The summary therefore reports only where the search settled.
+// The summary therefore calls no value better after such a search. This file recognizes one among imported runs.
 
 // narrowed returns the value or range that most of the last third of the configurations have, and the trial from which the search
 // concentrated on it. label is empty if the search did not settle. evidence is the log-likelihood ratio against a constant share.

@@ -236,7 +236,7 @@ func TestEqualSettingsAreSeldomCalledWorse(t *testing.T) {
 	}
 }
 
-// After an adaptive search, the summary reports where it settled, and calls no value better.
+// After an adaptive search, the summary calls no value better, and only JSON has where it settled.
 func TestWhereASearchSettled(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	var rows []results.Row
@@ -248,12 +248,23 @@ func TestWhereASearchSettled(t *testing.T) {
 		rows = append(rows, tried(0.8+gain+0.01*random.NormFloat64(), "optimizer", optimizer, "dropout", random.Float64()))
 	}
 	c := concluded(t, "method: bayes\nrun_cap: 200\n", rows)
-	want := []string{"optimizer: the search settled on sgd from trial 49", "an adaptive search also settles on parameters that have no effect"}
-	if e := c.Effects[0]; e.Better != "" || e.SettledOn != "sgd" || !slices.Equal(c.Unclear, []string{"dropout"}) {
-		t.Errorf("the effect is %+v, and unclear are %q", e, c.Unclear)
+	if e := c.Effects[1]; e.Better != "" || e.SettledOn != "sgd" || e.Settled != 49 || len(c.Told()) > 0 {
+		t.Errorf("the effect is %+v, and the sentences are %q", e, c.Told())
 	}
-	if got := c.Told(); !slices.Equal(got, want) {
-		t.Errorf("the effects are %q, want %q", got, want)
+}
+
+// A value that is better only because it violates a metric constraint is no recommendation, and no sign of an interaction.
+func TestEffectsNameViolatedConstraints(t *testing.T) {
+	var rows []results.Row
+	for i := range int64(12) {
+		wide := i % 2
+		r := tried(0.8+0.1*float64(wide)+0.001*math.Sin(float64(i*i)), "width", int64(32)<<wide, "depth", i/2%2, "seed", i/4)
+		r.Violation = float64(wide)
+		rows = append(rows, r)
+	}
+	told := concluded(t, "method: grid\nconstraints: [metrics.latency < 5]\n", rows).Told()[0]
+	if contains(t, told, "width: 64 is", "; with 64, the constraint latency < 5 is violated in 2 of 2 configurations"); strings.Contains(told, "interact") {
+		t.Errorf("the effect is %q", told)
 	}
 }
 

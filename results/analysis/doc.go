@@ -11,7 +11,7 @@
 //     (a configuration), rank the configurations by their means, and estimate the [Effect] of each parameter. [Conclusion.By] regroups
 //     them, [Conclusion.Factor] compares the values of a parameter for claims, and [Conclusion.CheckConvergence] warns if longer
 //     training could change the ranking.
-//   - [ImportancesOf] ranks parameters by PED-ANOVA. [InteractionsOf] attributes variance to parameters and their pairs by fANOVA.
+//   - [ImportancesOf] divides the objective's variance among parameters and their pairs, with intervals.
 //   - [CompareTrials] lists the differences between trials. [PairsOf] compares two sweeps on the configurations that they share.
 //   - [ReplayStops] shows what an early-stopping rule would have done to recorded curves.
 //   - [Report] prints the summary at the end of a sweep, and [Brief] is its short form for notifications.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 )
 
@@ -25,6 +26,7 @@ type Effect struct {
 	// Interacts is true if it depends on the other parameters which level is better.
 	Interacts bool `json:"interacts,omitempty"`
 	// SettledOn is the value or range on which an adaptive search settled, and Settled the trial from which it rarely tried others.
+	// They are no evidence of an effect, so no sentence states them.
 	SettledOn string `json:"settled_on,omitempty"`
 	Settled   int64  `json:"settled,omitempty"`
 	// Step is set if all trials were compared at this step, because some were stopped early.
@@ -37,6 +39,8 @@ type Effect struct {
 	winner string // the level of the best configuration, if it contradicts the average
 	basis  string // what the interval is based on, unless that is repeated seeds
 	peaks  bool   // the last values of the trials do not show the difference
+	// violating counts the configurations of the level Better that violate a metric constraint, of so many.
+	violating, of int
 }
 
 // Level is a value of a parameter, or a range of numbers.
@@ -91,7 +95,7 @@ func (c *Conclusion) effects(winner *Setting) {
 		if e.Sentence = c.told(&e); e.Sentence == "" {
 			c.Unclear = append(c.Unclear, f.Name)
 		}
-		if e.Sentence != "" || len(f.Labels) > 1 {
+		if e.Sentence != "" || e.SettledOn != "" || len(f.Labels) > 1 {
 			c.Effects = append(c.Effects, e)
 		}
 	}
@@ -136,14 +140,15 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Set
 	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.Half(comparisons))
 	e.Pairs, e.Interacts = len(f.Pairs(better, worse)), loses(better, worse, 1)
 	e.peaks = largest.onlyAtBest()
+	e.violating, e.of = count(f.levels[better], func(s *Setting) bool { return s.Over > 0 }), len(f.levels[better])
 	if largest.Unit != "trial" {
 		e.basis = fmt.Sprintf("%d %ss", largest.N, largest.Unit)
 	}
 	v, _ := winner.Params.Get(f.Name)
 	if level := f.Level(v); level >= 0 && level != better && winner.Over == 0 {
 		tuned, candidates := f.Tuned(level, better)
-		ahead := c.Goal.Cost(tuned.Value) < 0 && tuned.significant(candidates)
-		if e.Interacts = e.Interacts || ahead; ahead || level == worse {
+		ahead := tuned.B.Over == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.significant(candidates)
+		if e.Interacts = e.Interacts || ahead; ahead || level == worse && e.violating == 0 {
 			e.winner = labelOf(v)
 		}
 	}
@@ -159,8 +164,6 @@ func (c *Conclusion) told(e *Effect) string {
 		better += " in " + c.called(c.Metric)
 	}
 	switch {
-	case e.SettledOn != "":
-		return fmt.Sprintf("%s: the search settled on %s from trial %d", said, e.SettledOn, e.Settled)
 	case e.same:
 		said += ": all values gave the same " + c.called(c.Metric)
 	case e.Better != "" && c.IdenticalSeeds && e.basis == "":
@@ -186,6 +189,9 @@ func (c *Conclusion) told(e *Effect) string {
 	case e.Better != "" && e.Interacts:
 		said += " on average, but the parameters interact, and it is worse in some configurations"
 	}
+	if e.violating > 0 {
+		said += fmt.Sprintf("; with %s, the constraint %s is violated in %d of %s", e.Better, c.limits, e.violating, plural.Count(e.of, "configuration"))
+	}
 	if e.peaks {
 		said += "; this holds for best values, but not for last values"
 	}
@@ -199,10 +205,7 @@ func (c *Conclusion) Told() (sentences []string) {
 			sentences = append(sentences, e.Sentence)
 		}
 	}
-	switch {
-	case c.Adaptive && len(sentences) > 0:
-		sentences = append(sentences, "an adaptive search also settles on parameters that have no effect")
-	case len(c.Unclear) > 0 && !c.Adaptive:
+	if len(c.Unclear) > 0 && !c.Adaptive {
 		sentences = append(sentences, "too few trials to tell: "+c.labels.Each(strings.Join(c.Unclear, ", ")))
 	}
 	return sentences

@@ -10,101 +10,182 @@ import (
 	"slices"
 	"strings"
 
-	"gonum.org/v1/gonum/stat/distuv"
-
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
-// Importances shows which parameters decide whether a trial is among the best.
+// Importances divides the variance of the objective among the parameters.
 type Importances struct {
-	Trials, Best int    // how many trials or settings were compared, and how many of them count as the best
-	Unit         string // what was compared: "trial", or "setting" for the mean of trials that differ only in their seed
-	Parameters   []Importance
+	Trials int    // how many trials or configurations were compared
+	Unit   string // "trial", or "setting" for the mean of trials that differ only in averaged parameters
+	// Penalized counts those that diverged or violate a metric constraint. They count as worse than all others.
+	Penalized int
+	// Explained is the share of the variance that the parameters explain together. The rest is noise, or due to three or more parameters.
+	Explained float64
+	// Parameters has each parameter that varies, the most important first. The share of an interaction is divided equally between its two
+	// parameters, so the shares add up to Explained. It is empty if there are fewer than [FewestCompared] trials.
+	Parameters []Importance
+	// Parts divides Explained among single parameters and pairs, the largest first. It omits shares below 1%.
+	Parts []Importance
 }
 
-// Compared returns the number of the best and of all that were compared, as in "10 of 200 trials".
-func (l Importances) Compared() string {
-	return fmt.Sprintf("%d of %d %ss", l.Best, l.Trials, Noun(l.Unit))
+// Importance is a share of the objective's variance, with its 95% credible interval. Low is 0 if the trials do not prove an effect.
+type Importance struct {
+	Parameter        string
+	Share, Low, High float64
 }
+
+// FewestCompared is the number of trials that importances need.
+const FewestCompared = 3
+
+// maxModeled limits the trials to which the model is fitted. A random sample of this size gives shares to about ±0.02.
+const maxModeled = 2000
 
 // Noun returns the word for a unit in text. The JSON API calls a configuration "setting".
 func Noun(unit string) string { return strings.Replace(unit, "setting", "configuration", 1) }
 
-// Importance is the importance of one parameter.
-type Importance struct {
-	Parameter string
-	Share     float64 // of the importance of all parameters; 0 if chance explains as much
+// Describe says what the shares are, for a note or a caption.
+func (l Importances) Describe(metric string) string {
+	text := fmt.Sprintf("share of the variance of %s over %s, with its 95%% interval; %.0f%% is unexplained",
+		metric, plural.Count(l.Trials, Noun(l.Unit)), 100*(1-l.Explained))
+	if l.Trials > maxModeled {
+		text += fmt.Sprintf("; estimated from a random sample of %d", maxModeled)
+	}
+	if l.Penalized > 0 {
+		text += fmt.Sprintf("; divergence or a violated metric constraint counts as the worst result (%s)", plural.Count(l.Penalized, Noun(l.Unit)))
+	}
+	return text
 }
 
-// chance is the significance level. A difference counts as importance only if chance gives it more rarely.
-const chance = 0.01
-
-// ImportancesOf computes the importance of each parameter that varies, the most important first.
-//
-// It is PED-ANOVA (Watanabe et al., arXiv 2304.10255): the Pearson divergence between the values
-// that the best tenth of the trials have and the values that all trials have. It differs from the
-// paper in three ways. The density of a number is estimated by cells that hold equally many trials,
-// so a logarithmic scale changes nothing. The divergence that chance alone is expected to give is
-// subtracted, so a parameter of many values gains nothing by them. A parameter whose divergence is
-// probable by chance has no importance, because shares of noise would look like findings.
-//
-// It compares trials that finished with a value of the objective, and trials that diverged. Trials that diverged or violate a
-// metric constraint are never among the best.
+// ImportancesOf estimates the importance of each parameter for the objective; see anova.go for the model. It compares the trials that
+// finished with a value of the objective, and those that diverged.
 func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
 	trials, names, unit := contenders(file, rows)
-	n := len(trials)
-	out := Importances{Trials: n, Best: max(n/10, min(n/3, 10)), Unit: unit}
-	if out.Best == 0 {
+	out := Importances{Trials: len(trials), Unit: unit, Penalized: count(trials, func(t costly) bool { return math.IsInf(t.cost, 0) })}
+	if len(trials) < FewestCompared || len(names) == 0 {
 		return out
 	}
-
-	// Trials that are equally good at the border share the remaining places. If their index decided instead,
-	// the order of a grid would look like importance.
-	for i := range trials {
-		trials[i].at = i
+	random := rand.New(rand.NewPCG(1, 1))
+	slices.SortFunc(trials, func(a, b costly) int { return cmp.Compare(a.row.Index, b.row.Index) })
+	if len(trials) > maxModeled {
+		random.Shuffle(len(trials), func(i, j int) { trials[i], trials[j] = trials[j], trials[i] })
+		trials = trials[:maxModeled]
 	}
-	unsorted := slices.Clone(trials)
-	slices.SortFunc(trials, func(a, b costly) int { return cmp.Or(cmp.Compare(a.cost, b.cost), a.at-b.at) })
-	for rank, t := range trials {
-		unsorted[t.at].at = rank
+	// Each dataset has its own scale. Separate parameters are in the model, because the best values may depend on them, but get no share.
+	separate := rolesOf(file, rows).separate
+	parts := groupBy(trials, func(t costly) string { return pointKey(t.row.Params, separate...) })
+	var y []float64
+	for _, part := range parts {
+		y = append(y, standardized(part)...)
 	}
-	border := trials[out.Best-1].cost
-	better, _ := slices.BinarySearchFunc(trials, border, func(t costly, v float64) int { return cmp.Compare(t.cost, v) })
-	equal := 0
-	for _, t := range trials[better:] {
-		if t.cost == border {
-			equal++
-		}
+	trials = slices.Concat(parts...)
+	var shapes [][]shape
+	for _, name := range slices.Concat(names, separate) {
+		shapes = append(shapes, shapesOf(trials, name))
 	}
-	weights := make([]float64, n)
-	for i := range trials {
-		switch {
-		case i < better:
-			weights[i] = 1
-		case i < better+equal:
-			weights[i] = float64(out.Best-better) / float64(equal)
-		}
+	var components []*component
+	if slices.Max(y) > 0 {
+		components = componentsOf(shapes, y)
 	}
-
-	total := 0.0
-	values := make([]paramValue, n)
-	for _, name := range names {
-		for i, v := range valuesOf(unsorted, name) { // reading rows in the order of their memory is several times as fast
-			values[unsorted[i].at] = v
-		}
-		importance := divergence(cellsOf(values, min(max(out.Best/3, 3), 10)), weights)
-		total += importance
-		out.Parameters = append(out.Parameters, Importance{name, importance})
+	for _, c := range components {
+		c.nuisance = c.a >= len(names)
 	}
-	for i := range out.Parameters {
-		if total > 0 {
-			out.Parameters[i].Share /= total
-		}
-	}
-	slices.SortStableFunc(out.Parameters, func(a, b Importance) int { return cmp.Compare(b.Share, a.Share) })
+	out.divide(names, components, drawShares(components, y, random))
 	return out
+}
+
+// divide summarizes the draws of the components' shares. A component's second parameter may be a separate one, which is not in names.
+func (l *Importances) divide(names []string, components []*component, draws [][]float64) {
+	// estimate summarizes a weighted sum of the shares.
+	estimate := func(name string, weight func(*component) float64) Importance {
+		sums := make([]float64, len(draws))
+		for i, c := range components {
+			for j := range draws {
+				sums[j] += weight(c) * draws[j][i]
+			}
+		}
+		mean, _, _ := results.Interval(sums)
+		round := func(share float64) float64 { return math.Round(1000*share) / 1000 }
+		return Importance{name, round(mean), round(min(mean, results.Quantile(sums, 0.025))), round(max(mean, results.Quantile(sums, 0.975)))}
+	}
+	isPair := func(c *component) bool { return c.a != c.b && c.b < len(names) }
+	part := func(name string, has func(*component) bool) {
+		p := estimate(name, func(c *component) float64 {
+			if has(c) {
+				return 1
+			}
+			return 0
+		})
+		if p.Share >= 0.01 {
+			l.Parts = append(l.Parts, p)
+		}
+	}
+	for a, name := range names {
+		l.Parameters = append(l.Parameters, estimate(name, func(c *component) float64 {
+			switch {
+			case c.a != a && c.b != a:
+				return 0
+			case isPair(c):
+				return 0.5
+			}
+			return 1
+		}))
+		part(name, func(c *component) bool { return c.a == a && !isPair(c) })
+	}
+	for _, pair := range components {
+		if isPair(pair) {
+			part(names[pair.a]+" × "+names[pair.b], func(c *component) bool { return c == pair })
+		}
+	}
+	l.Explained = estimate("", func(*component) float64 { return 1 }).Share
+	for _, list := range [][]Importance{l.Parameters, l.Parts} {
+		slices.SortStableFunc(list, func(a, b Importance) int { return cmp.Compare(b.Share, a.Share) })
+	}
+}
+
+// standardized returns the costs with mean 0 and variance 1, or zeros if all are equal. It first moves outliers to a limit, because
+// one exploding loss would have all of the variance. Infinite costs become the worst.
+func standardized(trials []costly) []float64 {
+	y := make([]float64, len(trials))
+	var sorted []float64
+	for i, t := range trials {
+		if y[i] = t.cost; isFinite(t.cost) {
+			sorted = append(sorted, t.cost)
+		}
+	}
+	if slices.Sort(sorted); len(sorted) == 0 {
+		return make([]float64, len(y))
+	}
+	last := len(sorted) - 1
+	first, third := sorted[last/4], sorted[last-last/4]
+	spread := 3 * (third - first)
+	// Results that several trials reach, like the accuracy of guessing, may be ten times as far out.
+	several := min(max(1, last/50), last/2)
+	low := min(first-spread, max(sorted[several], first-10*spread))
+	high := max(third+spread, min(sorted[last-several], third+10*spread))
+	if low == high { // nearly all are equal, so the exceptions are all that there is to explain
+		low, high = sorted[0], sorted[last]
+	}
+	low, high = max(low, sorted[0]), min(high, sorted[last])
+	for i, v := range y {
+		switch {
+		case !isFinite(v):
+			y[i] = 1.5
+		case low == high:
+			y[i] = 0
+		default:
+			y[i] = (min(max(v, low), high)/2 - low/2) / (high/2 - low/2)
+		}
+	}
+	mean, sd, _ := results.Interval(y)
+	for i := range y {
+		if y[i] -= mean; sd > 0 {
+			y[i] /= sd
+		}
+	}
+	return y
 }
 
 // SampledImportances is like [ImportancesOf] for the trials of a dataset that match a filter expression. If more than limit trials match,
@@ -124,16 +205,15 @@ func SampledImportances(d *results.Dataset, file *spec.Spec, where string, limit
 // costly is a trial with its cost.
 type costly struct {
 	row  *results.Row
-	cost float64 // its best value of the objective: the smaller, the better
-	at   int     // its position in another order of the trials
+	cost float64 // its result: the smaller, the better; infinite if it diverged or violates a metric constraint
 }
 
 // contenders returns the trials that finished with a value of the objective, the trials that diverged, and the tuned parameters that
 // vary among them. It omits derived parameters, because they only repeat other parameters.
 //
 // Trials that differ only in averaged parameters count as one, with their mean. Otherwise the five seeds of one good configuration would
-// count as five independent trials, and the best trials would be those of the easiest fold. The exception is the seed of a grid,
-// which is combined with all values alike. With separate parameters, the cost is the rank within the trial's part.
+// count as five independent trials, and the folds would be most of the variance. The exception is the seeds of a grid, which are combined
+// with all values alike, and show how large the noise is.
 func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []string, unit string) {
 	roles := rolesOf(file, rows)
 	rows = roles.latest(rows)
@@ -170,184 +250,56 @@ func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []s
 			return also != has || !reflect.DeepEqual(v, first)
 		})
 	})
-	unit = "trial"
-	if slices.ContainsFunc(names, within(roles.average)) && (file.Method != spec.Grid || roles.ofRole(spec.Average) != nil) {
-		names = slices.DeleteFunc(names, within(roles.average))
-		groups := groupBy(trials, func(t costly) string { return roles.key(t.row.Params) })
-		if len(groups) < len(trials) {
-			unit = "setting"
-		}
-		trials = nil
-		for _, group := range groups {
-			mean := costly{row: group[0].row}
-			for _, t := range group {
-				mean.cost += t.cost
-			}
-			mean.cost /= float64(len(group))
-			trials = append(trials, mean)
-		}
+	if !slices.ContainsFunc(names, within(roles.average)) {
+		return trials, names, "trial"
 	}
-	if roles.separate != nil {
-		parts := groupBy(trials, func(t costly) string { return pointKey(t.row.Params, roles.separate...) })
-		for _, part := range parts {
-			costs := make([]float64, len(part))
-			for i, t := range part {
-				costs[i] = t.cost
-			}
-			slices.Sort(costs)
-			for i := range part {
-				rank, _ := slices.BinarySearch(costs, part[i].cost)
-				part[i].cost = float64(rank) / float64(len(part))
-			}
-		}
-		trials = slices.Concat(parts...)
+	names = slices.DeleteFunc(names, within(roles.average))
+	groups := groupBy(trials, func(t costly) string { return roles.key(t.row.Params) })
+	if len(groups) == len(trials) {
+		return trials, names, "trial"
 	}
-	return trials, names, unit
+	if file.Method == spec.Grid && roles.ofRole(spec.Average) == nil {
+		return balanced(groups), names, "trial"
+	}
+	trials = nil
+	for _, group := range groups {
+		mean := costly{row: group[0].row}
+		for _, t := range group {
+			mean.cost += t.cost / float64(len(group))
+		}
+		trials = append(trials, mean)
+	}
+	return trials, names, "setting"
 }
 
-// paramValue is the value of a parameter in a trial. The number is converted once, because it is read many times.
-type paramValue struct {
-	raw      any
-	number   float64
-	isNumber bool
+// balanced returns the trials of the groups, but of each at most as many as the median group has. Seeds that were added to the best
+// configurations would otherwise outweigh the rest of the grid.
+func balanced(groups [][]costly) (trials []costly) {
+	counts := make([]int, len(groups))
+	for i, group := range groups {
+		counts[i] = len(group)
+	}
+	slices.Sort(counts)
+	for _, group := range groups {
+		slices.SortFunc(group, func(a, b costly) int { return cmp.Compare(a.row.Index, b.row.Index) })
+		trials = append(trials, group[:min(len(group), counts[len(counts)/2])]...)
+	}
+	return trials
 }
 
-// valuesOf returns the trials' values of a parameter.
-func valuesOf(trials []costly, name string) []paramValue {
-	values := make([]paramValue, len(trials))
-	for i, t := range trials {
-		v, _ := t.row.Params.Get(name)
-		number, isNumber := results.AsNumber(v)
-		values[i] = paramValue{v, number, isNumber}
-	}
-	return values
-}
-
-// few is how many numbers a grid usually has for one parameter. Each of them has a cell of its own. In a shared
-// cell, a rate that all the best trials have would be hidden by the rate beside it.
-const few = 8
-
-// cellsOf puts values into cells. Each distinct value has a cell of its own. But if there are more distinct numbers
-// than `most` and than few, the numbers share `most` cells, with about as many values in each.
-func cellsOf(values []paramValue, most int) []int {
-	var numbers []float64
-	distinct, limit := map[float64]bool{}, max(most, few)
-	for _, v := range values {
-		if v.isNumber {
-			if numbers = append(numbers, v.number); len(distinct) <= limit {
-				distinct[v.number] = true
-			}
-		}
-	}
-	shared := len(distinct) > limit
-	cells, byKey := make([]int, len(values)), map[string]int{}
-	var key []byte
-	for i, v := range values {
-		if shared && v.isNumber {
-			continue
-		}
-		key = sweeps.AppendPoint(key[:0], v.raw)
-		cell, known := byKey[string(key)]
-		if !known {
-			cell = len(byKey)
-			byKey[string(key)] = cell
-		}
-		cells[i] = cell
-	}
-	if !shared {
-		return cells
-	}
-	slices.Sort(numbers)
-	for i, v := range values {
-		if v.isNumber {
-			first, _ := slices.BinarySearch(numbers, v.number)
-			cells[i] = len(byKey) + first*most/len(numbers)
-		}
-	}
-	return cells
-}
-
-// fewTrials are too few for the chi-squared distribution: it underestimates how often two of eight trials agree by chance.
-const fewTrials = 100
-
-// divergence returns Pearson's divergence of the weight in the cells from the number of values in them, less
-// the mean that chance gives. It is 0 if chance often gives as much.
-func divergence(cells []int, weights []float64) float64 {
-	n := float64(len(cells))
-	counts := make([]float64, slices.Max(cells)+1)
-	var sum, squares float64
-	for i, cell := range cells {
-		counts[cell]++
-		sum += weights[i]
-		squares += weights[i] * weights[i]
-	}
-	draws := sum * sum / squares // the effective number: this many trials of weight 1 are as uncertain
-	freedom := -1.0
-	for _, count := range counts {
-		if count > 0 {
-			freedom++
-		}
-	}
-	if freedom == 0 || draws > n-1e-6 {
-		return 0
-	}
-	best := make([]float64, len(counts))
-	pearson := func(weights []float64) (d float64) {
-		clear(best)
-		for i, cell := range cells {
-			best[cell] += weights[i]
-		}
-		for cell, count := range counts {
-			if count > 0 {
-				p, q := best[cell]/sum, count/n
-				d += (p - q) * (p - q) / q
-			}
-		}
-		return d
-	}
-	found := pearson(weights)
-	// For trials that are drawn without replacement, this is the mean divergence for each degree of freedom.
-	// Measured in this unit, the divergence is distributed as chi-squared.
-	each := (n - draws) / (n - 1) / draws
-	if (distuv.ChiSquared{K: freedom}).Survival(found/each) > chance || len(cells) <= fewTrials && !rare(weights, pearson, found) {
-		return 0
-	}
-	return found - freedom*each
-}
-
-// rare reports whether chance seldom gives as much as was found. It shuffles the weights of the trials to find out.
-func rare(weights []float64, pearson func([]float64) float64, found float64) bool {
-	const shuffles = 2000
-	weights = slices.Clone(weights)
-	r := rand.New(rand.NewPCG(1, 1))
-	often := 0
-	for range shuffles {
-		r.Shuffle(len(weights), func(i, j int) { weights[i], weights[j] = weights[j], weights[i] })
-		if pearson(weights) > found-1e-9 {
-			often++
-		}
-	}
-	return float64(often) <= chance*shuffles
-}
-
-// WriteImportances prints the importances; a table shows them as bars, too.
-func WriteImportances(w io.Writer, format results.Format, list Importances, layout results.Layout) error {
+// WriteImportances prints shares with their intervals; a table shows them as bars, too.
+func WriteImportances(w io.Writer, format results.Format, list []Importance, layout results.Layout) error {
 	const widest = 30
-	headings := []results.Heading{{Name: "parameter"}, {Name: "importance", Metric: true}}
+	headings := []results.Heading{{Name: "parameter"}, {Name: "importance", Metric: true}, {Name: "low", Metric: true}, {Name: "high", Metric: true}}
 	if format == results.Table {
 		headings = append(headings, results.Heading{Verbatim: true, Rank: 1})
 	}
-	rows := make([][]any, len(list.Parameters))
-	for i, p := range list.Parameters {
-		var share any = p.Share
-		if p.Share == 0 && !format.Exact() {
-			share = nil // too little is known, which a 0 would hide
-		}
-		rows[i] = []any{p.Parameter, share}
+	rows := make([][]any, len(list))
+	for i, p := range list {
+		rows[i] = []any{p.Parameter, p.Share, p.Low, p.High}
 		if format == results.Table {
-			rows[i] = append(rows[i], strings.Repeat("█", int(math.Ceil(p.Share*widest))))
+			rows[i] = append(rows[i], strings.Repeat("█", int(math.Round(p.Share*widest))))
 		}
 	}
-	layout.Empty = cmp.Or(layout.Empty, "no parameter varies")
 	return results.WriteTable(w, format, headings, rows, layout)
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"swath/results"
@@ -34,148 +35,154 @@ parameters: {x: {min: 0.0, max: 1.0}, y: {min: 0.0, max: 1.0}, five: {values: [0
 	return file, rows
 }
 
-func shares(list Importances) map[string]float64 {
-	m := map[string]float64{}
-	for _, p := range list.Parameters {
-		m[p.Parameter] = p.Share
+func byName(list []Importance) map[string]Importance {
+	m := map[string]Importance{}
+	for _, p := range list {
+		m[p.Parameter] = p
 	}
 	return m
 }
 
+// wantShares checks the shares, and that only the wanted parameters certainly have more than 1%.
+func wantShares(t *testing.T, list []Importance, want map[string]float64) {
+	t.Helper()
+	got := byName(list)
+	for name := range want {
+		if got[name].Low == 0 {
+			t.Errorf("%s has no proven importance: %v", name, list)
+		}
+	}
+	for name, p := range got {
+		if math.Abs(p.Share-want[name]) > 0.06 || want[name] == 0 && p.Low > 0.01 || p.Low > p.Share || p.Share > p.High {
+			t.Errorf("the importance is %v, want %.3f", p, want[name])
+		}
+	}
+}
+
+func at(p sweeps.Params, name string) float64 { return p[name].(float64) }
+
+// The wanted shares follow from the functions by calculation.
 func TestImportances(t *testing.T) {
-	number := func(p sweeps.Params, name string) float64 { return p[name].(float64) }
+	type shares = map[string]float64
+	noise := rand.New(rand.NewPCG(3, 4))
 	for _, c := range []struct {
-		name   string
-		trials int
-		loss   func(p sweeps.Params) float64
-		want   map[string]float64
+		name        string
+		trials      int
+		loss        func(p sweeps.Params) float64
+		want, parts shares
 	}{
-		{"one parameter, with its best in the middle", 200, func(p sweeps.Params) float64 { return math.Pow(number(p, "x")-0.5, 2) },
-			map[string]float64{"x": 1}},
-		{"two that count alike", 2000, func(p sweeps.Params) float64 { return number(p, "x") + number(p, "y") },
-			map[string]float64{"x": 0.5, "y": 0.5}},
-		// The best tenth are those with five = 0 and two = a. Of a value that a share q of the
-		// trials has, the divergence is 1/q - 1: it is 4 and 1.
-		{"four to one", 2000, func(p sweeps.Params) float64 {
-			if p["five"] == int64(0) && p["two"] == "a" {
-				return 0
+		{"a parabola in 15 trials", 15, func(p sweeps.Params) float64 { return math.Pow(at(p, "x")-0.5, 2) }, shares{"x": 1}, shares{"x": 1}},
+		{"a sum of more trials than are modeled", 2500, func(p sweeps.Params) float64 { return at(p, "x") + 2*at(p, "y") },
+			shares{"x": 0.2, "y": 0.8}, shares{"x": 0.2, "y": 0.8}},
+		{"a saddle", 300, func(p sweeps.Params) float64 { return (at(p, "x") - 0.5) * (at(p, "y") - 0.5) },
+			shares{"x": 0.5, "y": 0.5}, shares{"x × y": 1}},
+		// The variance of five × [two = b] is 2. That of its mean over five is 1, over two 1/2.
+		{"a switch", 200, func(p sweeps.Params) float64 {
+			if p["two"] == "b" {
+				return float64(p["five"].(int64))
 			}
-			return 1
-		}, map[string]float64{"five": 0.8, "two": 0.2}},
-		{"none, though the trials are in the order of a grid", 200, func(sweeps.Params) float64 { return 1 }, nil},
-		{"few trials", 15, func(p sweeps.Params) float64 { return float64(p["five"].(int64)) }, map[string]float64{"five": 1}},
-		{"one trial", 1, func(sweeps.Params) float64 { return 1 }, nil},
+			return 0
+		}, shares{"two": 0.625, "five": 0.375}, shares{"two": 0.5, "five": 0.25, "five × two": 0.25}},
+		{"a fifth fails, the others are equal", 50, func(p sweeps.Params) float64 { return float64(p["five"].(int64) / 4) }, shares{"five": 1}, shares{"five": 1}},
+		{"a fifth only guesses", 50, func(p sweeps.Params) float64 {
+			return -0.97 + 0.01*at(p, "x") + 0.87*float64(p["five"].(int64)/4)
+		}, shares{"five": 1}, shares{"five": 1}},
+		{"half is noise", 1000, func(p sweeps.Params) float64 { return at(p, "x") + noise.Float64() }, shares{"x": 0.5}, shares{"x": 0.5}},
+		{"all is noise", 300, func(sweeps.Params) float64 { return noise.NormFloat64() }, nil, nil},
+		{"a constant", 200, func(sweeps.Params) float64 { return 0.1 }, nil, nil},
 	} {
-		file, rows := surface(t, c.trials, c.loss)
-		got := shares(ImportancesOf(file, rows))
-		if _, has := got["twice"]; has {
-			t.Errorf("%s: a derived parameter has an importance of its own", c.name)
-		}
-		for name, share := range got {
-			if math.Abs(share-c.want[name]) > 0.05 {
-				t.Errorf("%s: importance of %s is %.3f, want %.3f", c.name, name, share, c.want[name])
+		t.Run(c.name, func(t *testing.T) {
+			list := ImportancesOf(surface(t, c.trials, c.loss))
+			if len(list.Parameters) != 4 {
+				t.Errorf("the parameters are %v, want all but the derived one", list.Parameters)
 			}
-		}
-		for name := range c.want {
-			if _, has := got[name]; !has {
-				t.Errorf("%s: %s has no importance", c.name, name)
-			}
-		}
+			wantShares(t, list.Parameters, c.want)
+			wantShares(t, list.Parts, c.parts)
+		})
 	}
 }
 
-// In one cell with the rate beside it, the rate that nearly all of the best have would look like chance.
-func TestEachRateOfAGridCountsAlone(t *testing.T) {
-	file, rows := surface(t, 64, func(sweeps.Params) float64 { return 1 })
-	for i := range rows {
-		rows[i].Params["x"] = []float64{0.0001, 0.001, 0.01, 0.1}[i%4]
-		if i == 2 || i%4 == 1 && i < 36 {
-			rows[i].Best["loss"] = 0
-		}
+func TestFewTrialsGiveWideIntervals(t *testing.T) {
+	file, rows := surface(t, FewestCompared, func(p sweeps.Params) float64 { return at(p, "x") })
+	if x := byName(ImportancesOf(file, rows).Parameters)["x"]; x.Share == 0 || x.Low > 0 || x.High < 0.5 {
+		t.Errorf("the importance is %v", x)
 	}
-	if got := shares(ImportancesOf(file, rows)); got["x"] != 1 {
-		t.Errorf("importances are %v, want 1 for x", got)
+	if list := ImportancesOf(file, rows[1:]); len(list.Parameters) > 0 {
+		t.Errorf("two trials give %v", list)
 	}
 }
 
-// Noise has no importance: of 200 sweeps with four parameters that decide nothing, few name any.
-func TestNoiseHasNoImportance(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
-	file, rows := surface(t, 120, func(sweeps.Params) float64 { return 0 })
-	found := 0
-	for range 200 {
+func TestOneOutlierChangesLittle(t *testing.T) {
+	file, rows := surface(t, 100, func(p sweeps.Params) float64 { return at(p, "x") })
+	rows[7].Best["loss"] = 1e300
+	if list := ImportancesOf(file, rows); list.Parameters[0].Parameter != "x" || list.Parameters[0].Share < 0.6 {
+		t.Errorf("the importances are %v", list.Parameters)
+	}
+}
+
+func TestDivergenceAndViolationsAreTheWorstResults(t *testing.T) {
+	for name, spoil := range map[string]func(*results.Row){
+		"diverged": func(r *results.Row) { r.State, r.Class = sweeps.TrialFailed, sweeps.ClassDiverged },
+		"violates": func(r *results.Row) { r.Violation = 1 },
+	} {
+		file, rows := surface(t, 100, func(p sweeps.Params) float64 { return at(p, "y") })
 		for i := range rows {
-			rows[i].Best = map[string]float64{"loss": random.Float64()}
-		}
-		for _, share := range shares(ImportancesOf(file, rows)) {
-			if share > 0 {
-				found++
+			if rows[i].Params["two"] == "b" {
+				spoil(&rows[i])
 			}
-		}
-	}
-	if found > 20 { // 800 times a chance of 1 in 100
-		t.Errorf("%d of 800 parameters that decide nothing have an importance", found)
-	}
-}
-
-// That the two best of eight trials are the only ones with a value happens by chance in 1 of 28 sweeps.
-func TestFewTrialsShowNoImportance(t *testing.T) {
-	for trials, want := range map[int]bool{8: false, 30: true} {
-		file, rows := surface(t, trials, func(sweeps.Params) float64 { return 0 })
-		for i := range rows {
-			rows[i].Best["loss"] = float64(i)
-			rows[i].Params = sweeps.Params{"x": i < trials/3}
-		}
-		if got := shares(ImportancesOf(file, rows))["x"] > 0; got != want {
-			t.Errorf("of %d trials: x has an importance: %t, want %t", trials, got, want)
-		}
-	}
-}
-
-// A trial that diverged is never among the best, whatever it reported before.
-func TestDivergedTrialsAreNotTheBest(t *testing.T) {
-	file, rows := surface(t, 300, func(p sweeps.Params) float64 { return p["y"].(float64) })
-	for i := range rows {
-		if rows[i].Params["two"] == "b" {
-			rows[i].State, rows[i].Class, rows[i].Best = sweeps.TrialFailed, sweeps.ClassDiverged, map[string]float64{"loss": -1}
-		}
-	}
-	if got := shares(ImportancesOf(file, rows)); got["two"] < 0.05 || got["y"] < 0.5 {
-		t.Errorf("importances %v, want two and y to count", got)
-	}
-}
-
-// Seeds of the same point are no further witnesses for its values: of 200 random sweeps with five seeds, few name a parameter
-// that decides nothing.
-func TestSeedsAreNoWitnesses(t *testing.T) {
-	random := rand.New(rand.NewPCG(5, 6))
-	file, rows := surface(t, 150, func(sweeps.Params) float64 { return 0 })
-	found := 0
-	for range 200 {
-		for i := range rows {
-			if i%5 == 0 {
-				rows[i].Params = sweeps.Params{"x": random.Float64(), "y": random.Float64(), "two": []string{"a", "b"}[random.IntN(2)]}
-			} else {
-				rows[i].Params = maps.Clone(rows[i-1].Params)
-			}
-			rows[i].Params[results.SeedParam] = int64(i % 5)
-			rows[i].Best = map[string]float64{"loss": rows[i].Params["x"].(float64) + 0.1*random.Float64()}
 		}
 		list := ImportancesOf(file, rows)
-		if list.Compared() != "10 of 30 configurations" {
-			t.Fatalf("compared %s", list.Compared())
+		if got := byName(list.Parameters); got["two"].Low < 0.5 || got["y"].Low == 0 {
+			t.Errorf("%s: the importances are %v, want two and then y", name, list.Parameters)
 		}
-		got := shares(list)
-		if got["x"] == 0 {
-			t.Errorf("x decides, and has no importance")
-		}
-		for _, name := range []string{"y", "two"} {
-			if got[name] > 0 {
-				found++
-			}
+		contains(t, list.Describe("loss"), "counts as the worst result (50 trials)")
+	}
+}
+
+func TestConditionalParameterGetsNoCreditForItsParent(t *testing.T) {
+	file, rows := surface(t, 60, func(p sweeps.Params) float64 { return float64(p["two"].(string)[0]) })
+	for _, r := range rows {
+		if r.Params["two"] == "a" {
+			delete(r.Params, "x")
 		}
 	}
-	if found > 12 { // 400 times a chance of 1 in 100
-		t.Errorf("%d of 400 parameters that decide nothing have an importance", found)
+	wantShares(t, ImportancesOf(file, rows).Parameters, map[string]float64{"two": 1})
+}
+
+// After a long adaptive search, the good trials share the values of unused parameters.
+func TestCorrelatedParameterGetsNoCredit(t *testing.T) {
+	file, rows := surface(t, 1500, func(p sweeps.Params) float64 { return math.Exp(2 * at(p, "y")) })
+	for _, r := range rows {
+		r.Params["x"] = at(r.Params, "y") + 0.2*at(r.Params, "x")
+	}
+	wantShares(t, ImportancesOf(file, rows).Parameters, map[string]float64{"y": 1})
+}
+
+// The datasets have other scales and opposite slopes, which would cancel in a plain mean.
+func TestImportanceWithinDatasets(t *testing.T) {
+	var rows []results.Row
+	for i := range int64(48) {
+		lr, dataset := i%4, i/4%2
+		rows = append(rows, tried(float64(lr*(101*dataset-1)), "lr", lr, "dataset", []string{"a", "b"}[dataset], "width", i/8))
+	}
+	file := parsed(t, "method: grid\nparameters: {lr: {min: 0, max: 3}, width: {min: 0, max: 5}, dataset: {values: [a, b], role: separate}}\n", rows)
+	wantShares(t, ImportancesOf(file, rows).Parameters, map[string]float64{"lr": 1})
+}
+
+// Seeds repeat a configuration's luck, so they are no further evidence for its values. The order of the rows does not matter either.
+func TestSeedsOfASearchCountOnce(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	file, once := surface(t, 30, func(p sweeps.Params) float64 { return at(p, "x") + random.Float64() })
+	var rows []results.Row
+	for _, r := range once {
+		for seed := range int64(2) {
+			r.Index, r.Params = int64(len(rows)), maps.Clone(r.Params)
+			r.Params[results.SeedParam] = seed
+			rows = append(rows, r)
+		}
+	}
+	slices.Reverse(rows)
+	if got, want := ImportancesOf(file, rows), ImportancesOf(file, once); got.Unit != "setting" || !slices.Equal(got.Parameters, want.Parameters) {
+		t.Errorf("the importances are %v, want %v", got, want)
 	}
 }

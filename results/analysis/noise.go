@@ -11,6 +11,9 @@ import (
 	"swath/results"
 )
 
+// chance is the significance level of the tests that choose the model.
+const chance = 0.01
+
 // noise models how the trials of a configuration vary: a value is the configuration's mean, plus the shift of its seed, plus an error.
 type noise struct {
 	pooled, freedom float64 // the variance of the errors over all configurations, and its degrees of freedom

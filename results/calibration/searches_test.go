@@ -2,7 +2,6 @@ package calibration
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,8 +10,6 @@ import (
 	"swath/sweeps"
 	"swath/sweeps/search"
 )
-
-const falseImportance = "an unused parameter has an importance"
 
 // bowl is a loss of the first three parameters. The others are unused.
 func bowl(x search.Point) float64 {
@@ -26,7 +23,7 @@ func TestSearches(t *testing.T) {
 		{Name: "a", High: 1}, {Name: "b", High: 1}, {Name: "c", High: 1},
 		{Name: "unused1", High: 1}, {Name: "unused2", High: 1}, {Name: "unused3", Choices: 3},
 	}
-	columns := []string{falseBetter, falseImportance, powerEffect}
+	columns := []string{falseBetter, powerEffect}
 	t.Log("| scenario | " + strings.Join(columns, " | ") + " |")
 	for _, s := range []struct {
 		method  string
@@ -34,8 +31,8 @@ func TestSearches(t *testing.T) {
 		sweeps  int
 		bounds  bounds
 	}{
-		{"random", search.Random, *sweepCount, bounds{falseImportance: atMost(7), powerEffect: atLeast(30)}},
-		{"tpe", search.TPE, *sweepCount / 10, bounds{falseBetter: atMost(0), falseImportance: atMost(40)}},
+		{"random", search.Random, *sweepCount, bounds{powerEffect: atLeast(30)}},
+		{"tpe", search.TPE, *sweepCount / 10, bounds{falseBetter: atMost(0)}},
 	} {
 		t.Run(s.method, func(t *testing.T) {
 			t.Parallel()
@@ -64,9 +61,6 @@ func TestSearches(t *testing.T) {
 					}
 				}
 				score.count(falseBetter, wrong)
-				score.count(falseImportance, slices.ContainsFunc(analysis.ImportancesOf(file, rows).Parameters, func(p analysis.Importance) bool {
-					return p.Share > 0 && strings.HasPrefix(p.Parameter, "unused")
-				}))
 			}
 			score.check(t, columns, promised, s.bounds)
 		})

@@ -159,16 +159,22 @@ func (d Data) reported(r *results.Row) (v float64, ok bool) {
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// Apart returns the parameters by which Curves should group trials, so that readers can distinguish the curves.
-// If there are many settings, it is the most important parameter, provided that it has few values. Otherwise it
-// is none, which gives a curve for each setting.
+// Apart returns the parameters by which Curves should group trials, so that readers can distinguish the curves. In a grid of many
+// configurations, it is the most important parameter. Otherwise it is none, which gives a curve for each configuration: a mean over
+// a searched range describes no training run, and depends on where the search happened to look.
 func (d Data) Apart() []string {
 	names := d.Ranked()
-	if len(names) > 1 && len(d.distinct(names[0])) <= few && len(d.unsorted(d.Varying())) > few/2 {
-		return append(names[:1], slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return name == names[0] })...)
+	if len(names) < 2 || len(d.unsorted(d.Varying())) <= few/2 || slices.ContainsFunc(names, func(name string) bool { return !d.Colors(name) }) {
+		return nil
 	}
-	return nil
+	if d.File.Method != spec.Grid && d.File.Trainer != spec.Imported || d.answer().Adaptive || !d.answer().Factor(names[0], true).Paired() {
+		return nil
+	}
+	return append(names[:1], slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return name == names[0] })...)
 }
+
+// Colors reports whether a parameter has so few values that each can have a color.
+func (d Data) Colors(name string) bool { return len(d.distinct(name)) <= few }
 
 // answer is what the sweep says about its objective.
 func (d Data) answer() *analysis.Conclusion {
@@ -210,18 +216,14 @@ func (d Data) basis(by ...string) (text string) {
 // Varying returns the parameters that differ between the trials, without averaged and derived parameters, and without the budget.
 func (d Data) Varying() []string { return slices.Clone(d.answer().Names) }
 
-// Ranked returns the parameters that differ, the most important first. Few trials give no importances. Then parameters with a larger effect come
-// first. Separate parameters come second, so that figures of two parameters do not mix datasets.
+// Ranked returns the parameters that differ, the most important first. Separate parameters come second, so that figures of two
+// parameters do not mix datasets.
 func (d Data) Ranked() []string {
-	names, share, place := d.Varying(), map[string]float64{}, map[string]int{}
+	names, share := d.Varying(), map[string]float64{}
 	for _, p := range d.Importances().Parameters {
 		share[p.Parameter] = p.Share
 	}
-	effects := d.answer().Effects
-	for i, e := range effects {
-		place[e.Parameter] = i - len(effects)
-	}
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(share[b], share[a]), cmp.Compare(place[a], place[b])) })
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(share[b], share[a]) })
 	separate := slices.DeleteFunc(d.answer().Separate(), func(name string) bool { return !slices.Contains(names, name) })
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(separate, name) })
 	return slices.Insert(names, min(len(names), 1), separate...)

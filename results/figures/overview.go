@@ -156,20 +156,15 @@ func (d Data) Parallel() Figure {
 	return Figure{f, caption}
 }
 
-// Importance shows how much each parameter separates the best trials from the rest.
+// Importance shows each parameter's share of the objective's variance.
 func (d Data) Importance() Figure {
 	list := d.Importances()
-	bars := plot.Bars{Label: "importance for the best " + list.Compared()}
+	bars := plot.Bars{Label: "share of the variance"}
 	for _, p := range list.Parameters {
-		if p.Parameter == results.SeedParam {
-			continue
-		}
 		bars.Names, bars.Shares = append(bars.Names, p.Parameter), append(bars.Shares, p.Share)
+		bars.Intervals = append(bars.Intervals, [2]float64{p.Low, p.High})
 	}
-	caption := fmt.Sprintf("How much each parameter separates the best %s from the rest (PED-ANOVA).", list.Compared())
-	if d.answer().Adaptive {
-		caption += " After an adaptive search, a parameter without effect can appear important."
-	}
+	caption := "Each parameter's " + list.Describe(d.File.Objective.Name) + "."
 	for _, effect := range d.answer().Told() {
 		caption += " " + effect + "."
 	}

@@ -8,7 +8,25 @@ import (
 	"swath/results"
 	"swath/results/plot"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
+
+// Only a grid has the same other values behind each mean curve.
+func TestCurvesAreNotAveragedOverASearchedRange(t *testing.T) {
+	const two = "parameters: {depth: {values: [1, 2]}, width: {values: [1, 2, 3]}}\n"
+	loss := func(p sweeps.Params) float64 { return float64(p["depth"].(int64)) + 0.01*float64(p["width"].(int64)) }
+	d := data(t, two, loss)
+	if apart := d.Apart(); !slices.Equal(apart, []string{"depth"}) {
+		t.Errorf("the curves of a grid are grouped by %q", apart)
+	}
+	d.File.Method = spec.Random
+	if apart := d.Apart(); apart != nil {
+		t.Errorf("the curves of a search are grouped by %q", apart)
+	}
+	if apart := data(t, "parameters: {depth: {values: [1, 2]}, width: {min: 1, max: 20}}\n", loss).Apart(); apart != nil {
+		t.Errorf("the curves over a range are grouped by %q", apart)
+	}
+}
 
 func TestFiguresFollowRoles(t *testing.T) {
 	d := data(t, "parameters: {lr: {values: [1, 2, 8]}, width: {values: [1, 2]}, dataset: {values: [a, b]}, fold: {values: [0, 1]}}\n", func(p sweeps.Params) float64 {

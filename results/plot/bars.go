@@ -1,6 +1,7 @@
 package plot
 
 import (
+	"strconv"
 	"strings"
 
 	"gonum.org/v1/plot/vg"
@@ -12,16 +13,12 @@ import (
 type Bars struct {
 	Label  string
 	Names  []string
-	Shares []float64 // from 0 to 1; 0 if chance explains as much
+	Shares []float64 // from 0 to 1
+	// Intervals has the lower and upper bound of each share; nil if they are unknown.
+	Intervals [][2]float64
 }
 
-// share formats a share. A bar of 0 would say that there is none.
-func share(s float64) string {
-	if s == 0 {
-		return "may be chance"
-	}
-	return number(s, 2, false)
-}
+func share(s float64) string { return strconv.FormatFloat(s, 'f', 2, 64) }
 
 // Draw returns a line for each bar.
 func (b Bars) Draw(size Size) []string {
@@ -30,10 +27,14 @@ func (b Bars) Draw(size Size) []string {
 		left = max(left, min(tabular.Width(tabular.Clean(name)), 2*mostLabel))
 	}
 	var lines []string
-	room := max(size.Width-left-7, leastWidth)
 	for i, name := range b.Names {
+		text := share(b.Shares[i])
+		if b.Intervals != nil {
+			text += " (" + share(b.Intervals[i][0]) + " to " + share(b.Intervals[i][1]) + ")"
+		}
+		room := max(size.Width-left-len(text)-3, leastWidth)
 		lines = append(lines, tabular.Pad(tabular.Shorten(tabular.Clean(name), 2*mostLabel), left, false)+" "+
-			tabular.Pad(share(b.Shares[i]), 4, true)+" "+strings.Repeat("█", int(b.Shares[i]*float64(room)+0.5)))
+			text+" "+strings.Repeat("█", int(b.Shares[i]*float64(room)+0.5)))
 	}
 	return lines
 }
@@ -51,18 +52,26 @@ func (b Bars) paint(p *page) bool {
 	left = min(left, (p.Max.X-p.Min.X)/2)
 	from, to := p.Min.X+left+p.font*0.6, p.Max.X-p.room("0.00")-p.font*0.6
 	each := (p.Max.Y - p.Min.Y - p.font*1.8) / vg.Length(len(b.Names))
-	largest := 0.0
+	largest := 0.01
 	for _, s := range b.Shares {
 		largest = max(largest, s)
 	}
+	for _, interval := range b.Intervals {
+		largest = max(largest, interval[1])
+	}
+	at := func(s float64) vg.Length { return from + (to-from)*vg.Length(s/largest) }
 	for i, name := range b.Names {
-		middle := p.Max.Y - (vg.Length(i)+0.5)*each
+		middle, end := p.Max.Y-(vg.Length(i)+0.5)*each, at(b.Shares[i])
 		p.write(p.shorten(name, left), vg.Point{X: from - p.font*0.5, Y: middle}, ink, -1, -0.37)
-		end := from
-		if largest > 0 {
-			end += (to - from) * vg.Length(b.Shares[i]/largest)
-		}
 		p.box(distinct[0], from, middle-each*0.33, max(end, from+0.4), middle+each*0.33)
+		if b.Intervals != nil {
+			low, high := at(b.Intervals[i][0]), at(b.Intervals[i][1])
+			p.line(ink, 0.7, nil, vg.Point{X: low, Y: middle}, vg.Point{X: high, Y: middle})
+			for _, x := range []vg.Length{low, high} {
+				p.line(ink, 0.7, nil, vg.Point{X: x, Y: middle - each*0.15}, vg.Point{X: x, Y: middle + each*0.15})
+			}
+			end = high
+		}
 		p.write(share(b.Shares[i]), vg.Point{X: end + p.font*0.4, Y: middle}, ink, 0, -0.37)
 	}
 	p.write(p.shorten(b.Label, p.Max.X-p.Min.X), vg.Point{X: p.Max.X, Y: p.Min.Y + p.font*0.3}, ink, -1, 0)

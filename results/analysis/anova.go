@@ -1,0 +1,213 @@
+package analysis
+
+import (
+	"cmp"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/mat"
+	"gonum.org/v1/gonum/stat/distuv"
+)
+
+// This file is a Bayesian functional analysis of variance. The standardized objective is a sum of components, normal noise and
+// rare accidents. There is a component for each parameter, and one for each pair. A component is either absent, or a sum of shapes with normal coefficients (a
+// spike-and-slab prior), so an interval can include zero. A Gibbs sampler draws from the posterior.
+//
+// All components are fitted together. A parameter therefore gains nothing from being correlated with an important one, as it is after an
+// adaptive search.
+
+// component is the effect of a parameter, or what a pair of parameters adds to their separate effects.
+type component struct {
+	a, b  int     // the indices of the parameters; equal for a single one
+	prior float64 // the probability that it is present
+	// nuisance is true if it is fitted, but is no part of the variance that is divided.
+	nuisance bool
+	// columns span its shapes. They are orthogonal over the trials, and their coefficients have the same prior variance.
+	columns      [][]float64
+	squares      []float64 // of each column
+	coefficients []float64 // of the current draw
+}
+
+// sizes are the standard deviations that a component may have if it is present. Each is equally likely.
+var sizes = [...]float64{0.04, 0.1, 0.25, 0.5, 1}
+
+// maxPairs limits the interactions in the model. It allows all pairs of eight parameters.
+const maxPairs = 28
+
+// componentsOf returns the components of parameters with these shapes. Of too many pairs, it takes those that fit y best.
+func componentsOf(shapes [][]shape, y []float64) (list []*component) {
+	type pair struct {
+		a, b int
+		fit  float64
+	}
+	var pairs []pair
+	rest := slices.Clone(y)
+	for a := range shapes {
+		list = append(list, newComponent(a, a, shapes[a], 0.5))
+		for _, s := range leading(shapes[a]) {
+			floats.AddScaled(rest, -floats.Dot(rest, s.values)/float64(len(y)), s.values)
+		}
+	}
+	// The sampler begins with the parameter that fits best, because a correlated one would take many steps to give its effect back.
+	slices.SortStableFunc(list, func(c, d *component) int { return cmp.Compare(d.fit(y), c.fit(y)) })
+	product := make([]float64, len(y))
+	for b := range shapes {
+		for a := range b {
+			p := pair{a: a, b: b}
+			for _, s := range leading(shapes[a]) {
+				floats.MulTo(product, rest, s.values)
+				for _, t := range leading(shapes[b]) {
+					p.fit = max(p.fit, math.Abs(floats.Dot(product, t.values)))
+				}
+			}
+			pairs = append(pairs, p)
+		}
+	}
+	slices.SortStableFunc(pairs, func(p, q pair) int { return cmp.Compare(q.fit, p.fit) })
+	for _, p := range pairs[:min(len(pairs), maxPairs)] {
+		// The more parameters there are, the less likely is each pair.
+		list = append(list, newComponent(p.a, p.b, products(shapes[p.a], shapes[p.b]), 0.5/float64(len(shapes))))
+	}
+	return slices.DeleteFunc(list, func(c *component) bool { return len(c.columns) == 0 })
+}
+
+// leading returns the most likely shapes of a parameter.
+func leading(shapes []shape) []shape { return shapes[:min(len(shapes), 3)] }
+
+func newComponent(a, b int, shapes []shape, prior float64) *component {
+	c := &component{a: a, b: b, prior: prior}
+	if len(shapes) == 0 {
+		return c
+	}
+	total := 0.0
+	for _, s := range shapes {
+		total += s.weight
+	}
+	gram := mat.NewSymDense(len(shapes), nil)
+	for i, s := range shapes {
+		for j, t := range shapes[:i+1] {
+			gram.SetSym(i, j, math.Sqrt(s.weight*t.weight)/total*floats.Dot(s.values, t.values))
+		}
+	}
+	var eigen mat.EigenSym
+	if !eigen.Factorize(gram, true) {
+		return c
+	}
+	var vectors mat.Dense
+	eigen.VectorsTo(&vectors)
+	for j, squares := range eigen.Values(nil) {
+		if squares < 1e-9 {
+			continue
+		}
+		column := make([]float64, len(shapes[0].values))
+		for i, s := range shapes {
+			floats.AddScaled(column, vectors.At(i, j)*math.Sqrt(s.weight/total), s.values)
+		}
+		c.columns, c.squares = append(c.columns, column), append(c.squares, squares)
+	}
+	c.coefficients = make([]float64, len(c.columns))
+	return c
+}
+
+// fit returns the sum of squares of y that the component can explain alone, shrunk as by its prior.
+func (c *component) fit(y []float64) (squares float64) {
+	for j, column := range c.columns {
+		dot := floats.Dot(column, y)
+		squares += dot * dot / (c.squares[j] + 1)
+	}
+	return squares
+}
+
+// draw draws the component given all others, updates the residuals, and returns the component's sum of squares.
+func (c *component) draw(residuals []float64, noise float64, random *rand.Rand) (squares float64) {
+	var buffer [maxCategories + maxDegree]float64
+	fits := buffer[:len(c.columns)] // to the residuals without this component
+	for j, column := range c.columns {
+		fits[j] = floats.Dot(column, residuals) + c.squares[j]*c.coefficients[j]
+	}
+	// The size is drawn first, with the coefficients integrated out. The last entry stands for an absent component.
+	var odds [len(sizes) + 1]float64
+	for i, size := range sizes {
+		ratio, determinant, gain := size*size/noise, 1.0, 0.0
+		for j, fit := range fits {
+			spread := 1 + ratio*c.squares[j]
+			determinant, gain = determinant*spread, gain+fit*fit/spread
+		}
+		odds[i] = (gain*ratio/noise - math.Log(determinant)) / 2
+	}
+	largest := floats.Max(odds[:])
+	for i := range sizes {
+		odds[i] = math.Exp(odds[i]-largest) * c.prior / float64(len(sizes))
+	}
+	odds[len(sizes)] = math.Exp(-largest) * (1 - c.prior)
+	chosen := 0
+	for u := random.Float64() * floats.Sum(odds[:]); chosen < len(sizes) && u >= odds[chosen]; chosen++ {
+		u -= odds[chosen]
+	}
+	for j, column := range c.columns {
+		next := 0.0
+		if chosen < len(sizes) {
+			precision := c.squares[j] + noise/(sizes[chosen]*sizes[chosen])
+			next = fits[j]/precision + math.Sqrt(noise/precision)*random.NormFloat64()
+		}
+		if next != c.coefficients[j] {
+			floats.AddScaled(residuals, c.coefficients[j]-next, column)
+		}
+		c.coefficients[j], squares = next, squares+next*next*c.squares[j]
+	}
+	return squares
+}
+
+// drawAccidents draws for each trial whether it had an accident, such as a collapse that its parameters do not explain, and of what size.
+// It updates the residuals, and returns the accidents' sum of squares. Without accidents, whichever parameter has an unusual value in such
+// a trial would get the credit for it. The other trials then have a mean other than 0, which it draws too.
+func drawAccidents(accidents, residuals []float64, noise float64, random *rand.Rand) (squares float64) {
+	const prior, variance = 0.02, 9.0
+	n, kept := float64(len(residuals)), variance/(variance+noise)
+	against := (1 - prior) / prior / math.Sqrt(1-kept)
+	for i := range residuals {
+		r := residuals[i] + accidents[i]
+		if accidents[i] = 0; random.Float64()*(1+against*math.Exp(-r*r*kept/noise/2)) < 1 {
+			accidents[i] = kept*r + math.Sqrt(kept*noise)*random.NormFloat64()
+		}
+		residuals[i], squares = r-accidents[i], squares+accidents[i]*accidents[i]
+	}
+	floats.AddConst(math.Sqrt(noise/n)*random.NormFloat64()-floats.Sum(residuals)/n, residuals)
+	return squares
+}
+
+// drawShares returns draws of the share of the variance of y that each component has, by draw and then by component. The noise has the rest.
+// y has mean 0 and variance 1.
+func drawShares(components []*component, y []float64, random *rand.Rand) (draws [][]float64) {
+	// A few trials allow many explanations, so they need several long chains. Many trials allow one, and each step takes longer.
+	const work, priorNoise = 60_000, 0.05
+	n := float64(len(y))
+	steps := min(max(work/len(y), 80), 1000)
+	chains := max(steps/250, 1)
+	warmUp := steps / chains / 3
+	for range chains {
+		residuals, accidents, noise := slices.Clone(y), make([]float64, len(y)), 1.0
+		for _, c := range components {
+			clear(c.coefficients)
+		}
+		for step := range steps / chains {
+			shares := make([]float64, len(components))
+			for i, c := range components {
+				if squares := c.draw(residuals, noise, random); !c.nuisance {
+					shares[i] = squares / (n - 1)
+				}
+			}
+			unexplained := drawAccidents(accidents, residuals, noise, random) / n
+			noise = (priorNoise + floats.Dot(residuals, residuals)) / distuv.ChiSquared{K: n + 1, Src: random}.Rand()
+			if step < warmUp { // with little noise, a chain would keep the first explanation that it finds
+				noise = max(noise, 0.3*math.Pow(0.03, float64(step)/float64(warmUp)))
+				continue
+			}
+			floats.Scale(1/(floats.Sum(shares)+noise+unexplained), shares)
+			draws = append(draws, shares)
+		}
+	}
+	return draws
+}
