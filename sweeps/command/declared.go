@@ -82,13 +82,30 @@ var promising = strings.Fields("lr rate eta hidden width dim units embed layers 
 // tests are words in the names of options that change how a model is tested, and not the model.
 var tests = strings.Fields("eval evaluation test val valid validation")
 
-// Promise says how likely a first sweep varies the option: the lower, the likelier. It is negative if there are no values to try.
+// qualifying are words that make a promising name that of a detail, as in min_lr and ema_decay. Many runs ignore such an option: the
+// default schedule may have no steps, and averaging may be off.
+var qualifying = strings.Fields("min warmup final end noise cycle ema sched scheduler schedule step steps epoch epochs patience factor power")
+
+// isDetail reports whether the option only adjusts a schedule or another optional feature.
+func (d Declared) isDetail() bool {
+	words := d.words()
+	has := func(list ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
+	}
+	return has(promising...) && has(qualifying...) || has("decay", "gamma", "drop") && has("lr") || has("decay") && has("rate") && !has("weight")
+}
+
+// Promise says how likely a first sweep varies the option: the lower, the likelier. It is negative unless the name says that the option
+// affects every run, and there are values to try.
 func (d Declared) Promise() int {
 	words := d.words()
-	if len(d.Tries()) == 0 || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(tests, word) }) {
+	if len(d.Tries()) == 0 || d.isDetail() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(tests, word) }) {
 		return -1
 	}
-	return slices.IndexFunc(promising, func(word string) bool { return slices.Contains(words, word) })
+	return slices.IndexFunc(promising, func(word string) bool {
+		// Most rates are not learning rates.
+		return slices.Contains(words, word) && (word != "rate" || len(words) == 1 || slices.Contains(words, "learn"))
+	})
 }
 
 // Listed reports whether a first sweep file mentions the option. Installed packages declare many options that few users change.
@@ -107,7 +124,7 @@ var settingUp = strings.Fields("seed mode phase split device backend data datase
 
 // Varies reports whether a first sweep could vary the option if no other one promises more: a number with a point, or one of several choices.
 func (d Declared) Varies() bool {
-	if slices.ContainsFunc(d.words(), func(word string) bool { return slices.Contains(settingUp, word) }) {
+	if d.isDetail() || slices.ContainsFunc(d.words(), func(word string) bool { return slices.Contains(settingUp, word) }) {
 		return false
 	}
 	return len(d.Tries()) > 0 && (strings.ContainsAny(d.Default, ".") || strings.Contains(d.Type, "float") || len(texts(d.Choices)) > 1)

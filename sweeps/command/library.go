@@ -91,7 +91,11 @@ func (p *Program) uses(s *source, files []*source) (reads bool) {
 				}
 				continue
 			}
-			for _, name := range word().FindAllString(given, -1) {
+			names := word().FindAllString(given, -1)
+			if l.makes == plain { // it takes a list of classes
+				names = s.withAssigned(names, at)
+			}
+			for _, name := range names {
 				m.define(name, "")
 			}
 			// The library's own class has no options.
@@ -100,6 +104,10 @@ func (p *Program) uses(s *source, files []*source) (reads bool) {
 				m.functions(s, false)
 			}
 		}
+	}
+	for _, name := range s.subclassedParsers() {
+		making{p, plain, files, 0}.define(name, "")
+		reads = true
 	}
 	return reads
 }

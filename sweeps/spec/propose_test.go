@@ -25,7 +25,18 @@ parser.add_argument('--device', default=(
 		{"options about the same", head + "parser.add_argument('--min_lr', type=float, default=1e-5)\nparser.add_argument('--learning_rate', type=float, default=1e-3)\nparser.add_argument('--test_batch', type=int, default=64)\nparser.add_argument('--momentum', type=float, default=0.9)", nil, "learning_rate (0.0001, 0.001, 0.01) momentum (0.7, 0.9, 0.97)", "", ""},
 		{"chosen values stay", head + "parser.add_argument('--lr', type=float, default=0.1)\nparser.add_argument('--width', type=int, default=8)", []string{"lr=0.5", "more=x"}, "lr (0.5) more (x) width (4, 8, 16)", "", ""},
 		{"chosen texts", head + "parser.add_argument('--lr', type=float, default=0.1)\nparser.add_argument('--out')", []string{"out=${artifacts}/a, b"}, "lr (0.01, 0.1, 1.0) out (${artifacts}/a, b)", "", ""},
-		{"options with unusual names", head + "parser.add_argument('--C', type=float, default=1.0)\nparser.add_argument('--seed', type=int, default=3)\nparser.add_argument('--kernel', choices=['rbf', 'linear'])", nil, "C (0.1, 1.0, 10.0) kernel (rbf, linear)", "", ""},
+		{"options with unusual names", head + "parser.add_argument('--C', type=float, default=1.0)\nparser.add_argument('--seed', type=int, default=3)\nparser.add_argument('--kernel', choices=['rbf', 'linear'])", nil, "C (0.1, 1.0, 10.0)", "", ""},
+		{"details of a schedule", head + `parser.add_argument('--lr', type=float, default=None)
+parser.add_argument('--lr-noise-pct', type=float, default=0.67)
+parser.add_argument('--lr-base', type=float, default=0.1)
+parser.add_argument('--warmup-lr', type=float, default=1e-5)
+parser.add_argument('--decay-rate', type=float, default=0.1)
+parser.add_argument('--lr-decay', type=float, default=0.5)
+parser.add_argument('--mixup-rate', type=float, default=0.5)
+parser.add_argument('--model-ema-decay', type=float, default=0.9998)`, nil, "lr_base (0.01, 0.1, 1.0)", "", ""},
+		{"one of few choices", head + "parser.add_argument('--kernel', choices=['rbf', 'linear'])\nparser.add_argument('--norm', choices=['l1', 'l2'])", nil, "kernel (rbf, linear)", "", ""},
+		{"classes in a variable", "class Model:\n    width: int = 8\nclass Run:\n    lr: float = 0.1\ndef main():\n    first = (Model,)\n    classes: list = list(first)\n    classes.append(Run)\n    TrlParser(classes, prog=prog)", nil, "lr (0.01, 0.1, 1.0) width (4, 8, 16)", "", ""},
+		{"a subclass of a parser", "class MyParser(HfArgumentParser): pass\nclass RunConfig:\n    lr: float = 0.1\nclass OtherConfig:\n    width: int = 8\nkinds = [RunConfig]\nMyParser(kinds)\nOutputParser(schema=OtherConfig)", nil, "lr (0.01, 0.1, 1.0)", "", ""},
 		{"choices", head + "parser.add_argument('--optimizer', choices=['adam', 'sgd'], default='adam')", nil, "optimizer (adam, sgd)", "", ""},
 		{"a required option", head + "parser.add_argument('data')\nparser.add_argument('--lr', type=float, default=0.1)", []string{"data=faces"}, "data (faces) lr (0.01, 0.1, 1.0)", "", ""},
 		{"a required option without a value", head + "parser.add_argument('--data', required=True)\nparser.add_argument('--lr', type=float, default=0.1)", nil, "data (null) lr (0.01, 0.1, 1.0)", "data", ""},
@@ -67,6 +78,17 @@ parser.add_argument('--device', default=(
 func TestAProposalInventsNoOption(t *testing.T) {
 	file, missing := Draft{Program: "t.py"}.Propose()
 	if text := string(file); strings.Contains(text, "lr") || !strings.Contains(text, "found no options") || len(missing) != 1 || missing[0] != Unvaried {
+		t.Errorf("%q is missing in:\n%s", missing, file)
+	}
+}
+
+func TestAProposalGuessesNoChoiceAmongManyOptions(t *testing.T) {
+	source := "import argparse\nparser = argparse.ArgumentParser()\n"
+	for _, name := range strings.Fields("vec sampler pruner storage study tracker project entity runner") {
+		source += "parser.add_argument('--" + name + "', choices=['a', 'b'], default='a')\n"
+	}
+	options := command.ReadProgram([]command.Source{{Name: "t.py", Text: []byte(source)}}).Declared()
+	if file, missing := (Draft{Program: "t.py", Options: options}).Propose(); len(options) != 9 || len(missing) != 1 || missing[0] != Unvaried {
 		t.Errorf("%q is missing in:\n%s", missing, file)
 	}
 }

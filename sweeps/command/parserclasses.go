@@ -1,0 +1,57 @@
+package command
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// This file finds the dataclasses that a script passes to a parser such as HfArgumentParser.
+
+var (
+	// parserCall matches where a parser is created. Projects subclass HfArgumentParser under names of their own.
+	parserCall  = lazyregexp.New(`(class +)?\b(\w+Parser\()`)
+	optionClass = lazyregexp.New(`^[A-Z]\w*(?:Arguments|Args|Config|Options)$`)
+	anyCall     = lazyregexp.New(`\w\(`)
+)
+
+// subclassedParsers returns the option classes that a file passes to parsers that no library names.
+func (s *source) subclassedParsers() (classes []string) {
+	if !strings.Contains(s.text, "Parser(") {
+		return nil
+	}
+	for _, at := range parserCall().FindAllStringSubmatchIndex(s.code(), -1) {
+		call, args := s.code()[at[4]:at[5]], s.list(at[1])
+		if at[2] >= 0 || len(args) == 0 || args[0].name != "" && args[0].name != "dataclass_types" ||
+			slices.ContainsFunc(libraries, func(l library) bool { return l.mark == call }) {
+			continue
+		}
+		names := s.withAssigned(word().FindAllString(s.code()[args[0].from:args[0].to], -1), at[0])
+		classes = append(classes, slices.DeleteFunc(names, func(name string) bool { return !optionClass().MatchString(name) })...)
+	}
+	return classes
+}
+
+// withAssigned adds the names that variables among some names were given before a place, as in classes = (A, B). It does not follow calls,
+// whose results may be anything.
+func (s *source) withAssigned(names []string, before int) []string {
+	const most = 50
+	code := s.code()[:before]
+	for i := 0; i < len(names) && i < most; i++ {
+		assigned := regexp.MustCompile(`(?m)^[ \t]*` + regexp.QuoteMeta(names[i]) + `(?:[ \t]*(?::[^=\n]*)?\+?=|\.(?:append|extend)\()`)
+		for _, at := range assigned.FindAllStringIndex(code, -1) {
+			value := s.code()[at[1]:s.end(at[1], "\n")]
+			if anyCall().MatchString(strings.NewReplacer("tuple(", "(", "list(", "(").Replace(value)) {
+				continue
+			}
+			for _, name := range word().FindAllString(value, -1) {
+				if !slices.Contains(names, name) {
+					names = append(names, name)
+				}
+			}
+		}
+	}
+	return names
+}
