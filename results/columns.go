@@ -43,7 +43,7 @@ func (c Column) Text(at Cursor) string { return c.field.get(at).plain() }
 // Hint says that a parameter or a metric has the column's name too, and how to name it; empty if there is none.
 func (c Column) Hint() string { return c.field.hint }
 
-// ParseColumns parses names as --columns takes them, separated by commas. A * stands for all columns that csv has.
+// ParseColumns parses names and expressions as --columns takes them, separated by commas. A * stands for all columns that csv has.
 func ParseColumns(s string, fields Fields) ([]Column, error) {
 	var columns []Column
 	for _, name := range splitNames(s) {
@@ -51,7 +51,7 @@ func ParseColumns(s string, fields Fields) ([]Column, error) {
 			columns = append(columns, AllColumns(fields)...)
 			continue
 		}
-		f, err := fields.lookup(name)
+		f, err := fields.expression(name)
 		if err != nil {
 			return nil, invalidf("--columns: %w", err)
 		}

@@ -107,7 +107,8 @@ func parse(source string) (tree *parser.Tree, err error) {
 type compiler struct {
 	source string
 	fields *Fields
-	size   int // nodes compiled so far
+	column bool // the expression is a column or a sort key, not a filter
+	size   int  // nodes compiled so far
 	hints  []string
 	read   []field // the fields that the expression reads
 }
@@ -148,6 +149,9 @@ func (c *compiler) errorAt(loc file.Location, format string, args ...any) error 
 	place := fmt.Sprintf("column %d", column)
 	if strings.Contains(strings.TrimSpace(c.source), "\n") {
 		place = fmt.Sprintf("line %d, column %d", line, column)
+	}
+	if c.column {
+		return invalidf("expression %q: %s: %w", tabular.Cut(c.source, maxShown), place, fmt.Errorf(format, args...))
 	}
 	return invalidf("filter %q: %s: %w", tabular.Cut(c.source, maxShown), place, fmt.Errorf(format, args...))
 }

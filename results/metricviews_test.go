@@ -91,6 +91,7 @@ func TestValuesOfAMetric(t *testing.T) {
 		{Question{Sort: "index"}, "loss.curve,metrics[\"epoch\"].curve,lr", []string{"█▄▂▂▁▁ ▁▁▅▅██ 1", "█▄▂▂▁▁ ▁▁▅▅██ 2", "█▃▁ ▁▁█ 3", "  4"}},
 		{Question{Sort: "index", Limit: 1}, "*,loss.curve", []string{"t 0 finished 1 1.6666666666666667 2 1.6666666666666667 0  0   █▄▂▂▁▁"}},
 		{Question{Sort: "-loss.at(1),lr"}, "lr", []string{"3", "2", "1", "4"}},
+		{Question{Sort: "-(loss.at(1) + lr)"}, `loss.at(1) / lr,lr > 2 ? index : loss.at(1),max(lr, 2) * 2`, []string{"5 2 6", "5 10 4", "5 5 4", " 3 8"}},
 		{Question{Where: "loss.at(1) > 5 and lr < 9"}, "lr", []string{"2", "3"}},
 		{Question{Where: "loss.at(0, epoch) + loss.max > 25"}, "lr", []string{"2", "3"}},
 		{Question{Where: "loss.at(lr) > 5"}, "lr", []string{`--where: filter "loss.at(lr) > 5": column 1: loss.at(lr) needs a step, as in loss.at(5), or the value of another metric, as in loss.at(5, epoch)`}},

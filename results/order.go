@@ -18,12 +18,15 @@ type sortKey struct {
 }
 
 // ParseOrder parses keys as --sort takes them: names separated by commas, with a minus in front for the largest
-// first. The names are the same as for columns and filters.
+// first. The names are the same as for columns and filters, and a key may be an expression.
 func ParseOrder(s string, fields Fields) (Order, error) {
 	var o Order
 	for _, key := range splitNames(s) {
 		name, descending := strings.CutPrefix(key, "-")
-		f, err := fields.lookup(strings.TrimSpace(name))
+		f, err := fields.expression(strings.TrimSpace(name))
+		if descending && f.operands != nil && isSum(name) {
+			return Order{}, invalidf("sort key %q is ambiguous\nhint: write -(%s) for descending order, or (%s) for ascending order", key, name, key)
+		}
 		if word, is := direction(name); err != nil && is {
 			return Order{}, invalidf("invalid sort key %q\nhint: write %s for ascending order, or -%s for descending order", key, word, word)
 		}

@@ -32,6 +32,9 @@ func TestOrder(t *testing.T) {
 		`layers`:                  {0, 1, 2, 3, 4},
 		`best_step.test_accuracy`: {4, 0, 1, 2, 3},
 		`-error`:                  {4, 2, 0, 1, 3},
+		`1 / lr`:                  {4, 3, 1, 0, 2},
+		`-(lr * 2 + 1), index`:    {4, 3, 1, 0, 2},
+		`-test_accuracy * 100`:    {1, 0, 4, 2, 3},
 		`ended`:                   {2, 0, 1, 4, 3},
 	} {
 		o, err := ParseOrder(spec, sampleFields())
@@ -49,6 +52,8 @@ func TestOrder(t *testing.T) {
 	}
 	_, err := ParseOrder("lr,-test_acuracy", sampleFields())
 	wantInvalid(t, err, `sort key "-test_acuracy": unknown name "test_acuracy"; did you mean test_accuracy? (known: `+allNames+`)`)
+	_, err = ParseOrder("-lr + 1", sampleFields())
+	wantInvalid(t, err, "sort key \"-lr + 1\" is ambiguous\nhint: write -(lr + 1) for descending order, or (-lr + 1) for ascending order")
 }
 
 func TestSplitNames(t *testing.T) {

@@ -53,6 +53,8 @@ type field struct {
 	duration bool
 	// words says that a filter reads the text as a list of words.
 	words bool
+	// operands are the fields that an expression reads; nil for a name.
+	operands []field
 	// yields says that a parameter or metric of the same name takes precedence. Such columns are newer than
 	// sweeps that use their names.
 	yields bool

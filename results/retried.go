@@ -46,7 +46,7 @@ func (q query) fields(groups *grouping) (read []field) {
 		keys = slices.Concat(keys, q.front.keys)
 	}
 	for _, k := range keys {
-		read = append(read, k.field)
+		read = append(append(read, k.field), k.field.operands...)
 	}
 	return read
 }

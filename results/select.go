@@ -291,6 +291,7 @@ func (s *Selection) Gather(show string, fn func(batch []byte) error) error {
 }
 
 func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
+	list = withOperands(list) // the receiver evaluates expressions
 	// A column reads the same fields of every trial, so a trial without values shows which fields are needed.
 	probe := Cursor{cells: &cells{objectives: s.objectives}}
 	for _, c := range list {
