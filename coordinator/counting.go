@@ -35,6 +35,7 @@ func (c *Coordinator) finalSummaries(id sweeps.SweepID, ref sweeps.AttemptRef) (
 	return metrics, c.applyCounting(id, ref, metrics)
 }
 
+// applyCounting turns the summaries of an attempt's recorded series into its results, and adds those of the derived metrics.
 func (c *Coordinator) applyCounting(id sweeps.SweepID, ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) error {
 	if len(metrics) == 0 {
 		return nil
@@ -43,12 +44,15 @@ func (c *Coordinator) applyCounting(id sweeps.SweepID, ref sweeps.AttemptRef, me
 	if file == nil {
 		return err
 	}
-	rule := file.ResultRule()
+	view, rule := metricView{c: c, file: file}, file.ResultRule()
+	if err := view.addDerived(ref, metrics); err != nil {
+		return err
+	}
 	return rule.Apply(metrics, func(name string) (points []sweeps.Point, err error) {
 		if rule.Countings[name].Last == sweeps.AllValues && c.printsMean(file, ref, name, metrics[name]) {
 			return nil, nil
 		}
-		if err := c.metrics.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
+		if err := view.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
 			return nil, fmt.Errorf("read %q of %s: %w", name, ref, err)
 		}
 		return points, nil
@@ -62,7 +66,7 @@ func (c *Coordinator) recountReused(id sweeps.SweepID, t *sweeps.Trial) error {
 		return err
 	}
 	other, err := c.currentSpec(t.Sweep)
-	if other == nil || own.ResultRule().Equal(other.ResultRule()) {
+	if other == nil || own.SameResults(other) {
 		return err
 	}
 	metrics, err := c.finalSummaries(id, t.Latest())
@@ -75,10 +79,10 @@ func (c *Coordinator) recountReused(id sweeps.SweepID, t *sweeps.Trial) error {
 // printsMean reports whether the last value of a series is the mean already. Workers average printed values themselves, because only
 // the text shows which lines belong to which fold, and after a resume the series has each running mean.
 func (c *Coordinator) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric string, recorded sweeps.Summary) bool {
-	if c.cfg.ReadOutput == nil {
+	if c.cfg.ReadOutput == nil || file.IsDerived(metric) {
 		return false
 	}
-	series, err := c.readOutput(ref, file.MetricRules())
+	series, err := c.readOutput(ref, file.ReadRules())
 	points := series[metric]
 	return err == nil && len(points) > 0 && points[len(points)-1].Value == recorded.Last
 }

@@ -43,6 +43,7 @@ type seen struct {
 	attempt int
 	points  int64
 	values  int // of the objective in the attempt's series
+	derived derivedFeed
 }
 
 // addEarlyStoppers creates the missing earlyStoppers of the batches' sweeps. It must run before their points are recorded.
@@ -109,8 +110,9 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 
 // earlyStopPoints reads an attempt's recorded points of the metrics that the pruner and the target depend on.
 func (c *Coordinator) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (points []sweeps.Point, err error) {
+	view := metricView{c: c, file: e.file, settled: true}
 	for _, metric := range append([]string{e.file.Objective.Name}, e.others...) {
-		readErr := c.metrics.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
+		readErr := view.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
 		err = cmp.Or(err, readErr)
 	}
 	return points, err
@@ -133,9 +135,9 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 		if b.Ref.Attempt < known.attempt || b.Ref.Attempt == known.attempt && next[i] <= known.points {
 			continue
 		}
-		points, now := b.Points, seen{b.Ref.Attempt, next[i], 0}
+		points, now := b.Points, seen{b.Ref.Attempt, next[i], 0, known.derived}
 		if b.Ref.Attempt == known.attempt {
-			points = points[max(known.points-b.First, 0):]
+			points = c.withDerived(e, b.Ref, &now.derived, points[max(known.points-b.First, 0):])
 			now.values = known.values + e.countValues(points)
 		}
 		// The recorded series of an attempt may begin with points of the attempt before.
@@ -153,7 +155,7 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 					now.points = max(now.points, next[k])
 				}
 			}
-			points, now.values = recorded, e.countValues(recorded)
+			points, now.values, now.derived = recorded, e.countValues(recorded), e.newDerivedFeed(recorded)
 		}
 		e.attempts[b.Ref.Index] = now
 		if stop := c.prune(e, b.Ref, points); stop != "" {

@@ -43,7 +43,7 @@ func (c *Coordinator) inUnit(id sweeps.SweepID, rules []sweeps.MetricRule) []swe
 	return rules
 }
 
-// objective returns the rule of the sweep's objective; a rule without a name if it has none.
+// objective returns the rule of the metric that workers read as the sweep's objective; a rule without a name if it has none.
 func (c *Coordinator) objective(id sweeps.SweepID) (sweeps.MetricRule, error) {
 	sw, err := c.store.Sweep(string(id))
 	if err != nil {
@@ -56,7 +56,7 @@ func (c *Coordinator) objective(id sweeps.SweepID) (sweeps.MetricRule, error) {
 	if l.spec.Objective.Name == "" {
 		return sweeps.MetricRule{}, nil
 	}
-	return l.spec.MetricRules()[0], nil // the objective comes first
+	return l.spec.ReadRules()[0], nil // the objective comes first
 }
 
 // convert records the objective of an attempt that has ended in the unit of its sweep, and returns this unit. printed is the unit that

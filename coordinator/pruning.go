@@ -122,7 +122,8 @@ func (c *Coordinator) endCurve(e *earlyStopper, t *sweeps.Trial) {
 	case t.Discarded():
 		delete(e.curves, t.Index)
 		e.pruner.Drop(t.Index)
-	case t.Reused(), isComplete(t) && curve != nil && curve.attempt != t.Attempt: // the pruner has not seen the curve that counts
+	case t.Reused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || len(e.derivedCriteria()) > 0):
+		// The pruner has not seen the curve that counts, or not its last derived values.
 		if err := c.restoreCurve(e, t); err != nil {
 			c.cfg.Log.Error("early stopping ignores a trial whose metrics cannot be read", "trial", t.TrialKey, "err", err)
 		}

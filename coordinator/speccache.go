@@ -39,7 +39,7 @@ func load(sw *sweeps.Sweep) (*parsedSpec, error) {
 		l.total = n.Trials
 	}
 	for _, v := range slices.Backward(sw.Versions) {
-		if earlier, err := spec.Parse(v.Source, v.File); err != nil || earlier.Objective.Name != s.Objective.Name {
+		if earlier, err := spec.Parse(v.Source, v.File); err != nil || !earlier.SameObjective(s) {
 			l.measured = v.Until
 			break
 		}

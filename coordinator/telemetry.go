@@ -37,11 +37,11 @@ func (c *Coordinator) UsageOf(t *sweeps.Trial) (map[string]sweeps.Summary, error
 	return m, nil
 }
 
-// readPoints calls fn with an attempt's points of a metric, or of a series in [sweeps.Usage]. A metric of the trial that has
+// readPoints calls fn with a trial's points of a metric, or of a series in [sweeps.Usage]. A metric of the trial that has
 // the name of such a series comes first.
-func (c *Coordinator) readPoints(ref sweeps.AttemptRef, metric string, fn func(sweeps.Point) bool) error {
-	found := false
-	err := c.metrics.Read(ref, metric, func(p sweeps.Point) bool {
+func (v metricView) readPoints(t *sweeps.Trial, metric string, fn func(sweeps.Point) bool) error {
+	ref, found := t.Latest(), false
+	err := v.Read(ref, metric, func(p sweeps.Point) bool {
 		found = true
 		return fn(p)
 	})
@@ -51,5 +51,5 @@ func (c *Coordinator) readPoints(ref sweeps.AttemptRef, metric string, fn func(s
 	if metric == sweeps.UsagePrefix {
 		metric = "" // all of them
 	}
-	return c.metrics.Read(usageOf(ref), metric, fn)
+	return v.c.metrics.Read(usageOf(ref), metric, fn)
 }

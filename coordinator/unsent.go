@@ -145,7 +145,7 @@ func (c *Coordinator) recordLate(ctx context.Context, worker sweeps.WorkerID, re
 	if err != nil {
 		return err
 	}
-	ckpt.Attempt = ref.Attempt
+	ckpt.Attempt, ckpt.Value = ref.Attempt, c.valueAt(ctx, ref, ckpt)
 	_, err = c.revise(ctx, sw, func(sw *sweeps.Sweep) dispatch.Event {
 		return dispatch.LateCheckpoint{Sweep: sw, Trial: t, Policy: l.policy(), Checkpoint: ckpt, Barred: c.overLimit(ref)}
 	})

@@ -43,7 +43,7 @@ func (c *Coordinator) overLimit(ref sweeps.AttemptRef) bool {
 		return false
 	}
 	t := sweeps.Trial{}
-	if t.Metrics, err = c.metrics.Summaries(ref); err != nil {
+	if t.Metrics, err = (metricView{c: c, file: l.spec}).Summaries(ref); err != nil {
 		return false
 	}
 	return len(l.spec.Limits.Broken(t.LastValue, false)) > 0
@@ -75,6 +75,7 @@ func (c *Coordinator) Upload(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt
 	}
 	u.record = func(ctx context.Context) error {
 		c.refused.clear(ref.TrialKey)
+		ckpt.Value = c.valueAt(ctx, ref, ckpt)
 		// The context's end is ignored: the checkpoint has arrived, and counts even if the worker has just died.
 		return c.apply(context.WithoutCancel(ctx), dispatch.Checkpointed{Worker: worker, Ref: ref, Checkpoint: ckpt, Barred: c.overLimit(ref)})
 	}

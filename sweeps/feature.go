@@ -24,6 +24,8 @@ const (
 	FeatureFileReports Feature = "file-reports"
 	// FeatureRetryDelay is the sweep-file key of that name.
 	FeatureRetryDelay Feature = "retry_delay"
+	// FeatureDerived computes the metrics that have an expr. A worker with it uploads the checkpoints that could be the best by one.
+	FeatureDerived Feature = "derived-metrics"
 	// FeatureIfResume replaces the macro of that name.
 	FeatureIfResume Feature = "${if_resume:WORD}"
 )
@@ -59,7 +61,7 @@ var history = []struct {
 
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
-	return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports, FeatureRetryDelay, FeatureIfResume)
+	return append(Release1d76eb9.Features(), FeatureLinks, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume)
 }
 
 // Releases returns the releases that do not list their features, newest first.

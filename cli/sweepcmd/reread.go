@@ -70,7 +70,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			if err != nil {
 				return err
 			}
-			rules, replace = append(rules, file.MetricRules()...), false
+			rules, replace = append(rules, file.ReadRules()...), false
 			continue
 		}
 		words := []string{m}

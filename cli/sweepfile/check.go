@@ -28,7 +28,7 @@ func (f *File) CheckTrainer() error {
 	if !ok {
 		return f.Spec.ErrorAt("trainer", "trainer %q does not exist\nhint: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
 	}
-	objective := metricCheck{trainer: t, name: f.Spec.Objective.Name, seen: map[string]bool{}}
+	objective := metricCheck{trainer: t, name: f.Spec.ReadObjective(), seen: map[string]bool{}}
 	var refused refusals
 	i := f.Plan.Skip(0)
 	for n := 0; i < f.Plan.Size() && n < maxChecked; i, n = f.Plan.Skip(i+1), n+1 {

@@ -36,7 +36,8 @@ func (s *Spec) TargetIsLive() bool {
 	if s.Target == nil || s.Repeat > 1 || len(s.Limits) > 0 || len(s.Objectives()) > 1 || !s.Counting(s.Objective.Name).Best() {
 		return false
 	}
-	return s.GridSize(Average) == 1 && s.GridSize(Separate) == 1
+	// A derived value may change when a late input arrives.
+	return !s.IsDerived(s.Objective.Name) && s.GridSize(Average) == 1 && s.GridSize(Separate) == 1
 }
 
 // GridSize returns how many combinations the parameters of a role have, without repeat. It is 0 if one of them is continuous.

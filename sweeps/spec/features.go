@@ -62,6 +62,13 @@ func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 			addFeature(&n.coordinator, featureGuard)
 		}
 	}
+	if len(s.derived) > 0 {
+		addFeature(&n.coordinator, sweeps.FeatureDerived)
+		addFeature(&n.worker, sweeps.FeatureTasks)
+		if s.Retention.Best > 0 && s.IsDerived(s.Objective.Name) {
+			addFeature(&n.worker, sweeps.FeatureDerived)
+		}
+	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
 	if s.Method == Bayes && s.searchesFront || slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return m.Last || m.Mean }) ||
 		slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" }) {

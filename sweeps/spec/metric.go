@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,8 +64,8 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 			if !searches {
 				d.downgrade(mistakes, "the sweep has no target: ")
 			}
-		case "pattern", "last", "mean":
-			entry := map[string]string{"pattern": "pattern: …", "last": "last: true", "mean": "mean: true"}[e.key]
+		case "pattern", "expr", "last", "mean":
+			entry := map[string]string{"pattern": "pattern: …", "expr": "expr: …", "last": "last: true", "mean": "mean: true"}[e.key]
 			d.errorf(e.at, "%s belongs in metrics, not in metric; hint: write metrics: [{name: %s, %s}]", e.key, cmp.Or(o.Name, "loss"), entry)
 		default:
 			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
@@ -145,6 +146,7 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 		return rule
 	}
 	named := false
+	var formula *yaml.Node
 	for _, e := range entries {
 		switch e.key {
 		case "name":
@@ -159,6 +161,8 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 				decode = d.read
 			}
 			rule.Pattern = decode(e.value)
+		case "expr":
+			formula = e.value
 		case "last":
 			d.last(e.value, &rule)
 		case "mean":
@@ -174,7 +178,7 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 				d.errorf(e.at, "unknown key %q in a metric; hint: replace it with goal: %s", e.key, goalIn(e))
 				continue
 			}
-			d.unknownKey(e, "a metric", []string{"name", "read", "pattern", "last", "mean", "goal"})
+			d.unknownKey(e, "a metric", []string{"name", "read", "pattern", "expr", "last", "mean", "goal"})
 		}
 	}
 	if (rule.Last || rule.Window > 0) && rule.Mean {
@@ -182,6 +186,15 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 	}
 	if !named {
 		d.errorf(n, "the metric has no name; hint: write {name: loss, pattern: '…'}")
+	}
+	switch {
+	case formula == nil || rule.Name == "":
+	case rule.Pattern != "":
+		d.errorf(n, "metric %q is both read and computed; hint: give the input another name, in an entry of its own", rule.Name)
+	default:
+		if x := d.expression(formula, fmt.Sprintf("metric %q", rule.Name)); x != nil {
+			d.derived = append(d.derived, &derivedMetric{expression: x, name: rule.Name})
+		}
 	}
 	return rule
 }

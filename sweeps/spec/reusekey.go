@@ -30,7 +30,7 @@ func (s *Spec) ReuseKey(program string) string {
 // patterns returns the patterns by which metrics are read, by the metric's name.
 func (s *Spec) patterns() map[string]any {
 	patterns := map[string]any{}
-	for _, rule := range s.MetricRules() {
+	for _, rule := range s.ReadRules() {
 		switch {
 		case rule.Mean:
 			patterns[rule.Name] = []any{rule.Pattern, "mean"}

@@ -51,6 +51,8 @@ type decoder struct {
 	zipped map[string]bool
 	// fixed are the parameters to which a point of include gives a value, while the file is decoded for that point.
 	fixed map[string]*yaml.Node
+	// derived are the entries of metrics that have an expr.
+	derived []*derivedMetric
 	// idle are top-level keys that have no meaning for a sweep.
 	idle []entry
 	// foreignGoal is the goal that another tool's key specifies, as in mode: max. Only hints use it.

@@ -1,0 +1,88 @@
+package coordinator
+
+import (
+	"math"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// derivedFeed is how much of an attempt's derived series a pruner has. No batch contains them, so they are computed again when their
+// inputs have grown.
+type derivedFeed struct {
+	passed  map[string]passedSeries
+	inputs  int // the number of the inputs' points
+	pending int // how many of them came after the last computation
+}
+
+// passedSeries identifies the beginning of a series.
+type passedSeries struct {
+	points int
+	hash   uint64
+}
+
+func passed(series []sweeps.Point) passedSeries {
+	p := passedSeries{points: len(series)}
+	for _, point := range series {
+		p.hash = (p.hash^math.Float64bits(point.Value))*1099511628211 + uint64(point.Step)
+	}
+	return p
+}
+
+// derivedCriteria returns the derived metrics that the pruner depends on.
+func (e *earlyStopper) derivedCriteria() []string {
+	return slices.DeleteFunc(append([]string{e.file.Objective.Name}, e.others...), func(name string) bool { return !e.file.IsDerived(name) })
+}
+
+// newDerivedFeed returns the feed of an attempt of which the pruner has these points.
+func (e *earlyStopper) newDerivedFeed(points []sweeps.Point) (f derivedFeed) {
+	for _, name := range e.derivedCriteria() {
+		if f.passed == nil {
+			f.passed = map[string]passedSeries{}
+		}
+		f.passed[name] = passed(slices.DeleteFunc(slices.Clone(points), func(p sweeps.Point) bool { return p.Metric != name }))
+	}
+	return f
+}
+
+// withDerived returns newly recorded points of an attempt together with the derived points that follow from them.
+func (c *Coordinator) withDerived(e *earlyStopper, ref sweeps.AttemptRef, f *derivedFeed, points []sweeps.Point) []sweeps.Point {
+	if len(f.passed) == 0 {
+		return points
+	}
+	names := e.derivedCriteria()
+	var inputs []string
+	for _, name := range names {
+		inputs = append(inputs, e.file.Inputs(name)...)
+	}
+	points = slices.DeleteFunc(slices.Clone(points), func(p sweeps.Point) bool { return e.file.IsDerived(p.Metric) })
+	for _, p := range points {
+		if slices.Contains(inputs, p.Metric) {
+			f.inputs, f.pending = f.inputs+1, f.pending+1
+		}
+	}
+	// A computation reads whole series. Waiting until they have grown by 1% keeps the total cost linear.
+	if f.pending == 0 || 100*f.pending < f.inputs {
+		return points
+	}
+	for _, name := range names {
+		derived, err := metricView{c: c, file: e.file, settled: true}.derive(ref, name)
+		if err != nil { // the next points try again
+			c.cfg.Log.Error("early stopping waits until the metrics can be read", "attempt", ref, "err", err)
+			return points
+		}
+		series, before := derived.Points, f.passed[name]
+		switch {
+		case len(series) >= before.points && passed(series[:before.points]) == before:
+			points = append(points, series[before.points:]...)
+		case len(series) > 0: // an input was replaced
+			series[0].Anew = true
+			points = append(points, series...)
+		default:
+			continue
+		}
+		f.passed[name] = passed(series)
+	}
+	f.pending = 0
+	return points
+}

@@ -1,0 +1,238 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/expr-lang/expr/file"
+	"github.com/expr-lang/expr/vm"
+
+	"swath/sweeps"
+)
+
+// Deriver computes the derived metrics of one attempt from its recorded series.
+//
+// A derived metric gets a value whenever each of its inputs has a new one, so that it never combines a new score with one that was
+// already used for an older model. An input that is reported once applies to every step.
+type Deriver struct {
+	Spec   *Spec
+	Params sweeps.Params
+	// Read returns a recorded series. The Deriver does not change it.
+	Read func(metric string) ([]sweeps.Point, error)
+	// Count returns the result of a series of which the file states which values count. If it is nil, the attempt is taken to be running,
+	// and the values that later reports are likely to change are left out.
+	Count func(metric string, series []sweeps.Point) (float64, error)
+
+	done map[string]Derivation
+}
+
+// Derivation is the series of a metric.
+type Derivation struct {
+	Points []sweeps.Point
+	// Problem says why there are no points, or why they may be wrong. It has the form "problem; hint: fix".
+	Problem string
+	// Missing is the input without a value, if that is the problem. Problem then has no hint.
+	Missing string
+}
+
+// Derive returns the series of a metric. Errors are those of Read and Count.
+func (d *Deriver) Derive(metric string) (out Derivation, err error) {
+	if out, known := d.done[metric]; known {
+		return out, nil
+	}
+	if m := d.Spec.derivedNamed(metric); m != nil {
+		out, err = d.compute(m)
+	} else {
+		out.Points, err = d.Read(metric)
+	}
+	if err != nil {
+		return Derivation{}, err
+	}
+	if d.done == nil {
+		d.done = map[string]Derivation{}
+	}
+	d.done[metric] = out
+	return out, nil
+}
+
+func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
+	inputs := make([][]sweeps.Point, len(m.inputs))
+	for i, name := range m.inputs {
+		in, err := d.Derive(name)
+		n := len(in.Points)
+		switch {
+		case err != nil, n == 0 && in.Problem != "":
+			return in, err
+		case n == 0:
+			return Derivation{Missing: name, Problem: fmt.Sprintf("the derived metric %q has no value, because its input %q has none", m.name, name)}, nil
+		}
+		inputs[i] = in.Points
+		// If the mean of an input counts, the result must come from that mean, and not from the luckiest fold.
+		if result := in.Points[n-1]; d.Count != nil && n > 1 && !result.Result && !d.Spec.Counting(name).Best() && d.Spec.Counting(m.name).Best() {
+			if result.Value, err = d.Count(name, in.Points); err != nil {
+				return Derivation{}, err
+			}
+			result.Result, result.Partial = true, false
+			inputs[i] = append(in.Points[:n-1:n-1], result)
+		}
+	}
+	var out Derivation
+	value := m.evaluator(d.Params)
+	var failed error
+	unused := align(inputs, d.Count == nil, func(p sweeps.Point, values []sweeps.Point) {
+		if failed == nil {
+			p.Metric = m.name
+			p.Value, failed = value(values)
+			out.Points = append(out.Points, p)
+		}
+	})
+	if failed != nil {
+		return Derivation{Problem: fmt.Sprintf("the derived metric %q has no value, because its expression fails (%v); hint: correct expr in the sweep file", m.name, failed)}, nil
+	}
+	if unused >= 0 {
+		out.Problem = fmt.Sprintf("the derived metric %q ignores most values of %q, because its other inputs end at earlier steps; "+
+			"hint: print or report the same step or epoch with all inputs, or state which values count, as in {name: %s, last: true}", m.name, m.inputs[unused], inYAML(m.inputs[unused]))
+	}
+	return out, nil
+}
+
+// evaluator returns the function that computes the metric from one value of each input.
+func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (float64, error) {
+	env := map[string]any{}
+	for i, name := range m.params {
+		v, _ := params.Get(name)
+		env[variable(paramsGroup, i)] = toExpr(v, kindAny)
+	}
+	names := make([]string, len(m.inputs))
+	for i := range names {
+		names[i] = variable(metricsGroup, i)
+	}
+	var machine vm.VM
+	return func(values []sweeps.Point) (float64, error) {
+		for i, p := range values {
+			if math.IsNaN(p.Value) { // max() or a condition must not hide that a trial has diverged
+				return p.Value, nil
+			}
+			env[names[i]] = p.Value
+		}
+		v, err := machine.Run(m.program, env)
+		if fe := (*file.Error)(nil); errors.As(err, &fe) {
+			return 0, errors.New(fe.Message)
+		}
+		switch v.(type) {
+		case int, float64:
+			return asReal(v), nil
+		}
+		return 0, cmp.Or(err, fmt.Errorf("it gives %s instead of a number", describeResult(v)))
+	}
+}
+
+// align calls emit with each point of a derived series, which has no value yet, and with the inputs' points for it. No input is empty.
+// It returns the index of an input that has most of its values after the last such point, or -1.
+func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, values []sweeps.Point)) (unused int) {
+	curves := curvesAmong(inputs, running)
+	// Steps only count the values of a script that prints fractional epochs, so they differ between its metrics.
+	byEpoch := !slices.ContainsFunc(curves, func(i int) bool {
+		return slices.ContainsFunc(inputs[i], func(p sweeps.Point) bool { return !p.HasEpoch || p.Rewound })
+	})
+	position := func(p sweeps.Point) float64 {
+		if byEpoch {
+			return p.Epoch
+		}
+		return float64(p.Step)
+	}
+	latest, rest := make([]sweeps.Point, len(inputs)), make([][]sweeps.Point, len(inputs))
+	for i, series := range inputs {
+		latest[i] = series[0]
+	}
+	inOrder, end := func(a, b sweeps.Point) int { return cmp.Compare(position(a), position(b)) }, math.Inf(1)
+	for _, i := range curves {
+		if rest[i] = inputs[i]; !slices.IsSortedFunc(rest[i], inOrder) {
+			rest[i] = slices.SortedStableFunc(slices.Values(rest[i]), inOrder)
+		}
+		if running {
+			end = min(end, position(rest[i][len(rest[i])-1]))
+		}
+	}
+	fresh := make([]int, len(inputs)) // how many values of each input are newer than the last point
+	put := func() {
+		p := latest[curves[0]]
+		for _, i := range curves {
+			if q := latest[i]; byEpoch && q.Step < p.Step || !byEpoch && q.Step > p.Step {
+				p = q
+			}
+		}
+		for i, q := range latest {
+			p.Partial, p.Result = p.Partial || q.Partial, p.Result || q.Result && slices.Contains(curves, i)
+			if q.Time.After(p.Time) {
+				p.Time = q.Time
+			}
+		}
+		p.Anew = false
+		emit(p, latest)
+		clear(fresh)
+	}
+	here := make([]int, len(inputs)) // how many values each input has at a position
+	for {
+		at, more := 0.0, false
+		for _, i := range curves {
+			if len(rest[i]) > 0 && (!more || cmp.Less(position(rest[i][0]), at)) {
+				at, more = position(rest[i][0]), true
+			}
+		}
+		if !more || at > end {
+			break
+		}
+		for _, i := range curves {
+			for here[i] = 0; here[i] < len(rest[i]) && cmp.Compare(position(rest[i][here[i]]), at) == 0; {
+				here[i]++
+			}
+		}
+		// Inputs that repeat a step equally often belong together in order. Otherwise the last value of each holds.
+		rounds := here[curves[0]]
+		if slices.ContainsFunc(curves, func(i int) bool { return here[i] != rounds }) {
+			rounds = 1
+		}
+		for range rounds {
+			for _, i := range curves {
+				if n := here[i] / rounds; n > 0 {
+					latest[i], rest[i], fresh[i] = rest[i][n-1], rest[i][n:], fresh[i]+n
+				}
+			}
+			if !slices.ContainsFunc(curves, func(i int) bool { return fresh[i] == 0 }) {
+				put()
+			}
+		}
+	}
+	if running {
+		return -1
+	}
+	if slices.ContainsFunc(curves, func(i int) bool { return fresh[i] > 0 && latest[i].Result }) {
+		put()
+	}
+	for _, i := range curves {
+		if fresh[i] > 2 && 2*fresh[i] > len(inputs[i]) {
+			return i
+		}
+	}
+	return -1
+}
+
+// curvesAmong returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to
+// every step. While an attempt runs, a second value may still come, unless the first came at the start and another input is well ahead.
+func curvesAmong(inputs [][]sweeps.Point, running bool) (curves []int) {
+	longest := slices.MaxFunc(inputs, func(a, b []sweeps.Point) int { return len(a) - len(b) })
+	for i, series := range inputs {
+		once := len(series) == 1 && len(longest) > 1
+		if once && running {
+			once = len(longest) > 2 && series[0].Step <= max(longest[0].Step, 1) && !series[0].Time.After(longest[2].Time)
+		}
+		if !once {
+			curves = append(curves, i)
+		}
+	}
+	return curves
+}

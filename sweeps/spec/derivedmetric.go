@@ -1,0 +1,293 @@
+package spec
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/expr-lang/expr"
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/file"
+	"github.com/expr-lang/expr/parser"
+	"github.com/expr-lang/expr/types"
+	"github.com/expr-lang/expr/vm"
+
+	"swath/sweeps"
+)
+
+// This file decodes derived metrics, the entries of metrics that have an expr. derive.go computes their values.
+
+// paramsGroup is the optional prefix of parameters, as in queries.
+const paramsGroup = "params"
+
+// derivedMetric is a metric that is computed from other metrics and from parameters.
+type derivedMetric struct {
+	*expression
+	name string
+	// inputs and params are the names that the expression reads, in its order. The program knows them as variable(group, index).
+	inputs, params []string
+}
+
+func variable(group string, i int) string { return "$" + group + strconv.Itoa(i) }
+
+// DerivedMetrics returns the names of the derived metrics, in the order of the file.
+func (s *Spec) DerivedMetrics() (names []string) {
+	for _, m := range s.derived {
+		names = append(names, m.name)
+	}
+	return names
+}
+
+// IsDerived reports whether the file computes a metric. A series of that name that a script reports is ignored.
+func (s *Spec) IsDerived(metric string) bool { return s.derivedNamed(metric) != nil }
+
+func (s *Spec) derivedNamed(name string) *derivedMetric {
+	for _, m := range s.derived {
+		if m.name == name {
+			return m
+		}
+	}
+	return nil
+}
+
+// Inputs returns the metrics of the script that a metric is computed from: the metric itself, unless it is derived.
+func (s *Spec) Inputs(metric string) []string {
+	return slices.DeleteFunc(s.dependencies(nil, metric), s.IsDerived)
+}
+
+// dependencies adds a metric to a list, and all metrics that it depends on.
+func (s *Spec) dependencies(list []string, metric string) []string {
+	if slices.Contains(list, metric) {
+		return list
+	}
+	list = append(list, metric)
+	if m := s.derivedNamed(metric); m != nil {
+		for _, input := range m.inputs {
+			list = s.dependencies(list, input)
+		}
+	}
+	return list
+}
+
+// ReadObjective returns the metric that workers follow as the objective, because they compute no derived metrics: the objective, or its
+// first input.
+func (s *Spec) ReadObjective() string {
+	if inputs := s.Inputs(s.Objective.Name); len(inputs) > 0 {
+		return inputs[0]
+	}
+	return ""
+}
+
+// ReadRules returns the rules by which a script's output is read: [Spec.MetricRules] without the derived metrics, and with that of
+// [Spec.ReadObjective] first.
+func (s *Spec) ReadRules() []sweeps.MetricRule {
+	rules := slices.DeleteFunc(s.MetricRules(), func(r sweeps.MetricRule) bool { return s.IsDerived(r.Name) })
+	objective := s.ReadObjective()
+	if i := slices.IndexFunc(rules, func(r sweeps.MetricRule) bool { return r.Name == objective }); i > 0 {
+		return slices.Concat(rules[i:i+1], rules[:i], rules[i+1:])
+	}
+	return rules
+}
+
+// withInputs adds rules for the inputs of derived metrics that the file does not list.
+func (s *Spec) withInputs(rules []sweeps.MetricRule) []sweeps.MetricRule {
+	for _, m := range s.derived {
+		for _, input := range m.inputs {
+			if !slices.ContainsFunc(rules, func(r sweeps.MetricRule) bool { return r.Name == input }) {
+				rules = append(rules, sweeps.MetricRule{Name: input})
+			}
+		}
+	}
+	return rules
+}
+
+// formulas returns the expressions that some metrics depend on, by the names of their metrics.
+func (s *Spec) formulas(metrics ...string) map[string]string {
+	found := map[string]string{}
+	for _, metric := range metrics {
+		for _, name := range s.dependencies(nil, metric) {
+			if m := s.derivedNamed(name); m != nil {
+				found[name] = m.source
+			}
+		}
+	}
+	return found
+}
+
+// SameObjective reports whether the values of two files' objectives mean the same, whatever their goals.
+func (s *Spec) SameObjective(other *Spec) bool {
+	name := s.Objective.Name
+	return name == other.Objective.Name && maps.Equal(s.formulas(name), other.formulas(name))
+}
+
+// SameDerived reports whether two files define the same derived metrics.
+func (s *Spec) SameDerived(other *Spec) bool {
+	return maps.Equal(s.formulas(s.DerivedMetrics()...), other.formulas(other.DerivedMetrics()...))
+}
+
+// SameResults reports whether two files give a trial the same results for any recorded series.
+func (s *Spec) SameResults(other *Spec) bool {
+	return s.ResultRule().Equal(other.ResultRule()) && s.SameDerived(other)
+}
+
+// derivedMetrics compiles the derived metrics. The parameters must be known, because every other name is a metric.
+func (d *decoder) derivedMetrics(s *Spec) {
+	s.derived = d.derived
+	mistakes := len(d.errs)
+	for _, m := range s.derived {
+		if err := m.build(s); err != nil {
+			d.explainDerived(m, err)
+		}
+	}
+	if len(d.errs) > mistakes {
+		return
+	}
+	for _, m := range s.derived {
+		if slices.ContainsFunc(m.inputs, func(input string) bool { return slices.Contains(s.dependencies(nil, input), m.name) }) {
+			d.errorAt(m.at, "%s depends on itself; hint: give the derived metric a name that none of its inputs has", m.owner)
+			return
+		}
+	}
+}
+
+func (d *decoder) explainDerived(m *derivedMetric, err error) {
+	at, message := m.at, err.Error()
+	var fe *file.Error
+	if errors.As(err, &fe) {
+		if message = fe.Message; fe.Line == 1 {
+			at = m.placeAt(fe.Column)
+		}
+	}
+	if message == "unexpected token EOF" {
+		message = "the expression is incomplete; hint: quote it if it has a colon or a comma in it"
+	}
+	d.errorAt(at, "%s: %s%s", m.owner, message, operatorHint(m.source, message))
+}
+
+// build finds the names that the expression reads, and compiles it.
+func (m *derivedMetric) build(s *Spec) error {
+	tree, err := guarded(func() (*parser.Tree, error) { return parser.Parse(m.source) })
+	if err != nil {
+		return err
+	}
+	found := &references{paths: linker{}, local: map[string]bool{}}
+	if ast.Walk(&tree.Node, found); found.unknownCall != "" {
+		return fmt.Errorf("unknown function %q", found.unknownCall)
+	}
+	env, names, isMetric := types.Map{}, renamer{}, map[ast.Node]bool{}
+	inOrder := func(a, b ast.Node) int { return a.Location().From - b.Location().From }
+	for _, n := range slices.SortedFunc(maps.Keys(found.paths), inOrder) {
+		if found.local[found.paths[n][0]] {
+			continue
+		}
+		name, group, err := s.nameAt(found.paths[n])
+		if err != nil {
+			return err
+		}
+		list, kind := &m.params, types.Type(types.Any) // an edit may change the kind, and ended trials keep their values
+		if isMetric[n] = group == metricsGroup; isMetric[n] {
+			list, kind = &m.inputs, types.Float64
+		}
+		if !slices.Contains(*list, name) {
+			*list = append(*list, name)
+		}
+		v := variable(group, slices.Index(*list, name))
+		env[v], names[n.Location()] = kind, v
+	}
+	for _, n := range found.divisions {
+		// Metrics are often named like val/loss. The quotient of two other numbers that are printed would be wrong without a sign.
+		a, b := found.paths[n.Left], found.paths[n.Right]
+		if word := strings.Join(a, ".") + "/" + strings.Join(b, "."); isMetric[n.Left] && isMetric[n.Right] && strings.Contains(m.source, word) {
+			return fmt.Errorf("%s is ambiguous; hint: write %s[%q] for the metric of that name, or %s to divide", word, metricsGroup, word, strings.ReplaceAll(word, "/", " / "))
+		}
+	}
+	if len(m.inputs) == 0 {
+		return fmt.Errorf("the expression uses no metric; hint: a parameter hides a metric of the same name, so write %s.NAME, or move the expression to parameters", metricsGroup)
+	}
+	options := append(checkedArithmetic(), expr.Env(env), expr.Patch(names))
+	for name := range nondeterministic {
+		options = append(options, expr.DisableBuiltin(name))
+	}
+	if m.program, err = guarded(func() (*vm.Program, error) { return expr.Compile(m.source, options...) }); err != nil {
+		return err
+	}
+	if t := m.program.Node().Type(); t != nil && !slices.Contains([]reflect.Kind{reflect.Int, reflect.Float64, reflect.Interface}, t.Kind()) {
+		return fmt.Errorf("the expression must give a number, not a value of type %s", t)
+	}
+	return nil
+}
+
+// nameAt returns the parameter or metric that a path in a derived metric names, and which of the two groups it is in.
+func (s *Spec) nameAt(path []string) (name, group string, err error) {
+	if path[0] == "$env" && len(path) > 1 {
+		path = path[1:]
+	}
+	isParameter := func(top string) bool {
+		return top == seedParameter && s.Repeat > 0 || slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.path[0] == top })
+	}
+	switch {
+	case isParameter(path[0]):
+	case path[0] != metricsGroup && path[0] != paramsGroup && path[0] != "$env":
+		return strings.Join(path, "."), metricsGroup, nil
+	case len(path) == 1:
+		return "", "", fmt.Errorf(`%s needs a constant name, as in %[1]s["val/loss"]`, path[0])
+	case path[0] == metricsGroup:
+		return strings.Join(path[1:], "."), metricsGroup, nil
+	default:
+		path = path[1:]
+	}
+	name = strings.Join(path, ".")
+	related := func(p string) bool { return strings.HasPrefix(name+".", p+".") || strings.HasPrefix(p, name+".") }
+	if names := s.Space.names(); !slices.ContainsFunc(names, related) && (name != seedParameter || s.Repeat == 0) {
+		return "", "", fmt.Errorf("unknown parameter %q; hint: the parameters are %s", name, strings.Join(names, ", "))
+	}
+	return name, paramsGroup, nil
+}
+
+// references is an ast.Visitor that collects what decides the meaning of the names in an expression.
+type references struct {
+	paths       linker
+	local       map[string]bool // the variables that let declares
+	divisions   []*ast.BinaryNode
+	unknownCall string
+}
+
+// Visit implements ast.Visitor.
+func (r *references) Visit(node *ast.Node) {
+	r.paths.Visit(node)
+	switch n := (*node).(type) {
+	case *ast.VariableDeclaratorNode:
+		r.local[n.Name] = true
+	case *ast.CallNode: // built-in functions have another type
+		r.unknownCall = n.Callee.String()
+	case *ast.BinaryNode:
+		if n.Operator == "/" {
+			left := n.Left
+			if product, is := left.(*ast.BinaryNode); is { // 2 * val/loss is parsed as (2 * val) / loss
+				left = product.Right
+			}
+			if sign, is := left.(*ast.UnaryNode); is {
+				left = sign.Node
+			}
+			r.divisions = append(r.divisions, &ast.BinaryNode{Left: left, Right: n.Right})
+		}
+	}
+}
+
+// renamer is an ast.Visitor that replaces the names at some locations with variables. A metric's name may have any characters, and
+// may begin with another name.
+type renamer map[file.Location]string
+
+// Visit implements ast.Visitor.
+func (r renamer) Visit(node *ast.Node) {
+	switch (*node).(type) {
+	case *ast.IdentifierNode, *ast.MemberNode:
+		if name, is := r[(*node).Location()]; is {
+			ast.Patch(node, &ast.IdentifierNode{Value: name})
+		}
+	}
+}
