@@ -54,7 +54,7 @@ func (c *Coordinator) proposal(q dispatch.Propose) (sweeps.Planned, error) {
 	if err != nil {
 		return sweeps.Planned{}, &storeError{err}
 	}
-	earlier, err := c.earlier(l.spec.WarmStart)
+	earlier, err := c.warmStart(sw, l.spec)
 	if err != nil {
 		return sweeps.Planned{}, &storeError{err}
 	}
@@ -70,7 +70,7 @@ func (c *Coordinator) rows(id sweeps.SweepID) (trials []*sweeps.Trial, err error
 	return trials, err
 }
 
-// earlier returns the trials of the sweeps that warm-start a search. Sweeps that were removed are left out.
+// earlier returns the trials of the sweeps with these names. Sweeps that were removed are left out.
 func (c *Coordinator) earlier(names []string) ([]*sweeps.Trial, error) {
 	var trials []*sweeps.Trial
 	for _, name := range names {

@@ -65,6 +65,9 @@ func (sw *sweep) noteRerun(t *sweeps.Trial) {
 	}
 }
 
+// exhaustedReason says why a search has ended before its budget was used.
+const exhaustedReason = "the search space is exhausted: every configuration has been tried"
+
 func (s *State) onProposed(now time.Time, e Proposed) {
 	sw := s.sweeps[e.Sweep]
 	if sw == nil || sw.proposal.question != e.Question || e.Index != sw.Next {
@@ -81,7 +84,9 @@ func (s *State) onProposed(now time.Time, e Proposed) {
 	case errors.Is(e.Err, sweeps.ErrExcluded) && sw.policy.Promotes: // not closed, because the result of a rerun may deserve a promotion
 		sw.proposal = proposal{exhausted: true}
 	case errors.Is(e.Err, sweeps.ErrNotYet), errors.Is(e.Err, sweeps.ErrExcluded): // no point is left: the sweep ends with what runs
-		sw.close()
+		if sw.close(); sw.State == sweeps.SweepRunning {
+			sw.Reason = exhaustedReason
+		}
 		s.markDirty(sw)
 	default:
 		sw.proposal.answer = &candidate{planned: e.Trial, err: e.Err}

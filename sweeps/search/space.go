@@ -43,6 +43,7 @@ type Result struct {
 	Value float64   // smaller is better; NaN and the infinities are a training that diverged
 	Costs []float64 // in a search with several goals: a value for each goal
 	Over  []float64 // for each limit, how far the result lies beyond it; 0 or less if it keeps the limit
+	Hint  bool      // the point may be proposed, because it was measured under other conditions; see hints.go
 }
 
 // History is what is known when the next point is proposed.
@@ -257,7 +258,9 @@ type closed struct {
 func (h History) closed(s Space) closed {
 	c := closed{s, make(map[string]bool, h.trials()), h.Excluded}
 	for _, f := range h.Finished {
-		c.tried[s.key(f.Point)] = true
+		if !f.Hint {
+			c.tried[s.key(f.Point)] = true
+		}
 	}
 	for _, p := range slices.Concat(h.Running, h.Tried) {
 		c.tried[s.key(p)] = true

@@ -197,7 +197,7 @@ func TestWarmStart(t *testing.T) {
 	var rows []*sweeps.Trial
 	best := math.Inf(-1)
 	for i := range int64(6) {
-		planned, err := p.Propose(i, rows, earlier)
+		planned, err := p.Propose(i, rows, identical(earlier))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -214,7 +214,7 @@ func TestWarmStart(t *testing.T) {
 	}
 	for _, method := range proposers() { // even one result is used from the first trial on
 		p := mustRead(t, strings.Replace(searching, "method: bayes", "method: "+method, 1)+"warm_start: [other]\n")
-		planned, err := p.Propose(0, nil, earlier[:1])
+		planned, err := p.Propose(0, nil, identical(earlier[:1]))
 		if err != nil || strings.Contains(planned.Why, "random start") {
 			t.Errorf("%s begins anew beside one result: %s, %v", method, planned.Why, err)
 		}
@@ -222,10 +222,8 @@ func TestWarmStart(t *testing.T) {
 			t.Errorf("%s: plan claims to know %d trials, which depend on another sweep", method, p.Known())
 		}
 	}
-	axes, space := p.spec.Space.axes()
-	h := p.history(axes, space, nil, -1)
-	if p.earlier(&h, axes, space, earlier); len(h.Finished) != 28 {
-		t.Errorf("%d of 30 earlier results are known, want 28", len(h.Finished))
+	if n := p.Earlier(nil, identical(earlier)); n.Results != 28 || n.Hints != 0 {
+		t.Errorf("of 30 earlier trials, the search knows %+v, want 28 results", n)
 	}
 }
 

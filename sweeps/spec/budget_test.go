@@ -235,7 +235,7 @@ func TestEarlierTrialsOfAnyBudget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, epochs := range []any{int64(27), int64(50), nil} {
+	for epochs, want := range map[any]string{int64(27): "model", int64(3): whyHint, int64(50): whyHint, nil: whyHint} {
 		var earlier []*sweeps.Trial
 		for i := range 12 {
 			params := sweeps.Params{"lr": 0.1 + 0.05*float64(i)}
@@ -244,8 +244,8 @@ func TestEarlierTrialsOfAnyBudget(t *testing.T) {
 			}
 			earlier = append(earlier, &sweeps.Trial{Params: params, State: sweeps.TrialFinished, Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Value: float64(i)})}})
 		}
-		if p, err := plan.Propose(0, nil, earlier); err != nil || !strings.Contains(p.Why, "model") {
-			t.Errorf("after trials with epochs %v, the first point is chosen by %q (%v), want the model", epochs, p.Why, err)
+		if p, err := plan.Propose(0, nil, identical(earlier)); err != nil || !strings.Contains(p.Why, want) {
+			t.Errorf("after trials with epochs %v, the first point is chosen by %q (%v), want %q", epochs, p.Why, err, want)
 		}
 	}
 }

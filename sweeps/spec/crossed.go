@@ -189,7 +189,7 @@ func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, e
 
 // proposeCrossed is Propose for a plan with stated roles. A new configuration goes to the problem that has had the fewest trials,
 // and whose search has something to propose.
-func (p *Plan) proposeCrossed(index int64, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) proposeCrossed(index int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
 	block := index / p.repeat
 	if i := slices.IndexFunc(trials, func(t *sweeps.Trial) bool { return t.Index/p.repeat == block }); i >= 0 {
 		return p.inBlock(index, sweeps.Planned{Params: trials[i].Params, Why: fmt.Sprintf("a repetition of trial %d", trials[i].Index)})
@@ -213,7 +213,7 @@ func (p *Plan) proposeCrossed(index int64, trials, earlier []*sweeps.Trial) (swe
 		if p.spec.Budget == nil {
 			own = p.renumber(next.trials, search.repeat)
 		}
-		switch planned, err := search.Propose(own, next.trials, having(earlier, values)); {
+		switch planned, err := search.propose(own, next.trials, earlier.having(values)); {
 		case err == nil:
 			return p.inBlock(index, planned)
 		case errors.Is(err, sweeps.ErrNotYet):

@@ -48,7 +48,7 @@ func (d *decoder) defineByRun(s *Spec, given func(string) (*yaml.Node, bool)) {
 }
 
 // proposeByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
-func (p *Plan) proposeByRun(index, number int64, rung int, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) proposeByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
 	e, method := newEvaluator(p.spec.Space), p.spec.Method
 	if b := p.spec.Budget; b != nil {
 		e.set(b.param, b.Rungs[rung])
@@ -114,22 +114,31 @@ func (p *Plan) enqueued(e *evaluator, number int64) (sweeps.Params, error) {
 }
 
 // searchByRun proposes a point of the declared and the learned dimensions. It sets the evaluator to the declared part.
-func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.History, uint64) search.Proposal, trials, earlier []*sweeps.Trial) (sweeps.Params, string, error) {
+func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.History, uint64) search.Proposal, trials []*sweeps.Trial, earlier prior) (sweeps.Params, string, error) {
 	axes, declared := p.spec.Space.axes()
 	if p.spec.Budget != nil {
 		axes, declared = p.lengths(trials)
 	}
-	own, others := p.observe(axes, declared, trials), p.observe(axes, declared, earlier)
+	own := p.observe(axes, declared, trials)
 	l := learn(declared, own)
 	if len(l.params) == 0 { // only until the first trial has ended, because the ranges may have changed since
-		l = learn(declared, others)
+		l = learn(declared, p.observe(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.hints...))))
 	}
 	if len(l.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
 		return nil, "drawn by the trial, because no trial has defined the search space yet", nil
 	}
-	h := p.historyByRun(l, own, others)
+	h := p.historyByRun(l, own)
 	h.Excluded = p.history(axes, declared, nil, -1).Excluded
-	proposal := propose(l.space, h, p.spec.Seed)
+	hint := p.inform(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
+		if observed := p.observe(axes, declared, []*sweeps.Trial{t}); len(observed) > 0 {
+			return l.locate(observed[0], false)
+		}
+		return nil, false
+	})
+	proposal := search.Proposal{Point: hint, Why: whyHint}
+	if hint == nil {
+		proposal = propose(l.space, h, p.spec.Seed)
+	}
 	if proposal.Point == nil && p.spec.Budget != nil {
 		return nil, "", ErrSearched
 	}
@@ -137,22 +146,11 @@ func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.Histo
 		return nil, "", sweeps.ErrNotYet // a running trial may define more parameters
 	}
 	p.place(e, axes, proposal.Point)
-	why := proposal.Why + p.expected(proposal)
-	if h.Earlier < len(earlier) {
-		why += fmt.Sprintf("; %d of the %d trials of warm_start have a result inside the search space", h.Earlier, len(earlier))
-	}
-	return l.values(proposal.Point), why, nil
+	return l.values(proposal.Point), proposal.Why + p.expected(proposal), nil
 }
 
 // historyByRun returns what the search knows. The repetitions of a configuration count once, with the mean of their results.
-func (p *Plan) historyByRun(l *learned, own, earlier []observation) (h search.History) {
-	for _, o := range earlier {
-		value, ended := p.result(o.Trial)
-		if point, complete := l.locate(o, false); complete && ended && !math.IsNaN(value) {
-			h.Finished = append(h.Finished, search.Result{Point: point, Value: value, Costs: p.costs(o.Trial), Over: p.over(o.Trial)})
-		}
-	}
-	h.Earlier = len(h.Finished)
+func (p *Plan) historyByRun(l *learned, own []observation) (h search.History) {
 	var completed []float64
 	for _, o := range own {
 		if value, _ := p.result(o.Trial); o.completed() && !math.IsNaN(value) {
@@ -172,7 +170,7 @@ func (p *Plan) historyByRun(l *learned, own, earlier []observation) (h search.Hi
 				// An intermediate value may be lucky, or another quantity, so it only ranks the trial within the worse half.
 				value = min(max(p.spec.Objective.Goal.Cost(last.Last), completed[len(completed)/2]), completed[len(completed)-1])
 			}
-			if ended && !t.Discarded() {
+			if ended && !missing(t) {
 				results = append(results, search.Result{Value: value, Costs: p.costs(t), Over: p.over(t)})
 			}
 		}
@@ -180,7 +178,7 @@ func (p *Plan) historyByRun(l *learned, own, earlier []observation) (h search.Hi
 		if running || len(results) == 0 {
 			h.Running = append(h.Running, point)
 		} else {
-			h.Finished = append(h.Finished, mean(point, results))
+			h.Finished = append(h.Finished, search.Mean(point, results))
 		}
 	}
 	return h

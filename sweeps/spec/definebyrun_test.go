@@ -63,7 +63,7 @@ func runByRun(t *testing.T, p *Plan, n, slots int, earlier []*sweeps.Trial, obje
 	t.Helper()
 	for ended := 0; ended < n; ended++ {
 		for len(trials) < min(n, ended+slots) {
-			planned, err := p.Propose(int64(len(trials)), trials, earlier)
+			planned, err := p.Propose(int64(len(trials)), trials, identical(earlier))
 			if errors.Is(err, sweeps.ErrNotYet) || errors.Is(err, ErrSearched) {
 				break
 			}

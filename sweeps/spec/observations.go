@@ -29,19 +29,6 @@ func (p *Plan) locate(axes []axis, space search.Space, params sweeps.Params) (se
 	return point, true
 }
 
-// earlier puts the results of other sweeps, as far as they lie in the space, before the results of a history. It
-// leaves out trials that failed there, because they may not fail here.
-func (p *Plan) earlier(h *search.History, axes []axis, space search.Space, trials []*sweeps.Trial) {
-	var known []search.Result
-	for _, t := range trials {
-		value, ended := p.result(t)
-		if point, inside := p.locate(axes, space, t.Params); inside && ended && !math.IsNaN(value) {
-			known = append(known, search.Result{Point: point, Value: value, Costs: p.costs(t), Over: p.over(t)})
-		}
-	}
-	h.Earlier, h.Finished = len(known), append(known, h.Finished...)
-}
-
 // history returns what the search can learn from the trials so far, without the trials of point `but`. The trials of
 // a point that is repeated count as one, with the mean of their results.
 func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, but int64) search.History {
@@ -72,7 +59,7 @@ func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, 
 		}
 		value, ended := p.result(t)
 		g.running = g.running || !ended
-		if ended && !t.Discarded() { // else the model expects what the other trials say
+		if ended && !missing(t) { // else the model expects what the other trials say
 			g.ended = append(g.ended, search.Result{Value: value, Costs: p.costs(t), Over: p.over(t)})
 		}
 	}
@@ -87,7 +74,7 @@ func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, 
 	}
 	for _, number := range order {
 		if g := groups[number]; len(g.ended) > 0 && !g.running {
-			h.Finished = append(h.Finished, mean(g.point, g.ended))
+			h.Finished = append(h.Finished, search.Mean(g.point, g.ended))
 		} else {
 			h.Running = append(h.Running, g.point)
 		}
@@ -95,20 +82,8 @@ func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, 
 	return h
 }
 
-// mean returns the mean result of a point that ran several times.
-func mean(point search.Point, results []search.Result) search.Result {
-	m, n := search.Result{Point: point, Costs: make([]float64, len(results[0].Costs)), Over: make([]float64, len(results[0].Over))}, float64(len(results))
-	for _, r := range results {
-		m.Value += r.Value / n
-		for i, cost := range r.Costs {
-			m.Costs[i] += cost / n
-		}
-		for i, over := range r.Over {
-			m.Over[i] += over / n
-		}
-	}
-	return m
-}
+// missing reports whether a trial has ended without saying anything about its parameters.
+func missing(t *sweeps.Trial) bool { return t.Discarded() || t.FailedTransiently() }
 
 // costs returns, for a search with several goals, the best value that a trial reported for each goal; smaller is
 // better. The costs of a failed trial are NaN.

@@ -16,7 +16,7 @@ import (
 
 // promote computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearched] if
 // no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended.
-func (p *Plan) promote(index int64, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
 	b := p.spec.Budget
 	var rows []*sweeps.Trial
 	var runs []search.Run
@@ -106,7 +106,7 @@ func (p *Plan) reached(t *sweeps.Trial) (value float64, ended bool) {
 
 // entry computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearched]
 // if no new point is left.
-func (p *Plan) entry(index int64, rung int, number int64, trials, earlier []*sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
 	if p.spec.DefineByRun {
 		return p.proposeByRun(index, number, rung, trials, earlier)
 	}
@@ -124,12 +124,18 @@ func (p *Plan) entry(index int64, rung int, number int64, trials, earlier []*swe
 	why := ", sampled at random"
 	var point search.Point
 	var axes []axis
-	if propose := searches[b.Sampler]; propose != nil {
-		var space search.Space
+	var space search.Space
+	var h search.History
+	propose := searches[b.Sampler]
+	if propose != nil || len(earlier.hints) > 0 {
 		axes, space = p.lengths(trials)
-		h := p.history(axes, space, trials, -1)
+		h = p.history(axes, space, trials, -1)
 		h.Tried = p.entries(axes, space, trials)
-		p.earlier(&h, axes, space, earlier)
+		point = p.inform(&h, space, earlier, p.locator(axes, space))
+	}
+	if point != nil {
+		why = ": " + whyHint
+	} else if propose != nil {
 		proposal := propose(space, h, p.spec.Seed)
 		if point = proposal.Point; point == nil {
 			return failed(ErrSearched)
@@ -138,9 +144,8 @@ func (p *Plan) entry(index int64, rung int, number int64, trials, earlier []*swe
 	} else if err := p.drawTo(e, number); err != nil {
 		return failed(err)
 	} else if p.spec.Space.countable(1) { // in an infinite space no two draws are equal
-		var space search.Space
 		axes, space = p.spec.Space.axes()
-		h := p.history(axes, space, nil, -1)
+		h = p.history(axes, space, nil, -1)
 		h.Tried = p.entries(axes, space, trials)
 		drawn, _ := p.locate(axes, space, p.params(e, index))
 		if point = space.Fresh(drawn, h, p.spec.Seed); point == nil {
@@ -199,13 +204,13 @@ func (p *Plan) expectEntry(index int64) (sweeps.Planned, error) {
 	}
 	var before []*sweeps.Trial
 	for i := int64(0); i < index && index < mostExpected; i++ {
-		planned, err := p.entry(i, rung, i, before, nil)
+		planned, err := p.entry(i, rung, i, before, prior{})
 		if err != nil {
 			return sweeps.Planned{}, err
 		}
 		before = append(before, &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: i}, Params: planned.Params, Lineage: &sweeps.Lineage{First: i, Parent: i}})
 	}
-	planned, err := p.entry(index, rung, index, before, nil)
+	planned, err := p.entry(index, rung, index, before, prior{})
 	if errors.Is(err, ErrSearched) && index == 0 {
 		return planned, fmt.Errorf("sweep %s: %w", p.spec.Name, errNoneAllowed)
 	}

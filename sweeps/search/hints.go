@@ -1,0 +1,142 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// A hint is a result that was measured under other conditions, such as fewer epochs or a smaller model. It shows which regions are
+// good, but its value is not the one that its point would have now. Hints come in groups, one for each source, because the values
+// of different sources are not comparable.
+
+// Mean returns the mean result of a point that ran several times.
+func Mean(point Point, results []Result) Result {
+	m, n := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), Over: make([]float64, len(results[0].Over))}, float64(len(results))
+	for _, r := range results {
+		m.Value += r.Value / n
+		for i, cost := range r.Costs {
+			m.Costs[i] += cost / n
+		}
+		for i, over := range r.Over {
+			m.Over[i] += over / n
+		}
+	}
+	return m
+}
+
+// WithHints puts hints before the results of a history. A result replaces the hint at its point, and the mean difference of such
+// pairs shifts the other hints of the group. Otherwise a model would attribute that difference to the parameters.
+func (h History) WithHints(s Space, groups [][]Result) History {
+	if len(groups) == 0 {
+		return h
+	}
+	measured := map[string]Result{}
+	for _, r := range h.Finished {
+		measured[s.keyWithBudget(r.Point)] = r
+	}
+	var hints []Result
+	for _, group := range groups {
+		var open []Result
+		var pairs [][2][]float64
+		for _, hint := range s.merged(group) {
+			if r, has := measured[s.keyWithBudget(hint.Point)]; has {
+				pairs = append(pairs, [2][]float64{hint.numbers(), r.numbers()})
+			} else {
+				open = append(open, hint)
+			}
+		}
+		for _, hint := range open {
+			v, goals := hint.numbers(), len(hint.Costs)
+			for i := range v {
+				v[i] += meanDifference(pairs, i)
+			}
+			hints = append(hints, Result{Point: hint.Point, Value: v[0], Costs: v[1 : 1+goals], Over: v[1+goals:], Hint: true})
+		}
+	}
+	h.Finished = append(hints, h.Finished...)
+	return h
+}
+
+func (r Result) numbers() []float64 { return slices.Concat([]float64{r.Value}, r.Costs, r.Over) }
+
+// meanDifference is by how much the second of each pair exceeds the first in one of their numbers; 0 if no pair has both.
+func meanDifference(pairs [][2][]float64, i int) float64 {
+	sum, n := 0.0, 0.0
+	for _, pair := range pairs {
+		if d := pair[1][i] - pair[0][i]; usable(d) {
+			sum, n = sum+d, n+1
+		}
+	}
+	return sum / max(n, 1)
+}
+
+// budget returns the coordinates of a point in the dimensions that have an aim.
+func (s Space) budget(p Point) (budget []float64) {
+	for i := range s {
+		if s[i].Aim != 0 {
+			budget = append(budget, p[i])
+		}
+	}
+	return budget
+}
+
+func (s Space) keyWithBudget(p Point) string { return fmt.Sprint(s.key(p), s.budget(p)) }
+
+// merged returns one result for each point and budget: the mean, as over seeds.
+func (s Space) merged(results []Result) (list []Result) {
+	var order []string
+	at := map[string][]Result{}
+	for _, r := range results {
+		key := s.keyWithBudget(r.Point)
+		if at[key] == nil {
+			order = append(order, key)
+		}
+		at[key] = append(at[key], r)
+	}
+	for _, key := range order {
+		list = append(list, Mean(at[key][0].Point, at[key]))
+	}
+	return list
+}
+
+// NextHint returns the first of the most best hints whose point was not tried; nil if there is none. The groups take turns, and
+// each offers only its better half.
+func (h History) NextHint(s Space, groups [][]Result, most int) Point {
+	var best [][]Point
+	for _, group := range groups {
+		list := s.bestFirst(slices.DeleteFunc(s.merged(group), func(r Result) bool {
+			return !usable(r.Value) || h.Excluded != nil && h.Excluded(r.Point)
+		}))
+		best = append(best, list[:(len(list)+1)/2])
+	}
+	if len(best) == 0 {
+		return nil
+	}
+	closed, offered := h.closed(s), map[string]bool{}
+	for rank := range most {
+		for _, list := range best {
+			if rank >= len(list) || len(offered) == most {
+				continue
+			}
+			if offered[s.key(list[rank])] = true; !closed.has(list[rank]) {
+				return list[rank]
+			}
+		}
+	}
+	return nil
+}
+
+// bestFirst sorts the points of results. Those with a larger budget come first, because they were good enough to get it.
+func (s Space) bestFirst(results []Result) (points []Point) {
+	if len(results) > 0 && len(results[0].Costs) > 1 {
+		return survivors(results, len(results))
+	}
+	slices.SortStableFunc(results, func(a, b Result) int {
+		return cmp.Or(cmp.Compare(a.violation(), b.violation()), slices.Compare(s.budget(b.Point), s.budget(a.Point)), cmp.Compare(a.Value, b.Value))
+	})
+	for _, r := range results {
+		points = append(points, r.Point)
+	}
+	return points
+}

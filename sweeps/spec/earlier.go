@@ -1,0 +1,288 @@
+package spec
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/search"
+)
+
+// An earlier trial, of a sweep in warm_start or of an earlier version of the file, is a result or a hint. It is a result if this
+// file would run exactly the same trial, so the search does not repeat it. Any other trial is a hint; see package search.
+
+// Source is a sweep of warm_start.
+type Source struct {
+	Name   string
+	Trials []*sweeps.Trial
+	// Same reports whether a trial ran the same program, code, data and environment as the trials of this sweep. Nil means none did.
+	Same func(*sweeps.Trial) bool
+}
+
+// RunsLike reports whether the files start the same command. [Spec.ReuseKey] covers the rest of what makes trials identical. The
+// result of a member of a population depends on its whole history, so it is like no other.
+func (s *Spec) RunsLike(other *Spec) bool {
+	a, b := *s, *other
+	a.Seed, b.Seed = 0, 0 // finished define-by-run trials have all the parameters that they drew
+	return other.Method != PBT && slices.Equal(a.trainerIdentity(), b.trainerIdentity())
+}
+
+// prior has the earlier trials that a search learns from, besides its own.
+type prior struct {
+	results []*sweeps.Trial   // of other sweeps
+	hints   [][]*sweeps.Trial // by source
+	warm    bool              // whether there are trials of other sweeps
+}
+
+// having returns the trials that have no other values than the given ones.
+func (k prior) having(values map[string]any) prior {
+	part := prior{results: having(k.results, values), warm: k.warm}
+	for _, group := range k.hints {
+		part.hints = append(part.hints, having(group, values))
+	}
+	return part
+}
+
+// followsSchedule reports whether the method has a fixed number of trials, so that none of them can be replaced.
+func (p *Plan) followsSchedule() bool { return p.spec.Method == Hyperband || p.spec.Method == PBT }
+
+// split separates the trials that count as the sweep's own from the prior. The configuration of index next stays, because its
+// remaining repetitions are copied from it.
+func (p *Plan) split(trials []*sweeps.Trial, sources []Source, next int64) (own []*sweeps.Trial, k prior) {
+	var edited, extended []*sweeps.Trial
+	for _, t := range trials {
+		switch {
+		case t.Index/p.repeat == next/p.repeat || len(p.outdated(t)) == 0:
+			own = append(own, t)
+		case t.Origin.Kind == "":
+			edited = append(edited, t)
+		default:
+			extended = append(extended, t)
+		}
+	}
+	k.hints = [][]*sweeps.Trial{edited, extended}
+	for _, source := range sources {
+		var hints []*sweeps.Trial
+		for _, t := range source.Trials {
+			if k.warm = true; p.identical(source, t) {
+				k.results = append(k.results, t)
+			} else {
+				hints = append(hints, t)
+			}
+		}
+		k.hints = append(k.hints, hints)
+	}
+	k.hints = slices.DeleteFunc(k.hints, func(group []*sweeps.Trial) bool { return len(group) == 0 })
+	return own, k
+}
+
+// outdated returns the parameters in which one of the sweep's trials differs from what the file would run now, because the file was
+// edited or a user extended the trial. Another seed is only a repetition.
+func (p *Plan) outdated(t *sweeps.Trial) []string {
+	if t.Index/p.repeat*p.repeat >= p.from && t.Origin.Kind == "" || p.followsSchedule() {
+		return nil
+	}
+	seeds := p.spec.SeedParameters()
+	differences := func(q *Plan) []string {
+		return slices.DeleteFunc(q.differences(t.Params), func(name string) bool { return slices.Contains(seeds, name) })
+	}
+	if p.spec.IsBaseline(t.Params) {
+		return differences(p.more[0])
+	}
+	names := differences(p)
+	// An item of include may replace a constant.
+	if len(names) > 0 && slices.ContainsFunc(p.more[p.spec.baselines():], func(q *Plan) bool { return len(differences(q)) == 0 }) {
+		return nil
+	}
+	return names
+}
+
+// identical reports whether a trial of another sweep is a result of this one. It may still lie outside the search space.
+func (p *Plan) identical(source Source, t *sweeps.Trial) bool {
+	return t.State == sweeps.TrialFinished && source.Same != nil && source.Same(t) && len(p.foreign(t.Params)) == 0
+}
+
+// foreign is like differences for a trial of another sweep, which must also have the full budget.
+func (p *Plan) foreign(params sweeps.Params) []string {
+	names := p.differences(params)
+	if b := p.spec.Budget; b != nil {
+		if rung, _ := b.rung(params); rung != len(b.Rungs)-1 {
+			names = append(names, b.Parameter)
+		}
+	}
+	return names
+}
+
+// differences returns the parameters that the file would set otherwise at the point of a trial: constants and expressions with
+// another value, and parameters that only one of the two has.
+func (p *Plan) differences(params sweeps.Params) (names []string) {
+	space := p.spec.Space
+	e := newEvaluator(space)
+	for i, q := range space.params {
+		isBudget := p.spec.Budget != nil && p.spec.Budget.param == i
+		if q.couples != nil || q.dist == Constant && !isBudget || q.dist == Derived && q.row == nil {
+			continue
+		}
+		if v, has := params.Get(q.name()); has {
+			e.set(i, v)
+		} else if q.when == nil && q.absent == nil {
+			return []string{q.name()}
+		}
+	}
+	for i, q := range space.params {
+		if q.couples != nil && q.dist != Constant {
+			row, has := q.rowOf(params)
+			if !has {
+				return []string{q.couples[0].name()}
+			}
+			e.set(i, int64(row))
+		}
+	}
+	derived := e.deriveAll() == nil
+	want := space.assemble(e.values, e.known)
+	declared := space.names()
+	for _, name := range declared {
+		v, has := params.Get(name)
+		if w, should := want.Get(name); has != should && derived || has && should && !same(sweeps.Whole(v), sweeps.Whole(w)) {
+			names = append(names, name)
+		}
+	}
+	if p.spec.Repeat > 0 {
+		if declared = append(declared, seedParameter); params[seedParameter] == nil {
+			names = append(names, seedParameter)
+		}
+	}
+	for _, l := range params.Leaves() {
+		if !p.spec.DefineByRun && !slices.ContainsFunc(declared, func(name string) bool { return l.Path == name || strings.HasPrefix(l.Path, name+".") }) {
+			names = append(names, l.Path)
+		}
+	}
+	return names
+}
+
+// whyHint explains the parameters of a trial that repeats a hint.
+const whyHint = "one of the best earlier configurations, which has not run with this sweep's constants and code"
+
+// inform adds the prior to a history, and returns the point of a hint that runs before the search proposes its own; nil for none.
+// It leaves out failed trials, because they may not fail here.
+func (p *Plan) inform(h *search.History, space search.Space, k prior, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
+	observe := func(trials []*sweeps.Trial) (list []search.Result) {
+		for _, t := range trials {
+			if value, ended := p.result(t); ended && !math.IsNaN(value) {
+				if point, inside := locate(t); inside {
+					list = append(list, search.Result{Point: point, Value: value, Costs: p.costs(t), Over: p.over(t)})
+				}
+			}
+		}
+		return list
+	}
+	own := len(h.Finished)
+	h.Finished = append(observe(k.results), h.Finished...)
+	var hints [][]search.Result
+	for _, group := range k.hints {
+		hints = append(hints, observe(group))
+	}
+	if *h = h.WithHints(space, hints); k.warm { // an early edit does not end the random start
+		h.Earlier = len(h.Finished) - own
+	}
+	return h.NextHint(space, hints, p.mostHints())
+}
+
+// locator returns [Plan.locate] as [Plan.inform] needs it.
+func (p *Plan) locator(axes []axis, space search.Space) func(*sweeps.Trial) (search.Point, bool) {
+	return func(t *sweeps.Trial) (search.Point, bool) { return p.locate(axes, space, t.Params) }
+}
+
+// mostHints is how many hints may run first: a quarter of run_cap, and no more than the random start that they replace.
+func (p *Plan) mostHints() int {
+	if p.spec.RunCap == 0 {
+		return search.Spread
+	}
+	return int(min(p.spec.RunCap/4/p.repeat, search.Spread))
+}
+
+// withoutMissing removes the configurations whose trials all failed transiently, so that the search continues as if they had never
+// run, and usually proposes them again. A configuration that fails a second time stays, as one without a result, or the search could
+// repeat it for ever.
+func (p *Plan) withoutMissing(trials []*sweeps.Trial, next int64) (kept []*sweeps.Trial) {
+	if p.followsSchedule() {
+		return trials
+	}
+	missed := map[string]bool{}
+	for len(trials) > 0 {
+		number, n, transient := trials[0].Index/p.repeat, 0, true
+		for ; n < len(trials) && trials[n].Index/p.repeat == number; n++ {
+			transient = transient && trials[n].FailedTransiently()
+		}
+		if transient && number != next/p.repeat && !missed[trials[0].Params.Setting()] {
+			missed[trials[0].Params.Setting()] = true
+		} else {
+			kept = append(kept, trials[:n]...)
+		}
+		trials = trials[n:]
+	}
+	return kept
+}
+
+// Earlier counts the earlier trials that a search learns from.
+type Earlier struct {
+	Results, Hints int
+	// Differences has the parameters in which hints differ. OtherProgram says that some ran another program, code, data or environment.
+	Differences  []string
+	OtherProgram bool
+}
+
+// Earlier counts the finished trials of warm_start, and of earlier versions of the file, that lie in the search space.
+func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
+	axes, space := p.spec.Space.axes()
+	usable := func(t *sweeps.Trial) bool {
+		value, _ := p.result(t)
+		_, inside := p.locate(axes, space, t.Params)
+		return t.State == sweeps.TrialFinished && inside && !math.IsNaN(value)
+	}
+	differences := map[string]bool{}
+	count := func(names []string, same bool) {
+		if len(names) == 0 && same {
+			n.Results++
+			return
+		}
+		n.Hints, n.OtherProgram = n.Hints+1, n.OtherProgram || !same
+		for _, name := range names {
+			differences[name] = true
+		}
+	}
+	for _, t := range trials {
+		if t.Index < p.from && usable(t) {
+			count(p.outdated(t), true)
+		}
+	}
+	for _, source := range sources {
+		for _, t := range source.Trials {
+			if usable(t) {
+				count(p.foreign(t.Params), source.Same != nil && source.Same(t))
+			}
+		}
+	}
+	n.Differences = slices.Sorted(maps.Keys(differences))
+	return n
+}
+
+// Results returns the trials of a source that are results of this sweep, including those outside its search space.
+func (p *Plan) Results(source Source) []*sweeps.Trial {
+	return slices.DeleteFunc(slices.Clone(source.Trials), func(t *sweeps.Trial) bool { return !p.identical(source, t) })
+}
+
+// Unstarted returns how many trials the baseline and the items of include need that none of the trials stands for.
+func (p *Plan) Unstarted(trials []*sweeps.Trial) (n int64) {
+	if p.spec.Method.Searches() {
+		trials, _ = p.split(trials, nil, math.MaxInt64)
+	}
+	for _, q := range p.more {
+		if !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return q.fixes(t.Params) }) {
+			n += p.repeat
+		}
+	}
+	return n
+}
