@@ -29,6 +29,8 @@ type summary struct {
 	Metric  string `json:"metric,omitempty"`
 	Goal    string `json:"goal,omitempty"`
 	Labels  labels `json:"labels,omitempty"`
+	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
+	OutOfTime bool `json:"out_of_time,omitempty"`
 }
 
 // labels are what pages call parameters and metrics, and by which factor they multiply values.
@@ -52,6 +54,7 @@ func summaryOf(st *sweeps.SweepStatus) summary {
 	s := summary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending()}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric, s.Goal, s.Labels = file.Objective.Name, string(file.Objective.Goal), labelsOf(file)
+		s.OutOfTime = file.OutOfTime(st.Sweep)
 	}
 	return s
 }
@@ -138,7 +141,7 @@ type details struct {
 	CanSettle bool `json:"can_settle"`
 }
 
-// parameter is a parameter as the sweep file has it.
+// parameter describes the values of a parameter.
 type parameter struct {
 	Name         string `json:"name"`
 	Distribution string `json:"distribution"`
@@ -154,9 +157,9 @@ func parameterRole(file *spec.Spec, name string) string {
 	return string(file.RoleOf(name).Role)
 }
 
-func parametersOf(file *spec.Spec) []parameter {
+func parametersOf(file *spec.Spec, described []spec.ParameterInfo) []parameter {
 	list := []parameter{}
-	for _, p := range file.Space.Parameters() {
+	for _, p := range described {
 		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Distribution != spec.Constant && p.Size != 1, parameterRole(file, p.Name)})
 	}
 	return list
@@ -187,7 +190,11 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, InDoubt: len(st.MayBe) > 0, Next: []string{}, Alive: c.Running(),
 	}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
-		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file), results.GoalsOf(file)
+		tried, err := c.TriedParameters(st.Sweep, file)
+		if err != nil {
+			return err
+		}
+		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file, tried), results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
 		d.CanSettle = c.CanSettle(st.Sweep, file)
 	}
