@@ -51,7 +51,14 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 		if more > 0 && !st.State.Terminal() {
 			parts = append(parts, strings.Replace(console.TrialCount(more), " ", " additional ", 1))
 		}
-		if left = "continues with " + strings.Join(parts, " and "); parts == nil {
+		switch {
+		case parts != nil:
+			left = "continues with " + strings.Join(parts, " and ")
+		case !st.State.Terminal():
+			left = "continues"
+		case st.State == sweeps.SweepCancelled:
+			left = "does not continue"
+		default:
 			left = "already has all trials of this file, so none runs again"
 		}
 	}
@@ -160,7 +167,9 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 		why = reason{fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), ways, false}
 	case changed != "" && sw.Counts.Finished > 0:
 		why = reason{fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways, false}
-	case sw.State == sweeps.SweepCancelled:
+	case before.OutOfTime(sw) && now.Spec.TimeLimit > 0 && now.Spec.TimeLimit <= before.TimeLimit:
+		why = reason{sw.Name + " has reached its time limit", "\nhint: to continue it instead, raise `time_limit` or --time-limit", true}
+	case sw.State == sweeps.SweepCancelled && !before.OutOfTime(sw):
 		why = reason{sw.Name + " was cancelled", fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), true}
 	case ended && (sw.Counts.Failed == 0 || sw.Enough) && len(t.change.Keys) == 0:
 		draws := ""

@@ -41,6 +41,9 @@ func TestRunResumesASweepOnlyIfItsResultsStillApply(t *testing.T) {
 			sw.State, sw.Next, sw.Dispatched, sw.Counts = sweeps.SweepFinished, 2, 2, sweeps.Counts{Finished: 2 - failed, Failed: failed}
 		}
 	}
+	outOfTime := func(sw *sweeps.Sweep) {
+		sw.State, sw.Source, sw.Ran = sweeps.SweepCancelled, []byte(gridFile+"time_limit: 1h\n"), time.Hour
+	}
 	edited := func(results int64) func(*sweeps.Sweep) {
 		return func(sw *sweeps.Sweep) { sw.Code.Version, sw.Counts.Finished = sw.Code.Version+"0", results }
 	}
@@ -54,6 +57,10 @@ func TestRunResumesASweepOnlyIfItsResultsStillApply(t *testing.T) {
 		{"with a failed trial", gridFile, finished(1), true},
 		{"with a failed trial, but at its target", gridFile, func(sw *sweeps.Sweep) { finished(1)(sw); sw.Enough = true }, false},
 		{"cancelled", gridFile, func(sw *sweeps.Sweep) { sw.State, sw.Counts.Failed = sweeps.SweepCancelled, 1 }, false},
+		{"out of time", gridFile + "time_limit: 1h\n", outOfTime, false},
+		{"out of time, with a higher limit", gridFile + "time_limit: 2h\n", outOfTime, true},
+		{"out of time, without a limit", gridFile, outOfTime, true},
+		{"cancelled before its time limit", gridFile + "time_limit: 2h\n", func(sw *sweeps.Sweep) { outOfTime(sw); sw.Ran = time.Minute }, false},
 		{"a changed setting", gridFile + "retries: 3\n", func(*sweeps.Sweep) {}, true},
 		{"other values", strings.Replace(gridFile, "[1, 2]", "[3, 4]", 1), finished(1), false},
 		{"a script that was fixed before any result", gridFile, edited(0), true},

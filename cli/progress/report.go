@@ -53,6 +53,9 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	if end.Reason != "" {
 		r.a.Note("%s: %s", end.State, end.Reason)
 	}
+	if file.OutOfTime(end.Sweep) {
+		r.a.Note("hint: to continue the sweep, raise `time_limit` or --time-limit")
+	}
 	if best := end.worthRepeating(file); best > 0 {
 		r.a.Note("hint: to check the ranking with more seeds, run `swath extend %s --best %d --seeds 5`", command.Quoted(end.Name), best)
 	}

@@ -49,6 +49,7 @@ type File struct {
 type Options struct {
 	program string
 	runCap  uint64 // 0 keeps the file's run_cap
+	limit   string // empty keeps the file's time_limit
 	set     []string
 	strict  bool
 	call    string
@@ -59,6 +60,7 @@ type Options struct {
 func (opt *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&opt.program, "program", "", "`file` to run, if the sweep file specifies no program")
 	f.Uint64Var(&opt.runCap, "run-cap", 0, "maximum number of trials; overrides run_cap in the sweep file")
+	f.StringVar(&opt.limit, "time-limit", "", "total `duration` that the sweep may run, such as 2h; overrides time_limit in the sweep file")
 	f.StringArrayVar(&opt.set, "set", nil, "fix a parameter with `NAME=VALUE`, overriding the sweep file; may be repeated")
 	f.BoolVar(&opt.strict, "strict", false, "treat warnings about the sweep file as errors")
 	f.StringVar(&opt.call, "call", "", "what messages name in place of a file that a program wrote to standard input")
@@ -115,6 +117,11 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	if opt.runCap != 0 {
 		source = spec.WithRunCap(source, opt.runCap)
+	}
+	if opt.limit != "" {
+		if source, err = spec.WithTimeLimit(source, opt.limit); err != nil {
+			return nil, err
+		}
 	}
 	source = withDefaults(source, file)
 	written := source

@@ -72,6 +72,7 @@ func (s *State) Ran(now time.Time, id sweeps.SweepID) time.Duration {
 // enforceTimeLimit cancels the sweep if its time is up.
 func (s *State) enforceTimeLimit(now time.Time, sw *sweep) {
 	if end := sw.deadline(); !end.IsZero() && !end.After(now) {
+		sw.tally(now) // so that the record shows that the time is used up
 		s.cancel(now, sw, fmt.Sprintf("it reached its time limit of %s", sw.policy.TimeLimit))
 	}
 }

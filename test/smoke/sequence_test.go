@@ -81,7 +81,7 @@ func TestEveryCommandIsInTheSequences(t *testing.T) {
 	}
 }
 
-// sequenceTrainer resumes from its checkpoint, and fails at high learning rates. Its loss is that of sequenceLoss.
+// sequenceTrainer resumes from its checkpoint, and fails at high learning rates, and once on a rate limit. Its loss is that of sequenceLoss.
 const sequenceTrainer = `for a; do case $a in --lr=*) lr=${a#*=};; --epochs=*) epochs=${a#*=};; esac; done
 last=$SWATH_CHECKPOINT_DIR/last done=0
 [ -f "$last" ] && read -r done <"$last"
@@ -89,6 +89,7 @@ lines=$(awk -v lr="$lr" -v done="$done" -v epochs="$epochs" 'BEGIN {
   if (lr > 0.8) exit 1
   for (i = done + 1; i <= epochs; i++) printf "%d loss=%.6f size=%.3f\n", i, (lr - 0.3)^2 + 1 / i, 1 / lr
 }') || { echo "RuntimeError: the learning rate is too high" >&2; exit 1; }
+[ "$SWATH_INDEX" != 5 ] || [ "$SWATH_ATTEMPT" != 1 ] || { echo "RateLimitError: Error code: 429" >&2; exit 1; }
 [ -n "$lines" ] || exit 0
 while read -r i metrics; do
   sleep 0.03
@@ -115,7 +116,7 @@ var sweepKinds = []sweepKind{
 	{"method: asha\nbudget: {parameter: epochs, eta: 2}", "{min: 1, max: 4}", 10, false},
 	{"method: grid", "{value: 3}", 0, true},
 	{"method: grid\nrepeat: 2", "{value: 3}", 0, true},
-	{"method: random\nretries: 1", "{value: 3}", 6, false},
+	{"method: random\nretries: 1\nretry_delay: 100ms", "{value: 3}", 6, false},
 	{"method: bayes\nrepeat: 2", "{value: 3}", 8, false},
 	{"method: tpe\nearly_terminate: {type: median, min_iter: 2, min_trials: 3}", "{value: 4}", 10, false},
 	{"method: hyperband\nbudget: {parameter: epochs, eta: 2}", "{min: 1, max: 4}", 0, false},
@@ -157,6 +158,7 @@ type sequence struct {
 
 	rates   []float64 // of a grid
 	maxRate float64   // of a search
+	limit   string    // the sweep's time limit; empty for none
 
 	coordinator, worker *harness.Process // worker is nil while it is stopped
 	address, dashboard  string
@@ -281,6 +283,9 @@ func (s *sequence) writeSweep() {
 	if s.kind.runCap > 0 {
 		keys += fmt.Sprint("\nrun_cap: ", s.kind.runCap)
 	}
+	if s.limit != "" {
+		keys += "\ntime_limit: " + s.limit
+	}
 	s.writeFile("s.yaml", fmt.Sprintf(`name: s
 program: train.sh
 command: [sh, "${program}", "${args}"]
@@ -293,6 +298,15 @@ parameters: {lr: %s, epochs: %s}
 
 func (s *sequence) edit() {
 	switch {
+	case s.limit != "": // it has probably ended the sweep, which now continues
+		s.limit = ""
+	case s.rng.IntN(5) == 0:
+		s.limit = "200ms"
+	case strings.HasPrefix(s.kind.epochs, "{value:") && s.rng.IntN(4) == 0: // the trials so far become hints
+		s.kind.epochs = fmt.Sprintf("{value: %d}", 2+s.rng.IntN(4))
+		if s.kind.runCap > 0 {
+			s.kind.runCap += 4
+		}
 	case s.kind.grid:
 		s.rates = append(s.rates[s.rng.IntN(2):], float64(50+s.rng.IntN(650))/1000)
 	case s.kind.runCap > 0 && s.rng.IntN(5) < 3:
@@ -301,7 +315,7 @@ func (s *sequence) edit() {
 		s.maxRate = float64(40+s.rng.IntN(50)) / 100
 	}
 	s.writeSweep()
-	s.history = append(s.history, fmt.Sprintf("the file has run_cap %d and lr %v or up to %v", s.kind.runCap, s.rates, s.maxRate))
+	s.history = append(s.history, fmt.Sprintf("the file has run_cap %d, time_limit %q, epochs %s and lr %v or up to %v", s.kind.runCap, s.limit, s.kind.epochs, s.rates, s.maxRate))
 	s.command("edit s DIR/s.yaml --yes")
 }
 
