@@ -354,14 +354,14 @@ func runPage(t *testing.T, shell, binary string, blocks []block) {
 // chosenPython is read before TestMain clears the environment.
 var chosenPython = os.Getenv("SWATH_PYTHON")
 
-var missingFrames = regexp.MustCompile(`ModuleNotFoundError: No module named '(pandas|polars)'`)
+var missingPackage = regexp.MustCompile(`ModuleNotFoundError: No module named '(pandas|polars|optuna)'`)
 
 // testManualPython runs the Python blocks with the module in python/. Missing packages skip a block, unless SWATH_PYTHON promises them.
 func testManualPython(t *testing.T, binary string, blocks []block) {
 	python := cmp.Or(chosenPython, "python3")
 	if out, err := exec.CommandContext(t.Context(), python, "-c", "import cloudpickle").CombinedOutput(); err != nil {
 		if chosenPython == "" {
-			t.Skip("python3 with cloudpickle was not found: set SWATH_PYTHON to a Python that has cloudpickle, pandas and polars")
+			t.Skip("python3 with cloudpickle was not found: set SWATH_PYTHON to a Python that has cloudpickle, pandas, polars and Optuna")
 		}
 		t.Fatalf("SWATH_PYTHON cannot import cloudpickle: %v\n%s", err, out)
 	}
@@ -390,7 +390,7 @@ func testManualPython(t *testing.T, binary string, blocks []block) {
 			cmd.Env = append(os.Environ(), "SWATH_HOME="+filepath.Join(dir, "home"), "SWATH_HTTP=off", "PYTHONPATH="+module,
 				"PYTHONDONTWRITEBYTECODE=1", "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
 			out, err := cmd.CombinedOutput()
-			if missing := missingFrames.Find(out); missing != nil && chosenPython == "" {
+			if missing := missingPackage.Find(out); missing != nil && chosenPython == "" {
 				t.Skipf("%s", missing)
 			}
 			if err != nil {

@@ -473,6 +473,7 @@ func (p *page) python() {
 		files []string
 	}{
 		{"Running sweeps", []string{"_space", "_sweep", "_figure"}},
+		{"Optuna studies", []string{"_optimize"}},
 		{"Querying results", []string{"_results"}},
 		{"In a training script", []string{"_trainer"}},
 		{"Errors", []string{"_program"}},

@@ -46,6 +46,13 @@ class Progress:
         self._failed: int | None = None  # the first failed trial, until its traceback is shown
         self._completed: int | None = None  # the first completed trial
         self._reads_warnings = reads_warnings
+        self._warned: set[str] = set()
+
+    def warn(self, text: str) -> None:
+        """Issue a warning about a trial, unless another trial had the same one."""
+        if text not in self._warned:
+            self._warned.add(text)
+            warn(text)
 
     def update(self, event: dict[str, Any]) -> None:
         """Take an event, and show it."""
@@ -78,7 +85,7 @@ class Progress:
             if self._reads_warnings and self._completed is not None:
                 log, self._reads_warnings = self._logs(self.last, self._completed), False
                 for text in re.findall("swath warning: (.*)", log):
-                    warn(text)
+                    self.warn(text)
         except Error:  # the sweep is just ending, and close tries again
             pass
 

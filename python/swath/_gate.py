@@ -1,0 +1,71 @@
+"""Keeps the trials of `swath.optimize` in step with the study, if they run on the caller's machine.
+
+In Optuna, the next trial starts only after the callbacks, which may stop the study, enqueue a trial, or copy a file
+that the next trial overwrites. So a trial asks for a ticket, and waits. The ticket has its number and its fixed
+parameters. The two sides exchange files in a directory of the swath home.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+from . import _record
+
+POLL = 0.005  # seconds
+_POLLS_UNTIL_NOTE = 6000
+
+
+class Gate:
+    """The files of one sweep."""
+
+    def __init__(self, root: str, sweep: str) -> None:
+        """Take the directory of all gates, and the sweep's name."""
+        self.directory = Path(root, hashlib.sha256(sweep.encode()).hexdigest()[:16])
+        self.history = self.directory / "history"  # the ended trials of the study, one record per line
+
+    def wait(self, index: int) -> Any:
+        """In a trial, ask for its ticket and return it."""
+        ticket, polls = self.directory / f"{index}.ticket", 0
+        while not ticket.exists():
+            if self.directory.is_dir():  # asking again reaches a call that resumes the sweep
+                (self.directory / f"{index}.request").touch()
+            if (polls := polls + 1) == _POLLS_UNTIL_NOTE:
+                print("waiting for swath.optimize; if that call has ended, repeat it", file=sys.stderr)
+            time.sleep(POLL if polls < _POLLS_UNTIL_NOTE else 1)
+        return json.loads(ticket.read_text(encoding="utf-8"))
+
+    def finish(self, index: int, record: Path) -> None:
+        """In a trial, hand over its complete record, which is faster than downloading it."""
+        if self.directory.is_dir():
+            self._write(f"{index}.record", record.read_text(encoding="utf-8"))
+
+    def grant(self, index: int, ticket: Any) -> None:
+        """Let a trial start."""
+        self._write(f"{index}.ticket", json.dumps(ticket))
+
+    def indices(self, kind: str) -> list[int]:
+        """Return the trials that have a file of a kind: a `request` or a `record`."""
+        return sorted(int(name.partition(".")[0]) for name in os.listdir(self.directory) if name.endswith("." + kind))
+
+    def take(self, index: int) -> _record.Record:
+        """Return the record that a trial has handed over, and remove it."""
+        file = self.directory / f"{index}.record"
+        record = _record.parse(file.read_text(encoding="utf-8"))
+        file.unlink()
+        return record
+
+    def remove(self, index: int, *kinds: str) -> None:
+        """Remove files of a trial."""
+        for kind in kinds:
+            (self.directory / f"{index}.{kind}").unlink(missing_ok=True)
+
+    def _write(self, name: str, text: str) -> None:
+        part = self.directory / f"{name}.part"
+        part.write_text(text, encoding="utf-8")
+        part.replace(self.directory / name)

@@ -1,0 +1,262 @@
+"""Runs one trial of `swath.optimize`.
+
+The objective gets a real `optuna.Trial` of a study in memory. Its sampler, pruner and storage pass everything to
+swath's stand-in for a trial (see _optuna.py), and to the trial's record.
+"""
+
+from __future__ import annotations
+
+import copy
+import json
+import math
+import os
+import time
+import traceback
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import optuna
+from optuna.trial import TrialState
+
+from . import _choices, _frozen, _optuna, _record, _state
+from ._gate import Gate
+from ._program import Error
+from ._trainer import _append, report
+
+VIOLATION = "violation"  # the metric that has a trial's largest constraint value
+_study = object.__new__(optuna.Study)  # the trial initializes it, after the objective was loaded
+
+
+def current_study() -> Any:
+    """Return the trial's study, which replaces the caller's wherever the objective refers to that."""
+    return _study
+
+
+def constraint_values(attrs: dict[str, Any]) -> list[float]:
+    """Return the values of `constraints_func` and `trial.set_constraint` from a trial's system attributes."""
+    return [*(attrs.get("constraints") or ()), *(v for key, v in attrs.items() if key.startswith("constraints:"))]
+
+
+@dataclass
+class Objective:
+    """The function that swath saves for `swath.optimize`."""
+
+    func: Callable[[Any], Any]
+    directions: list[Any]
+    catch: tuple[type[BaseException], ...]
+    constraints: Callable[[Any], Sequence[float]] | None  # the sampler's constraints_func
+    constrained: bool  # the sweep has a metric constraint
+    pruner: Any  # a pruner that needs no other trials, and so runs here
+    always_prunes: bool  # the user passed early_terminate, which needs no should_prune
+    gates: str  # the directory of the gates, or else `plan` has the tickets
+    plan: dict[str, Any] | None
+
+    def __post_init__(self) -> None:
+        """Take the name of the user's function, for messages."""
+        self.__name__ = getattr(self.func, "__name__", type(self.func).__name__)
+
+    def __call__(self, trial: Any) -> Any:
+        """Run the objective, and write its record."""
+        trial._prunes = self.always_prunes
+        gate = Gate(self.gates, os.environ["SWATH_SWEEP"]) if self.gates else None
+        storage = self._begin(trial, gate.wait(trial.number) if gate else self._ticket(trial.number), gate)
+        before = _state.Snapshot(self.func)
+        end: dict[str, Any] = {"state": "FAIL"}
+        try:
+            try:
+                returned = self.func(optuna.Trial(_study, storage.own_id))
+            except optuna.TrialPruned:
+                self._constrain(storage, TrialState.PRUNED, None)
+                end = {"state": "PRUNED"}
+                raise
+            values = self._values(returned)
+            self._constrain(storage, TrialState.COMPLETE, values)
+            end = {"state": "COMPLETE", "values": values}
+            return values
+        except _Unusable as err:  # Optuna fails such a trial, and continues
+            end["unusable"] = True
+            _append({"end": {"class": "exit", "message": str(err)}})
+            raise
+        except BaseException as err:
+            if end["state"] == "FAIL" and not trial._stop.requested:
+                end["error"] = _describe(err) | {"caught": isinstance(err, self.catch)}
+            raise
+        finally:
+            if changed := before.changed():
+                _optuna.warn(_state.shared_state(changed).removeprefix(_state.WARNING))
+            _record.append(**end, ended=time.time(), stop=_study._stop_flag, obeyed=storage.obeyed)
+            if gate and not trial._stop.requested and (file := _record.path()):  # else only swath knows the outcome
+                trial._stop.ignore()
+                gate.finish(trial.number, file)
+
+    def _ticket(self, index: int) -> dict[str, Any]:
+        assert self.plan
+        tickets = self.plan["tickets"]
+        own = tickets[index] if index < len(tickets) else {"number": self.plan["next"] + index - len(tickets)}
+        return {"study": self.plan["study"], **own}
+
+    def _begin(self, trial: Any, ticket: dict[str, Any], gate: Gate | None) -> _Storage:
+        about = ticket["study"]
+        storage = _Storage(trial, gate)
+        study_id = storage.create_new_study(self.directions, about["name"])
+        for key, value in _record.decode(about["user_attrs"]).items():
+            storage.set_study_user_attr(study_id, key, value)
+        sampler = _Sampler(trial, ticket.get("fixed", {}))
+        _study.__init__(about["name"], storage, sampler, _Pruner(trial, storage, self.pruner))
+        _study._thread_local.in_optimize_loop = True  # else study.stop raises
+        storage.begin(study_id, ticket)
+        return storage
+
+    def _values(self, returned: Any) -> list[float]:
+        listed = returned if isinstance(returned, Sequence) else [returned]
+        try:
+            values = [float(value) for value in listed]
+        except (TypeError, ValueError):
+            raise _Unusable(f"the objective returned {returned!r}, which is not a number") from None
+        if len(values) != len(self.directions):
+            raise _Unusable(f"the objective returned {len(values)} values for {len(self.directions)} directions")
+        if any(map(math.isnan, values)):
+            raise _Unusable("the objective returned NaN")
+        return values
+
+    def _constrain(self, storage: _Storage, state: Any, values: list[float] | None) -> None:
+        """Evaluate the constraints as the study's sampler would, and pass them to swath's search."""
+        own = storage.get_trial(storage.own_id)
+        if self.constraints:
+            ended = copy.copy(own)
+            ended.state, ended.values = state, values
+            limits = tuple(map(float, self.constraints(ended)))
+            if any(map(math.isnan, limits)):
+                raise ValueError("constraints_func returned NaN")
+            storage.set_trial_system_attr(storage.own_id, "constraints", limits)
+        found = constraint_values(storage.get_trial_system_attrs(storage.own_id))
+        if self.constrained:
+            report({VIOLATION: max(found, default=0)})
+        elif found:
+            _optuna.warn(
+                "the search ignores trial.set_constraint, because swath did not find that call in the objective's "
+                "code; study.best_trial still respects it"
+            )
+
+
+class _Unusable(ValueError):
+    """The objective returned something that is not a result."""
+
+
+def _describe(err: BaseException) -> dict[str, Any]:
+    frames = err.__traceback__ and err.__traceback__.tb_next
+    return {
+        "types": [[kind.__module__, kind.__qualname__] for kind in type(err).__mro__],
+        "args": _record.encode(list(err.args), lenient=True),
+        "message": str(err),
+        "traceback": "".join(traceback.format_exception(type(err), err, frames)),
+    }
+
+
+def _data(what: str, value: Any) -> Any:
+    try:
+        return _record.encode(value)
+    except TypeError as err:
+        raise TypeError(
+            f"{what} cannot be sent to the study, because each trial is a separate process and {err}\n"
+            "hint: save the object to a file that is named after trial.number, and store its path"
+        ) from None
+
+
+class _Sampler(optuna.samplers.RandomSampler):  # type: ignore[misc]
+    """Returns swath's values."""
+
+    def __init__(self, trial: Any, fixed: dict[str, Any]) -> None:
+        super().__init__()
+        self._trial, self._fixed = trial, fixed
+
+    def sample_independent(self, study: Any, trial: Any, param_name: str, param_distribution: Any) -> Any:
+        if param_name not in self._fixed:
+            return self._trial._suggest(param_name, param_distribution)
+        value, choices = self._fixed[param_name], getattr(param_distribution, "choices", ())
+        found = (choice for choice, label in zip(choices, _choices.encode(choices)) if _choices.same(label, value))
+        return next(found, _choices.decode(value))
+
+
+class _Pruner(optuna.pruners.BasePruner):  # type: ignore[misc]
+    """Returns the decision of swath's pruner, or of one that needs no other trials."""
+
+    def __init__(self, trial: Any, storage: _Storage, own: Any) -> None:
+        self._trial, self._storage, self._own = trial, storage, own
+
+    def prune(self, study: Any, trial: Any) -> bool:
+        if self._trial.should_prune():
+            self._storage.obeyed = True
+            return True
+        return bool(self._own and self._own.prune(study, trial))
+
+
+class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
+    """Holds the running trial, records what it writes, and reads the other trials from the gate."""
+
+    def __init__(self, trial: Any, gate: Gate | None) -> None:
+        super().__init__()
+        self._trial, self._gate = trial, gate
+        self.own_id = -1  # until the trial has begun
+        self.obeyed = False  # should_prune has returned swath's decision to stop
+        self._enqueued = 0
+        self._history: list[Any] = []
+
+    def begin(self, study_id: int, ticket: dict[str, Any]) -> None:
+        """Create the trial, with the attributes that it has in the caller's study."""
+        self.own_id = super().create_new_trial(study_id)
+        self.get_trial(self.own_id).number = ticket["number"]  # the storage returns its own object
+        if file := _record.path():
+            file.unlink(missing_ok=True)  # of an earlier attempt
+        _record.append(number=ticket["number"], started=time.time())
+        for key, value in _record.decode(ticket.get("user_attrs", {})).items():
+            super().set_trial_user_attr(self.own_id, key, value)
+        for key, value in _record.decode(ticket.get("system_attrs", {})).items():
+            self.set_trial_system_attr(self.own_id, key, value)
+
+    def set_trial_param(self, trial_id: int, name: str, value: float, distribution: Any) -> None:
+        super().set_trial_param(trial_id, name, value, distribution)
+        self._trial._adopt(name, distribution.to_external_repr(value), distribution)
+        _record.append(params={name: _frozen.parameter(value, distribution)})
+
+    def set_trial_intermediate_value(self, trial_id: int, step: int, value: float) -> None:
+        super().set_trial_intermediate_value(trial_id, step, value)
+        _record.append(intermediate={str(step): value})
+        self._trial.report(value, step)
+
+    def set_trial_user_attr(self, trial_id: int, key: str, value: Any) -> None:
+        _record.append(user_attrs={key: _data(f"the user attribute {key!r}", value)})
+        super().set_trial_user_attr(trial_id, key, value)
+        if key != VIOLATION:
+            self._trial._report_attribute(key, value)
+
+    def set_trial_system_attr(self, trial_id: int, key: str, value: Any) -> None:
+        _record.append(system_attrs={key: _record.encode(value, lenient=True)})
+        super().set_trial_system_attr(trial_id, key, value)
+
+    def set_study_user_attr(self, study_id: int, key: str, value: Any) -> None:
+        if self.own_id >= 0:
+            _record.append(study_attrs={key: _data(f"the study's user attribute {key!r}", value)})
+        super().set_study_user_attr(study_id, key, value)
+
+    def create_new_trial(self, study_id: int, template_trial: Any = None) -> int:
+        if not self._gate or template_trial is None:
+            raise Error("an objective cannot call study.ask, nor add or enqueue trials on a coordinator")
+        self._enqueued += 1
+        _record.append(added={str(self._enqueued): _frozen.to_record(template_trial)})
+        return -1
+
+    def get_all_trials(self, study_id: int, deepcopy: bool = True, states: Any = None) -> list[Any]:
+        if not self._gate:
+            problem = "on a coordinator, an objective cannot read the other trials of its study"
+            _optuna.warn(problem)  # in case the objective catches the error
+            raise Error(f"{problem}\nhint: read them in a callback")
+        lines = self._gate.history.read_text(encoding="utf-8").split("\n")[len(self._history) : -1]
+        self._history += [_frozen.from_record(json.loads(line)) for line in lines]
+        trials = sorted([*self._history, self.get_trial(self.own_id)], key=lambda t: t.number)
+        trials = [t for t in trials if states is None or t.state in states]
+        return copy.deepcopy(trials) if deepcopy else trials
+
+    def get_best_trial(self, study_id: int) -> Any:
+        return optuna.storages.BaseStorage.get_best_trial(self, study_id)

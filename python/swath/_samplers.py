@@ -1,0 +1,81 @@
+"""Chooses the search method and the pruner that replace those of an Optuna study."""
+
+from __future__ import annotations
+
+import secrets
+from typing import Any
+
+from ._program import Error
+
+METHODS = {
+    "TPESampler": "bayes",
+    "GPSampler": "bayes",
+    "BoTorchSampler": "bayes",
+    "RandomSampler": "random",
+    "QMCSampler": "sobol",
+    "CmaEsSampler": "cmaes",
+    "NSGAIISampler": "nsga2",
+    "NSGAIIISampler": "nsga2",
+    "BruteForceSampler": "grid",
+    "GridSampler": "random",  # each trial gets its point of the grid as fixed parameters
+}
+ADAPTIVE = ("bayes", "tpe", "cmaes", "nsga2")
+
+
+def kind(thing: Any) -> str:
+    """Return the name of one of Optuna's classes. Any other class gets its module, because it may differ."""
+    module, name = type(thing).__module__, type(thing).__name__
+    return name if module.partition(".")[0] in ("optuna", "optuna_integration") else f"{module}.{name}"
+
+
+def unwrap(sampler: Any) -> tuple[Any, dict[str, Any]]:
+    """Return the sampler within a `PartialFixedSampler`, and the parameters that it fixes."""
+    if kind(sampler) != "PartialFixedSampler":
+        return sampler, {}
+    base, fixed = unwrap(sampler._base_sampler)
+    return base, {**fixed, **sampler._fixed_params}
+
+
+def method(sampler: Any, objectives: int) -> str:
+    """Return the method that replaces a sampler."""
+    if kind(sampler) not in METHODS:
+        raise Error(f'swath has no search method like {kind(sampler)}\nhint: choose one, such as method="bayes"')
+    found = METHODS[kind(sampler)]
+    if found in ADAPTIVE and objectives > 1:
+        return "nsga2"
+    return "bayes" if found == "nsga2" else found  # swath's nsga2 needs several objectives
+
+
+def seed(sampler: Any) -> int:
+    """Draw the seed of a sweep from a sampler, so that a seeded study is reproducible and each call differs."""
+    generator = getattr(sampler, "_rng", None) or getattr(sampler, "_cma_rng", None)
+    if generator is not None:
+        return int(getattr(generator, "rng", generator).randint(2**30))
+    own = getattr(sampler, "_seed", None)
+    return secrets.randbelow(2**30) if own is None else int(own) % 2**30
+
+
+def is_self_contained(pruner: Any) -> bool:
+    """Report whether a pruner reads only its own trial, so that it can run in the trial's process."""
+    if kind(pruner) == "PatientPruner":
+        return pruner._wrapped_pruner is None or is_self_contained(pruner._wrapped_pruner)
+    return kind(pruner) in ("ThresholdPruner", "NopPruner")
+
+
+def rule(pruner: Any) -> dict[str, Any] | None:
+    """Return the value of `early_terminate` that replaces a pruner."""
+    name = kind(pruner)
+    if is_self_contained(pruner):
+        return None
+    if name in ("MedianPruner", "PercentilePruner") and pruner._percentile == 50:
+        trials, values = max(pruner._n_startup_trials, pruner._n_min_trials), pruner._n_warmup_steps + 1
+        return {"type": "median", "min_trials": int(trials), "min_iter": int(values)}
+    if name in ("SuccessiveHalvingPruner", "HyperbandPruner"):
+        eta, first = int(pruner._reduction_factor), int(pruner._min_resource or 1)
+        first *= eta ** int(getattr(pruner, "_min_early_stopping_rate", 0))
+        # Hyperband's brackets protect slow starters, as the guard does.
+        return {"type": "asha", "eta": eta, "min_iter": first + 1, **({"guard": True} if name[0] == "H" else {})}
+    hint = "pass early_terminate=None to run without pruning"
+    if name != "WilcoxonPruner":  # its steps are separate problems, and no learning curve
+        hint += ', or choose a rule, such as early_terminate={"type": "median"}'
+    raise Error(f"swath has no pruner like {name}\nhint: {hint}")

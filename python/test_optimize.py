@@ -1,0 +1,345 @@
+"""Tests `swath.optimize` with the real Optuna and optuna-dashboard: run it with a Python that has them and swath."""
+
+import contextlib
+import io
+import json
+import math
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import unittest.mock
+import warnings
+import wsgiref.util
+from pathlib import Path
+
+import numpy
+import optuna
+import swath
+from optuna.trial import TrialState
+from swath import _optuna, _program, _record
+
+optuna.logging.set_verbosity(optuna.logging.ERROR)
+warnings.simplefilter("ignore", optuna.exceptions.ExperimentalWarning)
+
+
+def parabola(trial):
+    return (trial.suggest_float("x", -1, 1) - 0.5) ** 2
+
+
+def states(study):
+    return [trial.state.name for trial in study.trials]
+
+
+def content(trial):
+    """Return everything about a trial that does not depend on who ran it."""
+    attrs = {key: value for key, value in trial.system_attrs.items() if not key.startswith("swath:")}
+    fields = ("number", "state", "values", "params", "distributions", "intermediate_values", "user_attrs")
+    return {"system_attrs": attrs, **{name: getattr(trial, name) for name in fields}}
+
+
+class InDirectory(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        directory = stack.enter_context(tempfile.TemporaryDirectory())
+        stack.callback(os.chdir, os.getcwd())
+        os.chdir(directory)
+        stack.enter_context(unittest.mock.patch.dict(os.environ, SWATH_HOME=f"{directory}/home", SWATH_HTTP="off"))
+        self.said = stack.enter_context(contextlib.redirect_stderr(io.StringIO()))
+
+
+class LikeOptuna(InDirectory):
+    """Each test runs one program with Optuna and with swath, and compares the studies."""
+
+    def compare(self, program):
+        theirs, ours = program(optuna.Study.optimize), program(swath.optimize)
+        self.assertEqual(list(map(content, theirs.trials)), list(map(content, ours.trials)))
+        self.assertEqual(theirs.user_attrs, ours.user_attrs)
+        return ours
+
+    def test_trials_callbacks_and_the_study_within_an_objective(self):
+        def program(optimize):
+            def objective(trial):
+                assert type(trial) is optuna.Trial and trial.study is study
+                x = trial.suggest_int("x", 0, 8, step=2)
+                trial.suggest_categorical("shape", [(1, 2), None, math.sqrt])
+                trial.suggest_float("rate", 0.1, 0.1, log=True)
+                trial.report(x / 2, 0)
+                trial.set_user_attr("notes", {"id": "a1", "folds": [0.5, None], 3: (True,), "unit": study.user_attrs})
+                trial.set_user_attr("seen", [(t.number, t.value, t.params["x"]) for t in study.trials])
+                if trial.number:
+                    study.set_user_attr("best", study.best_value)
+                if x == 4:
+                    raise optuna.TrialPruned
+                if x == 6:
+                    raise KeyError("caught")
+                return math.nan if x == 8 else x
+
+            def callback(study, trial):
+                if trial.number == 4:
+                    study.stop()
+                else:
+                    study.enqueue_trial({"x": [4, 6, 8, 0][trial.number], "shape": (1, 2)})
+
+            study = optuna.create_study(direction="maximize")
+            study.set_user_attr("unit", "ms")
+            study.enqueue_trial({"x": 2, "shape": math.sqrt}, user_attrs={"why": "baseline"})
+            with warnings.catch_warnings():
+                warnings.filterwarnings("ignore", "Choices for a categorical")
+                optimize(study, objective, catch=KeyError, callbacks=[callback])
+            return study
+
+        study = self.compare(program)
+        self.assertEqual(["COMPLETE", "PRUNED", "FAIL", "FAIL", "COMPLETE"], states(study))
+        times = [time for t in study.trials for time in (t.datetime_start, t.datetime_complete)]
+        self.assertEqual(sorted(times), times)
+
+    def test_an_exception_ends_the_call(self):
+        def program(optimize):
+            def objective(trial):
+                return 1 / (1 - trial.number)
+
+            study, seen = optuna.create_study(), []
+            with self.assertRaisesRegex(ZeroDivisionError, "by zero"):
+                optimize(study, objective, 5, callbacks=[lambda _, trial: seen.append(trial.number)])
+            self.assertEqual([0], seen)
+            return study
+
+        self.compare(program)
+
+    def test_grid_with_constraints_and_a_pruner_of_its_own(self):
+        def program(optimize):
+            def objective(trial):
+                x = trial.suggest_float("x", 0, 9)
+                trial.set_constraint("small", 1.5 - x)
+                trial.report(x, 0)
+                if trial.should_prune():
+                    raise optuna.TrialPruned
+                return x
+
+            sampler = optuna.samplers.GridSampler({"x": [1.0, 2.0, 7.0]})
+            study = optuna.create_study(sampler=sampler, pruner=optuna.pruners.ThresholdPruner(upper=5))
+            optimize(study, objective, n_trials=1)
+            optimize(study, objective)
+            return study
+
+        self.assertEqual({"x": 2}, self.compare(program).best_params)
+        self.assertEqual(1, self.said.getvalue().count("swath runs the points of GridSampler, and keeps Threshold"))
+
+
+class Optimize(InDirectory):
+    def test_several_directions_and_constraints(self):
+        def objective(trial):
+            x = trial.suggest_float("x", 0, 1)
+            return x, x
+
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", FutureWarning)
+            sampler = optuna.samplers.NSGAIISampler(constraints_func=lambda t: [t.params["x"] - 0.5])
+        study = optuna.create_study(directions=["minimize", "maximize"], sampler=sampler)
+        for x in 0.2, 0.9, 0.4:
+            study.enqueue_trial({"x": x})
+        sweep = swath.optimize(study, objective, n_trials=3, n_jobs=2)
+        self.assertEqual([0.2, 0.4], [t.params["x"] for t in study.best_trials])
+        self.assertEqual([0.2, 0.4], [t["x"] for t in sweep.best_trials])
+
+    def test_a_pruned_trial_cleans_up(self):
+        def objective(trial):
+            try:
+                for step in range(3 if trial.number == 0 else 6000):
+                    trial.report(trial.number, step)
+                    if trial.should_prune():
+                        raise optuna.TrialPruned
+                    time.sleep(300 if trial.number == 2 else 0.05)  # an epoch that outlasts the grace period
+            finally:
+                trial.set_user_attr("closed", True)
+            return 0
+
+        study = optuna.create_study()
+        swath.optimize(study, objective, 3, early_terminate={"type": "threshold", "value": 0.5}, grace=200)
+        self.assertEqual(["COMPLETE", "PRUNED", "PRUNED"], states(study))
+        self.assertEqual([(n, {"closed": True}) for n in range(3)], [(t.value, t.user_attrs) for t in study.trials])
+
+    def test_timeout_lets_the_running_trial_finish(self):
+        study = optuna.create_study()
+        swath.optimize(study, parabola, timeout=1e-6)
+        self.assertEqual(["COMPLETE"], states(study))
+
+    def test_a_trial_that_crashes_keeps_its_parameters(self):
+        study = optuna.create_study()
+        with self.assertRaisesRegex(swath.Error, "trial 0 failed: .*exit code 3"):
+            swath.optimize(study, lambda trial: parabola(trial) + os._exit(3), 3)
+        self.assertEqual([("FAIL", ["x"])], [(t.state.name, list(t.params)) for t in study.trials])
+
+    def test_an_object_is_not_sent_to_the_caller(self):
+        with self.assertRaisesRegex(TypeError, "user attribute 'model' cannot be sent"):
+            swath.optimize(optuna.create_study(), lambda trial: trial.set_user_attr("model", object()), 3)
+
+    def test_what_cannot_be_honored_raises_before_anything_runs(self):
+        class Own(optuna.samplers.TPESampler):
+            pass
+
+        for created, passed, error in [
+            ({"sampler": Own()}, {}, "no search method like .*Own"),
+            ({"pruner": optuna.pruners.WilcoxonPruner()}, {}, "no pruner like WilcoxonPruner"),
+            ({"pruner": optuna.pruners.PercentilePruner(90)}, {}, "no pruner like PercentilePruner"),
+            ({}, {"n_trails": 3}, "did you mean n_trials"),
+            ({}, {"direction": "maximize"}, "pass it to optuna.create_study"),
+            ({}, {"n_jobs": 0}, "must be positive"),
+        ]:
+            with self.subTest(error), self.assertRaisesRegex((swath.Error, TypeError, ValueError), error):
+                swath.optimize(optuna.create_study(**created), parabola, **passed)
+        self.assertEqual([], os.listdir())
+
+    def test_a_loaded_study_continues_and_opens_in_the_dashboard(self):
+        import optuna_dashboard
+
+        def load():
+            return optuna.create_study(storage="sqlite:///study.db", study_name="my study", load_if_exists=True)
+
+        def objective(trial):
+            trial.report(trial.number, 0)
+            trial.set_user_attr("run", f"run {trial.number}")
+            return parabola(trial)
+
+        load().optimize(objective, n_trials=2)
+        with swath.patch_optuna(name="second"):
+            self.assertIsNone(load().optimize(objective, 1))
+        self.assertEqual("optuna.study.study", optuna.Study.optimize.__module__)
+        third = swath.optimize(load(), objective, 1)
+        earlier = json.JSONDecoder().raw_decode("".join(third._ask("status", "--source")))[0]["warm_start"]
+        values = [row["value"] for name in earlier for row in swath.results(name, sort="index")]
+        self.assertEqual([trial.value for trial in load().trials[:3]], values)
+
+        request = {"PATH_INFO": f"/api/studies/{load()._study_id}"}
+        wsgiref.util.setup_testing_defaults(request)
+        shown = json.loads(b"".join(optuna_dashboard.wsgi("sqlite:///study.db")(request, lambda *_: None)))
+        self.assertEqual([load().best_trial.number], [trial["number"] for trial in shown["best_trials"]])
+        for trial, row in zip(load().trials, shown["trials"]):
+            self.assertEqual(("Complete", [trial.value]), (row["state"], row["values"]))
+            self.assertEqual([{"step": 0, "value": trial.number}], row["intermediate_values"])
+            self.assertEqual([{"key": "run", "value": f"run {trial.number}"}], row["user_attrs"])
+            self.assertEqual("FloatDistribution", row["params"][0]["distribution"]["type"])
+        self.assertEqual(4, len(shown["trials"]))
+
+
+CRASHING = """
+import os, signal, sys, time, optuna, swath
+
+def objective(trial):
+    x = trial.suggest_float("x", 0, 1)
+    if trial.number == 2 and os.path.exists("crash"):
+        pid, number = map(int, open("crash").read().split())
+        os.remove("crash")
+        os.kill(pid, number)
+        time.sleep(300 if number == signal.SIGINT else 0)
+    with open("ran", "a") as f:
+        print(trial.number, file=f)
+    return x
+
+if len(sys.argv) > 2:
+    open("crash", "w").write(f"{os.getpid()} {sys.argv[2]}")
+signal.signal(signal.SIGINT, signal.default_int_handler)
+study = optuna.create_study(storage=sys.argv[1] or None, study_name="s", load_if_exists=True)
+swath.optimize(study, objective, n_trials=4)
+print([(t.number, t.state.name, t.system_attrs["swath:trial"].split("/")[1]) for t in study.trials])
+"""
+
+
+class Resume(InDirectory):
+    def check(self, storage, number):
+        Path("tune.py").write_text(CRASHING)
+        command = [sys.executable, "tune.py", storage]
+        first = subprocess.run([*command, str(int(number))], capture_output=True, text=True, timeout=200)
+        self.assertEqual(-number, first.returncode, first.stderr)
+        second = subprocess.run(command, capture_output=True, text=True, timeout=200)
+        self.assertEqual(f"{[(n, 'COMPLETE', str(n)) for n in range(4)]}\n", second.stdout, second.stderr)
+        self.assertEqual(["0", "1", "3"], [n for n in Path("ran").read_text().split() if n != "2"])
+
+    def test_after_a_crash_with_a_database(self):
+        self.check("sqlite:///study.db", signal.SIGKILL)
+
+    def test_after_an_interruption_in_memory(self):
+        self.check("", signal.SIGINT)
+
+
+class Coordinator(InDirectory):
+    def test_workers_fill_the_study(self):
+        def start(*args):
+            with open(f"{args[0]}.log", "w") as log:
+                process = subprocess.Popen([_program.find(), *args, f"--home={args[0]}"], stdout=log, stderr=log)
+            self.addCleanup(process.wait)
+            self.addCleanup(process.terminate)
+            return process
+
+        def objective(trial):
+            trial.set_user_attr("number", [trial.number])
+            return parabola(trial)
+
+        def stop(study, trial):
+            if trial.number == 2:
+                study.stop()
+
+        with socket.socket() as s:
+            s.bind(("127.0.0.1", 0))
+            address = f"127.0.0.1:{s.getsockname()[1]}"
+        server = start("coordinator", f"--listen={address}", "--insecure")
+        while server.poll() is None:
+            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", int(address[10:]))):
+                break
+            time.sleep(0.05)
+        start("worker", f"--coordinator={address}", "--slots=2")
+        study = optuna.create_study()
+        study.enqueue_trial({"x": 0.5})
+        sweep = swath.optimize(study, objective, callbacks=[stop], coordinator=address)
+        rows = sweep.results(where='state == "finished"', sort="index")
+        done = study.get_trials(states=[TrialState.COMPLETE])
+        self.assertEqual([(row["index"], row["x"]) for row in rows], [(t.number, t.params["x"]) for t in done])
+        self.assertEqual([[t.number] for t in done], [t.user_attrs["number"] for t in done])
+        self.assertEqual((0, "cancelled"), (study.best_value, sweep.state))
+
+
+class WithoutStudy(InDirectory):
+    """Objectives in `swath.run`."""
+
+    def test_user_attributes_come_back(self):
+        attrs = {"run": "a1", "folds": [1, 0.5, None], "config": {"deep": {"on": True}}, "n": 3}
+
+        def objective(trial):
+            for key, value in {**attrs, "model": Ellipsis}.items():
+                trial.set_user_attr(key, value)
+            return 1
+
+        self.assertEqual({**attrs, "model": "Ellipsis"}, swath.run(objective, n_trials=1).best.user_attrs)
+
+    def test_data_keeps_its_types(self):
+        data = [(1, {2}), {1: Path("a"), _record.TAG: "x"}, numpy.array([1.5], "float32"), math.inf]
+        self.assertEqual(repr(data), repr(_record.decode(json.loads(json.dumps(_record.encode(data))))))
+
+    def test_only_a_learning_curve_reaches_the_pruner(self):
+        settings = {"declared": [], "prunes": False, "goals": ["minimize"]}
+        for steps, judged in [
+            ([0, 1], [0, 1]),
+            ([100, 200, 300, 350], [100, 200, 300, 350]),
+            ([1, 2, 4, 8, 16, 32], [1, 2, 4, 8, 16, 32]),
+            ([7, 19, 20, 3, 21, 22, 23], []),
+            ([0, 9, 4, 5, 6], [0]),
+            ([9, 8, 7], []),
+        ]:
+            with self.subTest(steps), unittest.mock.patch.object(_optuna, "report") as report:
+                trial = _optuna.Trial({}, {"metric": "value", "objective": settings})
+                for step in steps:
+                    trial.report(1, step)
+                    trial.should_prune()
+                self.assertEqual(judged, [c.kwargs["step"] for c in report.call_args_list if "value" in c.args[0]])
+
+
+if __name__ == "__main__":
+    unittest.main()
