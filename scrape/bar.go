@@ -79,6 +79,19 @@ func progress(line string) (done, all string) {
 	return "", ""
 }
 
+// barItself matches what a progress bar says about itself: its share, its count, its times and its speed.
+var barItself = regexp.MustCompile(`\d+%(?:\|[^|]*\|| [━─╸╺]+)(?: *[\d.]+\w*/[\d.]+\w*)?(?:[ \[<,]*(?:[\d:?]*[:?][\d:?]*|[\d.?]+ ?\w*/\w+|[\d.]+s\b))*`)
+
+// BarOn returns the part of a line in which a progress bar describes its own progress. Both offsets are 0 if there is none.
+func BarOn(line string) (from, to int) {
+	if strings.Contains(line, "%") {
+		if at := barItself.FindStringIndex(line); at != nil {
+			return at[0], at[1]
+		}
+	}
+	return 0, 0
+}
+
 // Partial reports whether a line shows a progress bar that is not full.
 func Partial(line string) bool {
 	kind, _ := barOn(line)

@@ -35,6 +35,10 @@ type Source struct {
 	Kind  Kind   `json:"kind"`
 	Form  Form   `json:"form,omitempty"`
 	Label string `json:"label,omitempty"`
+	// Path is that of the first value in its table or document. Rivals are those of other values that the metric's name matches
+	// equally well, so that it is ambiguous: see [Source.Names].
+	Path   []string   `json:"path,omitempty"`
+	Rivals [][]string `json:"rivals,omitempty"`
 	// Unit is the unit of the first value. All values are recorded in it.
 	Unit string `json:"unit,omitempty"`
 	// First is the place of the first value, and Values is how many values there are.
@@ -217,7 +221,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	}
 	before := s.Summary
 	counts, anew := s.take(v)
-	if !counts {
+	if s.noteRivals(v, counts); !counts {
 		return points
 	}
 	if anew {
@@ -298,6 +302,8 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 		return false, false
 	case v.last, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
 		return true, s.begin(v, v.place())
+	case v.reorders && (order > 0 || v.Step.Says != nothing && v.Step.N <= s.Step):
+		return true, s.begin(v, v.place())
 	case order > 0 && s.Summary == nil: // a single better value is no curve
 		s.Summary = &summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number)}
 		return v.Kind == s.Kind, false
@@ -318,7 +324,7 @@ func (s *Source) begin(v *Value, first Place) (anew bool) {
 	anew = s.Kind > 0 && !s.Continued
 	before := *s
 	*s = Source{
-		Kind: v.Kind, Form: v.Form, Label: v.Label, First: first, Stepped: v.Step.Says != nothing,
+		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != nothing,
 		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, Hidden: s.Hidden, Replaced: s.Replaced,
 	}
 	if before.Continued {

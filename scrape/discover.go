@@ -231,10 +231,11 @@ func (s *Scanner) page() page {
 // resume sets the state that earlier lines left.
 func (s *Scanner) resume(p page) {
 	s.state = p
+	s.state.Document.Lines = slices.Clip(p.Document.Lines) // positions share the list
 	if s.rest == nil || p.Rest == nil {
 		return
 	}
-	s.rest.state = *p.Rest
+	s.rest.resume(*p.Rest)
 	for _, name := range p.Rest.Names {
 		s.rest.addName(name)
 	}

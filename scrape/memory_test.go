@@ -61,12 +61,15 @@ var counters = []*regexp.Regexp{
 	regexp.MustCompile(`(?i)(?:\b(?:step|iter|iteration|round|episode)\W{0,4}|^\[)(\d+)`),
 }
 
+// insideDocument matches a line in the middle of a JSON document. No script resumes there.
+var insideDocument = regexp.MustCompile(`^ +"`)
+
 // epochStarts returns the offsets of the lines at which another epoch of an output begins.
 func epochStarts(output string) (offsets []int) {
 	for _, counter := range counters {
 		at, last := 0, ""
 		for line := range strings.Lines(output) {
-			if m := counter.FindStringSubmatch(line); m != nil && m[1] != last {
+			if m := counter.FindStringSubmatch(line); m != nil && m[1] != last && !insideDocument.MatchString(line) {
 				if last != "" {
 					offsets = append(offsets, at)
 				}

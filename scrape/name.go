@@ -143,9 +143,9 @@ var shortWords = map[string]string{
 	"training": "train", "testing": "test", "average": "avg", "adjusted": "adj", "error": "err", "precision": "prec", "perplexity": "ppl", "map": "ap",
 	"objective": "obj", "fb1": "f1",
 	// in other languages
-	"treino": "train", "treinamento": "train", "entrenamiento": "train", "entraînement": "train", "apprentissage": "train", "addestramento": "train", "обучение": "train", "训练": "train", "訓練": "train",
-	"teste": "test", "prueba": "test", "тест": "test", "测试": "test", "テスト": "test",
-	"validação": "val", "validación": "val", "validierung": "val", "валидация": "val", "验证": "val", "検証": "val",
+	"treino": "train", "treinamento": "train", "entrenamiento": "train", "entraînement": "train", "apprentissage": "train", "addestramento": "train", "обучение": "train", "训练": "train", "学習": "train", "訓練": "train",
+	"teste": "test", "prueba": "test", "тест": "test", "测试": "test", "測試": "test", "テスト": "test",
+	"validação": "val", "validación": "val", "validierung": "val", "валидация": "val", "验证": "val", "驗證": "val", "検証": "val",
 }
 
 // wordForm returns the form in which words are compared.

@@ -25,25 +25,26 @@ import (
 //
 // A carriage return ends a line as a line feed does, because progress bars use it. Terminal escape sequences are ignored.
 type Scanner struct {
-	names    []name // the metrics without a pattern, longest name first
-	patterns []pattern
-	out      Form // OnStdout, or 0 for standard error
-	state    page
-	found    []Value // of the line
-	others   int     // how many of them are of the names before the current one
-	places   []place // of the current name
-	beside   [3]besidePhase
-	bar      bar       // on the line
-	batches  string    // of the epoch whose bar it is
-	phases   []phase   // of the line
-	parts    []int     // where the words begin that may say of what part the values are
-	whole    bool      // the line has the bar of a whole epoch, which may be drawn again
-	held     []Value   // of such a bar, until another line follows
-	last     []string  // the metrics of which only the last value counts
-	mean     []string  // those of which the mean counts
-	rest     *Scanner  // finds the metrics that have no rule; nil if nobody wants them
-	ended    bool      // the whole output is there, so that later numbers can make earlier ones clear
-	unclear  []unclear // numbers that wait for that
+	names     []name // the metrics without a pattern, longest name first
+	patterns  []pattern
+	out       Form // OnStdout, or 0 for standard error
+	state     page
+	found     []Value // of the line
+	others    int     // how many of them are of the names before the current one
+	places    []place // of the current name
+	beside    [3]besidePhase
+	bar       bar       // on the line
+	batches   string    // of the epoch whose bar it is
+	phases    []phase   // of the line
+	parts     []int     // where the words begin that may say of what part the values are
+	whole     bool      // the line has the bar of a whole epoch, which may be drawn again
+	held      []Value   // of such a bar, until another line follows
+	last      []string  // the metrics of which only the last value counts
+	mean      []string  // those of which the mean counts
+	rest      *Scanner  // finds the metrics that have no rule; nil if nobody wants them
+	discovers bool      // it is such a scanner
+	ended     bool      // the whole output is there, so that later numbers can make earlier ones clear
+	unclear   []unclear // numbers that wait for that
 }
 
 // page is the state that earlier lines leave for later ones.
@@ -60,6 +61,8 @@ type page struct {
 	Marks decimalMark `json:"marks,omitempty"`
 	// Table is the table that is being printed.
 	Table table `json:"table,omitzero"`
+	// Document is the document that is being printed.
+	Document document `json:"document,omitzero"`
 	// Counted is the count of the last progress bar over epochs that had a value, such as
 	// 3/10.
 	Counted string `json:"counted,omitempty"`
@@ -102,7 +105,7 @@ func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
 				return nil, errors.New("a metric needs a name or a pattern")
 			}
 			if r.Name == Everything {
-				s.rest = &Scanner{out: stream}
+				s.rest = &Scanner{out: stream, discovers: true}
 			} else if !named[r.Name] {
 				s.addName(r.Name)
 			}
@@ -147,6 +150,37 @@ func raises(line string) bool {
 // byRules finds the values of the metrics that have a rule.
 func (s *Scanner) byRules(line []byte) []Value {
 	s.found, s.others, s.whole = s.found[:0], 0, false
+	before := -1
+	if len(s.names) > 0 || s.discovers {
+		before = s.inDocument(line)
+	}
+	if before < 0 && len(s.found) == 0 {
+		return s.onLine(line, s.patterns)
+	}
+	// Names are not looked for line by line in a document, but patterns are.
+	found := slices.Clone(s.found)
+	if len(found) > 0 {
+		s.state.Epochless = s.state.Reached == 0
+	}
+	s.found = s.found[:0]
+	if before < 0 {
+		return append(found, s.onLine(line, s.patterns)...)
+	}
+	text := PlainText(line)
+	if s.state.Text, s.state.Table = true, (table{}); before > 0 {
+		s.onLine(text[:before], nil)
+	}
+	if len(s.patterns) > 0 || mayHaveEpoch(text) {
+		step := s.contextOn(string(text))
+		for i := range s.patterns {
+			s.byPattern(&s.patterns[i], string(text), step)
+		}
+	}
+	return append(found, s.found...)
+}
+
+// onLine finds the values on a line that is no part of a longer document.
+func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 	if len(s.names) == 0 && len(s.patterns) == 0 {
 		return nil
 	}
@@ -161,7 +195,7 @@ func (s *Scanner) byRules(line []byte) []Value {
 	// Most of a program's output stops here, before the expensive steps.
 	begin := firstByte(line)
 	titled := named || strings.IndexByte(titleStarts, begin) >= 0 || bytes.HasSuffix(line, []byte(":")) || bytes.HasSuffix(line, []byte("{")) || endsInData(line)
-	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !titled && begin != '|' && begin != boxDrawing && !mayHaveEpoch(line) {
+	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !titled && begin != '|' && begin != boxDrawing && !mayHaveEpoch(line) && !mayBeHeadings(line) {
 		return nil
 	}
 	text := string(PlainText(line))
@@ -178,11 +212,17 @@ func (s *Scanner) byRules(line []byte) []Value {
 	s.state.section(text)
 	switch {
 	case len(s.names) > 0 && s.inTable(text, step):
-	case named && !raises(text):
+	case !named || raises(text):
+	case hasCJK(text):
+		words := s.spaced(text)
+		s.byName(words, s.contextOn(words))
+		s.inlineDocument(text, step)
+	default:
 		s.byName(text, step)
+		s.inlineDocument(text, step)
 	}
-	for i := range s.patterns {
-		s.byPattern(&s.patterns[i], text, step)
+	for i := range patterns {
+		s.byPattern(&patterns[i], text, step)
 	}
 	for i := range s.found {
 		v := &s.found[i]

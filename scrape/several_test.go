@@ -314,6 +314,7 @@ func TestOneNameForSeveralKinds(t *testing.T) {
 func TestRestoredReadersFindTheSame(t *testing.T) {
 	for _, tc := range []struct{ metric, printed string }{
 		{"accuracy", keras}, {"val_accuracy", keras}, {"recall", classification}, {"Kappa statistic", weka}, {"rmse", "$rmse\n[1] 2.9\n"}, {"loss", pandas},
+		{"sums/acc_norm", tasks}, {"acc", multiIndex}, {"hits", sides}, {"top1", bestEpochs}, {"acc", "epoch  acc\n3  0.9\n1  0.8\n2  0.7\n"},
 		{"value", "0.5\n\n"}, {"value", "5\nloading\n"}, {"accuracy", "Fold 1\naccuracy: 0.8\nFold 2\naccuracy: 0.9\n"},
 		{"latency", "latency: 350ms\nlatency: 1.5s\n"}, {"loss", "a: loss 5\nb: loss 4\na: loss 3\nb: loss 2\n"},
 		{"accuracy", "=== SVM ===\nAccuracy: 0.93\n=== KNN ===\nAccuracy: 0.95\n"},

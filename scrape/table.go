@@ -1,10 +1,9 @@
 package scrape
 
 import (
-	"cmp"
+	"bytes"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -21,6 +20,12 @@ type table struct {
 	Indent int `json:"indent,omitempty"`
 	// Begun says that there was a row. Before the first one, headings may continue on another line.
 	Begun bool `json:"begun,omitempty"`
+	// Above has the cells of the last row, and Margin its words before the first heading. The next row may repeat their labels.
+	Above  []string `json:"above,omitempty"`
+	Margin []Cell   `json:"margin,omitempty"`
+	// Earlier has the values so far, ordered by step, unless the table is Unsortable: see [table.inOrder].
+	Earlier    []earlierValue `json:"earlier,omitempty"`
+	Unsortable bool           `json:"unsortable,omitempty"`
 }
 
 // Cell is a cell of a table, such as the heading of a column. From and To are its place on the line, in characters.
@@ -62,12 +67,17 @@ func (s *Scanner) inTable(line string, step Step) bool {
 		indent = 0
 	}
 	inner = strings.Repeat(" ", indent) + inner[indent:]
-	if len(t.Headings) > 0 && !t.Begun && strings.HasPrefix(strings.TrimSpace(inner), "(") {
-		return true // units below the headings
+	if len(t.Headings) > 0 && !t.Begun && !hasDigit(inner) {
+		if strings.HasPrefix(strings.TrimSpace(inner), "(") {
+			return true // units below the headings
+		}
+		if !t.Lined && utf8.RuneCountInString(strings.TrimRight(inner, " ")) < t.Headings[0].From {
+			return true // the headings of the labels, as pandas prints them
+		}
 	}
 	found, known := s.headings(inner)
 	found.Indent = indent
-	if continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings); continued || known {
+	if continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !number.MatchString(inner); continued || known {
 		for i := 0; continued && i < len(t.Headings); i++ {
 			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
 		}
@@ -75,8 +85,11 @@ func (s *Scanner) inTable(line string, step Step) bool {
 		*t = found
 		return true
 	}
-	if len(found.Headings) > 2 { // another table begins
-		*t = table{}
+	if len(found.Headings) > 2 { // another table begins, whose rows may have the names
+		if *t = found; found.Steps || s.discovers || slices.ContainsFunc(found.Headings, func(h Cell) bool { return valued.MatchString(h.Text) }) {
+			*t = table{}
+		}
+		return false
 	}
 	if len(t.Headings) == 0 {
 		return false
@@ -92,24 +105,31 @@ func (s *Scanner) inTable(line string, step Step) bool {
 	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.Steps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
 		return false // the row has one value, that of its name: accuracy   0.91   200
 	}
+	counters := 0
 	for i, h := range t.Headings {
 		if isStep(h.Text) {
 			if n, _, ok := stepAfter(cells[i].Text); ok {
-				step = Step{N: n, Says: labelled}
+				step, counters = Step{N: n, Says: labelled}, counters+1
 			}
 		}
 	}
-	kind, tells := t.kindOf(label)
-	for _, c := range cells {
-		if tells != "" && c.Text != label && !isNumber(c.Text) {
-			tells += " " + c.Text // the rows of one model may differ in another column
-		}
-	}
-	kind = kindOn(kind, s.phaseAt(0), step)
+	row, before := t.labelled(inner, cells, label), len(s.found)
+	s.others = 0
 	for i := range s.names {
-		s.fromRow(&s.names[i], label, cells, Value{Step: step, Line: line, Kind: kind, Form: Column | s.out, Label: tells})
+		s.fromRow(&s.names[i], &row, Value{Step: step, Line: line, Form: Column | s.out})
 	}
-	return len(s.found) > 0 || label == "" // a row may begin with a metric's name
+	if counters == 1 {
+		s.found = append(s.found[:before], t.inOrder(s.found[before:])...)
+	}
+	return len(s.found) > before
+}
+
+// mayBeHeadings reports whether a line without lines between its cells may begin a table. It is fast, because it runs for every line.
+func mayBeHeadings(line []byte) bool {
+	if bytes.IndexByte(line, '=') >= 0 || bytes.IndexByte(line, ':') >= 0 || bytes.IndexByte(line, '.') >= 0 {
+		return false
+	}
+	return bytes.Contains(line, []byte("  ")) || bytes.ContainsAny(line, "\t|") || bytes.IndexByte(line, ',') >= 0 && bytes.IndexByte(line, ' ') < 0
 }
 
 // number matches a number that is no part of a name such as AP50.
@@ -128,37 +148,6 @@ func onlyCells(line string) string {
 		line = strings.Replace(strings.TrimSuffix(strings.TrimRight(line, " "), "|"), "|", " ", 1)
 	}
 	return line
-}
-
-// fromRow adds the metric's value in a row: under its name, or where the row and the column have the name between them.
-func (s *Scanner) fromRow(n *name, row string, cells []Cell, v Value) {
-	v.Metric = n.text
-	headings := s.state.Table.Headings
-	add := func(i int, kind Kind, label string) {
-		v := v
-		v.At, v.Kind, v.Label = cells[i].at, kind, label
-		v.Unit = cmp.Or(timeIn(headings[i].Text), timeIn(headings[0].Text))
-		s.add(v, cells[i].Text)
-	}
-	under := ""
-	for i, h := range slices.Backward(headings) { // of equal columns, the first counts
-		if kind := n.kindUnder(h.Text); kind != 0 {
-			if kind == Whole || kind >= v.Kind && v.Kind < Whole {
-				kind = v.Kind
-			}
-			add(i, kind, v.Label+under)
-			under = " (" + strconv.Itoa(i+1) + ")" // a further column with the same name
-		}
-	}
-	for i, h := range slices.Backward(headings) {
-		if kind, label := n.kindAt(row, h.Text); under == "" && kind != 0 {
-			add(i, kind, label)
-		}
-	}
-	if mean, at := meanOfFolds(headings, cells); at >= 0 && under == "" && n.matchesRow(row) {
-		v.At, v.Kind, v.Label = at, Whole, "" // a printed mean is better
-		s.add(v, strconv.FormatFloat(mean, 'g', 12, 64))
-	}
 }
 
 // isFold reports whether a heading names one of several folds.
@@ -183,38 +172,6 @@ func meanOfFolds(headings, cells []Cell) (mean float64, at int) {
 		return 0, -1
 	}
 	return mean / float64(folds), at
-}
-
-// matchesRow reports whether the label of a row is the metric's name, with or without a remark in brackets: RMSE (testset).
-func (n *name) matchesRow(label string) bool {
-	short, _, _ := strings.Cut(label, " (")
-	return n.matchesHeading(short) || n.matchesHeading(label) || strings.EqualFold(label, n.text)
-}
-
-// kindAt returns the kind of the metric's value where a row crosses a column, and the column if it tells the value apart.
-// The row and the column have the name between them, as macro avg and f1-score have macro_f1. If the row has the whole name,
-// the column may say of which data the value is. kindAt returns 0 if the metric is not there.
-func (n *name) kindAt(row, column string) (kind Kind, label string) {
-	named := n.matchesRow(row)
-	switch kind = kindIn(column); {
-	case !named && !n.madeOf(row, column):
-		return 0, ""
-	case !named, strings.EqualFold(column, "value"):
-		return Whole, ""
-	}
-	return kind, ""
-}
-
-// kindOf returns the kind of the values in a row with a label, and the label if it tells the row apart
-// from others.
-func (t *table) kindOf(label string) (Kind, string) {
-	switch {
-	case t.Steps, label == "":
-		return Whole, ""
-	case strings.Trim(label, "0123456789.,%/ ") == "":
-		return Single, "" // the rows are numbered
-	}
-	return cmp.Or(kindIn(label), Single), label
 }
 
 func isStep(heading string) bool {
@@ -274,7 +231,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 		}
 		t.Steps = t.Steps || isStep(h.Text) || texts == 1 && strings.EqualFold(h.Text, "time") // the progress of a solver
 		for i := range s.names {
-			known = known || !tight && s.names[i].hasPart(h.Text)
+			known = known || !tight && (s.names[i].hasPart(h.Text) || s.names[i].endsWith(h.Text))
 		}
 	}
 	isMetric, isValue := func(h Cell) bool { return s.isMetric(h.Text) }, func(h Cell) bool { return isNumber(h.Text) }
@@ -314,8 +271,9 @@ func (t *table) row(line string) (cells []Cell, label string, is bool) {
 	if len(cells) != len(t.Headings) {
 		return nil, "", false
 	}
-	filled, numbers := 0, 0
-	for _, c := range cells {
+	filled, numbers, aligned := 0, 0, true
+	for i, c := range cells {
+		aligned = aligned && (c.Text == "" || c.From == t.Headings[i].From || c.To == t.Headings[i].To)
 		switch {
 		case c.Text == "":
 			continue
@@ -326,7 +284,7 @@ func (t *table) row(line string) (cells []Cell, label string, is bool) {
 		}
 		filled++
 	}
-	return cells, label, numbers > 0 && (t.Lined || 2*numbers >= filled)
+	return cells, label, numbers > 0 && (t.Lined || 2*numbers >= filled || len(cells) > 2 && (aligned || split(line) != nil))
 }
 
 // underHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands
@@ -438,10 +396,7 @@ func (n *name) matchesHeading(heading string) bool {
 // kindUnder returns the kind of the metric's values under a heading: Whole if it is the metric's name, or what
 // the word before the name says, as in Validation Accuracy. It returns 0 if the metric is not there.
 func (n *name) kindUnder(heading string) Kind {
-	if at := strings.IndexByte(heading, '('); at > 0 && strings.HasSuffix(heading, ")") && !hasDigit(heading[at:]) {
-		heading = strings.TrimSpace(heading[:at]) // Latency (us)
-	}
-	heading = strings.Trim(heading, "()")
+	heading = strings.Trim(withoutUnit(heading), "()")
 	if n.matchesHeading(heading) {
 		return Whole
 	}

@@ -39,17 +39,14 @@ func (s *Scanner) title(line string) bool {
 	framed := strings.ContainsRune(titleFrame, []rune(trimmed)[0])
 	title := framed || onPhase.MatchString(text) || Phase(first) != 0 && (strings.HasSuffix(strings.TrimRight(trimmed, " {"), ":") || onlyFillers(rest))
 	phase := phaseIn(text)
-	switch {
-	case phase == 0 && objectKey.MatchString(trimmed):
-		s.state.Block = text
-	case phase != 0 && title:
-		if inputs[strings.ToLower(lastName(text))] {
-			phase = 0
-		}
-		s.state.Phase, s.state.Titled = phase, nil
-		return true
+	if phase == 0 || !title {
+		return false
 	}
-	return false
+	if inputs[strings.ToLower(lastName(text))] {
+		phase = 0
+	}
+	s.state.Phase, s.state.Titled = phase, nil
+	return true
 }
 
 // inputs are the last words of titles above what a program works on. No results follow "eval example:".
@@ -66,9 +63,6 @@ func (p *page) titledAgain(metric string) bool {
 	p.Titled = append(slices.Clip(p.Titled), metric) // positions share the list
 	return false
 }
-
-// objectKey matches the key of an object that is printed over several lines: "both": {
-var objectKey = regexp.MustCompile(`^["'][^"']+["']: ?\{$`)
 
 // onPhase matches the end of a title that says of which data the next lines are: Performance on the training data. The time may stand
 // behind it: Evaluating the model on the sts-dev dataset in epoch 0 after 100 steps:
@@ -98,17 +92,10 @@ func behindIndex(text string) string {
 	return strings.TrimLeft(text, " ")
 }
 
-// below notes whose value it is, if the title of the block says so.
+// below notes whose value it is, if the title of the block names a fold or a class.
 func (p *page) below(v *Value) {
-	switch {
-	case p.Block == "" || v.Kind == Single:
-	case hasDigit(p.Block): // Fold 1
+	if hasDigit(p.Block) && v.Kind != Single {
 		v.Kind, v.Label = min(v.Kind, Single), p.Block
-	case v.Label == "" && v.Step.Says == nothing:
-		v.Label, v.loose = p.Block, true
-		if v.Kind == Whole && kindIn(p.Block) == Mean { // "macro avg": {
-			v.Kind, v.loose = Mean, false
-		}
 	}
 }
 

@@ -26,6 +26,10 @@ type Value struct {
 	onBar    bool // it stands on a progress bar that is redrawn
 	guess    bool // it is probably of something else: it stops no trial, and any better value replaces it
 	restarts bool // it is the first of a whole curve that is printed at once
+	reorders bool // it is the first of a list of steps, which replaces the series if that already has the step
+
+	path   []string   // in a table or a document: see path.go
+	rivals [][]string // the paths of other values there that the metric's name matches equally well
 }
 
 // isPair reports whether the value was printed as name=value on standard output. Every such value is recorded.

@@ -10,6 +10,7 @@ import (
 
 // Reading is a number in the output of a sweep's trials that may be the objective.
 type Reading struct {
+	Name  string // the full name of a value in a table or a document; such a reading has no line
 	Read  string // the line in user-facing syntax: see [LinePattern]; empty if the number is not in the output
 	Last  bool   // the last value of a trial counts, not the best one
 	Mean  bool   // the mean of a trial's values counts
@@ -25,8 +26,11 @@ func (r Reading) Rule(metric string) MetricRule {
 	return MetricRule{Name: metric, Pattern: LinePattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
 
-// Entry returns what to add to the sweep file, so that the reading is recorded as a metric.
+// Entry returns what to add to the sweep file or to change in it, so that the reading is recorded as a metric.
 func (r Reading) Entry(metric string) string {
+	if r.Name != "" {
+		return "set metric.name to " + Quoted(r.Name)
+	}
 	counts := ""
 	switch {
 	case r.Last:
@@ -39,6 +43,9 @@ func (r Reading) Entry(metric string) string {
 
 // Note says how to record the reading.
 func (r Reading) Note(metric string) string {
+	if r.Name != "" {
+		return fmt.Sprintf("%s may be the value %q; hint: in the sweep file, %s", metric, r.Name, r.Entry(metric))
+	}
 	return fmt.Sprintf("%s may be the number on the line %q; hint: add to the sweep file: %s", metric, r.Read, r.Entry(metric))
 }
 

@@ -148,5 +148,8 @@ func (c *Checks) ends(of sweeps.AttemptRef, stream string) string {
 		return string(head)
 	}
 	tail, _ := c.Logs.Read(of, stream, max(int64(len(head)), size-part), part)
-	return strings.ToValidUTF8(string(head)+"\n"+string(tail), "")
+	if size > 2*part {
+		head = append(head, '\n')
+	}
+	return strings.ToValidUTF8(string(head)+string(tail), "")
 }

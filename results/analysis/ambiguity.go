@@ -25,19 +25,26 @@ func InDoubt(sweep, objective string, mayBe []sweeps.Reading) string {
 		if r.Read != "" {
 			read = fmt.Sprintf("%q", r.Read)
 		}
+		if r.Name != "" {
+			read = sweeps.Quoted(r.Name)
+		}
 		if r.Last {
 			read += ", the last value"
 		}
 		if r.Mean {
 			read += ", the mean"
 		}
-		if r.Recorded && r.Read != "" {
+		if r.Recorded && r.Read+r.Name != "" {
 			read += ", recorded"
 		}
-		if mayBe[choice].Recorded || mayBe[choice].Read == "" {
+		if mayBe[choice].Recorded || mayBe[choice].Read+mayBe[choice].Name == "" {
 			choice = i
 		}
 		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
+	}
+	if mayBe[choice].Name != "" {
+		b.WriteString("To choose one, set metric.name to it in the sweep file and run the file again, which only parses the recorded output\n")
+		return b.String()
 	}
 	fmt.Fprintf(&b, "To choose number %d, add to the sweep file: %s\n", choice+1, tabular.Clean(mayBe[choice].Entry(objective)))
 	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\n", sweep)

@@ -42,6 +42,7 @@ type Sweep struct {
 type Reading struct {
 	Trial    *int64         `json:"trial"` // the best one, if this is the objective; null if all have the same value
 	Value    results.Number `json:"value"`
+	Name     string         `json:"name,omitempty"` // the full name of a value in a table or a document
 	Read     string         `json:"read,omitempty"` // the line, as the sweep file has it
 	Last     bool           `json:"last,omitempty"` // the last value counts, not the best one
 	Mean     bool           `json:"mean,omitempty"` // the mean of the values counts
@@ -75,7 +76,7 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	}
 	j.InDoubt = len(s.MayBe) > 0
 	for _, r := range s.MayBe {
-		one := Reading{Value: results.Number(r.Value), Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded}
+		one := Reading{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded}
 		if r.Trial >= 0 {
 			one.Trial = &r.Trial
 		}

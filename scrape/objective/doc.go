@@ -10,14 +10,15 @@
 //
 // # Rules
 //
-//   - Every number that could belong to the name is a reading. A reading that is equal in all trials is dropped, unless it is the
+//   - If the name is read from a table or a document, the candidates are the full names of the values that it matches there (path.go).
+//   - Otherwise, every number that could belong to the name is a reading. A reading that is equal in all trials is dropped, unless it is the
 //     recorded one.
 //   - If the name is not printed, a part of the name is searched for. If that fails as well, the readings are the numbers on
 //     lines without words.
 //   - The probabilities of readings that select the same trial are added. [Candidates] returns nothing if the most likely trial
 //     is also the best one by the recorded values. Otherwise the user chooses. The user is also asked about a running total, such as
 //     the elapsed time, because its minimum is only its first value.
-//   - An element of a list is no reading.
+//   - An element of a list is no reading, nor is the count or the speed of a progress bar.
 //   - Users see a reading as a fragment of its line; see [sweeps.LinePattern]. A reading is shown only if that fragment selects
 //     the same best trial.
 //   - There is one table of signs with fitted weights, and no rule for a single program. A new program adds its output to

@@ -183,3 +183,46 @@ func TestTheQuestionStays(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExactNameIsNotInDoubt(t *testing.T) {
+	const headings = "   classes   top1_acc   top5_acc: 100%"
+	for metric, prints := range map[string][2]string{
+		"top1_acc": {headings + " ━━━━ 3/3 1.8it/s 2.0s\n       all      0.653          1", headings + " ━━━━ 3/3 1.5it/s 1.0s\n       all      0.736          1"},
+		"top5_acc": {headings + "|███| 3/3 [00:02<00:00,  1.8it/s]\n       all        0.6        0.8", headings + "|███| 3/3 [00:01<00:00,  1.5it/s]\n       all        0.5        0.9"},
+		"reward":   {"reward=100 len=10\nreward=500 len=50", "reward=300 len=30\nreward=500 len=90"},
+		"acc":      {"acc=0.5 train_acc=0.7\nacc=1.0 train_acc=0.8\nacc=0.9", "acc=0.6 train_acc=0.7\nacc=1.0 train_acc=0.9\nacc=0.8"},
+	} {
+		if list := candidates(t, metric, prints[:]...); list != nil {
+			t.Errorf("%s is in doubt: %+v", metric, list)
+		}
+	}
+}
+
+func candidates(t *testing.T, metric string, prints ...string) []sweeps.Reading {
+	t.Helper()
+	var trials []Trial
+	for i, text := range prints {
+		trials = append(trials, Trial{int64(i), recorded(t, metric, sweeps.Maximize, text, ""), text})
+	}
+	return Candidates(metric, sweeps.Maximize, trials)
+}
+
+func TestCandidatesOfAStructureAreNames(t *testing.T) {
+	table := func(a, b string) string {
+		return "| Task | Metric | Value |\n| arc | acc | " + a + " |\n| piqa | acc | " + b + " |\n"
+	}
+	both := []sweeps.Reading{{Name: "arc/acc", Trial: 0, Value: 0.5, Chance: 0.5}, {Name: "piqa/acc", Trial: 1, Value: 0.8, Chance: 0.5}}
+	if got := candidates(t, "pika/acc", table("0.5", "0.7"), table("0.4", "0.8")); !slices.Equal(got, both) {
+		t.Errorf("a misspelled task has the candidates %+v", got)
+	}
+	both[0].Recorded = true
+	if got := candidates(t, "acc", table("0.5", "0.7"), table("0.4", "0.8")); !slices.Equal(got, both) {
+		t.Errorf("tasks that disagree have the candidates %+v", got)
+	}
+	if got := candidates(t, "piqa/acc", table("0.5", "0.7"), table("0.4", "0.8")); got != nil {
+		t.Errorf("a full name has the candidates %+v", got)
+	}
+	if got := candidates(t, "acc", table("0.5", "0.8"), table("0.4", "0.7")); got != nil {
+		t.Errorf("tasks that agree have the candidates %+v", got)
+	}
+}

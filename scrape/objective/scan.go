@@ -202,6 +202,9 @@ func scattered(words []string, ts []token) int {
 func (s *scanner) read(line string) {
 	s.lines++
 	s.text, s.ts = line, tokens(line, s.ts)
+	if from, to := scrape.BarOn(line); to > 0 && !s.unit {
+		s.ts = slices.DeleteFunc(s.ts, func(t token) bool { return t.start >= from && t.start < to })
+	}
 	s.numbers = 0
 	for _, t := range s.ts {
 		if t.number {

@@ -33,7 +33,8 @@ type reading struct {
 	mean   bool // the mean of the values counts
 	grows  bool // in each trial, every value is worse than the previous one or equal to it
 	values []float64
-	winner string // the trials with the best value; empty if all are equal
+	bests  []float64 // the best value of each trial, whichever counts
+	winner string    // the trials with the best value; empty if all are equal
 	from   *series
 	chance float64
 }
@@ -134,9 +135,13 @@ func equal(a, b float64) bool { return a == b || a != a && b != b }
 func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 	r := &reading{mean: repeated}
 	have, counts := 0, true
-	for _, s := range of {
+	r.bests = slices.Repeat([]float64{math.NaN()}, len(of))
+	for i, s := range of {
 		if s == nil {
 			continue
+		}
+		if r.bests[i] = s.min; goal == sweeps.Maximize {
+			r.bests[i] = s.max
 		}
 		if have++; r.from == nil {
 			r.from = s
@@ -149,18 +154,14 @@ func newReading(of []*series, goal sweeps.Goal, repeated bool) *reading {
 	r.grows = counts && r.from.min < r.from.max
 	for r.last = counts; ; r.last = true {
 		r.values = r.values[:0]
-		for _, s := range of {
+		for i, s := range of {
 			switch {
-			case s == nil:
-				r.values = append(r.values, math.NaN())
-			case r.mean:
+			case s != nil && r.mean:
 				r.values = append(r.values, s.sum/float64(s.n))
-			case r.last:
+			case s != nil && r.last:
 				r.values = append(r.values, s.last)
-			case goal == sweeps.Maximize:
-				r.values = append(r.values, s.max)
 			default:
-				r.values = append(r.values, s.min)
+				r.values = append(r.values, r.bests[i])
 			}
 		}
 		if r.winner = winners(r.values, goal); r.winner != "" || r.last || r.mean {
@@ -240,16 +241,22 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.
 		t.Text = scrape.WithoutSanityCheck(t.Text)
 	}
 	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
+	if list, decided := byPath(metric, goal, trials, recorded); decided {
+		return list
+	}
 	now := winners(recorded, goal)
 	var all []*reading
 	asked := scrape.Kind(0) // of data
 	// look finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
 	look := func(name string, nameless bool) (printed bool) {
 		scans := scan(name, trials, nameless)
-		all = slices.DeleteFunc(collect(scans, goal), func(r *reading) bool {
-			return r.winner == "" && !(has && now == "" && proportional(r.values, recorded))
+		all, asked = collect(scans, goal), scans[0].data
+		// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
+		tied := has && now == "" && slices.ContainsFunc(all, func(r *reading) bool { return r.isOwn(recorded) })
+		all = slices.DeleteFunc(all, func(r *reading) bool {
+			return r.winner == "" && !(has && now == "" && proportional(r.values, recorded)) ||
+				tied && (r.foreign || r.name == longer || r.isOwn(recorded) && !r.grows)
 		})
-		asked = scans[0].data
 		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.named })
 	}
 	if !look(metric, false) && !has {
@@ -294,6 +301,11 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.
 		return nil
 	}
 	return list
+}
+
+// isOwn reports whether the reading has the metric's own name, and the recorded values as its best ones.
+func (r *reading) isOwn(recorded []float64) bool {
+	return r.name <= same && !r.foreign && !r.mean && r.slot <= 1 && proportional(r.bests, recorded)
 }
 
 // spent are words in the names of what a program uses up.

@@ -38,7 +38,7 @@ func About(t Trial) []sweeps.Hint {
 	case t.Outcome.OK() && t.Task.Objective == "":
 		return []sweeps.Hint{t.ignored(), t.aimless()}
 	case t.Outcome.OK():
-		return []sweeps.Hint{t.ignored(), {Kind: sweeps.WarnPattern, Text: t.objective()}, sweeps.Remark(t.Doubt)}
+		return []sweeps.Hint{t.ignored(), t.ambiguous(), {Kind: sweeps.WarnPattern, Text: t.objective()}, sweeps.Remark(t.Doubt)}
 	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message):
 		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
@@ -56,6 +56,26 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 	}
 	return sweeps.Hintf(sweeps.WarnPattern, "the sweep has no results, because its file specifies no metric. The script prints %s; "+
 		"hint: add this to the sweep file and run it again, which reads the metric from the recorded output: metric: {name: %[1]s, goal: %s}", o.Name, o.Goal)
+}
+
+// ambiguous returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
+func (t *Trial) ambiguous() sweeps.Hint {
+	const most = 6
+	for _, rule := range append([]sweeps.MetricRule{{Name: t.Task.Objective}}, t.Task.Metrics...) {
+		names := t.Read.Sources[rule.Name].Names(rule.Name)
+		if len(names) < 2 {
+			continue
+		}
+		for i, name := range names {
+			names[i] = sweeps.Quoted(name)
+		}
+		if len(names) > most {
+			names = append(names[:most], "…")
+		}
+		return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s",
+			rule.Name, names[0], strings.Join(names, ", "))
+	}
+	return sweeps.Hint{}
 }
 
 // printed returns what the trial printed on a stream, without the middle of a long output.
@@ -89,7 +109,8 @@ func (t *Trial) objective() string {
 		}
 	}
 	if len(reported) == 0 {
-		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: `swath results %s` shows the candidates", none, t.Task.Sweep)
+		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs %s/%d`",
+			none, t.Task.Sweep, t.Index)
 	}
 	slices.SortStableFunc(reported, func(a, b string) int { // those with a similar name first
 		return strings.Index(b, objective) - strings.Index(a, objective)

@@ -1,0 +1,378 @@
+package scrape
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/trainer/protocol"
+)
+
+// document is a JSON document or a Python dictionary that is being printed over several lines. It is read when it ends, because the
+// label or the epoch of a record may follow its values.
+type document struct {
+	syntax
+	Lines []string `json:"lines,omitempty"`
+	Size  int      `json:"size,omitempty"`
+}
+
+// maxDocument bounds the size of a document in bytes. A longer one is read up to there, and line by line afterward.
+const maxDocument = 4 << 20
+
+// documentStart matches the beginning of an object, or of an array of objects.
+var documentStart = regexp.MustCompile(`(?:\[\s*)?\{\s*(?:["'\d]|$)|\[\s*$`)
+
+// mayOpenDocument reports whether a line may begin a document that continues on the next line. It is fast, because it runs for every line.
+func mayOpenDocument(line []byte) bool {
+	if len(line) == 0 || strings.IndexByte("{[, m", line[len(line)-1]) < 0 { // an escape sequence ends with m
+		return false
+	}
+	return bytes.IndexByte(line, '{') >= 0 || bytes.HasSuffix(bytes.TrimRight(PlainText(line), " "), []byte("["))
+}
+
+// inDocument reads a line of a document that has several. It returns how much of the line's plain text precedes the document, and -1
+// if the line does not belong to one. A line that does not fit ends the document.
+func (s *Scanner) inDocument(line []byte) (before int) {
+	d := &s.state.Document
+	if d.Open == "" && !mayOpenDocument(line) {
+		return -1
+	}
+	text := string(PlainText(line))
+	if d.Open != "" {
+		end, ok := d.advance(text)
+		if ok = ok && d.Size < maxDocument; ok && end > 0 {
+			d.Lines, d.Size = append(d.Lines, text[:end]), d.Size+end
+		}
+		if !ok || d.Open == "" {
+			root := parse(strings.Join(d.Lines, "\n"))
+			*d = document{}
+			s.fromDocument(&root, s.contextOn(""), s.state.Phase, false)
+		}
+		if ok {
+			return 0
+		}
+	}
+	if at := documentStart.FindStringIndex(text); at != nil {
+		var x syntax
+		if _, ok := x.advance(text[at[0]:]); ok && x.Open != "" {
+			*d = document{x, []string{text[at[0]:]}, len(text)}
+			return at[0]
+		}
+	}
+	return -1
+}
+
+// inlineDocument reads a document with nested objects on a single line. Its values replace those that were found by name alone, if the
+// name has several values there or is a path.
+func (s *Scanner) inlineDocument(line string, step Step) {
+	if strings.Count(line, "{") < 2 {
+		return
+	}
+	at := documentStart.FindStringIndex(line)
+	if at == nil {
+		return
+	}
+	var x syntax
+	if end, ok := x.advance(line[at[0]:]); ok && x.Open == "" {
+		root, byName := parse(line[at[0]:at[0]+end]), slices.Clone(s.found)
+		s.found = s.found[:0]
+		s.fromDocument(&root, step, s.phaseAt(at[0]), true)
+		byName = slices.DeleteFunc(byName, func(v Value) bool {
+			return slices.ContainsFunc(s.found, func(other Value) bool { return other.Metric == v.Metric })
+		})
+		s.found = append(byName, s.found...)
+	}
+}
+
+// field is a scalar or a list of scalars in a document.
+type field struct {
+	path []segment // the last segment is its key
+	text string
+	// phase is that of its record, and record is its place in a list of epochs.
+	phase  Kind
+	record record
+}
+
+// record is the place of a record in the training. The zero value is for records that have none.
+type record struct {
+	epoch float64
+	step  Step
+	is    bool
+}
+
+// name returns the full name of a field.
+func (f *field) name() string { return strings.Join(f.segments(), ".") }
+
+func (f *field) segments() (texts []string) {
+	for _, s := range f.path {
+		if !s.optional {
+			texts = append(texts, s.text)
+		}
+	}
+	return texts
+}
+
+// numberedStep matches a key that names a step.
+var numberedStep = regexp.MustCompile(`(?i)^(?:epoch|step|iter|iteration|round)[ _-]?(\d+)$`)
+
+// walk visits the fields below a node. f describes the node.
+func walk(n *node, f field, visit func(field)) {
+	below := func(segments ...segment) field {
+		child := f
+		child.path = append(slices.Clip(f.path), segments...)
+		return child
+	}
+	switch {
+	case n.isScalar():
+		f.text = n.text
+		visit(f)
+	case n.kind == '[' && !slices.ContainsFunc(n.children, func(c node) bool { return !c.isScalar() }):
+		texts := make([]string, len(n.children))
+		for i, c := range n.children {
+			texts[i] = c.text
+		}
+		if f.text = "[" + strings.Join(texts, ", ") + "]"; len(f.path) > 0 {
+			visit(f)
+		}
+	case n.kind == '[':
+		records := recordsIn(n, f.path)
+		keys, distinct := labelKeys(n, records)
+		for i := range n.children {
+			child := below(segment{strconv.Itoa(i), distinct || records[i].is})
+			if records[i].is {
+				child.record = records[i]
+			}
+			for _, key := range keys {
+				if label := n.children[i].label(key); label != "" {
+					child.path = append(child.path, segment{label, !distinct})
+				}
+			}
+			walk(&n.children[i], child, visit)
+		}
+	default:
+		var labels []segment
+		for _, c := range n.children {
+			if label := c.asLabel(); label != "" && len(labels) < maxLabels {
+				labels, f.phase = append(labels, segment{label, true}), cmp.Or(Phase(label), f.phase)
+			}
+		}
+		for i := range n.children {
+			c := &n.children[i]
+			child := below(segment{text: c.key})
+			if c.isScalar() {
+				child = below(append(slices.Clip(labels), segment{text: c.key})...)
+			} else if m := numberedStep.FindStringSubmatch(c.key); m != nil {
+				step, _ := readStep(m[1])
+				child.path[len(f.path)].optional, child.record = true, record{step: Step{N: step, Says: labelled}, is: true}
+			}
+			if !c.isScalar() {
+				child.phase = cmp.Or(phaseOf(c.key), f.phase)
+			}
+			walk(c, child, visit)
+		}
+	}
+}
+
+// maxLabels bounds how many strings of an object can select its values.
+const maxLabels = 4
+
+// asLabel returns the text of a string that can be a part of a name; empty for any other node.
+func (n *node) asLabel() string {
+	if n.kind != '"' || len(n.text) > 48 || !isLabel(n.text) {
+		return ""
+	}
+	return n.text
+}
+
+// label returns the label of an object under a key; empty if it has none.
+func (n *node) label(key string) string {
+	if i := slices.IndexFunc(n.children, func(c node) bool { return c.key == key }); i >= 0 {
+		return n.children[i].asLabel()
+	}
+	return ""
+}
+
+// recordsIn returns the place of each record of a list in the training. In a history without steps, the order is the place.
+func recordsIn(list *node, path []segment) []record {
+	isHistory := slices.ContainsFunc(path, func(s segment) bool { return strings.Contains(strings.ToLower(s.text), "history") })
+	records := make([]record, len(list.children))
+	for i, child := range list.children {
+		r, rank := record{is: isHistory}, len(labels)-1 // the last label may be a length
+		for _, c := range child.children {
+			at := slices.Index(labels[:len(labels)-1], strings.ToLower(c.key))
+			if at < 0 {
+				continue
+			}
+			number, ok := protocol.ParseNumber(c.text)
+			if r.is = r.is || ok; ok && labels[at] == "epoch" {
+				r.epoch = number
+			}
+			if n, integral := protocol.Integral(number); ok && integral && at < rank {
+				r.step, rank = Step{N: n, Says: labelled}, at
+			}
+		}
+		records[i] = r
+	}
+	return records
+}
+
+// labelKeys returns the keys of the labels that tell the records of a list apart, and reports whether they tell all of them apart.
+// Records of different steps need no label.
+func labelKeys(list *node, records []record) (keys []string, distinct bool) {
+	count := func(keys []string) int {
+		type identity struct {
+			record
+			labels string
+		}
+		seen := map[identity]bool{}
+		for i := range list.children {
+			id := identity{record: records[i]}
+			for _, key := range keys {
+				id.labels += list.children[i].label(key) + "\n"
+			}
+			seen[id] = true
+		}
+		return len(seen)
+	}
+	told := count(nil)
+	for _, c := range list.children[0].children {
+		if told == len(records) || len(keys) == maxLabels || c.asLabel() == "" {
+			continue
+		}
+		if more := count(append(keys, c.key)); more > told {
+			keys, told = append(keys, c.key), more
+		}
+	}
+	return keys, told == len(records) && (keys != nil || len(records) == 1)
+}
+
+// fieldValue is a value of a document.
+type fieldValue struct {
+	Value
+	field
+	fit    fit
+	exact  bool // the metric's name is the field's full name
+	byPath bool // the key alone does not have the metric's name
+}
+
+// fromDocument adds the values of a document, which has a step and a phase from what precedes it.
+func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
+	found, saved, phases, parts, bar, batches, whole := slices.Clone(s.found), s.state, s.phases, s.parts, s.bar, s.batches, s.whole
+	s.phases, s.parts, s.bar, s.batches = nil, nil, barNone, ""
+	if own := recordsIn(&node{children: []node{*root}}, nil)[0]; own.step.Says != nothing && !inline {
+		step = own.step
+	}
+	matches := map[string][]fieldValue{}
+	walk(root, field{phase: phase}, func(f field) {
+		if len(f.path) == 0 || inline && strings.Contains(f.text, ",") {
+			return
+		}
+		at := step
+		if f.record.is {
+			at = f.record.step
+		}
+		for _, v := range s.fromField(f, at) {
+			matches[v.Metric] = append(matches[v.Metric], v)
+		}
+	})
+	saved.Marks, saved.Doubt = s.state.Marks, s.state.Doubt
+	s.found, s.state, s.phases, s.parts, s.bar, s.batches, s.whole = found, saved, phases, parts, bar, batches, whole
+	for _, n := range s.names {
+		if all := matches[n.text]; len(all) > 1 || len(all) == 1 && (!inline || all[0].byPath || all[0].record.is) {
+			s.found = append(s.found, choose(all)...)
+		}
+	}
+}
+
+// fromField returns the values that a field has for the metrics. Its key is matched like a name on a line, and its path by segments.
+func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
+	key := f.path[len(f.path)-1].text
+	line := strconv.Quote(key) + ": " + f.text
+	if !holdsValue(key) && !slices.ContainsFunc(s.names, func(n name) bool { return n.mayMatch([]byte(key)) }) {
+		return nil
+	}
+	s.found, s.state.Phase, s.state.Titled = s.found[:0], f.phase, nil
+	if isNumber(f.text) || strings.HasPrefix(f.text, "[") {
+		s.byName(line, step)
+	}
+	s.others = 0
+	segments := f.segments()
+	for i := range s.names {
+		n := &s.names[i]
+		how, omitted := n.follows(f.path, true)
+		if how == noFit && holdsValue(key) {
+			how, omitted = n.follows(f.path[:len(f.path)-1], false)
+		}
+		byPath := !slices.ContainsFunc(s.found, func(v Value) bool { return v.Metric == n.text })
+		if byPath && how != noFit {
+			v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.out, Line: line}
+			if n.phase == 0 {
+				v.Kind = kindOn(Whole, cmp.Or(lastPhase(omitted), f.phase), step)
+			}
+			s.add(v, f.text)
+		}
+		for _, v := range s.found {
+			if v.Metric != n.text {
+				continue
+			}
+			if v.Kind == Whole && len(omitted) > 0 && kindIn(omitted[len(omitted)-1]) == Mean {
+				v.Kind = Mean
+			}
+			v.Line, v.At, v.path = f.name()+": "+f.text, 0, []string{f.name()}
+			values = append(values, fieldValue{v, f, how, len(segments) > 1 && f.name() == n.text, byPath})
+		}
+	}
+	return values
+}
+
+// choose returns the values of a document that are a metric's: those of one path, in the order of their steps. If several paths match
+// equally well, it returns the values of the first, with the others as rivals.
+func choose(all []fieldValue) (values []Value) {
+	better := func(a, b fieldValue) int {
+		if a.exact != b.exact {
+			return cmp.Compare(count(a.exact), count(b.exact))
+		}
+		return cmp.Or(a.order(b.Kind, b.Form), cmp.Compare(a.fit, b.fit))
+	}
+	top := slices.MaxFunc(all, better)
+	all = slices.DeleteFunc(all, func(v fieldValue) bool { return better(v, top) < 0 })
+	first := slices.MinFunc(all, func(a, b fieldValue) int { return cmp.Compare(len(a.segments()), len(b.segments())) })
+	name, parent := first.name(), first.segments()
+	parent = parent[:len(parent)-1]
+	var rivals [][]string
+	differs := false
+	slices.SortStableFunc(all, func(a, b fieldValue) int {
+		return cmp.Or(cmp.Compare(a.record.epoch, b.record.epoch), cmp.Compare(a.record.step.N, b.record.step.N))
+	})
+	for _, v := range all {
+		other := v.segments()
+		switch depth := len(parent); {
+		case v.name() == name, v.mean, v.last: // the rule says how several values count
+			v.Label = first.Label
+			if v.mean {
+				v.Label = ""
+			}
+			values = append(values, v.Value)
+		case len(other) > depth+1 && slices.Equal(other[:depth], parent): // a breakdown of the value
+		case v.Kind == Mean && depth > 0 && len(other) == depth+1 && slices.Equal(other[:depth-1], parent[:depth-1]): // another average
+		default:
+			rivals, differs = append(rivals, v.Value.path), differs || v.Number != first.Number
+		}
+	}
+	if differs {
+		slices.SortStableFunc(rivals, func(a, b []string) int { return strings.Count(a[0], ".") - strings.Count(b[0], ".") })
+		values[0].rivals = rivals
+	}
+	values[0].reorders = len(values) > 1 && first.record.is && !first.mean
+	return values
+}
+
+func count(is bool) int {
+	if is {
+		return 1
+	}
+	return 0
+}

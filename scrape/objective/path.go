@@ -1,0 +1,78 @@
+package objective
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"swath/scrape"
+	"swath/sweeps"
+)
+
+// byPath returns the candidates for a metric that is printed in a table or a document, where each value has a name of its own. It
+// reports whether that settles the question. Otherwise, the numbers around the name have to be weighed.
+func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64) (list []sweeps.Reading, decided bool) {
+	has := slices.ContainsFunc(recorded, func(v float64) bool { return !math.IsNaN(v) })
+	asked := metric
+	if at := strings.LastIndexAny(metric, "/."); !has && at > 0 {
+		asked = metric[at+1:] // the row or the path is wrong, or missing from the output
+	}
+	var names []string
+	for _, t := range trials[:min(len(trials), 3)] { // the trials print the same structure
+		if _, sources := read([]string{asked}, goal, t); len(names) < 2 && sources[asked].Path != nil {
+			names = sources[asked].Names(asked)
+		}
+	}
+	if len(names) == 0 {
+		return nil, false
+	}
+	if len(names) == 1 && has { // a name with a path selects one value, whatever else is printed with its last word
+		return nil, !strings.Contains(trials[0].Text, metric)
+	}
+	columns, ambiguous := make([][]float64, len(names)), make([]bool, len(names))
+	for _, t := range trials {
+		best, sources := read(names, goal, t)
+		for i, name := range names {
+			columns[i], ambiguous[i] = append(columns[i], best[i]), ambiguous[i] || sources[name].Rivals != nil
+		}
+	}
+	now, agree := winners(recorded, goal), has
+	for i, name := range names {
+		values := columns[i]
+		first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
+		winner := winners(values, goal)
+		agree = agree && (winner == now || winner == "" && i > 0)
+		if ambiguous[i] || first < 0 {
+			continue
+		}
+		r := sweeps.Reading{Name: name, Trial: -1, Value: values[first], Recorded: has && slices.EqualFunc(values, recorded, equal) && i == 0}
+		if winner != "" {
+			best := []rune(winner)[0]
+			r.Trial, r.Value = trials[best].Index, values[best]
+		}
+		list = append(list, r)
+	}
+	for i := range list {
+		list[i].Chance = 1 / float64(len(list))
+	}
+	if agree {
+		return nil, true
+	}
+	return list, len(list) > 0
+}
+
+// read returns the best value that each name has in a trial's output, or NaN, and where it is read.
+func read(names []string, goal sweeps.Goal, t Trial) (best []float64, sources map[string]scrape.Source) {
+	rules := make([]scrape.Rule, len(names))
+	for i, name := range names {
+		rules[i].Name = name
+	}
+	points, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // an empty name has no values
+	best = slices.Repeat([]float64{math.NaN()}, len(names))
+	for _, p := range points {
+		if b := &best[slices.Index(names, p.Metric)]; math.IsNaN(*b) || goal.Better(p.Value, *b) {
+			*b = p.Value
+		}
+	}
+	return best, sources
+}

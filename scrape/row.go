@@ -1,0 +1,258 @@
+package scrape
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// tableRow is a row of a table.
+type tableRow struct {
+	cells  []Cell    // one for each heading
+	labels []segment // the texts that tell the row apart from others, including those that it repeats from above
+	index  string    // its first label or its number, as printed
+}
+
+// missing are the texts in place of a number that a row does not have.
+var missing = []string{"N/A", "n/a", "NA", "null"}
+
+func isLabel(cell string) bool {
+	return strings.ContainsFunc(cell, unicode.IsLetter) && !isNumber(cell) && !slices.Contains(missing, cell)
+}
+
+// labelled returns a row with its labels. If the row has a label of its own, empty cells before it repeat the labels above them.
+func (t *table) labelled(line string, cells []Cell, index string) tableRow {
+	r := tableRow{cells: cells, index: index}
+	add := func(text string, first bool) {
+		if first = first && !t.Steps; isLabel(text) || first && strings.ContainsFunc(text, unicode.IsLetter) { // 7B
+			r.labels = append(r.labels, segment{text: text})
+		} else if first && hasDigit(text) && !strings.Contains(text, ".") { // a class or a rank
+			r.labels = append(r.labels, segment{text, true})
+		}
+	}
+	var margin []Cell // the words before the first heading
+	if split(line) == nil {
+		margin = slices.DeleteFunc(wordsOf(line), func(w Cell) bool { return w.To > t.Headings[0].From || w.Text == cells[0].Text })
+	}
+	if len(margin) > 0 {
+		if i := slices.IndexFunc(t.Margin, func(w Cell) bool { return w.From == margin[0].From }); i > 0 {
+			margin = slices.Concat(t.Margin[:i], margin)
+		}
+	}
+	for _, c := range phrases(margin) {
+		add(c.Text, true)
+	}
+	texts := make([]string, len(cells))
+	repeats := len(t.Above) == len(cells) && len(margin) == 0 && slices.ContainsFunc(cells, func(c Cell) bool { return isLabel(c.Text) })
+	for i, c := range cells {
+		if repeats = repeats && c.Text == ""; repeats {
+			c.Text = t.Above[i]
+		}
+		texts[i] = c.Text
+		add(c.Text, i == 0 && len(margin) == 0)
+	}
+	t.Margin, t.Above = margin, texts
+	return r
+}
+
+// names returns the labels that a full name has.
+func (r *tableRow) names() (texts []string) {
+	for _, s := range r.labels {
+		if !s.optional {
+			texts = append(texts, s.text)
+		}
+	}
+	return texts
+}
+
+// describe sets the kind and the label of a value from the labels of its row that the metric's name leaves out.
+func (s *Scanner) describe(v *Value, omitted []string) {
+	kind := Whole
+	if s.state.Table.Steps {
+		kind, v.loose = cmp.Or(lastPhase(omitted), Whole), true // a label may be a status that changes from step to step
+	} else if len(omitted) > 0 {
+		kind = cmp.Or(kindIn(omitted[0]), lastPhase(omitted), Single)
+	}
+	v.Kind, v.Label = kindOn(kind, s.phaseAt(0), v.Step), strings.Join(omitted, " ")
+}
+
+// addCell adds the value in a cell of a row.
+func (s *Scanner) addCell(r *tableRow, column int, v Value) {
+	headings := s.state.Table.Headings
+	v.At, v.Unit = r.cells[column].at, cmp.Or(timeIn(headings[column].Text), timeIn(headings[0].Text))
+	s.add(v, r.cells[column].Text)
+}
+
+// fromRow adds the metric's value in a row. The name may be that of a column, of a label, or of both together.
+func (s *Scanner) fromRow(n *name, r *tableRow, v Value) {
+	v.Metric = n.text
+	_ = s.inColumn(n, r, v) || s.atCrossing(n, r, v) || s.behindLabel(n, r, v)
+}
+
+// inColumn adds the values under headings that are the metric's name, and reports whether there is such a heading.
+func (s *Scanner) inColumn(n *name, r *tableRow, v Value) bool {
+	labels := r.names()
+	if s.describe(&v, labels); labels == nil && r.index != "" && !s.state.Table.Steps {
+		v.Kind = Single
+		v.Label = strings.Trim(r.index, "0123456789.,%/ ") // rows that are numbered are one series
+	}
+	under := ""
+	for i, h := range slices.Backward(s.state.Table.Headings) {
+		kind := n.kindUnder(h.Text)
+		if kind == 0 {
+			continue
+		}
+		v := v
+		if kind != Whole && (kind < v.Kind || v.Kind >= Whole) {
+			v.Kind = kind
+		}
+		if v.Label += under; labels != nil {
+			v.path = append(slices.Clip(labels), h.Text)
+		}
+		s.addCell(r, i, v)
+		under = " (" + strconv.Itoa(i+1) + ")" // a further column with the same name
+	}
+	return under != ""
+}
+
+// atCrossing adds the value whose labels and column make up the metric's name, and reports whether there is one. The column may come
+// first. The name may also be a paraphrase, as macro_f1 is of macro avg and f1-score.
+func (s *Scanner) atCrossing(n *name, r *tableRow, v Value) bool {
+	if len(n.words) < 2 || len(r.labels) == 0 {
+		return false
+	}
+	if alone, _ := n.follows(r.labels, false); alone != noFit {
+		return false
+	}
+	before := len(s.found)
+	for i, h := range slices.Backward(s.state.Table.Headings) {
+		column, v := []segment{{text: h.Text}}, v
+		how, omitted := n.follows(slices.Concat(r.labels, column), true)
+		reversed := how == noFit
+		if reversed {
+			how, omitted = n.follows(slices.Concat(column, r.labels), false)
+		}
+		switch {
+		case how != noFit:
+			if s.describe(&v, omitted); reversed && s.state.Table.hasColumn(r.index) {
+				v.Kind = Training // in a confusion matrix, another cell has the name in the usual order
+			}
+		case n.madeOf(r.index, h.Text):
+			s.describe(&v, nil)
+		default:
+			continue
+		}
+		v.path = append(r.names(), h.Text)
+		s.addCell(r, i, v)
+	}
+	return len(s.found) > before
+}
+
+func (t *table) hasColumn(heading string) bool {
+	return slices.ContainsFunc(t.Headings, func(h Cell) bool { return h.Text == heading })
+}
+
+// behindLabel adds the value of a row whose labels have the metric's name, and reports whether it is such a row.
+func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) bool {
+	how, omitted := n.follows(r.labels, false)
+	if i := slices.IndexFunc(r.names(), n.matchesRow); i >= 0 {
+		omitted = slices.Delete(r.names(), i, i+1)
+	} else if how == noFit {
+		return false
+	}
+	s.describe(&v, omitted)
+	headings, before := s.state.Table.Headings, len(s.found)
+	at := func(i int) []string { return append(r.names(), headings[i].Text) }
+	var columns []int // that may have the value
+	for i, h := range slices.Backward(headings) {
+		v := v
+		switch kind := kindIn(h.Text); {
+		case !isNumber(r.cells[i].Text), isStep(h.Text):
+		case holdsValue(h.Text):
+			v.path = r.names()
+			s.addCell(r, i, v)
+		case kind != 0: // the column says of which data the value is
+			v.Kind, v.path = kind, at(i)
+			s.addCell(r, i, v)
+		case !accompanies(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
+			columns = slices.Insert(columns, 0, i)
+		}
+	}
+	if mean, first := meanOfFolds(headings, r.cells); first >= 0 {
+		v.At, v.path = first, r.names() // a printed mean is better
+		s.add(v, strconv.FormatFloat(mean, 'g', 12, 64))
+	}
+	if len(s.found) == before && len(columns) > 0 && r.labelsFirst() {
+		v.Form, v.path = Named|s.out, at(columns[0])
+		for _, i := range columns[1:] {
+			v.rivals = append(v.rivals, at(i))
+		}
+		s.addCell(r, columns[0], v)
+	}
+	return true
+}
+
+// labelsFirst reports whether no label follows a number. Otherwise the line may be a sentence with numbers that happens to fit the columns.
+func (r *tableRow) labelsFirst() bool {
+	first := slices.IndexFunc(r.cells[1:], func(c Cell) bool { return isNumber(c.Text) })
+	return !slices.ContainsFunc(r.cells[first+1:], func(c Cell) bool { return isLabel(c.Text) || len(strings.Fields(c.Text)) > 3 })
+}
+
+// companions are the first words of headings whose numbers describe the value in another column.
+var companions = []string{"", "std", "stdev", "stddev", "stderr", "sd", "se", "ci", "support", "count", "n", "version"}
+
+func accompanies(heading string) bool {
+	start, end := nextWord(heading, 0)
+	return slices.Contains(companions, strings.ToLower(heading[start:end]))
+}
+
+// matchesRow reports whether the label of a row is the metric's name, with or without a remark in brackets: RMSE (testset).
+func (n *name) matchesRow(label string) bool {
+	short, _, _ := strings.Cut(label, " (")
+	return n.matchesHeading(short) || n.matchesHeading(label) || strings.EqualFold(label, n.text)
+}
+
+// earlierValue is a value in an earlier row of a table with steps.
+type earlierValue struct {
+	Metric string `json:"metric"`
+	Step   int64  `json:"step"`
+	Bits   uint64 `json:"bits"` // of the number, because JSON has no NaN
+	Unit   string `json:"unit,omitempty"`
+}
+
+// maxEarlier bounds the values of a table that can be put in order. A list of the best epochs is short.
+const maxEarlier = 200
+
+// inOrder returns the values of a row. If its step is before that of an earlier row, it returns the values of all rows, ordered by step.
+// A table that repeats a step, as one of several runs does, stays in the order in which it is printed.
+func (t *table) inOrder(row []Value) []Value {
+	if t.Unsortable {
+		return row
+	}
+	var all []Value
+	for _, v := range row {
+		repeats := func(e earlierValue) bool { return e.Metric == v.Metric && e.Step == v.Step.N }
+		if len(t.Earlier) == maxEarlier || slices.ContainsFunc(t.Earlier, repeats) {
+			t.Earlier, t.Unsortable = nil, true
+			return row
+		}
+		at := slices.IndexFunc(t.Earlier, func(e earlierValue) bool { return e.Step > v.Step.N })
+		late := at >= 0
+		if !late {
+			at, all = len(t.Earlier), append(all, v)
+		}
+		// Positions share the list.
+		t.Earlier = slices.Insert(slices.Clip(t.Earlier), at, earlierValue{v.Metric, v.Step.N, math.Float64bits(v.Number), v.Unit})
+		v.reorders = true
+		for _, e := range t.Earlier {
+			if late && e.Metric == v.Metric {
+				v.Step.N, v.Number, v.Unit = e.Step, math.Float64frombits(e.Bits), e.Unit
+				all, v.reorders = append(all, v), false
+			}
+		}
+	}
+	return all
+}
