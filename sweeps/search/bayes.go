@@ -10,17 +10,13 @@ type Proposal struct {
 	Point Point  // nil if every point was tried or is excluded
 	Why   string // for display: what chose the configuration
 	// Expected has the result that the model expects for each goal; nil without a model.
-	Expected []Forecast
+	Expected []float64
 }
 
-// Forecast is a result that a model expects. Two of three results lie between Low and High, if the model is right.
-type Forecast struct{ Result, Low, High float64 }
-
-// forecast returns the result that the model expects at a point.
-func (g *process) forecast(p Point) Forecast {
-	mean, deviation := g.predict(g.space.features(p))
-	deviation = math.Sqrt(deviation*deviation + g.noise)
-	return Forecast{g.result(mean), g.result(mean - deviation), g.result(mean + deviation)}
+// forecast returns the result that the model expects at a point. The model's deviation is too small for an interval if results are noisy.
+func (g *process) forecast(p Point) float64 {
+	mean, _ := g.predict(g.space.features(p))
+	return g.result(mean)
 }
 
 // When Bayes changes its method, counted in trials.
@@ -76,7 +72,7 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 		proposal = TPE(s, h, seed)
 	}
 	if proposal.Point != nil {
-		proposal.Expected = []Forecast{g.forecast(proposal.Point)}
+		proposal.Expected = []float64{g.forecast(proposal.Point)}
 	}
 	return proposal
 }

@@ -126,7 +126,7 @@ func TestShortTrainingsCount(t *testing.T) {
 	}
 }
 
-// About two of three results lie where the model expects them, also where it works on another scale.
+// Most results are near the forecast, although the model works on another scale. The results range from 100 to 200.
 func TestForecasts(t *testing.T) {
 	s := Space{{Name: "lr", Low: 1e-5, High: 1, Log: true}, {Name: "layers", Low: 1, High: 8, Integer: true}}
 	var h History
@@ -138,18 +138,15 @@ func TestForecasts(t *testing.T) {
 			p := Bayes(s, h, seed)
 			v := 100 + 10*math.Pow(math.Log10(p.Point[0])+3, 2) + math.Pow(p.Point[1]-5, 2) + r.NormFloat64()
 			for _, f := range p.Expected {
-				if of++; f.Low > f.Result || f.Result > f.High {
-					t.Fatalf("the model expects %+v", f)
-				}
-				if v >= f.Low && v <= f.High {
+				if of++; math.Abs(v-f) < 5 {
 					within++
 				}
 			}
 			h.Finished = append(h.Finished, Result{Point: p.Point, Value: v})
 		}
 	}
-	if of != 90 || within < 45 || within > 80 {
-		t.Errorf("%d of %d results are as expected, want 60 of 90", within, of)
+	if of != 90 || within < 60 {
+		t.Errorf("%d of %d results are as expected, want at least 60 of 90", within, of)
 	}
 }
 
