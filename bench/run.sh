@@ -8,12 +8,13 @@
 #
 #   PYTHON    a Python with the packages of bench/requirements.txt; by default, they are installed in the user's cache
 #   BASELINE  another swath binary, such as the last release; scheduling and queries then alternate between the two
-#   LCBENCH   the directory lcbench of slds-lmu/yahpo_data; without it, LCBench is skipped
 #   ROUNDS    rounds of each measurement in scheduling and queries (default 3)
+#
+# The section outside is skipped without SEARCH_DATA, a directory that bench/search/outside/tasks.py describes.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all=(trainers scheduling queries dashboard imports statistics search)
+all=(trainers scheduling queries dashboard imports statistics search outside)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 export CGO_ENABLED=0 SWATH_HOME=$scratch/home PYTHONDONTWRITEBYTECODE=1
@@ -127,19 +128,41 @@ section_search() {
 	local stopping=(go run ./bench/search/stopping)
 	show go test ./sweeps/search -run XX -bench Suggest
 	show "${search[@]}" --models $models --trials 50 --seeds 8 --methods random,optuna-tpe,tpe,bayes
-	show "${search[@]}" --models $models/aside --trials 50 --seeds 8 --methods random,optuna-tpe,optuna-gp:4,tpe,bayes
-	show "${search[@]}" --parallel 1 --methods random:30,optuna-tpe:5,optuna-gp:2,tpe:30,bayes:20
+	show "${search[@]}" --models $models/aside --trials 50 --seeds 8 --methods random,optuna-tpe,tpe,bayes
+	show "${search[@]}" --parallel 1 --methods random:30,optuna-tpe:5,tpe:30,bayes:20
 	show "${search[@]}" --parallel 8 --methods random:30,optuna-tpe:10,tpe:30,bayes:20
 	show "${search[@]}" --models $models/curves --trials 20 --seeds 8 \
 		--methods optuna-median,optuna-hyperband,optuna-halving,asha,hyperband,hyperband-bayes
 	show "${stopping[@]}" -methods bayes-full,bayes-stop,bayes-guard -seeds 32
 	show "${stopping[@]}" -methods asha -seeds 4
 	show "${stopping[@]}" -methods asha-guard,optuna-median,optuna-hyperband,optuna-halving,optuna-asha -seeds 12
-	if [[ -z ${LCBENCH:-} ]]; then
-		echo "skipped: LCBench, because LCBENCH is not set"
+}
+
+# outside compares methods on tasks, and prints a table. Its arguments are those of run.py.
+outside() {
+	rm -f "$scratch/searches"
+	show python3 bench/search/outside/run.py "$scratch/searches" --seeds 5 "$@"
+	python3 bench/search/outside/score.py "$scratch/searches"
+}
+
+section_outside() {
+	if [[ -z ${SEARCH_DATA:-} ]]; then
+		echo "skipped: the benchmarks of other projects, because SEARCH_DATA is not set"
 		return
 	fi
-	show "${stopping[@]}" -lcbench "$LCBENCH" -seeds 5
+	need_python
+	local variant single=(--methods optuna-tpe bayes) two=(--tasks {lcbench/167152,rbv2_xgboost/28,rbv2_rpart/41163}/cost)
+	outside "${single[@]}" --tasks rbv2_super/{1053,1479} iaml_super/1489 nb301/CIFAR10 rbv2_xgboost/12
+	outside "${single[@]}" --tasks wide/167152+167200+189873
+	for variant in limit-cost oom flaky; do
+		outside "${single[@]}" --tasks {lcbench/167200,rbv2_xgboost/12}/"$variant"
+	done
+	outside "${single[@]}" --tasks arlbench/{brax_hopper_sac,box2d_lunar_lander_dqn,atari_qbert_dqn,minigrid_four_rooms_ppo}
+	outside "${two[@]}" --seeds 10 --methods random nsga2 bayes optuna-{nsga2,tpe,gp:3}
+	outside "${two[@]}" --workers 8 --methods nsga2 optuna-tpe bayes
+	outside --tasks lcbench/{167152,167200}/cost,size --methods random nsga2 optuna-tpe bayes
+	outside --tasks lcbench/{167168,189873,189906,3945,7593,126025,167200,168330}/curves --budget 10 \
+		--methods bayes{,-stop,-guard} asha{,-guard} optuna-tpe-{median,hyperband,halving}
 }
 
 # main is a function, so that bash reads the whole file before the first section begins.
