@@ -91,6 +91,8 @@ class Call:
             self.spec = {"name": "sweep", **what, **given, **cap, **keys}
             if goal:
                 self.spec |= _objectives(self.spec.get("metric") or "value", goal, self.spec.get("metrics", []))
+                if isinstance(goal, (list, tuple)) and len(goal) > 1:
+                    self._search_front()
             return
         objectives = _objectives(keys.pop("metric", "value"), goal, keys.get("metrics", []))
         several = "metrics" in objectives
@@ -100,6 +102,16 @@ class Call:
         else:
             script = {"name": Path(what).stem, "program": os.fspath(what), "parameters": space(parameters or {})}
             self.spec = script | self.spec
+            if several:
+                self._search_front()
+
+    def _search_front(self) -> None:
+        """Make Bayesian optimization use all goals. With the key `metric`, it would optimize only the first.
+
+        Early stopping and patience require that key.
+        """
+        if self.spec.get("method") == "bayes" and not (self.spec.get("early_terminate") or self.spec.get("patience")):
+            del self.spec["metric"]
 
     def _function(self, function: Callable[..., Any], parameters: Mapping[str, Any] | None, several: bool) -> None:
         from . import _function, _optuna, _probe, _released, _state  # training scripts need none of them
@@ -154,6 +166,8 @@ class Call:
             _probe.declare(spec, declared, named, folder / "trial.py")
         self.spec = _function.keys(name, folder, travels) | {"parameters": declared or None} | spec
         self.folder = str(folder) if travels else None
+        if several:
+            self._search_front()
 
     def _objective(self, declared: Mapping[str, Any], goals: list[Mapping[str, Any]]) -> dict[str, Any]:
         """Make the sweep define-by-run, and return what its trials must know."""
