@@ -13,6 +13,39 @@ func lossIsX(s dispatch.Start) (sweeps.Class, float64) {
 	return sweeps.ClassOK, float64(s.Params["x"].(int64))
 }
 
+func TestWarmStartMentionsABetterResult(t *testing.T) {
+	const wider = "method: bayes\nwarm_start: old\nparameters: {x: {values: [1, 2, 3]}, epochs: {value: 1}}"
+	bubble(t, func(w *world) {
+		w.submitFile("old", "method: grid\nparameters: {x: {values: [1, 2]}, epochs: {value: 1}}")
+		a := w.connect("a", 1)
+		w.runAll(a, lossIsX)
+		for _, c := range []struct {
+			id     sweeps.SweepID
+			file   string
+			trials int
+			notes  string
+		}{
+			{"wider", wider, 1, `earlier trials give the search 2 results (not repeated) and 0 hints|` +
+				`the earlier sweep "old" has a better result, which the search does not repeat: loss 1 in trial 0`},
+			{"better", strings.Replace(wider, "3", "0", 1), 1, "earlier trials give the search 2 results (not repeated) and 0 hints"},
+			{"longer", strings.Replace(wider, "value: 1", "value: 9", 1), 3,
+				"earlier trials give the search 0 results (not repeated) and 2 hints (may run again); hints differ in epochs"},
+			{"env", wider + "\nenv: {DATA: b}", 3,
+				"earlier trials give the search 0 results (not repeated) and 2 hints (may run again); hints differ in the program, its data or its environment"},
+		} {
+			w.submitFile(c.id, c.file)
+			ran, st := w.runAll(a, lossIsX), w.sweep(c.id)
+			var notes []string
+			for _, warning := range st.AllWarnings {
+				notes = append(notes, warning.Problem)
+			}
+			if got := strings.Join(notes, "|"); len(ran) != c.trials || got != c.notes || !strings.Contains(st.Reason, "exhausted") {
+				t.Errorf("%s ends after %d trials (%s) with\n%s\nwant %d and\n%s", c.id, len(ran), st.Reason, got, c.trials, c.notes)
+			}
+		}
+	})
+}
+
 func TestAnAddedConfigurationNeedsRoom(t *testing.T) {
 	const file = "method: bayes\nparameters: {x: {min: 1, max: 1000}}\n"
 	bubble(t, func(w *world) {

@@ -74,7 +74,7 @@ func TestWarningsOfLostHistory(t *testing.T) {
 		a.said()
 		a.run(at("old", 0, 1), sweeps.ClassOK, 1)
 		w.submitFile("same", search+"}\nwarm_start: old")
-		w.wantWarnings("same")
+		w.wantWarnings("same", sweeps.WarnEarlier)
 		w.submitFile("wider", search+wider+"\nwarm_start: old")
 		w.wantWarnings("wider", sweeps.WarnColdStart)
 		_, effects, err := w.Edit(w.Context(), "old", sweeps.Edit{File: "s.yaml", Source: []byte("name: old\ncommand: [x]\nmetric: {name: loss}\n" + search + wider)})

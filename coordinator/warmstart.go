@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"swath/internal/plural"
+	"swath/results"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -39,6 +41,50 @@ func (c *Coordinator) reuseKeyOf(sw *sweeps.Sweep) string {
 	return sw.ReuseKey
 }
 
+// earlierNotes are the warnings about a search's earlier trials, and the state of the sweeps from which they were computed.
+type earlierNotes struct {
+	state    string
+	warnings sweeps.Warnings
+}
+
+// earlierWarnings says how a search uses earlier trials, and whether one of them is better than its own.
+func (c *Coordinator) earlierWarnings(sw *sweeps.Sweep, l *parsedSpec) sweeps.Warnings {
+	if !l.spec.Method.Searches() || len(l.spec.WarmStart)+len(sw.Versions) == 0 {
+		return nil
+	}
+	state := fmt.Sprint(len(sw.Versions), sw.State, sw.Counts.Finished, sw.Reread)
+	for _, name := range l.spec.WarmStart {
+		if other, err := c.store.Sweep(name); err == nil {
+			state += fmt.Sprint(other.ID, len(other.Versions), other.Counts.Finished, other.Reread)
+		}
+	}
+	if known, has := c.earlierNotes.Get(sw.ID); has && known.state == state {
+		return known.warnings
+	}
+	trials, err := c.trialCache.trials(sw.ID, c.rows)
+	var sources []spec.Source
+	if err == nil {
+		sources, err = c.warmStart(sw, l.spec)
+	}
+	if err != nil {
+		c.cfg.Log.Warn("cannot read the earlier trials of a search", "sweep", sw.Name, "err", err)
+		return nil
+	}
+	var list sweeps.Warnings
+	if n := l.plan.Earlier(trials, sources); n.Hints > 0 || n.Results > 0 && len(sources) > 0 {
+		list.Add(sweeps.Warning{Kind: sweeps.WarnEarlier, Trial: sweeps.WholeSweep, Problem: describeEarlier(n)})
+	}
+	if sw.Counts.Finished > 0 || sw.State.Terminal() {
+		for _, source := range sources {
+			if w, is := c.betterEarlier(l, trials, source); is {
+				list.Add(w)
+			}
+		}
+	}
+	c.earlierNotes.Put(sw.ID, earlierNotes{state, list})
+	return list
+}
+
 // describeEarlier says how many earlier trials are results and hints, and why.
 func describeEarlier(n spec.Earlier) string {
 	text := fmt.Sprintf("earlier trials give the search %s (not repeated) and %s", plural.Count(n.Results, "result"), plural.Count(n.Hints, "hint"))
@@ -54,4 +100,55 @@ func describeEarlier(n spec.Earlier) string {
 		differences = append(differences, "the program, its data or its environment")
 	}
 	return text + " (may run again); hints differ in " + strings.Join(differences, ", ")
+}
+
+// betterEarlier warns if a result of another sweep would be a winner of this one, or on its Pareto front. The search does not repeat
+// such a result, so its own ranking would hide it.
+func (c *Coordinator) betterEarlier(l *parsedSpec, own []*sweeps.Trial, source spec.Source) (w sweeps.Warning, is bool) {
+	const shift = 1 << 50 // earlier trials follow the sweep's own, which therefore win ties
+	objectives, now := results.ObjectivesOf(l.spec), c.cfg.Now()
+	var rows []results.Row
+	ran := map[string]bool{}
+	for _, t := range own {
+		rows = append(rows, results.FromTrial(t, objectives, now))
+		if t.State == sweeps.TrialFinished {
+			ran[t.Params.Setting()] = true
+		}
+	}
+	for _, t := range l.plan.Results(source) {
+		if !ran[t.Params.Setting()] {
+			row := results.FromTrial(t, objectives, now)
+			row.Index += shift
+			rows = append(rows, row)
+		}
+	}
+	if len(rows) == len(own) {
+		return w, false
+	}
+	ranking := analysis.Rank(l.spec, rows)
+	var better []*analysis.Setting
+	if l.spec.Front() != nil {
+		better = ranking.Front()
+	} else {
+		for _, winner := range ranking.Winners() {
+			if winner.Setting != nil && winner.Feasible {
+				better = append(better, winner.Setting)
+			}
+		}
+	}
+	better = slices.DeleteFunc(better, func(s *analysis.Setting) bool { return s.BestTrial == nil || s.Trials[0] < shift })
+	if len(better) == 0 {
+		return w, false
+	}
+	w = sweeps.Warning{
+		Kind: sweeps.WarnBetterEarlier, Trial: sweeps.WholeSweep,
+		Fix: fmt.Sprintf("`swath results %s` lists the results of that sweep", sweeps.Quoted(source.Name)),
+	}
+	if l.spec.Front() != nil {
+		w.Problem = fmt.Sprintf("the Pareto front is missing %s of the earlier sweep %q, which the search does not repeat", plural.Count(len(better), "configuration"), source.Name)
+		return w, true
+	}
+	w.Problem = fmt.Sprintf("the earlier sweep %q has a better result, which the search does not repeat: %s %s in trial %d",
+		source.Name, l.spec.Objective.Name, results.Short(float64(better[0].Mean), 4), *better[0].BestTrial-shift)
+	return w, true
 }

@@ -22,7 +22,8 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	files := c.fileWarnings(sw)
 	switch l, err := c.specs.get(sw); {
 	case err == nil:
-		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), objectiveWarnings(st, l.spec.Objective.Name), c.missingModelWarnings(st, l.spec, files))
+		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), c.earlierWarnings(sw, l),
+			objectiveWarnings(st, l.spec.Objective.Name), c.missingModelWarnings(st, l.spec, files))
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
 		}

@@ -45,6 +45,9 @@ const (
 	WarnUnreadable  WarningKind = "unreadable"
 	WarnNoChannel   WarningKind = "no-channel"
 
+	WarnEarlier       WarningKind = "earlier"
+	WarnBetterEarlier WarningKind = "better-earlier"
+
 	WarnQuota     WarningKind = "quota"
 	WarnPreparing WarningKind = "preparing"
 	WarnLauncher  WarningKind = "launcher"
@@ -129,6 +132,9 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnNoObjective: {LevelWarning, 0, "the objective has no value", false, false},
 	WarnUnreadable:  {LevelWarning, 0, "this version of swath cannot read the sweep file", false, false},
 	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},
+
+	WarnEarlier:       {LevelNote, 0, "how many earlier trials a search uses as results, and how many as hints", false, false},
+	WarnBetterEarlier: {LevelResults, 0, "a sweep of `warm_start` has a better result, which the search does not repeat", false, false},
 
 	WarnQuota:     {LevelNote, 0, "the sweep waits for a user's quota", false, false},
 	WarnPreparing: {LevelNote, 0, "trials wait for their data or setup", false, false},

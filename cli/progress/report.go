@@ -41,6 +41,9 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	if end.Reused > 0 {
 		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.Reused))
 	}
+	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnEarlier && len(file.WarmStart) > 0 }) {
+		r.a.Note("%s", w.Message())
+	}
 	r.a.Note("")
 	if _, err := r.a.Stdout.Write(text.Bytes()); err != nil {
 		return fmt.Errorf("print the results of sweep %s: %w", end.Name, err)

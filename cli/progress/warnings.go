@@ -14,7 +14,11 @@ import (
 
 // Warnings returns the warnings that are printed while a sweep runs. Its summary lists the candidates of an ambiguous objective.
 func Warnings(st *sweeps.SweepStatus) sweeps.Warnings {
-	return st.AllWarnings.AtLeast(sweeps.LevelWarning).Without(sweeps.WarnAmbiguous)
+	list := st.AllWarnings.AtLeast(sweeps.LevelWarning).Without(sweeps.WarnAmbiguous)
+	if st.State == sweeps.SweepRunning { // the next trial may be better
+		return list.Without(sweeps.WarnBetterEarlier)
+	}
+	return list
 }
 
 // LacksObjective reports whether a sweep has ended without any finite value of its objective. If the coordinator does not answer, it
