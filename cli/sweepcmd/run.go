@@ -34,9 +34,10 @@ func (a *commands) runCommand() *cobra.Command {
 		Long: `Run a sweep on this machine, show its progress, and print the results. Given a training script
 instead of a sweep file, propose a sweep file for its options, and run it if you agree.
 
-Repeat the command to resume an interrupted sweep, or to retry failed trials. If all trials have
-finished, or the search space or the script has changed, this starts a new sweep under the next free
-name. While a sweep runs, swath status, results and logs work in other terminals.
+Repeat the command to resume an interrupted sweep, to retry failed trials, or to continue with a
+higher --run-cap or --time-limit. If all trials have finished, or the search space or the script has
+changed, this starts a new sweep under the next free name. While a sweep runs, swath status, results
+and logs work in other terminals.
 
 Runs that use the same swath home directory share their slots. If the first run ends, another one
 takes over.`,
