@@ -113,16 +113,23 @@ func FormatMeans(means, uncertainties []float64) []string {
 // uncertain formats the means of a column alike, and the uncertainty of each; empty if it is 0 or unknown. Different means look different, unless the
 // difference is smaller than the uncertainties show.
 func uncertain(means, around []float64) (texts, halves []string) {
-	widest, values := 0.0, make([]value, len(means))
+	values := make([]value, len(means))
+	var known []float64
 	for i, v := range means {
 		values[i] = floatValue(v)
-		if around[i] > widest { // false if it is NaN
-			widest = around[i]
+		if around[i] > 0 && finite(around[i]) {
+			known = append(known, around[i])
 		}
 	}
-	places, known := Decimals(widest)
-	if !known {
-		places = decimals(values)
+	places := decimals(values)
+	if slices.Sort(known); len(known) > 0 { // the widest interval has two digits, and the median one keeps a digit of the means
+		widest, _ := Decimals(known[len(known)-1])
+		typical, _ := Decimals(known[(len(known)-1)/2])
+		most := min(typical-1, places)
+		isRounded := func(v float64) bool { return math.Abs(math.Remainder(v*math.Pow10(places), 1)) > 1e-6 }
+		for places = widest; places < most && slices.ContainsFunc(means, isRounded); {
+			places++
+		}
 	}
 	for most := decimals(values); places < most && hidesDetail(means, around, places); {
 		places++

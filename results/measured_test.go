@@ -20,3 +20,10 @@ func TestWideIntervalDoesNotRoundOtherMeans(t *testing.T) {
 		}
 	}
 }
+
+func TestOneWideIntervalKeepsTheDigitsOfTheOthers(t *testing.T) {
+	got := FormatMeans([]float64{0.9612, 0.9234, 0.79}, []float64{0.002, 0.003, 0.73})
+	if want := []string{"0.961 ± 0.002", "0.923 ± 0.003", "0.790 ± 0.730"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -139,3 +139,18 @@ func TestShortenKeepsNumbersWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestLongTextsShowWhereTheyDiffer(t *testing.T) {
+	const start, end = "You are a careful assistant for school mathematics. ", " Question: {question}"
+	long := strings.Repeat("Show all of your work. ", 4)
+	texts := []string{
+		start + "Think step by step." + end, start + "Answer with one number." + end, "Solve the problem below, and explain it to a child of ten.",
+		start + long + "Be brief. " + long + end, start + long + "Be polite. " + long + end,
+	}
+	got := ShortenAll(texts, 40)
+	for i, want := range []string{"Think step", "Answer with", "Solve", "brief", "polite"} {
+		if !strings.Contains(got[i], want) || Width(got[i]) > 40 {
+			t.Errorf("%q lacks %q, or is too wide", got[i], want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -33,7 +34,7 @@ func Cut(s string, width int) string {
 // Shorten shortens s to a width, and replaces the missing middle by an ellipsis. Long values, such as paths and
 // prompts, often differ at their end. A decimal number is kept or dropped as a whole, because a part of it is misleading.
 func Shorten(s string, width int) string {
-	if width < 8 || Width(s) <= width {
+	if width < minShortened || Width(s) <= width {
 		return Cut(s, width)
 	}
 	from := len(s) - len(cells.TruncatePrefix(s, width/3, ""))
@@ -58,33 +59,105 @@ func numberAround(s string, at int) (start, end int) {
 	return at, at
 }
 
-// ShortenAll shortens the texts of a column. If different texts would look the same, it leaves out what the long ones begin with in common.
+// ShortenAll shortens the texts of a column. Different texts that would look the same show the part in which they differ. If the
+// width does not suffice for that, they are numbered.
 func ShortenAll(texts []string, width int) []string {
-	short, of, lead, alike := make([]string, len(texts)), map[string]string{}, "", false
+	short := make([]string, len(texts))
 	for i, s := range texts {
 		short[i] = Shorten(s, width)
-		if short[i] == s {
-			continue
-		}
-		if before, is := of[short[i]]; is && before != s {
-			alike = true
-		}
-		if of[short[i]] = s; len(of) == 1 && lead == "" {
-			lead = s
-		}
-		n := 0
-		for n < min(len(lead), len(s)) && lead[n] == s[n] {
-			n++
-		}
-		lead = lead[:n]
 	}
-	lead = lead[:strings.LastIndexAny(lead, "/\\ _-.,")+1]
-	for i, s := range texts {
-		if alike && short[i] != s {
-			short[i] = Shorten(ellipsis+strings.TrimPrefix(s, lead), width)
+	if width < minShortened || slices.Equal(short, texts) {
+		return short
+	}
+	const rounds = 4 // each separates texts that the previous one left alike
+	for round := 0; round <= rounds; round++ {
+		groups := lookAlike(texts, short)
+		if len(groups) == 0 {
+			break
+		}
+		labels := map[string]string{}
+		for _, group := range groups {
+			from, to := commonEnds(group)
+			for _, s := range group {
+				labels[s] = excerpt(s, from, len(s)-to, width)
+				if round == rounds {
+					number := " #" + strconv.Itoa(len(labels))
+					labels[s] = Cut(labels[s], width-len(number)) + number
+				}
+			}
+		}
+		for i, s := range texts {
+			if label, is := labels[s]; is && Width(s) > width {
+				short[i] = label
+			}
 		}
 	}
 	return short
+}
+
+// minShortened is the least width in which both ends of a text have room.
+const minShortened = 8
+
+// lookAlike returns the groups of different texts that have the same short form.
+func lookAlike(texts, short []string) (groups [][]string) {
+	place, seen := map[string]int{}, map[string]bool{}
+	for i, s := range texts {
+		if seen[s] {
+			continue
+		}
+		seen[s] = true
+		if _, known := place[short[i]]; !known {
+			place[short[i]], groups = len(groups), append(groups, nil)
+		}
+		groups[place[short[i]]] = append(groups[place[short[i]]], s)
+	}
+	return slices.DeleteFunc(groups, func(group []string) bool { return len(group) < 2 })
+}
+
+// commonEnds returns the lengths in bytes of the start and the end that all texts share. Both end between words, unless a word is long.
+func commonEnds(texts []string) (start, end int) {
+	const separators, longWord = "/\\ _-,", 12
+	first := texts[0]
+	start, end = len(first), len(first)
+	for _, s := range texts {
+		n := 0
+		for n < min(start, len(s)) && s[n] == first[n] {
+			n++
+		}
+		start = n
+	}
+	for _, s := range texts {
+		n := 0
+		for n < min(end, len(s)-start, len(first)-start) && s[len(s)-1-n] == first[len(first)-1-n] {
+			n++
+		}
+		end = n
+	}
+	if word := strings.LastIndexAny(first[:start], separators) + 1; start-word <= longWord {
+		start = word
+	}
+	for start > 0 && start < len(first) && !utf8.RuneStart(first[start]) {
+		start--
+	}
+	if word := strings.IndexAny(first[len(first)-end:], separators); word >= 0 {
+		return start, end - word
+	}
+	return start, 0
+}
+
+// excerpt returns the bytes from and to of s within a width, with an ellipsis for each missing end.
+func excerpt(s string, from, to, width int) string {
+	before, after := "", ""
+	if from > 0 {
+		before = ellipsis
+	}
+	if rest := before + s[from:]; Width(rest) <= width {
+		return rest
+	}
+	if to < len(s) {
+		after = ellipsis
+	}
+	return Cut(before+s[from:to]+after, width)
 }
 
 // colours matches the escape sequences that only set colours.
