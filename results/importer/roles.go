@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/internal/suggest"
+	"swath/sweeps/spec"
 )
 
 // role says what a column contains.
@@ -273,6 +275,8 @@ func (o Options) settle(t *table, columns []column) error {
 		c := &columns[i]
 		switch {
 		case c.role != unknown:
+		case !params && namesRuns(t, columns, i):
+			c.role = left
 		case !params:
 			c.role = param
 		case !metrics && t.any(i, isNumber):
@@ -288,6 +292,39 @@ func (o Options) settle(t *table, columns []column) error {
 		return fmt.Errorf("no column is a metric (columns: %s)\nhint: list the metrics with --metric", strings.Join(t.names, ", "))
 	}
 	return nil
+}
+
+// runName matches the names of columns that usually name runs.
+var runName = lazyregexp.New(`(^|[_.-])(name|id|uuid|run|exp|experiment|job|url|path|dir)$`)
+
+// namesRuns reports whether a column names the runs: each has its own text, and the text is no parameter that the runs are about. That is
+// so if other columns identify the configurations, or if the column has a name such as exp_name and other columns differ.
+func namesRuns(t *table, columns []column, at int) bool {
+	const fewest, many = 3, 20
+	distinct := func(cells func(row []any) []any) int {
+		seen := map[string]bool{}
+		for _, row := range t.rows {
+			seen[fmt.Sprint(cells(row))] = true
+		}
+		return len(seen)
+	}
+	if len(t.rows) < fewest || t.any(at, func(cell any) bool { _, text := cell.(string); return !text }) ||
+		distinct(func(row []any) []any { return row[at : at+1] }) < len(t.rows) {
+		return false
+	}
+	configurations := distinct(func(row []any) (cells []any) {
+		for i, c := range columns {
+			if i != at && (c.role == unknown || c.role == param) {
+				cells = append(cells, row[i], "\x00")
+			}
+		}
+		return cells
+	})
+	name := spelled(columns[at].name)
+	if runName().MatchString(name) && !strings.HasPrefix(name, "model") && spec.InferRole(name, nil) == spec.Tune {
+		return configurations > 1
+	}
+	return len(t.rows) >= many && 2*configurations > len(t.rows)
 }
 
 // apart gives columns that share a name and a role their whole names.
