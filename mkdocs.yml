@@ -70,6 +70,7 @@ nav:
       - guides/migrate-from-optuna.md
   - Results:
       - guides/results.md
+      - guides/compare-methods.md
       - guides/figures.md
       - guides/dashboard.md
       - guides/export-import.md

@@ -48,7 +48,7 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep, selector string) (*sweeps.Trial
 	}
 	winner := ranking.Winner()
 	if selector != "" && winner.Trial != nil {
-		if winner, err = selectWinner(sw, l.spec, ranking.Winners(), selector); err != nil {
+		if winner, err = selectWinner(sw, ranking, selector); err != nil {
 			return nil, err
 		}
 	}
@@ -70,8 +70,8 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep, selector string) (*sweeps.Trial
 }
 
 // selectWinner returns the only winner that a selector names.
-func selectWinner(sw *sweeps.Sweep, file *spec.Spec, winners []analysis.Winner, selector string) (analysis.Winner, error) {
-	found := slices.DeleteFunc(slices.Clone(winners), func(w analysis.Winner) bool { return !w.Matches(selector, file) })
+func selectWinner(sw *sweeps.Sweep, ranking analysis.Ranking, selector string) (analysis.Winner, error) {
+	found, winners := ranking.Select(selector), ranking.Winners()
 	if len(found) == 1 {
 		return found[0], nil
 	}

@@ -4,12 +4,21 @@ import (
 	"bufio"
 	"fmt"
 	"strings"
+
+	"swath/results/tabular"
 )
+
+var latexMarkup = markup{text: plainLatex, number: "$%s$", around: ` \pm `, bold: `\mathbf{%s}`}
 
 // latex prints the grid as a table of LaTeX, with the rules of the package booktabs.
 func (g *grid) latex(w *bufio.Writer) error {
 	g.label()
-	columns := g.measured(markup{text: plainLatex, number: "$%s$", around: ` \pm `, bold: `\mathbf{%s}`})
+	writeLatex(w, g.measured(latexMarkup))
+	return w.Flush() // it returns the first error of the writer
+}
+
+// writeLatex prints columns whose cells are LaTeX.
+func writeLatex(w *bufio.Writer, columns []tabular.Column) {
 	align := ""
 	heads := make([]string, len(columns))
 	for i, c := range columns {
@@ -21,7 +30,7 @@ func (g *grid) latex(w *bufio.Writer) error {
 		}
 	}
 	fmt.Fprintf(w, "\\begin{tabular}{%s}\n\\toprule\n%s \\\\\n\\midrule\n", align, strings.Join(heads, " & "))
-	for row := range g.rows {
+	for row := range rowCount(columns) {
 		cells := make([]string, len(columns))
 		for i, c := range columns {
 			cells[i] = c.Cells[row]
@@ -29,7 +38,13 @@ func (g *grid) latex(w *bufio.Writer) error {
 		fmt.Fprintf(w, "%s \\\\\n", strings.Join(cells, " & "))
 	}
 	fmt.Fprint(w, "\\bottomrule\n\\end{tabular}\n")
-	return w.Flush() // it returns the first error of the writer
+}
+
+func rowCount(columns []tabular.Column) int {
+	if len(columns) == 0 {
+		return 0
+	}
+	return len(columns[0].Cells)
 }
 
 var latexSigns = strings.NewReplacer(`\`, `\textbackslash{}`, `{`, `\{`, `}`, `\}`, `$`, `\$`, `&`, `\&`, `%`, `\%`, `#`, `\#`, `_`, `\_`,

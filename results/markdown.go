@@ -2,16 +2,24 @@ package results
 
 import (
 	"bufio"
+	"fmt"
 	"strings"
 	"unicode"
 
 	"swath/results/tabular"
 )
 
+var markdownMarkup = markup{text: PlainMarkdown, number: "%s", around: " ± ", bold: "**%s**", units: units}
+
 // markdown prints the grid as a table of GitHub's Markdown.
 func (g *grid) markdown(w *bufio.Writer) error {
 	g.label()
-	columns := g.measured(markup{text: PlainMarkdown, number: "%s", around: " ± ", bold: "**%s**", units: units})
+	writeMarkdown(w, g.measured(markdownMarkup))
+	return w.Flush() // it returns the first error of the writer
+}
+
+// writeMarkdown prints columns whose cells are Markdown.
+func writeMarkdown(w *bufio.Writer, columns []tabular.Column) {
 	widths := make([]int, len(columns))
 	for i, c := range columns {
 		widths[i] = max(3, tabular.Width(c.Head))
@@ -19,7 +27,7 @@ func (g *grid) markdown(w *bufio.Writer) error {
 			widths[i] = max(widths[i], tabular.Width(cell))
 		}
 	}
-	for row := -2; row < len(g.rows); row++ { // -2 is the header, -1 the rule below it
+	for row := -2; row < rowCount(columns); row++ { // -2 is the header, -1 the rule below it
 		for i, c := range columns {
 			cell := c.Head
 			switch {
@@ -34,15 +42,10 @@ func (g *grid) markdown(w *bufio.Writer) error {
 			if i > 0 {
 				edge = " | "
 			}
-			if _, err := w.WriteString(edge + tabular.Pad(cell, widths[i], c.Right)); err != nil {
-				return err
-			}
+			fmt.Fprint(w, edge, tabular.Pad(cell, widths[i], c.Right))
 		}
-		if _, err := w.WriteString(" |\n"); err != nil {
-			return err
-		}
+		fmt.Fprint(w, " |\n")
 	}
-	return w.Flush()
 }
 
 // PlainMarkdown escapes s so that Markdown shows it literally. Characters that are common in names and values, as in

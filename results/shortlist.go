@@ -137,7 +137,7 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
 	result, goal := steadyField(s.Objective.Name), s.Objective.Goal
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
-		part := hash(c, 0, keys[spec.Separate])
+		part := hash(c, hash(c, 0, keys[spec.Separate]), keys[spec.Compared])
 		key := hash(c, part, keys[spec.Tune])
 		if key != previous || len(tallies) == 0 { // the seeds of a configuration are usually adjacent
 			var known bool

@@ -41,7 +41,8 @@ func (a *commands) bestCommand() *cobra.Command {
 and the format parameters is the key parameters of another sweep file.
 
 A sweep with a separate parameter has a winner for each value, and a multi-objective sweep has a Pareto front. Each
-configuration is then a YAML document, or a line of JSON.`,
+configuration is then a YAML document, or a line of JSON. Of a compared parameter, only the best value is printed, unless
+--for names another.`,
 		Example: `  swath best quickstart > best.yaml
   swath best quickstart --format parameters >> final.yaml
   swath best tuning --for dataset=mnist --format json`,
@@ -49,7 +50,7 @@ configuration is then a YAML document, or a line of JSON.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.printBest(cmd.Context(), args[0], opt) },
 	}
 	cmd.Flags().StringVar(&opt.format, "format", "yaml", "output `format`: yaml, json or parameters")
-	cmd.Flags().StringVar(&opt.selector, "for", "", "print only the winner for this `value` of the separate parameters, such as dataset=mnist")
+	cmd.Flags().StringVar(&opt.selector, "for", "", "print only the winner for this `value` of the separate or compared parameters, such as dataset=mnist")
 	a.AddJSONFlag(cmd.Flags(), "print each configuration as a JSON object, with its parameters, its result and its best trial")
 	return cmd
 }
@@ -124,11 +125,12 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	}
 	var others []string
 	for _, w := range ranking.Winners() {
-		if w.Setting == nil || !w.Feasible {
-			continue
-		}
-		if selector != "" && !w.Matches(selector, file) {
+		if w.Setting != nil && w.Feasible {
 			others = append(others, "--for "+command.Quoted(strings.TrimPrefix(w.Selector(), ":")))
+		}
+	}
+	for _, w := range ranking.Select(selector) {
+		if w.Setting == nil || !w.Feasible {
 			continue
 		}
 		settings := []*analysis.Setting{w.Setting}

@@ -22,24 +22,40 @@ import (
 )
 
 func (a *commands) compareCommand() *cobra.Command {
+	var opt methodsOptions
 	cmd := &cobra.Command{
 		Use:   "compare TRIAL... | SWEEP...",
-		Short: "Show how trials or sweeps differ",
+		Short: "Compare trials, sweeps, or the tuned methods of a sweep",
 		Long: `Show how trials differ in their parameters, metrics, outcome and provenance (code, commit, command and host). TRIAL is
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
 
 For sweeps, show the parameter values, the code versions and the metrics that have a goal. For two sweeps, also compare the
-objective between trials with the same parameters, which isolates the effect of a code change.`,
+objective between trials with the same parameters, which isolates the effect of a code change.
+
+For one sweep, show the best configuration for each value of its parameters with role: compare or separate, and the
+differences between the compared values. With both roles, methods are rows and datasets are columns.`,
 		Example: `  swath compare quickstart/3 quickstart/7
-  swath compare vit-before vit-after`,
+  swath compare vit-before vit-after
+  swath compare optimizers --format latex`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) < 2 {
-				return fmt.Errorf("%s needs at least two trials or two sweeps\nhint: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
+			if len(args) == 0 || len(args) == 1 && strings.Contains(args[0], "/") {
+				return fmt.Errorf("%s needs a sweep, or at least two trials or two sweeps\nhint: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return a.compare(cmd.Context(), args) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				return a.compareMethods(cmd.Context(), args[0], opt)
+			}
+			if f := cmd.Flags(); f.Changed("format") || f.Changed("long") || f.Changed("where") {
+				return errors.New("--format, --long and --where apply only to the comparison within one sweep\nhint: remove them, or name one sweep")
+			}
+			return a.compare(cmd.Context(), args)
+		},
 	}
+	cmd.Flags().StringVar(&opt.format, "format", string(results.Table), "output `format` for one sweep: table, csv, json, jsonl, markdown or latex")
+	cmd.Flags().BoolVar(&opt.long, "long", false, "for one sweep, print a row for each method and dataset, with its difference and configuration")
+	cmd.Flags().StringVar(&opt.where, "where", "", "for one sweep, use only the trials that match this `filter`")
 	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
 	return cmd
 }

@@ -24,7 +24,7 @@ import (
 )
 
 // kinds are the kinds of figures, as plot takes them.
-var kinds = []string{"curves", "scatter", "settings", "front", "heatmap", "histogram", "parallel", "importance", "images"}
+var kinds = []string{"curves", "scatter", "settings", "front", "heatmap", "histogram", "parallel", "importance", "sensitivity", "tuning", "images"}
 
 // figureOptions are the flags of plot that are for figures of a named kind.
 type figureOptions struct {
@@ -113,6 +113,8 @@ func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 			return figures.Figure{}, errNothingVaries(st.Name, "")
 		}
 		return d.Settings(by), nil
+	case "sensitivity", "tuning":
+		return methodFigure(st.Name, d, opt)
 	case "front":
 		return d.Front()
 	case "histogram":

@@ -62,6 +62,7 @@ with --metric, and the other columns become parameters.`,
 	cmd.Flags().StringVar(&opt.table.Name, "name", "", "name of the sweep (default the file's name)")
 	cmd.Flags().StringSliceVar(&opt.table.Metrics, "metric", nil, "`columns` that are metrics, the objective first; loss=value renames the column value to loss")
 	cmd.Flags().StringSliceVar(&opt.table.Params, "param", nil, "`columns` that are parameters; lr=x renames the column x to lr")
+	cmd.Flags().StringSliceVar(&opt.table.Roles, "role", nil, "`roles` of parameters, such as optimizer=compare,dataset=separate")
 	cmd.Flags().StringVar(&opt.goal, "goal", "", "minimize or maximize the objective (default from the file, or from the name of the objective)")
 	cmd.Flags().BoolVar(&opt.dryRun, "dry-run", false, "only show what would be imported")
 	a.AddJSONFlag(cmd.Flags(), "print what was imported as a JSON object")

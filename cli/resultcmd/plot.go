@@ -48,7 +48,8 @@ trials. With --x, or if each trial reported only one value, it is a scatter plot
 axis that spans several orders of magnitude is logarithmic.
 
 KIND is curves, scatter, settings (the mean and interval of each configuration), front (the Pareto front of two objectives),
-heatmap, histogram, parallel, importance, or images (those that trials saved). With KIND or -o, trials that differ only in
+heatmap, histogram, parallel, importance, or images (those that trials saved). For role: compare, sensitivity shows each
+method against a hyperparameter, and tuning against the number of trials. With KIND or -o, trials that differ only in
 their seed are averaged. A file is sized for one column of a two-column paper, and the command prints a caption for it.`,
 		Example: `  swath plot quickstart
   swath plot quickstart --metric train_loss --limit 3

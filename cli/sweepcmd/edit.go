@@ -19,6 +19,7 @@ type editOptions struct {
 	file    sweepfile.Options
 	name    string
 	by      string
+	roles   []string
 	noCheck bool
 }
 
@@ -35,11 +36,17 @@ sweep resumes if the file adds trials. You can change ranges, values, run_cap, s
 retries and the early-stopping rule. The goal can change until a search or early stopping has used it, and resources can
 change while no trial is on a worker. Other changes, such as a different program, are rejected before anything happens.
 
+--role changes the roles of parameters without a file, for example to compare the methods of a finished or imported sweep.
+
 The version column of swath results, and swath explain, show which version of the file a trial used.`,
 		Example: `  swath edit vit-heads sweep.yaml
   swath edit vit-heads sweep.yaml --yes
+  swath edit vit-heads --role heads=compare
   swath edit 'vit-*' --by anna`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			if len(opt.roles) > 0 {
+				return app.ExactArgs(1, "one sweep, by name or id, and no file with --role")(cmd, args)
+			}
 			if opt.by != "" && opt.name == "" {
 				return app.SweepArgs(cmd, args)
 			}
@@ -51,6 +58,12 @@ The version column of swath results, and swath explain, show which version of th
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.name != "" && opt.by != "" {
 				return fmt.Errorf("%w: --name and --by cannot be combined\nhint: run the command once with each flag", sweeps.ErrInvalid)
+			}
+			if len(opt.roles) > 0 && opt.name+opt.by != "" {
+				return fmt.Errorf("%w: --role cannot be combined with --name or --by\nhint: run the command once with each flag", sweeps.ErrInvalid)
+			}
+			if len(opt.roles) > 0 {
+				return a.editRoles(cmd.Context(), args[0], opt.roles)
 			}
 			if opt.name != "" {
 				return a.relabel(cmd.Context(), args[0], sweeps.Edit{Name: opt.name})
@@ -65,6 +78,7 @@ The version column of swath results, and swath explain, show which version of th
 	}
 	cmd.Flags().StringVar(&opt.name, "name", "", "rename the sweep, instead of changing its file")
 	cmd.Flags().StringVar(&opt.by, "by", "", "transfer the sweep to this `user`, instead of changing its file")
+	cmd.Flags().StringSliceVar(&opt.roles, "role", nil, "give parameters these `roles`, such as optimizer=compare,dataset=separate")
 	opt.file.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the changes, their effects and the sweep")
@@ -124,7 +138,34 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
 		return err
 	}
-	e := sweeps.Edit{Source: f.Source, File: f.Path, Of: len(st.Versions) + 1, Preview: true}
+	return a.applyEdit(ctx, cl, st, sweeps.Edit{Source: f.Source, File: f.Path}, differences)
+}
+
+// editRoles states roles in the sweep's own file.
+func (a *commands) editRoles(ctx context.Context, sweep string, roles []string) error {
+	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	st, err := cl.Sweep(ctx, sweep)
+	if err != nil {
+		return err
+	}
+	source, err := spec.WithRoles(st.Source, roles)
+	if err != nil {
+		return err
+	}
+	differences := spec.Differences(st.Source, source)
+	if len(differences) == 0 {
+		return a.printResult(newEditResult(st, nil, nil), "the parameters of %s already have these roles: nothing to change", st.Name)
+	}
+	return a.applyEdit(ctx, cl, st, sweeps.Edit{Source: source, File: st.File}, differences)
+}
+
+// applyEdit shows the effects of an edit, asks for confirmation, and applies it.
+func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, e sweeps.Edit, differences []spec.Difference) error {
+	e.Of, e.Preview = len(st.Versions)+1, true
 	_, effects, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {
 		return err

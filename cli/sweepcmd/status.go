@@ -226,8 +226,17 @@ func (a *commands) printStatus(
 		row("best", "%s:%s", best, best.Parameters())
 	}
 	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {
-		row("summary", "%s", answer.Answer)
-		for _, effect := range answer.Told() {
+		if answer.Table == nil {
+			row("summary", "%s", answer.Answer)
+		} else {
+			const keyWidth = 14
+			width, _, _ := console.TerminalSize(a.Stdout)
+			row("summary", "%s", answer.Headline())
+			for _, line := range slices.Concat(answer.Table.Lines(max(width-keyWidth, 0)), answer.Notes) {
+				fmt.Fprintf(w, "\t%s\n", tabular.Clean(line))
+			}
+		}
+		for _, effect := range answer.MainEffects() {
 			row("", "%s", effect)
 		}
 	}

@@ -51,14 +51,18 @@ type Conclusion struct {
 	Names    []string `json:"names"`
 	Averaged []string `json:"averaged,omitempty"`
 	// Parts has a summary for each value of the separate parameters, such as each dataset. In a part, For names the value: "dataset mnist".
-	Parts []*Conclusion      `json:"parts,omitempty"`
-	For   string             `json:"for,omitempty"`
+	Parts []*Conclusion `json:"parts,omitempty"`
+	For   string        `json:"for,omitempty"`
+	// Table has the best configuration of each part, and the differences between compared values. It is nil without parts, without a
+	// goal, and with several objectives.
+	Table *PartsTable        `json:"table,omitempty"`
 	Goals []sweeps.Objective `json:"-"` // the objectives, if there are several
 
 	file     *spec.Spec
 	rows     []results.Row
 	roles    roles
 	race     *race             // nil unless settling has added trials
+	tuned    tuned             // of a part
 	lead     string            // the first sentence
 	remarks  []string          // the sentences between the first and the notes
 	ahead    int               // stopped trials that count, because they had already beaten the complete ones
@@ -137,6 +141,9 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 			c.effects(valued[0])
 		}
 		c.adoptRace()
+		for _, s := range c.Settings { // those outside the race are not compared
+			s.Undecided = s.Undecided && s.Rival
+		}
 		if c.crash = c.bestCrash(rows); !file.Adjusts() {
 			c.atEdge = c.findEdges()
 		}
@@ -198,8 +205,11 @@ func (c *Conclusion) countTrials() {
 // Unpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials. Its value is in no mean.
 func (c *Conclusion) Unpromoted(r *results.Row) bool { return c.roles.budget(r) < c.budget }
 
-// Separate returns the parameters whose values each have their own ranking.
-func (c *Conclusion) Separate() []string { return c.roles.ofRole(spec.Separate) }
+// Separate returns the parameters whose values each have their own ranking: the separate and the compared ones.
+func (c *Conclusion) Separate() []string { return c.roles.ofRole(spec.Separate, spec.Compared) }
+
+// Compared returns the parameters whose values are compared after each was tuned.
+func (c *Conclusion) Compared() []string { return c.roles.ofRole(spec.Compared) }
 
 // withResult returns the configurations that have a mean.
 func withResult(list []*Setting) []*Setting {

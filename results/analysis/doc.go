@@ -12,6 +12,7 @@
 //     them, [Conclusion.Factor] compares the values of a parameter for claims, and [Conclusion.CheckConvergence] warns if longer
 //     training could change the ranking.
 //   - [ImportancesOf] divides the objective's variance among parameters and their pairs, with intervals.
+//   - [PartsTable] has the winner of each dataset or method, and the differences between methods that were tuned separately.
 //   - [CompareTrials] lists the differences between trials. [PairsOf] compares two sweeps on the configurations that they share.
 //   - [ReplayStops] shows what an early-stopping rule would have done to recorded curves.
 //   - [Report] prints the summary at the end of a sweep, and [Brief] is its short form for notifications.

@@ -18,8 +18,10 @@ type Factor struct {
 	levels [][]*Setting // the configurations of each level
 	// pairs has the configurations that agree in all other parameters, by level, with nil for a missing one.
 	// It is nil if too few configurations have such a partner.
-	pairs [][]*Setting
-	c     *Conclusion
+	pairs  [][]*Setting
+	c      *Conclusion
+	tuned  []*Conclusion // the part of each level, if the levels are compared by their tuned results
+	byLast bool          // the last values of the tuned configurations count
 }
 
 // maxPairedLevels is the maximum number of distinct values of a parameter for which configurations are compared in pairs.
@@ -47,7 +49,7 @@ func (c *Conclusion) factor(name string, list []*Setting, exact bool, derived ..
 		f.join(sorted)
 	}
 	for i, low := range f.Low {
-		label := labelOf(low)
+		label := c.valueText(low)
 		if results.CompareValues(low, f.high[i]) != 0 { // the borders are arbitrary, so three digits are enough
 			label = rangeLabel(low, f.high[i])
 		}
@@ -132,8 +134,12 @@ func (f *Factor) join(sorted []any) {
 	f.Low, f.high = append(f.Low, distinct[from:]...), append(f.high, distinct[from:]...)
 }
 
-// Difference estimates by how much the objective is larger at level a than at level b, on average over the other parameters.
+// Difference estimates by how much the objective is larger at level a than at level b, on average over the other parameters,
+// unless these are tuned for each level.
 func (f *Factor) Difference(a, b int) Estimate {
+	if f.IsTuned() {
+		return f.tunedDifference(a, b)
+	}
 	n := f.c.noise
 	if f.pairs == nil { // Welch's test, in which a configuration counts once
 		side := func(list []*Setting, sign float64) Estimate {
@@ -198,6 +204,9 @@ func (f *Factor) best(level int) *Setting { return slices.MinFunc(f.levels[level
 // Slope estimates how the objective changes from the first level to the last, by linear regression on the index of the level.
 // Each combination of the other parameters has its own intercept.
 func (f *Factor) Slope() Estimate {
+	if f.IsTuned() {
+		return f.tunedSlope()
+	}
 	rows := f.pairs
 	if rows == nil {
 		rows = [][]*Setting{slices.Concat(f.levels...)}

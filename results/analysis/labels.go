@@ -1,6 +1,13 @@
 package analysis
 
-import "swath/sweeps/spec"
+import (
+	"cmp"
+	"slices"
+
+	"swath/results"
+	"swath/results/tabular"
+	"swath/sweeps/spec"
+)
 
 // Labelled returns the summary with the labels and units of the sweep file in its sentences and numbers. Fields that name a parameter
 // or a metric keep the name.
@@ -63,4 +70,38 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 func (c *Conclusion) called(name string) string {
 	text, _ := c.labels.Of(name)
 	return text
+}
+
+// mostValue limits the width of a value in a sentence.
+const mostValue = 60
+
+// shortValues returns a short form of each long string among the listed values of the trials. It shows where similar strings differ.
+func shortValues(file *spec.Spec, rows []results.Row) map[string]string {
+	short := map[string]string{}
+	for _, p := range file.Space.Parameters() {
+		if p.Size < 2 || len(p.Text) <= mostValue {
+			continue
+		}
+		var long, clean []string
+		for i := range rows {
+			v, _ := rows[i].Params.Get(p.Name)
+			if text, _ := v.(string); len(text) > mostValue && short[text] == "" {
+				long, short[text] = append(long, text), text
+			}
+		}
+		slices.Sort(long)
+		for _, text := range long {
+			clean = append(clean, tabular.Clean(text))
+		}
+		for i, label := range tabular.ShortenAll(clean, mostValue) {
+			short[long[i]] = label
+		}
+	}
+	return short
+}
+
+// valueText formats a parameter's value for a sentence.
+func (c *Conclusion) valueText(v any) string {
+	text, _ := v.(string)
+	return cmp.Or(c.roles.short[text], labelOf(v))
 }

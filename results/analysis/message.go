@@ -15,7 +15,7 @@ func Brief(d *results.Dataset, rows []results.Row) string {
 	summary := found.Ranking().Summary(rows)
 	b := bytes.NewBufferString(summary.Sentence() + "\n")
 	if len(file.Front()) == 0 {
-		found.reportResult(b, d, rows, summary, false)
+		found.reportResult(b, d, rows, summary, ReportOptions{})
 	} else if len(found.Tradeoffs) > 0 {
 		b.WriteString(found.Headline())
 	}

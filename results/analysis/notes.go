@@ -15,7 +15,7 @@ import (
 func (c *Conclusion) notes() (said []string) {
 	for _, note := range []func() string{
 		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.misleadingRanks, c.crashed,
-		c.lastValues, c.edges,
+		c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving,
 	} {
 		if text := note(); text != "" {
 			said = append(said, text)
@@ -221,15 +221,18 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
-	previous := c.compared[0]
+	previous, enough, near := c.compared[0], 3, 0.25
+	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
+		enough, near = 2, max(near, all[len(all)/3])
+	}
 	for _, s := range c.compared {
 		v, _ := s.Params.Get(name)
 		if d := distance(v); isFinite(d) && !slices.Contains(best, d) {
 			if len(best) > 0 && s.Mean == previous.Mean {
 				return false
 			}
-			if best, previous = append(best, d), s; len(best) == 3 {
-				return len(all) <= few && slices.Equal(best, all[:3]) || len(all) > few && slices.Max(best) <= 0.25
+			if best, previous = append(best, d), s; len(best) == enough {
+				return len(all) > 2 && len(all) <= few && slices.Equal(best, all[:enough]) || len(all) > few && slices.Max(best) <= near
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 )
 
@@ -23,6 +24,10 @@ func (c *Conclusion) Rows() []results.Row { return c.rows }
 func (c *Conclusion) concludeParts(parts [][]results.Row) {
 	for _, rows := range parts {
 		c.Parts = append(c.Parts, conclude(c.Metric, c.file, rows, c.roles, c.describe(rows[0].Params, c.Separate())))
+	}
+	c.orderParts()
+	if c.tabulates() {
+		c.compareParts()
 	}
 	c.joinParts()
 }
@@ -45,6 +50,7 @@ func (c *Conclusion) joinParts() {
 	}
 	c.collectEffects()
 	if len(withResult(c.Settings)) > 0 {
+		c.Table = c.tabulate()
 		c.say()
 	}
 }
@@ -75,7 +81,7 @@ func (c *Conclusion) collectEffects() {
 // mostParts limits the parts that the text covers.
 const mostParts = 12
 
-// partSentences names the best configuration of each part.
+// partSentences names the Pareto front of each part.
 func (c *Conclusion) partSentences() (said []string) {
 	single := false
 	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
@@ -104,4 +110,54 @@ func (c *Conclusion) partSentences() (said []string) {
 // prefixed returns a sentence about a part with the name of the part: "For dataset mnist, best is lr 0.1."
 func (c *Conclusion) prefixed(sentence string) string {
 	return "For " + c.For + ", " + strings.ToLower(sentence[:1]) + sentence[1:]
+}
+
+// partNotes returns the notes of the parts. A note that several parts share is said once, and the table has the edges of ranges.
+func (c *Conclusion) partNotes() (said []string) {
+	type note struct {
+		part *Conclusion
+		text string
+	}
+	var all []note
+	for _, part := range c.Parts {
+		for _, text := range part.Notes {
+			if c.Table == nil || text != part.edges() {
+				all = append(all, note{part, text})
+			}
+		}
+	}
+	groups := groupBy(all, func(n note) string { return n.text })
+	for _, same := range groups[:min(len(groups), mostParts)] {
+		if len(same) == len(c.Parts) {
+			said = append(said, same[0].text)
+			continue
+		}
+		names := make([]string, len(same))
+		for i, n := range same {
+			names[i] = n.part.For
+		}
+		said = append(said, (&Conclusion{For: abridged(names)}).prefixed(same[0].text))
+	}
+	if more := len(groups) - mostParts; more > 0 {
+		said = append(said, fmt.Sprintf("The parts have %s, which `--json` lists.", plural.Count(more, "more note")))
+	}
+	return said
+}
+
+// abridged lists the first few items, and counts the others.
+func abridged(items []string) string {
+	const shown = 3
+	if len(items) <= shown+1 {
+		return strings.Join(items, "; ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], "; "), len(items)-shown)
+}
+
+// MainEffects returns the sentences about effects, unless there are parts and so many sentences that they would bury the table.
+func (c *Conclusion) MainEffects() []string {
+	const most = 4
+	if told := c.Told(); c.Table == nil || len(told) <= most && c.Compared() == nil {
+		return told
+	}
+	return nil
 }

@@ -75,7 +75,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		}
 	} else {
 		if len(opt.MayBe) == 0 || summary.Alike {
-			found.reportResult(&b, d, rows, summary, opt.SeedHint)
+			found.reportResult(&b, d, rows, summary, opt)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
 	}
@@ -83,7 +83,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		fmt.Fprintln(&b, tabular.Clean(line))
 	}
 	if len(opt.MayBe) == 0 && found.repeated() {
-		for _, effect := range found.Told() {
+		for _, effect := range found.MainEffects() {
 			fmt.Fprintln(&b, tabular.Clean(effect))
 		}
 	}
@@ -103,9 +103,18 @@ func (c *Conclusion) over() string {
 	return cmp.Or(tabular.Clean(strings.Join(c.Averaged, ", ")), "seeds")
 }
 
+// With a table of parts, these limit the configurations and the best trials that are printed beside it.
+const (
+	mostRepeatsOfParts = 20
+	mostBestTrials     = 4
+)
+
 // reportRepeats prints a table of the means over seeds, if a configuration has several trials.
 func (c *Conclusion) reportRepeats(b *bytes.Buffer, maxWidth int) error {
 	if c.Goal == "" || !c.repeated() || !slices.ContainsFunc(c.Settings, func(s *Setting) bool { return s.Count > 0 && s.Over == 0 }) {
+		return nil
+	}
+	if c.Table != nil && (c.Compared() != nil || len(c.Settings) > mostRepeatsOfParts) {
 		return nil
 	}
 	metric, count := tabular.Clean(c.Metric), "seeds"
@@ -163,18 +172,28 @@ func reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Object
 }
 
 // reportResult prints the best trial, for each value of the separate parameters, with the sentences that qualify it.
-func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary, seedHint bool) {
+func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary, opt ReportOptions) {
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(c.roles.separate, name) })
 	printed := 0
 	say := func(sentences []string) {
 		sentences = slices.DeleteFunc(slices.Clone(sentences), func(s string) bool {
-			return s == oneSeed && seedHint || s == c.ruleSentence() && c.Rule == bestValue // the best trial's line labels its best value
+			return s == oneSeed && opt.SeedHint || s == c.ruleSentence() && c.Rule == bestValue // the best trial's line labels its best value
 		})
 		if len(sentences) > 0 && printed > 0 {
 			fmt.Fprintln(b, tabular.Clean(strings.Join(sentences, " ")))
 		}
 	}
-	for _, part := range c.Each()[:min(len(c.Each()), mostParts)] {
+	shown := c.Each()[:min(len(c.Each()), mostParts)]
+	if c.Table != nil {
+		fmt.Fprintf(b, "\n%s\n", strings.Join(c.Table.Lines(opt.MaxWidth), "\n"))
+		printed, shown = 1, nil
+		if problems := c.problems(); len(problems) <= mostBestTrials {
+			for _, parts := range problems {
+				shown = append(shown, parts[0])
+			}
+		}
+	}
+	for _, part := range shown {
 		if c.Parts != nil {
 			// The part's own rows may come from a query that omits the steps of the best values.
 			key := pointKey(part.rows[0].Params, c.roles.separate...)
@@ -182,11 +201,14 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			summary = part.winner().summary(own, d.Objective)
 		}
 		if reportBest(b, names, d.Objective, summary, part) {
-			printed++
-			say(part.remarks)
+			if printed++; c.Table == nil {
+				say(part.remarks)
+			}
 		}
 	}
-	if c.Parts != nil {
+	if c.Table != nil {
+		say(c.remarks)
+	} else if c.Parts != nil {
 		say(c.general())
 	}
 	for _, note := range c.Notes {
@@ -249,7 +271,7 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 		fmt.Fprintf(b, ". Trial %d has the same best value, and a better last value: %s, not %s",
 			tied.Index, results.FormatNumber(tied.Metrics[objective.Name]), results.FormatNumber(r.Metrics[objective.Name]))
 	}
-	if summary.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 {
+	if summary.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 && found.For == "" { // the table has the mean of a part
 		best := found.compared[0]
 		fmt.Fprintf(b, "\nbest over %s: %s %s%s, %s", found.over(), tabular.Clean(objective.Name), best.reached(), results.InlineParams(best.Params, names), best.counted())
 	}

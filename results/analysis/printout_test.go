@@ -254,7 +254,7 @@ func TestBestTrialOfEachDatasetHasItsStep(t *testing.T) {
 		withSteps[i].BestStep = map[string]int64{"loss": 7}
 	}
 	var b bytes.Buffer
-	Conclude(s.file, s.rows).reportResult(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{}, false)
+	Conclude(s.file, s.rows).reportResult(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{}, ReportOptions{})
 	if strings.Count(b.String(), "loss 1 at step 7") != 2 {
 		t.Errorf("want the step of both best trials:\n%s", &b)
 	}

@@ -40,6 +40,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles, part stri
 	if c.Parts == nil && len(c.rankConfigurations()) > 0 && c.Goal != "" {
 		c.adoptRace()
 	}
+	c.orderParts()
 	return c
 }
 
@@ -70,6 +71,9 @@ type Winner struct {
 	Front   []*Setting   // the Pareto front, if the sweep has several objectives
 	// Feasible is false if no configuration satisfies the metric constraints. This one is then the closest.
 	Feasible bool
+
+	problem string    // identifies the values of the separate parameters, without the compared ones
+	key     []float64 // orders the winners of a sweep, the best first
 }
 
 // Winners returns the winner of each part that has one. With several objectives, it is the best configuration by the first.
@@ -83,19 +87,28 @@ func (r Ranking) Winners() (list []Winner) {
 }
 
 // Winner returns the winner that SWEEP/best names; its Trial is nil if there is none. Among the winners of several parts, it is the
-// one with the best value.
+// one with the best value. Compared values are judged by their fresh seeds, if settling has run them.
 func (r Ranking) Winner() Winner {
 	list := r.Winners()
 	if len(list) == 0 {
 		return Winner{}
 	}
-	key := func(w Winner) []float64 {
-		if w.Setting == nil {
-			return []float64{1, w.Trial.Violation, r.whole.Goal.Cost(w.Trial.Best[r.whole.Metric])}
+	return slices.MinFunc(list, func(a, b Winner) int { return slices.Compare(a.key, b.key) })
+}
+
+// Select returns the winners that a selector names, or all for an empty one. Of winners that differ only in compared parameters, it
+// returns the best.
+func (r Ranking) Select(selector string) (list []Winner) {
+	seen := map[string]bool{}
+	for _, w := range r.Winners() {
+		if selector != "" && !w.Matches(selector, r.whole.file) {
+			continue
 		}
-		return []float64{0, w.Setting.violation, r.whole.Goal.Cost(float64(w.Setting.Mean))}
+		if !seen[w.problem] || r.whole.file.Front() != nil { // orderParts has put the best first
+			seen[w.problem], list = true, append(list, w)
+		}
 	}
-	return slices.MinFunc(list, func(a, b Winner) int { return slices.Compare(key(a), key(b)) })
+	return list
 }
 
 // Selector returns the text after SWEEP/best that names the winner of a part, such as ":dataset=mnist". It is empty for the only part.
@@ -123,7 +136,7 @@ func (w Winner) Matches(selector string, file *spec.Spec) bool {
 		number, err := strconv.ParseFloat(text, 64)
 		if !slices.ContainsFunc(w.Trial.Params.Leaves(), func(l sweeps.Leaf) bool {
 			v, isNumber := results.AsNumber(l.Value)
-			return (!named || l.Path == name) && file.RoleOf(l.Path).Role == spec.Separate &&
+			return (!named || l.Path == name) && file.RoleOf(l.Path).Role.Splits() &&
 				(sweeps.FormatValue(l.Value) == text || isNumber && err == nil && v == number)
 		}) {
 			return false
@@ -136,13 +149,16 @@ func (c *Conclusion) winner() (w Winner) {
 	if c.Goal == "" || len(c.rows) == 0 {
 		return w
 	}
-	w.For, w.Separate, w.Front = c.For, sweeps.Params{}, c.Tradeoffs
+	w.For, w.Separate, w.Front, w.problem = c.For, sweeps.Params{}, c.Tradeoffs, c.problem()
 	for _, name := range c.Separate() {
 		w.Separate[name], _ = c.rows[0].Params.Get(name)
 	}
 	if len(c.Settings) > 0 && c.Settings[0].BestTrial != nil {
 		s := c.Settings[0]
 		w.Setting, w.Trial, w.Feasible = s, rowAt(c.rows, *s.BestTrial), s.Over == 0
+		if w.key = []float64{0, s.violation, c.Goal.Cost(float64(s.Mean))}; c.Compared() != nil {
+			w.key[2] = c.Goal.Cost(c.tunedMean())
+		}
 		return w
 	}
 	for i := range c.rows {
@@ -152,7 +168,7 @@ func (c *Conclusion) winner() (w Winner) {
 			continue
 		}
 		if w.Trial == nil || cmp.Or(cmp.Compare(r.Violation, w.Trial.Violation), cmp.Compare(c.Goal.Cost(v), c.Goal.Cost(w.Trial.Best[c.Metric])), cmp.Compare(r.Index, w.Trial.Index)) < 0 {
-			w.Trial, w.Feasible = r, r.Violation == 0
+			w.Trial, w.Feasible, w.key = r, r.Violation == 0, []float64{1, r.Violation, c.Goal.Cost(v)}
 		}
 	}
 	return w
@@ -281,7 +297,7 @@ func (c *Conclusion) plannedTrials() int {
 // TargetReached says that a complete, feasible configuration has reached the sweep's target, in every part. It is empty otherwise.
 func (r Ranking) TargetReached() string {
 	file, parts := r.whole.file, r.parts()
-	if file.Target == nil || int64(len(parts)) < max(file.GridSize(spec.Separate), 1) {
+	if file.Target == nil || int64(len(parts)) < max(file.GridSize(spec.Separate)*file.GridSize(spec.Compared), 1) {
 		return ""
 	}
 	why := ""

@@ -12,15 +12,17 @@ import (
 // roles lists the parameters that are not tuned.
 type roles struct {
 	average  []string // seeds and folds: trials that differ only in these are repetitions of a configuration
-	separate []string // datasets: each value has its own ranking
+	separate []string // datasets and compared methods: each value has its own ranking
 	// progress has the budget of a multi-fidelity search, followed by the derived parameters, which may depend on it.
 	progress []string
 	named    []spec.ParameterRole // those that the summary reports: all that vary, except the seed and parameters that follow another
+	short    map[string]string    // what sentences call long values, such as prompts
 }
 
 // rolesOf returns the roles of the parameters that vary among the rows. The parameters in tuned are tuned regardless of their roles.
 func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	names := []string{results.SeedParam}
+	r.short = shortValues(file, rows)
 	if file.Budget != nil && !slices.Contains(tuned, file.Budget.Parameter) {
 		r.progress = []string{file.Budget.Parameter}
 	}
@@ -79,10 +81,10 @@ func (r roles) key(params sweeps.Params) string {
 	return string(sweeps.AppendPoint(make([]byte, 0, 256), map[string]any(params.Without(r.average...).Without(r.progress...))))
 }
 
-// ofRole returns the names of the reported parameters that have a role.
-func (r roles) ofRole(role spec.Role) (names []string) {
+// ofRole returns the names of the reported parameters that have one of the roles.
+func (r roles) ofRole(roles ...spec.Role) (names []string) {
 	for _, p := range r.named {
-		if p.Role == role {
+		if slices.Contains(roles, p.Role) {
 			names = append(names, p.Name)
 		}
 	}
@@ -123,13 +125,7 @@ func (r roles) split(rows []results.Row) [][]results.Row {
 	if len(parts) < 2 {
 		return nil
 	}
-	slices.SortStableFunc(parts, func(a, b []results.Row) int {
-		return slices.CompareFunc(r.separate, r.separate, func(name, _ string) int {
-			x, _ := a[0].Params.Get(name)
-			y, _ := b[0].Params.Get(name)
-			return results.CompareValues(x, y)
-		})
-	})
+	slices.SortStableFunc(parts, func(a, b []results.Row) int { return compareParams(a[0].Params, b[0].Params, r.separate) })
 	return parts
 }
 

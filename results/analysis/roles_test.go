@@ -119,8 +119,8 @@ func TestSeparateParameters(t *testing.T) {
 	}
 	file := parsed(t, "method: grid\nrepeat: 3\nlabels: {acc: {text: Accuracy, factor: 100}}\nparameters: {lr: {values: [0.1, 0.3]}, dataset: {values: [mnist, cifar]}}\n", rows)
 	c := Conclude(file, rows)
-	contains(t, c.Answer, "For dataset cifar, best is lr 0.3, ", "For dataset mnist, best is lr 0.1, ", "kept separate for each dataset (inferred")
-	contains(t, c.Labelled(file.Labels).Answer, "For dataset cifar, best is lr 0.3, with the highest Accuracy 5")
+	contains(t, c.Answer, "Best is lr 0.3 for dataset cifar; lr 0.1 for dataset mnist.", "kept separate for each dataset (inferred")
+	contains(t, strings.Join(c.Labelled(file.Labels).Table.Lines(0), "\n"), "tuned Accuracy", "\ncifar      5")
 	contains(t, strings.Join(c.Told(), "\n"), "lr for dataset cifar: 0.3 is 0.02", "lr for dataset mnist: 0.1 is 0.02")
 	contains(t, c.Standing(0), "for dataset mnist, lr 0.1 reaches", "the best of all")
 	contains(t, printed(t, file, rows, ReportOptions{}), "\nbest trial for dataset cifar: ", "\nbest trial for dataset mnist: ")

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -18,11 +19,7 @@ func (c *Conclusion) say() {
 	said := c.sentences()
 	c.lead, c.remarks, c.Notes = said[0], said[1:], c.notes()
 	own := slices.Clone(c.Notes)
-	for _, part := range c.Parts[:min(len(c.Parts), mostParts)] {
-		for _, note := range part.Notes {
-			c.Notes = append(c.Notes, part.prefixed(note))
-		}
-	}
+	c.Notes = append(c.Notes, c.partNotes()...)
 	if c.Moving = c.convergenceWarning(); c.Moving != "" {
 		c.Notes, own = append(c.Notes, c.Moving), append(own, c.Moving)
 	}
@@ -58,7 +55,7 @@ func (c *Conclusion) describe(params sweeps.Params, names []string) string {
 		if v, _ := params.Get(name); v == nil {
 			parts = append(parts, "no "+c.called(name))
 		} else {
-			parts = append(parts, c.called(name)+" "+brief(v))
+			parts = append(parts, c.called(name)+" "+c.valueText(v))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -77,6 +74,8 @@ func (c *Conclusion) sentences() (said []string) {
 	switch {
 	case c.Goal == "":
 		say("The sweep file does not specify whether to minimize or maximize %s.", metric)
+	case c.Table != nil:
+		said = c.tableSentences()
 	case c.Parts != nil:
 		said = c.partSentences()
 	case len(c.Names) == 0:
@@ -161,7 +160,8 @@ func (c *Conclusion) rivals() (said []string) {
 		}
 	}
 	others := c.compared[1:]
-	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Rival })
+	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Rival || s.Undecided })
+	undecided := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Undecided })
 	switch {
 	case len(others) == 0 || c.IdenticalSeeds:
 		return said
@@ -169,15 +169,24 @@ func (c *Conclusion) rivals() (said []string) {
 		return append(said, survived)
 	case !(c.noise.freedom > 0):
 		return append(said, oneSeed)
-	case len(rivals) == 0 && len(others) == len(c.Settings)-1:
-		return append(said, "All other configurations are significantly worse.")
-	case len(rivals) == 0:
-		return append(said, "All other configurations with a result are significantly worse.")
 	case len(rivals) == 1:
-		return append(said, fmt.Sprintf("The difference from %s is not statistically significant.", c.name(rivals[0])))
+		said = append(said, fmt.Sprintf("The difference from %s is not statistically significant.", c.name(rivals[0])))
+	case len(rivals) > 1:
+		said = append(said, fmt.Sprintf("%d of %d other configurations are not significantly worse. The next best is %s.", len(rivals), len(others), c.name(rivals[0])))
+	case len(undecided) > 0:
+	case len(others) == len(c.Settings)-1:
+		return append(said, "All other configurations are significantly worse.")
 	default:
-		return append(said, fmt.Sprintf("%d of %d other configurations are not significantly worse. The next best is %s.", len(rivals), len(others), c.name(rivals[0])))
+		return append(said, "All other configurations with a result are significantly worse.")
 	}
+	if len(undecided) > 0 {
+		names := c.name(undecided[0])
+		if len(undecided) > 1 {
+			names += " and " + plural.Count(len(undecided)-1, "other configuration")
+		}
+		said = append(said, "Far behind, but undecided because of noise: "+names+".")
+	}
+	return said
 }
 
 // Standing compares the configuration of a trial with the best one. It is empty if the configuration has no result.
@@ -200,6 +209,8 @@ func (c *Conclusion) Standing(index int64) string {
 		return said + ", and violates a metric constraint"
 	case !isFinite(float64(s.BehindCI)) || c.IdenticalSeeds:
 		return said + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Name)
+	case s.Undecided:
+		return said + fmt.Sprintf(", %s behind %s, which is undecided because of noise", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Name)
 	case s.Rival:
 		return said + fmt.Sprintf(", not significantly worse than the best configuration, %s", best.Name)
 	default:

@@ -31,8 +31,10 @@ type Setting struct {
 	Behind   NullFloat `json:"behind"`
 	BehindCI NullFloat `json:"behind_ci"`
 	Rival    bool      `json:"rival"`
-	Over     int       `json:"over,omitempty"` // trials that violate a metric constraint
-	Baseline bool      `json:"baseline,omitempty"`
+	// Undecided marks a rival that is far behind, and too noisy for that to be significant. It is not evidence of a tie.
+	Undecided bool `json:"undecided,omitempty"`
+	Over      int  `json:"over,omitempty"` // trials that violate a metric constraint
+	Baseline  bool `json:"baseline,omitempty"`
 	// Goals has the mean of each objective of a multi-objective sweep.
 	Goals map[string]NullFloat `json:"goals,omitempty"`
 	Time  time.Duration        `json:"-"` // the mean duration of the trials in the mean
@@ -55,7 +57,7 @@ type Setting struct {
 // Values returns the numbers behind the mean: those of the trials, or the means of the configurations in a group.
 func (s *Setting) Values() []float64 { return s.values }
 
-// Leading reports whether the configuration is the best, or not significantly worse.
+// Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
 func (s *Setting) Leading() bool { return s.leader || s.Rival }
 
 // NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
@@ -275,6 +277,18 @@ func compare(list []*Setting, goal sweeps.Goal, comparisons, pruned int) {
 	}
 	// The leader was selected for its mean (the winner's curse), so its interval must hold together with those of its rivals.
 	leader.CI = leader.interval(candidates)
+	markUndecided(list, comparisons)
+}
+
+// markUndecided marks the rivals that are further behind than a significantly worse configuration, and those that would be significantly
+// worse even with twice the standard error of the leader.
+func markUndecided(list []*Setting, comparisons int) {
+	leader, passed := list[0], false
+	far := math.Hypot(1, 2) * sum(term{leader, 1}).Half(comparisons)
+	for _, s := range list[1:] {
+		s.Undecided = s.Rival && isFinite(float64(s.BehindCI)) && (passed || float64(s.Behind) > far)
+		passed = passed || !s.Rival
+	}
 }
 
 // interval returns half the width of the confidence interval of the mean, which is one of several.

@@ -186,7 +186,7 @@ parameters:
 				t.Errorf("%s has %d folds", run, n)
 			}
 		}
-		s.wantSummary("For dataset 0, best is x 0", "For dataset 1, best is x 1", "Settled after 3 seeds")
+		s.wantSummary("Best is x 0 for dataset 0; x 1 for dataset 1.", "Settling assumes similar noise")
 	})
 }
 

@@ -44,6 +44,9 @@ func (j *judge) unlessMissing(v Verdict, matters func(value any, diverged bool) 
 	for i := range j.rows {
 		r := &j.rows[i]
 		value, _ := r.Params.Get(j.claim.Parameter)
+		if j.tuned != nil && (r.Stopped() || j.missing(r) == diverged) {
+			continue // tuning rules out bad configurations
+		}
 		if why := j.missing(r); why != "" && matters(value, why == diverged) {
 			j.lost[r.Index], v = why, Undecided
 		}
@@ -57,11 +60,12 @@ func (j *judge) unlessMissing(v Verdict, matters func(value any, diverged bool) 
 // anyMissing selects all missing trials.
 func anyMissing(any, bool) bool { return true }
 
-// between selects the missing trials that could reverse the order of two levels. A diverged trial only confirms that its level loses.
+// between selects the missing trials that could reverse the order of two levels. A diverged trial only confirms that its level loses,
+// and more trials could only improve a tuned winner.
 func between(f *analysis.Factor, winner, loser int) func(any, bool) bool {
 	return func(value any, diverged bool) bool {
 		level := f.Level(value)
-		return level == winner || level == loser && !diverged
+		return level == winner && !f.IsTuned() || level == loser && !diverged
 	}
 }
 

@@ -28,7 +28,7 @@ func Of(file *spec.Spec) []spec.Claim {
 	for _, p := range file.Space.Parameters() {
 		role := file.RoleOf(p.Name)
 		for i := range list {
-			if p.Size > 1 && role.Role == spec.Separate && role.Follows == "" && p.Name != list[i].Parameter {
+			if p.Size > 1 && role.Role.Splits() && role.Follows == "" && p.Name != list[i].Parameter {
 				list[i].Separate = append(list[i].Separate, p.Name)
 			}
 		}

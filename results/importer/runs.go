@@ -22,6 +22,7 @@ type Options struct {
 	// loss. Some column names do not show a role. These columns are parameters if only metrics are named,
 	// metrics if only parameters are named, and left out if both are.
 	Params, Metrics []string
+	Roles           []string    // of parameters, each as NAME=ROLE
 	Goal            sweeps.Goal // of the objective; empty to derive it from the file or from the objective's name
 }
 
@@ -49,7 +50,9 @@ func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
 	}
 	f.File = path
 	f.Name = cmp.Or(o.Name, sweeps.AsName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "imported")
-	f.Source = describe(f)
+	if f.Source, err = spec.WithRoles(describe(f), o.Roles); err != nil {
+		return nil, err
+	}
 	return f, nil
 }
 

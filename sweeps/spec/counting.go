@@ -37,7 +37,7 @@ func (s *Spec) TargetIsLive() bool {
 		return false
 	}
 	// A derived value may change when a late input arrives.
-	return !s.IsDerived(s.Objective.Name) && s.GridSize(Average) == 1 && s.GridSize(Separate) == 1
+	return !s.IsDerived(s.Objective.Name) && s.GridSize(Average) == 1 && s.GridSize(Separate) == 1 && s.GridSize(Compared) == 1
 }
 
 // GridSize returns how many combinations the parameters of a role have, without repeat. It is 0 if one of them is continuous.

@@ -11,9 +11,9 @@ import (
 	"swath/sweeps"
 )
 
-// A method that draws or proposes configurations does not choose the parameters whose role the file states as average or separate.
-// It runs one search for each combination of separate values (a problem), and each configuration that it chooses runs with every
-// combination of averaged values. The search of a problem is an ordinary plan in which all these parameters are constants.
+// A method that draws or proposes configurations does not choose the parameters whose role the file states as average, separate or compare.
+// It runs one search for each combination of separate and compared values (a problem), and each configuration that it chooses runs with
+// every combination of averaged values. The search of a problem is an ordinary plan in which all these parameters are constants.
 //
 // The indices come in blocks of Plan.repeat trials, one block for each configuration. Problems take turns.
 
@@ -26,9 +26,9 @@ type crossing struct {
 	runs, problems     int64 // the numbers of their combinations
 }
 
-// crossing returns nil if the method chooses all parameters. A grid has every combination anyway.
+// crossing returns nil if the method chooses all parameters. A grid has every combination anyway, and an import chooses nothing.
 func (s *Spec) crossing() *crossing {
-	if s.Method == Grid || s.Method == Random && s.Unique && s.Space.countable(int64(max(s.Repeat, 1))) {
+	if s.Method == Grid || s.Trainer == Imported || s.Method == Random && s.Unique && s.Space.countable(int64(max(s.Repeat, 1))) {
 		return nil
 	}
 	c := &crossing{runs: 1, problems: 1}
@@ -40,7 +40,7 @@ func (s *Spec) crossing() *crossing {
 		switch r := s.Space.roleOf(p); {
 		case r.Stated && r.Role == Average:
 			c.averaged, c.runs = append(c.averaged, i), min(c.runs*size, maxCrossed+1)
-		case r.Stated && r.Role == Separate:
+		case r.Stated && r.Role.Splits():
 			c.separate, c.problems = append(c.separate, i), min(c.problems*size, maxCrossed+1)
 		}
 	}

@@ -24,9 +24,14 @@ const (
 	Average Role = "average"
 	// Separate is a choice of problem, such as a dataset: each value has its own best configuration.
 	Separate Role = "separate"
+	// Compared is a choice of method, such as an optimizer: each value is tuned on its own, and the tuned results are compared.
+	Compared Role = "compare"
 )
 
-var roleNames = []string{string(Tune), string(Average), string(Separate)}
+// Splits reports whether each value of a parameter with this role has its own search and its own best configuration.
+func (r Role) Splits() bool { return r == Separate || r == Compared }
+
+var roleNames = []string{string(Tune), string(Average), string(Separate), string(Compared)}
 
 // ParameterRole is the role of one parameter.
 type ParameterRole struct {
@@ -174,7 +179,7 @@ func (s *Space) roleOf(p *param) ParameterRole {
 			case r.Role == Average: // settling changes even a constant seed
 				return follow(r)
 			case s.params[i].dist == Constant:
-			case r.Role == Separate:
+			case r.Role.Splits():
 				separate = append(separate, r)
 			default:
 				tuned = true
@@ -212,7 +217,7 @@ func allDiffer(values []any) bool {
 func (d *decoder) role(n *yaml.Node, name string) Role {
 	text, ok := d.text(n, "role")
 	if ok && !slices.Contains(roleNames, text) {
-		d.errorf(n, "unknown role %q of parameter %q: use tune, average or separate%s", shorten(text), name, suggest.DidYouMean(text, roleNames))
+		d.errorf(n, "unknown role %q of parameter %q: use tune, average, separate or compare%s", shorten(text), name, suggest.DidYouMean(text, roleNames))
 		return ""
 	}
 	return Role(text)

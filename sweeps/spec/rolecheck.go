@@ -29,8 +29,11 @@ func (d *decoder) checkRoles(s *Spec) {
 				warn(at, "%s", text)
 			}
 		}
+		if r.Role == Compared && len(s.Objectives()) > 1 {
+			warn(p.at, "role: compare needs a single objective, so each value of %q only gets its own Pareto front; hint: turn the other goals into constraints", r.Name)
+		}
 		switch {
-		case s.Method == Grid:
+		case s.Method == Grid, s.Trainer == Imported:
 		case !r.Stated && s.Method.Searches():
 			warn(p.at, "%s", tunesRole(s, p, r))
 		case !r.Stated:
@@ -95,8 +98,11 @@ func (s *Spec) RoleNotes() (notes []string) {
 			continue
 		}
 		note := fmt.Sprintf("results are averaged over %q", r.Name)
-		if r.Role == Separate {
+		switch r.Role {
+		case Separate:
 			note = fmt.Sprintf("each value of %q has its own best configuration", r.Name)
+		case Compared:
+			note = fmt.Sprintf("each value of %q is tuned on its own, and the tuned results are compared", r.Name)
 		}
 		if !r.Stated {
 			note += fmt.Sprintf(" (role: %s, inferred from the name; to look for its best value, add role: tune)", r.Role)

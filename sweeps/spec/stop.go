@@ -160,14 +160,14 @@ func (s *Spec) Criteria() (c search.Criteria) {
 	return c
 }
 
-// problemOf identifies a trial's values of the parameters with role: separate. An inferred role must not change which trials stop.
+// problemOf identifies a trial's values of the parameters with role: separate or compare. An inferred role must not change which trials stop.
 func (s *Spec) problemOf(params sweeps.Params) string {
 	if s.Space == nil {
 		return ""
 	}
 	var key []byte
 	for _, p := range s.Space.params {
-		if r := p.ownRole(); r.Stated && r.Role == Separate {
+		if r := p.ownRole(); r.Stated && r.Role.Splits() {
 			v, _ := params.Get(p.name())
 			key = append(sweeps.AppendPoint(key, v), 0)
 		}
@@ -177,7 +177,7 @@ func (s *Spec) problemOf(params sweeps.Params) string {
 
 // MixedProblems returns a warning if a rule judges the values of a separate parameter alike, and otherwise the empty string.
 func MixedProblems(rule EarlyStop, r ParameterRole) string {
-	if r.Role != Separate || r.Follows != "" {
+	if !r.Role.Splits() || r.Follows != "" {
 		return ""
 	}
 	switch rule.(type) {

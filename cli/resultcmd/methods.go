@@ -1,0 +1,94 @@
+package resultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/results"
+	"swath/results/analysis"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+)
+
+// methodsOptions are the flags of `swath compare` for one sweep.
+type methodsOptions struct {
+	format, where string
+	long          bool
+}
+
+// methodsJSON is the output of `swath compare SWEEP --json`.
+type methodsJSON struct {
+	Sweep   string   `json:"sweep"`
+	Metric  string   `json:"metric"`
+	Summary string   `json:"summary"`
+	Caveats []string `json:"caveats"`
+	*analysis.PartsTable
+}
+
+// compareMethods prints the table of a sweep's parts.
+func (a *commands) compareMethods(ctx context.Context, sweep string, opt methodsOptions) error {
+	format, err := results.ParseFormat(opt.format)
+	if err != nil {
+		return err
+	}
+	if a.JSON && format != results.Table {
+		return errors.New("--json cannot be combined with --format\nhint: remove one of them")
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead, sweep)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", "")
+	if err != nil {
+		return err
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return err
+	}
+	a.warnAbout(st, "")
+	summary := analysis.Conclude(file, found.Rows)
+	if err := whyNoTable(st, file, summary); err != nil {
+		return err
+	}
+	if !st.State.Terminal() {
+		a.Warn("sweep %s has not ended, so the comparison may change", st.Name)
+	}
+	if a.JSON {
+		return a.PrintJSON(methodsJSON{st.Name, summary.Metric, summary.Headline(), append([]string{}, summary.Notes...), summary.Table})
+	}
+	if format == results.Markdown || format == results.LaTeX {
+		summary = summary.Labelled(file.Labels)
+	}
+	width, out := console.SanitizingWriter(a.Stdout)
+	if err := summary.Table.Write(out, format, opt.long, width); err != nil {
+		return err
+	}
+	for _, text := range append([]string{summary.Headline()}, summary.Notes...) {
+		a.Note("%s", tabular.Clean(text))
+	}
+	return nil
+}
+
+// whyNoTable returns an error if a sweep has nothing to compare.
+func whyNoTable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.Conclusion) error {
+	name := command.Quoted(st.Name)
+	switch {
+	case len(st.MayBe) > 0:
+		return fmt.Errorf("%w: the objective of sweep %q is ambiguous\nhint: `swath status %s` lists the candidates", sweeps.ErrNotFound, st.Name, name)
+	case summary.Table != nil:
+		return nil
+	case len(file.Objectives()) != 1:
+		return fmt.Errorf("%w: a comparison needs one objective, and sweep %q has %d", sweeps.ErrInvalid, st.Name, len(file.Objectives()))
+	case file.GridSize(spec.Compared) == 1 && file.GridSize(spec.Separate) == 1:
+		return fmt.Errorf("%w: sweep %q has no parameter with role: compare\nhint: name a second sweep, or give a parameter the role with `swath edit %s --role NAME=compare`",
+			sweeps.ErrInvalid, st.Name, name)
+	}
+	return fmt.Errorf("%w: sweep %q has no results of two values to compare", sweeps.ErrNotFound, st.Name)
+}

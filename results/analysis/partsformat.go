@@ -1,0 +1,240 @@
+package analysis
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/results"
+	"swath/results/tabular"
+)
+
+// The marks in the cells of a matrix.
+const (
+	bestMark      = "*"
+	undecidedMark = "~"
+)
+
+var (
+	caveatKinds = []CaveatKind{CaveatEdge, CaveatUnequal, CaveatImproving}
+	caveatMarks = map[CaveatKind]string{CaveatEdge: "†", CaveatUnequal: "‡", CaveatImproving: "§"}
+	markMeaning = map[string]string{
+		bestMark: "best", undecidedMark: "not significantly worse", "†": "best value at the edge of its range", "‡": "tuned less", "§": "still improving",
+	}
+)
+
+// leads reports whether a paper would print the row in bold: it is the best, or its known interval includes the best.
+func (r *PartRow) leads() bool {
+	return r.Verdict == PartBest || r.Verdict == PartUndecided && isFinite(float64(r.DifferenceCI))
+}
+
+// marks returns the marks of a row's cell in a matrix. With bold type, the verdict needs none.
+func (r *PartRow) marks(bold bool) (marks string) {
+	switch {
+	case bold:
+	case r.Verdict == PartBest:
+		marks = bestMark
+	case r.leads():
+		marks = undecidedMark
+	}
+	for _, kind := range caveatKinds {
+		if r.caveats(kind) != nil {
+			marks += caveatMarks[kind]
+		}
+	}
+	return marks
+}
+
+// layout returns the columns of the table. The cells are clean text.
+func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
+	if matrix {
+		return t.matrix(bold)
+	}
+	var columns []results.TextColumn
+	add := func(column tabular.Column, cell func(i int, r *PartRow) string) {
+		for i := range t.Rows {
+			column.Cells = append(column.Cells, tabular.Clean(cell(i, &t.Rows[i])))
+		}
+		if column.Head = tabular.Clean(column.Head); strings.Join(column.Cells, "") != "" {
+			columns = append(columns, results.TextColumn{Column: column})
+		}
+	}
+	var means []string
+	var differences []string
+	for _, rows := range t.problems() { // problems may have different scales
+		means = append(means, meansOf(rows)...)
+		differences = append(differences, formatColumn(rows, func(r PartRow) (NullFloat, NullFloat) { return r.Difference, r.DifferenceCI })...)
+	}
+	add(tabular.Column{Head: t.called(t.Separate)}, func(_ int, r *PartRow) string { return r.Problem })
+	add(tabular.Column{Head: t.called(t.Compared)}, func(_ int, r *PartRow) string { return r.Method })
+	add(tabular.Column{Head: "tuned " + t.metric, Right: true, Whole: true}, func(i int, _ *PartRow) string { return means[i] })
+	for _, r := range t.Rows {
+		last := &columns[len(columns)-1]
+		last.Bold = append(last.Bold, r.leads())
+	}
+	add(tabular.Column{Head: "difference", Right: true, Whole: true}, func(i int, _ *PartRow) string { return differences[i] })
+	add(tabular.Column{Head: "best configuration", Rank: 1}, func(_ int, r *PartRow) string { return r.Configuration })
+	add(tabular.Column{Head: "trial", Right: true, Whole: true, Rank: 3}, func(_ int, r *PartRow) string {
+		if r.BestTrial == nil {
+			return ""
+		}
+		return strconv.FormatInt(*r.BestTrial, 10)
+	})
+	add(tabular.Column{Head: "tried", Right: true, Whole: true, Rank: 2}, func(_ int, r *PartRow) string { return strconv.Itoa(r.Configurations) })
+	add(tabular.Column{Head: "notes"}, func(_ int, r *PartRow) string {
+		var notes []string
+		for _, c := range r.Caveats {
+			notes = append(notes, c.Text)
+		}
+		return strings.Join(slices.Concat(r.Notes, notes), "; ")
+	})
+	return columns
+}
+
+func (t *PartsTable) called(names []string) string { return t.labels.Each(strings.Join(names, ", ")) }
+
+// problems groups the rows by their values of the separate parameters.
+func (t *PartsTable) problems() [][]PartRow {
+	return groupBy(t.Rows, func(r PartRow) string { return pointKey(r.Values, t.Separate...) })
+}
+
+// matrix has a row for each method, and a column for each problem.
+func (t *PartsTable) matrix(bold bool) []results.TextColumn {
+	key := func(r PartRow) string { return pointKey(r.Values, t.Compared...) }
+	methods := groupBy(t.Rows, key)
+	slices.SortFunc(methods, func(a, b []PartRow) int { return compareParams(a[0].Values, b[0].Values, t.Compared) })
+	columns := []results.TextColumn{{Column: tabular.Column{Head: tabular.Clean(t.called(t.Compared))}}}
+	for _, rows := range methods {
+		columns[0].Cells = append(columns[0].Cells, rows[0].Method)
+	}
+	for _, rows := range t.problems() {
+		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, Whole: true}}, meansOf(rows)
+		for _, method := range methods {
+			cell, marks, leads := "-", "", false
+			if at := slices.IndexFunc(rows, func(r PartRow) bool { return key(r) == key(method[0]) }); at >= 0 && rows[at].Verdict != "" {
+				cell, marks, leads = means[at], rows[at].marks(bold), rows[at].leads()
+			}
+			column.Cells, column.Marks, column.Bold = append(column.Cells, cell), append(column.Marks, marks), append(column.Bold, leads)
+		}
+		columns = append(columns, column)
+	}
+	return columns
+}
+
+// legend returns the caption, and the meaning of the marks that occur.
+func (t *PartsTable) legend(columns []results.TextColumn, bold bool) []string {
+	var used string
+	for _, c := range columns {
+		used += strings.Join(c.Marks, "")
+	}
+	var each []string
+	if bold && len(t.Compared) > 0 {
+		each = append(each, "bold: best, or not significantly worse")
+		if !slices.ContainsFunc(t.Rows, func(r PartRow) bool { return isFinite(float64(r.DifferenceCI)) }) {
+			each[0] = "bold: best"
+		}
+	}
+	for _, mark := range []string{bestMark, undecidedMark, "†", "‡", "§"} {
+		if strings.Contains(used, mark) {
+			each = append(each, mark+" "+markMeaning[mark])
+		}
+	}
+	if each == nil {
+		return []string{t.Caption}
+	}
+	return []string{t.Caption, strings.Join(each, "; ")}
+}
+
+// Lines returns the table for a terminal, at most width cells wide unless width is 0. A matrix that is too wide continues below.
+func (t *PartsTable) Lines(width int) []string { return t.lines(width, t.isMatrix()) }
+
+func (t *PartsTable) lines(width int, matrix bool) (lines []string) {
+	all := t.layout(false, matrix)
+	columns := make([]tabular.Column, len(all))
+	for i, c := range all {
+		columns[i] = c.Plain()
+	}
+	for from := 1; from < len(columns); {
+		to := len(columns)
+		for matrix && width > 0 && to > from+1 && tabular.Width(header(columns[0], columns[from:to])) > width {
+			to--
+		}
+		block, _ := tabular.Lines(slices.Concat(columns[:1], columns[from:to]), width)
+		if from > 1 {
+			lines = append(lines, "")
+		}
+		lines, from = append(lines, block...), to
+	}
+	return append(lines, t.legend(all, false)...)
+}
+
+// header returns a line as wide as a table of the columns.
+func header(first tabular.Column, others []tabular.Column) string {
+	lines, _ := tabular.Lines(append([]tabular.Column{first}, others...), 0)
+	return slices.MaxFunc(lines, func(a, b string) int { return tabular.Width(a) - tabular.Width(b) })
+}
+
+// Cells returns the table as plain text for a document, and a paragraph that explains it.
+func (t *PartsTable) Cells() (head []string, right []bool, rows [][]string, legend string) {
+	columns := t.layout(false, t.isMatrix())
+	rows = make([][]string, len(columns[0].Cells))
+	for _, c := range columns {
+		head, right = append(head, c.Head), append(right, c.Right)
+		for i, cell := range c.Plain().Cells {
+			rows[i] = append(rows[i], strings.TrimSpace(cell))
+		}
+	}
+	return head, right, rows, strings.Join(t.legend(columns, false), " ")
+}
+
+// Write prints the table in a format. With long, a table of methods and problems has a row for each combination, as the formats for
+// programs always do.
+func (t *PartsTable) Write(w io.Writer, format results.Format, long bool, width int) error {
+	matrix := t.isMatrix() && !long
+	switch {
+	case format.Exact():
+		return t.writeExact(w, format)
+	case format == results.Table:
+		_, err := fmt.Fprintln(w, strings.Join(t.lines(width, matrix), "\n"))
+		return err
+	}
+	columns := t.layout(true, matrix)
+	return results.WriteTextTable(w, format, columns, strings.Join(t.legend(columns, true), " "))
+}
+
+func (t *PartsTable) writeExact(w io.Writer, format results.Format) error {
+	names := slices.Concat(t.Separate, t.Compared)
+	own := []string{"mean", "ci", "fresh", "difference", "difference_ci", "verdict", "best_trial", "configurations", "configuration", "caveats"}
+	var headings []results.Heading
+	for i, name := range slices.Concat(names, own) {
+		if i < len(names) && slices.Contains(own, name) {
+			name = "params." + name
+		}
+		headings = append(headings, results.Heading{Name: name})
+	}
+	number := func(v NullFloat) any {
+		if !isFinite(float64(v)) {
+			return nil
+		}
+		return float64(v)
+	}
+	rows := make([][]any, len(t.Rows))
+	for i, r := range t.Rows {
+		for _, name := range names {
+			rows[i] = append(rows[i], r.Values[name])
+		}
+		var trial any
+		if r.BestTrial != nil {
+			trial = *r.BestTrial
+		}
+		var caveats []string
+		for _, c := range r.Caveats {
+			caveats = append(caveats, c.Text)
+		}
+		rows[i] = append(rows[i], number(r.Mean), number(r.CI), r.Fresh, number(r.Difference), number(r.DifferenceCI), textOrNil(string(r.Verdict)),
+			trial, int64(r.Configurations), r.Configuration, textOrNil(strings.Join(caveats, "; ")))
+	}
+	return results.WriteTable(w, format, headings, rows, results.Layout{})
+}

@@ -1,0 +1,252 @@
+package analysis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/internal/plural"
+	"swath/results"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// PartsTable has a row for each combination of the values of the separate and compared parameters.
+type PartsTable struct {
+	Compared []string `json:"compared"` // the parameters with role: compare; empty if the parts are not compared
+	Separate []string `json:"separate"` // the parameters with role: separate
+	// Rows are ordered by the values of the separate parameters. The rows of one problem follow each other, the best first.
+	Rows    []PartRow `json:"rows"`
+	Caption string    `json:"caption"` // says what the numbers are
+
+	metric string
+	labels spec.Labels
+}
+
+// PartVerdict is the standing of a compared value within its problem.
+type PartVerdict string
+
+// The verdicts on compared values. A value without a feasible result has none.
+const (
+	PartBest      PartVerdict = "best"
+	PartWorse     PartVerdict = "worse"     // significantly
+	PartUndecided PartVerdict = "undecided" // behind, but not significantly, or by an unknown margin of error
+)
+
+// PartRow is the best configuration of a part.
+type PartRow struct {
+	For      string        `json:"for"`      // as in the part: "optimizer lion, dataset mnist"
+	Method   string        `json:"method"`   // the values of the compared parameters: "lion"
+	Problem  string        `json:"problem"`  // the values of the separate parameters: "mnist"
+	Values   sweeps.Params `json:"values"`   // of both kinds, by dotted name
+	Selector string        `json:"selector"` // the text after SWEEP/best that names this winner
+	// Mean is that of the fresh seeds if Fresh is set, and otherwise the optimistic mean by which the configuration was selected.
+	Mean  NullFloat `json:"mean"`
+	CI    NullFloat `json:"ci"`
+	Fresh bool      `json:"fresh"`
+	// Difference is Mean minus the mean of the problem's best value. Its interval is corrected for the number of values, and for selection.
+	Difference   NullFloat   `json:"difference"`
+	DifferenceCI NullFloat   `json:"difference_ci"`
+	Verdict      PartVerdict `json:"verdict,omitempty"`
+	// Configuration has the values of the tuned parameters as text, and Params all parameters.
+	Configuration  string        `json:"configuration"`
+	Params         sweeps.Params `json:"params,omitempty"`
+	BestTrial      *int64        `json:"best_trial,omitempty"`
+	Configurations int           `json:"configurations"` // how many have a valid result
+	Caveats        []Caveat      `json:"caveats,omitempty"`
+	Notes          []string      `json:"notes,omitempty"` // short remarks on the ranking within the part
+}
+
+// caveats returns the texts of the row's caveats of a kind.
+func (r *PartRow) caveats(kind CaveatKind) (texts []string) {
+	for _, c := range r.Caveats {
+		if c.Kind == kind {
+			texts = append(texts, c.Text)
+		}
+	}
+	return texts
+}
+
+// tabulates reports whether each part has one winner.
+func (c *Conclusion) tabulates() bool { return c.Goal != "" && c.Goals == nil }
+
+// tabulate returns the table of the parts, which compareParts has measured.
+func (c *Conclusion) tabulate() *PartsTable {
+	if !c.tabulates() {
+		return nil
+	}
+	metric, factor := c.labels.Of(c.Metric)
+	t := &PartsTable{Compared: append([]string{}, c.Compared()...), Separate: append([]string{}, c.roles.ofRole(spec.Separate)...), metric: metric, labels: c.labels}
+	methods, problems := c.partLabels(t.Compared), c.partLabels(t.Separate)
+	for i, part := range c.Parts {
+		w, found := part.winner(), part.tuned
+		row := PartRow{
+			For: part.For, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
+			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.half), Fresh: found.fresh != nil,
+			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalf), Verdict: found.verdict,
+			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(),
+		}
+		if s := found.setting; s != nil {
+			row.Configuration, row.Params, row.BestTrial = part.name(s), s.Params, s.BestTrial
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	t.Caption = c.caption(t)
+	return t
+}
+
+// mostLabel limits the width of a value that names a row or a column.
+const mostLabel = 40
+
+// partLabels returns each part's values of the named parameters.
+func (c *Conclusion) partLabels(names []string) []string {
+	labels := make([]string, len(c.Parts))
+	for i, part := range c.Parts {
+		values := make([]string, len(names))
+		for j, name := range names {
+			v, _ := part.rows[0].Params.Get(name)
+			values[j] = tabular.Clean(sweeps.FormatValue(v))
+		}
+		labels[i] = strings.Join(values, ", ")
+	}
+	return tabular.ShortenAll(labels, mostLabel)
+}
+
+// rowNotes returns what a reader must know about a part's winner.
+func (c *Conclusion) rowNotes() (notes []string) {
+	add := func(wanted bool, format string, args ...any) {
+		if wanted {
+			notes = append(notes, fmt.Sprintf(format, args...))
+		}
+	}
+	s, fresh := c.tuned.setting, c.tuned.fresh
+	if s == nil {
+		return []string{"no result"}
+	}
+	add(s.Over > 0, "violates a constraint")
+	add(s.Lost() != "", "%s", s.Lost())
+	add(fresh != nil && fresh.survivors, "a fresh seed diverged")
+	add(c.Settle != nil && !c.Settle.Settled, "not settled")
+	tied := count(c.compared, func(o *Setting) bool { return o.Mean == c.compared[0].Mean }) - 1
+	rivals := count(c.compared, func(o *Setting) bool { return o.Rival && !o.Undecided && isFinite(float64(o.BehindCI)) })
+	add(tied > 0, "tied with %d", tied)
+	add(tied <= 0 && rivals > 0 && !c.raced() && !c.IdenticalSeeds, "%d not significantly worse", rivals)
+	if b := c.Baseline; b != nil && b.setting.Count > 0 && b.setting.Over == 0 {
+		_, factor := c.labels.Of(c.Metric)
+		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
+		add(!(b.Gain > 0), "none beat the baseline")
+	}
+	return notes
+}
+
+// caption says what the numbers of the table are.
+func (c *Conclusion) caption(t *PartsTable) string {
+	valued := count(t.Rows, func(r PartRow) bool { return r.BestTrial != nil })
+	fresh := count(t.Rows, func(r PartRow) bool { return r.Fresh })
+	repeated := slices.ContainsFunc(t.Rows, func(r PartRow) bool { return r.CI > 0 })
+	switch {
+	case fresh == valued:
+		return "Means of fresh seeds, with 95% confidence intervals."
+	case fresh > 0:
+		return fmt.Sprintf("Means with 95%% confidence intervals. Only %d of %d are from fresh seeds, and the others are optimistic.", fresh, valued)
+	case repeated:
+		return "Means of the selected configurations, which are optimistic. The 95% confidence intervals allow for the selection."
+	case c.repeated():
+		return "Means of the selected configurations, which are optimistic."
+	}
+	return "Best single results, which are optimistic."
+}
+
+// mostSentence limits the length of a sentence that lists winners. The table has them anyway.
+const mostSentence = 240
+
+// tableSentences returns the main sentences of a summary that has a table.
+func (c *Conclusion) tableSentences() (said []string) {
+	t := c.Table
+	var winners []string
+	for _, rows := range t.problems() {
+		switch best := rows[0]; {
+		case best.Verdict == PartBest:
+			winners = append(winners, best.Method+" for "+best.Problem)
+		case len(t.Compared) == 0 && best.Configuration != "" && c.limits == "":
+			winners = append(winners, best.Configuration+" for "+best.For)
+		}
+	}
+	compared, separate := c.labels.Each(strings.Join(t.Compared, ", ")), c.labels.Each(strings.Join(t.Separate, ", "))
+	list := strings.Join(winners, "; ")
+	switch best := t.Rows[0]; {
+	case len(t.Compared) > 0 && len(winners) == 0:
+		return []string{"No configuration meets the metric constraints."}
+	case len(t.Separate) == 0 && t.Rows[1].Difference == 0:
+		said = append(said, fmt.Sprintf("After tuning, %s and %s have the same %s.", best.For, t.Rows[1].For, t.metric))
+	case len(t.Separate) == 0:
+		said = append(said, fmt.Sprintf("After tuning, best is %s, with %s %s.", best.For, t.metric, PlusMinus(float64(best.Mean), float64(best.CI))))
+	case list == "" || len(list) > mostSentence:
+		said = append(said, fmt.Sprintf("Each value of %s has its own best configuration.", separate))
+	case len(t.Compared) > 0:
+		said = append(said, fmt.Sprintf("After tuning, the best %s is %s.", compared, list))
+	default:
+		said = append(said, fmt.Sprintf("Best is %s.", list))
+	}
+	said = append(said, c.significance()...)
+	if slices.ContainsFunc(c.Parts, func(p *Conclusion) bool { return p.Settle != nil && p.Settle.Settled }) && len(t.Compared) == 0 {
+		said = append(said, "Settling assumes similar noise in all configurations, and no rare bad runs that the seeds missed.")
+	}
+	return said
+}
+
+// significance says which differences of the table are significant.
+func (c *Conclusion) significance() (said []string) {
+	var undecided []string
+	worse, unknown := 0, 0
+	for _, r := range c.Table.Rows {
+		switch {
+		case r.Verdict == PartWorse:
+			worse++
+		case r.Verdict == PartUndecided && math.IsNaN(float64(r.DifferenceCI)):
+			unknown++
+		case r.Verdict == PartUndecided:
+			undecided = append(undecided, r.For)
+		}
+	}
+	switch {
+	case !c.repeated():
+		return []string{oneSeed}
+	case len(undecided) > 0 && c.Table.isMatrix():
+		said = append(said, fmt.Sprintf("%d of %d differences from the best are not statistically significant.", len(undecided), len(undecided)+worse+unknown))
+	case len(undecided) > 0:
+		said = append(said, fmt.Sprintf("The difference from %s is not statistically significant.", abridged(undecided)))
+	case worse > 0 && unknown == 0:
+		said = append(said, "All other values with a result are significantly worse.")
+	}
+	if unknown > 0 {
+		said = append(said, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing or have no effect.", plural.Count(unknown, "difference")))
+	}
+	return said
+}
+
+// isMatrix reports whether the table is shown with methods as rows and problems as columns.
+func (t *PartsTable) isMatrix() bool { return len(t.Compared) > 0 && len(t.Separate) > 0 }
+
+// meansOf formats the means of some rows alike.
+func meansOf(rows []PartRow) []string {
+	return formatColumn(rows, func(r PartRow) (NullFloat, NullFloat) { return r.Mean, r.CI })
+}
+
+// formatColumn formats a number of each row with its interval. An unknown number is empty.
+func formatColumn(rows []PartRow, of func(PartRow) (value, half NullFloat)) []string {
+	values, halves := make([]float64, len(rows)), make([]float64, len(rows))
+	for i, r := range rows {
+		v, half := of(r)
+		values[i], halves[i] = float64(v), float64(half)
+	}
+	texts := results.FormatMeans(values, halves)
+	for i, v := range values {
+		if math.IsNaN(v) {
+			texts[i] = ""
+		}
+	}
+	return texts
+}

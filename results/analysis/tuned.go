@@ -1,0 +1,347 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// Each value of a compared parameter is a part with its own winner, and the winners are compared with each other. A winner's mean is
+// optimistic, because it was selected from many. So the fresh seeds of settling count if there are any. Otherwise the interval of a
+// difference is widened to hold for all configurations that could have been selected.
+
+// tuned is the result of a part's winner, in the units of the trials.
+type tuned struct {
+	setting    *Setting // nil without a result
+	mean, half float64
+	// fresh has the fresh seeds, and the noise of all settled winners of the problem; nil unless settling has measured the winner.
+	fresh *Setting
+	// difference is the mean minus that of the best value, and differenceHalf half of its interval. They are NaN if there is none.
+	difference, differenceHalf float64
+	verdict                    PartVerdict
+	caveats                    []Caveat
+	configurations             int // with a valid result
+}
+
+// problem identifies a part's values of the separate parameters, without the compared ones.
+func (c *Conclusion) problem() string {
+	return pointKey(c.rows[0].Params, c.roles.ofRole(spec.Separate)...)
+}
+
+// problems groups the parts that are compared with each other.
+func (c *Conclusion) problems() [][]*Conclusion { return groupBy(c.Parts, (*Conclusion).problem) }
+
+// orderParts puts the parts of a problem together, the best first.
+func (c *Conclusion) orderParts() {
+	if c.Parts == nil || c.Compared() == nil {
+		return
+	}
+	keys := map[*Conclusion][]float64{}
+	for _, part := range c.Parts {
+		if keys[part] = part.winner().key; keys[part] == nil {
+			keys[part] = []float64{math.Inf(1)}
+		}
+	}
+	problems := c.problems()
+	for _, parts := range problems {
+		slices.SortStableFunc(parts, func(a, b *Conclusion) int { return slices.Compare(keys[a], keys[b]) })
+	}
+	separate := c.roles.ofRole(spec.Separate)
+	slices.SortStableFunc(problems, func(a, b []*Conclusion) int { return compareParams(a[0].rows[0].Params, b[0].rows[0].Params, separate) })
+	c.Parts = slices.Concat(problems...)
+}
+
+// compareParams orders two trials by the values of the named parameters.
+func compareParams(a, b sweeps.Params, names []string) int {
+	return slices.CompareFunc(names, names, func(name, _ string) int {
+		x, _ := a.Get(name)
+		y, _ := b.Get(name)
+		return results.CompareValues(x, y)
+	})
+}
+
+// freshRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
+func (c *Conclusion) freshRuns() []*seedRun {
+	if !c.raced() || len(c.race.next) > 0 {
+		return nil
+	}
+	runs := c.race.ranked[0].in(spec.Fresh)
+	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.pending }) || len(seedMeans(runs)) == 0 {
+		return nil
+	}
+	return runs
+}
+
+// tunedMean returns the result by which a part is compared. The part must have a configuration with a result.
+func (c *Conclusion) tunedMean() float64 {
+	if runs := c.freshRuns(); runs != nil {
+		return MeanOf(seedMeans(runs), "").Value
+	}
+	return float64(c.Settings[0].Mean)
+}
+
+// ofSeeds returns a configuration with the results of some seeds. numbers gives each seed its index.
+func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Setting {
+	s := &Setting{}
+	for _, run := range runs {
+		if s.survivors = s.survivors || run.diverged; math.IsNaN(run.mean) {
+			continue
+		}
+		if _, known := numbers[run.key]; !known {
+			numbers[run.key] = len(numbers)
+		}
+		s.values, s.seeds, s.Count = append(s.values, run.mean), append(s.seeds, numbers[run.key]), s.Count+len(run.rows)
+		for _, row := range run.rows {
+			s.last += row.Metrics[c.Metric] / float64(len(run.rows))
+		}
+	}
+	s.finish()
+	return s
+}
+
+// measureTuned sets the tuned results of the parts of one problem.
+func measureTuned(parts []*Conclusion) {
+	var all, fresh []*Setting
+	numbers := map[string]int{}
+	for _, part := range parts {
+		t := &part.tuned
+		*t = tuned{mean: math.NaN(), half: math.NaN(), difference: math.NaN(), differenceHalf: math.NaN(), configurations: len(part.triedInOrder())}
+		if len(part.Settings) == 0 || part.Settings[0].Count == 0 {
+			continue
+		}
+		t.setting = part.Settings[0]
+		t.mean, t.half = float64(t.setting.Mean), float64(t.setting.CI)
+		runs := part.freshRuns()
+		if runs == nil {
+			continue
+		}
+		t.fresh = part.ofSeeds(runs, numbers)
+		if t.mean, t.half = float64(t.fresh.Mean), MeanOf(t.fresh.values, "").Half(1); t.fresh.survivors {
+			t.half = math.NaN()
+		}
+		all, fresh = append(all, part.ofSeeds(part.race.ranked[0].in(append(part.race.evidence(), spec.Fresh)...), numbers)), append(fresh, t.fresh)
+	}
+	if len(all) == 0 {
+		return
+	}
+	// Selection biases the mean of the race's seeds, but hardly their spread. So they help three fresh seeds to measure the noise.
+	fitNoise(all, len(numbers))
+	for i, s := range fresh {
+		s.noise, s.squares, s.freedom = all[i].noise, all[i].squares, all[i].freedom
+	}
+}
+
+// selectedFrom returns how many configurations could have been selected instead of the winner, including it.
+func (c *Conclusion) selectedFrom() int {
+	if c.tuned.fresh != nil {
+		return 1
+	}
+	return 1 + count(c.Settings, func(s *Setting) bool { return s.Rival || s.Count == 0 && s.Stopped > 0 })
+}
+
+// weighted is the tuned result of a part in a weighted sum.
+type weighted struct {
+	*Conclusion
+	weight float64
+}
+
+// tunedSum estimates a weighted sum of tuned results. Its interval allows for the selection of the winners.
+func tunedSum(parts ...weighted) Estimate {
+	var terms []term
+	selections, known := 1, true
+	for _, p := range parts {
+		s := p.tuned.setting
+		if p.tuned.fresh != nil {
+			s = p.tuned.fresh
+		}
+		terms, selections = append(terms, term{s, p.weight}), min(selections*p.selectedFrom(), 1e6)
+		// A mean of survivors is too good, and seeds without effect say nothing about the noise.
+		known = known && !s.survivors && !s.noise.identical()
+	}
+	e := sum(slices.Clone(terms)...)
+	if b := terms[0].noise.blocks; b != nil && slices.ContainsFunc(terms, func(t term) bool { return t.noise == terms[0].noise && !slices.Equal(t.seeds, terms[0].seeds) }) {
+		// A fresh seed was replaced, so the shifts of the seeds do not cancel.
+		e.shared = max(e.shared, b.half*math.Abs(terms[0].weight))
+	}
+	if !known {
+		e.freedom = 0
+	}
+	if e.freedom > 0 && selections > 1 && e.variance > 0 {
+		own := Estimate{variance: 1, freedom: e.freedom}
+		e.variance *= math.Pow(own.Half(selections)/own.Half(1), 2)
+	}
+	return e
+}
+
+// compareParts measures the winners of all parts, and compares those of each problem with the best one.
+func (c *Conclusion) compareParts() {
+	for _, parts := range c.problems() {
+		measureTuned(parts)
+		rivals := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool { return p.tuned.setting == nil || p.tuned.setting.Over > 0 })
+		if c.Compared() != nil && len(rivals) > 0 {
+			best := rivals[0]
+			best.tuned.verdict = PartBest
+			for _, part := range rivals[1:] {
+				// Any value could have been the best, so the intervals must hold for all pairs.
+				e, t := tunedSum(weighted{part, 1}, weighted{best, -1}), &part.tuned
+				t.difference, t.differenceHalf, t.verdict = e.Value, e.Half(len(rivals)*(len(rivals)-1)/2), PartUndecided
+				if math.Abs(t.difference) > t.differenceHalf {
+					t.verdict = PartWorse
+				}
+			}
+		}
+		for _, part := range parts {
+			part.tuned.caveats = part.findCaveats(parts)
+		}
+	}
+}
+
+// CaveatKind names a reason why a value may do better with more tuning.
+type CaveatKind string
+
+// The kinds of caveats.
+const (
+	CaveatEdge      CaveatKind = "edge"      // a best value is at the edge of its range
+	CaveatUnequal   CaveatKind = "unequal"   // another value was tuned more
+	CaveatImproving CaveatKind = "improving" // the search was still improving
+)
+
+// Caveat says why a tuned result may be too low.
+type Caveat struct {
+	Kind CaveatKind `json:"kind"`
+	Text string     `json:"text"`
+}
+
+// fairShare is the share of the best-tuned value's configurations that another value needs to count as equally tuned.
+const fairShare = 0.8
+
+// findCaveats returns the caveats of a part, among the parts of its problem.
+func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
+	add := func(kind CaveatKind, format string, args ...any) {
+		found = append(found, Caveat{kind, fmt.Sprintf(format, args...)})
+	}
+	for _, e := range c.atEdge {
+		add(CaveatEdge, "%s at %s edge", e.name, e.end)
+	}
+	most, longest := 0, 0.0
+	for _, part := range parts {
+		most, longest = max(most, part.tuned.configurations), max(longest, part.budget)
+	}
+	switch own := c.tuned.configurations; {
+	case own == 0:
+	case float64(own) < fairShare*float64(most):
+		add(CaveatUnequal, "%d vs. %d configurations", own, most)
+	case c.budget < longest:
+		add(CaveatUnequal, "%s %s vs. %s", c.roles.progress[0], results.FormatNumber(c.budget), results.FormatNumber(longest))
+	}
+	// The last quarter of the search gained more than the value is behind, so another quarter might close the gap.
+	if curve := c.TuningCurve(); !c.grid && c.file.Trainer != spec.Imported && len(curve) >= 4 &&
+		math.Abs(curve[len(curve)-1]-curve[len(curve)*3/4-1]) > math.Abs(c.tuned.difference) {
+		add(CaveatImproving, "still improving")
+	}
+	return found
+}
+
+// triedInOrder returns the trials of each configuration that has a valid result, in the order in which the method chose them. The trials
+// that settling added are left out.
+func (c *Conclusion) triedInOrder() [][]*results.Row {
+	var seeds []string
+	if c.file.Settle != nil {
+		seeds = c.file.SeedParameters()
+	}
+	var valid []*results.Row
+	for i := range c.rows {
+		r := &c.rows[i]
+		if _, ok := c.value(r); (ok || r.Stopped() && !r.Diverged(c.Metric)) && spec.PhaseOf(r.Params, seeds) == spec.Planned {
+			valid = append(valid, r)
+		}
+	}
+	slices.SortFunc(valid, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
+	return groupBy(valid, func(r *results.Row) string { return c.roles.key(r.Params) })
+}
+
+// Tried is a configuration that a search chose, with the mean of its planned trials.
+type Tried struct {
+	Params sweeps.Params
+	Mean   float64 // NaN if it is infeasible, or was not trained to the end
+}
+
+// Tried returns the configurations of a part that have a valid result, in the order in which they were chosen.
+func (c *Conclusion) Tried() (list []Tried) {
+	for _, rows := range c.triedInOrder() {
+		var values []float64
+		for _, r := range rows {
+			if v, ok := c.value(r); ok && r.Violation > 0 {
+				values = append(values, math.NaN())
+			} else if ok && (!r.Stopped() || c.Short) && !c.Unpromoted(r) {
+				values = append(values, v)
+			}
+		}
+		mean := math.NaN()
+		if len(values) > 0 && !slices.ContainsFunc(values, math.IsNaN) {
+			mean = MeanOf(values, "").Value
+		}
+		list = append(list, Tried{rows[0].Params, mean})
+	}
+	return list
+}
+
+// TuningCurve returns the best mean after each configuration of [Conclusion.Tried]; NaN before the first one that counts.
+func (c *Conclusion) TuningCurve() (curve []float64) {
+	best := math.NaN()
+	for _, t := range c.Tried() {
+		if math.IsNaN(best) || c.Goal.Better(t.Mean, best) {
+			best = t.Mean
+		}
+		curve = append(curve, best)
+	}
+	return curve
+}
+
+// The notes on what makes a comparison unfair.
+
+func (c *Conclusion) unfairEdges() string {
+	if c.Compared() == nil {
+		return c.caveatNote(CaveatEdge, "Consider a wider range, because a best value is at its edge")
+	}
+	return c.caveatNote(CaveatEdge, "The comparison may be unfair, because a best value is at the edge of its range")
+}
+
+func (c *Conclusion) unequalTuning() string {
+	return c.caveatNote(CaveatUnequal, "The comparison may be unfair, because the values were not tuned equally")
+}
+
+func (c *Conclusion) stillImproving() string {
+	return c.caveatNote(CaveatImproving, "The comparison may change with more trials, because a search was still improving")
+}
+
+// caveatNote names the parts that have a kind of caveat.
+func (c *Conclusion) caveatNote(kind CaveatKind, problem string) string {
+	if c.Table == nil {
+		return ""
+	}
+	var each []string
+	for _, row := range c.Table.Rows {
+		texts := row.caveats(kind)
+		switch {
+		case len(texts) == 0:
+		case kind == CaveatImproving:
+			each = append(each, row.For)
+		default:
+			each = append(each, row.For+" ("+strings.Join(texts, ", ")+")")
+		}
+	}
+	switch {
+	case each == nil:
+		return ""
+	case c.Table.isMatrix() && len(each) > 2:
+		return fmt.Sprintf("%s, in %d of %d cells (%s).", problem, len(each), len(c.Table.Rows), caveatMarks[kind])
+	}
+	return problem + ": " + abridged(each) + "."
+}

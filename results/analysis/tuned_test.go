@@ -1,0 +1,141 @@
+package analysis
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+// methodRows is a grid in which lion is the best when tuned, but the worst on average. The best rate of sgd is above the range.
+func methodRows(datasets ...string) (rows []results.Row) {
+	for d, dataset := range datasets {
+		for _, m := range []struct {
+			name string
+			acc  []float64
+		}{{"adam", []float64{0.88, 0.9, 0.89, 0.87}}, {"lion", []float64{0.7, 0.93 - 0.1*float64(d), 0.6, 0.1}}, {"sgd", []float64{0.8, 0.82, 0.85, 0.87}}} {
+			for i, acc := range m.acc {
+				rows = append(rows, tried(acc, "dataset", dataset, "opt", m.name, "lr", int64(i+1)))
+			}
+		}
+	}
+	return rows
+}
+
+const methodsFile = "method: grid\nparameters: {opt: {values: [adam, lion, sgd], role: compare}, dataset: {values: [a_1, b], role: separate}, lr: {values: [1, 2, 3, 4]}}\n"
+
+func written(t *testing.T, c *Conclusion, format results.Format, width int) string {
+	t.Helper()
+	var b strings.Builder
+	if err := c.Table.Write(&b, format, false, width); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestComparedValuesAreJudgedWhenTuned(t *testing.T) {
+	rows := methodRows("a_1")
+	file := parsed(t, methodsFile, rows)
+	c := Conclude(file, rows)
+	want := `opt   tuned acc  difference  best configuration  trial  tried  notes
+lion     0.9300              lr 2                    5      4
+adam     0.9000    -0.03000  lr 2                    1      4
+sgd      0.8700    -0.06000  lr 4                   11      4  lr at upper edge
+Best single results, which are optimistic.
+`
+	if got := written(t, c, results.Table, 0); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+	contains(t, c.Answer, "After tuning, best is opt lion, with acc 0.93.", oneSeed, "may be unfair, because a best value is at the edge of its range: opt sgd (lr at upper edge).")
+	if v := c.Table.Rows[1].Verdict; v != PartUndecided {
+		t.Errorf("without seeds, the verdict on adam is %q", v)
+	}
+	contains(t, printed(t, file, rows, ReportOptions{}), want, "\nbest trial for opt lion: 5 ")
+	contains(t, Conclude(file, rows[:10]).Answer, "not tuned equally: opt sgd (2 vs. 4 configurations)")
+
+	ranking := Rank(file, rows)
+	for selector, want := range map[string]int64{"": 5, "adam": 1, "opt=sgd": 11} {
+		if found := ranking.Select(selector); len(found) != 1 || found[0].Trial.Index != want {
+			t.Errorf("%q selects %v, want trial %d", selector, found, want)
+		}
+	}
+	verdicts := ranking.JudgeModels([]int64{0, 1, 5, 11})
+	if verdicts[1] != Leads || verdicts[5] != Leads || verdicts[11] != Leads {
+		t.Errorf("each value must keep its model: %v", verdicts)
+	}
+}
+
+func TestMethodsByDatasets(t *testing.T) {
+	rows := methodRows("a_1", "b")
+	c := Conclude(parsed(t, methodsFile, rows), rows)
+	contains(t, c.Answer, "After tuning, the best opt is lion for a_1; adam for b.")
+	contains(t, written(t, c, results.Table, 0), "adam  0.9000   0.9000*\nlion  0.9300*  0.8300\nsgd   0.8700†  0.8700†\n", "* best; † best value at the edge")
+	contains(t, written(t, c, results.Table, 15), "\nlion  0.9300*\n", "\nadam  0.9000*\n")
+	contains(t, written(t, c, results.Markdown, 0), "| lion | **0.9300** |     0.8300 |")
+	contains(t, written(t, c, results.LaTeX, 0), `opt & a\_1 & b \\`, `lion & $\mathbf{0.9300}$ & $0.8300$ \\`, `$0.8700$\textsuperscript{\dag{}}`)
+	contains(t, written(t, c, results.CSV, 0), "dataset,opt,mean,ci,fresh,difference,", "\nb,adam,0.9,,false,,,best,13,4,lr 2,")
+	if found := c.Ranking().Select("dataset=b"); len(found) != 1 || found[0].Trial.Index != 13 {
+		t.Errorf("the winners for dataset b are %v", found)
+	}
+}
+
+func TestFreshSeedsDecideAComparison(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	s := newSettlingSweep(t, "method: grid\nsettle: true\nlabels: {loss: {factor: 100}}\nparameters: {m: {values: [0, 1], role: compare}, x: {values: [0, 1]}}").run(func(p sweeps.Params) float64 {
+		loss := 1 + numberOf(p, "x") + 0.001*rng.NormFloat64()
+		if fresh := numberOf(p, "seed") > 200_000; fresh == (numberOf(p, "m") == 0) {
+			loss += 0.1 // method 0 only seems better until it is measured
+		}
+		return loss
+	})
+	c := Conclude(s.file, s.rows)
+	first, second := c.Table.Rows[0], c.Table.Rows[1]
+	if first.Method != "1" || !first.Fresh || math.Abs(float64(second.Difference)-0.1) > 0.01 || !(second.DifferenceCI > 0) {
+		t.Errorf("the rows are %+v", c.Table.Rows)
+	}
+	if w := Rank(s.file, s.rows).Winner(); w.Trial.Index != *first.BestTrial {
+		t.Errorf("the winner is %s", w.For)
+	}
+	scaled := c.Labelled(s.file.Labels).Table.Rows[1]
+	expect(t, "the labelled interval", scaled.DifferenceCI, 100*float64(second.DifferenceCI))
+}
+
+func TestASearchThatStillImproves(t *testing.T) {
+	var rows []results.Row
+	for i, acc := range []float64{0.5, 0.6, 0.7, 0.88} {
+		rows = append(rows, tried(0.9-0.01*float64(i), "opt", "adam", "x", string(rune('a'+i))), tried(acc, "opt", "lion", "x", string(rune('a'+i))))
+	}
+	file := parsed(t, "method: random\nparameters: {opt: {values: [adam, lion], role: compare}, x: {values: [a, b, c, d]}}", rows)
+	contains(t, Conclude(file, rows).Answer, "a search was still improving: opt lion.")
+}
+
+func TestANoisyConfigurationFarBehindIsUndecided(t *testing.T) {
+	var rows []results.Row
+	for x, values := range [][]float64{{0.961, 0.959, 0.96}, {0.958, 0.961, 0.959}, {0.921, 0.919, 0.92}, {0.96, 0.45, 0.96}, {0.901, 0.9, 0.899}} {
+		for seed, v := range values {
+			rows = append(rows, tried(v, "x", int64(x), "seed", int64(seed)))
+		}
+	}
+	c := concluded(t, "method: grid\n", rows)
+	for _, s := range c.Settings {
+		if s.Undecided != (s.Name == "x 3") {
+			t.Errorf("%s is undecided: %t", s.Name, s.Undecided)
+		}
+	}
+	contains(t, c.Answer, "Far behind, but undecided because of noise: x 3.")
+	if noisy := c.Settings[slices.IndexFunc(c.Settings, func(s *Setting) bool { return s.Name == "x 3" })]; !noisy.Rival {
+		t.Error("an undecided configuration is still a rival")
+	}
+}
+
+func TestSentencesShowWhereLongValuesDiffer(t *testing.T) {
+	const start, end = "You are a careful assistant for school mathematics and physics. ", " Then give the answer to this question: {question}"
+	a, b := start+"Think step by step."+end, start+"Use one number."+end
+	rows := []results.Row{tried(0.9, "prompt", a), tried(0.8, "prompt", b)}
+	file := parsed(t, "method: grid\nparameters: {prompt: {values: ['"+a+"', '"+b+"']}}", rows)
+	contains(t, Conclude(file, rows).Answer, "Best is prompt …Think step by step.…, with")
+}

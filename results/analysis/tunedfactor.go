@@ -1,0 +1,80 @@
+package analysis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/sweeps/spec"
+)
+
+// TunedFactor returns a factor whose levels are the tuned results of a compared parameter, as in the summary's table. It is nil for
+// other parameters, and if the trials have only one value. The trials must agree in all other separate and compared parameters.
+func (c *Conclusion) TunedFactor(name string) *Factor {
+	if c.file.RoleOf(name).Role != spec.Compared {
+		return nil
+	}
+	whole := ConcludeFor(c.Metric, c.file, c.rows)
+	if whole.Table == nil {
+		return nil
+	}
+	f := &Factor{Name: name, c: c, tuned: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool { return p.tuned.setting == nil })}
+	slices.SortFunc(f.tuned, func(a, b *Conclusion) int { return compareParams(a.rows[0].Params, b.rows[0].Params, []string{name}) })
+	for _, part := range f.tuned {
+		v, _ := part.rows[0].Params.Get(name)
+		f.Low, f.Labels, f.levels = append(f.Low, v), append(f.Labels, c.valueText(v)), append(f.levels, []*Setting{part.tuned.setting})
+	}
+	if f.high = f.Low; len(slices.CompactFunc(slices.Clone(f.Low), func(a, b any) bool { return results.CompareValues(a, b) == 0 })) < len(f.Low) {
+		return nil // the parameter follows a compared one, and does not identify its values
+	}
+	return f
+}
+
+// IsTuned reports whether the levels are tuned results.
+func (f *Factor) IsTuned() bool { return f.tuned != nil }
+
+// ByLastValues returns a tuned factor with the same winners, measured by the last values of their trials.
+func (f *Factor) ByLastValues() *Factor {
+	out := *f
+	out.byLast = true
+	return &out
+}
+
+// Caveats returns a sentence for each level that may do better with more tuning.
+func (f *Factor) Caveats() (said []string) {
+	for _, part := range f.tuned {
+		var texts []string
+		for _, c := range part.tuned.caveats {
+			texts = append(texts, c.Text)
+		}
+		if texts != nil {
+			said = append(said, fmt.Sprintf("More tuning may improve %s (%s)", part.For, strings.Join(texts, ", ")))
+		}
+	}
+	return said
+}
+
+// tunedSum estimates a sum of the tuned results, with a weight for each level.
+func (f *Factor) tunedSum(weight func(level int) float64) Estimate {
+	var parts []weighted
+	for i, part := range f.tuned {
+		if w := weight(i); w != 0 {
+			parts = append(parts, weighted{part, w})
+		}
+	}
+	e := tunedSum(parts...)
+	if f.byLast {
+		e.Value = e.last
+	}
+	return e
+}
+
+func (f *Factor) tunedDifference(a, b int) Estimate {
+	return f.tunedSum(func(level int) float64 { return map[int]float64{a: 1, b: -1}[level] })
+}
+
+func (f *Factor) tunedSlope() Estimate {
+	n := float64(len(f.tuned))
+	return f.tunedSum(func(level int) float64 { return (float64(level) - (n-1)/2) * 12 / (n * (n + 1)) })
+}

@@ -1,0 +1,217 @@
+package figures
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results"
+	"swath/results/analysis"
+	"swath/results/plot"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// Methods are the values of the compared parameters on one problem, such as one dataset. The figures have a line for each.
+type Methods struct {
+	Problem string // such as "dataset mnist"; empty without separate parameters
+
+	data   Data
+	legend string
+	labels []string
+	parts  []*analysis.Conclusion
+}
+
+// Methods returns the compared values of each problem; none if the sweep compares nothing.
+func (d Data) Methods() (list []Methods) {
+	answer := d.answer()
+	if d.Metric != answer.Metric {
+		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
+	}
+	t := answer.Table
+	if t == nil || len(t.Compared) == 0 {
+		return nil
+	}
+	order := make([]int, len(t.Rows))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int {
+		return slices.CompareFunc(slices.Concat(t.Separate, t.Compared), slices.Concat(t.Separate, t.Compared), func(name, _ string) int {
+			return results.CompareValues(t.Rows[a].Values[name], t.Rows[b].Values[name])
+		})
+	})
+	for _, i := range order {
+		problem := strings.TrimSpace(strings.Join(t.Separate, ", ") + " " + t.Rows[i].Problem)
+		if len(list) == 0 || list[len(list)-1].Problem != problem {
+			list = append(list, Methods{Problem: problem, data: d, legend: strings.Join(t.Compared, ", ")})
+		}
+		m := &list[len(list)-1]
+		m.labels, m.parts = append(m.labels, t.Rows[i].Method), append(m.parts, answer.Parts[i])
+	}
+	return list
+}
+
+// OnlyMethods is like [Data.Methods], and returns an error unless there is exactly one problem.
+func (d Data) OnlyMethods() (Methods, error) {
+	switch list := d.Methods(); len(list) {
+	case 0:
+		return Methods{}, fmt.Errorf("%w: this figure needs results for two values of a parameter with role: compare", sweeps.ErrInvalid)
+	case 1:
+		return list[0], nil
+	default:
+		return Methods{}, fmt.Errorf("%w: this figure shows one problem, such as %s, but the trials have %d\nhint: select one with --where", sweeps.ErrInvalid, list[0].Problem, len(list))
+	}
+}
+
+// MainParameter returns the most important tuned parameter that all values have, preferably a number; empty if nothing is tuned.
+func (m Methods) MainParameter() string {
+	d := m.data
+	names := slices.DeleteFunc(d.Ranked(), func(name string) bool { return d.File.RoleOf(name).Role != spec.Tune })
+	penalty := func(name string) (n int) {
+		for _, part := range m.parts {
+			if !slices.Contains(part.Names, name) {
+				n += 2
+			}
+		}
+		return n + min(d.Named(name), 1)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return slices.MinFunc(names, func(a, b string) int { return cmp.Compare(penalty(a), penalty(b)) })
+}
+
+// Sensitivity shows the objective against a tuned parameter, with a line for each compared value. A line joins the best results, because
+// the mean over the other parameters is mostly one of bad configurations.
+func (m Methods) Sensitivity(x string) Figure {
+	const mostDots, ranges = 300, 8
+	d := m.data
+	axis, place := d.axis(x)
+	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.ordered()}
+	// slot returns the range of x within which only the best result is on the line.
+	slot, values := func(at float64) float64 { return at }, d.distinct(x)
+	continuous := len(axis.Names) == 0 && len(values) > mostCells
+	if continuous {
+		scale := slot
+		if axis.Log {
+			scale = math.Log
+		}
+		low, high := scale(place(values[0])), scale(place(values[len(values)-1]))
+		slot = func(at float64) float64 { return min(math.Floor((scale(at)-low)/(high-low)*ranges), ranges-1) }
+	}
+	var dots []plot.Series
+	var all []float64
+	for i, part := range m.parts {
+		others, best := plot.Series{Hue: i + 1, Style: i}, map[float64]plot.Point{}
+		for _, t := range part.Tried() {
+			v, has := t.Params.Get(x)
+			if !has || math.IsNaN(t.Mean) {
+				continue
+			}
+			p := plot.Point{X: place(v), Y: t.Mean}
+			if before, is := best[slot(p.X)]; !is || part.Goal.Better(p.Y, before.Y) {
+				best[slot(p.X)] = p
+			}
+			others.Points, all = append(others.Points, p), append(all, p.Y)
+		}
+		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: len(axis.Names) == 0, Dots: true}
+		for _, p := range best {
+			line.Points = append(line.Points, p)
+		}
+		slices.SortFunc(line.Points, func(a, b plot.Point) int { return cmp.Compare(a.X, b.X) })
+		if len(line.Points) > 0 {
+			f.Series, dots = append(f.Series, line), append(dots, others)
+		}
+	}
+	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.measured(), x, m.legend, m.forProblem())
+	if continuous {
+		caption += fmt.Sprintf("a line joins the best configurations in %d ranges of %s", ranges, x)
+		if len(all) <= mostDots {
+			f.Series, caption = append(f.Series, dots...), caption+", and each dot is a configuration"
+		}
+	} else {
+		caption += "each point is the best configuration with its value of " + x
+	}
+	f.Y.Log = d.decades(all)
+	return Figure{f, caption + "."}
+}
+
+// Tuning shows the best result against the number of configurations, with a line for each compared value. A line that still rises
+// needs more trials. The order of a grid or an import means nothing, so their lines are averages over all orders.
+func (m Methods) Tuning() Figure {
+	d := m.data
+	f := plot.Figure{X: plot.Axis{Label: "configurations tried", Whole: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.ordered()}
+	unordered := d.File.Method == spec.Grid || d.File.Trainer == spec.Imported
+	var all []float64
+	for i, part := range m.parts {
+		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: true}
+		if unordered {
+			line.Points = expectedBest(part)
+		} else {
+			line.Points = steps(part.TuningCurve())
+		}
+		for _, p := range line.Points {
+			all, f.X.Log = append(all, p.Y), f.X.Log || p.X > 100
+		}
+		if len(line.Points) > 0 {
+			f.Series = append(f.Series, line)
+		}
+	}
+	f.Y.Log = d.decades(all)
+	what := "The best result so far"
+	if unordered {
+		what = "The expected best result of configurations drawn at random"
+	}
+	return Figure{f, fmt.Sprintf("%s, for each %s%s; by the %s, without the seeds that settling added.", what, m.legend, m.forProblem(), d.measured())}
+}
+
+// steps returns the corners of a staircase with a value for each count from 1.
+func steps(curve []float64) (points []plot.Point) {
+	for i, v := range curve {
+		x, n := float64(i+1), len(points)
+		switch {
+		case math.IsNaN(v):
+		case n > 0 && points[n-1].Y != v:
+			points = append(points, plot.Point{X: x, Y: points[n-1].Y}, plot.Point{X: x, Y: v})
+		case n == 0 || i == len(curve)-1:
+			points = append(points, plot.Point{X: x, Y: v})
+		}
+	}
+	return points
+}
+
+// expectedBest returns the mean of the best among n configurations that are drawn without replacement, for a growing n.
+func expectedBest(part *analysis.Conclusion) (points []plot.Point) {
+	var means []float64
+	for _, t := range part.Tried() {
+		if !math.IsNaN(t.Mean) {
+			means = append(means, t.Mean)
+		}
+	}
+	slices.SortFunc(means, func(a, b float64) int { return cmp.Compare(part.Goal.Cost(a), part.Goal.Cost(b)) })
+	total := len(means)
+	for n := 1; n <= total; n = max(n+1, min(n*9/8, total)) {
+		expected, missed := 0.0, 1.0 // the probability that no better configuration is drawn
+		for i, v := range means[:total-n+1] {
+			drawn := float64(n) / float64(total-i)
+			expected, missed = expected+missed*drawn*v, missed*(1-drawn)
+		}
+		points = append(points, plot.Point{X: float64(n), Y: expected})
+	}
+	return points
+}
+
+// ordered reports whether the compared values are numbers, such as model sizes.
+func (m Methods) ordered() bool {
+	return len(m.data.distinct(m.legend)) > 0 && m.data.Named(m.legend) == 0
+}
+
+func (m Methods) forProblem() string {
+	if m.Problem == "" {
+		return ""
+	}
+	return " on " + m.Problem
+}

@@ -1,0 +1,73 @@
+package results
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"swath/results/tabular"
+)
+
+// TextColumn is a column whose cells are already formatted. The cells of a right-aligned column are numbers, such as 0.941 ± 0.002.
+type TextColumn struct {
+	tabular.Column
+	Bold  []bool   // by row; may be nil
+	Marks []string // footnote marks, by row; may be nil
+}
+
+// Plain returns the column for a terminal. The marks follow the numbers, which stay aligned.
+func (c TextColumn) Plain() tabular.Column {
+	width := 0
+	for _, marks := range c.Marks {
+		width = max(width, tabular.Width(marks))
+	}
+	if c.Cells = slices.Clone(c.Cells); width > 0 {
+		c.Head += strings.Repeat(" ", width)
+		for i, marks := range c.Marks {
+			c.Cells[i] += tabular.Pad(marks, width, false)
+		}
+	}
+	return c.Column
+}
+
+var latexMarks = strings.NewReplacer("†", `\dag{}`, "‡", `\ddag{}`, "§", `\S{}`)
+
+// WriteTextTable prints columns as Markdown or LaTeX, followed by a note. In LaTeX, the note is a comment.
+func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note string) error {
+	m := markdownMarkup
+	if format == LaTeX {
+		m = latexMarkup
+	}
+	marked := make([]tabular.Column, len(columns))
+	for i, c := range columns {
+		marked[i] = tabular.Column{Head: m.text(c.Head), Right: c.Right}
+		for row, cell := range c.Cells {
+			if !c.Right || cell == "" || cell == nothing {
+				marked[i].Cells = append(marked[i].Cells, m.text(strings.ReplaceAll(cell, " ± ", " +/- ")))
+				continue
+			}
+			if cell = strings.ReplaceAll(cell, " ± ", m.around); c.Bold != nil && c.Bold[row] {
+				cell = fmt.Sprintf(m.bold, cell)
+			}
+			switch cell = fmt.Sprintf(m.number, cell); {
+			case c.Marks == nil || c.Marks[row] == "":
+			case format == LaTeX:
+				cell += `\textsuperscript{` + latexMarks.Replace(c.Marks[row]) + "}"
+			default:
+				cell += c.Marks[row]
+			}
+			marked[i].Cells = append(marked[i].Cells, cell)
+		}
+	}
+	b := bufio.NewWriter(w)
+	if format == LaTeX {
+		writeLatex(b, marked)
+		fmt.Fprintf(b, "%% %s\n", latexMarks.Replace(plainLatex(note)))
+	} else {
+		writeMarkdown(b, marked)
+		fmt.Fprintf(b, "\n%s\n", PlainMarkdown(note))
+	}
+	return b.Flush() // it returns the first error of the writer
+}
