@@ -159,6 +159,9 @@ func (l Warnings) Notes() (notes []string) {
 // RecordedWarnings returns the warnings that follow from the sweep's record alone. [SweepStatus.AllWarnings] has these and all others.
 func (s *Sweep) RecordedWarnings() Warnings {
 	list := slices.Clip(s.Warnings)
+	if len(s.Exclusions) > 0 && (s.Finished > 0 || !s.State.Terminal()) { // otherwise the trials failed elsewhere too
+		list.Add(s.ExclusionWarning(s.Exclusions))
+	}
 	problem := ""
 	if n := len(s.Codes); n > 1 {
 		problem = fmt.Sprintf("the trials ran %d versions of the code, which was changed after submission or differs between machines", n)

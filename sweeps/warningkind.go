@@ -17,6 +17,9 @@ const (
 	WarnShared    WarningKind = "shared"
 	WarnCollision WarningKind = "collision"
 	WarnOutput    WarningKind = "output"
+	WarnPackages  WarningKind = "packages"
+	WarnInput     WarningKind = "input-changed"
+	WarnExcluded  WarningKind = "excluded"
 
 	WarnRestarted   WarningKind = "restarted"
 	WarnMoved       WarningKind = "moved"
@@ -105,6 +108,9 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnShared:    {LevelResults, ByRerun, "trials write or read the same file", false, true},
 	WarnCollision: {LevelWarning, ByRerun, "a trial failed because another one held a lock or a port", false, false},
 	WarnOutput:    {LevelWarning, ByRerun, "a final model was not uploaded, and its worker could not report that", false, false},
+	WarnPackages:  {LevelResults, ByRerun, "a Python function ran with other package versions than its caller has", false, false},
+	WarnInput:     {LevelResults, ByRerun, "a file that a Python function reads changed between trials", false, false},
+	WarnExcluded:  {LevelWarning, 0, "a worker gets no trials of the sweep, because they fail there", false, false},
 
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},

@@ -132,7 +132,8 @@ func (a *commands) drainCommand() *cobra.Command {
 		Use:   "drain WORKER",
 		Short: "Stop scheduling trials on a worker; running trials continue",
 		Long: `Stop scheduling trials on a worker, for example before maintenance. Its running trials continue. The
-coordinator drains a worker automatically if trials keep failing on it while others succeed elsewhere.`,
+coordinator excludes a worker from a sweep whose trials keep failing there, and drains it if that happens to
+several users. --undo also lifts the worker's exclusions.`,
 		Example: `  swath drain gpu-box-3
   swath drain gpu-box-3 --undo`,
 		Args: app.ExactArgs(1, "one worker, by name or ID"),

@@ -29,7 +29,7 @@ func (s *State) Check() error {
 		waits := map[*sweeps.Trial]bool{}
 		for _, q := range w.queue {
 			waits[q.trial] = true
-			if sw := s.sweeps[q.trial.Sweep]; w.connected && q.recallable() && (w.cordoned != "" || w.refusing != "" || sw != nil && sw.State == sweeps.SweepPaused) {
+			if sw := s.sweeps[q.trial.Sweep]; w.connected && q.recallable() && (w.cordoned != "" || w.refusing != "" || sw != nil && (sw.State == sweeps.SweepPaused || sw.excludes(w))) {
 				bad("I14: %s waits in the queue of worker %s, is to begin no more, and is not recalled", q.trial.TrialKey, id)
 			}
 			if w.running[q.trial.TrialKey] != q.trial {

@@ -74,7 +74,7 @@
 //	I13 A trial that continues from another one has a record only if the other one has
 //	    ended, or is being rerun.
 //	I14 A queued trial is recalled if its worker is cordoned or refuses trials, or if its
-//	    sweep is paused.
+//	    sweep is paused or excludes the worker.
 //	I15 No trial is handed out while its sweep has as many on workers as it may have.
 //	I16 No trial waits, or begins, after its sweep has found enough.
 //	I17 An attempt on several machines is on all of them, each on another worker, until it has

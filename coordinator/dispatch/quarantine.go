@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -9,8 +10,8 @@ import (
 )
 
 // noteWorker tracks how attempts end on a worker. If trial after trial fails on it while trials of
-// the same sweep finish elsewhere, the worker is broken: it may have a full disk, a dead GPU, or a
-// driver of the wrong version. It is then cordoned, and the failures of its trials are taken back.
+// the same sweep finish elsewhere, the worker does not fit the sweep: it may lack a package, or have a
+// dead GPU. It is then excluded from the sweep, and the failures of its trials are taken back.
 func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, charged bool) {
 	if s.cfg.Quarantine == 0 || sw.State == sweeps.SweepCancelling || len(t.Machines) > 0 { // which of several machines is at fault is not known
 		return
@@ -18,8 +19,14 @@ func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial,
 	rec := &sw.record
 	if t.Outcome.OK() {
 		rec.pass(w, t)
+		w.unfit = unfit{}
 		for _, other := range slices.Clone(rec.suspects) {
-			s.cordonIfBroken(now, sw, other)
+			s.excludeIfBlamed(now, sw, other)
+		}
+		for _, x := range sw.Exclusions {
+			if other := s.workers[x.Worker]; other != nil && other.unfit.unproven == sw {
+				s.blame(now, sw, other, x.Error)
+			}
 		}
 		return
 	}
@@ -27,9 +34,12 @@ func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial,
 	if !is {
 		return
 	}
-	if w.blamed {
-		s.uncharge(now, sw, w, t) // the trial was on the worker when that was cordoned
+	if w.blamed || sw.excludes(w) {
+		s.uncharge(now, sw, w, t) // the trial was already on the worker
 		return
+	}
+	if rec.finishers[w.ID] {
+		rec.noteOwnError(t)
 	}
 	st := rec.streaks[w]
 	switch {
@@ -51,17 +61,43 @@ func (s *State) noteWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial,
 		st.suspect = true
 		rec.suspects = append(rec.suspects, w)
 	}
-	s.cordonIfBroken(now, sw, w)
+	s.excludeIfBlamed(now, sw, w)
 }
 
-// cordonIfBroken cordons the worker if it is to blame for its failures.
-func (s *State) cordonIfBroken(now time.Time, sw *sweep, w *worker) {
+// unfit has the exclusions of a worker since it last finished a trial.
+type unfit struct {
+	proven   bool   // it failed the trials of a sweep that finished others elsewhere
+	user     string // of the first such sweep
+	unproven *sweep // the latest sweep that excluded it without such a proof
+}
+
+// excludeIfBlamed excludes the worker from the sweep if it is to blame for its failures.
+func (s *State) excludeIfBlamed(now time.Time, sw *sweep, w *worker) {
 	st := sw.streaks[w]
-	if !sw.blames(st, int64(s.cfg.Quarantine)) {
+	if st == nil {
+		return
+	}
+	available := func(other *worker) bool { return other != w && !s.avoids(sw, other) }
+	switch {
+	case sw.blames(st, int64(s.cfg.Quarantine)):
+		s.exclude(now, sw, w)
+		s.blame(now, sw, w, st.last)
+	case w.unfit.proven && st.suspect && !sw.finishers[w.ID] && sw.request.suited.first(available) != nil:
+		// The healthy workers may be busy with other sweeps, so that this one would never get its own proof.
+		s.exclude(now, sw, w)
+		w.unfit.unproven = sw
+	}
+}
+
+// blame records that the worker fails trials that finish elsewhere. One user's missing package must not take a worker from everybody, so
+// it is cordoned only if it has failed another user's sweep too.
+func (s *State) blame(now time.Time, sw *sweep, w *worker, lastError string) {
+	w.unfit = unfit{proven: true, user: cmp.Or(w.unfit.user, sw.By)}
+	if sw.By == "" || sw.By == w.unfit.user || w.blamed {
 		return
 	}
 	w.blamed = true
-	s.cordon(w, fmt.Sprintf("%d trials in a row failed on this worker while others finished on other workers; the last error: %s", st.length, st.last))
+	s.cordon(w, "the trials of several users failed on this worker while others finished on other workers; the last error: "+lastError)
 	s.index.update(w)
 	for _, other := range s.order {
 		if st := other.streaks[w]; st != nil {
@@ -116,7 +152,12 @@ func (s *State) onAdmit(e Admit) error {
 		return fmt.Errorf("%w: no worker %q", sweeps.ErrNotFound, e.Worker)
 	}
 	s.clearStreaks(w)
-	w.cordoned, w.blamed = "", false
+	w.cordoned, w.blamed, w.unfit = "", false, unfit{}
+	if e.Admit {
+		for _, sw := range s.order {
+			s.readmit(sw, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
+		}
+	}
 	s.dirtyCordons[w.ID] = w
 	switch {
 	case !e.Admit:

@@ -18,7 +18,9 @@ type fleet struct {
 	now      time.Time
 	machines []*machine
 	rows     map[sweeps.TrialKey]sweeps.Trial
-	blamed   []sweeps.WorkerID
+	blamed   []sweeps.WorkerID // cordoned, or excluded from a sweep
+	cordoned int
+	records  map[sweeps.SweepID]*sweeps.Sweep
 }
 
 type machine struct {
@@ -36,7 +38,7 @@ type attempt struct {
 }
 
 func newFleet(t *testing.T, machines ...*machine) *fleet {
-	f := &fleet{t: t, state: New(DefaultConfig()), now: time.Unix(1_700_000_000, 0), machines: machines, rows: map[sweeps.TrialKey]sweeps.Trial{}}
+	f := &fleet{t: t, state: New(DefaultConfig()), now: time.Unix(1_700_000_000, 0), machines: machines, records: map[sweeps.SweepID]*sweeps.Sweep{}, rows: map[sweeps.TrialKey]sweeps.Trial{}}
 	for i, m := range machines {
 		f.step(Hello{Worker: sweeps.Worker{ID: m.id, Name: string(m.id), Slots: m.slots}, Session: uint64(i + 1)})
 	}
@@ -111,7 +113,15 @@ func (f *fleet) turn() {
 	}
 	for _, a := range changes.Cordoned {
 		f.blamed = append(f.blamed, a.Worker)
+		f.cordoned++
 	}
+	for _, sw := range changes.Sweeps {
+		f.records[sw.ID] = sw.Clone()
+		for _, x := range sw.Exclusions {
+			f.blamed = append(f.blamed, x.Worker)
+		}
+	}
+	f.blamed = slices.Compact(slices.Sorted(slices.Values(f.blamed)))
 }
 
 // failed counts the trials that ended so.
@@ -133,7 +143,7 @@ func always(d time.Duration, class sweeps.Class) func(sweeps.TrialKey) (time.Dur
 	}
 }
 
-// A worker on which every trial fails, in whichever way and of whichever sweep, is cordoned,
+// A worker on which every trial fails, in whichever way and of whichever sweep, is excluded,
 // and nothing that it spoilt is lost.
 func TestBrokenWorkersAreSetAside(t *testing.T) {
 	fast, slow := 300*time.Millisecond, 3*time.Second
@@ -157,7 +167,7 @@ func TestBrokenWorkersAreSetAside(t *testing.T) {
 				}
 				f.run(subs...)
 				if !slices.Equal(f.blamed, []sweeps.WorkerID{"bad"}) {
-					t.Errorf("cordoned were %q", f.blamed)
+					t.Errorf("excluded were %q", f.blamed)
 				}
 				if n := f.failed(); n > 0 {
 					t.Errorf("%d trials failed in the end", n)

@@ -34,6 +34,7 @@ func (s *sim) witnessEnd(ev Event) {
 		}
 		return
 	}
+	s.witness.failedOn[at] = true
 	n := s.witness.tallies[at]
 	if n == nil {
 		n = &tally{failed: map[int64]bool{}}
@@ -45,6 +46,7 @@ func (s *sim) witnessEnd(ev Event) {
 // checkBlame checks that only a worker is blamed on which as many trials of one sweep failed in a
 // row as it takes, while others of it finished elsewhere.
 func (s *sim) checkBlame(ev Event) {
+	s.checkExclusions(ev)
 	for _, id := range slices.Sorted(maps.Keys(s.state.workers)) {
 		w := s.state.workers[id]
 		if !w.blamed || s.witness.blamed[id] {
@@ -63,4 +65,17 @@ func (s *sim) checkBlame(ev Event) {
 		w := s.state.workers[id]
 		return w == nil || !w.blamed
 	})
+}
+
+// checkExclusions checks that a sweep excludes only workers on which one of its trials has failed, and each of them once.
+func (s *sim) checkExclusions(ev Event) {
+	for _, sw := range s.state.order {
+		seen := map[sweeps.WorkerID]bool{}
+		for _, x := range sw.Exclusions {
+			if seen[x.Worker] || !s.witness.failedOn[onWorker{sw.ID, x.Worker}] || s.cfg.Quarantine == 0 {
+				s.failf("%T: sweep %s has the exclusions %+v", ev, sw.ID, sw.Exclusions)
+			}
+			seen[x.Worker] = true
+		}
+	}
 }

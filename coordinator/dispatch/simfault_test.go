@@ -260,7 +260,7 @@ func (s *sim) relent() {
 		s.restart()
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.disk.sweeps)) {
-		if s.disk.sweeps[id].State == sweeps.SweepPaused {
+		if sw := s.disk.sweeps[id]; sw.State == sweeps.SweepPaused || !sw.State.Terminal() && len(sw.Exclusions) > 0 {
 			s.turn(Resume{id})
 		}
 	}

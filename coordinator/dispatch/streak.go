@@ -15,6 +15,9 @@ type record struct {
 	passed   int64               // trials that finished
 	natural  int64               // failures on workers that finished another trial afterwards
 	proven   time.Time           // the latest time at which a trial was handed out that finished
+
+	finishers map[sweeps.WorkerID]bool // the workers on which a trial finished
+	ownErrors map[string]bool          // errors on those workers, which are therefore the trials' own; at most maxStreakTrials
 }
 
 // streak is a worker's failures in a row, of different trials of one sweep.
@@ -38,12 +41,26 @@ const maxStreakTrials = 100
 
 // pass records a trial that finished.
 func (r *record) pass(w *worker, t *sweeps.Trial) {
+	if r.finishers == nil {
+		r.finishers, r.ownErrors = map[sweeps.WorkerID]bool{}, map[string]bool{}
+	}
+	r.finishers[w.ID] = true
 	if st := r.streaks[w]; st != nil {
 		r.natural += st.length
+		for _, failed := range st.trials {
+			r.noteOwnError(failed)
+		}
 		r.clear(w)
 	}
 	r.passed++
 	r.proven = latest(r.proven, t.Assigned)
+}
+
+// noteOwnError records the error of a trial that failed on a worker on which others finish.
+func (r *record) noteOwnError(t *sweeps.Trial) {
+	if len(r.ownErrors) < maxStreakTrials {
+		r.ownErrors[t.Outcome.Message] = true
+	}
 }
 
 // clear forgets a worker's failures.

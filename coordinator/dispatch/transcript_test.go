@@ -289,6 +289,9 @@ func describeSweep(sw *sweeps.Sweep) string {
 			text += fmt.Sprintf(", %d %s", n.n, n.what)
 		}
 	}
+	for _, x := range sw.Exclusions {
+		text += ", not on " + string(x.Worker)
+	}
 	if sw.Reason != "" {
 		text += " (" + sw.Reason + ")"
 	}

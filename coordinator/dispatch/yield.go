@@ -78,7 +78,7 @@ func (s *State) swap(w *worker, began *sweeps.Trial) {
 	w.used = w.used.Add(sw.policy.Needs).Sub(other.policy.Needs)
 	s.occupiesOn(w, sw, began, true)
 	s.occupiesOn(w, other, late, false)
-	if w.cordoned != "" || w.refusing != "" || other.State == sweeps.SweepPaused {
+	if w.cordoned != "" || w.refusing != "" || other.excludes(w) || other.State == sweeps.SweepPaused {
 		s.recallQueued(w, func(q *queued) bool { return q.trial == late })
 	}
 	s.settled = false

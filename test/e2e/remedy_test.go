@@ -82,7 +82,7 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 }
 
 // A worker that fails whatever it is given, and fast, neither eats the sweep nor has it paused:
-// it is cordoned, and what it spoilt runs elsewhere, uncharged.
+// it is excluded from the sweep, and its failed trials run elsewhere, uncharged.
 func TestBrokenWorkerIsSetAside(t *testing.T) {
 	t.Parallel()
 	file, dir := shellSweep(t, "one-broken", `if [ -e "$SWATH_ARTIFACT_DIR/../../../../../broken" ]; then echo "CUDA error: no device" >&2; exit 1; fi
@@ -112,12 +112,14 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 		t.Fatal(err)
 	}
 	harness.Swath(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).Stdout(t, "30 trials: 30 finished")
-	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).
-		Stdout(t, "drained", "trials in a row failed on this worker while others finished on other workers; the last error: exit code 1: CUDA error: no device")
+	harness.Swath(t, "status", "one-broken", "--json", "--coordinator", addr).Want(t, 0).
+		Stdout(t, `"kind":"excluded"`, "worker bad was excluded from this sweep", "CUDA error: no device")
+	if listed := harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0); strings.Contains(listed.Out, "drained") {
+		t.Errorf("one sweep drained a worker:\n%s", listed.Out)
+	}
 	if on := column(t, addr, "one-broken", "worker"); !all(on, "good") {
 		t.Errorf("the trials finished on %v", on)
 	}
-	harness.Swath(t, "drain", "bad", "--undo", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bad is idle")
 }
 
 // A drained worker finishes what it runs, and stays drained when its agent is started again.

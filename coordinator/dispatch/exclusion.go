@@ -1,0 +1,78 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// A worker that does not fit a sweep is excluded from that sweep alone. Exclusions are in the sweep's record, so they survive a restart.
+// They last until a user resumes the sweep or admits the worker, or until the sweep runs again after it has ended.
+
+// excludes reports whether the worker gets no trials of the sweep.
+func (sw *sweep) excludes(w *worker) bool { return sw.exclusionOf(w) >= 0 }
+
+func (sw *sweep) exclusionOf(w *worker) int {
+	return slices.IndexFunc(sw.Exclusions, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
+}
+
+// exclude gives the worker no more trials of the sweep, and runs the trials of its streak again.
+func (s *State) exclude(now time.Time, sw *sweep, w *worker) {
+	st := sw.streaks[w]
+	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Failures: st.length, Error: st.last})
+	s.markDirty(sw)
+	s.recallQueued(w, func(q *queued) bool { return q.trial.Sweep == sw.ID })
+	for _, t := range st.trials {
+		s.uncharge(now, sw, w, t)
+	}
+	sw.clear(w)
+}
+
+// readmit lifts some of a sweep's exclusions.
+func (s *State) readmit(sw *sweep, which func(sweeps.Exclusion) bool) {
+	if slices.ContainsFunc(sw.Exclusions, which) {
+		sw.Exclusions = slices.DeleteFunc(slices.Clone(sw.Exclusions), which)
+		s.markDirty(sw)
+	}
+}
+
+func anyWorker(sweeps.Exclusion) bool { return true }
+
+// environmentErrors matches errors that usually depend on what is installed, and not on a trial's parameters.
+var environmentErrors = lazyregexp.New(`ModuleNotFoundError|ImportError|command not found|: not found|executable file not found|` +
+	`cannot open shared object|there is no package called|needs the same version`)
+
+// retryElsewhere is called before a sweep ends, and reports whether it has trials again. A short sweep ends before a streak can prove
+// anything. So a worker that has finished none of its trials is excluded on less evidence, which at worst costs another attempt.
+func (s *State) retryElsewhere(now time.Time, sw *sweep) bool {
+	if len(sw.streaks) == 0 || !s.handsOut(sw) || sw.Closed || sw.Enough {
+		return false
+	}
+	// If nothing has finished, the sweep is probably at fault, so it tries other workers only once.
+	other := sw.request.suited.first(func(w *worker) bool {
+		return !s.avoids(sw, w) && (sw.finishers[w.ID] || sw.Counts.Finished == 0 && len(sw.Exclusions) == 0 && sw.streaks[w] == nil)
+	})
+	if other == nil {
+		return false
+	}
+	for _, w := range s.byID {
+		if sw.doubts(w) {
+			s.exclude(now, sw, w)
+		}
+	}
+	return sw.waiting.len() > 0
+}
+
+// doubts reports whether trials that failed on the worker deserve an attempt on another one.
+func (sw *sweep) doubts(w *worker) bool {
+	st := sw.streaks[w]
+	if st == nil || st.unsure || sw.finishers[w.ID] || slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued }) {
+		return false
+	}
+	return slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool {
+		return t.State == sweeps.TrialFailed && t.Worker == w.ID && !sw.ownErrors[t.Outcome.Message] &&
+			(st.length > 1 && sw.passed > 0 || environmentErrors().MatchString(t.Outcome.Message))
+	})
+}

@@ -1,0 +1,30 @@
+package sweeps
+
+import (
+	"fmt"
+
+	"swath/internal/plural"
+)
+
+// Exclusion says that a worker gets no trials of one sweep, because they fail there.
+type Exclusion struct {
+	Worker   WorkerID `json:"worker"`
+	Name     string   `json:"name"`
+	Failures int64    `json:"failures"`
+	Error    string   `json:"error"` // of the last failure
+}
+
+// ExclusionWarning describes some of the sweep's exclusions, of which there must be at least one.
+func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
+	x, others := list[0], ""
+	if len(list) > 1 {
+		others = fmt.Sprintf(" (and similarly %s)", plural.Count(len(list)-1, "other worker"))
+	}
+	text := fmt.Sprintf("worker %s was excluded from this sweep%s, and its trials were moved, after %s failed there with %s",
+		x.Name, others, plural.Count(x.Failures, "trial"), x.Error)
+	w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: text}
+	if !s.State.Terminal() {
+		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", Quoted(s.Name))
+	}
+	return w
+}
