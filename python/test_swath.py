@@ -826,6 +826,99 @@ class Notebook(InDirectory):
         self.assertEqual(["ab"] * 5000, pickle.loads(shared.text, buffers=shared.arrays)[0]())
 
 
+class Inputs(InDirectory):
+    """What results depend on besides the function."""
+
+    def setUp(self):
+        super().setUp()
+        self.stderr = io.StringIO()
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        stack.enter_context(contextlib.redirect_stderr(self.stderr))
+        stack.enter_context(unittest.mock.patch.object(sys, "path", [os.getcwd(), *sys.path]))
+
+    def write(self, name, text):
+        """Write a file that is clearly older than the next trial."""
+        Path(name).parent.mkdir(exist_ok=True, parents=True)
+        Path(name).write_text(text)
+        self.age = getattr(self, "age", 100) - 1
+        for path in (name, Path(name).parent):
+            os.utime(path, (time.time() - self.age,) * 2)
+
+    def test_changed_inputs_start_a_new_sweep(self):
+        def objective(trial):
+            import lazy
+
+            Path("log.txt").write_text(Path("log.txt").read_text() + "ran")
+            named = os.stat("native.h5").st_size  # as native code would, without an audit event
+            read = int(Path("train" + os.extsep + "csv").read_text())
+            return trial.suggest_float("x", 0, 0.1) + lazy.N + read + named + len(os.listdir("images"))
+
+        files = {"lazy.py": "N = 0", "train.csv": "0", "native.h5": "", "images/a": "", "log.txt": ""}
+        for name, text in files.items():
+            self.write(name, text)
+        first = swath.run(objective, trials=1, slots=1, home=self.home)
+        self.write("train.csv", "0")
+        self.assertEqual(first.name, swath.run(objective, trials=2, slots=1, home=self.home).name)
+        for value, change in enumerate(
+            {"lazy.py": "N = +1", "train.csv": "1", "native.h5": "1", "images/b": ""}.items()
+        ):
+            self.write(*change)
+            sweep = swath.run(objective, trials=2, slots=1, home=self.home)
+            self.assertEqual([value + 2] * 2, [int(row["value"]) for row in swath.results(sweep.name, home=self.home)])
+        self.assertIn("train.csv has changed since objective last ran", self.stderr.getvalue())
+
+    def test_a_change_between_trials_is_a_warning(self):
+        def train(x):
+            value = int(Path("data").read_text())
+            os.system("echo 1 > data; touch -t 200001010000 data")
+            return value
+
+        self.write("data", "0")
+        s = swath.run(train, {"x": [1, 2]}, slots=1, home=self.home)
+        self.assertEqual(["input-changed"], [w["kind"] for w in s.warnings])
+
+    def test_other_package_versions_are_named(self):
+        def train(x):
+            for name in "lib", "unused":
+                os.rename(f"site-packages/{name}-1.0.dist-info", f"site-packages/{name}-2.0.dist-info")
+            return importlib.import_module("library").N
+
+        self.write("site-packages/library.py", "N = 1")
+        self.write("site-packages/lib-1.0.dist-info/RECORD", "library.py,,")
+        self.write("site-packages/unused-1.0.dist-info/RECORD", "unused.py,,")
+        sys.path.append(os.path.abspath("site-packages"))
+        (warning,) = swath.run(train, {"x": 1}, home=self.home).warnings
+        self.assertEqual(("packages", "results"), (warning["kind"], warning["level"]))
+        self.assertIn("with lib 2.0 instead of 1.0, so", warning["message"])
+
+    def test_a_scratch_file_is_shared_only_by_concurrent_trials(self):
+        def train(x, path, together):
+            Path(path).write_text(str(x))
+            Path(f"began{x}").touch()
+            while together and not Path(f"began{1 - x}").exists():
+                time.sleep(0.01)
+            return int(Path(path).read_text())
+
+        for directory, path, slots in ("a", "best.pkl", 1), ("b", "best.pkl", 2), ("c", os.path.abspath("m.pt"), 2):
+            os.mkdir(directory)
+            os.chdir(directory)
+            s = swath.run(train, {"x": [0, 1], "path": path, "together": slots > 1}, slots=slots, home=self.home)
+            self.assertEqual(["shared"] * (slots - 1), [w["kind"] for w in s.warnings], path)
+            os.chdir("..")
+
+    def test_only_a_specific_filter_hides_a_warning(self):
+        for text, shown in ("unknown argument", False), ("", True):
+            with warnings.catch_warnings(), self.assertRaisesRegex(TypeError, "no search space"):
+                warnings.filterwarnings("ignore", text)
+                swath.run(lambda x, y: x, directon="maximize", home=self.home)
+            self.assertEqual(shown, "did you mean direction?" in self.stderr.getvalue())
+
+    def test_a_missing_return_is_named(self):
+        (warning, *_) = swath.run(lambda x: None, {"x": 1}, home=self.home).warnings
+        self.assertIn("the function returned None", warning["message"])
+
+
 class ByHand(unittest.TestCase):
     """The same calls outside of a sweep."""
 

@@ -34,7 +34,9 @@ func (at *attempt) endLoggers(began time.Time, untouched bool) (reported bool) {
 	if at.dir == "" || at.task.Trainer != "" {
 		return false
 	}
-	reported, at.doubt = at.agent.loggers.End(at.loggersTrial(began), untouched)
+	t, f := at.loggersTrial(began), at.function()
+	t.NoEventFiles = f != nil && f.NoLoggers
+	reported, at.doubt = at.agent.loggers.End(t, untouched)
 	return reported
 }
 

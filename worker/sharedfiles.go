@@ -192,6 +192,9 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 	if run == nil || at.start.Ref.Index >= firstTrials || at.task.Trainer != "" {
 		return hint
 	}
+	if f := at.function(); f != nil {
+		return at.sharedByFunction(f)
+	}
 	_, began, ended := at.span()
 	s := at.agent.shared.look(run.Dir, began, ended, at.start.Params, sync.OnceValue(openProgram(run.Dir, at.task).Text))
 	if s.file == "" {
@@ -209,6 +212,11 @@ func (at *attempt) sharedModel() (hint sweeps.Hint) {
 	if line != "" {
 		remedy = "to give each trial its own copy, add to `parameters` in the sweep file: " + line
 	}
+	return s.hint(remedy)
+}
+
+// hint describes how the file is shared.
+func (s shared) hint(remedy string) sweeps.Hint {
 	text := "each trial overwrites %s, so only the last trial's file remains, and a script that loads it starts from the previous trial's model"
 	switch {
 	case s.loaded:

@@ -21,6 +21,7 @@ type client struct {
 	// The other fields are of clients that can keep their runs in the attempt's directory.
 
 	places  []string                         // the variables by which a user says where the client keeps its runs
+	ids     []string                         // variables that refer to something in the user's own store, unless they are 0, the default in every store
 	environ func(attemptDir string) []string // makes the client keep them in the directory, which is absolute
 	find    func(*trial)                     // adds new files in the directory to those of the trial
 	// logged are the directories with files that a program gave to the client, below the attempt's directory. artifact names such a
@@ -44,7 +45,7 @@ func clientOf(t tool) client {
 // user has set where it keeps them, for the worker or in the sweep file (added).
 func Environ(attemptDir string, added []string) (env []string) {
 	for _, c := range clients() {
-		if c.environ != nil && !userSet(c.places, added) {
+		if c.environ != nil && !userSet(c.places, added) && !refersToStore(c.ids, added) {
 			env = append(env, c.environ(attemptDir)...)
 		}
 	}
@@ -56,6 +57,19 @@ func userSet(names, added []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		_, set := os.LookupEnv(name)
 		return set || slices.ContainsFunc(added, func(kv string) bool { return strings.HasPrefix(kv, name+"=") })
+	})
+}
+
+// refersToStore reports whether one of the variables has an ID that a new store lacks. mlflow.set_experiment exports one.
+func refersToStore(names, added []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		id := os.Getenv(name)
+		for _, kv := range added {
+			if value, is := strings.CutPrefix(kv, name+"="); is {
+				id = value
+			}
+		}
+		return id != "" && id != "0"
 	})
 }
 

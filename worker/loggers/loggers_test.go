@@ -157,6 +157,8 @@ func TestPlacesOfClients(t *testing.T) {
 	}
 	check("alone", Environ("/a b", []string{"LR=1"}), true, true)
 	check("with a server of MLflow", Environ("/a b", []string{"MLFLOW_TRACKING_URI=http://tracking:5000"}), false, true)
+	check("with an experiment of the user's store", Environ("/a b", []string{"MLFLOW_EXPERIMENT_ID=1"}), false, true)
+	check("with the default experiment", Environ("/a b", []string{"MLFLOW_EXPERIMENT_ID=0"}), true, true)
 	t.Setenv("TRACKIO_SPACE_ID", "mine/runs")
 	check("with a space for trackio", Environ("/a b", nil), true, false)
 }

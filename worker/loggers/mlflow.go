@@ -22,7 +22,8 @@ import (
 var mlflowClient = client{
 	tool: "mlflow", title: "MLflow",
 	read:   func(f *file) ([]value, int64, error) { return f.open(f.readMetric) },
-	places: []string{"MLFLOW_TRACKING_URI"}, environ: mlflowEnviron, find: (*trial).takeRuns,
+	places: []string{"MLFLOW_TRACKING_URI"}, ids: []string{"MLFLOW_EXPERIMENT_ID", "MLFLOW_RUN_ID"},
+	environ: mlflowEnviron, find: (*trial).takeRuns,
 	logged: []string{"mlruns/*/*/artifacts", "mlruns/*/models/*/artifacts"}, artifact: func(dir string) string { return filepath.Base(filepath.Dir(dir)) },
 }
 

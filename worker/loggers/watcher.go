@@ -25,6 +25,8 @@ type Trial struct {
 	CheckpointDir string
 	// Others is a directory that may be below the working directory, with the files of other trials.
 	Others string
+	// NoEventFiles says that the attempt has ended without writing any, so that the search for them is skipped.
+	NoEventFiles bool
 }
 
 // Watcher follows what the loggers of the running attempts of a worker write. The zero value is ready for use.
@@ -189,7 +191,9 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	defer t.mu.Unlock()
 	t.ended = true
 	t.takeOwn()
-	t.search()
+	if !of.NoEventFiles {
+		t.search()
+	}
 	t.read()
 	t.addMissing()
 	if err := t.keepLogged(); err != nil {
