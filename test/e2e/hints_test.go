@@ -71,6 +71,10 @@ var hintScenarios = map[string]string{
 		swath run sweep.yaml
 		sed 's/1, 2/1, 2, 3/' sweep.yaml > wider.yaml
 		! swath edit s wider.yaml --yes`,
+	"better result of a warm start": `
+		swath run sweep.yaml
+		sed 's/name: s$/name: wider/; s/grid/bayes/; s/1, 2/1, 2, 3/' sweep.yaml > wider.yaml; echo 'warm_start: s' >> wider.yaml
+		! swath run wider.yaml`,
 	"interrupted sweep": interrupt + `
 		! swath watch s`,
 	"interrupted and changed sweep": interrupt + `
@@ -238,6 +242,7 @@ var notProvoked = map[string]string{
 	"trains it again":                     "needs a full checkpoint quota",
 	"use `swath submit FILE`":             "only the dashboard shows it",
 	"run `swath reread %[1]s`":            "needs a storage error during an edit",
+	"but did not continue":                "needs a storage error during an edit",
 	"check the connection with":           "needs a host that accepts connections and never responds",
 	"see `swath ls`":                      "needs a coordinator that fails while it shuts down",
 	"see `swath status`":                  "needs a coordinator that fails while it streams progress",
