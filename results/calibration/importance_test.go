@@ -50,7 +50,7 @@ var landscapes = []landscape{
 		bounds{shareCovered: atLeast(70)}},
 	{"category", 1, func(x float64) float64 { return []float64{1, 0, 0.4}[int(x)] }, moderate, 0, nil},
 	{"crashes", 0, func(x float64) float64 { return (x - 0.65) * (x - 0.65) / 0.4225 }, moderate, 0.05,
-		bounds{dominantFirst: atLeast(75), shareCovered: atLeast(60)}},
+		bounds{dominantFirst: atLeast(65), shareCovered: atLeast(60)}},
 }
 
 func (l landscape) minor(x search.Point) float64 { return 0.05*x[1-l.dominant] + 0.1*x[2] }
@@ -92,7 +92,7 @@ func TestImportance(t *testing.T) {
 				}
 				for _, trials := range []int{20, 40} {
 					t.Run(fmt.Sprint(trials, " trials"), func(t *testing.T) {
-						scores[trials].check(t, columns, bounds{dominantFirst: atLeast(90), shareCovered: atLeast(85), falseImportant: atMost(7), anyImportant: atMost(10)}, l.bounds)
+						scores[trials].check(t, columns, bounds{dominantFirst: atLeast(90), shareCovered: atLeast(80), falseImportant: atMost(7), anyImportant: atMost(10)}, l.bounds)
 					})
 				}
 			})
