@@ -27,7 +27,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading 
 	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
 		return known.candidates
 	}
-	if file.Trainer != "" || file.Objective.Name == "" || file.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
+	if file.Trainer != "" || file.Objective.Name == "" || file.IsDerived(file.Objective.Name) || file.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
 		return nil
 	}
 	if sw.MetricSource.Logger != "" { // printed numbers are no alternative to a logger's curve
