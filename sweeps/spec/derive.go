@@ -93,8 +93,8 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 		return Derivation{Problem: fmt.Sprintf("the derived metric %q has no value, because its expression fails (%v); hint: correct expr in the sweep file", m.name, failed)}, nil
 	}
 	if unused >= 0 {
-		out.Problem = fmt.Sprintf("the derived metric %q ignores most values of %q, because its other inputs end at earlier steps; "+
-			"hint: print or report the same step or epoch with all inputs, or state which values count, as in {name: %s, last: true}", m.name, m.inputs[unused], inYAML(m.inputs[unused]))
+		out.Problem = fmt.Sprintf("the derived metric %q ignores most values of %q, because another input ends at an earlier step; "+
+			"hint: print or report the same step or epoch with all inputs, or list an input that is no curve with `last: true`", m.name, m.inputs[unused])
 	}
 	return out, nil
 }
@@ -221,16 +221,20 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 	return -1
 }
 
-// curvesAmong returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to
-// every step. While an attempt runs, a second value may still come, unless the first came at the start and another input is well ahead.
+// curvesAmong returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to every
+// step; a script that resumes may have repeated it. While an attempt runs, another value may still come, unless the first came at the start
+// and another input is well ahead.
 func curvesAmong(inputs [][]sweeps.Point, running bool) (curves []int) {
 	longest := slices.MaxFunc(inputs, func(a, b []sweeps.Point) int { return len(a) - len(b) })
 	for i, series := range inputs {
-		once := len(series) == 1 && len(longest) > 1
-		if once && running {
-			once = len(longest) > 2 && series[0].Step <= max(longest[0].Step, 1) && !series[0].Time.After(longest[2].Time)
+		first := series[0]
+		constant := len(series) < len(longest) && !slices.ContainsFunc(series[1:], func(p sweeps.Point) bool { return p.Value != first.Value })
+		// A metric that is measured at some steps and has saturated is still a curve. Repetitions have no step, so they are counted.
+		constant = constant && series[len(series)-1].Step < first.Step+int64(len(series)) && (len(series) == 1 || first.Step <= 1)
+		if constant && running {
+			constant = len(longest) > len(series)+1 && first.Step <= max(longest[0].Step, 1) && !first.Time.After(longest[2].Time)
 		}
-		if !once {
+		if !constant {
 			curves = append(curves, i)
 		}
 	}

@@ -44,6 +44,8 @@ func TestDerivedSeries(t *testing.T) {
 		{"a second value may come", sum, "a 1:1 2:2; b 1:10", "1:11 2:12", "1:11", ""},
 		{"a constant at the start", sum, "a 0:1 1:2 2:3; b 1:10", "0:11 1:12 2:13", "0:11 1:12 2:13", ""},
 		{"a constant at the end", sum, "a 1:1 2:2 3:3; b 3:10", "1:11 2:12 3:13", "3:13", ""},
+		{"a constant that is repeated after a resume", sum, "a 1:1 2:2 3:3 4:4; b 1:10 2:10", "1:11 2:12 3:13 4:14", "1:11 2:12 3:13 4:14", ""},
+		{"a saturated input", sum, "a 1:1 2:2 3:3 4:4; b 2:10 4:10", "2:12 4:14", "2:12 4:14", ""},
 		{"two constants", sum, "a 7:1; b 1:10", "7:11", "", ""},
 		{"a sparse input", sum, "a 3:1 6:2 9:3 12:4 15:5; b 5:10 10:20", "5:11 10:23", "5:11 10:23", ""},
 		{"a dense input may still reach the step", sum, "a 3:1 6:2 9:3; b 5:10 10:20", "5:11 10:23", "5:11", ""},
