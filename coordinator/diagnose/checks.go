@@ -11,6 +11,7 @@ import (
 	"swath/internal/memo"
 	"swath/sweeps"
 	"swath/sweeps/columns"
+	"swath/sweeps/spec"
 )
 
 // Trials reads the records of trials. The methods are those of the coordinator's store, as in the other interfaces.
@@ -39,6 +40,8 @@ type Sources struct {
 	Logs    Logs
 	// Earlier returns the trials of the sweeps with these names.
 	Earlier func(names []string) ([]*sweeps.Trial, error)
+	// Judged reads the values of an attempt's objective that early stopping sees.
+	Judged func(file *spec.Spec, ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
 	// Usage reads the resource usage of an attempt.
 	Usage func(ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
 	Now   func() time.Time

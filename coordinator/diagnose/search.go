@@ -80,7 +80,7 @@ func (c *Checks) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.W
 	var curves []sampledCurve
 	for _, index := range slices.Sorted(maps.Keys(found)) {
 		curve := sampledCurve{trial: found[index]}
-		err := c.Metrics.Read(curve.trial.Latest(), file.Objective.Name, func(p sweeps.Point) bool {
+		err := c.Judged(file, curve.trial.Latest(), func(p sweeps.Point) bool {
 			if n := len(curve.points); !p.Partial && !p.Result && (n == 0 || !search.Repeats(p, curve.points[n-1])) {
 				curve.points = append(curve.points, p)
 			}
