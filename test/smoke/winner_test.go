@@ -43,7 +43,13 @@ const contestTrainer = `seed=0 fold=0 dataset=a
 for a; do eval "${a#--}"; done
 echo "$x $dataset $fold $seed $epochs" >"$SWATH_CHECKPOINT_DIR/model"
 grep "^$x $dataset $fold $((seed % 5)) " "$TABLE" | head -n "$epochs" | while read -r _ _ _ _ epoch acc size cost; do
-  echo "{\"step\": $epoch, \"metrics\": {\"acc\": $acc, \"size\": $size, \"cost\": $cost}}" >>"$SWATH_REPORT"
+  if [ -z "$DERIVED" ]; then
+    echo "{\"step\": $epoch, \"metrics\": {\"acc\": $acc, \"size\": $size, \"cost\": $cost}}"
+  else # the inputs arrive apart, and none of them ranks trials as acc does
+    [ "$epoch" != 1 ] || echo '{"step": 1, "metrics": {"sign": -1}}'
+    echo "{\"step\": $epoch, \"metrics\": {\"cost\": $cost, \"raw.size\": $((size + x))}}"
+    echo "{\"step\": $epoch, \"metrics\": {\"val/negated\": -$acc, \"same_cost\": $cost}}"
+  fi >>"$SWATH_REPORT"
   [ -z "$PAUSE" ] || sleep "$PAUSE"
 done
 `
@@ -51,6 +57,7 @@ done
 // contest is a generated sweep.
 type contest struct {
 	contestRules
+	derived bool // the sweep file computes the objective and the constrained metric from what the script reports
 	t       *testing.T
 	rng     *rand.Rand
 	dir     string
@@ -58,7 +65,7 @@ type contest struct {
 }
 
 func newContest(t *testing.T, seed uint64) *contest {
-	c := &contest{t: t, rng: rand.New(rand.NewPCG(seed, 84)), dir: t.TempDir()}
+	c := &contest{derived: seed%3 == 1, t: t, rng: rand.New(rand.NewPCG(seed, 84)), dir: t.TempDir()}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%s\n\nreplay it with -run TestEveryCommandNamesOneWinner -winner.count 1 -winner.first %d", strings.Join(c.history, "\n"), seed)
@@ -86,17 +93,21 @@ func (c *contest) sweepFile() string {
 			lines = append(lines, more...)
 		}
 	}
-	rule, pause := "", ""
+	rule, pause, size, derived := "", "", "", ""
 	if c.last > 0 {
 		rule = fmt.Sprintf(", last: %d", c.last)
+	}
+	if c.derived {
+		rule += `, expr: 'metrics["val/negated"] * sign + (cost - same_cost)'`
+		size, derived = ", {name: size, expr: raw.size - x}", "yes"
 	}
 	if c.pruner {
 		pause = "0.15"
 	}
-	add(true, fmt.Sprintf("env: {TABLE: %q, PAUSE: %q}", filepath.Join(c.dir, "table"), pause))
-	add(c.twoGoals, "metrics: [{name: acc, goal: maximize"+rule+"}, {name: cost, goal: minimize}]")
+	add(true, fmt.Sprintf("env: {TABLE: %q, PAUSE: %q, DERIVED: %q}", filepath.Join(c.dir, "table"), pause, derived))
+	add(c.twoGoals, "metrics: [{name: acc, goal: maximize"+rule+"}, {name: cost, goal: minimize}"+size+"]")
 	add(!c.twoGoals, "metric: {name: acc, goal: maximize}")
-	add(!c.twoGoals && rule != "", "metrics: [{name: acc"+rule+"}]")
+	add(!c.twoGoals && rule != "", "metrics: [{name: acc"+rule+"}"+size+"]")
 	add(c.repeat, "repeat: 2")
 	add(c.constraint, fmt.Sprintf("constraints: [metrics.size <= %d]", maxSize))
 	add(c.pruner, "early_terminate: {type: median, min_iter: 1, min_trials: 2}")
