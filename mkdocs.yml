@@ -51,6 +51,7 @@ nav:
       - guides/python.md
       - guides/early-stopping.md
       - guides/multi-objective.md
+      - guides/evaluation.md
       - guides/refine.md
       - guides/best-model.md
       - guides/resume.md
