@@ -263,6 +263,9 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 var announcing = map[string]bool{"best": true, "improved": true, "improvement": true, "save": true, "saved": true, "saving": true, "checkpoint": true}
 
 func announces(line string) bool {
+	if len(line) > maxRow { // a dump of many values, which would be searched again for each of them
+		return false
+	}
 	for word := range wordsIn(line) {
 		if announcing[strings.ToLower(word)] {
 			return true

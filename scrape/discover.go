@@ -98,8 +98,9 @@ func (s *Scanner) discoverTable(line string) bool {
 		if *above != "" {
 			heads, _ := s.rest.headings(onlyCells(*above))
 			cells, _, isRow := heads.row(inner)
+			named := isRow && heads.namesValue(s, inner, cells)
 			for i, h := range heads.Headings {
-				if isRow && isNumber(cells[i].Text) {
+				if isRow && !named && isNumber(cells[i].Text) {
 					s.find(s.newName(strings.Trim(h.Text, " ():#")))
 				}
 			}
@@ -129,6 +130,9 @@ func (t *table) namesRow(s *Scanner, line string) bool {
 		return false
 	}
 	cells, label, isRow := t.row(line)
+	if isRow && t.namesValue(s, line, cells) {
+		return true
+	}
 	numbers := 0
 	for _, c := range cells {
 		if isNumber(c.Text) {
@@ -139,6 +143,21 @@ func (t *table) namesRow(s *Scanner, line string) bool {
 		return false
 	}
 	s.find(s.newName(label))
+	return true
+}
+
+// namesValue finds the name of a row whose labels say what its column Value has: sums/acc. It reports whether the row is such a one.
+func (t *table) namesValue(s *Scanner, line string, cells []Cell) bool {
+	if !slices.ContainsFunc(t.Headings, func(h Cell) bool { return strings.EqualFold(h.Text, "value") }) {
+		return false
+	}
+	next := *t // the row has not been read yet
+	row := next.labelled(line, cells, "")
+	labels := row.names()
+	if len(labels) < 2 {
+		return false
+	}
+	s.find(s.newName(strings.TrimLeft(labels[0], "- ") + "/" + labels[len(labels)-1]))
 	return true
 }
 

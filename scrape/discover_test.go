@@ -57,6 +57,7 @@ func TestEveryMetric(t *testing.T) {
 		{"              precision    recall  f1-score   support\n\n           0       0.90      0.95      0.92       100\n\n    accuracy                           0.91       100\nweighted avg       0.94      0.96      0.93       100",
 			"accuracy 1 0.91, f1-score 1 0.93, precision 1 0.94, recall 1 0.96, support 1 100"},
 		{"-------\n| rollout/           |      |\n|    ep_rew_mean     | 21.5 |\n|    total_timesteps | 2048 |\n-------", "ep_rew_mean 1 21.5, total_timesteps 1 2048"},
+		{tasks, "opposites/acc 1 0.6, opposites/acc_norm 1 0.7, sums/acc 1 0.25, sums/acc_norm 1 0.35"},
 		{"step 3 | 0.5\nstep 4 | 0.4", ""},
 		{"some words  in a line\n3  4  5  6", ""},
 		{"lo\xffss  a\x01cc\n0.5  0.9", ""},

@@ -146,9 +146,7 @@ func walk(n *node, f field, visit func(field)) {
 				child.record = records[i]
 			}
 			for _, key := range keys {
-				if label := n.children[i].label(key); label != "" {
-					child.path = append(child.path, segment{label, !distinct})
-				}
+				child.path = append(child.path, segment{n.children[i].label(key), !distinct})
 			}
 			walk(&n.children[i], child, visit)
 		}
@@ -238,12 +236,16 @@ func labelKeys(list *node, records []record) (keys []string, distinct bool) {
 		return len(seen)
 	}
 	told := count(nil)
+	candidates := []string{"name"}
 	for _, c := range list.children[0].children {
-		if told == len(records) || len(keys) == maxLabels || c.asLabel() == "" {
+		candidates = append(candidates, c.key)
+	}
+	for _, key := range candidates {
+		if told == len(records) || len(keys) == maxLabels || slices.ContainsFunc(list.children, func(c node) bool { return c.label(key) == "" }) {
 			continue
 		}
-		if more := count(append(keys, c.key)); more > told {
-			keys, told = append(keys, c.key), more
+		if more := count(append(keys, key)); more > told {
+			keys, told = append(keys, key), more
 		}
 	}
 	return keys, told == len(records) && (keys != nil || len(records) == 1)
@@ -255,6 +257,7 @@ type fieldValue struct {
 	field
 	fit    fit
 	exact  bool // the metric's name is the field's full name
+	absent bool // the field has no number, but may have one in another trial
 	byPath bool // the key alone does not have the metric's name
 }
 
@@ -267,7 +270,7 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 	}
 	matches := map[string][]fieldValue{}
 	walk(root, field{phase: phase}, func(f field) {
-		if len(f.path) == 0 || inline && strings.Contains(f.text, ",") {
+		if len(f.segments()) == 0 || inline && strings.Contains(f.text, ",") {
 			return
 		}
 		at := step
@@ -289,7 +292,10 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 
 // fromField returns the values that a field has for the metrics. Its key is matched like a name on a line, and its path by segments.
 func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
-	key := f.path[len(f.path)-1].text
+	key, absent := f.path[len(f.path)-1].text, slices.Contains(missing, f.text) || f.text == "None"
+	if absent {
+		f.text = "nan"
+	}
 	line := strconv.Quote(key) + ": " + f.text
 	if !holdsValue(key) && !slices.ContainsFunc(s.names, func(n name) bool { return n.mayMatch([]byte(key)) }) {
 		return nil
@@ -322,7 +328,7 @@ func (s *Scanner) fromField(f field, step Step) (values []fieldValue) {
 				v.Kind = Mean
 			}
 			v.Line, v.At, v.path = f.name()+": "+f.text, 0, []string{f.name()}
-			values = append(values, fieldValue{v, f, how, len(segments) > 1 && f.name() == n.text, byPath})
+			values = append(values, fieldValue{v, f, how, len(segments) > 1 && f.name() == n.text, absent, byPath})
 		}
 	}
 	return values
@@ -336,6 +342,10 @@ func choose(all []fieldValue) (values []Value) {
 			return cmp.Compare(count(a.exact), count(b.exact))
 		}
 		return cmp.Or(a.order(b.Kind, b.Form), cmp.Compare(a.fit, b.fit))
+	}
+	absent := slices.DeleteFunc(slices.Clone(all), func(v fieldValue) bool { return !v.absent })
+	if all = slices.DeleteFunc(all, func(v fieldValue) bool { return v.absent }); len(all) == 0 {
+		return nil
 	}
 	top := slices.MaxFunc(all, better)
 	all = slices.DeleteFunc(all, func(v fieldValue) bool { return better(v, top) < 0 })
@@ -360,6 +370,11 @@ func choose(all []fieldValue) (values []Value) {
 		case v.Kind == Mean && depth > 0 && len(other) == depth+1 && slices.Equal(other[:depth-1], parent[:depth-1]): // another average
 		default:
 			rivals, differs = append(rivals, v.Value.path), differs || v.Number != first.Number
+		}
+	}
+	for _, v := range absent {
+		if better(v, top) == 0 && len(v.segments()) == len(parent)+1 && v.name() != name && v.Kind != Mean && !v.mean && !v.last {
+			rivals, differs = append(rivals, v.Value.path), true
 		}
 	}
 	if differs {

@@ -1,7 +1,7 @@
 package scrape
 
 import (
-	"strconv"
+	"encoding/json"
 	"strings"
 )
 
@@ -135,9 +135,9 @@ func scalar(token string) node {
 	if token == "" || token[0] != '"' && token[0] != '\'' {
 		return node{text: token}
 	}
-	text, err := strconv.Unquote(token)
-	if err != nil {
-		text = token[1 : len(token)-1]
+	text := token[1 : len(token)-1]
+	if strings.Contains(text, `\`) {
+		_ = json.Unmarshal([]byte(token), &text) // a string in Python's syntax keeps its escapes
 	}
 	return node{kind: '"', text: text}
 }

@@ -2,6 +2,7 @@ package scrape
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -17,7 +18,7 @@ type tableRow struct {
 }
 
 // missing are the texts in place of a number that a row does not have.
-var missing = []string{"N/A", "n/a", "NA", "null"}
+var missing = []string{"N/A", "n/a", "NA", "null", "-"}
 
 func isLabel(cell string) bool {
 	return strings.ContainsFunc(cell, unicode.IsLetter) && !isNumber(cell) && !slices.Contains(missing, cell)
@@ -34,7 +35,7 @@ func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 		}
 	}
 	var margin []Cell // the words before the first heading
-	if split(line) == nil {
+	if t.split(line) == nil {
 		margin = slices.DeleteFunc(wordsOf(line), func(w Cell) bool { return w.To > t.Headings[0].From || w.Text == cells[0].Text })
 	}
 	if len(margin) > 0 {
@@ -56,6 +57,23 @@ func (t *table) labelled(line string, cells []Cell, index string) tableRow {
 	}
 	t.Margin, t.Above = margin, texts
 	return r
+}
+
+// lacks reports whether a cell says that the row has no number there.
+func (r *tableRow) lacks(column int) bool { return slices.Contains(missing, r.cells[column].Text) }
+
+// hasGaps reports whether cells without a number are a row nevertheless, and not the headings of another table. Such a row names a
+// group, or has marks in place of its numbers. named says that the cells have the name of a metric, as headings do.
+func (t *table) hasGaps(cells []Cell, named bool) bool {
+	if len(cells) < 2 || len(cells) != len(t.Headings) {
+		return false
+	}
+	for i, c := range cells {
+		if slices.Contains(missing, c.Text) || !named && t.Lined && c.Text == "" && t.Headings[i].Text != "" && cells[0].Text != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // names returns the labels that a full name has.
@@ -83,6 +101,17 @@ func (s *Scanner) describe(v *Value, omitted []string) {
 func (s *Scanner) addCell(r *tableRow, column int, v Value) {
 	headings := s.state.Table.Headings
 	v.At, v.Unit = r.cells[column].at, cmp.Or(timeIn(headings[column].Text), timeIn(headings[0].Text))
+	if t := &s.state.Table; v.Kind == Single && v.path != nil && !v.mean && !v.last {
+		if r.lacks(column) && t.Gaps[v.Metric] == nil {
+			t.Gaps = maps.Clone(t.Gaps) // positions share it
+			if t.Gaps == nil {
+				t.Gaps = map[string][]string{}
+			}
+			t.Gaps[v.Metric] = v.path
+		} else if gap := t.Gaps[v.Metric]; gap != nil {
+			v.rivals = append(v.rivals, gap)
+		}
+	}
 	s.add(v, r.cells[column].Text)
 }
 
@@ -170,14 +199,14 @@ func (s *Scanner) behindLabel(n *name, r *tableRow, v Value) bool {
 	for i, h := range slices.Backward(headings) {
 		v := v
 		switch kind := kindIn(h.Text); {
-		case !isNumber(r.cells[i].Text), isStep(h.Text):
+		case !isNumber(r.cells[i].Text) && !r.lacks(i), isStep(h.Text):
 		case holdsValue(h.Text):
 			v.path = r.names()
 			s.addCell(r, i, v)
 		case kind != 0: // the column says of which data the value is
 			v.Kind, v.path = kind, at(i)
 			s.addCell(r, i, v)
-		case !accompanies(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
+		case !r.lacks(i) && !accompanies(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
 			columns = slices.Insert(columns, 0, i)
 		}
 	}

@@ -243,6 +243,8 @@ func FuzzScanner(f *testing.F) {
 	f.Add("epoch  loss  acc\n1  0.5  0.6\n| a/ | |\n| loss | 1.#INF | 100/100 ━ - loss: 1 50%| loss=2\r")
 	f.Add("=== Test ===\nloss:\n0.5\n  loss  acc\n0  0.1  0.2\n3/3 ━ - loss: 1\n3/3 ━ - loss: 2\n9it [?it/s, loss=3]\nloss on x (y): 5 3 ns/op loss 0.1 (0.2) [3/4]")
 	f.Add("loss=1e loss=.e1 loss=+-1 \xff=1 step=9e99 loss=99999999999999999999")
+	f.Add("[\n{\"epoch\": 2, \"name\": \"a\", \"val\": {\"loss\": 1, 'acc': [1, 2]}},\n{\"step_1\": {\"loss\": <x>}, 'n': 'acc', 'value': 3}]\n{'a': {'acc': 1}, 'b': {'acc': 2}}")
+	f.Add("| a | Metric | Value |\n| x | acc | 1 |\n|  | loss | 2 |\n     acc  f\na b  1  2\n  c  3  4\nstep  acc\n2  1\n1  2\n验证集acc为0.5")
 	f.Add("\u2003\nACC\n0\n0")
 	f.Add("Loading...: 5 Evaluation over 10 episodes: 3\nMSE train: 1, test: 2 a/b loss: 1/2\nLatency (ms):\n  avg: 3")
 	f.Fuzz(func(t *testing.T, line string) {

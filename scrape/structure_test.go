@@ -77,6 +77,9 @@ func TestTablesAndDocuments(t *testing.T) {
 		{"the test of several models", "acc", multiIndex, "1:0.81", "svm/acc knn/acc"},
 		{"a column for each task", "piqa/acc", "| metric | arc | piqa |\n|---|---|---|\n| acc | 0.4 | 0.7 |\n| f1 | 0.3 | 0.6 |\n", "1:0.7", ""},
 		{"a row over such columns", "acc", "| metric | arc | piqa |\n|---|---|---|\n| acc | 0.4 | 0.7 |\n", "1:0.4", "acc/arc acc/piqa"},
+		{"a unit in square brackets", "b/Mean", "| Command | Mean [ms] | Max [ms] |\n|:--|--:|--:|\n| `a` | 6.5 ± 1.1 | 9.1 |\n| `b` | 7.5 ± 1.4 | 9.8 |\n", "1:7.5", ""},
+		{"a row that names a group", "b/acc", "| Tasks | Metric | Value |\n|---|---|---|\n| group | | |\n| - a | acc | N/A |\n| - b | acc | 0.5 |\n", "1:0.5", ""},
+		{"commas, quotes and spaces", "big cat/acc", "\"task\",\"acc\"\n\"dog\",\"0.4\"\n\"big cat\",\"0.5\"\n", "1:0.5", ""},
 		{"a confusion matrix", "dog/cat", "     cat  dog\ncat   50    3\ndog    7   40\n", "1:7", ""},
 		{"numbered rows with names", "acc", "  model   acc\n0   svm  0.91\n1   knn  0.82\n", "1:0.91", "svm/acc knn/acc"},
 		{"a total without a label", "acc", "| task | acc |\n| a | 0.4 |\n| b | 0.6 |\n|  | 0.5 |\n", "1:0.5", ""},
@@ -98,6 +101,7 @@ func TestTablesAndDocuments(t *testing.T) {
 		{"keys that are epochs", "acc", "{\"epoch_10\": {\"acc\": 0.6}, \"epoch_9\": {\"acc\": 0.5}}\n", "9:0.5 10:0.6", ""},
 		{"a record by its name", "chrF2", scores, "1:81.1", ""},
 		{"records with names", "score", scores, "1:70.9", "BLEU.score chrF2.score"},
+		{"a label that one record lacks", "f", `[{"smooth": "exp", "f": 0.1}, {"f": 0.2}]`, "1:0.1", "0.f 1.f"},
 		{"records without names", "f1", "{\"folds\": [{\"f1\": 0.1}, {\"f1\": 0.2}]}\n", "1:0.1", "folds.0.f1 folds.1.f1"},
 		{"a document that is cut off", "acc", "{\n  \"acc\": 0.5,\nKilled\n", "1:0.5", ""},
 		{"a brace that begins no document", "acc", "model {\n  acc: 0.5\n}\nacc: 0.6\n", "1:0.5 2:0.6", ""},
@@ -132,6 +136,19 @@ func TestTablesAndDocuments(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A trial that lacks the first of several values must not be compared silently by the second.
+func TestAMissingValueIsARival(t *testing.T) {
+	for printed, want := range map[string][]string{
+		"| task | acc |\n| a | N/A |\n| b | 0.5 |\n":     {"b/acc", "a/acc"},
+		`{"a": {"acc": null}, "b": {"acc": 0.5}}` + "\n": {"b.acc", "a.acc"},
+	} {
+		got, _, source := values(t, "acc", printed)
+		if names := source.Names("acc"); !cmp.Equal(got, []float64{0.5}) || !cmp.Equal(names, want) {
+			t.Errorf("%q has the values %v and the names %q, want 0.5 and %q", printed, got, names, want)
+		}
 	}
 }
 

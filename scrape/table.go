@@ -13,6 +13,8 @@ type table struct {
 	Headings []Cell `json:"headings,omitempty"`
 	// Lined says that lines separate the columns: | loss | acc |.
 	Lined bool `json:"lined,omitempty"`
+	// Commas says that commas separate them.
+	Commas bool `json:"commas,omitempty"`
 	// Steps says that a column has steps. Such a table grows while the program trains, and other
 	// lines may stand between its rows. Any other table ends with its last row.
 	Steps bool `json:"steps,omitempty"`
@@ -23,6 +25,8 @@ type table struct {
 	// Above has the cells of the last row, and Margin its words before the first heading. The next row may repeat their labels.
 	Above  []string `json:"above,omitempty"`
 	Margin []Cell   `json:"margin,omitempty"`
+	// Gaps has, for each metric, the path of a cell that lacks its number. In another trial, that cell may be the one that is recorded.
+	Gaps map[string][]string `json:"gaps,omitempty"`
 	// Earlier has the values so far, ordered by step, unless the table is Unsortable: see [table.inOrder].
 	Earlier    []earlierValue `json:"earlier,omitempty"`
 	Unsortable bool           `json:"unsortable,omitempty"`
@@ -77,6 +81,11 @@ func (s *Scanner) inTable(line string, step Step) bool {
 	}
 	found, known := s.headings(inner)
 	found.Indent = indent
+	if len(t.Headings) > 0 {
+		if cells, label, is := t.row(inner); !is && t.hasGaps(cells, known) {
+			return s.inRow(line, inner, cells, label, step)
+		}
+	}
 	if continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !number.MatchString(inner); continued || known {
 		for i := 0; continued && i < len(t.Headings); i++ {
 			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
@@ -101,6 +110,12 @@ func (s *Scanner) inTable(line string, step Step) bool {
 		}
 		return false
 	}
+	return s.inRow(line, inner, cells, label, step)
+}
+
+// inRow reads a row of the current table, and reports whether it has a value. inner is the line without what surrounds the cells.
+func (s *Scanner) inRow(line, inner string, cells []Cell, label string, step Step) bool {
+	t := &s.state.Table
 	t.Begun = true
 	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.Steps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
 		return false // the row has one value, that of its name: accuracy   0.91   200
@@ -138,6 +153,9 @@ var number = regexp.MustCompile(`(?:^|\W)\d`)
 // barBehind matches a progress bar behind the headings or behind a row.
 var barBehind = regexp.MustCompile(`[ :]*\d+%(?:\|[█-▏ #]*\|| ━).*`)
 
+// squareUnit matches a unit in square brackets behind a heading: Mean [ms].
+var squareUnit = regexp.MustCompile(`(\pL )\[([\pL%/]{1,6})\]`)
+
 // onlyCells returns a line without the marks at its ends, and without a progress bar behind it: mAP50-95): 100%|███
 func onlyCells(line string) string {
 	if strings.Contains(line, "%") {
@@ -146,6 +164,9 @@ func onlyCells(line string) string {
 	line = oneMark.Replace(line)
 	if strings.HasPrefix(strings.TrimLeft(line, " "), "|") {
 		line = strings.Replace(strings.TrimSuffix(strings.TrimRight(line, " "), "|"), "|", " ", 1)
+		if strings.Contains(line, "]") {
+			line = squareUnit.ReplaceAllString(line, "$1($2)")
+		}
 	}
 	return line
 }
@@ -207,6 +228,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 		return t, false
 	}
 	t.Lined = strings.ContainsAny(line, lineMarks)
+	t.Commas = markOf(line) == ","
 	cells, words, tight := cellsOf(line)
 	if len(cells) > maxColumns {
 		return t, false
@@ -261,7 +283,7 @@ func threeNames(cells []Cell) bool {
 // table. Each number must stand under a heading of its own, or the line must have as many words as the
 // table has columns.
 func (t *table) row(line string) (cells []Cell, label string, is bool) {
-	if cells = split(line); cells == nil && len(t.Headings) == 1 {
+	if cells = t.split(line); cells == nil && len(t.Headings) == 1 {
 		cells = wordsOf(behindIndex(line))
 	} else if cells == nil {
 		if cells = wordsOf(line); !t.Steps || len(cells) != len(t.Headings) {
@@ -284,7 +306,7 @@ func (t *table) row(line string) (cells []Cell, label string, is bool) {
 		}
 		filled++
 	}
-	return cells, label, numbers > 0 && (t.Lined || 2*numbers >= filled || len(cells) > 2 && (aligned || split(line) != nil))
+	return cells, label, numbers > 0 && (t.Lined || 2*numbers >= filled || len(cells) > 2 && (aligned || t.split(line) != nil))
 }
 
 // underHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands
@@ -326,23 +348,42 @@ func isNumber(cell string) bool {
 // oneMark replaces the lines between columns by a mark. The text keeps its length.
 var oneMark = strings.NewReplacer("│", "  |", "┃", "  |", "║", "  |")
 
-// split returns the cells of a line that has lines or tabs between them, or commas and no spaces. It returns nil for any other
-// line.
-func split(line string) (cells []Cell) {
-	rest, mark := strings.TrimLeft(line, " \t"), "|"
-	aligned := strings.Contains(rest, "\t|\t") // one or more tabs stand between any two cells
-	switch {
-	case strings.Contains(rest, mark) && !aligned:
+// markOf returns what separates the cells of a line: lines, tabs, or commas if it has no spaces. It is empty for any other line.
+func markOf(line string) string {
+	switch rest := strings.TrimLeft(line, " \t"); {
+	case strings.Contains(rest, "|") && !strings.Contains(rest, "\t|\t"):
+		return "|"
 	case strings.Contains(rest, "\t"):
-		mark = "\t"
+		return "\t"
 	case strings.Contains(rest, ",") && !strings.Contains(rest, " "):
-		mark = ","
-	default:
+		return ","
+	}
+	return ""
+}
+
+// split returns the cells of a line that has marks between them, and nil for any other line.
+func split(line string) []Cell { return splitAt(line, markOf(line)) }
+
+// split returns the cells of a row that has marks between them. Below headings with commas, the cells may have spaces.
+func (t *table) split(line string) []Cell {
+	if t.Commas && strings.Count(line, ",") == len(t.Headings)-1 && !strings.ContainsAny(line, "=:") {
+		return splitAt(line, ",")
+	}
+	return split(line)
+}
+
+func splitAt(line, mark string) (cells []Cell) {
+	if mark == "" {
 		return nil
 	}
+	rest := strings.TrimLeft(line, " \t")
+	aligned := strings.Contains(rest, "\t|\t") // one or more tabs stand between any two cells
 	at := len(line) - len(rest)
 	for cell := range strings.SplitSeq(strings.TrimRight(rest, " \t"), mark) {
 		if text := strings.TrimSpace(cell); text != "" || !aligned {
+			if mark == "," {
+				text = strings.Trim(text, `"`)
+			}
 			start := at + strings.Index(cell, text)
 			cells = append(cells, Cell{Text: text, From: start, To: start + utf8.RuneCountInString(text), at: start})
 		}

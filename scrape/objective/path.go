@@ -40,12 +40,15 @@ func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64)
 	for i, name := range names {
 		values := columns[i]
 		first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
+		if i == 0 && has && !proportional(values, recorded) { // the text lacks a part of the structure, or its labels differ between trials
+			return nil, false
+		}
 		winner := winners(values, goal)
 		agree = agree && (winner == now || winner == "" && i > 0)
 		if ambiguous[i] || first < 0 {
 			continue
 		}
-		r := sweeps.Reading{Name: name, Trial: -1, Value: values[first], Recorded: has && slices.EqualFunc(values, recorded, equal) && i == 0}
+		r := sweeps.Reading{Name: name, Trial: -1, Value: values[first], Recorded: has && i == 0}
 		if winner != "" {
 			best := []rune(winner)[0]
 			r.Trial, r.Value = trials[best].Index, values[best]
@@ -70,8 +73,8 @@ func read(names []string, goal sweeps.Goal, t Trial) (best []float64, sources ma
 	points, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // an empty name has no values
 	best = slices.Repeat([]float64{math.NaN()}, len(names))
 	for _, p := range points {
-		if b := &best[slices.Index(names, p.Metric)]; math.IsNaN(*b) || goal.Better(p.Value, *b) {
-			*b = p.Value
+		if i := slices.Index(names, p.Metric); i >= 0 && (math.IsNaN(best[i]) || goal.Better(p.Value, best[i])) {
+			best[i] = p.Value
 		}
 	}
 	return best, sources

@@ -61,8 +61,15 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 // ambiguous returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
 func (t *Trial) ambiguous() sweeps.Hint {
 	const most = 6
-	for _, rule := range append([]sweeps.MetricRule{{Name: t.Task.Objective}}, t.Task.Metrics...) {
-		names := t.Read.Sources[rule.Name].Names(rule.Name)
+	if !t.Read.Has(t.Task.Objective) { // that matters more
+		return sweeps.Hint{}
+	}
+	named := []string{t.Task.Objective}
+	for _, rule := range t.Task.Metrics {
+		named = append(named, rule.Name)
+	}
+	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.Read.Sources))) {
+		names := t.Read.Sources[metric].Names(metric)
 		if len(names) < 2 {
 			continue
 		}
@@ -72,8 +79,12 @@ func (t *Trial) ambiguous() sweeps.Hint {
 		if len(names) > most {
 			names = append(names[:most], "…")
 		}
-		return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s",
-			rule.Name, names[0], strings.Join(names, ", "))
+		kind := sweeps.WarnDoubt
+		if !slices.Contains(named, metric) { // `metrics: all` found it, so no result depends on it
+			kind = sweeps.WarnRemark
+		}
+		return sweeps.Hintf(kind, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s",
+			metric, names[0], strings.Join(names, ", "))
 	}
 	return sweeps.Hint{}
 }
