@@ -596,6 +596,16 @@ class Objectives(InDirectory):
         with self.assertRaisesRegex(swath.Error, "returned 2 values for 1 goal"):
             swath.run(objective, trials=1, home=self.home)
 
+    def test_bayes_searches_for_the_front_of_several_values(self):
+        def objective(trial):
+            x = trial.suggest_int("x", 0, 2)
+            return x, min(x, 1)
+
+        s = swath.run(objective, directions=["minimize", "maximize"], method="bayes", trials=3, slots=1, home=self.home)
+        self.assertEqual({0, 1}, {trial.params["x"] for trial in s.best_trials})
+        command = [sys.executable, "-m", "swath", "status", s.name, "--home", self.home]
+        self.assertIn("summary  Pareto front", subprocess.run(command, capture_output=True, text=True).stdout)
+
     def test_the_winner_is_a_configuration_not_a_lucky_seed(self):
         def train(x, dataset, seed):
             return {1: [9, 9], 2: [1, 20]}[x][seed] + (dataset == "hard") * 100 - seed / 10
