@@ -20,6 +20,7 @@ from pathlib import Path
 import numpy
 import optuna
 import swath
+import tqdm
 from optuna.trial import TrialState
 from swath import _optuna, _program, _record
 
@@ -167,6 +168,21 @@ class Optimize(InDirectory):
         self.assertEqual(["COMPLETE", "PRUNED", "PRUNED"], states(study))
         self.assertEqual([(n, {"closed": True}) for n in range(3)], [(t.value, t.user_attrs) for t in study.trials])
 
+    def test_a_small_space_gets_all_trials_and_repeats_none_too_early(self):
+        def objective(trial):
+            seen[0] = 1
+            bar.update()
+            return trial.suggest_categorical("x", [1, 2])
+
+        study, seen, bar = optuna.create_study(), numpy.zeros(2), tqdm.tqdm(total=3)
+        self.addCleanup(bar.close)
+        with warnings.catch_warnings(record=True) as warned:
+            warnings.simplefilter("always")
+            swath.optimize(study, objective, 3, callbacks=[lambda *_: seen.fill(2)])
+        self.assertEqual((3, {1, 2}), (len(study.trials), {t.value for t in study.trials[:2]}))
+        said = {str(w.message).partition(",")[0] for w in warned}
+        self.assertLessEqual({"the objective changes seen", "a callback changes seen"}, said)
+
     def test_timeout_lets_the_running_trial_finish(self):
         study = optuna.create_study()
         swath.optimize(study, parabola, timeout=1e-6)
@@ -262,6 +278,18 @@ class Resume(InDirectory):
         second = subprocess.run(command, capture_output=True, text=True, timeout=200)
         self.assertEqual(f"{[(n, 'COMPLETE', str(n)) for n in range(4)]}\n", second.stdout, second.stderr)
         self.assertEqual(["0", "1", "3"], [n for n in Path("ran").read_text().split() if n != "2"])
+
+    def test_after_an_error_in_the_last_callback(self):
+        def fail(study, trial):
+            while swath.sweep(trial.system_attrs["swath:trial"].split("/")[0]).state != "finished":
+                time.sleep(0.05)
+            raise OSError
+
+        study = optuna.create_study()
+        with self.assertRaises(OSError):
+            swath.optimize(study, parabola, 1, callbacks=[fail])
+        swath.optimize(study, parabola, 1, callbacks=[fail])
+        self.assertEqual(["COMPLETE"], states(study))
 
     def test_after_a_crash_with_a_database(self):
         self.check("sqlite:///study.db", signal.SIGKILL)

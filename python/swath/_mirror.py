@@ -15,7 +15,7 @@ from typing import Any
 
 from optuna.trial import TrialState
 
-from . import _choices, _frozen, _record, _samplers
+from . import _choices, _frozen, _record, _samplers, _state
 from ._gate import Gate
 from ._program import Error, answer
 from ._progress import Progress
@@ -66,7 +66,8 @@ class Options:
 
     callbacks: Sequence[Callable[[Any, Any], Any]]
     catch: tuple[type[BaseException], ...]
-    timeout: float | None
+    objective: Any
+    deadline: float  # of time.monotonic
     slots: int
     retries: bool
     collect: bool
@@ -90,7 +91,6 @@ class Mirror:
         self._granted: set[int] = set()
         self._committed: set[int] = set()  # the indices that have ended in the sweep
         self._shared: set[int] = set()  # the numbers of the trials in the gate's history
-        self._deadline = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
         self._synced = 0.0
         self._sent: set[str] = set()  # the commands that were sent to the sweep
         self._warn: Callable[[str], None] = print
@@ -110,15 +110,15 @@ class Mirror:
         if event and event["event"] == "end":
             self.sync()
             return
-        if event and event["state"] == "paused" and not self.stopping and event.get("reason"):
-            self.error, self.stopping = Error(f"swath paused the sweep {self.sweep.name}: {event['reason']}"), True
         self._admit()
         if self._must_stop():
             self._stop(progress.last)
 
     def _must_stop(self) -> bool:
         began = self._granted or self.added or not self._gate  # as in Optuna, the first trial always starts
-        self.stopping = self.stopping or self._study._stop_flag or bool(began and time.monotonic() >= self._deadline)
+        self.stopping = (
+            self.stopping or self._study._stop_flag or bool(began and time.monotonic() >= self._options.deadline)
+        )
         return self.stopping
 
     def _start(self, event: Mapping[str, Any]) -> None:
@@ -147,6 +147,8 @@ class Mirror:
                 self._storage.set_trial_state_values(trial_id, TrialState.WAITING)
         if self._gate:
             shutil.rmtree(self._gate.directory, ignore_errors=True)
+        elif "pause" in self._sent:  # nobody else would end it
+            self._send("cancel")
 
     def _take_records(self) -> None:
         for index in self._gate.indices("record") if self._gate else []:
@@ -231,7 +233,12 @@ class Mirror:
             return record
         output = "".join(self.sweep.logs(index).splitlines(True)[-Progress.TRACEBACK_LINES :])
         error: dict[str, Any] = {"types": [], "message": row.get("error") or outcome, "traceback": output}
-        error["caught"] = issubclass(Error, self._options.catch)
+        error["caught"] = bool(record) and issubclass(Error, self._options.catch)
+        if not record and "in _load\n" in output:
+            error["message"] += (
+                "\nhint: the trial's process could not load the objective; install its packages there, and create "
+                "objects that cannot be pickled inside the objective"
+            )
         return record | {"state": "FAIL", "values": None, "error": error}
 
     def _end(self, index: int, record: _record.Record) -> None:
@@ -253,8 +260,15 @@ class Mirror:
         if (error := record.get("error")) and not error["caught"]:
             self.error, self.stopping = self.error or _exception(error, trial.number), True
             return
-        for callback in self._options.callbacks:
-            callback(self._study, copy.deepcopy(trial))
+        if self._options.callbacks:
+            before = _state.Snapshot(self._options.objective)
+            for callback in self._options.callbacks:
+                callback(self._study, copy.deepcopy(trial))
+            if changed := before.changed():
+                self._warn(
+                    f"a callback changes {', '.join(changed[:5])}, but trials see the state at the start of the call\n"
+                    "hint: if the objective needs the change, pass it with study.set_user_attr"
+                )
 
     def _store(self, index: int, done: Any) -> Any:
         assert self.sweep
@@ -265,9 +279,11 @@ class Mirror:
         if index not in self._running and not self._study.get_trials(False, [TrialState.WAITING]):
             trial_id = storage.create_new_trial(self._study._study_id, template_trial=done)  # with its own times
         else:
-            trial_id = self._open(index)._trial_id
-            for name, distribution in done.distributions.items():
-                storage.set_trial_param(trial_id, name, distribution.to_internal_repr(done.params[name]), distribution)
+            trial = self._open(index)
+            trial_id = trial._trial_id
+            for name, kind in done.distributions.items():
+                if name not in trial.params:  # else an interrupted call has set it
+                    storage.set_trial_param(trial_id, name, kind.to_internal_repr(done.params[name]), kind)
             for step, value in done.intermediate_values.items():
                 storage.set_trial_intermediate_value(trial_id, step, value)
             for key, value in done.user_attrs.items():

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import difflib
+import math
 import os
 import sys
+import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
@@ -64,7 +66,8 @@ def optimize(
     options = _mirror.Options(
         callbacks=list(callbacks or ()),
         catch=tuple(catch) if isinstance(catch, Iterable) else (catch,),
-        timeout=timeout,
+        objective=func,
+        deadline=math.inf if timeout is None else time.monotonic() + timeout,
         slots=int(jobs or 1),
         retries=bool(keys.get("retries")),
         collect=gc_after_trial,

@@ -49,7 +49,8 @@ def parse(text: str) -> Record:
 
 def fetch(sweep: str, indices: Sequence[int], flags: Sequence[str]) -> dict[int, Record]:
     """Download the records of some trials. A trial without one gets an empty record."""
-    listed = map(json.loads, answer(["artifacts", "--json", *flags, "--", sweep])[0].split("\n")[:-1])
+    owner = f"{sweep}/{indices[0]}" if len(indices) == 1 else sweep
+    listed = map(json.loads, answer(["artifacts", "--json", *flags, "--", owner])[0].split("\n")[:-1])
     present = {file["index"] for file in listed if file.get("name") == NAME}
     records: dict[int, Record] = {index: {} for index in indices}
     for index in present.intersection(indices):

@@ -41,9 +41,8 @@ def method(sampler: Any, objectives: int) -> str:
     if kind(sampler) not in METHODS:
         raise Error(f'swath has no search method like {kind(sampler)}\nhint: choose one, such as method="bayes"')
     found = METHODS[kind(sampler)]
-    if found in ADAPTIVE and objectives > 1:
-        return "nsga2"
-    return "bayes" if found == "nsga2" else found  # swath's nsga2 needs several objectives
+    # swath's nsga2 needs several objectives, and its cmaes would optimize only the first.
+    return "bayes" if found == ("nsga2" if objectives == 1 else "cmaes") else found
 
 
 def seed(sampler: Any) -> int:

@@ -19,6 +19,7 @@ from typing import Any
 WARNING = "swath warning: "  # begins a line in a trial's log that the caller shows
 MAX_ITEMS = 20  # of a container; more would mean walking through data
 MAX_VARIABLES = 2000
+MAX_HASHED_BYTES = 4 << 20  # of an array; hashing a larger one would slow down every trial
 INSTALLED = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "platstdlib", "purelib", "platlib"))
 
 
@@ -154,6 +155,8 @@ class Snapshot:
 
 
 def _fingerprint(value: Any) -> Any:
+    if type(value) is getattr(sys.modules.get("numpy"), "ndarray", None):  # such as out-of-fold predictions
+        return hash(value.tobytes()) if value.nbytes <= MAX_HASHED_BYTES else None
     return len(value) if isinstance(value, (list, set, dict, deque)) else _generator_state(value)
 
 

@@ -22,7 +22,7 @@ import optuna
 from optuna.trial import TrialState
 
 from . import _choices, _mirror, _samplers, _state, _sweep
-from ._call import Call, warn
+from ._call import Call
 from ._function import _replace, name_of
 from ._objective import VIOLATION, Objective, constraint_values, current_study
 from ._program import Error, answer
@@ -42,43 +42,73 @@ def optimize(
         raise RuntimeError("a callback cannot optimize the study that is being optimized")
     plan = _Plan(study, func, trials, options, keys)
     with _journal(plan.home / "studies", plan.identity()) as journal:
-        saved = json.loads(journal.read_text(encoding="utf-8")) if journal.exists() else None
-        call = plan.call(saved["setup"]) if saved and plan.continues(saved) else None
-        if not saved or not call or saved["call"] != _digest(call):
-            _requeue(study, saved["sweep"] if saved else "")
-            saved = {"setup": plan.setup(), "sweep": ""}
-            if saved["setup"]["keys"]["trials"] == 0:
-                return None
-            call = plan.call(saved["setup"])
-        plan.announce()
+        saved, call = _interrupted(plan, journal)
+        if not call:
+            if optuna.storages._heartbeat.is_heartbeat_enabled(study._storage):
+                optuna.storages.fail_stale_trials(study)
+            saved = {"setup": plan.setup(trials), "sweep": "", "ended": False}
+        study._stop_flag = False
+        while (wanted := saved["setup"]["keys"]["trials"]) != 0:
+            call = call or plan.call(saved["setup"])
+            plan.announce()
+            mirror, last = _run(study, call, options, saved, journal)
+            journal.unlink(missing_ok=True)
+            if mirror.error:
+                raise mirror.error
+            if mirror.stopping or (wanted and len(mirror.added) >= wanted):
+                return mirror.sweep
+            if last["state"] != "finished":
+                problem = f"the sweep {last['name']} is {last['state']} after {len(mirror.added)} trials"
+                raise Error(f"{problem}: {last['reason']}" if last.get("reason") else problem)
+            if saved["setup"]["keys"]["method"] not in _samplers.ADAPTIVE:  # a grid ends early in Optuna, too
+                return mirror.sweep
+            Progress.note("the search has tried every configuration, so the remaining trials repeat random ones\n")
+            saved = {"setup": plan.setup(wanted and wanted - len(mirror.added), "random"), "sweep": "", "ended": False}
+            call = None
+    return None
 
-        def remember(sweep: str) -> None:
-            if sweep != saved["sweep"]:
-                _requeue(study, saved["sweep"])
-            _replace(journal, json.dumps(saved | {"call": _digest(call), "sweep": sweep}).encode())
 
-        mirror = _mirror.Mirror(study, options, remember)
-        study._stop_flag, study._thread_local.in_optimize_loop = False, True  # so that callbacks may call study.stop
-        try:
-            if options.gates:
-                last = _sweep._follow(_sweep._run_args(call, options.place), options.place, call, "raise", mirror)
-            else:
-                sweep = saved["sweep"] or _sweep._submit(call, options.place)._id
-                remember(sweep)
-                watch = ["watch", "--json", *_sweep._flags(options.place), "--", sweep]
-                last = _sweep._follow(watch, options.place, None, "raise", mirror)
-        finally:
-            study._thread_local.in_optimize_loop = False
-            mirror.close()
-        journal.unlink(missing_ok=True)
-    if mirror.error:
-        raise mirror.error
-    wanted = saved["setup"]["keys"]["trials"]
-    if last["state"] != "finished" and not mirror.stopping:
-        warn(f"the sweep {last['name']} is {last['state']}, so the study has only {len(mirror.added)} of its trials")
-    elif wanted and len(mirror.added) < wanted and not mirror.stopping:
-        warn(f"the search ended after {len(mirror.added)} of {wanted} trials, because it has tried every configuration")
-    return mirror.sweep
+def _interrupted(plan: _Plan, journal: Path) -> tuple[dict[str, Any], Call | None]:
+    """Return the journal's entry and the sweep file, if this call repeats one that did not end."""
+    if not journal.exists():
+        return {}, None
+    saved = json.loads(journal.read_text(encoding="utf-8"))
+    try:
+        status = _sweep.Sweep("", saved["sweep"], plan.place)._status()
+    except Error:  # it was removed
+        status = {"state": "cancelled"}
+    if status["state"] != "cancelled":
+        call = plan.call(saved["setup"]) if plan.continues(saved) else None
+        if call and saved["call"] == _digest(call):
+            return saved | {"ended": status["state"] == "finished"}, call
+        Progress.note(f"the interrupted sweep {status['name']} is not resumed, because the call or its study differs\n")
+    _requeue(plan.study, saved["sweep"])
+    return {}, None
+
+
+def _run(
+    study: Any, call: Call, options: _mirror.Options, saved: dict[str, Any], journal: Path
+) -> tuple[_mirror.Mirror, dict[str, Any]]:
+    """Follow a sweep to its end, and return its mirror and its last event."""
+
+    def remember(sweep: str) -> None:
+        if sweep != saved["sweep"]:
+            _requeue(study, saved["sweep"])
+        _replace(journal, json.dumps(saved | {"call": _digest(call), "sweep": sweep}).encode())
+
+    mirror, place = _mirror.Mirror(study, options, remember), options.place
+    study._thread_local.in_optimize_loop = True  # so that callbacks may call study.stop
+    try:
+        if options.gates and not saved["ended"]:
+            return mirror, _sweep._follow(_sweep._run_args(call, place), place, call, "raise", mirror)
+        sweep = saved["sweep"] or _sweep._submit(call, place)._id
+        remember(sweep)
+        return mirror, _sweep._follow(
+            ["watch", "--json", *_sweep._flags(place), "--", sweep], place, None, "raise", mirror
+        )
+    finally:
+        study._thread_local.in_optimize_loop = False
+        mirror.close()
 
 
 class _Plan:
@@ -87,7 +117,8 @@ class _Plan:
     def __init__(
         self, study: Any, func: Any, trials: int | None, options: _mirror.Options, keys: dict[str, Any]
     ) -> None:
-        self._study, self._func, self._trials, self._options, self._keys = study, func, trials, options, keys
+        self.study, self._func, self._trials, self._options, self._keys = study, func, trials, options, keys
+        self.place = options.place
         self.home = Path(options.place.get("home") or os.environ.get("SWATH_HOME") or Path.home() / ".swath").absolute()
         self._sampler, self._fixed = _samplers.unwrap(study.sampler)
         self._method = keys.get("method") or _samplers.method(self._sampler, len(study.directions))
@@ -99,19 +130,23 @@ class _Plan:
 
     def identity(self) -> list[Any]:
         """Return what stays the same when the call is repeated, even if the study was only in memory."""
-        name = self._study.study_name
+        name = self.study.study_name
         return [os.getcwd(), name_of(self._func), "" if name.startswith("no-name-") else name, self._options.place]
 
     def continues(self, saved: dict[str, Any]) -> bool:
         """Report whether this call has the arguments of an interrupted one, and a study that fits it."""
-        trials = self._study.get_trials(deepcopy=False)
+        trials = self.study.get_trials(deepcopy=False)
         has_trials = any(_mirror.origin(t)[0] == saved["sweep"] for t in trials)
         setup = saved["setup"]
-        return bool(setup["asked"] == self._trials and (has_trials or setup["before"] == _summary(trials)))
+        return bool(setup["asked"] == self._asked() and (has_trials or setup["before"] == _summary(trials)))
 
-    def setup(self) -> dict[str, Any]:
+    def _asked(self) -> list[Any]:
+        """Return the arguments that `setup` depends on."""
+        return [self._trials, self._method, self._keys.get("name"), self._keys.get("seed")]
+
+    def setup(self, trials: int | None, method: str = "") -> dict[str, Any]:
         """Return the settings that depend on the study's state, which changes while the sweep runs."""
-        study, trials = self._study, self._trials
+        study, method = self.study, method or self._method
         if self._method == "grid" and "method" not in self._keys and study.get_trials(False, [TrialState.COMPLETE]):
             raise Error(
                 "swath cannot continue the search of a BruteForceSampler, because it would repeat the study's trials\n"
@@ -123,11 +158,12 @@ class _Plan:
             trials = min(len(waiting) + len(points), sys.maxsize if trials is None else trials)
         name = name_of(self._func) if study.study_name.startswith("no-name-") else study.study_name
         name = re.sub(r"[\W_]+", "-", name)[:40].strip("-") or "study"
-        keys: dict[str, Any] = {"name": f"{name}-{secrets.token_hex(3)}", "trials": trials}
-        keys["seed"] = _samplers.seed(self._sampler) + len(before)
-        setup: dict[str, Any] = {"asked": self._trials, "before": _summary(before), "keys": keys, "plan": None}
+        keys: dict[str, Any] = {"name": f"{name}-{secrets.token_hex(3)}", "trials": trials, "method": method}
+        keys["name"] = self._keys.get("name") or keys["name"]
+        keys["seed"] = self._keys.get("seed", _samplers.seed(self._sampler)) + len(before)  # new draws in each call
+        setup: dict[str, Any] = {"asked": self._asked(), "before": _summary(before), "keys": keys, "plan": None}
         setup["constrained"] = self._is_constrained(before)
-        if trials != 0 and self._method in _samplers.ADAPTIVE and (earlier := self._earlier_sweeps(keys["name"])):
+        if trials != 0 and method in _samplers.ADAPTIVE and (earlier := self._earlier_sweeps(name)):
             keys["warm_start"] = earlier
         if not self._options.gates:
             more = points[:trials] or [{} for _ in range((trials or 0) if self._fixed else 0)]
@@ -142,8 +178,9 @@ class _Plan:
 
     def call(self, setup: dict[str, Any]) -> Call:
         """Save the objective, and return its sweep file."""
-        study, options = self._study, self._options
-        keys = {"method": self._method, "directions": study.directions, **setup["keys"]}
+        study, options = self.study, self._options
+        keys = {"directions": study.directions, **self._keys, **setup["keys"]}
+        keys["env"] = {**(keys.get("env") or {}), "SWATH_OPTIMIZE": "1"}  # see fillsStudy in sweeps/spec/function.go
         if self._translates_pruner and self._rule != _DEFAULT_RULE:
             keys["early_terminate"] = self._rule
         if setup["constrained"]:
@@ -163,11 +200,11 @@ class _Plan:
         )
         with _pickled_by_reference(study):
             verb, home = "run" if options.gates else "submit", options.place.get("home", "")
-            return Call(verb, objective, None, keys | self._keys, home)
+            return Call(verb, objective, None, keys, home)
 
     def announce(self) -> None:
         """Say once per study what replaces its sampler and its pruner."""
-        sampler, pruner = _samplers.kind(self._sampler), _samplers.kind(self._study.pruner)
+        sampler, pruner = _samplers.kind(self._sampler), _samplers.kind(self.study.pruner)
         text = f'swath searches with method="{self._method}" in place of {sampler}'
         if self._options.grid:
             text = f"swath runs the points of {sampler}"
@@ -175,11 +212,11 @@ class _Plan:
             text += f", and keeps {pruner}"
         elif self._rule:
             text += f", and prunes with early_terminate={json.dumps(self._rule)} in place of {pruner}"
-        elif len(self._study.directions) == 1:
+        elif len(self.study.directions) == 1:
             text += f", and does not prune with {pruner}"
-        if _announced.get(self._study) != text:
-            _announced[self._study] = text
-            Progress.note(text + "\n")
+        if _announced.get(self.study) != text:
+            _announced[self.study] = text
+            Progress.note(f"{text}\nwhat trials print is in their logs: see `swath logs SWEEP/INDEX`\n")
 
     def _is_constrained(self, trials: list[Any]) -> bool:
         """Report whether trials have constraints, which the sweep file must state in advance."""
@@ -192,7 +229,7 @@ class _Plan:
 
     def _earlier_sweeps(self, name: str) -> list[str]:
         """Return sweeps that have the study's completed trials. Trials that swath did not run here are imported."""
-        done, flags = self._study.get_trials(False, [TrialState.COMPLETE]), _sweep._flags(self._options.place)
+        done, flags = self.study.get_trials(False, [TrialState.COMPLETE]), _sweep._flags(self._options.place)
         if not done:
             return []
         try:
@@ -206,13 +243,13 @@ class _Plan:
             return sweeps
         # Named by content, so that repeated calls share one import.
         text = "".join(json.dumps(row) + "\n" for row in rows)
-        goal = self._study.directions[0].name.lower()
-        name = f"{name.rpartition('-')[0]}-earlier-{hashlib.sha256((goal + text).encode()).hexdigest()[:8]}"
+        goal = self.study.directions[0].name.lower()
+        name = f"{name}-earlier-{hashlib.sha256((goal + text).encode()).hexdigest()[:8]}"
         if name not in names.values():
             with tempfile.TemporaryDirectory() as directory:
                 file = Path(directory, "trials.jsonl")
                 file.write_text(text, encoding="utf-8")
-                metric = "value" if len(self._study.directions) == 1 else "value_0"
+                metric = "value" if len(self.study.directions) == 1 else "value_0"
                 answer(["import", f"--name={name}", f"--metric={metric}", f"--goal={goal}", *flags, "--", str(file)])
         return [name, *sweeps]
 

@@ -101,7 +101,11 @@ func (p *Plan) outdated(t *sweeps.Trial) []string {
 
 // identical reports whether a trial of another sweep is a result of this one. It may still lie outside the search space.
 func (p *Plan) identical(source Source, t *sweeps.Trial) bool {
-	return t.State == sweeps.TrialFinished && source.Same != nil && source.Same(t) && len(p.foreign(t.Params)) == 0
+	return t.State == sweeps.TrialFinished && p.ranSame(source, t) && len(p.foreign(t.Params)) == 0
+}
+
+func (p *Plan) ranSame(source Source, t *sweeps.Trial) bool {
+	return p.spec.fillsStudy() || source.Same != nil && source.Same(t)
 }
 
 // foreign is like differences for a trial of another sweep, which must also have the full budget.
@@ -261,7 +265,7 @@ func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
 	for _, source := range sources {
 		for _, t := range source.Trials {
 			if usable(t) {
-				count(p.foreign(t.Params), source.Same != nil && source.Same(t))
+				count(p.foreign(t.Params), p.ranSame(source, t))
 			}
 		}
 	}
