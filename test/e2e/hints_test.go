@@ -242,7 +242,6 @@ var notProvoked = map[string]string{
 	"trains it again":                     "needs a full checkpoint quota",
 	"use `swath submit FILE`":             "only the dashboard shows it",
 	"run `swath reread %[1]s`":            "needs a storage error during an edit",
-	"but did not continue":                "needs a storage error during an edit",
 	"check the connection with":           "needs a host that accepts connections and never responds",
 	"see `swath ls`":                      "needs a coordinator that fails while it shuts down",
 	"see `swath status`":                  "needs a coordinator that fails while it streams progress",
