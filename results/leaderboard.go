@@ -14,8 +14,9 @@ import (
 
 // WriteLeaderboard prints a compact table of the trials: first those in ranked, in that order, and then the others by their own values.
 // For a multi-objective sweep, it prints only those in ranked. rows are the dataset's trials. limit bounds the rows and maxWidth the
-// width; 0 means no limit. total includes the trials that limit omits.
-func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, ranked []int64, limit, maxWidth int) (total int, err error) {
+// width; 0 means no limit. If the width is limited, arrange puts the parameters first that must not be dropped. total includes the
+// trials that limit omits.
+func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, ranked []int64, limit, maxWidth int, arrange func([]Column)) (total int, err error) {
 	fields := d.fieldsOfFile()
 	s := d.Selection
 	if err := s.run(query{order: d.bestFirst()}); err != nil {
@@ -48,7 +49,11 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, ranked []int64, limi
 	if limit > 0 {
 		s.picks = s.picks[:min(total, limit)]
 	}
-	err = s.Write(w, Table, Layout{Columns: d.leaderboardColumns(fields, rows), MaxWidth: maxWidth, Empty: empty})
+	shown := d.leaderboardColumns(fields, rows)
+	if maxWidth > 0 {
+		arrange(shown)
+	}
+	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
 	}

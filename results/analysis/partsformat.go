@@ -75,7 +75,7 @@ func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
 		last.Bold = append(last.Bold, r.leads())
 	}
 	add(tabular.Column{Head: "difference", Right: true, Whole: true}, func(i int, _ *PartRow) string { return differences[i] })
-	add(tabular.Column{Head: "best configuration", Rank: 1}, func(_ int, r *PartRow) string { return r.Configuration })
+	add(tabular.Column{Head: "configuration", Rank: 1}, func(_ int, r *PartRow) string { return r.Configuration })
 	add(tabular.Column{Head: "trial", Right: true, Whole: true, Rank: 3}, func(_ int, r *PartRow) string {
 		if r.BestTrial == nil {
 			return ""

@@ -137,6 +137,8 @@ func (c *Conclusion) rowNotes() (notes []string) {
 		_, factor := c.labels.Of(c.Metric)
 		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
 		add(!(b.Gain > 0), "none beat the baseline")
+	} else {
+		add(b != nil, "the baseline has no feasible result")
 	}
 	return notes
 }

@@ -58,7 +58,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		b.WriteString(" in " + opt.Took)
 	}
 	b.WriteString("\n\n")
-	shown, err := d.WriteLeaderboard(&b, rows, ranked, opt.Limit, opt.MaxWidth)
+	shown, err := d.WriteLeaderboard(&b, rows, ranked, opt.Limit, opt.MaxWidth, found.arrangeParts)
 	if err != nil {
 		return err
 	}

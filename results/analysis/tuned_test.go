@@ -41,10 +41,10 @@ func TestComparedValuesAreJudgedWhenTuned(t *testing.T) {
 	rows := methodRows("a_1")
 	file := parsed(t, methodsFile, rows)
 	c := Conclude(file, rows)
-	want := `opt   tuned acc  difference  best configuration  trial  tried  notes
-lion     0.9300              lr 2                    5      4
-adam     0.9000    -0.03000  lr 2                    1      4
-sgd      0.8700    -0.06000  lr 4                   11      4  lr at upper edge
+	want := `opt   tuned acc  difference  configuration  trial  tried  notes
+lion     0.9300              lr 2               5      4
+adam     0.9000    -0.03000  lr 2               1      4
+sgd      0.8700    -0.06000  lr 4              11      4  lr at upper edge
 Best single results, which are optimistic.
 `
 	if got := written(t, c, results.Table, 0); got != want {
@@ -138,4 +138,15 @@ func TestSentencesShowWhereLongValuesDiffer(t *testing.T) {
 	rows := []results.Row{tried(0.9, "prompt", a), tried(0.8, "prompt", b)}
 	file := parsed(t, "method: grid\nparameters: {prompt: {values: ['"+a+"', '"+b+"']}}", rows)
 	contains(t, Conclude(file, rows).Answer, "Best is prompt …Think step by step.…, with")
+}
+
+func TestANarrowLeaderboardKeepsTheDecidingParameters(t *testing.T) {
+	var rows []results.Row
+	for i := range int64(16) {
+		rows = append(rows, tried(0.5+0.1*float64(i/8)+0.001*math.Sin(float64(i*i)),
+			"a_parameter_without_effect", i%2, "another_one_without_effect", i/2%2, "optimizer", i/4%2, "weight_decay", i/8))
+	}
+	file := parsed(t, "method: grid\nparameters: {a_parameter_without_effect: {values: [0, 1]}, another_one_without_effect: {values: [0, 1]},"+
+		" optimizer: {values: [0, 1], role: compare}, weight_decay: {values: [0, 1]}}", rows)
+	contains(t, printed(t, file, rows, ReportOptions{MaxWidth: 50}), "\ntrial  optimizer  weight_decay ")
 }

@@ -165,7 +165,11 @@ func (m Methods) Tuning() Figure {
 	if unordered {
 		what = "The expected best result of configurations drawn at random"
 	}
-	return Figure{f, fmt.Sprintf("%s, for each %s%s; by the %s, without the seeds that settling added.", what, m.legend, m.forProblem(), d.measured())}
+	caption := fmt.Sprintf("%s, for each %s%s, by the %s", what, m.legend, m.forProblem(), d.measured())
+	if d.File.Settle != nil {
+		caption += "; without the seeds that settling added"
+	}
+	return Figure{f, caption + "."}
 }
 
 // steps returns the corners of a staircase with a value for each count from 1.

@@ -1,0 +1,94 @@
+package smoke
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/sweeps/spec"
+)
+
+// TestEveryCommandNamesOneWinnerOfComparedValues runs the generated sweeps with role: compare in place of separate. Every other one gets the
+// role only after it has finished.
+func TestEveryCommandNamesOneWinnerOfComparedValues(t *testing.T) {
+	t.Parallel()
+	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount*2/5; seed++ {
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			t.Parallel()
+			c, afterward := newContest(t, seed), seed%2 == 1
+			c.datasets, c.twoGoals = true, false
+			if seed%4 == 0 {
+				c.settle, c.asha, c.pruner = true, false, false
+			}
+			file := c.sweepFile()
+			if !afterward {
+				file = strings.Replace(file, "role: separate", "role: compare", 1)
+			}
+			c.history = []string{file}
+			c.write("s.yaml", file)
+			printed := c.swath("run", "s.yaml", "--slots", "2", "--http", "off").Want(t, 0).Out
+			if afterward {
+				c.swath("edit", "s", "--role", "dataset=compare", "--yes").Want(t, 0)
+				printed = c.swath("watch", "s").Out
+			}
+			c.checkCompared(printed)
+		})
+	}
+}
+
+// tunedMean returns the mean of the winner's fresh seeds, or its own mean if it has none.
+func (c *contest) tunedMean(part contestPart, trials []contestTrial) float64 {
+	sum, n := 0.0, 0.0
+	for _, t := range trials {
+		if p := t.Params; p.dataset() == part.dataset && p.X == part.winners[0].best.Params.X &&
+			spec.PhaseOf(map[string]any{"seed": p.Seed}, []string{"seed"}) == spec.Fresh {
+			c.score(&t)
+			sum, n = sum+t.result[0], n+1
+		}
+	}
+	if n == 0 {
+		return part.winners[0].means[0]
+	}
+	return sum / n
+}
+
+func (c *contest) checkCompared(printed string) {
+	parts, status, comparable := c.expected()
+	if !comparable || len(parts) == 0 {
+		c.t.Skip("the means are adjusted, or no configuration is feasible")
+	}
+	trials, means := c.trials(), map[string]float64{}
+	for _, part := range parts {
+		means[part.dataset] = c.tunedMean(part, trials)
+	}
+	if len(parts) == 2 && means["b"] > means["a"] {
+		slices.Reverse(parts)
+	}
+	rows := decodeLines[struct {
+		Mean, Difference float64
+		BestTrial        int64 `json:"best_trial"`
+	}](c.t, c.swath("compare", "s", "--format", "jsonl").Want(c.t, 0).Out)
+	for i, part := range parts {
+		best, mean := part.winners[0].best, means[part.dataset]
+		if r := rows[i]; r.BestTrial != best.Index || !near(r.Mean, mean) || !near(r.Difference, mean-means[parts[0].dataset]) {
+			c.t.Errorf("row %d is %+v, want trial %d of the means %v", i, r, best.Index, means)
+		}
+		c.checkModel("s/best:"+part.dataset, best, status, c.settle)
+	}
+	overall := parts[0].winners[0].best
+	c.checkModel("s/best", overall, status, c.settle)
+	for what, got := range map[string][]int64{
+		"swath best":       numbersIn(c.swath("best", "s", "--json").Want(c.t, 0).Out, `"best_trial":(\d+)`, -1),
+		"the final report": numbersIn(printed, `(?m)^best trial for dataset .: (\d+)`, -1),
+		"the leaderboard":  numbersIn(printed, `(?m)^ *(\d+)  `, 1),
+		"the summary":      {status.Answer.Settings[0].BestTrial},
+	} {
+		if !slices.Equal(got, []int64{overall.Index}) {
+			c.t.Errorf("%s names the trials %v, want %d\n%s", what, got, overall.Index, printed)
+		}
+	}
+	if listed := c.swath("ls").Out; !strings.Contains(listed, fmt.Sprintf("acc %.4g", overall.result[0])) {
+		c.t.Errorf("ls does not show acc %v:\n%s", overall.result[0], listed)
+	}
+}
