@@ -24,6 +24,7 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	case err == nil:
 		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), c.earlierWarnings(sw, l),
 			objectiveWarnings(st, l.spec.Objective.Name), c.missingModelWarnings(st, l.spec, files))
+		list = slices.Concat(list, c.derivedWarnings(sw, l.spec), c.checks.AmbiguousInputs(sw, l.spec))
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
 		}

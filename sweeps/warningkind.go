@@ -45,6 +45,7 @@ const (
 	WarnAmbiguous   WarningKind = "ambiguous"
 	WarnCandidate   WarningKind = "candidate"
 	WarnNoObjective WarningKind = "no-objective"
+	WarnDerived     WarningKind = "derived"
 	WarnUnreadable  WarningKind = "unreadable"
 	WarnNoChannel   WarningKind = "no-channel"
 
@@ -136,6 +137,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnAmbiguous:   {LevelResults, 0, "the best trial depends on which printed number is the objective", false, false},
 	WarnCandidate:   {LevelNote, 0, "a printed number that is not recorded may be the objective", false, false},
 	WarnNoObjective: {LevelWarning, 0, "the objective has no value", false, false},
+	WarnDerived:     {LevelResults, 0, "a derived metric has no value, or one of its inputs is ambiguous or mostly ignored", false, false},
 	WarnUnreadable:  {LevelWarning, 0, "this version of swath cannot read the sweep file", false, false},
 	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},
 

@@ -53,6 +53,7 @@ type Checks struct {
 	Sources
 	searchWarnings memo.Cache[sweeps.SweepID, searchWarnings]
 	ambiguities    memo.Cache[sweeps.SweepID, objectiveAmbiguity]
+	inputs         memo.Cache[sweeps.SweepID, inputAmbiguity]
 	advice         memo.Cache[sweeps.SweepID, advised]
 	reports        memo.Cache[sweeps.AttemptRef, lastReport]
 }
@@ -68,4 +69,5 @@ func New(s Sources) *Checks {
 func (c *Checks) Forget(id sweeps.SweepID) {
 	c.searchWarnings.Forget(id)
 	c.ambiguities.Forget(id)
+	c.inputs.Forget(id)
 }
