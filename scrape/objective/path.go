@@ -40,7 +40,8 @@ func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64)
 	for i, name := range names {
 		values := columns[i]
 		first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
-		if i == 0 && has && !proportional(values, recorded) { // the text lacks a part of the structure, or its labels differ between trials
+		complete := !has || slices.EqualFunc(values, recorded, func(v, r float64) bool { return !math.IsNaN(v) || math.IsNaN(r) })
+		if i == 0 && has && !(complete && proportional(values, recorded)) { // the text lacks a part of the structure, or its labels differ between trials
 			return nil, false
 		}
 		winner := winners(values, goal)

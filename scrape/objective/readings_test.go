@@ -219,6 +219,11 @@ func TestCandidatesOfAStructureAreNames(t *testing.T) {
 	if got := candidates(t, "acc", table("0.5", "0.7"), table("0.4", "0.8")); !slices.Equal(got, both) {
 		t.Errorf("tasks that disagree have the candidates %+v", got)
 	}
+	for _, r := range candidates(t, "acc", table("0.5", "0.7"), strings.ReplaceAll(table("0.6", "0.8"), "arc", "boolq")) {
+		if r.Name != "" {
+			t.Errorf("labels that differ between trials are offered: %+v", r)
+		}
+	}
 	if got := candidates(t, "piqa/acc", table("0.5", "0.7"), table("0.4", "0.8")); got != nil {
 		t.Errorf("a full name has the candidates %+v", got)
 	}
