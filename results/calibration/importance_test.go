@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"gonum.org/v1/gonum/stat"
-
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -111,7 +109,9 @@ func (l landscape) score(found analysis.Importances, history search.History, sco
 		dominant, minor = append(dominant, l.effect(x)), append(minor, l.minor(trial.Point))
 		noise += l.noise(x) * l.noise(x) / float64(len(history.Finished))
 	}
-	truth := stat.Variance(dominant, nil) / (stat.Variance(dominant, nil) + stat.Variance(minor, nil) + noise)
+	_, large, _ := results.Interval(dominant)
+	_, small, _ := results.Interval(minor)
+	truth := large * large / (large*large + small*small + noise)
 	wrong := false
 	for place, p := range found.Parameters {
 		switch {
