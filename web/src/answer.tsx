@@ -1,14 +1,16 @@
 // The summary of a sweep: its best configuration, how certain that is, and the effect of each parameter. The coordinator computes it.
 
 import { type ComponentChildren } from 'preact'
-import { type Answer, type Effect, type Setting, type SweepDetails, type Winner, mayChange, post, sweepPath, trialPath } from './api'
+import { type Answer, type Effect, type Importances, type Setting, type SweepDetails, type Winner, mayChange, post, sweepPath, trialPath } from './api'
 import { nameOf } from './column'
 import { apart, duration, flat, number, plural, shortNames, telling, value, whole, within } from './format'
+import { ImportanceChart } from './importance'
 import { called, factorOf } from './labels'
 import { Link } from './link'
 import { Kind, type Model } from './model'
 import { painterOf } from './paint'
 import { Ask, useChanges, useTheme } from './parts'
+import { Parts } from './partstable'
 import { SearchProgress } from './progress'
 import { linear } from './scale'
 import { Scatter } from './scatter'
@@ -40,10 +42,8 @@ export function Summary({ model, sweep, found, winners }: Props) {
   if (sweep.in_doubt) {
     return <section><h2>Best configuration</h2><p>The metric is ambiguous: several printed numbers could be {sweep.metric}. The command <code>swath results {sweep.name}</code> lists the candidates.</p></section>
   }
-  if (found?.parts) {
-    const line = (part: Answer, [best] = ranking(part)) => <p key={part.for}>{part.for}: {best ? <><b>{within(best.mean!, best.ci ?? NaN)}</b> <span class="quiet">{best.name}</span></> : 'see below'}</p>
-    return <section><h2>Best configurations</h2>{found.parts.slice(0, deciding).map((part) => line(part))}{found.own_notes?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
-  }
+  if (found?.table) return <Parts sweep={model.sweep} table={found.table} metric={found.metric} notes={found.own_notes} />
+  if (found?.parts) return <section><h2>Best configurations</h2><p>The results for each value of the separate parameters are below.</p>{found.own_notes?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
   if (found?.tradeoffs) {
     return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><Tradeoffs model={model} found={found} /></section>
   }
@@ -52,11 +52,14 @@ export function Summary({ model, sweep, found, winners }: Props) {
 }
 
 // Details has the cards below the summary: the runners-up, the progress of a search, and the effects of the parameters.
-export function Details({ model, sweep, found, winners, important }: Props & { important: string[] }) {
+export function Details({ model, sweep, found, winners, important, importances }: Props & { important: string[]; importances: Importances | null }) {
   useChanges(model, ['data', 'filter'])
   useTheme()
   if (!found || sweep.in_doubt) return null
-  if (found.parts) return <>{found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} important={important} />)}</>
+  if (found.parts) {
+    const parts = found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} important={important} importances={null} />)
+    return <><div class="answer cards"><ImportanceChart found={importances} /></div>{parts}</>
+  }
   const settings = ranking(found)
   const effects = settings.length > 0 || found.tradeoffs ? found.effects.filter((e) => e.sentence) : []
   const short = shortNames(found.names)
@@ -69,14 +72,8 @@ export function Details({ model, sweep, found, winners, important }: Props & { i
         {found.tradeoffs && <Scatter model={model} important={[]} />}
         {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && <SearchProgress model={model} />}
         {settings.length > 1 && <section><h2>{settings.length > 5 ? 'Top five configurations' : 'Configurations'}{settings[0]!.ci !== null && <span>shaded: not significantly worse</span>}</h2><Intervals model={model} settings={settings.slice(0, 5)} names={found.names} important={important} /></section>}
+        {settings.length > 0 && <ImportanceChart found={importances} />}
         {!found.adaptive && main.map(card)}
-        {found.adaptive && effects.length > 0 && (
-          <section>
-            <h2>Where the search settled</h2>
-            {effects.map((e) => <p key={e.parameter}>{e.sentence}</p>)}
-            <p class="quiet">An adaptive search also settles on parameters that have no effect.</p>
-          </section>
-        )}
       </div>
       {!found.adaptive && rest.length > 0 && <details class="more"><summary>{plural(rest.length, 'other parameter')}: {rest.map((e) => short.get(e.parameter) ?? e.parameter).join(', ')}</summary><div class="answer cards">{rest.map(card)}</div></details>}
       {!found.adaptive && settings.length > 0 && found.unclear?.length ? <p class="quiet unclear">Too few trials to estimate the effect of {found.unclear.map((n) => short.get(n) ?? n).join(', ')}.</p> : null}
@@ -97,6 +94,7 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
   const best = settings[0]!
   const [mean, around] = within(best.mean!, best.ci ?? NaN).split(' ± ')
   const rivals = settings.filter((s) => s.rival)
+  const undecided = rivals.filter((s) => s.undecided).length
   const lost = [[best.diverged, 'diverged'], [best.failed, 'failed'], [best.stopped, 'stopped early']].filter(([n]) => n).map(([n, how]) => `${n} ${how}`)
   const { budget } = model
   const trial = best.best_trial!
@@ -117,7 +115,7 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
       {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(trial))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
       {found.settle && <p>{found.settle.text}</p>}
-      {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : `Not significantly worse: ${whole(rivals.length)} of ${plural(others, 'other configuration')}.`}</p>}
+      {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : [rivals.length > undecided && `Not significantly worse: ${whole(rivals.length - undecided)} of ${plural(others, 'other configuration')}.`, undecided > 0 && `Far behind, but undecided because of noise: ${plural(undecided, 'configuration')}.`].filter(Boolean).join(' ')}</p>}
       {found.notes?.map((note) => <p key={note}>{note}</p>)}
       <p class="buttons">
         {sweep.alive && mayChange() && offersSettle(sweep, found) && <Settle sweep={sweep} />}
@@ -191,7 +189,7 @@ function Intervals({ model, settings, names, important }: { model: Model; settin
   const [low, high] = [Math.min(...ends), Math.max(...ends)]
   const x = linear(low - (high - low) * 0.04, high + (high - low) * 0.04)
   const at = (v: number) => `${100 * Math.min(1, Math.max(0, x.at(v)))}%`
-  const rivals = settings.filter((s, i) => i === 0 || s.rival).map((s) => s.mean!)
+  const rivals = settings.filter((s, i) => i === 0 || (s.rival && !s.undecided)).map((s) => s.mean!)
   const band = settings[0]!.ci !== null && { left: at(Math.min(...rivals) - (high - low) * 0.02), right: `calc(100% - ${at(Math.max(...rivals) + (high - low) * 0.02)})` }
   const color = painterOf(model)
   const single = telling(settings.map((s) => s.mean!))
@@ -203,7 +201,7 @@ function Intervals({ model, settings, names, important }: { model: Model; settin
         {settings.map((s, i) => (
           <tr key={i} title={s.name}>
             {shown.map((n, k) => <td key={n}>{cells[k]![i]}</td>)}
-            <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}</td>
+            <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}{s.undecided && <span class="quiet"> undecided</span>}</td>
             <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!), background: color(model.row(s.best_trial!)) }} /></td>
           </tr>
         ))}

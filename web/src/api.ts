@@ -16,6 +16,7 @@ export interface Sweep {
   waiting: number
   reason?: string | undefined
   why?: string | undefined
+  out_of_time?: boolean | undefined // it is cancelled because it used up its time limit
   created: string
   by?: string // who submitted it
   ended?: string | undefined
@@ -62,7 +63,7 @@ export interface Parameter {
   distribution: string
   values: string
   varies: boolean
-  role: 'tune' | 'average' | 'separate' | 'budget'
+  role: 'tune' | 'average' | 'separate' | 'compare' | 'budget'
 }
 
 export interface Warning {
@@ -176,6 +177,7 @@ export interface Setting {
   mean: number | null
   ci: number | null // half the width of its 95 % confidence interval
   rival: boolean // whether it may be as good as the best one
+  undecided?: boolean // a rival that is far behind, and too noisy for that to be significant
   goals?: Record<string, number>
 }
 
@@ -220,6 +222,7 @@ export interface Answer {
   baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null } // gain is the lead of the best configuration
   saved?: { share: number; seconds: number } // by early stopping
   parts?: Answer[] // one for each value of the separate parameters
+  table?: PartsTable // with parts and a single objective
   for?: string // in a part: "dataset mnist"
   metric: string
   goal?: 'minimize' | 'maximize'
@@ -234,8 +237,32 @@ export interface Answer {
   names: string[] // the parameters in which settings differ
 }
 
+// PartsTable has the best configuration for each value of the separate and compared parameters.
+export interface PartsTable {
+  compared: string[]
+  separate: string[]
+  rows: PartRow[]
+  caption: string
+}
+
+export interface PartRow {
+  for: string
+  method: string // the values of the compared parameters
+  problem: string // the values of the separate parameters
+  mean: number | null
+  ci: number | null
+  difference: number | null // to the best method of the problem
+  difference_ci: number | null
+  verdict?: 'best' | 'worse' | 'undecided'
+  configuration: string
+  best_trial?: number
+  caveats?: { kind: string; text: string }[] // why the comparison may be unfair to this method
+  notes?: string[]
+}
+
 export interface Importances {
-  parameters: { parameter: string; importance: number }[] // the most important first
+  parameters: { parameter: string; importance: number; low: number; high: number }[] // the most important first; low is 0 without a proven effect
+  note: string // what the shares are
 }
 
 export interface Mistake {

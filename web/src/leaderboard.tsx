@@ -18,7 +18,7 @@ export function Leaderboard({ model, important }: { model: Model; important: str
   const ranked = model.ranked()
   const { kinds, best, budget, tuned, baselineResult, multiObjective } = model
   const results = multiObjective ? model.objectives : model.judged ? [best] : []
-  const parameters = byImportance(tuned, important)
+  const parameters = byImportance(tuned, [...model.dividing.map((c) => c.label), ...important])
   const pinned = model.counts[Kind.running] ? [...ranked.filter((r) => kinds[r] === Kind.running).subarray(0, mostRunning)] : []
   const baseline = model.baseline.size > 0 ? ranked.find((r) => model.isBaseline(r)) : undefined
   const rows = new Set(baseline === undefined ? pinned : [baseline, ...pinned])

@@ -303,6 +303,11 @@ export class Model {
     return this.parameters.filter((c) => (this.declaration(c)?.role ?? (c.label === 'seed' ? 'average' : 'tune')) === 'average')
   }
 
+  // dividing has the separate and compared parameters, whose values each have their own winner.
+  get dividing(): Column[] {
+    return this.parameters.filter((c) => ['separate', 'compare'].includes(this.declaration(c)?.role ?? ''))
+  }
+
   // tuned has the parameters that identify a configuration. A derived one may follow the budget, and adds nothing.
   get tuned(): Column[] {
     const { averaged, budget } = this

@@ -2,12 +2,13 @@
 
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type Answer, type Edited, type Importances, type Progress as Message, Refused, type Row, type SweepDetails, type Warning, get, isJoint, mayChange, post, query, remove, sweepPath } from './api'
+import { type Answer, type Edited, type Progress as Message, Refused, type Row, type SweepDetails, type Warning, get, isJoint, mayChange, post, query, remove, sweepPath } from './api'
 import { Details, Summary } from './answer'
 import { Curves } from './curves'
 import { Filter, restore } from './filter'
 import { plural, whole } from './format'
 import { HeatMap } from './heatmap'
+import { useImportances } from './importance'
 import { take } from './labels'
 import { Leaderboard } from './leaderboard'
 import { Link } from './link'
@@ -27,7 +28,7 @@ import { ResultWarnings, StatusWarnings } from './warnings'
 import { useWinners } from './winner'
 
 // gone removes the fields that a sweep no longer has when it runs again: updates do not mention them.
-const gone: Partial<SweepDetails> = { ended: undefined, reason: undefined, why: undefined }
+const gone: Partial<SweepDetails> = { ended: undefined, out_of_time: undefined, reason: undefined, why: undefined }
 
 export function SweepPage({ name }: { name: string }) {
   const [sweep, setSweep] = useState<SweepDetails | null>(null)
@@ -189,31 +190,23 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
     setFound(await get<Answer>(sweepPath(model.sweep) + '/answer' + query({ where, labelled: 'true' })).catch((e: Error) => { if (e instanceof Refused) return null; throw e }))
   }
   usePaced(ask, [progress, where], 2000)
-  // What an adaptive search settled on says little about importance, so the views open on the parameters that separate its best trials.
-  const [separating, setSeparating] = useState<string[]>([])
-  usePaced(async () => {
-    if (!found?.adaptive) return
-    const { parameters } = await get<Importances>(sweepPath(model.sweep) + '/importance').catch(() => ({ parameters: [] }))
-    setSeparating(parameters.filter((p) => p.importance > 0).map((p) => p.parameter))
-  }, [found?.trials], 500)
-  const important = [...separating, ...importantOf(found)]
+  const importances = useImportances(sweep, where, progress)
+  // The effects order the parameters until the importances arrive, and in a sweep that has no single objective.
+  const important = [...(importances?.parameters ?? []), ...(found?.effects ?? [])].map((p) => p.parameter)
   // Before the first result, running trials change the leader without changing the summary.
   const winners = useWinners(hasGoal(sweep) ? sweep.id : '', found?.answer ? found : model.dataVersion, where)
   useLayoutEffect(() => model.summarize(found), [model, found])
   const warnings = sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt)) // the summary says that itself
   return (
     <Figures model={model} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} winners={winners} />}>
-      <Failures model={model} />
-      <Details model={model} sweep={sweep} found={found} winners={winners} important={important} />
+      <Failures model={model} outOfTime={sweep.out_of_time ?? false} />
+      <Details model={model} sweep={sweep} found={found} winners={winners} important={important} importances={importances} />
     </Figures>
   )
 }
 
 // hasGoal reports whether any setting can be better than another.
 const hasGoal = (s: SweepDetails): boolean => Object.keys(s.goals).length > 0
-
-// importantOf has the parameters with the largest effects first.
-const importantOf = (found: Answer | null): string[] => (found?.effects ?? []).map((e) => e.parameter)
 
 interface FiguresProps {
   model: Model
@@ -258,14 +251,14 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
 
 const mostReasons = 3
 
-// Failures lists why trials failed, the most frequent reason first.
-function Failures({ model }: { model: Model }) {
+// Failures lists why trials failed, the most frequent reason first. Trials that the sweep's time limit ended did not fail.
+function Failures({ model, outOfTime }: { model: Model; outOfTime: boolean }) {
   useChanges(model, ['data'])
   const error = model.column('error')
   const rows = new Map<string, number[]>()
   if (error.texts?.some(Boolean)) {
     model.failed.forEach((bad, row) => {
-      const text = bad && error.texts![error.values[row]!]
+      const text = bad && !(outOfTime && model.state(row) === 'cancelled') && error.texts![error.values[row]!]
       if (!text) return
       const of = rows.get(text)
       if (of) of.push(row)

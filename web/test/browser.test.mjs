@@ -512,6 +512,33 @@ parameters: {size: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9]}, waste: {values: [0, 1]
   }
 })
 
+test('compared methods have a table of their tuned results', async () => {
+  const work = folder()
+  const home = join(work, 'home')
+  // Method a is better on average, and b when both are tuned.
+  writeFileSync(join(work, 'train.sh'), 'case $1$2 in a2) echo loss=4 ;; a*) echo loss=5 ;; b2) echo loss=1 ;; *) echo loss=20 ;; esac\n')
+  writeFileSync(join(work, 'methods.yaml'), `name: methods
+method: grid
+metric: {name: loss, goal: minimize}
+program: train.sh
+command: [sh, "\${program}", "\${algorithm}", "\${x}"]
+parameters: {algorithm: {values: [a, b], role: compare}, x: {values: [1, 2, 3]}}
+`)
+  run(['run', join(work, 'methods.yaml'), '--home', home], {}, work)
+  const other = await serve(home, 0)
+  const tab = await page.context().newPage()
+  try {
+    await tab.goto(`${other.address}/sweep/methods`)
+    const table = tab.getByRole('region', { name: 'Comparison after tuning' }).locator('tbody tr')
+    await table.first().waitFor()
+    const cells = await table.evaluateAll((all) => all.map((row) => [...row.cells].slice(0, 4).map((cell) => cell.innerText)))
+    assert.deepEqual(cells, [['b', '1', '', 'best'], ['a', '4', '3', 'undecided']])
+  } finally {
+    await tab.close()
+    await other.stop()
+  }
+})
+
 test('a page whose coordinator has gone says so, and comes back by itself with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
   await until('the trials', async () => (await count()) === '24 trials')

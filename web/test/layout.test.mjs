@@ -96,6 +96,7 @@ test('a grid with seeds opens on mean curves, and the list of sweeps shows the s
 test('a stopped search marks its baseline, colors the best five, and says what early stopping saved', async (t) => {
   const page = await open(t, '/sweep/search')
   await page.getByText('No configuration beat the baseline.').waitFor()
+  await region(page, 'Parameter importance').getByRole('img', { name: /\d+% to \d+%/ }).first().waitFor({ state: 'attached' })
   await page.getByText(/saved about \d+% of the training/).waitFor()
   const listed = region(page, 'Leaderboard').getByRole('listitem')
   await listed.first().filter({ hasText: /trial 0\s*baseline/ }).waitFor() // the list follows the summary in a later frame

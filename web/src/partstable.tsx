@@ -1,0 +1,47 @@
+// The summary of a sweep with separate or compared parameters: the best configuration for each of their values.
+
+import { type PartRow, type PartsTable, trialPath } from './api'
+import { telling, within } from './format'
+import { called } from './labels'
+import { Link } from './link'
+
+export function Parts({ sweep, table, metric, notes = [] }: { sweep: string; table: PartsTable; metric: string; notes: string[] | undefined }) {
+  const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
+  const single = telling(table.rows.map((r) => r.mean ?? NaN))
+  const estimate = (value: number | null, ci: number | null) => (value === null ? '–' : ci === null ? single(value) : within(value, ci))
+  const heading = (names: string[]) => names.map((n) => called(n)).join(', ')
+  const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
+  const title = compared ? 'Comparison after tuning' : 'Best configurations'
+  return (
+    <section class="parts">
+      <h2>{title}</h2>
+      <div class="scroll front" role="region" aria-label={title} tabIndex={0}>
+        <table class="intervals">
+          <thead>
+            <tr>
+              {separate && <th>{heading(table.separate)}</th>}
+              {compared && <th>{heading(table.compared)}</th>}
+              <th>{called(metric)}</th>
+              {compared && <><th>difference</th><th>verdict</th></>}
+              <th>trial</th>
+              <th>best configuration</th>
+            </tr>
+          </thead>
+          <tbody>
+            {table.rows.map((r) => (
+              <tr key={r.for} title={r.for} class={r.verdict === 'best' ? 'best' : ''}>
+                {separate && <td>{r.problem}</td>}
+                {compared && <td>{r.method}</td>}
+                <td class="number">{estimate(r.mean, r.ci)}</td>
+                {compared && <><td class="number">{r.verdict !== 'best' && estimate(r.difference, r.difference_ci)}</td><td>{r.verdict}</td></>}
+                <td>{r.best_trial !== undefined && <Link to={trialPath(sweep, r.best_trial)}>trial {r.best_trial}</Link>}</td>
+                <td class="configuration">{r.configuration}{remarks(r).map((text) => <small key={text}>{text}</small>)}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {[table.caption, ...notes].map((note) => <p key={note} class="quiet">{note}</p>)}
+    </section>
+  )
+}
