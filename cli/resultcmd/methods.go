@@ -1,9 +1,11 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"swath/cli/console"
 	"swath/cli/home"
@@ -78,17 +80,21 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 
 // whyNoTable returns an error if a sweep has nothing to compare.
 func whyNoTable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.Conclusion) error {
-	name := command.Quoted(st.Name)
 	switch {
 	case len(st.MayBe) > 0:
-		return fmt.Errorf("%w: the objective of sweep %q is ambiguous\nhint: `swath status %s` lists the candidates", sweeps.ErrNotFound, st.Name, name)
+		return fmt.Errorf("%w: the objective of sweep %q is ambiguous", sweeps.ErrNotFound, st.Name)
 	case summary.Table != nil:
 		return nil
 	case len(file.Objectives()) != 1:
 		return fmt.Errorf("%w: a comparison needs one objective, and sweep %q has %d", sweeps.ErrInvalid, st.Name, len(file.Objectives()))
 	case file.GridSize(spec.Compared) == 1 && file.GridSize(spec.Separate) == 1:
-		return fmt.Errorf("%w: sweep %q has no parameter with role: compare\nhint: name a second sweep, or give a parameter the role with `swath edit %s --role NAME=compare`",
-			sweeps.ErrInvalid, st.Name, name)
+		err := fmt.Errorf("%w: sweep %q has no parameter with role: compare, and no second sweep is named", sweeps.ErrInvalid, st.Name)
+		listed := slices.DeleteFunc(file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Size < 2 || !slices.Contains(summary.Names, p.Name) })
+		if len(listed) == 0 {
+			return err
+		}
+		example := slices.MinFunc(listed, func(a, b spec.ParameterInfo) int { return cmp.Compare(a.Size, b.Size) })
+		return fmt.Errorf("%w\nhint: give a parameter the role, as in `swath edit %s --role %s --yes`", err, command.Quoted(st.Name), command.Quoted(example.Name+"=compare"))
 	}
 	return fmt.Errorf("%w: sweep %q has no results of two values to compare", sweeps.ErrNotFound, st.Name)
 }

@@ -223,7 +223,7 @@ func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *S
 		recorded := func(g sweeps.TrialGroup, _ *Setting) float64 { return g.Aggregates[at] }
 		if function == "mean" && slices.Contains([]string{c.Metric, results.MetricName(c.Metric), results.BestName(c.Metric)}, strings.TrimSuffix(field, ")")) {
 			add(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Setting) float64 {
-				if s.Leading() {
+				if s.Leading() && !s.Undecided {
 					return 1
 				}
 				return 0

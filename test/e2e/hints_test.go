@@ -32,6 +32,9 @@ var hintScenarios = map[string]string{
 		! swath plan config.yaml
 		! swath down unknown
 		! swath ls --config sweep.yaml`,
+	"nothing to compare": `
+		swath run sweep.yaml
+		! swath compare s`,
 	"finished sweep": `
 		! swath run sweep.yaml
 		! swath cancel
