@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"swath/results"
+	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
@@ -88,6 +89,8 @@ func (c *Conclusion) scale(name string, values []any) func(any) float64 {
 			c.file.Trainer == spec.Imported && high >= 100*low)
 	}) || low > 0 && c.definedByTrials(name) && high >= 100*low {
 		transform = math.Log
+	} else if c.Adaptive && slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name && p.Distribution == spec.Uniform }) {
+		transform, _ = (&search.Dimension{Low: low, High: high}).Scale() // a search treats a wide plain range as logarithmic
 	}
 	return func(v any) float64 {
 		x, ok := results.AsNumber(v)

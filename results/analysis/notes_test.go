@@ -81,6 +81,20 @@ func TestEdgeOfAContinuousRange(t *testing.T) {
 	}
 }
 
+func TestEdgeOfAPlainRangeIsJudgedOnTheScaleOfTheSearch(t *testing.T) {
+	for optimum, want := range map[float64]int{-3: 0, -6: 1} {
+		var rows []results.Row
+		for i := range 33 {
+			exponent := -5 + float64(i)/8
+			rows = append(rows, tried(-math.Abs(exponent-optimum-0.01), "lr", math.Pow(10, exponent)))
+		}
+		c := Conclude(parsed(t, "method: bayes\nrun_cap: 33\nparameters: {lr: {min: 1e-5, max: 0.1}}\n", rows), rows)
+		if len(c.atEdge) != want {
+			t.Errorf("with the optimum at 1e%v, at an edge are %+v", optimum, c.atEdge)
+		}
+	}
+}
+
 func TestSummaryNamesTheRule(t *testing.T) {
 	rows := []results.Row{tried(0.9, "x", int64(1)), tried(0.8, "x", int64(2))}
 	contains(t, concluded(t, "method: grid\nmetrics: [{name: acc, last: true}]\n", rows).Answer, "A trial's result is its last value.")
