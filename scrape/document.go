@@ -14,9 +14,9 @@ import (
 // document is a JSON document or a Python dictionary that is being printed over several lines. It is read when it ends, because the
 // label or the epoch of a record may follow its values.
 type document struct {
-	syntax
-	Lines []string `json:"lines,omitempty"`
-	Size  int      `json:"size,omitempty"`
+	Syntax syntax   `json:"syntax,omitzero"`
+	Lines  []string `json:"lines,omitempty"`
+	Size   int      `json:"size,omitempty"`
 }
 
 // maxDocument bounds the size of a document in bytes. A longer one is read up to there, and line by line afterward.
@@ -37,16 +37,16 @@ func mayOpenDocument(line []byte) bool {
 // if the line does not belong to one. A line that does not fit ends the document.
 func (s *Scanner) inDocument(line []byte) (before int) {
 	d := &s.state.Document
-	if d.Open == "" && !mayOpenDocument(line) {
+	if d.Syntax.Open == "" && !mayOpenDocument(line) {
 		return -1
 	}
 	text := string(PlainText(line))
-	if d.Open != "" {
-		end, ok := d.advance(text)
+	if d.Syntax.Open != "" {
+		end, ok := d.Syntax.advance(text)
 		if ok = ok && d.Size < maxDocument; ok && end > 0 {
 			d.Lines, d.Size = append(d.Lines, text[:end]), d.Size+end
 		}
-		if !ok || d.Open == "" {
+		if !ok || d.Syntax.Open == "" {
 			root := parse(strings.Join(d.Lines, "\n"))
 			*d = document{}
 			s.fromDocument(&root, s.contextOn(""), s.state.Phase, false)
@@ -269,6 +269,7 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 		step = own.step
 	}
 	matches := map[string][]fieldValue{}
+	var metrics []string // in the order in which they are printed
 	walk(root, field{phase: phase}, func(f field) {
 		if len(f.segments()) == 0 || inline && strings.Contains(f.text, ",") {
 			return
@@ -278,13 +279,16 @@ func (s *Scanner) fromDocument(root *node, step Step, phase Kind, inline bool) {
 			at = f.record.step
 		}
 		for _, v := range s.fromField(f, at) {
+			if matches[v.Metric] == nil {
+				metrics = append(metrics, v.Metric)
+			}
 			matches[v.Metric] = append(matches[v.Metric], v)
 		}
 	})
 	saved.Marks, saved.Doubt = s.state.Marks, s.state.Doubt
 	s.found, s.state, s.phases, s.parts, s.bar, s.batches, s.whole = found, saved, phases, parts, bar, batches, whole
-	for _, n := range s.names {
-		if all := matches[n.text]; len(all) > 1 || len(all) == 1 && (!inline || all[0].byPath || all[0].record.is) {
+	for _, metric := range metrics {
+		if all := matches[metric]; len(all) > 1 || !inline || all[0].byPath || all[0].record.is {
 			s.found = append(s.found, choose(all)...)
 		}
 	}

@@ -60,7 +60,7 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 
 // ambiguous returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
 func (t *Trial) ambiguous() sweeps.Hint {
-	const most = 6
+	const most = 10
 	if !t.Read.Has(t.Task.Objective) { // that matters more
 		return sweeps.Hint{}
 	}
