@@ -158,11 +158,11 @@ section_outside() {
 		outside "${single[@]}" --tasks {lcbench/167200,rbv2_xgboost/12}/"$variant"
 	done
 	outside "${single[@]}" --tasks arlbench/{brax_hopper_sac,box2d_lunar_lander_dqn,atari_qbert_dqn,minigrid_four_rooms_ppo}
-	outside "${two[@]}" --seeds 10 --methods random nsga2 bayes optuna-{nsga2,tpe,gp:3}
+	outside "${two[@]}" --seeds 10 --methods random nsga2 bayes optuna-{nsga2,tpe,gp:2}
 	outside "${two[@]}" --workers 8 --methods nsga2 optuna-tpe bayes
 	outside --tasks lcbench/{167152,167200}/cost,size --methods random nsga2 optuna-tpe bayes
 	outside --tasks lcbench/{167168,189873,189906,3945,7593,126025,167200,168330}/curves --budget 10 \
-		--methods bayes{,-stop,-guard} asha{,-guard} optuna-tpe-{median,hyperband,halving}
+		--methods bayes{,-stop,-guard} asha:3 optuna-tpe-{median,hyperband,halving}
 }
 
 # main is a function, so that bash reads the whole file before the first section begins.

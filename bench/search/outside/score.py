@@ -1,4 +1,4 @@
-"""Print each method's mean regret in files of run.py, with one standard error, and its mean on each task.
+"""Print each method's mean regret in files of run.py, with two standard errors, and its mean on each task.
 
 With one objective, the regret is that of a full, noiseless run of the trial that looks best among the longest ones.
 It is 0 for the best trial of any search, and 1 for a typical random trial; more than 1.5 counts as 1.5. With several
@@ -71,7 +71,7 @@ def main() -> None:
         groups = list(row.values())
         error = sum(variance(g) / len(g) if len(g) > 1 else float("nan") for g in groups) ** 0.5 / len(groups)
         each = " ".join(f"{mean(row[task]):.3f}" if task in row else "    -" for task in by_task)
-        print(f"{label:45} {mean(map(mean, groups)):.3f} ± {error:.3f} {sum(map(len, groups)):4} searches: {each}")
+        print(f"{label:45} {mean(map(mean, groups)):.3f} ± {2 * error:.3f} {sum(map(len, groups)):4} searches: {each}")
 
 
 if __name__ == "__main__":
