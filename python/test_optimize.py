@@ -56,6 +56,38 @@ class InDirectory(unittest.TestCase):
         self.said = stack.enter_context(contextlib.redirect_stderr(io.StringIO()))
 
 
+class Continuing(InDirectory):
+    def test_ctrl_c_while_a_trial_leaves_the_queue(self):
+        study = optuna.create_study()
+        for x in 0.25, 0.5:
+            study.enqueue_trial({"x": x})
+        pop = study._pop_waiting_trial_id
+
+        def interrupted():
+            trial_id = pop()
+            signal.raise_signal(signal.SIGINT)
+            return trial_id
+
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        patch = unittest.mock.patch.object(study, "_pop_waiting_trial_id", interrupted)
+        with patch, self.assertRaises(KeyboardInterrupt):
+            swath.optimize(study, parabola, n_trials=2)
+        self.assertEqual(states(study), ["WAITING", "WAITING"])
+        swath.optimize(study, parabola, n_trials=2)
+        self.assertEqual([t.params for t in study.trials], [{"x": 0.25}, {"x": 0.5}])
+
+    def test_pruning_without_earlier_trials_is_announced(self):
+        study = optuna.create_study()
+        study.add_trial(optuna.trial.create_trial(value=1.0, intermediate_values={0: 1.0}))
+        swath.optimize(study, parabola, n_trials=1)
+        self.assertIn("does not compare with the trials of earlier calls", self.said.getvalue())
+
+    def test_two_directions_have_no_single_best_trial(self):
+        study = optuna.create_study(directions=["minimize", "maximize"])
+        swath.optimize(study, lambda trial: (trial.suggest_float("x", 0, 1),) * 2, n_trials=2)
+        self.assertRegex(self.said.getvalue(), r"one of the best trade-offs is value_0 \S+, value_1 ")
+
+
 class LikeOptuna(InDirectory):
     """Each test runs one program with Optuna and with swath, and compares the studies."""
 

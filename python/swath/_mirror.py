@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import gc
 import json
 import math
 import shutil
+import signal
 import sys
+import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -58,6 +61,23 @@ def grid_points(study: Any) -> list[dict[str, Any]]:
     attrs = [t.system_attrs for t in study.get_trials(deepcopy=False) if "grid_id" in t.system_attrs]
     taken = {a["grid_id"] for a in attrs if grid._same_search_space(a["search_space"])}
     return [{"grid_id": i, "search_space": grid._search_space} for i in range(len(grid._all_grids)) if i not in taken]
+
+
+@contextlib.contextmanager
+def _uninterrupted() -> Iterator[None]:
+    """Delay Ctrl-C during several writes to a storage. Between them, a trial is running but belongs to no sweep."""
+    previous = signal.getsignal(signal.SIGINT)
+    if threading.current_thread() is not threading.main_thread() or not callable(previous):
+        yield
+        return
+    received: list[Any] = []
+    signal.signal(signal.SIGINT, lambda *args: received.append(args))
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGINT, previous)
+        if received:
+            previous(*received[0])
 
 
 @dataclass
@@ -128,9 +148,9 @@ class Mirror:
             if sweep == event["id"] and trial.state.is_finished():
                 self.added.add(index)
             elif sweep == event["id"]:  # an earlier call was interrupted
+                self._running[index] = trial._trial_id
                 if trial.state == TrialState.WAITING:
                     self._storage.set_trial_state_values(trial._trial_id, TrialState.RUNNING)
-                self._running[index] = trial._trial_id
         self._committed |= self.added
         self._on_start(event["id"])
         if self._options.gates:
@@ -180,6 +200,7 @@ class Mirror:
                     self._shared.add(trial.number)
                     f.write(json.dumps(_frozen.to_record(trial)) + "\n")
 
+    @_uninterrupted()
     def _open(self, index: int) -> Any:
         """Return the study's trial for an index. Earlier indices get theirs first, so that both have one order."""
         assert self.sweep
@@ -270,6 +291,7 @@ class Mirror:
                     "hint: if the objective needs the change, pass it with study.set_user_attr"
                 )
 
+    @_uninterrupted()
     def _store(self, index: int, done: Any) -> Any:
         assert self.sweep
         storage = self._storage

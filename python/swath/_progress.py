@@ -117,8 +117,13 @@ class Progress:
         line = ", ".join(parts)
         if self._best:
             settings = ", ".join(f"{name}={short(value) or value}" for name, value in self._best["params"].items())
-            value = (self._best.get("best") or {}).get(self._metric)
-            line += f"; best {self._metric} {short(value)} with {settings}" if value not in (None, "NaN") else ""
+            values = self._best.get("best") or {}
+            value = values.get(self._metric)
+            if self._metric == "value_0" and "value_1" in values:  # with several directions, no single trial is best
+                both = ", ".join(f"{name} {short(v)}" for name, v in values.items() if name.startswith("value_"))
+                line += f"; one of the best trade-offs is {both} with {settings}"
+            elif value not in (None, "NaN"):
+                line += f"; best {self._metric} {short(value)} with {settings}"
         elif event["event"] == "end" and event["finished"] and self._metric:
             line += f"; no trial has a value of {self._metric}"
         return line

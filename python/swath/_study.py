@@ -212,6 +212,8 @@ class _Plan:
             text += f", and keeps {pruner}"
         elif self._rule:
             text += f", and prunes with early_terminate={json.dumps(self._rule)} in place of {pruner}"
+            if any(trial.intermediate_values for trial in self.study.get_trials(deepcopy=False)):
+                text += "; it does not compare with the trials of earlier calls, so it prunes less at first"
         elif len(self.study.directions) == 1:
             text += f", and does not prune with {pruner}"
         if _announced.get(self.study) != text:
