@@ -28,7 +28,7 @@ import (
 // The second one begins a new search. A method that is slow may say that it takes fewer seeds. A point has null where a
 // dimension does not exist.
 //
-// swath searches some plain ranges on a logarithmic scale by itself. An experienced user would choose such a scale for the rival
+// swath automatically searches some plain ranges on a log scale. An experienced user would choose such a scale for the rival
 // too, so the rival gets these ranges and their values on swath's scale.
 type Rival struct {
 	process *exec.Cmd
