@@ -69,11 +69,22 @@ func (c *Coordinator) recountReused(id sweeps.SweepID, t *sweeps.Trial) error {
 	if other == nil || own.SameResults(other) {
 		return err
 	}
-	metrics, err := c.finalSummaries(id, t.Latest())
-	if len(metrics) > 0 { // the series may have been removed with its sweep
-		t.Metrics = metrics
-	}
+	t.Metrics, err = c.resultsIn(id, own, other, t)
 	return err
+}
+
+// resultsIn returns the results that a trial of a sweep with the file other has in the sweep id, whose file is own.
+func (c *Coordinator) resultsIn(id sweeps.SweepID, own, other *spec.Spec, t *sweeps.Trial) (map[string]sweeps.Summary, error) {
+	metrics, err := c.finalSummaries(id, t.Latest())
+	if err != nil || len(metrics) > 0 {
+		return metrics, err
+	}
+	// The series were removed with their sweep, so nothing can be derived again.
+	metrics = maps.Clone(t.Metrics)
+	if !own.SameDerived(other) {
+		maps.DeleteFunc(metrics, func(name string, _ sweeps.Summary) bool { return own.IsDerived(name) || other.IsDerived(name) })
+	}
+	return metrics, nil
 }
 
 // printsMean reports whether the last value of a series is the mean already. Workers average printed values themselves, because only
@@ -87,8 +98,9 @@ func (c *Coordinator) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric 
 	return err == nil && len(points) > 0 && points[len(points)-1].Value == recorded.Last
 }
 
-// recount computes the results of a sweep's ended trials again, after an edit changed which values count. The caller holds c.reruns.
-func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID) error {
+// recount computes the results of a sweep's ended trials again, after an edit changed which values count. unconverted are the metrics that
+// the edit made decisive, so trials may have them in different units. The caller holds c.reruns.
+func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID, file *spec.Spec, unconverted []string) error {
 	sw, err := c.find(string(id))
 	if err != nil {
 		return err
@@ -99,6 +111,11 @@ func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID) error {
 	err = c.Trials(string(id), func(t *sweeps.Trial) bool {
 		if !t.State.Terminal() || len(t.Metrics) == 0 {
 			return true
+		}
+		if !t.Reused() {
+			if _, failed = c.convert(t.Latest(), file, unconverted, nil, t.Ended); failed != nil {
+				return false
+			}
 		}
 		var metrics map[string]sweeps.Summary
 		if metrics, failed = c.finalSummaries(id, t.Latest()); len(metrics) > 0 && failed == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {

@@ -109,6 +109,10 @@ type MetricStore interface {
 // line of each metric's first point.
 type ReadOutput func(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, err error)
 
+// RecordedUnits compares the output of an attempt with the recorded values of some metrics, and returns the units that these values have.
+// It leaves out the metrics whose values do not come from the output.
+type RecordedUnits func(rules []sweeps.MetricRule, stdout, stderr io.Reader, recorded map[string][]float64) (map[string]string, error)
+
 // BlobStore keeps files, such as checkpoints, by the SHA-256 of their content, in hexadecimal digits. Sizes are in
 // bytes. Implementations are safe for concurrent use, but only one caller at a time may use a digest.
 type BlobStore interface {

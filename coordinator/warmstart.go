@@ -26,12 +26,66 @@ func (c *Coordinator) warmStart(sw *sweeps.Sweep, file *spec.Spec) (sources []sp
 		if source.Trials, err = c.trialCache.trials(other.ID, c.rows); err != nil {
 			return nil, err
 		}
-		if l, err := c.specs.get(other); err == nil && file.RunsLike(l.spec) && c.reuseKeyOf(sw) == c.reuseKeyOf(other) {
-			source.Same = func(t *sweeps.Trial) bool { return sweeps.SameCode(t.Code(), sw.Code.Version) }
+		l, unread := c.specs.get(other)
+		if unread != nil {
+			sources = append(sources, source)
+			continue
+		}
+		same := file.RunsLike(l.spec) && c.reuseKeyOf(sw) == c.reuseKeyOf(other)
+		var earlier recountedTrials
+		if len(file.DerivedMetrics())+len(l.spec.DerivedMetrics()) > 0 && !file.SameResults(l.spec) {
+			if earlier, err = c.recountEarlier(sw, other, file, l.spec, source.Trials); err != nil {
+				return nil, err
+			}
+			source.Trials = slices.Clone(earlier.trials)
+		}
+		if same {
+			source.Same = func(t *sweeps.Trial) bool {
+				return !earlier.incomplete[t.Index] && sweeps.SameCode(t.Code(), sw.Code.Version)
+			}
 		}
 		sources = append(sources, source)
 	}
 	return sources, nil
+}
+
+// recountedTrials are the trials of a sweep in warm_start, with the results that they have by the derived metrics of the sweep that learns
+// from them. Every proposal needs them, so they are cached until the state of the two sweeps changes.
+type recountedTrials struct {
+	state  string
+	trials []*sweeps.Trial
+	// incomplete has the indices of the trials that lack an input, or were stopped by another objective. They are no results, so their
+	// configurations may run again.
+	incomplete map[int64]bool
+}
+
+func (c *Coordinator) recountEarlier(sw, other *sweeps.Sweep, own, theirs *spec.Spec, trials []*sweeps.Trial) (recountedTrials, error) {
+	key := [2]sweeps.SweepID{sw.ID, other.ID}
+	state := fmt.Sprint(len(sw.Versions), len(other.Versions), other.Counts, other.Reread, len(trials))
+	if known, has := c.recounted.Get(key); has && known.state == state {
+		return known, nil
+	}
+	out, needed := recountedTrials{state: state, incomplete: map[int64]bool{}}, decisive(own)
+	for _, t := range trials {
+		clone := *t
+		if t.State.Terminal() && len(t.Metrics) > 0 {
+			var err error
+			if clone.Metrics, err = c.resultsIn(sw.ID, own, theirs, t); err != nil {
+				return out, fmt.Errorf("recompute the results of sweep %q: %w", other.Name, err)
+			}
+			out.incomplete[t.Index] = t.Outcome.Class == sweeps.ClassStopped && !own.SameObjective(theirs) ||
+				slices.ContainsFunc(append(own.DerivedMetrics(), needed...), func(name string) bool { return clone.Metrics[name].Count == 0 })
+			for _, name := range own.DerivedMetrics() {
+				// An imported table may have the value without its inputs. No expression contradicts it, so it is still a hint.
+				if s, has := t.Metrics[name]; has && clone.Metrics[name].Count == 0 && !theirs.IsDerived(name) {
+					clone.Metrics[name] = s
+				}
+			}
+		}
+		out.trials = append(out.trials, &clone)
+	}
+	c.recounted.Put(key, out)
+	return out, nil
 }
 
 func (c *Coordinator) reuseKeyOf(sw *sweeps.Sweep) string {

@@ -1,7 +1,10 @@
 package scrape
 
 import (
+	"cmp"
+	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -50,6 +53,33 @@ func (s Source) Measure() string {
 		return s.Unit
 	}
 	return NoUnit
+}
+
+// RecordedUnit returns the unit that turns the printed values of the source into recorded ones: [Source.Measure], or that unit with another
+// prefix. It is empty if the values are not from the source, or if they are the same in every unit.
+func (s Source) RecordedUnit(printed, recorded []float64) string {
+	unit := s.Measure()
+	_, of := factor(unit)
+	candidates := []string{unit, cmp.Or(of, NoUnit), "%", "min", "h"}
+	if of != "" {
+		for prefix := range strings.FieldsSeq("n u m k M G T Ki Mi Gi Ti") {
+			candidates = append(candidates, prefix+of)
+		}
+	}
+	for _, number := range slices.Backward(printed) {
+		if number == 0 || math.IsNaN(number) || math.IsInf(number, 0) {
+			continue
+		}
+		for _, value := range slices.Backward(recorded) {
+			for _, candidate := range candidates {
+				if math.Abs(value/inUnit(number, unit, candidate)-1) < 1e-12 {
+					return candidate
+				}
+			}
+		}
+		break
+	}
+	return ""
 }
 
 // inUnit converts a number from one unit to another. It returns the same number if the units differ by more than a

@@ -38,8 +38,8 @@ type Sources struct {
 	Store   Trials
 	Metrics Metrics
 	Logs    Logs
-	// Earlier returns the trials of the sweeps with these names.
-	Earlier func(names []string) ([]*sweeps.Trial, error)
+	// Earlier returns the sweeps of a sweep's warm_start.
+	Earlier func(*sweeps.Sweep, *spec.Spec) ([]spec.Source, error)
 	// Judged reads the values of an attempt's objective that early stopping sees.
 	Judged func(file *spec.Spec, ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
 	// Usage reads the resource usage of an attempt.

@@ -26,7 +26,7 @@ func (c *Checks) Search(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) swee
 	var err error
 	known, cached := c.searchWarnings.Get(sw.ID)
 	if !cached && file.Method.Searches() {
-		known.warm, err = c.warmStartWarnings(file, plan)
+		known.warm, err = c.warmStartWarnings(sw, file, plan)
 	}
 	if err == nil && file.EarlyStop != nil && known.finished != sw.Counts.Finished {
 		known.finished = sw.Counts.Finished
@@ -41,17 +41,17 @@ func (c *Checks) Search(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) swee
 }
 
 // warmStartWarnings warns of each sweep of warm_start whose results the search mostly cannot use.
-func (c *Checks) warmStartWarnings(file *spec.Spec, plan *spec.Plan) (list []sweeps.Warning, err error) {
-	for _, name := range file.WarmStart {
-		trials, err := c.Earlier([]string{name})
-		if err != nil {
-			return nil, err
-		}
-		if h := plan.History(trials); h.Lost() {
+func (c *Checks) warmStartWarnings(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) (list []sweeps.Warning, err error) {
+	sources, err := c.Earlier(sw, file)
+	if err != nil {
+		return nil, err
+	}
+	for _, source := range sources {
+		if h := plan.History(source.Trials); h.Lost() {
 			list = append(list, sweeps.Warning{
 				Kind: sweeps.WarnColdStart, Trial: sweeps.WholeSweep,
 				Problem: fmt.Sprintf("the search starts without most of its warm_start: %d of the %d finished trials of %q can be used, because %s",
-					h.Usable, h.Finished, name, h.Why),
+					h.Usable, h.Finished, source.Name, h.Why),
 				Fix: "use the metric and the parameters of that sweep, or add its best configuration to `include`",
 			})
 		}

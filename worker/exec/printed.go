@@ -169,6 +169,22 @@ func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []s
 	return points, lines, err
 }
 
+// RecordedUnits compares the printed output of an attempt with the recorded values of some metrics, and returns the units that these values
+// have. It leaves out the metrics whose values do not come from the output.
+func RecordedUnits(rules []sweeps.MetricRule, stdout, stderr io.Reader, recorded map[string][]float64) (map[string]string, error) {
+	points, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
+	printed, units := map[string][]float64{}, map[string]string{}
+	for _, p := range points {
+		printed[p.Metric] = append(printed[p.Metric], p.Value)
+	}
+	for metric, values := range recorded {
+		if unit := sources[metric].RecordedUnit(printed[metric], values); unit != "" {
+			units[metric] = unit
+		}
+	}
+	return units, err
+}
+
 // Unrecorded returns the metrics that the attempt in a directory printed and that are not recorded, without its parameters. Names that the
 // program printed once, and before the metric, come last, the latest first: they may be its settings.
 func Unrecorded(attemptDir, metric string, rules []sweeps.MetricRule, params sweeps.Params, read Position) (names []string) {
