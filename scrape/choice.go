@@ -39,6 +39,8 @@ type Source struct {
 	// equally well, so that it is ambiguous: see [Source.Names].
 	Path   []string   `json:"path,omitempty"`
 	Rivals [][]string `json:"rivals,omitempty"`
+	// Entry is the record whose values count, if records have tags.
+	Entry *entry `json:"entry,omitempty"`
 	// Unit is the unit of the first value. All values are recorded in it.
 	Unit string `json:"unit,omitempty"`
 	// First is the place of the first value, and Values is how many values there are.
@@ -220,7 +222,12 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		s.average(v)
 	}
 	before := s.Summary
+	counts, kept := s.admit(v)
+	if s.Entry = kept; !counts {
+		return points
+	}
 	counts, anew := s.take(v)
+	s.Entry = kept // also if the series has begun anew
 	if s.noteRivals(v, counts); !counts {
 		return points
 	}

@@ -12,7 +12,8 @@
 //
 // A [Reader] follows a file line by line, and its [Scanner] finds the values on each line. Each layout has its own source file:
 // table.go, text.go (a number after the metric's name), lists.go (several numbers for one name), bar.go, title.go and pattern.go.
-// In a table (row.go) or a JSON document (document.go), a number has a path, and a name selects among paths (path.go).
+// In a table (row.go), a JSON document (document.go) or a run of records (record.go), a number has a path, and a name selects
+// among paths (path.go).
 // Three files classify a number: phase.go by data split, subject.go by what it describes, and unit.go by unit. The scanner keeps
 // the context that later lines depend on, such as the last epoch and a table's headings, in the reader's [Position]. A reader
 // that resumes from a saved position therefore finds the same values.

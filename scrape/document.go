@@ -50,6 +50,7 @@ func (s *Scanner) inDocument(line []byte) (before int) {
 			root := parse(strings.Join(d.Lines, "\n"))
 			*d = document{}
 			s.fromDocument(&root, s.contextOn(""), s.state.Phase, false)
+			markDocument(&root, s.found)
 		}
 		if ok {
 			return 0

@@ -46,6 +46,7 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
 		}
+		s.Entry = s.Entry.lasting()
 		s.Closing = nil // only the attempt that printed a point can withhold it
 		m.Metrics[metric] = remembered{s, fingerprint(rules, metric)}
 	}

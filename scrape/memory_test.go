@@ -122,6 +122,8 @@ func TestTheReaderResumes(t *testing.T) {
 		{"a training value stays out", nil, false, []string{epoch(1) + epoch(2), epoch(3)}, "1:0.71 2:0.72 3:0.73"},
 		{"before the first validation", nil, false, []string{training + "\n", validation + epoch(2), epoch(3)}, "1:0.71 2:0.72 3:0.73"},
 		{"a script that starts over", nil, false, []string{epoch(1) + epoch(2), epoch(1)}, "1:0.71"},
+		{"another task stays out", nil, false, []string{"task=a accuracy=0.4\n", "task=b accuracy=0.9\n"}, "1:0.4"},
+		{"another host is no other task", nil, false, []string{"host=a run_id=x accuracy=0.4\n", "host=b run_id=y accuracy=0.9\n"}, "1:0.4 2:0.9"},
 		{"the unit", nil, false, []string{"epoch 1 accuracy: 50%\n", "epoch 2 accuracy: 60%\n"}, "1:50 2:60"},
 		{
 			"closing summaries are no curve", nil, true,

@@ -137,7 +137,7 @@ const maxRivals = 15
 // noteRivals remembers the paths of other values that the metric's name matches as well as those of the series. counts says that
 // the value is a point.
 func (s *Source) noteRivals(v *Value, counts bool) {
-	if s.Path == nil || v.path == nil || v.order(s.Kind, s.Form) != 0 {
+	if s.Path == nil || v.path == nil || v.entry != nil && s.Entry != nil && s.Entry.Several || v.order(s.Kind, s.Form) != 0 {
 		return
 	}
 	rivals := v.rivals
@@ -147,10 +147,14 @@ func (s *Source) noteRivals(v *Value, counts bool) {
 		rivals = append([][]string{v.path}, rivals...)
 	}
 	for _, path := range rivals {
-		same := func(other []string) bool { return slices.Equal(other, path) }
-		if len(s.Rivals) < maxRivals && !same(s.Path) && !slices.ContainsFunc(s.Rivals, same) {
-			s.Rivals = append(slices.Clip(s.Rivals), path) // positions share the list
-		}
+		s.addRival(path)
+	}
+}
+
+func (s *Source) addRival(path []string) {
+	same := func(other []string) bool { return slices.Equal(other, path) }
+	if len(s.Rivals) < maxRivals && !same(s.Path) && !slices.ContainsFunc(s.Rivals, same) {
+		s.Rivals = append(slices.Clip(s.Rivals), path) // positions share the list
 	}
 }
 

@@ -324,7 +324,7 @@ Test: [  48/48]  Time: 0.1 (0.2)  Loss:   4.4 (  4.45)  Acc@1:  12.1 ( 11.1)  Ac
 		{"two losses on a line", "loss", []float64{1.2, 1.3}, "Epoch 1 D loss: 0.5 G loss: 1.2\nEpoch 2 D loss: 0.4 G loss: 1.3\n"},
 		{"the same with single spaces", "accuracy", []float64{0.9, 0.8}, "Model: A accuracy: 0.9\nModel: B accuracy: 0.8\n"},
 		{"other pairs and units", "loss", []float64{0.5, 0.6, 0.4}, "saved=False loss: 0.5\nsaved=True loss: 0.6\nsaved=False loss: 0.4\n"},
-		{"the same as name=value", "accuracy", []float64{0.9, 0.8}, "model=A accuracy=0.9\nmodel=B accuracy=0.8\n"},
+		{"models as name=value are rows", "accuracy", []float64{0.9}, "model=A accuracy=0.9\nmodel=B accuracy=0.8\n"},
 		{"titles for each model", "accuracy", []float64{0.93, 0.95}, "=== SVM ===\nAccuracy: 0.93\n=== KNN ===\nAccuracy: 0.95\n"},
 		{"titles for folds", "accuracy", []float64{0.8}, "Fold 1\naccuracy: 0.8\nFold 2\naccuracy: 0.9\n"},
 		{"folds with epochs, and their mean", "val_loss", []float64{0.65}, "Fold 1\nEpoch 1 val_loss: 0.8\nEpoch 2 val_loss: 0.7\nFold 2\nEpoch 1 val_loss: 0.6\nMean val_loss: 0.65\n"},

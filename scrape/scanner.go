@@ -215,10 +215,10 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 	case !named || raises(text):
 	case hasCJK(text):
 		words := s.spaced(text)
-		s.byName(words, s.contextOn(words))
+		s.inRecord(text, words, s.contextOn(words))
 		s.inlineDocument(text, step)
 	default:
-		s.byName(text, step)
+		s.inRecord(text, text, step)
 		s.inlineDocument(text, step)
 	}
 	for i := range patterns {

@@ -56,7 +56,9 @@ knn   train  0.95  0.94
     }
 ]
 `
-	scores = "[\n{\n \"score\": 70.9,\n \"name\": \"BLEU\"\n},\n{\n \"score\": 81.1,\n \"name\": \"chrF2\"\n}\n]\n"
+	jsonLines = `{"task": "sums", "acc": 0.4}` + "\n" + `{"task": "opposites", "acc": 0.9}` + "\n"
+	pairLines = "model=small task=sums acc=0.4\nmodel=small task=opposites acc=0.9\n"
+	scores    = "[\n{\n \"score\": 70.9,\n \"name\": \"BLEU\"\n},\n{\n \"score\": 81.1,\n \"name\": \"chrF2\"\n}\n]\n"
 )
 
 func TestTablesAndDocuments(t *testing.T) {
@@ -107,6 +109,23 @@ func TestTablesAndDocuments(t *testing.T) {
 		{"a brace that begins no document", "acc", "model {\n  acc: 0.5\n}\nacc: 0.6\n", "1:0.5 2:0.6", ""},
 		{"a value before a document", "loss", "epoch 1 loss: 0.5 details: {\n \"lr\": 0.1\n}\n", "1:0.5", ""},
 
+		{"JSON lines", "acc", jsonLines, "1:0.4", "sums/acc opposites/acc"},
+		{"one of the JSON lines", "opposites/acc", jsonLines, "1:0.9", ""},
+		{"dictionaries", "acc", "INFO {'task': 'a', 'acc': np.float64(0.4)}\nINFO {'task': 'b', 'acc': np.float64(0.9)}\n", "1:0.4", "a/acc b/acc"},
+		{"pairs", "acc", pairLines, "1:0.4", "sums/acc opposites/acc"},
+		{"one line of pairs", "opposites.acc", pairLines, "1:0.9", ""},
+		{"a label after the value", "acc", "acc=0.4, data=\"cifar 10\"\nacc=0.9, data=cifar100\n", "1:0.4", "cifar 10/acc cifar100/acc"},
+		{"two labels", "a/acc", "model=x task=a acc=0.1\nmodel=x task=b acc=0.2\nmodel=y task=a acc=0.3\n", "1:0.1", "x/a/acc y/a/acc"},
+		{"records over several lines", "acc", strings.ReplaceAll(jsonLines, ", ", ",\n "), "1:0.4", "sums/acc opposites/acc"},
+		{"records with nested values", "acc", `{"task":"a","m":{"acc":0.4}}` + "\n" + `{"task":"b","m":{"acc":0.9}}` + "\n", "1:0.4", "a/acc b/acc"},
+		{"records that name their metric", "acc", "task=a metric=acc value=0.4\ntask=a metric=f1 value=0.5\ntask=b metric=acc value=0.9\n", "1:0.4", "a/acc/value b/acc/value"},
+		{"records and their total", "acc", pairLines + "task=average acc=0.65\n", "1:0.65", ""},
+		{"a total and its records", "acc", "task=all acc=0.65\n" + pairLines, "1:0.65", ""},
+		{"records after each epoch", "acc", "Epoch 1\n" + jsonLines + "Epoch 2\n" + jsonLines, "1:0.4 2:0.4", "sums/acc opposites/acc"},
+		{"records after a curve", "acc", "epoch 1 acc: 0.1\nepoch 2 acc: 0.2\n" + pairLines, "1:0.1 2:0.2 3:0.4", "sums/acc opposites/acc"},
+		{"the curve of one task", "b/acc", "step=1 task=a acc=0.1\nstep=1 task=b acc=0.5\nstep=2 task=a acc=0.2\nstep=2 task=b acc=0.6\n", "1:0.5 2:0.6", ""},
+		{"a label for each epoch", "acc", "Epoch 1\nopt=adam acc=0.1\nEpoch 2\nopt=sgd acc=0.2\n", "1:0.1 2:0.2", ""},
+
 		{"Chinese before a name", "acc", "当前acc：0.5，耗时3秒\n", "1:0.5", ""},
 		{"Chinese after a name", "accuracy", "模型的accuracy为0.91。\n", "1:0.91", ""},
 		{"a Chinese name", "准确率", "训练集准确率：0.99，验证集准确率：0.81\n", "1:0.81", ""},
@@ -136,6 +155,33 @@ func TestTablesAndDocuments(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestRecordsOfACurveAreNoRivals(t *testing.T) {
+	for _, fields := range [][2]string{
+		{`"model": "small"`, `"model": "small"`},
+		{`"model": "small"`, `"model": "small", "kept": "best"`},
+		{`"step": 1, "task": "a"`, `"step": 2, "task": "b"`},
+		{`"epoch": 0.5, "task": "a"`, `"epoch": 0.75, "task": "b"`},
+		{`"num_updates": 10, "task": "a"`, `"num_updates": 20, "task": "b"`},
+		{`"model": "checkpoint-100"`, `"model": "checkpoint-200"`},
+		{`"t": "2026-03-01T12:30:05Z"`, `"t": "2026-03-01T12:31:05Z"`},
+		{`"when": "Mon 12:30"`, `"when": "Tue 01:10"`},
+		{`"took": "1m3s", "mem": "1.5GB"`, `"took": "2m5s", "mem": "1.7GB"`},
+		{`"saved": "runs/a.pt"`, `"saved": "/tmp/b"`},
+		{`"level": "INFO"`, `"level": "WARNING"`},
+		{`"phase": "explore"`, `"phase": "exploit"`},
+		{`"msg": "started"`, `"msg": "running"`},
+		{`"better": true`, `"better": false`},
+	} {
+		object := fmt.Sprintf("{%s, \"acc\": 0.4}\n{%s, \"acc\": 0.9}\n", fields[0], fields[1])
+		pairs := strings.NewReplacer(`{"`, "", `": `, "=", `, "`, " ", "}", "").Replace(object)
+		for _, printed := range []string{object, strings.ReplaceAll(object, `"`, "'"), pairs} {
+			if got, _, source := values(t, "acc", printed); !cmp.Equal(got, []float64{0.4, 0.9}) || source.Rivals != nil {
+				t.Errorf("%q has the values %v and the rivals %q, want a curve", printed, got, source.Rivals)
+			}
+		}
 	}
 }
 

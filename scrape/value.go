@@ -30,9 +30,10 @@ type Value struct {
 
 	path   []string   // in a table or a document: see path.go
 	rivals [][]string // the paths of other values there that the metric's name matches equally well
+	entry  *entry     // in a record with tags and without a step: see record.go
 }
 
-// isPair reports whether the value was printed as name=value on standard output. Every such value is recorded.
+// isPair reports whether the value was printed as name=value on standard output. Words before it keep no such value out of the series.
 func (v *Value) isPair() bool {
 	return v.Form == Assigned|OnStdout && v.At > 0 && v.Line[v.At-1] == '='
 }

@@ -1,0 +1,319 @@
+package scrape
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A program may print one record for each task or model: {"task": "sums", "acc": 0.4}, or task=sums acc=0.4. Such records are like the
+// rows of a table. A single line does not show whether its text fields name a row or are constant settings, so a value only carries
+// them as tags, and the source compares them from record to record.
+
+// tag is a text field that may say what a record is about.
+type tag struct {
+	Key  string `json:"key"`
+	Text string `json:"text"`
+}
+
+// maxTags bounds the tags of a record.
+const maxTags = 12
+
+// flatRecord has the fields of a record.
+type flatRecord struct {
+	tags    []tag
+	numbers []numberField
+	stepped bool // it has its own step, so it is a point of a curve whatever its tags are
+}
+
+type numberField struct {
+	key, text string
+	at        int
+}
+
+func setOf(words string) map[string]bool {
+	set := map[string]bool{}
+	for word := range strings.FieldsSeq(words) {
+		set[word] = true
+	}
+	return set
+}
+
+var (
+	// counterKeys are the last words of keys that say how far the training has come.
+	counterKeys = setOf("step steps epoch iter iteration it round episode generation gen update updates batch timestep timesteps checkpoint ckpt")
+	// incidentalKeys are the last words of keys whose text changes along a curve.
+	incidentalKeys = setOf("time timestamp ts date datetime asctime at eta elapsed duration path file filename dir out output url " +
+		"severity levelname logger caller thread phase stage status state event msg message note text comment reason sample prompt prediction")
+	// incidentalTexts are truth values, log levels and phases.
+	incidentalTexts = setOf("true false yes no none null nan inf trace debug info notice warn warning err critical fatal warmup pretrain finetune cooldown")
+	// incidentalForm matches quantities, times, paths, file names, hashes and sentences.
+	incidentalForm = regexp.MustCompile(`^[-+]?\d*\.\d|^(?:\d+(?:[dhms]|ms|[KMG]i?B) ?)+$|\d:\d\d|^\d{4}-?\d\d-?\d\d|^[/.~]|\\|/.*/|\.[a-z][a-z\d]+$|^[\da-f-]{12,}$|[.!?]$|(?: .*){4}`)
+	// numberedText matches a text that names a step.
+	numberedText = regexp.MustCompile(`(?i)(?:^|[^a-z])(?:epoch|step|iter|iteration|round|checkpoint|ckpt)[ _=-]?\d`)
+)
+
+// add adds a field. The text is as printed, and begins at an offset of the line. Only fields of the record itself can be tags.
+func (r *flatRecord) add(key, text string, at int, nested bool) {
+	word := ""
+	for start, end := nextPart(key, 0); start < end; start, end = nextPart(key, end) {
+		word = key[start:end]
+	}
+	word = strings.ToLower(word)
+	bare := strings.Trim(text, `"'`)
+	switch {
+	case bare == "":
+	case counterKeys[word] && hasDigit(bare):
+		r.stepped = true
+	case !isLabel(bare) || strings.Contains(text, "(") && bare == text: // tensor(0.4)
+		r.numbers = append(r.numbers, numberField{key, text, at})
+	case isDigit(bare[0]) && strings.Contains(bare, ":"): // most logs have a timestamp, which need not reach the slow expressions
+	case hasDigit(bare) && numberedText.MatchString(bare):
+		r.stepped = true
+	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[wordForm(bare)], phaseOf(bare) != 0:
+	case !strings.ContainsAny(bare, `0123456789/.~\!? `) || !incidentalForm.MatchString(bare):
+		r.tags = append(r.tags, tag{key, bare})
+	}
+}
+
+// hasTextField reports whether a line may have a field with a text. It is fast, because it runs for every line with a metric.
+func hasTextField(line string) bool {
+	for i := 1; i+2 < len(line); i++ {
+		switch next := line[i+1]; line[i] {
+		case '=':
+			if next > '9' || isQuote(next) {
+				return true
+			}
+		case ':':
+			if isQuote(line[i-1]) && (isQuote(next) || isQuote(line[i+2])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func isQuote(c byte) bool { return c == '"' || c == '\'' }
+
+// recordOn returns the fields of the object on a line, or else its pairs.
+func recordOn(line string) (r flatRecord) {
+	if len(line) > maxRow || !hasTextField(line) {
+		return r
+	}
+	open := strings.IndexByte(line, '{')
+	if open < 0 {
+		return pairsOn(line)
+	}
+	depth, key, previous := 0, "", ""
+	for at := open; ; {
+		token, end, ok := nextToken(line, at)
+		switch {
+		case token == "" || !ok:
+			return flatRecord{}
+		case token == "{" || token == "[":
+			depth++
+		case token == "}" || token == "]":
+			depth--
+		case token == ":":
+			key = strings.Trim(previous, `"'`)
+		case previous == ":":
+			r.add(key, token, end-len(token), depth > 1)
+		}
+		if at, previous = end, token; depth == 0 {
+			if strings.Contains(line[end:], "{") { // a list of objects is a document
+				return flatRecord{}
+			}
+			return r
+		}
+	}
+}
+
+// pairsOn returns the fields that a line has as key=value.
+func pairsOn(line string) (r flatRecord) {
+	for at := 0; ; {
+		i := strings.IndexByte(line[at:], '=')
+		if i < 0 {
+			return r
+		}
+		key := line[at : at+i]
+		key, at = key[strings.LastIndexAny(key, " \t,;:|([")+1:], at+i+1
+		length := strings.IndexAny(line[at:], " \t,;|")
+		if length < 0 {
+			length = len(line) - at
+		}
+		if length > 0 && isQuote(line[at]) {
+			if closing := strings.IndexByte(line[at+1:], line[at]); closing >= 0 {
+				length = closing + 2
+			}
+		}
+		text := line[at : at+length]
+		if !strings.Contains(text, "(") {
+			text = strings.TrimRight(text, ")]:")
+		}
+		if key != "" {
+			r.add(key, text, at, false)
+		}
+		at += length
+	}
+}
+
+// inRecord finds the metrics on a line that may be a record. words is the line as names are looked for in it, and step is that of words.
+func (s *Scanner) inRecord(line, words string, step Step) {
+	var r flatRecord
+	if s.bar == barNone {
+		r = recordOn(line)
+	}
+	if r.tags == nil {
+		s.byName(words, step)
+		return
+	}
+	// The step may also stand before the fields: Epoch 3: task=sums acc=0.4.
+	r.stepped = r.stepped || step.Says > told || step.Says == told && (s.state.Epoch == 0 || mayHaveEpoch([]byte(line)))
+	all := s.names
+	var full []Value
+	var short []name
+	for i := range all {
+		if s.byFullName(&all[i], &r, line, step); len(s.found) == 0 {
+			short = append(short, all[i])
+		}
+		full, s.found = append(full, s.found...), s.found[:0]
+	}
+	s.names = short // a full name must not take the number away from a short one
+	s.byName(words, step)
+	s.names = all
+	for i := range s.found {
+		v := &s.found[i]
+		at := slices.IndexFunc(r.numbers, func(f numberField) bool {
+			return f.at <= v.At && v.At < f.at+len(f.text) && words == line || words != line && strings.HasPrefix(words[v.At:], f.text)
+		})
+		if at >= 0 {
+			r.mark(v, r.numbers[at].key)
+		}
+	}
+	s.found = append(s.found, full...)
+}
+
+// byFullName adds the value that a name selects by a tag of the record and a key, as sums/acc does.
+func (s *Scanner) byFullName(n *name, r *flatRecord, line string, step Step) {
+	path := make([]segment, len(r.tags), len(r.tags)+1)
+	for i, t := range r.tags {
+		path[i].text = t.Text
+	}
+	var matches []numberField
+	for _, f := range r.numbers {
+		how, omitted := noFit, []string(nil)
+		if n.endsWith(f.key) {
+			how, omitted = n.follows(append(path, segment{text: f.key}), true)
+		} else if strings.EqualFold(f.key, "value") { // {"metric": "acc", "value": 0.4}
+			how, omitted = n.follows(path, false)
+		}
+		if how != noFit && len(omitted) < len(path) {
+			matches = append(matches, f)
+		}
+	}
+	if len(matches) != 1 { // nested objects with the same key are a document
+		return
+	}
+	f := matches[0]
+	v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.out, Line: line, At: f.at}
+	if n.phase == 0 {
+		v.Kind = kindOn(Whole, s.phaseAt(f.at), step)
+	}
+	r.mark(&v, f.key)
+	s.others = 0
+	s.add(v, f.text)
+}
+
+// mark gives a value the tags of its record.
+func (r *flatRecord) mark(v *Value, key string) {
+	if !r.stepped && r.tags != nil {
+		v.entry = &entry{Tags: r.tags, Key: key}
+	}
+}
+
+// markDocument gives the values at the top level of a document the tags beside them.
+func markDocument(root *node, values []Value) {
+	var r flatRecord
+	for _, c := range root.children {
+		if root.kind == '{' && c.isScalar() {
+			r.add(c.key, c.text, 0, false)
+		}
+	}
+	for i := range values {
+		v := &values[i]
+		if v.rivals == nil && slices.ContainsFunc(r.numbers, func(f numberField) bool { return slices.Equal(v.path, []string{f.key}) }) {
+			r.mark(v, v.path[0])
+		}
+	}
+}
+
+// entry identifies a value among those of several records. It is replaced and never changed, because positions share it.
+type entry struct {
+	Tags []tag  `json:"tags"`
+	Key  string `json:"key"`
+	Rank Rank   `json:"rank,omitempty"`
+	Step int64  `json:"step,omitempty"`
+	// Several says that a record with other tags has been printed for the same step.
+	Several bool `json:"several,omitempty"`
+}
+
+func (e *entry) path() (path []string) {
+	for _, t := range e.Tags {
+		path = append(path, t.Text)
+	}
+	return append(path, e.Key)
+}
+
+// processKeys are words of keys whose text may change when a trial resumes.
+var processKeys = setOf("host hostname node worker device gpu job pid run trial session attempt")
+
+// lasting returns the entry without the tags that describe a process, so that a resumed curve is no rival of its own beginning.
+func (e *entry) lasting() *entry {
+	if e == nil {
+		return nil
+	}
+	kept := *e
+	kept.Tags = slices.DeleteFunc(slices.Clone(e.Tags), func(t tag) bool {
+		return slices.ContainsFunc(newName(t.Key).words, func(word string) bool { return processKeys[word] })
+	})
+	return &kept
+}
+
+// differsFrom reports whether two records have different texts under a key. total says that the entry's text is a word such as average.
+func (e *entry) differsFrom(other *entry) (differs, total bool) {
+	for _, t := range e.Tags {
+		if i := slices.IndexFunc(other.Tags, func(o tag) bool { return o.Key == t.Key }); i >= 0 && !slices.Contains(other.Tags, t) {
+			differs, total = true, total || means[wordForm(t.Text)]
+		}
+	}
+	return differs, total
+}
+
+// admit reports whether a value may be of the series in view of its record, and returns the entry that the source has afterward. The
+// first record counts and the others are its rivals, unless one is their total. Tags that change from epoch to epoch are no rivals.
+func (s *Source) admit(v *Value) (admitted bool, kept *entry) {
+	rank := rankOf(v.Kind, v.Form)
+	if v.entry == nil || v.last || v.mean || v.order(s.Kind, s.Form) < 0 || s.Entry != nil && rank < s.Entry.Rank {
+		return true, s.Entry
+	}
+	own := &entry{Tags: v.entry.Tags, Key: v.entry.Key, Rank: rank, Step: v.Step.N}
+	if s.Entry == nil || rank > s.Entry.Rank || !s.Entry.Several && v.Step.N != s.Entry.Step {
+		return true, own
+	}
+	differs, total := own.differsFrom(s.Entry)
+	if !differs {
+		return true, s.Entry
+	}
+	_, isTotal := s.Entry.differsFrom(own)
+	if total && !isTotal && v.Kind == s.Kind {
+		own.Several, v.restarts = true, true
+		return true, own
+	}
+	first := *s.Entry
+	first.Several = true
+	if !isTotal && v.Kind == s.Kind { // otherwise neither record is in the series
+		s.Path = first.path()
+		s.addRival(own.path())
+	}
+	return false, &first
+}
