@@ -30,8 +30,9 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep, selector string) (*sweeps.Trial
 	if err != nil {
 		return nil, err
 	}
+	scope := "" // names the part, once the selector has chosen one
 	none := func(why, hint string) error {
-		return fmt.Errorf("%w: sweep %q has no best trial, because %s\nhint: %s", sweeps.ErrNotFound, sw.Name, why, hint)
+		return fmt.Errorf("%w: sweep %q has no best trial%s, because %s\nhint: %s", sweeps.ErrNotFound, sw.Name, scope, why, hint)
 	}
 	objective := l.spec.Objective.Name
 	switch {
@@ -51,11 +52,15 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep, selector string) (*sweeps.Trial
 		if winner, err = selectWinner(sw, ranking, selector); err != nil {
 			return nil, err
 		}
+		scope = fmt.Sprintf(" for %q", selector)
 	}
 	if !winner.Feasible {
 		why := fmt.Sprintf("no trial has a valid value of %q", objective)
 		if len(l.spec.Limits) > 0 {
 			why = fmt.Sprintf("no configuration has a valid value of %q and satisfies the metric constraints", objective)
+		}
+		if scope != "" {
+			why = "with that value, " + why
 		}
 		return nil, none(why, fmt.Sprintf("`swath results %s` lists the trials", sw.Name))
 	}

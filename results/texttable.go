@@ -32,7 +32,7 @@ func (c TextColumn) Plain() tabular.Column {
 	return c.Column
 }
 
-var latexMarks = strings.NewReplacer("†", `\dag{}`, "‡", `\ddag{}`, "§", `\S{}`)
+var latexMarks = strings.NewReplacer("†", `\dag{}`, "‡", `\ddag{}`, "§", `\S{}`, "¶", `\P{}`)
 
 // WriteTextTable prints columns as Markdown or LaTeX, followed by a note. In LaTeX, the note is a comment.
 func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note string) error {

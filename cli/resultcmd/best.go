@@ -13,6 +13,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/home"
 	"swath/internal/lazyregexp"
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
@@ -66,8 +67,24 @@ type jsonBest struct {
 	Count  int                           `json:"count"`
 	Goals  map[string]analysis.NullFloat `json:"goals,omitempty"`
 	Trial  int64                         `json:"best_trial"`
+	// Fresh is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
+	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
 
 	setting *analysis.Setting
+}
+
+// estimate returns the result that the summary states, and a remark on the trials behind it.
+func (b *jsonBest) estimate() (result, basis string) {
+	if f := b.Fresh; f != nil {
+		if basis = "mean of " + plural.Count(f.Seeds, "fresh seed"); f.Lost > 0 {
+			basis += fmt.Sprintf("; %d more diverged or failed", f.Lost)
+		}
+		return analysis.PlusMinus(float64(f.Mean), float64(f.CI)), " (" + basis + ")"
+	}
+	if b.Count > 1 {
+		basis = fmt.Sprintf(" (mean of %d trials)", b.Count)
+	}
+	return analysis.PlusMinus(float64(b.Mean), float64(b.CI)), basis
 }
 
 func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions) error {
@@ -138,7 +155,11 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 			settings = w.Front
 		}
 		for _, s := range settings {
-			list = append(list, jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, s})
+			best := jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, nil, s}
+			if s == w.Setting {
+				best.Fresh = w.Fresh
+			}
+			list = append(list, best)
 		}
 	}
 	switch {
@@ -169,16 +190,14 @@ func (a *commands) printConfiguration(best jsonBest, format string, follows bool
 	if err != nil {
 		return err
 	}
-	values := []string{best.Metric + " " + analysis.PlusMinus(float64(best.Mean), float64(best.CI))}
+	result, basis := best.estimate()
+	values := []string{best.Metric + " " + result}
 	for _, name := range slices.Sorted(maps.Keys(best.Goals)) {
 		if name != best.Metric {
 			values = append(values, name+" "+results.FormatNumber(float64(best.Goals[name])))
 		}
 	}
-	comment := fmt.Sprintf("%s/%d: %s", best.Sweep, best.Trial, strings.Join(values, ", "))
-	if best.Count > 1 {
-		comment += fmt.Sprintf(" (mean of %d trials)", best.Count)
-	}
+	comment := fmt.Sprintf("%s/%d: %s%s", best.Sweep, best.Trial, strings.Join(values, ", "), basis)
 	if best.For != "" {
 		comment += ", for " + best.For
 	}

@@ -85,7 +85,7 @@ func (a *commands) report(ctx context.Context, names []string, opt reportOptions
 		}
 		claimed := s.File
 		if opt.claims != "" {
-			if claimed, err = a.claimsFile(opt.claims); err != nil {
+			if claimed, err = a.claimsFile(opt.claims, &s); err != nil {
 				return err
 			}
 		}
@@ -201,18 +201,15 @@ func openArtifact(ctx context.Context, cl *home.Client) func(figures.File) ([]by
 	}
 }
 
-// claimsFile reads the sweep file that --claims names.
-func (a *commands) claimsFile(name string) (*spec.Spec, error) {
+// claimsFile reads the file that --claims names.
+func (a *commands) claimsFile(name string, s *report.Sweep) (*spec.Spec, error) {
 	source, err := a.files.ReadSource(name)
 	if err != nil {
 		return nil, err
 	}
-	file, err := spec.Parse(source, name)
+	file, err := claims.Parse(source, name, s.File, s.Rows)
 	if err != nil {
 		return nil, err
-	}
-	if len(file.Refused) > 0 {
-		return nil, file.Refused
 	}
 	if len(file.Claims) == 0 {
 		return nil, fmt.Errorf("%w: --claims: %s has no claims", sweeps.ErrInvalid, tabular.Clean(name))

@@ -15,7 +15,7 @@ import (
 func (c *Conclusion) notes() (said []string) {
 	for _, note := range []func() string{
 		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.misleadingRanks, c.crashed,
-		c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving,
+		c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving, c.missingResults,
 	} {
 		if text := note(); text != "" {
 			said = append(said, text)

@@ -15,13 +15,15 @@ import (
 const (
 	bestMark      = "*"
 	undecidedMark = "~"
+	emptyCell     = "-"
 )
 
 var (
-	caveatKinds = []CaveatKind{CaveatEdge, CaveatUnequal, CaveatImproving}
-	caveatMarks = map[CaveatKind]string{CaveatEdge: "†", CaveatUnequal: "‡", CaveatImproving: "§"}
+	caveatKinds = []CaveatKind{CaveatEdge, CaveatUnequal, CaveatImproving, CaveatMissing}
+	caveatMarks = map[CaveatKind]string{CaveatEdge: "†", CaveatUnequal: "‡", CaveatImproving: "§", CaveatMissing: "¶"}
 	markMeaning = map[string]string{
 		bestMark: "best", undecidedMark: "not significantly worse", "†": "best value at the edge of its range", "‡": "tuned less", "§": "still improving",
+		"¶": "results are missing",
 	}
 )
 
@@ -111,9 +113,13 @@ func (t *PartsTable) matrix(bold bool) []results.TextColumn {
 	}
 	for _, rows := range t.problems() {
 		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, Whole: true}}, meansOf(rows)
+		if t.unit != "" {
+			column.Head += " (" + tabular.Clean(t.unit) + ")"
+		}
 		for _, method := range methods {
-			cell, marks, leads := "-", "", false
-			if at := slices.IndexFunc(rows, func(r PartRow) bool { return key(r) == key(method[0]) }); at >= 0 && rows[at].Verdict != "" {
+			cell, marks, leads := emptyCell, "", false
+			at := slices.IndexFunc(rows, func(r PartRow) bool { return key(r) == key(method[0]) })
+			if at >= 0 && rows[at].Verdict != "" && rows[at].Verdict != PartInfeasible {
 				cell, marks, leads = means[at], rows[at].marks(bold), rows[at].leads()
 			}
 			column.Cells, column.Marks, column.Bold = append(column.Cells, cell), append(column.Marks, marks), append(column.Bold, leads)
@@ -136,10 +142,17 @@ func (t *PartsTable) legend(columns []results.TextColumn, bold bool) []string {
 			each[0] = "bold: best"
 		}
 	}
-	for _, mark := range []string{bestMark, undecidedMark, "†", "‡", "§"} {
+	for _, mark := range []string{bestMark, undecidedMark, "†", "‡", "§", "¶"} {
 		if strings.Contains(used, mark) {
 			each = append(each, mark+" "+markMeaning[mark])
 		}
+	}
+	if slices.ContainsFunc(columns, func(c results.TextColumn) bool { return c.Right && slices.Contains(c.Cells, emptyCell) }) {
+		meaning := " no result"
+		if t.hasInfeasible() {
+			meaning += " that meets the metric constraints"
+		}
+		each = append(each, emptyCell+meaning)
 	}
 	if each == nil {
 		return []string{t.Caption}
@@ -206,7 +219,7 @@ func (t *PartsTable) Write(w io.Writer, format results.Format, long bool, width 
 
 func (t *PartsTable) writeExact(w io.Writer, format results.Format) error {
 	names := slices.Concat(t.Separate, t.Compared)
-	own := []string{"mean", "ci", "fresh", "difference", "difference_ci", "verdict", "best_trial", "configurations", "configuration", "caveats"}
+	own := []string{"mean", "ci", "fresh", "difference", "difference_ci", "verdict", "best_trial", "configurations", "configuration", "caveats", "notes"}
 	var headings []results.Heading
 	for i, name := range slices.Concat(names, own) {
 		if i < len(names) && slices.Contains(own, name) {
@@ -234,7 +247,7 @@ func (t *PartsTable) writeExact(w io.Writer, format results.Format) error {
 			caveats = append(caveats, c.Text)
 		}
 		rows[i] = append(rows[i], number(r.Mean), number(r.CI), r.Fresh, number(r.Difference), number(r.DifferenceCI), textOrNil(string(r.Verdict)),
-			trial, int64(r.Configurations), r.Configuration, textOrNil(strings.Join(caveats, "; ")))
+			trial, int64(r.Configurations), r.Configuration, textOrNil(strings.Join(caveats, "; ")), textOrNil(strings.Join(r.Notes, "; ")))
 	}
 	return results.WriteTable(w, format, headings, rows, results.Layout{})
 }

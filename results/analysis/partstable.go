@@ -21,18 +21,19 @@ type PartsTable struct {
 	Rows    []PartRow `json:"rows"`
 	Caption string    `json:"caption"` // says what the numbers are
 
-	metric string
-	labels spec.Labels
+	metric, unit string
+	labels       spec.Labels
 }
 
 // PartVerdict is the standing of a compared value within its problem.
 type PartVerdict string
 
-// The verdicts on compared values. A value without a feasible result has none.
+// The verdicts on compared values. A value without a result has none.
 const (
-	PartBest      PartVerdict = "best"
-	PartWorse     PartVerdict = "worse"     // significantly
-	PartUndecided PartVerdict = "undecided" // behind, but not significantly, or by an unknown margin of error
+	PartBest       PartVerdict = "best"
+	PartWorse      PartVerdict = "worse"      // significantly
+	PartUndecided  PartVerdict = "undecided"  // behind, but not significantly, or by an unknown margin of error
+	PartInfeasible PartVerdict = "infeasible" // all of its configurations violate a metric constraint
 )
 
 // PartRow is the best configuration of a part.
@@ -54,7 +55,7 @@ type PartRow struct {
 	Configuration  string        `json:"configuration"`
 	Params         sweeps.Params `json:"params,omitempty"`
 	BestTrial      *int64        `json:"best_trial,omitempty"`
-	Configurations int           `json:"configurations"` // how many have a valid result
+	Configurations int           `json:"configurations"` // how many have a valid, feasible result
 	Caveats        []Caveat      `json:"caveats,omitempty"`
 	Notes          []string      `json:"notes,omitempty"` // short remarks on the ranking within the part
 }
@@ -79,6 +80,7 @@ func (c *Conclusion) tabulate() *PartsTable {
 	}
 	metric, factor := c.labels.Of(c.Metric)
 	t := &PartsTable{Compared: append([]string{}, c.Compared()...), Separate: append([]string{}, c.roles.ofRole(spec.Separate)...), metric: metric, labels: c.labels}
+	t.unit = c.labels[c.Metric].Unit
 	methods, problems := c.partLabels(t.Compared), c.partLabels(t.Separate)
 	for i, part := range c.Parts {
 		w, found := part.winner(), part.tuned
@@ -220,6 +222,8 @@ func (c *Conclusion) significance() (said []string) {
 		said = append(said, fmt.Sprintf("%d of %d differences from the best are not statistically significant.", len(undecided), len(undecided)+worse+unknown))
 	case len(undecided) > 0:
 		said = append(said, fmt.Sprintf("The difference from %s is not statistically significant.", abridged(undecided)))
+	case worse > 0 && unknown == 0 && c.Table.hasInfeasible():
+		said = append(said, "All other values that meet the metric constraints are significantly worse.")
 	case worse > 0 && unknown == 0:
 		said = append(said, "All other values with a result are significantly worse.")
 	}
@@ -227,6 +231,10 @@ func (c *Conclusion) significance() (said []string) {
 		said = append(said, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing or have no effect.", plural.Count(unknown, "difference")))
 	}
 	return said
+}
+
+func (t *PartsTable) hasInfeasible() bool {
+	return slices.ContainsFunc(t.Rows, func(r PartRow) bool { return r.Verdict == PartInfeasible })
 }
 
 // isMatrix reports whether the table is shown with methods as rows and problems as columns.

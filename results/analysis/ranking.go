@@ -71,6 +71,8 @@ type Winner struct {
 	Front   []*Setting   // the Pareto front, if the sweep has several objectives
 	// Feasible is false if no configuration satisfies the metric constraints. This one is then the closest.
 	Feasible bool
+	// Fresh is nil until settling has measured the winner. The mean of Setting is from the seeds that selected it.
+	Fresh *FreshResult
 
 	problem string    // identifies the values of the separate parameters, without the compared ones
 	key     []float64 // orders the winners of a sweep, the best first
@@ -155,7 +157,7 @@ func (c *Conclusion) winner() (w Winner) {
 	}
 	if len(c.Settings) > 0 && c.Settings[0].BestTrial != nil {
 		s := c.Settings[0]
-		w.Setting, w.Trial, w.Feasible = s, rowAt(c.rows, *s.BestTrial), s.Over == 0
+		w.Setting, w.Trial, w.Feasible, w.Fresh = s, rowAt(c.rows, *s.BestTrial), s.Over == 0, c.freshResult()
 		if w.key = []float64{0, s.violation, c.Goal.Cost(float64(s.Mean))}; c.Compared() != nil {
 			w.key[2] = c.Goal.Cost(c.tunedMean())
 		}

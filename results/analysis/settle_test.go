@@ -100,7 +100,7 @@ func TestSettle(t *testing.T) {
 		if len(s.rows) != 12 {
 			t.Errorf("%d trials, want 12", len(s.rows))
 		}
-		s.wantSummary("Best is x 0", "Settled after 3 seeds", "better by more than 0.1", "similar noise", "from 3 fresh seeds, is 5.0 ± 0.2")
+		s.wantSummary("Best is x 0", "Settled after 3 seeds", "better by more than 0.1", "similar noise", "from 3 fresh seeds, is 5.00 ± 0.16")
 		if best := Conclude(s.file, s.rows).Settings[0]; x(best.Params) != 0 {
 			t.Errorf("the fresh seeds made %v the best", best.Params)
 		}
@@ -234,11 +234,11 @@ func TestSettleErrorRate(t *testing.T) {
 				s := sweep.run(result)
 				r := newRace(s.file, s.rows, rolesOf(s.file, s.rows))
 				truth := sc.truth[r.ranked[0].first.Params["x"].(int64)]
-				mean, _, half := results.Interval(seedMeans(r.ranked[0].in(spec.Fresh)))
+				fresh := (&Conclusion{race: r}).freshResult()
 				trials += float64(len(s.rows))
 				settled += oneIf(len(r.open) == 0)
 				wrong += oneIf(len(r.open) == 0 && truth > 1)
-				covered += oneIf(math.Abs(mean-truth) <= half)
+				covered += oneIf(math.Abs(float64(fresh.Mean)-truth) <= float64(fresh.CI))
 				wrongWithout += oneIf(sc.truth[Conclude(s.file, s.rows[:3*len(sc.truth)]).Settings[0].Params["x"].(int64)] > 1)
 			}
 			share := func(count float64) float64 { return count / float64(n) }

@@ -154,17 +154,17 @@ func (c *Conclusion) measureWinner(out *Settlement) {
 	if len(c.race.next) > 0 || count(fresh, func(s *seedRun) bool { return s.pending }) > 0 {
 		return
 	}
-	means := seedMeans(fresh)
-	if len(means) == 0 {
+	found := c.freshResult()
+	if found == nil {
 		out.Text += " The fresh seeds ended without a result."
 		return
 	}
-	mean, _, half := results.Interval(means)
 	_, factor := c.labels.Of(c.Metric)
-	out.Value, out.CI = NullFloat(mean), NullFloat(half)
-	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.called(c.Metric), plural.Count(len(means), "fresh seed"), PlusMinus(factor*mean, factor*half))
-	if lost := count(fresh, (*seedRun).lost); lost > 0 {
-		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", lost)
+	out.Value, out.CI = found.Mean, found.CI
+	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.called(c.Metric), plural.Count(found.Seeds, "fresh seed"),
+		PlusMinus(factor*float64(found.Mean), factor*float64(found.CI)))
+	if found.Lost > 0 {
+		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", found.Lost)
 	}
 	out.Text += "."
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -26,7 +27,7 @@ type tuned struct {
 	difference, differenceHalf float64
 	verdict                    PartVerdict
 	caveats                    []Caveat
-	configurations             int // with a valid result
+	configurations             int // with a valid result that meets the metric constraints
 }
 
 // problem identifies a part's values of the separate parameters, without the compared ones.
@@ -66,18 +67,6 @@ func compareParams(a, b sweeps.Params, names []string) int {
 	})
 }
 
-// freshRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
-func (c *Conclusion) freshRuns() []*seedRun {
-	if !c.raced() || len(c.race.next) > 0 {
-		return nil
-	}
-	runs := c.race.ranked[0].in(spec.Fresh)
-	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.pending }) || len(seedMeans(runs)) == 0 {
-		return nil
-	}
-	return runs
-}
-
 // tunedMean returns the result by which a part is compared. The part must have a configuration with a result.
 func (c *Conclusion) tunedMean() float64 {
 	if runs := c.freshRuns(); runs != nil {
@@ -111,20 +100,24 @@ func measureTuned(parts []*Conclusion) {
 	numbers := map[string]int{}
 	for _, part := range parts {
 		t := &part.tuned
-		*t = tuned{mean: math.NaN(), half: math.NaN(), difference: math.NaN(), differenceHalf: math.NaN(), configurations: len(part.triedInOrder())}
+		*t = tuned{mean: math.NaN(), half: math.NaN(), difference: math.NaN(), differenceHalf: math.NaN()}
+		t.configurations = count(part.triedInOrder(), func(rows []*results.Row) bool {
+			return !slices.ContainsFunc(rows, func(r *results.Row) bool { _, ok := part.value(r); return ok && !r.Stopped() && r.Violation > 0 })
+		})
 		if len(part.Settings) == 0 || part.Settings[0].Count == 0 {
 			continue
 		}
 		t.setting = part.Settings[0]
 		t.mean, t.half = float64(t.setting.Mean), float64(t.setting.CI)
+		if t.setting.Over > 0 {
+			t.verdict = PartInfeasible
+		}
 		runs := part.freshRuns()
 		if runs == nil {
 			continue
 		}
-		t.fresh = part.ofSeeds(runs, numbers)
-		if t.mean, t.half = float64(t.fresh.Mean), MeanOf(t.fresh.values, "").Half(1); t.fresh.survivors {
-			t.half = math.NaN()
-		}
+		measured := part.freshResult()
+		t.fresh, t.mean, t.half = part.ofSeeds(runs, numbers), float64(measured.Mean), float64(measured.CI)
 		all, fresh = append(all, part.ofSeeds(part.race.ranked[0].in(append(part.race.evidence(), spec.Fresh)...), numbers)), append(fresh, t.fresh)
 	}
 	if len(all) == 0 {
@@ -179,6 +172,10 @@ func tunedSum(parts ...weighted) Estimate {
 	return e
 }
 
+// TunedComparisons returns the number of comparisons for which a difference between tuned values is corrected. Any of the values could
+// have been the best, so the intervals must hold for all pairs.
+func TunedComparisons(values int) int { return values * (values - 1) / 2 }
+
 // compareParts measures the winners of all parts, and compares those of each problem with the best one.
 func (c *Conclusion) compareParts() {
 	for _, parts := range c.problems() {
@@ -188,9 +185,8 @@ func (c *Conclusion) compareParts() {
 			best := rivals[0]
 			best.tuned.verdict = PartBest
 			for _, part := range rivals[1:] {
-				// Any value could have been the best, so the intervals must hold for all pairs.
 				e, t := tunedSum(weighted{part, 1}, weighted{best, -1}), &part.tuned
-				t.difference, t.differenceHalf, t.verdict = e.Value, e.Half(len(rivals)*(len(rivals)-1)/2), PartUndecided
+				t.difference, t.differenceHalf, t.verdict = e.Value, e.Half(TunedComparisons(len(rivals))), PartUndecided
 				if math.Abs(t.difference) > t.differenceHalf {
 					t.verdict = PartWorse
 				}
@@ -202,7 +198,7 @@ func (c *Conclusion) compareParts() {
 	}
 }
 
-// CaveatKind names a reason why a value may do better with more tuning.
+// CaveatKind names a reason why a tuned result may mislead.
 type CaveatKind string
 
 // The kinds of caveats.
@@ -210,9 +206,10 @@ const (
 	CaveatEdge      CaveatKind = "edge"      // a best value is at the edge of its range
 	CaveatUnequal   CaveatKind = "unequal"   // another value was tuned more
 	CaveatImproving CaveatKind = "improving" // the search was still improving
+	CaveatMissing   CaveatKind = "missing"   // trials failed, or fresh seeds have no result
 )
 
-// Caveat says why a tuned result may be too low.
+// Caveat says why a tuned result may mislead.
 type Caveat struct {
 	Kind CaveatKind `json:"kind"`
 	Text string     `json:"text"`
@@ -244,6 +241,15 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 	if curve := c.TuningCurve(); !c.grid && c.file.Trainer != spec.Imported && len(curve) >= 4 &&
 		math.Abs(curve[len(curve)-1]-curve[len(curve)*3/4-1]) > math.Abs(c.tuned.difference) {
 		add(CaveatImproving, "still improving")
+	}
+	failed := count(c.rows, func(r results.Row) bool { // tuning rules out the configurations that diverge
+		return r.State == sweeps.TrialFailed && r.Class != sweeps.ClassDiverged && !r.Diverged(c.Metric)
+	})
+	if failed > 0 && (c.Compared() != nil || c.race != nil) {
+		add(CaveatMissing, "%s failed", plural.Count(failed, "trial"))
+	}
+	if fresh := c.freshResult(); fresh != nil && fresh.Seeds < freshSeeds {
+		add(CaveatMissing, "only %s", plural.Count(fresh.Seeds, "fresh seed"))
 	}
 	return found
 }
@@ -319,6 +325,10 @@ func (c *Conclusion) unequalTuning() string {
 
 func (c *Conclusion) stillImproving() string {
 	return c.caveatNote(CaveatImproving, "The comparison may change with more trials, because a search was still improving")
+}
+
+func (c *Conclusion) missingResults() string {
+	return c.caveatNote(CaveatMissing, "The table may be biased, because results are missing")
 }
 
 // caveatNote names the parts that have a kind of caveat.

@@ -150,3 +150,54 @@ func TestANarrowLeaderboardKeepsTheDecidingParameters(t *testing.T) {
 		" optimizer: {values: [0, 1], role: compare}, weight_decay: {values: [0, 1]}}", rows)
 	contains(t, printed(t, file, rows, ReportOptions{MaxWidth: 50}), "\ntrial  optimizer  weight_decay ")
 }
+
+func TestAValueThatViolatesAConstraintIsNoRival(t *testing.T) {
+	var rows []results.Row
+	for _, r := range methodRows("a_1", "b") {
+		if opt := r.Params["opt"]; opt == "lion" || opt == "sgd" && r.Params["lr"] == int64(1) {
+			r.Violation = 1
+		}
+		rows = append(rows, r)
+	}
+	file := parsed(t, methodsFile+underTen+"labels: {acc: {factor: 100, unit: '%'}}\n", rows)
+	c := Conclude(file, rows)
+	for _, r := range c.Table.Rows {
+		if want := map[string]int{"adam": 4, "sgd": 3}[r.Method]; r.Configurations != want {
+			t.Errorf("%s has %d configurations, want %d", r.For, r.Configurations, want)
+		}
+	}
+	contains(t, written(t, c, results.CSV, 0), ",infeasible,", ",violates a constraint\n")
+	contains(t, written(t, c, results.Table, 0), "- no result that meets the metric constraints")
+	contains(t, written(t, c.Labelled(file.Labels), results.LaTeX, 0), `opt & a\_1 (\%) & b (\%) \\`)
+}
+
+const settledMethods = "method: grid\nrepeat: 3\nsettle: {within: 0.5}\nparameters: {m: {values: [0, 1], role: compare}, x: {values: [0, 9]}}"
+
+func TestAComparisonNamesFailedFreshSeeds(t *testing.T) {
+	s := newSettlingSweep(t, settledMethods).run(func(p sweeps.Params) float64 {
+		if numberOf(p, "m") == 0 && numberOf(p, "seed") > 200_001 {
+			return math.Inf(1)
+		}
+		return numberOf(p, "m") + numberOf(p, "x") + 0.01*math.Sin(numberOf(p, "seed")*(1+numberOf(p, "m")))
+	})
+	s.wantSummary("results are missing: m 0 (4 trials failed, only 1 fresh seed).")
+}
+
+func TestFreshSeedsThatAgreeByChanceKeepTheKnownNoise(t *testing.T) {
+	s := newSettlingSweep(t, settledMethods).run(func(p sweeps.Params) float64 {
+		loss, seed := 1+numberOf(p, "m")+numberOf(p, "x"), numberOf(p, "seed")
+		if seed > 200_000 {
+			return loss + 0.05
+		}
+		return loss + 0.1*(seed-1)
+	})
+	c := Conclude(s.file, s.rows)
+	row, settled, fresh := c.Table.Rows[0], c.Parts[0].Settle, Rank(s.file, s.rows).Winner().Fresh
+	// The squares of both groups of seeds sum to 0.02, with 4 degrees of freedom.
+	if want := 2.7764 * math.Sqrt(0.02/4/3); math.Abs(float64(row.Mean)-1.05) > 1e-9 || !(math.Abs(float64(row.CI)-want) < 1e-4) {
+		t.Errorf("the tuned result is %v ± %v, want 1.05 ± %v", row.Mean, row.CI, want)
+	}
+	if settled.Value != row.Mean || settled.CI != row.CI || fresh.Mean != row.Mean || fresh.CI != row.CI {
+		t.Errorf("the table has %+v, the summary %+v, and the winner %+v", row, settled, fresh)
+	}
+}

@@ -11,7 +11,8 @@ import (
 
 // TunedFactor returns a factor whose levels are the tuned results of a compared parameter, as in the summary's table. It is nil for
 // other parameters, and if the trials have only one value. The trials must agree in all other separate and compared parameters.
-func (c *Conclusion) TunedFactor(name string) *Factor {
+// With feasible, the values that cannot meet the metric constraints are left out.
+func (c *Conclusion) TunedFactor(name string, feasible bool) *Factor {
 	if c.file.RoleOf(name).Role != spec.Compared {
 		return nil
 	}
@@ -19,7 +20,9 @@ func (c *Conclusion) TunedFactor(name string) *Factor {
 	if whole.Table == nil {
 		return nil
 	}
-	f := &Factor{Name: name, c: c, tuned: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool { return p.tuned.setting == nil })}
+	f := &Factor{Name: name, c: c, tuned: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool {
+		return p.tuned.setting == nil || feasible && p.tuned.verdict == PartInfeasible
+	})}
 	slices.SortFunc(f.tuned, func(a, b *Conclusion) int { return compareParams(a.rows[0].Params, b.rows[0].Params, []string{name}) })
 	for _, part := range f.tuned {
 		v, _ := part.rows[0].Params.Get(name)
@@ -41,15 +44,22 @@ func (f *Factor) ByLastValues() *Factor {
 	return &out
 }
 
-// Caveats returns a sentence for each level that may do better with more tuning.
+// Caveats returns sentences about the levels that may do better with more tuning, or that lack results.
 func (f *Factor) Caveats() (said []string) {
 	for _, part := range f.tuned {
-		var texts []string
+		var tuning, missing []string
 		for _, c := range part.tuned.caveats {
-			texts = append(texts, c.Text)
+			if c.Kind == CaveatMissing {
+				missing = append(missing, c.Text)
+			} else {
+				tuning = append(tuning, c.Text)
+			}
 		}
-		if texts != nil {
-			said = append(said, fmt.Sprintf("More tuning may improve %s (%s)", part.For, strings.Join(texts, ", ")))
+		if tuning != nil {
+			said = append(said, fmt.Sprintf("More tuning may improve %s (%s)", part.For, strings.Join(tuning, ", ")))
+		}
+		if missing != nil {
+			said = append(said, fmt.Sprintf("Results of %s are missing (%s)", part.For, strings.Join(missing, ", ")))
 		}
 	}
 	return said

@@ -116,3 +116,28 @@ func TestSettle(t *testing.T) {
 		same(s)
 	})
 }
+
+func TestASettledWinnerHasOneValue(t *testing.T) {
+	t.Parallel()
+	s := newSettling(t)
+	s.do("run", harness.Write(t, "s.yaml", `name: s
+method: grid
+repeat: 3
+settle: true
+metric: {name: loss, goal: minimize}
+constraints: [metrics.size <= 1]
+parameters: {m: {values: [1, 2], role: compare}}
+command: [sh, -c, 'echo "loss=$((100 + seed / 1000 + seed % 10)) size=$m"']
+`)).Want(t, 0)
+	s.do("compare", "s", "--format", "csv").Want(t, 0).Stdout(t, "\n1,302")
+	s.do("best", "s").Want(t, 0).Stdout(t, "loss 302", "(mean of 3 fresh seeds)")
+	s.do("best", "s", "--json").Want(t, 0).Stdout(t, `"mean":101`, `"fresh":{"mean":302`)
+	s.do("checkpoints", "get", "s/best:2", "--out", filepath.Join(s.dir, "model")).Stderr(t, `no best trial for "2"`)
+
+	report := filepath.Join(s.dir, "r.md")
+	s.do("report", "s", "--claims", harness.Write(t, "c.yaml", "claims: [{claim: small wins, best: {m: 1}}]"), "-o", report).Want(t, 0)
+	text, err := os.ReadFile(report)
+	if err != nil || !strings.Contains(string(text), "the seeds that selected a winner") || !strings.Contains(string(text), "small wins") {
+		t.Errorf("the report is %s (%v)", text, err)
+	}
+}

@@ -1,0 +1,53 @@
+package analysis
+
+import (
+	"math"
+	"slices"
+
+	"swath/sweeps/spec"
+)
+
+// FreshResult is the unbiased result of a settled winner, from seeds that took no part in its selection.
+type FreshResult struct {
+	Mean NullFloat `json:"mean"`
+	// CI is half of the 95% confidence interval. It is unknown if a fresh seed diverged, because the mean of the others is biased.
+	CI    NullFloat `json:"ci"`
+	Seeds int       `json:"seeds"`          // in the mean
+	Lost  int       `json:"lost,omitempty"` // fresh seeds that diverged or failed
+}
+
+// freshRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
+func (c *Conclusion) freshRuns() []*seedRun {
+	if !c.raced() || len(c.race.next) > 0 {
+		return nil
+	}
+	runs := c.race.ranked[0].in(spec.Fresh)
+	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.pending }) || len(seedMeans(runs)) == 0 {
+		return nil
+	}
+	return runs
+}
+
+// freshResult measures the winner by its fresh seeds; nil if it has none.
+func (c *Conclusion) freshResult() *FreshResult {
+	runs := c.freshRuns()
+	if runs == nil {
+		return nil
+	}
+	// Three seeds may agree by chance. Selection biases the mean of the winner's other seeds, but hardly their spread, so they help to
+	// measure the noise. They can only raise the variance, because a winner may have been selected for missing its bad runs.
+	e, others := MeanOf(seedMeans(runs), ""), MeanOf(seedMeans(c.race.ranked[0].in(c.race.evidence()...)), "")
+	if others.freedom > 0 {
+		own := 0.0
+		if e.freedom > 0 {
+			own = e.variance * float64(e.N)
+		}
+		pooled := (e.freedom*own + others.freedom*others.variance*float64(others.N)) / (e.freedom + others.freedom)
+		e.variance, e.freedom = max(own, pooled)/float64(e.N), e.freedom+others.freedom
+	}
+	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Seeds: e.N, Lost: count(runs, (*seedRun).lost)}
+	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.diverged }) {
+		out.CI = NullFloat(math.NaN())
+	}
+	return out
+}
