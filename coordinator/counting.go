@@ -93,7 +93,7 @@ func (c *Coordinator) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric 
 	if c.cfg.ReadOutput == nil || file.IsDerived(metric) {
 		return false
 	}
-	series, err := c.readOutput(ref, file.ReadRules())
+	series, _, err := c.readOutput(ref, file.ReadRules())
 	points := series[metric]
 	return err == nil && len(points) > 0 && points[len(points)-1].Value == recorded.Last
 }

@@ -37,14 +37,14 @@ func (w *world) restartWith(change func(*coordinator.Config)) {
 }
 
 // readLines is a small [coordinator.ReadOutput]. The step is the line's number, and a rule without a pattern matches NAME=VALUE.
-// A value in seconds is converted if the rule asks for milliseconds.
-func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.Point, lines map[string]string, err error) {
+// A value in seconds is converted if the rule asks for milliseconds. A name on a line with task= is ambiguous.
+func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error) {
 	text, err := io.ReadAll(stdout)
-	lines = map[string]string{}
+	lines, doubts = map[string]string{}, map[string]sweeps.Hint{}
 	for _, r := range rules {
 		pattern, err := regexp.Compile(cmp.Or(r.Pattern, r.Name+`=([\d.]+)`))
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 		for step, line := range strings.Split(string(text), "\n") {
 			if match := pattern.FindStringSubmatch(line); match != nil {
@@ -54,10 +54,13 @@ func readLines(rules []sweeps.MetricRule, stdout, _ io.Reader) (points []sweeps.
 				}
 				points = append(points, sweeps.Point{Metric: r.Name, Step: int64(step), Value: value})
 				lines[r.Name] = cmp.Or(lines[r.Name], line)
+				if r.Pattern == "" && strings.Contains(line, "task=") {
+					doubts[r.Name] = sweeps.Hintf(sweeps.WarnDoubt, "%s matches several values", r.Name)
+				}
 			}
 		}
 	}
-	return points, lines, err
+	return points, lines, doubts, err
 }
 
 // withOutputReader is bubble for a coordinator that can read output, and has a worker with one slot.
@@ -118,6 +121,42 @@ func TestRereadReplacesOnlyWhatItsRulesIdentify(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRereadWarnsOfAnAmbiguousName(t *testing.T) {
+	withOutputReader(t, func(w *world, m *machine) {
+		reread := func(rules []sweeps.MetricRule) {
+			_, err := w.Reread(w.Context(), "s", rules, false)
+			must(w.T, err)
+		}
+		want := func(when string, trials int) {
+			w.Helper()
+			doubted := 0
+			must(w.T, w.Trials("s", func(t *sweeps.Trial) bool {
+				if t.Outcome.Hint.Kind == sweeps.WarnDoubt {
+					doubted++
+				}
+				return true
+			}))
+			sw, err := w.Sweep("s")
+			must(w.T, err)
+			warnings := sw.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnDoubt })
+			if doubted != trials || len(warnings) != min(trials, 1) {
+				w.Errorf("%s: %d trials are in doubt and the sweep warns %v, want %d trials", when, doubted, warnings, trials)
+			}
+		}
+		w.submit("s", 3, "")
+		m.runPrinting(at("s", 0, 1), sweeps.ClassOK, "task=a loss=2")
+		m.runPrinting(at("s", 1, 1), sweeps.ClassOK, "task=a loss=2", 5) // the reported value counts
+		reread(nil)
+		want("after a reread", 1)
+		m.runPrinting(at("s", 2, 1), sweeps.ClassOK, "task=a loss=3")
+		want("after a later trial", 2)
+		reread(nil)
+		want("after a reread that changes nothing", 2)
+		reread([]sweeps.MetricRule{{Pattern: `task=a loss=(\S+)`}})
+		want("with a pattern", 0)
+	})
 }
 
 func TestRereadAppliesToTrialsThatEndLater(t *testing.T) {

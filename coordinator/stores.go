@@ -106,8 +106,8 @@ type MetricStore interface {
 }
 
 // ReadOutput parses metrics from the output of an attempt. It returns the points in order, each with its step, and the
-// line of each metric's first point.
-type ReadOutput func(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, err error)
+// line of each metric's first point. doubts has a warning for each metric whose name matches several values.
+type ReadOutput func(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error)
 
 // RecordedUnits compares the output of an attempt with the recorded values of some metrics, and returns the units that these values have.
 // It leaves out the metrics whose values do not come from the output.

@@ -209,5 +209,6 @@ func (c *Coordinator) convert(ref sweeps.AttemptRef, file *spec.Spec, metrics []
 	if len(differing) == 0 {
 		return nil, nil
 	}
-	return c.rereadAttempt(ref, differing, func(string) bool { return true }, ended)
+	converted, _, err := c.rereadAttempt(ref, differing, func(string) bool { return true }, ended)
+	return converted, err
 }

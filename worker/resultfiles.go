@@ -67,7 +67,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		folder.ended = ended
 	}
 	hasResult := func(text string) bool {
-		_, lines, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(text), strings.NewReader(""))
+		_, lines, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(text), strings.NewReader(""))
 		return err == nil && lines[objective] != ""
 	}
 	artifacts := &resultFolder{files: map[string]seenFile{}, file: folder.file}

@@ -94,6 +94,9 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 	if err != nil {
 		return err
 	}
+	for _, w := range done.Sweep.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnDoubt }) {
+		a.Warning("", w)
+	}
 	if a.JSON {
 		return a.PrintJSON(struct {
 			Sweep   string           `json:"sweep"`

@@ -60,7 +60,6 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 
 // ambiguous returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
 func (t *Trial) ambiguous() sweeps.Hint {
-	const most = 10
 	if !t.Read.Has(t.Task.Objective) { // that matters more
 		return sweeps.Hint{}
 	}
@@ -69,22 +68,14 @@ func (t *Trial) ambiguous() sweeps.Hint {
 		named = append(named, rule.Name)
 	}
 	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.Read.Sources))) {
-		names := t.Read.Sources[metric].Names(metric)
-		if len(names) < 2 {
+		doubt := exec.Ambiguity(metric, t.Read.Sources[metric])
+		if doubt.Text == "" {
 			continue
 		}
-		for i, name := range names {
-			names[i] = sweeps.Quoted(name)
-		}
-		if len(names) > most {
-			names = append(names[:most], "…")
-		}
-		kind := sweeps.WarnDoubt
 		if !slices.Contains(named, metric) { // `metrics: all` found it, so no result depends on it
-			kind = sweeps.WarnRemark
+			doubt.Kind = sweeps.WarnRemark
 		}
-		return sweeps.Hintf(kind, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s",
-			metric, names[0], strings.Join(names, ", "))
+		return doubt
 	}
 	return sweeps.Hint{}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"swath/scrape"
@@ -156,17 +157,37 @@ func CurveAt(attemptDir string, rules []sweeps.MetricRule, metric string, then M
 }
 
 // ReadOutput reads the metrics from the printed output of an attempt. lines has the line of each
-// metric's first value.
-func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, err error) {
+// metric's first value, and doubts the result of [Ambiguity] for the metrics that have one.
+func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error) {
 	found, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
 	for _, p := range found {
 		points = append(points, sweeps.Point(p))
 	}
-	lines = map[string]string{}
+	lines, doubts = map[string]string{}, map[string]sweeps.Hint{}
 	for metric, source := range sources {
 		lines[metric] = source.First.Line
+		if doubt := Ambiguity(metric, source); doubt.Text != "" {
+			doubts[metric] = doubt
+		}
 	}
-	return points, lines, err
+	return points, lines, doubts, err
+}
+
+// Ambiguity returns a warning if the name of a metric matches several values of a table, a document or a run of records.
+func Ambiguity(metric string, source scrape.Source) sweeps.Hint {
+	const most = 10
+	names := source.Names(metric)
+	if len(names) < 2 {
+		return sweeps.Hint{}
+	}
+	for i, name := range names {
+		names[i] = sweeps.Quoted(name)
+	}
+	if len(names) > most {
+		names = append(names[:most], "…")
+	}
+	return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s",
+		metric, names[0], strings.Join(names, ", "))
 }
 
 // RecordedUnits compares the printed output of an attempt with the recorded values of some metrics, and returns the units that these values
@@ -198,7 +219,7 @@ func Unrecorded(attemptDir, metric string, rules []sweeps.MetricRule, params swe
 		defer func() { _ = f.Close() }() // opened for reading
 		streams[i] = io.LimitReader(f, most)
 	}
-	points, _, err := ReadOutput(append(slices.Clip(rules), sweeps.MetricRule{Name: sweeps.EveryMetric}), streams[0], streams[1])
+	points, _, _, err := ReadOutput(append(slices.Clip(rules), sweeps.MetricRule{Name: sweeps.EveryMetric}), streams[0], streams[1])
 	if err != nil {
 		return nil // the metric itself was read
 	}
