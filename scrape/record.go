@@ -63,11 +63,11 @@ func (r *flatRecord) add(key, text string, at int, nested bool) {
 	bare := strings.Trim(text, `"'`)
 	switch {
 	case bare == "":
+	case len(bare) >= len("2026-03-01T12:30") && isDigit(bare[0]) && strings.Contains(bare, ":"): // a timestamp skips the slow checks
 	case counterKeys[word] && hasDigit(bare):
 		r.stepped = true
 	case !isLabel(bare) || strings.Contains(text, "(") && bare == text: // tensor(0.4)
 		r.numbers = append(r.numbers, numberField{key, text, at})
-	case isDigit(bare[0]) && strings.Contains(bare, ":"): // most logs have a timestamp, which need not reach the slow expressions
 	case hasDigit(bare) && numberedText.MatchString(bare):
 		r.stepped = true
 	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[wordForm(bare)], phaseOf(bare) != 0:
