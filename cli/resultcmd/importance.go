@@ -3,6 +3,8 @@ package resultcmd
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +12,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/query"
+	"swath/internal/suggest"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
@@ -19,6 +22,7 @@ import (
 
 // importanceOptions are the flags of `swath importance`.
 type importanceOptions struct {
+	metric string
 	where  string
 	format string
 	pairs  bool
@@ -33,15 +37,19 @@ func (a *commands) importanceCommand() *cobra.Command {
 a 95% interval. If low is 0, the trials do not prove that the hyperparameter matters. What the shares leave of 1 is
 unexplained, and mostly noise.
 
-An interaction counts half for each of its two hyperparameters. With --pairs, it has a row of its own.`,
+An interaction counts half for each of its two hyperparameters. With --pairs, it has a row of its own.
+
+With several objectives, the first one is shown. --metric selects another objective, or the last value of any other metric.`,
 		Example: `  swath importance vit-patch-size
   swath importance vit-patch-size --where 'learning_rate < 0.01'
+  swath importance vit-patch-size --metric train_loss
   swath importance vit-patch-size --pairs`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.printRows(opt.format, func() error { return a.importance(cmd.Context(), args[0], opt) })
 		},
 	}
+	cmd.Flags().StringVar(&opt.metric, "metric", "", "`metric` whose variance is divided (default the objective)")
 	cmd.Flags().StringVar(&opt.where, "where", "", "compare only the trials that match this `filter`")
 	cmd.Flags().BoolVar(&opt.pairs, "pairs", false, "list the interactions of pairs of parameters separately")
 	a.addFormat(cmd.Flags(), &opt.format)
@@ -66,14 +74,24 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	if err != nil {
 		return err
 	}
-	if file.Objective.Name == "" {
-		return fmt.Errorf("sweep %s has no objective to rank its trials by\nhint: set `metric` in the sweep file", st.Name)
+	var objectives []string
+	for _, o := range file.Objectives() {
+		objectives = append(objectives, o.Name)
+	}
+	metric := opt.metric
+	switch known := slices.Concat(objectives, found.Fields.Metrics()); {
+	case metric == "" && objectives == nil:
+		return fmt.Errorf("sweep %s has no objective to rank its trials by\nhint: pass --metric, or set `metric` in the sweep file", st.Name)
+	case metric == "":
+		metric = objectives[0]
+	case !slices.Contains(known, metric):
+		return fmt.Errorf("%w: sweep %s has no metric %q%s", sweeps.ErrInvalid, st.Name, metric, suggest.DidYouMean(metric, known))
 	}
 	a.warnAboutResults(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
-	list := analysis.ImportancesOf(file, found.Rows)
-	metric, unit, shares := file.Objective.Name, analysis.Noun(list.Unit), list.Parameters
+	list := analysis.ImportancesFor(metric, file, found.Rows)
+	unit, shares := analysis.Noun(list.Unit), list.Parameters
 	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, unit, st.Name, metric)
 	switch {
 	case list.Trials < analysis.FewestCompared:
@@ -87,10 +105,19 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 	if len(shares) > 0 {
 		a.Note("importance: %s", list.Describe(metric))
 	}
+	if opt.metric == "" && len(objectives) > 1 {
+		a.Note("note: this is for %s, the first of %d objectives; for another, pass --metric %s", metric, len(objectives), strings.Join(objectives[1:], " or --metric "))
+	}
 	if opt.pairs {
 		return nil
 	}
-	if answer := a.query.Conclude(ctx, cl, st, opt.where); answer != nil {
+	var answer *analysis.Conclusion
+	if slices.Index(objectives, metric) == 0 {
+		answer = a.query.Conclude(ctx, cl, st, opt.where)
+	} else {
+		answer = analysis.ConcludeFor(metric, file, found.Rows)
+	}
+	if answer != nil {
 		for _, effect := range answer.Told() {
 			a.Note("%s", tabular.Clean(effect))
 		}

@@ -20,7 +20,7 @@ import (
 type Importances struct {
 	Trials int    // how many trials or configurations were compared
 	Unit   string // "trial", or "setting" for the mean of trials that differ only in averaged parameters
-	// Penalized counts those that diverged or violate a metric constraint. They count as worse than all others.
+	// Penalized counts those that diverged. They count as worse than all others.
 	Penalized int
 	// Explained is the share of the variance that the parameters explain together. The rest is noise, or due to three or more parameters.
 	Explained float64
@@ -54,7 +54,7 @@ func (l Importances) Describe(metric string) string {
 		text += fmt.Sprintf("; estimated from a random sample of %d", maxModeled)
 	}
 	if l.Penalized > 0 {
-		text += fmt.Sprintf("; divergence or a violated metric constraint counts as the worst result (%s)", plural.Count(l.Penalized, Noun(l.Unit)))
+		text += fmt.Sprintf("; divergence counts as the worst result (%s)", plural.Count(l.Penalized, Noun(l.Unit)))
 	}
 	return text
 }
@@ -62,7 +62,13 @@ func (l Importances) Describe(metric string) string {
 // ImportancesOf estimates the importance of each parameter for the objective; see anova.go for the model. It compares the trials that
 // finished with a value of the objective, and those that diverged.
 func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
-	trials, names, unit := contenders(file, rows)
+	return ImportancesFor(file.Objective.Name, file, rows)
+}
+
+// ImportancesFor is like [ImportancesOf] for any metric. Of a metric without a goal, the last values count, and diverged trials are
+// excluded, because no value is the worst.
+func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importances {
+	trials, names, unit := contenders(metric, file, rows)
 	out := Importances{Trials: len(trials), Unit: unit, Penalized: count(trials, func(t costly) bool { return math.IsInf(t.cost, 0) })}
 	if len(trials) < FewestCompared || len(names) == 0 {
 		return out
@@ -205,29 +211,34 @@ func SampledImportances(d *results.Dataset, file *spec.Spec, where string, limit
 // costly is a trial with its cost.
 type costly struct {
 	row  *results.Row
-	cost float64 // its result: the smaller, the better; infinite if it diverged or violates a metric constraint
+	cost float64 // its result: the smaller, the better; infinite if it diverged
 }
 
-// contenders returns the trials that finished with a value of the objective, the trials that diverged, and the tuned parameters that
-// vary among them. It omits derived parameters, because they only repeat other parameters.
+// contenders returns the trials that finished with a value of the metric, the trials that diverged, and the tuned parameters that
+// vary among them. It omits derived parameters, because they only repeat other parameters. A trial that violates a metric constraint
+// counts with its measured value; a penalty would credit the metric's variance to the parameters behind the constraint.
 //
 // Trials that differ only in averaged parameters count as one, with their mean. Otherwise the five seeds of one good configuration would
 // count as five independent trials, and the folds would be most of the variance. The exception is the seeds of a grid, which are combined
 // with all values alike, and show how large the noise is.
-func contenders(file *spec.Spec, rows []results.Row) (trials []costly, names []string, unit string) {
+func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []costly, names []string, unit string) {
 	roles := rolesOf(file, rows)
 	rows = roles.latest(rows)
+	goal := results.GoalsOf(file)[metric]
 	for i := range rows {
 		r := &rows[i]
-		value, contends := r.Contends(file.Objective.Name)
-		cost := file.Objective.Goal.Cost(value)
-		if !contends {
-			if _, has := r.Best[file.Objective.Name]; r.Class != sweeps.ClassDiverged && (!has || r.State != sweeps.TrialFinished) {
-				continue
+		value, ok := r.Result(metric)
+		_, reported := r.Best[metric]
+		switch last, has := r.Metrics[metric]; {
+		case goal == "":
+			if has && isFinite(last) && r.State == sweeps.TrialFinished {
+				trials = append(trials, costly{row: r, cost: last})
 			}
-			cost = math.Inf(1)
+		case ok:
+			trials = append(trials, costly{row: r, cost: goal.Cost(value)})
+		case r.Class == sweeps.ClassDiverged || reported && r.State == sweeps.TrialFinished:
+			trials = append(trials, costly{row: r, cost: math.Inf(1)})
 		}
-		trials = append(trials, costly{row: r, cost: cost})
 	}
 	omitted := slices.Concat(roles.separate, roles.progress)
 	for _, p := range file.Space.Parameters() {

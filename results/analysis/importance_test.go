@@ -120,22 +120,31 @@ func TestOneOutlierChangesLittle(t *testing.T) {
 	}
 }
 
-func TestDivergenceAndViolationsAreTheWorstResults(t *testing.T) {
-	for name, spoil := range map[string]func(*results.Row){
-		"diverged": func(r *results.Row) { r.State, r.Class = sweeps.TrialFailed, sweeps.ClassDiverged },
-		"violates": func(r *results.Row) { r.Violation = 1 },
-	} {
-		file, rows := surface(t, 100, func(p sweeps.Params) float64 { return at(p, "y") })
-		for i := range rows {
-			if rows[i].Params["two"] == "b" {
-				spoil(&rows[i])
-			}
+func TestDivergenceIsTheWorstResult(t *testing.T) {
+	file, rows := surface(t, 100, func(p sweeps.Params) float64 { return at(p, "y") })
+	for i := range rows {
+		if rows[i].Params["two"] == "b" {
+			rows[i].State, rows[i].Class = sweeps.TrialFailed, sweeps.ClassDiverged
 		}
-		list := ImportancesOf(file, rows)
-		if got := byName(list.Parameters); got["two"].Low < 0.5 || got["y"].Low == 0 {
-			t.Errorf("%s: the importances are %v, want two and then y", name, list.Parameters)
-		}
-		contains(t, list.Describe("loss"), "counts as the worst result (50 trials)")
+	}
+	list := ImportancesOf(file, rows)
+	if got := byName(list.Parameters); got["two"].Low < 0.5 || got["y"].Low == 0 {
+		t.Errorf("the importances are %v, want two and then y", list.Parameters)
+	}
+	contains(t, list.Describe("loss"), "counts as the worst result (50 trials)")
+}
+
+func TestEachMetricHasItsOwnImportancesDespiteAConstraint(t *testing.T) {
+	file, rows := surface(t, 100, func(p sweeps.Params) float64 { return at(p, "x") })
+	for i := range rows {
+		y := at(rows[i].Params, "y")
+		rows[i].Metrics, rows[i].Violation = map[string]float64{"memory": y}, max(0, y-0.5)
+	}
+	wantShares(t, ImportancesOf(file, rows).Parameters, map[string]float64{"x": 1})
+	rows[0].State, rows[0].Class = sweeps.TrialFailed, sweeps.ClassDiverged
+	list := ImportancesFor("memory", file, rows)
+	if wantShares(t, list.Parameters, map[string]float64{"y": 1}); list.Trials != 99 || list.Penalized > 0 {
+		t.Errorf("a metric without a goal compares %d trials, and penalizes %d", list.Trials, list.Penalized)
 	}
 }
 
