@@ -78,7 +78,7 @@ func TestWarningsOfLostHistory(t *testing.T) {
 		w.submitFile("wider", search+wider+"\nwarm_start: old")
 		w.wantWarnings("wider", sweeps.WarnColdStart)
 		_, effects, err := w.Edit(w.Context(), "old", sweeps.Edit{File: "s.yaml", Source: []byte("name: old\ncommand: [x]\nmetric: {name: loss}\n" + search + wider)})
-		if want := "the search loses its history: it can use 0 of 1 finished trials, because they have no parameter y"; !slices.Contains(effects, want) {
+		if want := "the search loses its history: it can use 0 of 1 finished trials, because 1 trial has no parameter y"; !slices.Contains(effects, want) {
 			t.Errorf("the edit has the effects %q, %v, want %q", effects, err, want)
 		}
 	})

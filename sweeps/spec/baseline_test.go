@@ -185,13 +185,18 @@ func TestHistory(t *testing.T) {
 	earlier := runTrials(t, mustRead(t, "program: a\nmethod: random\nparameters: {lr: {min: 0.5, max: 1.0}}"), 4)
 	for keys, want := range map[string]History{
 		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}}":                         {4, 4, ""},
-		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 0.4}}":                         {4, 0, "their lr is outside the search space"},
-		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {values: [1, 2]}}":    {4, 0, "they have no parameter n"},
-		"metric: {name: other}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {min: 1, max: 100}}": {4, 0, "they have no parameter n"},
-		"metric: {name: other}\nparameters: {lr: {min: 0.0, max: 1.0}}":                        {4, 0, "they have no value of other"},
+		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 0.4}}":                         {4, 0, "4 trials have a value of lr outside the search space"},
+		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {values: [1, 2]}}":    {4, 0, "4 trials have no parameter n"},
+		"metric: {name: other}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {min: 1, max: 100}}": {4, 0, "4 trials have no parameter n"},
+		"metric: {name: other}\nparameters: {lr: {min: 0.0, max: 1.0}}":                        {4, 0, "4 trials have no value of other"},
 	} {
 		if got := mustRead(t, "program: a\nmethod: bayes\n"+keys).History(earlier); got != want {
 			t.Errorf("%s: %+v, want %+v", keys, got, want)
 		}
+	}
+	earlier[0].Params["lr"] = 0.2
+	want := History{4, 1, "3 trials have a value of lr outside the search space"}
+	if got := mustRead(t, "program: a\nmethod: bayes\nmetric: {name: loss}\nparameters: {lr: {min: 0.0, max: 0.4}}").History(earlier); got != want {
+		t.Errorf("with one usable trial: %+v, want %+v", got, want)
 	}
 }

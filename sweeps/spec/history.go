@@ -10,7 +10,7 @@ import (
 // History says how many earlier trials an adaptive search can learn from.
 type History struct {
 	Finished, Usable int
-	Why              string // the most common reason why a finished trial is not usable
+	Why              string // the most common reason why finished trials are not usable, with their number
 }
 
 // Lost reports whether the search cannot use most of the trials.
@@ -19,15 +19,15 @@ func (h History) Lost() bool { return 2*h.Usable < h.Finished }
 // History checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
 func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 	axes, space := p.spec.Space.axes()
-	reasons := map[string]int{}
+	reasons, most := map[string]int{}, 0
 	for _, t := range trials {
 		if t.State != sweeps.TrialFinished || p.spec.IsBaseline(t.Params) {
 			continue
 		}
 		h.Finished++
-		why := "their conditional parameters differ"
+		why := "other conditional parameters"
 		if value, _ := p.result(t); math.IsNaN(value) {
-			why = "they have no value of " + p.spec.Objective.Name
+			why = "no value of " + p.spec.Objective.Name
 		} else if _, inside := p.locate(axes, space, t.Params); inside {
 			h.Usable++
 			continue
@@ -38,14 +38,18 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 				continue
 			}
 			if _, has := t.Params.Get(q.name()); has || q.couples != nil {
-				why = fmt.Sprintf("their %s is outside the search space", q.name())
+				why = fmt.Sprintf("a value of %s outside the search space", q.name())
 			} else {
-				why = "they have no parameter " + q.name()
+				why = "no parameter " + q.name()
 			}
 			break
 		}
-		if reasons[why]++; reasons[why] > reasons[h.Why] {
-			h.Why = why
+		if reasons[why]++; reasons[why] > most {
+			if most = reasons[why]; most == 1 {
+				h.Why = "1 trial has " + why
+			} else {
+				h.Why = fmt.Sprintf("%d trials have %s", most, why)
+			}
 		}
 	}
 	return h
