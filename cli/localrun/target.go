@@ -42,6 +42,13 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 		return err
 	}
 	failed, more := st.Counts.Failed, st.Total-st.Counts.Ended()
+	if t.ended || st.State == sweeps.SweepPaused {
+		replaced, err := a.NoteReplaced(ctx, cl, st)
+		if err != nil {
+			return err
+		}
+		failed -= replaced
+	}
 	left := "was interrupted; resuming it"
 	if t.ended {
 		var parts []string
@@ -70,6 +77,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 		if _, _, err := cl.Rerun(ctx, string(t.ID), sweeps.Rerun{Failed: true}); err != nil {
 			return err
 		}
+		a.NoteRestartedClock(st)
 	} else if st.State.Terminal() {
 		return nil
 	}

@@ -50,7 +50,8 @@ func (a *commands) resumeCommand() *cobra.Command {
 		Short:       "Resume a paused, interrupted or cancelled sweep",
 		Annotations: app.ServingAnnotation,
 		Long: `Resume a sweep that was interrupted, cancelled or paused, including one that was paused automatically after repeated
-failures. Stopped trials run again, and the remaining trials start.
+failures. Stopped trials run again, and the remaining trials start. A sweep that was cancelled, or that reached its
+time limit, gets the whole limit again.
 
 If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
 and the dashboard apply only in that case.`,
@@ -87,9 +88,12 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 		if err != nil {
 			return nil, err
 		}
-		st, _, err = cl.Rerun(ctx, sweep, again)
-		if err != nil {
+		before := st
+		if st, _, err = cl.Rerun(ctx, sweep, again); err != nil {
 			return nil, err
+		}
+		if len(again.Indices) > 0 || !st.State.Terminal() {
+			a.local.NoteRestartedClock(before)
 		}
 	} else if st, err = cl.Resume(ctx, sweep); err != nil {
 		return nil, err

@@ -161,9 +161,17 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	if err != nil {
 		return nil, err
 	}
+	if which.Failed {
+		if _, err := a.local.NoteReplaced(ctx, cl, before); err != nil {
+			return nil, err
+		}
+	}
 	st, n, err := cl.Rerun(ctx, sweep, which)
 	if err != nil {
 		return nil, err
+	}
+	if n > 0 || !st.State.Terminal() {
+		a.local.NoteRestartedClock(before)
 	}
 	rest := ""
 	if which.Unbegun {

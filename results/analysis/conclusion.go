@@ -75,6 +75,7 @@ type Conclusion struct {
 	noise    *noise            // nil without a result, and if there are parts
 	limits   string
 	grid     bool
+	unseeded bool // no trial has a seed
 	peaks    bool // the best value of some trial is not its last value
 	crash    *results.Row
 	atEdge   []edge
@@ -164,6 +165,7 @@ func newConclusion(metric string, file *spec.Spec, rows []results.Row, r roles, 
 	if c.Goal != "" {
 		c.Rule = RuleOf(file, metric)
 	}
+	c.unseeded = !slices.ContainsFunc(rows, func(r results.Row) bool { _, has := r.Params[results.SeedParam]; return has })
 	c.countTrials()
 	return c
 }

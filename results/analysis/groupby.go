@@ -123,6 +123,7 @@ func (c *Conclusion) Matched() bool { return c.matched }
 // join adds a configuration to a group. counts is true if it is part of the group's mean.
 func (s *Setting) join(part *Setting, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
+	s.Missing, s.Redundant = s.Missing+part.Missing, s.Redundant+part.Redundant
 	s.Stopped, s.Diverged, s.Failed, s.Over = s.Stopped+part.Stopped, s.Diverged+part.Diverged, s.Failed+part.Failed, s.Over+part.Over
 	if !counts {
 		return

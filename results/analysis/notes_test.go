@@ -43,7 +43,11 @@ func TestNotes(t *testing.T) {
 		"another winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.3} }),
 			"By last value instead of best value, x 2 wins (0.8 vs. 0.3). To rank by it, set `metrics: [{name: acc, last: 1}]`."},
 		"the same winner by last values": {with(single(0.9, 0.8), func(rows []results.Row) { rows[0].Metrics = map[string]float64{"acc": 0.85} }), ""},
-		"identical seeds": {slices.Concat(single(0.811237, 0.813158), single(0.811237, 0.813158)),
+		"identical seeds": {with(slices.Concat(single(0.811237, 0.813158), single(0.811237, 0.813158)), func(rows []results.Row) {
+			for i := range rows {
+				rows[i].Params["seed"] = int64(i / 2)
+			}
+		}),
 			"All seeds gave identical results, so the noise is unknown. Check that the script uses them."},
 		"the default seed again": {[]results.Row{tried(0.81, "x", int64(1)), tried(0.83, "x", int64(1), "seed", int64(1)), tried(0.81, "x", int64(1), "seed", int64(2))},
 			"Trials 0 and 2 have identical results. If seed 2 is the script's default, one run counts twice; exclude trial 2 with `swath discard`."},

@@ -95,11 +95,14 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 
 // repeated reports whether a configuration has several trials.
 func (c *Conclusion) repeated() bool {
-	return slices.ContainsFunc(c.Settings, func(s *Setting) bool { return len(s.Trials) > 1 })
+	return slices.ContainsFunc(c.Settings, func(s *Setting) bool { return s.runs() > 1 })
 }
 
 // over names what the means are over: "seeds", or other averaged parameters such as "fold".
 func (c *Conclusion) over() string {
+	if c.unseeded && c.Averaged == nil {
+		return "repeated trials"
+	}
 	return cmp.Or(tabular.Clean(strings.Join(c.Averaged, ", ")), "seeds")
 }
 
@@ -121,7 +124,7 @@ func (c *Conclusion) reportRepeats(b *bytes.Buffer, maxWidth int) error {
 	if c.peaks {
 		metric = "best " + metric
 	}
-	if c.Averaged != nil {
+	if c.Averaged != nil || c.unseeded {
 		count = "trials"
 	}
 	fmt.Fprintf(b, "\n%s over %s (mean ± 95%% confidence interval):\n", metric, c.over())

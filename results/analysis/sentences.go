@@ -229,7 +229,7 @@ func (s *Setting) reached() string {
 // counted describes the trials in the mean.
 func (s *Setting) counted() string {
 	said := "mean of " + s.Of() + " trials"
-	if len(s.Trials) == 1 {
+	if s.runs() == 1 {
 		said = "one trial"
 	}
 	if s.CI > 0 {
@@ -243,8 +243,8 @@ func (s *Setting) counted() string {
 
 // Of returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
 func (s *Setting) Of() string {
-	if s.Count < len(s.Trials) {
-		return fmt.Sprintf("%d of %d", s.Count, len(s.Trials))
+	if s.Count < s.runs() {
+		return fmt.Sprintf("%d of %d", s.Count, s.runs())
 	}
 	return strconv.Itoa(s.Count)
 }
@@ -255,7 +255,7 @@ func (s *Setting) Lost() string {
 	for _, c := range []struct {
 		n    int
 		what string
-	}{{s.Diverged, "diverged"}, {s.Failed, "failed"}, {s.Stopped, "stopped early"}} {
+	}{{s.Diverged, "diverged"}, {s.Failed, "failed"}, {s.Missing, "missing after a transient error"}, {s.Stopped, "stopped early"}} {
 		if c.n > 0 {
 			said = append(said, fmt.Sprintf("%d %s", c.n, c.what))
 		}

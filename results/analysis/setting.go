@@ -22,6 +22,10 @@ type Setting struct {
 	Stopped  int `json:"stopped,omitempty"`
 	Diverged int `json:"diverged,omitempty"`
 	Failed   int `json:"failed,omitempty"`
+	// Missing counts transient failures, such as rate limits. They say nothing about the configuration, so they are not in Failed.
+	Missing int `json:"missing,omitempty"`
+	// Redundant counts the trials that another one with identical parameters stands for. They are in no other count.
+	Redundant int `json:"redundant,omitempty"`
 	// Mean is the mean over seeds, and CI half of its 95% confidence interval. The leader's interval allows for its selection.
 	// There is no interval if some seeds diverged or were stopped early, because the mean of the others is biased.
 	Mean NullFloat `json:"mean"`
@@ -57,6 +61,9 @@ type Setting struct {
 // Values returns the numbers behind the mean: those of the trials, or the means of the configurations in a group.
 func (s *Setting) Values() []float64 { return s.values }
 
+// runs returns the number of trials that are not redundant.
+func (s *Setting) runs() int { return len(s.Trials) - s.Redundant }
+
 // Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
 func (s *Setting) Leading() bool { return s.leader || s.Rival }
 
@@ -82,9 +89,13 @@ type rankedTrial struct {
 // settings groups the trials by configuration, ranks the configurations, and fits the noise.
 func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 	place, seeds, stopped := make(map[string]*Setting, len(rows)), map[string]int{}, map[*Setting][]*results.Row{}
+	keys, transient := make([]string, len(rows)), failedTransiently()
 	for i := range rows {
+		keys[i] = c.roles.key(rows[i].Params)
+	}
+	redundant := c.redundant(rows, keys, transient)
+	for i, key := range keys {
 		r := &rows[i]
-		key := c.roles.key(r.Params)
 		s := place[key]
 		if s == nil {
 			s = &Setting{Params: r.Params.Without(c.roles.average...), goals: map[string][]float64{}}
@@ -92,8 +103,15 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 		}
 		s.Trials = append(s.Trials, r.Index)
 		switch {
+		case redundant[r]:
+			s.Redundant++
+			if v, ok := c.value(r); ok && !c.Unpromoted(r) { // a copy is still listed beside its original
+				s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(c.lastValue(r, v))})
+			}
 		case r.Diverged(c.Metric) || r.Class == sweeps.ClassDiverged:
 			s.Diverged, s.survivors = s.Diverged+1, true
+		case transient(r):
+			s.Missing++
 		case r.State == sweeps.TrialFailed:
 			s.Failed++
 		case r.Stopped() && !c.Short:
@@ -134,10 +152,7 @@ func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
 		seeds[seed] = len(seeds)
 	}
 	s.values, s.seeds, s.Count = append(s.values, v), append(s.seeds, seeds[seed]), s.Count+1
-	last, has := r.Metrics[c.Metric]
-	if !has || c.at != nil {
-		last = v
-	}
+	last := c.lastValue(r, v)
 	c.peaks, s.last = c.peaks || last != v, s.last+last
 	s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(last)})
 	if r.Violation > 0 {
@@ -150,6 +165,14 @@ func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
 			s.goals[goal.Name] = append(s.goals[goal.Name], v)
 		}
 	}
+}
+
+// lastValue returns the last value of a trial with the given result.
+func (c *Conclusion) lastValue(r *results.Row, result float64) float64 {
+	if last, has := r.Metrics[c.Metric]; has && c.at == nil {
+		return last
+	}
+	return result
 }
 
 // aheadWhenStopped returns the feasible configurations whose stopped trials count, because even with these no other configuration

@@ -211,7 +211,7 @@ func (p *Plan) mostHints() int {
 // run, and usually proposes them again. A configuration that fails a second time stays, as one without a result, or the search could
 // repeat it for ever.
 func (p *Plan) withoutMissing(trials []*sweeps.Trial, next int64) (kept []*sweeps.Trial) {
-	if p.followsSchedule() {
+	if !p.spec.Replaces() {
 		return trials
 	}
 	missed := map[string]bool{}
@@ -228,6 +228,30 @@ func (p *Plan) withoutMissing(trials []*sweeps.Trial, next int64) (kept []*sweep
 		trials = trials[n:]
 	}
 	return kept
+}
+
+// Replaces reports whether the method may propose a configuration again after a transient failure.
+func (s *Spec) Replaces() bool {
+	return s.Method.Searches() && s.Method != Hyperband && s.Method != PBT
+}
+
+// Replaced returns the indices of the transient failures that another trial with the same parameters has replaced, so that a rerun
+// would only repeat it. The trials are in order of index, and of a file for which [Spec.Replaces] is true.
+func Replaced(trials []*sweeps.Trial) map[int64]bool {
+	key := func(t *sweeps.Trial) string { return string(sweeps.AppendPoint(nil, map[string]any(t.Params))) }
+	current := map[string]*sweeps.Trial{} // the one that finished, or else the latest
+	for _, t := range trials {
+		if k := key(t); t.State != sweeps.TrialCancelled && (current[k] == nil || current[k].State != sweeps.TrialFinished) {
+			current[k] = t
+		}
+	}
+	replaced := map[int64]bool{}
+	for _, t := range trials {
+		if t.State == sweeps.TrialFailed && current[key(t)] != t && t.FailedTransiently() {
+			replaced[t.Index] = true
+		}
+	}
+	return replaced
 }
 
 // Earlier counts the earlier trials that a search learns from.

@@ -192,6 +192,12 @@ func TestTransientFailuresAreMissingResults(t *testing.T) {
 	if n := len(searchOn(t, mustRead(t, refining), nil, nil, 99, always)); n != 30 {
 		t.Errorf("15 configurations that always fail got %d trials, want two each", n)
 	}
+	if n := len(Replaced(searchOn(t, mustRead(t, refining), nil, nil, 99, always))); n != 15 {
+		t.Errorf("%d of their trials are replaced, want one each", n)
+	}
+	if got := Replaced(searchOn(t, mustRead(t, refining), nil, nil, 6, everyFourth(rateLimit))); len(got) != 1 || !got[1] {
+		t.Errorf("the replaced trials are %v, want 1 but not the last one", got)
+	}
 }
 
 func TestTriedParameters(t *testing.T) {

@@ -24,4 +24,6 @@ func TestTimeLimitCountsWhileTrialsRun(t *testing.T) {
 	do("status", "brief").Want(t, 0).Stdout(t, "cancelled: "+why)
 	do("explain", "brief/0").Want(t, 0).Stdout(t, "the sweep ended, because "+why)
 	do("explain", "brief/8").Want(t, 0).Stdout(t, why)
+	do("resume", "brief").Want(t, 0).Stderr(t, "the time limit of brief restarts, so it may run for another 0.3s")
+	do("watch", "brief").Want(t, 1).Stderr(t, "cancelled: "+why)
 }

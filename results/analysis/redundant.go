@@ -1,0 +1,83 @@
+package analysis
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+// failedTransiently returns a function like [sweeps.Trial.FailedTransiently] for rows. It matches each error message only once.
+func failedTransiently() func(*results.Row) bool {
+	known := map[string]bool{}
+	return func(r *results.Row) bool {
+		if r.State != sweeps.TrialFailed || r.Class != sweeps.ClassExit {
+			return false
+		}
+		is, has := known[r.Error]
+		if !has {
+			is = (&sweeps.Trial{State: r.State, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error}}).FailedTransiently()
+			known[r.Error] = is
+		}
+		return is
+	}
+}
+
+// redundant returns the trials that another trial with identical parameters stands for, so that they do not look like seeds. Those are
+// transient failures, and exact copies of a result. If any identical trials disagree, the script is not deterministic, so equal results
+// are measurements of their own. keys has the configuration of each row.
+func (c *Conclusion) redundant(rows []results.Row, keys []string, transient func(*results.Row) bool) map[*results.Row]bool {
+	found := map[*results.Row]bool{}
+	var copies []*results.Row
+	deterministic := true
+	for _, twins := range c.identicalTrials(rows, keys) {
+		var first *results.Row
+		var result float64
+		for _, r := range twins {
+			v, ok := c.value(r)
+			switch {
+			case transient(r):
+				found[r] = true
+			case !ok || r.Stopped():
+			case first == nil:
+				first, result = r, v
+			default:
+				copies = append(copies, r)
+				deterministic = deterministic && v == result && r.Violation == first.Violation && maps.Equal(r.Best, first.Best)
+			}
+		}
+		if !slices.ContainsFunc(twins, func(r *results.Row) bool { return !found[r] }) {
+			delete(found, twins[0])
+		}
+	}
+	for _, r := range copies {
+		found[r] = deterministic
+	}
+	return found
+}
+
+// identicalTrials returns the groups of two or more trials with the same parameters, including the seed, each in order of index.
+func (c *Conclusion) identicalTrials(rows []results.Row, keys []string) map[int][]*results.Row {
+	if c.file.Adjusts() { // the result of a member of a population depends on its whole history
+		return nil
+	}
+	others := slices.Concat(c.roles.average, c.roles.progress)
+	first, groups := make(map[[2]string]int, len(rows)), map[int][]*results.Row{}
+	for i := range rows {
+		key := [2]string{keys[i], pointKey(rows[i].Params, others...)}
+		switch at, seen := first[key]; {
+		case !seen:
+			first[key] = i
+		case groups[at] == nil:
+			groups[at] = []*results.Row{&rows[at], &rows[i]}
+		default:
+			groups[at] = append(groups[at], &rows[i])
+		}
+	}
+	for _, group := range groups {
+		slices.SortStableFunc(group, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
+	}
+	return groups
+}

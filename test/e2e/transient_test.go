@@ -1,0 +1,34 @@
+//go:build e2e && unix
+
+package e2e_test
+
+import (
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// The search proposes the configuration of trial 1 again, but has no room to replace trial 3.
+func TestReplacedTrialDoesNotRunAgain(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+	file := harness.Write(t, "s.yaml", `name: s
+method: bayes
+run_cap: 4
+metric: {name: loss}
+command: [sh, -c, 'case $SWATH_INDEX.$SWATH_ATTEMPT in [13].1) echo "HTTP Error 429: Too Many Requests" >&2; exit 1;; esac; echo loss=$0', '${x}']
+parameters: {x: {min: 0.0, max: 1.0}}
+`)
+	first := do("run", file, "--slots", "1")
+	again := do("run", file, "--slots", "1").Stderr(t, "skipping 1 trial that failed on a transient error", "continues with 1 failed trial")
+	for _, o := range []harness.Outcome{first, again} {
+		if strings.Contains(o.Out, "over seeds") || strings.Contains(o.Out, "NaN") || strings.Contains(o.Out, "All seeds") {
+			t.Errorf("a sweep without seeds reports some:\n%s", o.Transcript())
+		}
+	}
+	do("rerun", "s", "--failed").Stderr(t, "skipping 1 trial")
+	do("results", "s", "--sort", "index", "--columns", "index,state,attempts", "--format", "csv").Want(t, 0).
+		Stdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
+}
