@@ -93,3 +93,25 @@ func TestCompare(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangedExpressionIsAChangedMetric(t *testing.T) {
+	const (
+		file = "metric: {name: score, goal: maximize}\nprogram: t.py\nconstraints: [metrics.cost < 9]\n" +
+			"metrics: [{name: score, expr: acc - gap}, {name: gap, expr: a * 2}, {name: cost, expr: b * 3}, {name: shown, expr: c * 4}]\n"
+		grid     = "method: grid\nparameters: {w: {values: [1, 2]}}\n"
+		stopping = grid + "early_terminate: {type: median}\n"
+		bayes    = "method: bayes\nparameters: {w: {min: 0.1, max: 1.0}}\n"
+		asha     = "method: asha\nbudget: {parameter: epochs}\nparameters: {w: {min: 0.1, max: 1.0}, epochs: {values: [1, 3, 9]}}\n"
+	)
+	for method, used := range map[string]int{grid: 0, bayes: 2, stopping: 3, asha: 3} {
+		for i, expression := range []string{"acc - gap", "a * 2", "b * 3", "c * 4"} {
+			before, after := mustRead(t, file+method).spec, mustRead(t, strings.Replace(file, expression, expression+" + 1", 1)+method).spec
+			for finished := range int64(2) {
+				c := Compare(&sweeps.Sweep{Dispatched: 1, Counts: sweeps.Counts{Finished: finished}}, before, after)
+				if want := i < used && finished > 0; (c.Another != "") != want || (len(c.Impossible) > 0) != want {
+					t.Errorf("%swith %d finished trials, a change of %s gives %q and %v", method, finished, expression, c.Another, c.Impossible)
+				}
+			}
+		}
+	}
+}
