@@ -200,9 +200,16 @@ func (c *Coordinator) Checkpoints(nameOrID, trial string) ([]ListedCheckpoint, e
 		}
 		list = append(list, ListedCheckpoint{KeptCheckpoint: k, Trial: id, Last: !best, Best: best})
 	}
+	var measured time.Time
+	if l, unread := c.specs.get(sw); unread == nil {
+		measured = l.measured
+	}
 	err = c.store.Checkpointed(func(t *sweeps.Trial) bool {
 		if t.Sweep == sw.ID {
 			for _, k := range t.Checkpoints {
+				if k.Saved.Before(measured) || t.Assigned.Before(measured) { // the value is that of an earlier objective
+					k.Value = math.NaN()
+				}
 				add(sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: k}, t.ID, false)
 			}
 		}
