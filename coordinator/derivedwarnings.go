@@ -9,28 +9,70 @@ import (
 	"swath/sweeps/spec"
 )
 
-// derivedWarnings warns about finished trials that have no value of a derived metric, and about inputs whose steps do not fit together.
+// derivedWarnings warns about finished trials that have no value or no finite value of a derived metric, and about inputs whose steps do not fit together.
 func (c *Coordinator) derivedWarnings(sw *sweeps.Sweep, file *spec.Spec) (list sweeps.Warnings) {
 	if sw.Counts.Finished == 0 || len(file.DerivedMetrics()) == 0 {
 		return nil
 	}
 	batches, err := c.store.Columns(sw.ID, c.metrics.Summaries)
 	if err == nil {
-		data := results.NewDataset(results.Source{Name: sw.Name, File: file, Batches: batches}, c.cfg.Now())
-		for _, name := range file.DerivedMetrics() {
-			var w sweeps.Warning
-			if w, err = (metricView{c: c, file: file}).warning(sw, data, name); err != nil {
-				break
+		view := metricView{c: c, file: file}
+		list, err = view.warnings(sw, results.NewDataset(results.Source{Name: sw.Name, File: file, Batches: batches}, c.cfg.Now()))
+	}
+	if err != nil { // the rest of the status does not depend on it
+		c.cfg.Log.Warn("cannot check the derived metrics", "sweep", sw.Name, "err", err)
+	}
+	return list
+}
+
+func (v metricView) warnings(sw *sweeps.Sweep, data *results.Dataset) (list sweeps.Warnings, err error) {
+	for _, name := range v.derivedNames() {
+		for _, check := range []func(*sweeps.Sweep, *results.Dataset, string) (sweeps.Warning, error){v.warning, v.notFiniteWarning} {
+			w, err := check(sw, data, name)
+			if err != nil {
+				return list, err
 			}
 			if w.Problem != "" {
 				list.Add(w)
 			}
 		}
 	}
-	if err != nil { // the rest of the status does not depend on it
-		c.cfg.Log.Warn("cannot check the derived metrics", "sweep", sw.Name, "err", err)
+	return list, nil
+}
+
+// notFiniteWarning warns about trials in which a derived metric is infinite or NaN although its inputs are finite. They look as if they had
+// diverged, but the expression is at fault. It examines the first of them.
+func (v metricView) notFiniteWarning(sw *sweeps.Sweep, data *results.Dataset, metric string) (w sweeps.Warning, err error) {
+	finite := func(name string) string {
+		return fmt.Sprintf("(abs(%[1]s) < 1e308 && %[1]s.max < 1e308 && %[1]s.min > -1e308)", results.MetricName(name))
 	}
-	return list
+	where := fmt.Sprintf(`state == "finished" && %s != nil && !%s`, results.MetricName(metric), finite(metric))
+	for _, input := range v.file.Inputs(metric) {
+		where += " && " + finite(input)
+	}
+	found, _, err := data.Matching(where)
+	if err != nil || len(found) == 0 {
+		return w, err
+	}
+	rows, err := v.c.store.Rows(sw.ID, found[:1])
+	if err != nil || rows[0] == nil {
+		return w, err
+	}
+	if series, err := v.derive(rows[0].Latest(), metric); err != nil || !series.NotFinite {
+		return w, err
+	}
+	return about(found, sweeps.Warning{
+		Kind:    sweeps.WarnDerived,
+		Problem: fmt.Sprintf("the derived metric %q is infinite or NaN although its inputs are finite, and such a result ranks last", metric),
+		Fix:     "look for a division by zero or a logarithm of zero in expr, and guard it, as in a / max(b, 1)",
+	}), nil
+}
+
+// about returns a warning as one about some trials.
+func about(trials []int64, w sweeps.Warning) sweeps.Warning {
+	const most = 100
+	w.Trial, w.Others, w.Truncated = trials[0], trials[1:min(len(trials), most+1)], len(trials) > most+1
+	return w
 }
 
 // warning returns the problem of a derived metric, if it has one. It examines the first trial without a value, or else the first with one.
@@ -60,8 +102,7 @@ func (v metricView) warning(sw *sweeps.Sweep, data *results.Dataset, metric stri
 		w.Fix = fmt.Sprintf("compare the name with what the script prints: `swath logs %s`", command.Quoted(fmt.Sprintf("%s/%d", sw.Name, examined[0])))
 	}
 	if len(lacking) > 0 {
-		const most = 100
-		w.Trial, w.Others, w.Truncated = lacking[0], lacking[1:min(len(lacking), most+1)], len(lacking) > most+1
+		w = about(lacking, w)
 	}
 	return w, err
 }

@@ -36,6 +36,8 @@ type Derivation struct {
 	Problem string
 	// Missing is the input without a value, if that is the problem. Problem then has no hint.
 	Missing string
+	// NotFinite says that the expression gave infinity or NaN for finite inputs, as a division by zero does.
+	NotFinite bool
 }
 
 // Derive returns the series of a metric. Errors are those of Read and Count.
@@ -87,6 +89,7 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 			p.Metric = m.name
 			p.Value, failed = value(values)
 			out.Points = append(out.Points, p)
+			out.NotFinite = out.NotFinite || notFinite(p) && !slices.ContainsFunc(values, notFinite)
 		}
 	})
 	if failed != nil {
@@ -98,6 +101,8 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 	}
 	return out, nil
 }
+
+func notFinite(p sweeps.Point) bool { return math.IsNaN(p.Value) || math.IsInf(p.Value, 0) }
 
 // evaluator returns the function that computes the metric from one value of each input.
 func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (float64, error) {

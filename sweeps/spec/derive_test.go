@@ -60,6 +60,7 @@ func TestDerivedSeries(t *testing.T) {
 		{"divergence stays visible", "[{name: score, expr: 'a < 5 ? a : 5'}]", "a 1:nan 2:7", "1:NaN 2:5", "1:NaN 2:5", ""},
 		{"parameters", `[{name: score, expr: 'a / {ant: 4, bee: 8}[env] + w * opt.lr + params.w'}]`, "a 1:8", "1:4", "1:4", ""},
 		{"names", `[{name: score, expr: 'let d = metrics["sums/acc"]; d + both.hits + both + metrics.w + mean(count, 3)'}]`, "sums/acc 1:1; both.hits 1:2; both 1:4; w 1:8; count 1:1", "1:17", "1:17", ""},
+		{"a default for a parameter", `[{name: score, expr: 'a * (w ?? 5)'}]`, "a 1:8", "1:16", "1:16", ""},
 		{"a failure", `[{name: score, expr: 'a / {ant: 4}[env]'}]`, "a 1:8", "", "", "its expression fails"},
 	} {
 		s, err := withMetrics(c.metrics)
@@ -97,6 +98,9 @@ func TestMistakesInDerivedMetrics(t *testing.T) {
 		"[{name: score, expr: 2 * sums/acc}]":              `write metrics["sums/acc"] for the metric of that name, or sums / acc to divide`,
 		"[{name: score, expr: w * 2}]":                     "uses no metric",
 		"[{name: score, expr: a > 1}]":                     "must give a number",
+		"[{name: score, expr: 'a + (hard.acc ?? 0)'}]":     `the metric "hard.acc" cannot have a default`,
+		"[{name: score, expr: '(w * b) ?? 0'}]":            `the metric "b" cannot have a default`,
+		"[{name: score, expr: 'a == nil ? 0 : a'}]":        `the metric "a" cannot have a default`,
 		"[{name: score, expr: a +}]":                       "incomplete",
 		"[{name: score, expr: foo(a)}]":                    `unknown function "foo"`,
 		"[{name: score, expr: a * opt.lrr}]":               `unknown parameter "opt.lrr"`,

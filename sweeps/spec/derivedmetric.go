@@ -205,6 +205,14 @@ func (m *derivedMetric) build(s *Spec) error {
 			return fmt.Errorf("%s is ambiguous; hint: write %s[%q] for the metric of that name, or %s to divide", word, metricsGroup, word, strings.ReplaceAll(word, "/", " / "))
 		}
 	}
+	for _, n := range found.nullable {
+		// A default would also apply to a misspelled name, and to a trial that was stopped before it reported the input.
+		if input := ast.Find(n, func(n ast.Node) bool { return isMetric[n] }); input != nil {
+			name, _, _ := s.nameAt(found.paths[input]) // it had no error above
+			return fmt.Errorf("the metric %q cannot have a default, because the expression is not evaluated while an input is missing; "+
+				"hint: remove the ?? or the comparison with nil, and let the script print the default", name)
+		}
+	}
 	if len(m.inputs) == 0 {
 		return fmt.Errorf("the expression uses no metric; hint: a parameter hides a metric of the same name, so write %s.NAME, or move the expression to parameters", metricsGroup)
 	}
@@ -253,6 +261,7 @@ type references struct {
 	paths       linker
 	local       map[string]bool // the variables that let declares
 	divisions   []*ast.BinaryNode
+	nullable    []ast.Node // the operands that are tested for nil
 	unknownCall string
 }
 
@@ -265,6 +274,12 @@ func (r *references) Visit(node *ast.Node) {
 	case *ast.CallNode: // built-in functions have another type
 		r.unknownCall = n.Callee.String()
 	case *ast.BinaryNode:
+		if _, is := n.Right.(*ast.NilNode); is || n.Operator == "??" {
+			r.nullable = append(r.nullable, n.Left)
+		}
+		if _, is := n.Left.(*ast.NilNode); is && n.Operator != "??" {
+			r.nullable = append(r.nullable, n.Right)
+		}
 		if n.Operator == "/" {
 			left := n.Left
 			if product, is := left.(*ast.BinaryNode); is { // 2 * val/loss is parsed as (2 * val) / loss
