@@ -146,7 +146,9 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	a.Note("checkpoint%s of trial %s%s is in %s", step, found.Trial, score, opt.out)
 	switch {
 	case opt.best:
-		a.noteBetter(file.Objective, t, found)
+		if warning := missedBestStep(file.Objective, t, found.Checkpoint); warning != "" {
+			a.Warn("%s", warning)
+		}
 	case newer >= 0:
 		a.Warn("this is an earlier checkpoint: %s", unsent[newer].Describe())
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput && t.State == sweeps.TrialFinished:
@@ -188,13 +190,16 @@ type fetchedCheckpoint struct {
 	Path string `json:"path"`
 }
 
-// noteBetter says if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
-func (a *commands) noteBetter(o sweeps.Objective, t *sweeps.Trial, k *wire.ListedCheckpoint) {
-	if value, step := t.Metrics[o.Name].Best(o.Goal); t.Metrics[o.Name].Count > 0 && o.Goal.Better(value, k.Value) {
-		a.Warn("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d\n"+
-			"hint: swath uploads a checkpoint at most every %s; to upload more, pass --checkpoint-every 1s to swath run or swath worker",
-			o.Name, value, step, k.Value, k.Step, a.Config.CheckpointEvery)
+// missedBestStep returns a warning if a trial had a better value at a step whose checkpoint is not kept, because the next one came too soon.
+// It names no interval, because that is a setting of the worker that ran the trial.
+func missedBestStep(o sweeps.Objective, t *sweeps.Trial, k sweeps.Checkpoint) string {
+	value, step := t.Metrics[o.Name].Best(o.Goal)
+	if t.Metrics[o.Name].Count == 0 || !o.Goal.Better(value, k.Value) {
+		return ""
 	}
+	return fmt.Sprintf("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at step %d\n"+
+		"hint: workers do not upload every checkpoint of short epochs; to upload more, pass a lower --checkpoint-every to swath run or swath worker",
+		o.Name, value, step, k.Value, k.Step)
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.

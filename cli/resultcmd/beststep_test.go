@@ -1,0 +1,20 @@
+package resultcmd
+
+import (
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func TestMissedBestStep(t *testing.T) {
+	o := sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}
+	trial := &sweeps.Trial{Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Step: 1, Value: 2}).Add(sweeps.Point{Step: 2, Value: 3})}}
+	if got := missedBestStep(o, trial, sweeps.Checkpoint{Step: 1, Value: 2}); got != "" {
+		t.Errorf("the checkpoint of the best step gets the warning %q", got)
+	}
+	problem, hint, _ := strings.Cut(missedBestStep(o, trial, sweeps.Checkpoint{Step: 2, Value: 3}), "\n")
+	if !strings.Contains(problem, "loss was 2 at step 1") || !strings.Contains(hint, "--checkpoint-every") || strings.ContainsAny(hint, "0123456789") {
+		t.Errorf("got %q and %q; want the best step, and a hint that does not guess the worker's interval", problem, hint)
+	}
+}
