@@ -79,7 +79,7 @@ func (g *grouping) gather(q query, s *Selection, short bool) (whole bool, err er
 			unfinished++
 			return true
 		}
-		if len(c.objectives.Limits) > 0 && c.objectives.Limits.Violation(c.last) > 0 {
+		if len(c.objectives.Limits) > 0 && len(c.broken()) > 0 {
 			over++
 		}
 		early := agg.early(c)

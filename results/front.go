@@ -60,7 +60,9 @@ func frontOf(goals []sweeps.Objective) *front {
 // add adds a trial that has all numbers and keeps the limits. Other trials cannot be on the front, and add reports false.
 func (f *front) add(c Cursor) bool {
 	if c.objectives.Limits.Violation(c.last) > 0 {
-		f.over++
+		if len(c.broken()) > 0 {
+			f.over++
+		}
 		return false
 	}
 	costs := make([]float64, len(f.keys))

@@ -38,11 +38,20 @@ func DifferentLimits(files ...*spec.Spec) string {
 // breaks is the column that names the limits which a trial breaks. Sweeps without limits do not show it.
 const breaks = "breaks"
 
-// breaksField is the column. A finished trial that has not reported a metric breaks its limit.
-var breaksField = yielding(field{name: breaks, kind: text, get: func(c Cursor) value {
-	ended := c.value(columns.Key{Name: columns.State}).str == string(sweeps.TrialFinished)
-	return textValue(strings.Join(c.objectives.Limits.Broken(c.last, ended), ", "))
-}})
+// breaksField is the column.
+var breaksField = yielding(field{name: breaks, kind: text, get: func(c Cursor) value { return textValue(strings.Join(c.broken(), ", ")) }})
+
+// broken names the constraints that the trial violates.
+func (c Cursor) broken() []string {
+	state, class := c.value(columns.Key{Name: columns.State}).str, c.value(columns.Key{Name: columns.Class}).str
+	return c.objectives.Limits.Broken(c.last, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
+}
+
+// ranToEnd reports whether a trial had the chance to report all metrics, so that a missing one violates its constraint. Other trials
+// with a missing metric violate nothing, but cannot be the best either.
+func ranToEnd(state sweeps.TrialState, class sweeps.Class) bool {
+	return state == sweeps.TrialFinished && class != sweeps.ClassStopped
+}
 
 // last returns the last value of a metric; NaN if the trial has none.
 func (c Cursor) last(metric string) float64 {
@@ -103,5 +112,5 @@ func (r *Row) limit(list sweeps.Limits) {
 		}
 		return math.NaN()
 	}
-	r.Breaks, r.Violation = append([]string{}, list.Broken(last, r.State == sweeps.TrialFinished)...), list.Violation(last)
+	r.Breaks, r.Violation = append([]string{}, list.Broken(last, ranToEnd(r.State, r.Class))...), list.Violation(last)
 }

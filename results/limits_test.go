@@ -88,3 +88,30 @@ func TestLimitedRows(t *testing.T) {
 		t.Errorf("a running trial without a latency: %+v", r)
 	}
 }
+
+func TestAStoppedTrialViolatesOnlyWhatItHasReported(t *testing.T) {
+	source := limitedSweep(t, underTen, 3)
+	var trials []*sweeps.Trial
+	var rows []Row
+	for i, class := range []sweeps.Class{sweeps.ClassOK, sweeps.ClassStopped, sweeps.ClassStopped} {
+		x := &sweeps.Trial{State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: class}, Metrics: map[string]sweeps.Summary{"acc": sweeps.Summary{}.Add(sweeps.Point{Value: 1})}}
+		if x.Index = int64(i); i == 2 {
+			x.Metrics["latency"] = sweeps.Summary{}.Add(sweeps.Point{Value: 30})
+		}
+		trials, rows = append(trials, x), append(rows, FromTrial(x, ObjectivesOf(source.File), start0))
+	}
+	const want = "2 of 3 finished trials violate a metric constraint: latency <= 10 (1), latency is missing (1)"
+	if s := Summarise(rows, source.File.Objective, nil, nil); s.Limited() != want || s.Unchecked != 1 {
+		t.Errorf("got %q with %d unchecked trials, want %q with 1", s.Limited(), s.Unchecked, want)
+	}
+	if _, contends := rows[1].Contends("acc"); contends {
+		t.Error("a trial without the constraint's metric can be the best")
+	}
+	var err error
+	if source.Batches, err = TrialsOf(trials).ByColumn(); err != nil {
+		t.Fatal(err)
+	}
+	if got, _, err := NewDataset(source, start0).Matching(`breaks != ""`); err != nil || fmt.Sprint(got) != "[0 2]" {
+		t.Errorf("the column names violations of the trials %v, %v", got, err)
+	}
+}

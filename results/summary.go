@@ -23,6 +23,8 @@ type Summary struct {
 	// Over is how many finished trials break a limit, and Broken counts them for each limit.
 	Over   int64
 	Broken []Broken
+	// Unchecked counts the trials that were stopped early before they reported the metric of a constraint.
+	Unchecked int64
 	// Diverged is how many rows have a last value of the objective that is not finite. Lost is the one of them with the best
 	// value, if that is better than the value of Best.
 	Diverged int
@@ -59,6 +61,8 @@ func Summarise(rows []Row, objective sweeps.Objective, best, nearest *Row) Summa
 		if r.State == sweeps.TrialFinished && len(r.Breaks) > 0 {
 			s.Over++
 			s.count(r.Breaks)
+		} else if r.State == sweeps.TrialFinished && r.Violation > 0 {
+			s.Unchecked++
 		}
 		if r.Diverged(objective.Name) {
 			s.Diverged++
