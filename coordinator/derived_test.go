@@ -129,7 +129,7 @@ func TestAnAmbiguousInputOfTheObjectiveIsReported(t *testing.T) {
 			m.exit(ref, sweeps.ClassOK)
 		}
 		st := w.sweep("s")
-		if list := st.AllWarnings; len(list) != 1 || !strings.Contains(list[0].Problem, `the input "Triad" of the objective is ambiguous`) || len(st.MayBe) > 0 {
+		if list := st.AllWarnings; len(list) != 2 || !strings.Contains(list[1].Problem, `the input "Triad" of the objective is ambiguous`) || len(st.MayBe) == 0 {
 			t.Errorf("the warnings are %v, and the candidates %v", list, st.MayBe)
 		}
 	})

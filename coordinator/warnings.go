@@ -6,6 +6,7 @@ import (
 
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/spec"
 )
 
 // collectWarnings returns every warning about a sweep. It is the only collector: every output shows a part of this list, chosen by level.
@@ -23,7 +24,7 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	switch l, err := c.specs.get(sw); {
 	case err == nil:
 		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), c.earlierWarnings(sw, l),
-			objectiveWarnings(st, l.spec.Objective.Name), c.missingModelWarnings(st, l.spec, files))
+			objectiveWarnings(st, l.spec), c.missingModelWarnings(st, l.spec, files))
 		list = slices.Concat(list, c.derivedWarnings(sw, l.spec), c.checks.AmbiguousInputs(sw, l.spec))
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
@@ -49,16 +50,19 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 }
 
 // objectiveWarnings returns the warnings that follow from the candidates for the objective.
-func objectiveWarnings(st *sweeps.SweepStatus, objective string) (list sweeps.Warnings) {
+func objectiveWarnings(st *sweeps.SweepStatus, file *spec.Spec) (list sweeps.Warnings) {
 	if len(st.MayBe) == 0 {
 		return nil
 	}
-	name := command.Quoted(st.Name)
+	name, objective := command.Quoted(st.Name), file.Objective.Name
 	list.Add(sweeps.Warning{
 		Kind: sweeps.WarnAmbiguous, Trial: sweeps.WholeSweep,
 		Problem: fmt.Sprintf("the objective %q is ambiguous, so the best trial is uncertain", objective),
 		Fix:     fmt.Sprintf("`swath results %s` lists the candidates", name),
 	})
+	if file.IsDerived(objective) { // the warnings about its inputs have the hints
+		return list
+	}
 	if st.ReadFrom == nil {
 		list.Add(sweeps.NewWarning(sweeps.WarnPattern, fmt.Sprintf("%s; hint: after that change, read the recorded output again with `swath reread %s --metrics FILE`",
 			st.MayBe[0].Note(objective), name)))

@@ -21,7 +21,7 @@ import (
 // again, and the sweep file gets the entry.
 func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || st.MayBe[0].Name != "" || !seen || !a.CanAsk() {
+	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !seen || !a.CanAsk() {
 		return err
 	}
 	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))

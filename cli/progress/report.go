@@ -23,7 +23,7 @@ const tableRows = 20
 func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) error {
 	file := r.f.Spec
 	width, height, onTerminal := console.TerminalSize(r.a.Stdout)
-	opt := analysis.ReportOptions{Limit: tableRows, MaxWidth: width, Answer: end.summary, MayBe: end.MayBe, SeedHint: end.worthRepeating(file) > 0}
+	opt := analysis.ReportOptions{Limit: tableRows, MaxWidth: width, Answer: end.summary, MayBe: end.MayBe, Derived: file.IsDerived(file.Objective.Name), SeedHint: end.worthRepeating(file) > 0}
 	if end.Created.After(r.a.Began) && end.State.Terminal() { // an older sweep may have been idle for days
 		opt.Took = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}

@@ -64,7 +64,7 @@ func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *qu
 			prefix = st.Name + ": "
 		case len(st.MayBe) > 0 && !a.JSON:
 			list = list.Without(sweeps.WarnAmbiguous)
-			a.Note("%s", analysis.InDoubt(st.Name, file.Objective.Name, st.MayBe))
+			a.Note("%s", analysis.InDoubt(st.Name, file.Objective.Name, file.IsDerived(file.Objective.Name), st.MayBe))
 		}
 		if progress.LacksObjective(ctx, cl, st, file) {
 			list.Add(progress.NoObjectiveWarning(st, file))

@@ -20,14 +20,18 @@ type objectiveAmbiguity struct {
 
 // Candidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
 // trial. The objective is not ambiguous if the program reports it or if a rule specifies where it is printed. While the sweep
-// runs, the output is read again whenever the number of finished trials has quadrupled.
+// runs, the output is read again whenever the number of finished trials has quadrupled. The candidates of a derived objective are those
+// of its first ambiguous input.
 func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading {
+	if file.IsDerived(file.Objective.Name) && file.Front() == nil {
+		return c.checkInputs(sw, file).candidates
+	}
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
 	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
 		return known.candidates
 	}
-	if file.Trainer != "" || file.Objective.Name == "" || file.IsDerived(file.Objective.Name) || file.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
+	if file.Trainer != "" || file.Objective.Name == "" || file.Front() != nil || sw.MetricSource.Values > 0 && sw.MetricSource.Line == "" {
 		return nil
 	}
 	if sw.MetricSource.Logger != "" { // printed numbers are no alternative to a logger's curve
@@ -54,6 +58,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading 
 func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 	if sw.Counts.Finished <= maxComparedOutputs {
 		c.ambiguities.Forget(sw.ID)
+		c.inputs.Forget(sw.ID)
 	}
 	return len(c.Candidates(sw, file)) > 0
 }

@@ -4,31 +4,40 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"swath/scrape/objective"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
-// inputAmbiguity caches the warnings about the inputs of a derived objective.
+// inputAmbiguity caches what is ambiguous about the inputs of a derived objective.
 type inputAmbiguity struct {
-	trials   int64 // the number of finished trials when the output was read
-	warnings sweeps.Warnings
+	trials     int64 // the number of finished trials when the output was read
+	warnings   sweeps.Warnings
+	candidates []sweeps.Reading // of the first ambiguous input
 }
 
-// AmbiguousInputs is [Checks.Candidates] for a derived objective. It warns about each input that is read from printed output by its name
-// alone, if another number could be meant that orders the trials differently.
+// AmbiguousInputs warns about each input of a derived objective that is read from printed output by its name alone, if another number
+// could be meant. [Checks.Candidates] then puts the result in doubt.
 func (c *Checks) AmbiguousInputs(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+	return c.checkInputs(sw, file).warnings
+}
+
+func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 	if file.Trainer != "" || !file.IsDerived(file.Objective.Name) {
-		return nil
+		return inputAmbiguity{}
 	}
 	known, _ := c.inputs.Get(sw.ID)
 	finished := sw.Counts.Finished
 	if finished == known.trials || !sw.State.Terminal() && finished < 4*known.trials {
-		return known.warnings
+		return known
 	}
 	known = inputAmbiguity{trials: finished}
 	for _, name := range file.Inputs(file.Objective.Name) {
+		if from := sw.MetricSource; name == from.Metric && (from.Values > 0 && from.Line == "" || from.Logger != "") { // it is not read from the output
+			continue
+		}
 		if slices.ContainsFunc(append(file.ReadRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
 			return r.Name == name && (r.Pattern != "" || !r.Counting().Best())
 		}) {
@@ -38,20 +47,38 @@ func (c *Checks) AmbiguousInputs(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warni
 		trials, err := c.firstOutputs(sw, input, false)
 		if err != nil { // the rest of the status does not depend on it
 			c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
-			return nil
+			return inputAmbiguity{}
 		}
-		readings := objective.Candidates(name, input.Goal, trials)
-		recorded := slices.IndexFunc(readings, func(r sweeps.Reading) bool { return r.Recorded && r.Read != "" })
-		other := slices.IndexFunc(readings, func(r sweeps.Reading) bool { return !r.Recorded && r.Read != "" && !r.Last && !r.Mean })
-		if recorded < 0 || other < 0 {
-			continue
+		readings := objective.InputCandidates(name, input.Goal, trials)
+		if w, is := inputWarning(name, readings); is {
+			if known.warnings.Add(w); known.candidates == nil {
+				known.candidates = readings
+			}
 		}
-		known.warnings.Add(sweeps.Warning{
-			Kind: sweeps.WarnDerived, Trial: sweeps.WholeSweep,
-			Problem: fmt.Sprintf("the input %q of the objective is ambiguous: it is read from %q, but could be the number in %q", name, readings[recorded].Read, readings[other].Read),
-			Fix:     "say which is meant, as in " + readings[recorded].Entry(name),
-		})
 	}
 	c.inputs.Put(sw.ID, known)
-	return known.warnings
+	return known
+}
+
+// inputWarning describes the candidates for an input, if there is one besides the recorded one.
+func inputWarning(name string, readings []sweeps.Reading) (w sweeps.Warning, ambiguous bool) {
+	recorded := slices.IndexFunc(readings, func(r sweeps.Reading) bool { return r.Recorded && r.Read+r.Name != "" })
+	other := slices.IndexFunc(readings, func(r sweeps.Reading) bool { return !r.Recorded && r.Read+r.Name != "" && !r.Last && !r.Mean })
+	if recorded < 0 || other < 0 {
+		return w, false
+	}
+	a, b := readings[recorded], readings[other]
+	w = sweeps.Warning{
+		Kind: sweeps.WarnDerived, Trial: sweeps.WholeSweep,
+		Problem: fmt.Sprintf("the input %q of the objective is ambiguous: it is read from %q, but could be the number in %q", name, a.Read+a.Name, b.Read+b.Name),
+		Fix:     "say which is meant, as in " + a.Entry(name),
+	}
+	if a.Name != "" {
+		var names []string
+		for _, r := range readings {
+			names = append(names, fmt.Sprintf("metrics[%q]", r.Name))
+		}
+		w.Fix = "in expr, use a full name: " + strings.Join(names, ", ")
+	}
+	return w, true
 }

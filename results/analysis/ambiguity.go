@@ -10,9 +10,12 @@ import (
 )
 
 // InDoubt lists the printed numbers that could be the objective, and explains how to choose one. It is empty if there are no candidates.
-func InDoubt(sweep, objective string, mayBe []sweeps.Reading) string {
+func InDoubt(sweep, objective string, derived bool, mayBe []sweeps.Reading) string {
 	if len(mayBe) == 0 {
 		return ""
+	}
+	if derived { // the candidates are those of an input, and its warning lists them
+		return fmt.Sprintf("\nbest trial: in doubt, because an input of %s is ambiguous. Choose one as the warning says, and run the file again\n", tabular.Clean(objective))
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))

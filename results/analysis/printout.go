@@ -22,6 +22,8 @@ type ReportOptions struct {
 	MaxWidth int
 	// MayBe are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
 	MayBe []sweeps.Reading
+	// Derived says that the objective is a derived metric, so that MayBe is about one of its inputs.
+	Derived bool
 	// Answer is the summary of the trials. If it is nil, Report computes it.
 	Answer *Conclusion
 	// Output are lines that say where the best trial's output is. They follow the best trial.
@@ -77,7 +79,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		if len(opt.MayBe) == 0 || summary.Alike {
 			found.reportResult(&b, d, rows, summary, opt)
 		}
-		b.WriteString(InDoubt(name, d.Objective.Name, opt.MayBe))
+		b.WriteString(InDoubt(name, d.Objective.Name, opt.Derived, opt.MayBe))
 	}
 	for _, line := range opt.Output {
 		fmt.Fprintln(&b, tabular.Clean(line))
@@ -225,7 +227,7 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 	switch {
 	case summary.Total == 0 || objective.Name == "":
 		return false
-	case summary.Best == nil && summary.Over > 0 && summary.Nearest == nil:
+	case summary.Best == nil && summary.Over+summary.Unchecked > 0 && summary.Nearest == nil:
 		fmt.Fprint(b, "\nno trial is the best: none meets the metric constraints\n")
 		return false
 	case summary.Best == nil && summary.Nearest == nil && summary.Diverged > 0:
@@ -238,7 +240,7 @@ func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, sum
 	r, called := summary.Best, "best trial"
 	if r == nil {
 		r, called = summary.Nearest, "no trial meets the metric constraints. The closest"
-		if summary.Over < summary.Counts.Finished && found.repeated() {
+		if summary.Over+summary.Unchecked < summary.Counts.Finished && found.repeated() {
 			called = "no configuration meets the metric constraints in all of its trials. The closest"
 		}
 	}

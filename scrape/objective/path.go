@@ -10,8 +10,9 @@ import (
 )
 
 // byPath returns the candidates for a metric that is printed in a table or a document, where each value has a name of its own. It
-// reports whether that settles the question. Otherwise, the numbers around the name have to be weighed.
-func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64) (list []sweeps.Reading, decided bool) {
+// reports whether that settles the question. Otherwise, the numbers around the name have to be weighed. If byValue is set, candidates
+// agree only if they have the same values, and otherwise if they have the same best trial.
+func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64, byValue bool) (list []sweeps.Reading, decided bool) {
 	has := slices.ContainsFunc(recorded, func(v float64) bool { return !math.IsNaN(v) })
 	asked := metric
 	if at := strings.LastIndexAny(metric, "/."); !has && at > 0 {
@@ -45,7 +46,7 @@ func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64)
 			return nil, false
 		}
 		winner := winners(values, goal)
-		agree = agree && (winner == now || winner == "" && i > 0)
+		agree = agree && (winner == now && (!byValue || slices.EqualFunc(values, columns[0], equal)) || winner == "" && i > 0)
 		if ambiguous[i] || first < 0 {
 			continue
 		}

@@ -229,7 +229,17 @@ type Trial struct {
 
 // Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
 // best trial. It returns nil if the most likely reading and the recorded values agree on the best trial, unless that reading is a running total.
-func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.Reading) {
+func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+	return findCandidates(metric, goal, trials, false)
+}
+
+// InputCandidates is [Candidates] for an input of an expression. Two values of a table or a document that have the same best trial can
+// still give the expression different ones, so they are candidates, too.
+func InputCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+	return findCandidates(metric, goal, trials, true)
+}
+
+func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue bool) (list []sweeps.Reading) {
 	const most = 3
 	if len(trials) == 0 {
 		return nil
@@ -241,7 +251,7 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) (list []sweeps.
 		t.Text = scrape.WithoutSanityCheck(t.Text)
 	}
 	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
-	if list, decided := byPath(metric, goal, trials, recorded); decided {
+	if list, decided := byPath(metric, goal, trials, recorded, byValue); decided {
 		return list
 	}
 	now := winners(recorded, goal)
