@@ -19,7 +19,7 @@ type inputAmbiguity struct {
 }
 
 // AmbiguousInputs warns about each input of a derived objective that is read from printed output by its name alone, if another number
-// could be meant. [Checks.Candidates] then puts the result in doubt.
+// could be meant. [Checks.Candidates] then reports the objective as ambiguous.
 func (c *Checks) AmbiguousInputs(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
 	return c.checkInputs(sw, file).warnings
 }
