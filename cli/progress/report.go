@@ -112,6 +112,21 @@ func (e *ending) worthRepeating(file *spec.Spec) int {
 	return min(len(seen), 3)
 }
 
+// allReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
+func (e *ending) allReplaced(file *spec.Spec) bool {
+	if !file.Replaces() {
+		return false
+	}
+	trials := make([]*sweeps.Trial, len(e.rows))
+	for i, r := range e.rows {
+		trials[i] = &sweeps.Trial{
+			TrialKey: sweeps.TrialKey{Index: r.Index}, State: r.State, Params: r.Params, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error},
+		}
+	}
+	replaced := spec.Replaced(trials)
+	return !slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && !replaced[r.Index] })
+}
+
 // nextSteps returns up to three commands, without the word swath, the most urgent first.
 func (e *ending) nextSteps(file *spec.Spec) (steps []string) {
 	name := command.Quoted(e.Name)
@@ -123,7 +138,7 @@ func (e *ending) nextSteps(file *spec.Spec) (steps []string) {
 	case file.Trainer == spec.Imported:
 	case e.State == sweeps.SweepPaused:
 		steps = append(steps, "resume "+name)
-	case failed >= 0:
+	case failed >= 0 && !e.allReplaced(file):
 		steps = append(steps, "rerun "+name+" --failed")
 	}
 	if file.Front() != nil || len(e.rows) > tableRows { // the table does not have all trials

@@ -28,6 +28,9 @@ parameters: {x: {min: 0.0, max: 1.0}}
 			t.Errorf("a sweep without seeds reports some:\n%s", o.Transcript())
 		}
 	}
+	if !strings.Contains(first.Transcript(), "swath rerun s ") || strings.Contains(again.Transcript(), "swath rerun s ") {
+		t.Errorf("only the first run leaves a trial to rerun:\n%s\n%s", first.Transcript(), again.Transcript())
+	}
 	do("rerun", "s", "--failed").Stderr(t, "skipping 1 trial")
 	do("results", "s", "--sort", "index", "--columns", "index,state,attempts", "--format", "csv").Want(t, 0).
 		Stdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
