@@ -25,6 +25,7 @@ func (d Data) Settings(by []string) Figure {
 	list = list[:min(all, mostCompared)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
 	equal, others := plot.Series{Label: "best or not significantly worse", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
+	undecided := plot.Series{Label: "undecided", Hue: 3, Style: 2}
 	known := false // whether there are intervals
 	for _, s := range slices.Backward(list) {
 		at := float64(len(f.Y.Names))
@@ -36,7 +37,9 @@ func (d Data) Settings(by []string) Figure {
 		f.Y.Names = append(f.Y.Names, setting{values: values}.label(by))
 		mean, half := float64(s.Mean), float64(s.CI)
 		dots := &others
-		if s.Leading() {
+		if s.Undecided {
+			dots = &undecided
+		} else if s.Leading() {
 			dots = &equal
 		}
 		dots.Points = append(dots.Points, plot.Point{X: mean, Y: at})
@@ -56,7 +59,7 @@ func (d Data) Settings(by []string) Figure {
 	if known {
 		caption += ", with its 95% confidence interval"
 	}
-	for _, dots := range []plot.Series{equal, others} {
+	for _, dots := range []plot.Series{equal, others, undecided} {
 		if len(dots.Points) > 0 {
 			f.Series = append(f.Series, dots)
 		}
