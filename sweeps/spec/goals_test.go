@@ -114,7 +114,7 @@ func TestBayesPredictsEveryGoal(t *testing.T) {
 		}})
 		why = append(why, planned.Why)
 	}
-	want := regexp.MustCompile(`hypervolume.*; the model predicted acc 5\d\d.* of 5\d\d\S* to 5\d\d\S*, and size 7\d\d.* of 7\d\d\S* to 7\d\d\S*$`)
+	want := regexp.MustCompile(`hypervolume.*; the model predicted acc 5\d\d\S*, and size 7\d\d\S*$`)
 	if !want.MatchString(why[20]) || !strings.Contains(why[21], "another seed") {
 		t.Errorf("the reasons of the last two trials are %q", why[20:])
 	}
