@@ -119,7 +119,7 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
       {found.notes?.map((note) => <p key={note}>{note}</p>)}
       <p class="buttons">
         {sweep.alive && mayChange() && offersSettle(sweep, found) && <Settle sweep={sweep} />}
-        {sweep.alive && mayChange() && !found.settle && <Decide model={model} sweep={sweep} settings={[best, ...rivals]} single={best.ci === null} />}
+        {sweep.alive && mayChange() && !found.settle && <Decide model={model} sweep={sweep} settings={[best, ...rivals.filter((s) => !s.undecided)]} single={best.ci === null} />}
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
       <ModelDownload sweep={sweep.id} index={trial} metric={sweep.metric} stamp={found} />
