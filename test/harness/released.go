@@ -171,6 +171,17 @@ func isProse(at, key string, value any) bool {
 	return false
 }
 
+// tookRepetitionsForSeeds reports whether releases had a wrong value for a key of a summary or a configuration. They counted trials with the
+// same parameters and the same result as seeds, and warned that the script ignores its seed.
+func tookRepetitionsForSeeds(got map[string]any, key string) bool {
+	redundant := func(configuration any) bool {
+		fields, _ := configuration.(map[string]any)
+		return fields["redundant"] != nil
+	}
+	settings, _ := got["settings"].([]any)
+	return (key == "count" || key == "ci") && redundant(got) || (key == "notes" || key == "identical_seeds") && slices.ContainsFunc(settings, redundant)
+}
+
 // lacks says where got differs from want, but for keys that got has besides, and for the values
 // of those that vary.
 func lacks(want, got any, at string, vary []string) string {
@@ -182,6 +193,9 @@ func lacks(want, got any, at string, vary []string) string {
 		}
 		for key, value := range want {
 			now, ok := got[key]
+			if tookRepetitionsForSeeds(got, key) {
+				continue
+			}
 			if !ok {
 				return fmt.Sprintf("%s has no %q", at, key)
 			}

@@ -253,7 +253,7 @@ export interface PartRow {
   ci: number | null
   difference: number | null // to the best method of the problem
   difference_ci: number | null
-  verdict?: 'best' | 'worse' | 'undecided'
+  verdict?: 'best' | 'worse' | 'undecided' | 'infeasible'
   configuration: string
   best_trial?: number
   caveats?: { kind: string; text: string }[] // why the comparison may be unfair to this method
