@@ -71,7 +71,7 @@ func TestTablesAndDocuments(t *testing.T) {
 		{"the first row of a task", "sums.acc", tasks, "1:0.25", ""},
 		{"a metric of several tasks", "acc_norm", tasks, "1:0.7", "opposites/acc_norm sums/acc_norm"},
 		{"a task with several metrics", "sums", tasks, "1:0.25", "sums/acc sums/acc_norm"},
-		{"a metric of one task", "acc", tasks[:strings.Index(tasks, "|sums")], "1:0.6", ""},
+		{"a metric of one task", "acc", strings.Split(tasks, "|sums")[0], "1:0.6", ""},
 		{"a task that is missing", "products/acc", tasks, "", ""},
 		{"a table after each epoch", "sums/acc", "Epoch 1" + tasks + "Epoch 2" + tasks, "1:0.25 2:0.25", ""},
 		{"spaces between the columns", "b/acc", "task  metric  score\na     acc     0.5\nb     f1      0.6\n      acc     0.7\n", "1:0.7", ""},

@@ -93,7 +93,7 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 		}
 	})
 	if failed != nil {
-		return Derivation{Problem: fmt.Sprintf("the derived metric %q has no value, because its expression fails (%v); hint: correct expr in the sweep file", m.name, failed)}, nil
+		return Derivation{Problem: fmt.Sprintf("the derived metric %q has no value, because its expression fails (%v); hint: correct expr in the sweep file", m.name, failed)}, nil //nolint:nilerr // it becomes a warning
 	}
 	if unused >= 0 {
 		out.Problem = fmt.Sprintf("the derived metric %q ignores most values of %q, because another input ends at an earlier step; "+
