@@ -227,7 +227,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		return points
 	}
 	counts, anew := s.take(v)
-	s.Entry = kept // also if the series has begun anew
+	s.Entry = kept // even if the series has restarted
 	if s.noteRivals(v, counts); !counts {
 		return points
 	}

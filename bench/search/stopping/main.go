@@ -35,7 +35,7 @@ func main() {
 func run(names []string) (err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	const trainings = 20
+	const fullRuns = 20
 	isOptuna := func(name string) bool { return strings.HasPrefix(name, "optuna-") }
 	var rival *bench.Rival
 	if slices.ContainsFunc(names, isOptuna) {
@@ -44,21 +44,21 @@ func run(names []string) (err error) {
 		}
 		defer func() { err = errors.Join(err, rival.Close()) }()
 	}
-	fmt.Printf("best accuracy after the epochs of %d full training runs: mean of %d searches ± 2 standard errors\n", trainings, *seeds)
+	fmt.Printf("best accuracy after the epochs of %d full training runs: mean of %d searches ± 2 standard errors\n", fullRuns, *seeds)
 	p := bench.Crossing()
 	for _, name := range names {
 		accuracies := make([]float64, *seeds)
 		for i := range accuracies {
 			var lowest []float64
 			if seed := *firstSeed + uint64(i); isOptuna(name) {
-				lowest, err = rival.Run(p, name, trainings, 1, seed)
+				lowest, err = rival.Run(p, name, fullRuns, 1, seed)
 			} else {
-				lowest, err = bench.RunEpochs(p, name, trainings, seed)
+				lowest, err = bench.RunEpochs(p, name, fullRuns, seed)
 			}
 			if err != nil {
 				return err
 			}
-			accuracies[i] = 1 - lowest[trainings-1]
+			accuracies[i] = 1 - lowest[fullRuns-1]
 		}
 		mean, deviation := stat.MeanStdDev(accuracies, nil)
 		fmt.Printf("%-18s %.4f ± %.4f\n", name, mean, 2*deviation/math.Sqrt(float64(*seeds)))
