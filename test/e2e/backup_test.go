@@ -147,7 +147,7 @@ func TestRemovedSweepComesBack(t *testing.T) {
 		})
 		return p, p.Printed(`coordinator ready at (\S+)`)
 	}
-	first, addr := serve("127.0.0.1:0")
+	first, addr := serve(harness.ReserveAddress(t))
 	harness.Worker(t, addr, "--slots", "2")
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	source := `name: whole

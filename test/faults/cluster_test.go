@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,7 +77,7 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, seed uint64, l layout, p programs) *cluster {
-	c := &cluster{t: t, programs: p, address: reserveAddress(t), whileWaiting: func() {}}
+	c := &cluster{t: t, programs: p, address: harness.ReserveAddress(t), whileWaiting: func() {}}
 	var err error
 	c.dir, err = os.MkdirTemp("", fmt.Sprintf("swath-fault%d-", seed)) // t.TempDir would remove it after a failure
 	c.check(err)
@@ -99,25 +97,6 @@ func newCluster(t *testing.T, seed uint64, l layout, p programs) *cluster {
 		c.mount(c.workers[0].machine)
 	}
 	return c
-}
-
-// reserveAddress returns an address that stays free while the coordinator is down. The port is below the ephemeral range, and a UDP
-// socket with the same number keeps concurrent runs away from it.
-func reserveAddress(t *testing.T) string {
-	for range 1000 {
-		address := fmt.Sprint("127.0.0.1:", 21000+rand.IntN(5000))
-		reservation, err := net.ListenPacket("udp", address)
-		if err != nil {
-			continue
-		}
-		t.Cleanup(func() { reservation.Close() })
-		if l, err := net.Listen("tcp", address); err == nil {
-			l.Close()
-			return address
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
 }
 
 func (c *cluster) path(names ...string) string { return filepath.Join(c.dir, filepath.Join(names...)) }

@@ -148,7 +148,7 @@ func (p *Process) Stop() Outcome {
 // Coordinator starts one on a home and returns its address.
 func Coordinator(t *testing.T, home string, args ...string) (*Process, string) {
 	t.Helper()
-	p := Start(t, append([]string{"coordinator", "--home", home, "--listen", "127.0.0.1:0"}, args...)...)
+	p := Start(t, append([]string{"coordinator", "--home", home, "--listen", ReserveAddress(t)}, args...)...)
 	return p, p.Printed(`coordinator ready at (\S+)`)
 }
 

@@ -320,7 +320,7 @@ func (s *sequence) edit() {
 }
 
 func (s *sequence) startCoordinator() {
-	listen := cmp.Or(s.address, "127.0.0.1:0") // after a restart, the worker knows only the earlier address
+	listen := cmp.Or(s.address, harness.ReserveAddress(s.t)) // after a restart, the worker knows only the earlier address
 	s.coordinator = harness.Start(s.t, "coordinator", "--home", filepath.Join(s.dir, "home"), "--listen", listen, "--http", "127.0.0.1:0", "--lease", "5s")
 	s.started = append(s.started, s.coordinator)
 	s.address = s.coordinator.Printed(`coordinator ready at (\S+)`)
