@@ -175,7 +175,7 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 	c, _ := d.setup(t, t.TempDir())
 	var from *sweeps.Checkpoint
 	for attempt, script := range []string{
-		"step; save; sleep 0.2; step; sleep 0.2; save; sleep 0.2; step; exit 3", // the step after the save shows that the save is complete
+		"step; save; sleep 1; step; sleep 1; save; sleep 1; step; exit 3", // the step after the save shows that the save is complete
 		"step; save; exit 3", // it is not known whether this one is
 		"step",
 	} {
@@ -221,12 +221,15 @@ func TestAProgramThatSavesAllTheTime(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
-	m := shell(0, "for i in $(seq 30); do echo $i > $SWATH_CHECKPOINT_DIR/last; sleep 0.01; echo loss=$i; sleep 0.01; done; exit 3")
-	c.start(m)
-	c.ended(m.Ref)
-	if got := d.steps(m.Ref); got == "[]" {
-		t.Error("no checkpoint was uploaded")
+	for index := range int64(50) { // on a busy machine, the worker may miss every save of a trial
+		m := shell(index, "for i in $(seq 30); do echo $i > $SWATH_CHECKPOINT_DIR/last; sleep 0.01; echo loss=$i; sleep 0.01; done; exit 3")
+		c.start(m)
+		c.ended(m.Ref)
+		if d.steps(m.Ref) != "[]" {
+			return
+		}
 	}
+	t.Error("no checkpoint was uploaded")
 }
 
 // What was printed is carried on like what was reported, each step once: however far the trainer

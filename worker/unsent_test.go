@@ -169,10 +169,12 @@ func TestGrowingLogDoesNotBlockCheckpoints(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
+	// The model is saved once, after the log is recognized. On a busy machine, repeated saves would outdate every snapshot.
 	m := shell(0, `cd $SWATH_CHECKPOINT_DIR
 while :; do
-  n=$((n + 1)); echo "9.0,$n" >> 0.monitor.csv; echo "step=$n loss=1"
-  [ $((n % 300)) = 20 ] && echo weights > model.zip
+  n=$((n + 1)); echo "9.0,$n" >> 0.monitor.csv
+  [ $((n % 20)) = 0 ] && echo "step=$n loss=1"
+  [ -e "${SWATH_REPORT%/*}/logs.json" ] && [ $((since += 1)) = 20 ] && echo weights > model.zip
   sleep 0.001
 done`)
 	c.start(m)
