@@ -137,7 +137,11 @@ func (r *run) changeSweep(s step) {
 		"resume s", "resume s", "rerun s --failed", "extend s --best 1 epochs=10", "extend s --best 2 --seeds 3",
 		"extend s --settle --within 30 --max-seeds 4",
 	}
-	r.try(lines[s.pick%len(lines)] + " --yes")
+	line := lines[s.pick%len(lines)]
+	if strings.HasSuffix(line, "epochs=10") {
+		r.extensions++
+	}
+	r.try(line + " --yes")
 }
 
 // changeTrial applies a command to one of the trials that it can affect.

@@ -137,9 +137,12 @@ func (r *run) checkStates(trials map[int]trial) {
 		states[t.State]++
 		switch {
 		case t.State == "finished" && r.sweep.runCap == 0:
-			key := fmt.Sprint(t.Params)
-			if configurations[key]++; configurations[key] > 1 {
-				r.t.Errorf("the configuration %s finished twice", key)
+			key, asked := fmt.Sprint(t.Params), 1
+			if fmt.Sprint(t.Params["epochs"]) == "10" { // each extend adds a trial, even if an earlier one added the same
+				asked = max(1, r.extensions)
+			}
+			if configurations[key]++; configurations[key] > asked {
+				r.t.Errorf("the configuration %s finished %d times", key, configurations[key])
 			}
 		case t.State != "failed":
 		case strings.Contains(t.Error, "no new result"): // `extend` asked for epochs that were already trained

@@ -62,6 +62,8 @@ type run struct {
 	sweep     *sweep
 	retention retention
 	rollout   *rollout
+
+	extensions int // how often the sweep was asked to train its best trial for 10 epochs
 }
 
 func play(t *testing.T, seed uint64) {
