@@ -1,5 +1,5 @@
 # Which patch size reads CIFAR-10 best if each has its own learning rate?
-# Takes about 40 minutes on two cores.
+# Takes about 50 minutes on two cores.
 #
 #   swath run @vit-patch-size-tuned --slots 2
 #   swath compare vit-patch-size-tuned
@@ -12,7 +12,7 @@
 name: vit-patch-size-tuned
 trainer: vit
 method: grid
-settle: {within: 0.01, max_seeds: 3}
+settle: {within: 0.01, max_seeds: 10}
 metric:
   name: test_accuracy
   goal: maximize

@@ -22,10 +22,6 @@ import (
 // the results and the verdicts with the study's section of the page.
 func TestFindingsFollowFromTheirData(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/findings.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	exports, _ := filepath.Glob("../../docs/findings/*/trials.csv")
 	if len(exports) == 0 {
 		t.Fatal("there are no exports")
@@ -35,7 +31,7 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 		name := filepath.Base(dir)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			section, objective, home := sectionOf(t, string(page), name), objectiveOf(t, name), t.TempDir()
+			section, objective, home := sectionOf(t, name), objectiveOf(t, name), t.TempDir()
 			harness.Swath(t, "import", dir, "--goal", objective.goal, "--home", home).Want(t, 0)
 			for _, result := range resultsOf(t, name, home) {
 				cell := fmt.Sprintf(objective.format, result)
@@ -69,18 +65,7 @@ func resultsOf(t *testing.T, study, home string) (results []float64) {
 	t.Helper()
 	file := librarySweep(t, study)
 	if file.Settle != nil {
-		table, err := csv.NewReader(strings.NewReader(harness.Swath(t, "compare", study, "--format", "csv", "--home", home).Want(t, 0).Out)).ReadAll()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, row := range table[1:] {
-			mean, err := strconv.ParseFloat(row[slices.Index(table[0], "mean")], 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			results = append(results, mean)
-		}
-		return results
+		return numbersIn(t, harness.Swath(t, "compare", study, "--format", "csv", "--home", home).Want(t, 0).Out, "mean")
 	}
 	for line := range strings.Lines(harness.Swath(t, "results", study, "--json", "--home", home).Want(t, 0).Out) {
 		var trial struct {
@@ -95,6 +80,42 @@ func resultsOf(t *testing.T, study, home string) (results []float64) {
 		}
 	}
 	return results
+}
+
+// numbersIn returns a column of a CSV table.
+func numbersIn(t *testing.T, text, column string) (numbers []float64) {
+	t.Helper()
+	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range table[1:] {
+		n, err := strconv.ParseFloat(row[slices.Index(table[0], column)], 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers
+}
+
+// TestSharedLearningRatesInFindings checks the results without tuning, from which the page concludes that the ranking of patch sizes changes.
+func TestSharedLearningRatesInFindings(t *testing.T) {
+	t.Parallel()
+	const study = "vit-patch-size-tuned"
+	section, home := sectionOf(t, study), t.TempDir()
+	harness.Swath(t, "import", "../../docs/findings/"+study, "--home", home).Want(t, 0)
+	for _, rate := range []string{"1e-4", "1.6e-3"} {
+		table := harness.Swath(t, "results", study, "--where", "learning_rate=="+rate, "--group-by", "patch_size", "--format", "csv",
+			"--home", home).Want(t, 0).Out
+		sizes, means, cells := numbersIn(t, table, "patch_size"), numbersIn(t, table, "mean(best.test_accuracy)"), ""
+		for _, size := range []float64{2, 4, 8, 16} {
+			cells += fmt.Sprintf(" %.3f |", means[slices.Index(sizes, size)])
+		}
+		if !regexp.MustCompile(regexp.QuoteMeta("at "+rate) + `[^|]*\|` + regexp.QuoteMeta(cells)).MatchString(section) {
+			t.Errorf("the page's row for the learning rate %s must end in%s", rate, cells)
+		}
+	}
 }
 
 // TestLibraryUsesMeasuredNoise checks that the full-size sweeps judge their objective with the standard deviation of the baseline's
@@ -139,9 +160,13 @@ func noiseOf(t *testing.T, baseline string) float64 {
 var verdictRow = regexp.MustCompile(`(?m)^\| [^|]+ \| (?:supported|not supported|undecided) \|`)
 
 // sectionOf returns the section of the page that links to a study's export.
-func sectionOf(t *testing.T, page, study string) string {
+func sectionOf(t *testing.T, study string) string {
 	t.Helper()
-	for section := range strings.SplitSeq(page, "\n## ") {
+	page, err := os.ReadFile("../../docs/findings.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for section := range strings.SplitSeq(string(page), "\n## ") {
 		if strings.Contains(section, "(findings/"+study+"/trials.csv)") {
 			return section
 		}
