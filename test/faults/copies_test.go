@@ -25,7 +25,7 @@ func (c *cluster) copies() (found []checkpoint) {
 	for _, w := range c.workers {
 		found = append(found, copiesBelow(w.home)...)
 	}
-	return slices.Concat(found, storedCopies(c.coordinator.home), c.sharedCopies())
+	return slices.Concat(found, storedCopies(c.coordinator.home, func(string) bool { return true }), c.sharedCopies())
 }
 
 // sharedCopies returns the checkpoints on shared storage that the coordinator's home refers to. Any other file there is of no use.
@@ -57,10 +57,11 @@ func copiesBelow(dir string) (found []checkpoint) {
 	return found
 }
 
-// storedCopies returns the checkpoints in a coordinator's store. A bundle under another name than its digest is incomplete or damaged.
-func storedCopies(home string) (found []checkpoint) {
+// storedCopies returns the checkpoints in the selected bundles of a coordinator's store. A bundle under another name than its digest is
+// incomplete or damaged.
+func storedCopies(home string, selected func(digest string) bool) (found []checkpoint) {
 	eachFile(filepath.Join(home, "checkpoints"), func(name string, content []byte) {
-		if name == fmt.Sprintf("%x", sha256.Sum256(content)) {
+		if selected(name) && name == fmt.Sprintf("%x", sha256.Sum256(content)) {
 			found = append(found, inBundle(content)...)
 		}
 	})

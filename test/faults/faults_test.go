@@ -203,11 +203,9 @@ func (r *run) backUp() bool {
 // arrived during the backup may be in the archive without a record, and is then not restored.
 func (r *run) restoreTo(home string) []checkpoint {
 	r.client("restore", "backup.tar", "--home", home).Want(r.t, 0)
-	type record struct{ Index, Attempt int }
+	type record struct{ SHA256 string }
 	recorded := parseLines[record](r.cluster, r.client("checkpoints", "s", "--json", "--home", home).Want(r.t, 0).Out)
-	return slices.DeleteFunc(storedCopies(home), func(c checkpoint) bool {
-		return !slices.ContainsFunc(recorded, func(rec record) bool { return rec.Index == c.index && rec.Attempt == c.attempt })
-	})
+	return storedCopies(home, func(digest string) bool { return slices.Contains(recorded, record{digest}) })
 }
 
 // failOver replaces the coordinator with one that starts from an older backup.
