@@ -2,6 +2,7 @@ package claims_test
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,6 +41,11 @@ claims:
 	for i, want := range []claims.Verdict{claims.Supported, claims.NotSupported, claims.Supported, claims.NotSupported, claims.Supported} {
 		if f := found[i]; f.Verdict != want || !strings.Contains(f.Measured[0], "each tuned") {
 			t.Errorf("claim %s is %s, want %s: %q", f.Claim.Text, f.Verdict, want, f.Measured)
+		}
+	}
+	for i, f := range found { // one pair has two intervals in one report, so the corrected one must be labeled
+		if labeled := slices.Contains(f.Measured, "These intervals are corrected for all 3 pairs of values."); labeled != (i < 2) {
+			t.Errorf("claim %s has %q", f.Claim.Text, f.Measured)
 		}
 	}
 	if got := found[2].Measured[0]; !strings.Contains(got, "acc +0.10") && !strings.Contains(got, "acc +0.09") {
