@@ -136,7 +136,7 @@ func (m Methods) Sensitivity(x string) Figure {
 		caption += "each point is the best configuration with its value of " + x
 	}
 	f.Y.Log = d.decades(all)
-	return Figure{f, caption + "."}
+	return Figure{f, caption + m.omittedSeeds() + "."}
 }
 
 // Tuning shows the best result against the number of configurations, with a line for each compared value. A line that still rises
@@ -166,10 +166,15 @@ func (m Methods) Tuning() Figure {
 		what = "The expected best result of configurations drawn at random"
 	}
 	caption := fmt.Sprintf("%s, for each %s%s, by the %s", what, m.legend, m.forProblem(), d.measured())
-	if d.File.Settle != nil {
-		caption += "; without the seeds that settling added"
+	return Figure{f, caption + m.omittedSeeds() + "."}
+}
+
+// omittedSeeds explains why the points of a settled sweep differ from the means in its tables.
+func (m Methods) omittedSeeds() string {
+	if m.data.File.Settle == nil {
+		return ""
 	}
-	return Figure{f, caption + "."}
+	return "; without the seeds that settling added"
 }
 
 // steps returns the corners of a staircase with a value for each count from 1.

@@ -1,6 +1,8 @@
 package figures_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -29,5 +31,20 @@ func TestFiguresOfComparedMethods(t *testing.T) {
 	points := m.Tuning().Drawing.(plot.Figure).Series[1].Points
 	if diff := cmp.Diff([]plot.Point{{X: 1, Y: 20.5}, {X: 5, Y: 10 + 1.0/6}, {X: 6, Y: 10}}, []plot.Point{points[0], points[4], points[5]}, about); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestCaptionsSayThatSettlingSeedsAreOmitted(t *testing.T) {
+	for _, settle := range []bool{false, true} {
+		file := fmt.Sprintf("settle: %v\nparameters: {opt: {values: [adam, sgd], role: compare}, lr: {values: [1, 2]}}\n", settle)
+		m, err := data(t, file, func(p sweeps.Params) float64 { return float64(p["lr"].(int64)) }).OnlyMethods()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, caption := range []string{m.Sensitivity("lr").Caption, m.Tuning().Caption} {
+			if strings.Contains(caption, "without the seeds that settling added") != settle {
+				t.Errorf("with settle: %v, the caption is %q", settle, caption)
+			}
+		}
 	}
 }
