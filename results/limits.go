@@ -61,6 +61,11 @@ func (c Cursor) last(metric string) float64 {
 	return c.value(columns.Key{Space: columns.Last, Name: metric}).floatOrNaN()
 }
 
+// extremes returns the lowest and the highest value of a metric; NaN if the trial has none.
+func (c Cursor) extremes(metric string) (low, high float64) {
+	return c.value(columns.Key{Space: columns.Min, Name: metric}).floatOrNaN(), c.value(columns.Key{Space: columns.Max, Name: metric}).floatOrNaN()
+}
+
 // byViolation sorts trials that keep the limits before the others, and the others by how far they break them.
 var byViolation = sortKey{field: field{name: breaks, kind: float, get: func(c Cursor) value {
 	if c.abandoned() {
@@ -104,8 +109,8 @@ func (a *Answer) bestFirst() Order {
 // Broken lists the constraints that the trial violates, for display.
 func (r *Row) Broken() string { return "violates " + strings.Join(r.Breaks, ", ") }
 
-// limit says which limits the trial breaks.
-func (r *Row) limit(list sweeps.Limits) {
+// limit records which metric constraints the trial violates, and which ones it has recovered from.
+func (r *Row) limit(list sweeps.Limits, extremes func(metric string) (low, high float64)) {
 	if len(list) == 0 {
 		return
 	}
@@ -116,4 +121,9 @@ func (r *Row) limit(list sweeps.Limits) {
 		return math.NaN()
 	}
 	r.Breaks, r.Violation = append([]string{}, list.Broken(last, ranToEnd(r.State, r.Class))...), list.Violation(last)
+	for _, l := range list {
+		if low, high := extremes(l.Metric); l.Over(last(l.Metric)) <= 0 && low < high && max(l.Over(low), l.Over(high)) > 0 {
+			r.Recovered = append(r.Recovered, l.String())
+		}
+	}
 }

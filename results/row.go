@@ -24,6 +24,8 @@ type Row struct {
 	Breaks []string
 	// Violation says how far it breaks them.
 	Violation float64
+	// Recovered lists the metric constraints that the trial violated at an earlier step, but satisfies now.
+	Recovered []string
 	// Attempts is the number of attempts so far, including a running one.
 	Attempts int
 	// Worker is the name of the worker of the latest attempt, or its id if it has no name.
@@ -90,7 +92,7 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 		r.Best[name], r.BestStep[name] = s.Best(goal)
 		r.Reached = max(r.Reached, s.LastStep)
 	}
-	r.limit(objectives.Limits)
+	r.limit(objectives.Limits, func(metric string) (low, high float64) { return t.Metrics[metric].Min, t.Metrics[metric].Max })
 	return r
 }
 
@@ -125,7 +127,7 @@ func (c Cursor) Row() Row {
 		}
 	}
 	r.Reached, _ = c.stopped()
-	r.limit(c.objectives.Limits)
+	r.limit(c.objectives.Limits, c.extremes)
 	r.mark(c)
 	return r
 }

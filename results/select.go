@@ -298,6 +298,10 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 		c.field.get(probe)
 	}
 	probe.stopped() // tables say it in the column of the state
+	// The receiver's ranking needs Row.Recovered.
+	for _, l := range s.objectives.Limits {
+		probe.extremes(l.Metric)
+	}
 	wanted := map[columns.Key]bool{}
 	for _, o := range probe.cells.open {
 		wanted[probe.cells.real(o.key)] = true

@@ -185,7 +185,7 @@ func (c *Conclusion) rankConfigurations() (valued []*Setting) {
 	c.IdenticalSeeds = c.noise.identical()
 	c.compared = slices.DeleteFunc(slices.Clone(valued), func(s *Setting) bool { return s.Over > 0 })
 	if c.Goal != "" {
-		compare(valued, c.Goal, len(valued)-1, count(c.Settings, func(s *Setting) bool { return s.Count == 0 && s.Stopped > 0 }))
+		compare(valued, c.Goal, len(valued)-1, count(c.Settings, (*Setting).pruned))
 		c.tradeoffs()
 	}
 	return valued

@@ -51,6 +51,7 @@ type Setting struct {
 	parts     []*Setting           // the configurations of a group, unless they are a random sample
 	ranked    []rankedTrial        // the trials with a result, the best first
 	violation float64
+	recovered recoveries
 	leader    bool
 	survivors bool // the mean lacks seeds that did badly
 
@@ -64,6 +65,9 @@ func (s *Setting) Values() []float64 { return s.values }
 
 // runs returns the number of trials that are not redundant.
 func (s *Setting) runs() int { return len(s.Trials) - s.Redundant }
+
+// pruned reports whether early stopping has eliminated the configuration.
+func (s *Setting) pruned() bool { return s.Count == 0 && s.Stopped > 0 }
 
 // Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
 func (s *Setting) Leading() bool { return s.leader || s.Rival }
@@ -103,6 +107,7 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
+		s.recovered.add(r)
 		switch {
 		case redundant[r]:
 			s.Redundant++
@@ -122,6 +127,13 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 				s.Stopped++
 			}
 			c.include(s, r, seeds)
+		}
+	}
+	for s, trials := range stopped {
+		for _, r := range trials {
+			if s.Count > 0 && s.recovered.infeasible(r, c.Metric) {
+				s.violate(r)
+			}
 		}
 	}
 	for _, s := range c.aheadWhenStopped(list, stopped) {
@@ -157,8 +169,7 @@ func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
 	c.peaks, s.last = c.peaks || last != v, s.last+last
 	s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(last)})
 	if r.Violation > 0 {
-		s.Over++
-		s.violation = max(s.violation, r.Violation)
+		s.violate(r)
 	}
 	s.Time += r.Duration
 	for _, goal := range c.Goals {
@@ -166,6 +177,11 @@ func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
 			s.goals[goal.Name] = append(s.goals[goal.Name], v)
 		}
 	}
+}
+
+// violate counts a trial that makes the configuration infeasible.
+func (s *Setting) violate(r *results.Row) {
+	s.Over, s.violation = s.Over+1, max(s.violation, r.Violation)
 }
 
 // lastValue returns the last value of a trial with the given result.

@@ -74,7 +74,7 @@ type seedRun struct {
 	rows  []*results.Row
 	// mean is that of the trials' results; NaN if one of them has none.
 	mean                 float64
-	diverged, breaks     bool
+	diverged             bool
 	pending, interrupted bool // a trial has not ended; a trial was canceled or discarded
 }
 
@@ -154,7 +154,6 @@ func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric st
 	s.pending = s.pending || !row.State.Terminal()
 	s.interrupted = s.interrupted || row.State == sweeps.TrialCancelled
 	s.diverged = s.diverged || row.State != sweeps.TrialCancelled && (row.Diverged(metric) || row.Class == sweeps.ClassDiverged)
-	s.breaks = s.breaks || ok && row.Violation > 0
 }
 
 // in returns the entrant's seeds of some phases.
@@ -252,7 +251,11 @@ func (r *race) room(e *entrant) int {
 // their seeds diverged, unless that is so for all.
 func (r *race) eligible(field []*entrant, phases ...spec.Phase) []*entrant {
 	field = slices.DeleteFunc(slices.Clone(field), func(e *entrant) bool {
-		return slices.ContainsFunc(e.in(phases...), func(s *seedRun) bool { return s.breaks })
+		var trials []*results.Row
+		for _, s := range e.in(phases...) {
+			trials = append(trials, s.rows...)
+		}
+		return !recoveriesOf(trials).feasible(trials, r.file.Objective.Name)
 	})
 	stable := slices.DeleteFunc(slices.Clone(field), func(e *entrant) bool {
 		return slices.ContainsFunc(e.in(phases...), func(s *seedRun) bool { return s.diverged })

@@ -101,9 +101,7 @@ func measureTuned(parts []*Conclusion) {
 	for _, part := range parts {
 		t := &part.tuned
 		*t = tuned{mean: math.NaN(), half: math.NaN(), difference: math.NaN(), differenceHalf: math.NaN()}
-		t.configurations = count(part.triedInOrder(), func(rows []*results.Row) bool {
-			return !slices.ContainsFunc(rows, func(r *results.Row) bool { _, ok := part.value(r); return ok && !r.Stopped() && r.Violation > 0 })
-		})
+		t.configurations = count(part.Tried(), func(tried Tried) bool { return tried.feasible })
 		if len(part.Settings) == 0 || part.Settings[0].Count == 0 {
 			continue
 		}
@@ -135,7 +133,7 @@ func (c *Conclusion) selectedFrom() int {
 	if c.tuned.fresh != nil {
 		return 1
 	}
-	return 1 + count(c.Settings, func(s *Setting) bool { return s.Rival || s.Count == 0 && s.Stopped > 0 })
+	return 1 + count(c.Settings, func(s *Setting) bool { return s.Rival || s.pruned() })
 }
 
 // weighted is the tuned result of a part in a weighted sum.
@@ -276,24 +274,30 @@ func (c *Conclusion) triedInOrder() [][]*results.Row {
 type Tried struct {
 	Params sweeps.Params
 	Mean   float64 // NaN if it is infeasible, or was not trained to the end
+
+	feasible bool
 }
 
 // Tried returns the configurations of a part that have a valid result, in the order in which they were chosen.
 func (c *Conclusion) Tried() (list []Tried) {
-	for _, rows := range c.triedInOrder() {
+	tried := c.triedInOrder()
+	anyRecovered := recoveriesOf(slices.Concat(tried...))
+	for _, rows := range tried {
 		var values []float64
 		for _, r := range rows {
-			if v, ok := c.value(r); ok && r.Violation > 0 {
-				values = append(values, math.NaN())
-			} else if ok && (!r.Stopped() || c.Short) && !c.Unpromoted(r) {
+			if v, ok := c.value(r); ok && (!r.Stopped() || c.Short) && !c.Unpromoted(r) {
 				values = append(values, v)
 			}
 		}
-		mean := math.NaN()
-		if len(values) > 0 && !slices.ContainsFunc(values, math.IsNaN) {
-			mean = MeanOf(values, "").Value
+		recovered := recoveriesOf(rows)
+		if values == nil { // only other configurations can show that training would have satisfied a constraint
+			recovered = anyRecovered
 		}
-		list = append(list, Tried{rows[0].Params, mean})
+		t := Tried{Params: rows[0].Params, Mean: math.NaN(), feasible: recovered.feasible(rows, c.Metric)}
+		if values != nil && t.feasible {
+			t.Mean = MeanOf(values, "").Value
+		}
+		list = append(list, t)
 	}
 	return list
 }

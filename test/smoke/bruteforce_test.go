@@ -45,6 +45,8 @@ type contestTrial struct {
 	reached  int
 	result   [2]float64 // acc and cost
 	feasible bool
+	// recovered is true if the trial is feasible, but was not at an earlier step.
+	recovered bool
 }
 
 // drawValues draws the curves, and returns them as the script's table. The noise is large enough that a lucky seed often has the best value.
@@ -73,6 +75,7 @@ func (r *contestRules) score(t *contestTrial) {
 	curve := r.values[t.Params.curveKey()][:t.reached]
 	final := curve[len(curve)-1]
 	t.feasible, t.result = !r.constraint || final.size <= maxSize, [2]float64{final.acc, final.cost}
+	t.recovered = t.feasible && slices.ContainsFunc(curve, func(s contestStep) bool { return s.size > maxSize })
 	switch {
 	case r.last > 0:
 		t.result[0] = 0
@@ -189,6 +192,11 @@ func (r *contestRules) contestants(trials []contestTrial) (field []contestant) {
 			complete[k] = append(complete[k], t)
 		}
 	}
+	// A stopped seed that violates the constraint rules out its configuration, unless another seed has recovered from a violation.
+	keys = slices.DeleteFunc(keys, func(k [2]int) bool {
+		return slices.ContainsFunc(stopped[k], func(t contestTrial) bool { return !t.feasible }) &&
+			!slices.ContainsFunc(slices.Concat(complete[k], stopped[k]), func(t contestTrial) bool { return t.recovered })
+	})
 	var finishers []contestant
 	for _, k := range keys {
 		if c, ok := average(complete[k]); ok {

@@ -1,0 +1,112 @@
+package analysis
+
+import (
+	"math"
+	"testing"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/columns"
+	"swath/sweeps/spec"
+)
+
+// latencyTrial is a finished trial with a curve of latencies. One with fewer than three values was stopped early.
+func latencyTrial(params sweeps.Params, acc float64, latencies ...float64) *sweeps.Trial {
+	t := &sweeps.Trial{State: sweeps.TrialFinished, Params: params, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}
+	t.Metrics = map[string]sweeps.Summary{"acc": sweeps.Summary{}.Add(sweeps.Point{Value: acc})}
+	for step, v := range latencies {
+		t.Metrics["latency"] = t.Metrics["latency"].Add(sweeps.Point{Step: int64(step), Value: v})
+	}
+	if len(latencies) < 3 {
+		t.Outcome.Class = sweeps.ClassStopped
+	}
+	return t
+}
+
+// readings returns the rows of trials as they are read from their records, from the coordinator's columns, and by a client.
+func readings(t *testing.T, file *spec.Spec, trials []*sweeps.Trial) [3][]results.Row {
+	t.Helper()
+	var direct, received []results.Row
+	objectives := results.ObjectivesOf(file)
+	for i, trial := range trials {
+		trial.Index = int64(i)
+		direct = append(direct, results.FromTrial(trial, objectives, start0))
+	}
+	batches, err := results.TrialsOf(trials).ByColumn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := results.NewDataset(results.Source{File: file, Batches: batches}, start0).Where("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, err := all.Read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = all.Gather("", func(encoded []byte) error {
+		b, err := columns.OpenBytes(encoded)
+		if err != nil {
+			return err
+		}
+		return results.EachRow(objectives, b, start0, func(c results.Cursor) bool {
+			received = append(received, c.Row())
+			return true
+		})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return [3][]results.Row{direct, stored, received}
+}
+
+const latencyGrid = "method: grid\nmetric: {name: acc, goal: maximize}\n" + underTen
+
+func TestAStoppedSeedCanMakeItsConfigurationInfeasible(t *testing.T) {
+	for name, c := range map[string]struct {
+		complete, stopped []float64 // the latencies of the seeds of x=1, which has the better accuracy
+		winner            int64
+	}{
+		"it violates the constraint":         {[]float64{5, 5, 5}, []float64{15, 15}, 0},
+		"its latency is noisy":               {[]float64{5, 6, 4}, []float64{16, 15}, 0},
+		"it satisfies the constraint":        {[]float64{5, 5, 5}, []float64{5, 5}, 1},
+		"it has not reported the metric":     {[]float64{5, 5, 5}, nil, 1},
+		"the other seeds began in violation": {[]float64{20, 15, 5}, []float64{20, 15}, 1},
+	} {
+		for _, keys := range []string{"repeat: 3\n", "repeat: 3\nsettle: true\n"} {
+			file := rankedFile(t, latencyGrid+keys+"parameters: {x: {values: [0, 1]}}")
+			seeds := []int64{0, 1, 2}
+			if file.Settle != nil {
+				seeds = append(seeds, 100_001)
+			}
+			var trials []*sweeps.Trial
+			for _, seed := range seeds {
+				own := latencyTrial(sweeps.Params{"x": int64(1), "seed": seed}, 0.9+0.01*math.Sin(float64(seed)), c.complete...)
+				if seed == 2 {
+					own = latencyTrial(own.Params, 0.3, c.stopped...)
+				}
+				trials = append(trials, own, latencyTrial(sweeps.Params{"x": int64(0), "seed": seed}, 0.8+0.01*math.Cos(float64(seed)), 5, 5, 5))
+			}
+			for _, rows := range readings(t, file, trials) {
+				if w := Rank(file, rows).Winner(); w.Trial.Params["x"] != c.winner || !w.Feasible {
+					t.Errorf("%s, with %q: the winner is %v, feasible: %t", name, keys, w.Trial.Params, w.Feasible)
+				}
+			}
+		}
+	}
+}
+
+func TestStoppedConfigurationsAreTriedUnlessTheyAreInfeasible(t *testing.T) {
+	file := rankedFile(t, latencyGrid+"parameters: {opt: {values: [a, b], role: compare}, x: {values: [0, 1, 2, 3]}}")
+	for want, complete := range map[int][]float64{3: {5, 5, 5}, 4: {20, 15, 5}} {
+		var trials []*sweeps.Trial
+		for _, opt := range []string{"a", "b"} {
+			for x, latencies := range [][]float64{complete, {5, 5}, nil, {15, 15}} {
+				trials = append(trials, latencyTrial(sweeps.Params{"opt": opt, "x": int64(x)}, 0.9-0.1*float64(x), latencies...))
+			}
+		}
+		if got := Conclude(file, readings(t, file, trials)[1]).Parts[0].tuned.configurations; got != want {
+			t.Errorf("if the complete trial has the latencies %v, %d configurations count as tried, want %d", complete, got, want)
+		}
+	}
+}
