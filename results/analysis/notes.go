@@ -3,6 +3,7 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -179,7 +180,7 @@ type edge struct {
 
 // findEdges returns the parameters for which the results still improve at an end of the range.
 func (c *Conclusion) findEdges() (found []edge) {
-	if len(c.compared) < 3 || len(c.Tradeoffs) > 0 {
+	if len(c.compared) == 0 || len(c.compared)+count(c.Settings, (*Setting).pruned) < 3 || len(c.Tradeoffs) > 0 {
 		return nil
 	}
 	tried := inOrder(c.Settings)
@@ -211,7 +212,8 @@ func (c *Conclusion) findEdges() (found []edge) {
 }
 
 // improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in
-// order if there are few values, and three close to the end otherwise. distance is that of a value from the end.
+// order if there are few values, and three close to the end otherwise. distance is that of a value from the end. The values that early
+// stopping eliminated are worse than the others, but have no order among them, so the outermost one stands for all.
 func (c *Conclusion) improvesToward(name string, distance func(any) float64, values []any) bool {
 	var all, best []float64
 	for _, v := range values {
@@ -225,18 +227,30 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
 		enough, near = 2, max(near, all[len(all)/3])
 	}
-	for _, s := range c.compared {
+	// further returns the distance of a configuration's value, unless a better configuration has that value.
+	further := func(s *Setting) (float64, bool) {
 		v, _ := s.Params.Get(name)
-		if d := distance(v); isFinite(d) && !slices.Contains(best, d) {
+		d := distance(v)
+		return d, isFinite(d) && !slices.Contains(best, d)
+	}
+	for _, s := range c.compared {
+		if d, is := further(s); is && len(best) < enough {
 			if len(best) > 0 && s.Mean == previous.Mean {
 				return false
 			}
-			if best, previous = append(best, d), s; len(best) == enough {
-				return len(all) > 2 && len(all) <= few && slices.Equal(best, all[:enough]) || len(all) > few && slices.Max(best) <= near
-			}
+			best, previous = append(best, d), s
 		}
 	}
-	return false
+	if len(best) < enough {
+		outermost := math.Inf(1)
+		for _, s := range c.Settings {
+			if d, is := further(s); is && s.pruned() {
+				outermost = min(outermost, d)
+			}
+		}
+		best = append(best, outermost)
+	}
+	return len(best) == enough && (len(all) > 2 && len(all) <= few && slices.Equal(best, all[:enough]) || len(all) > few && slices.Max(best) <= near)
 }
 
 func (c *Conclusion) edges() string {

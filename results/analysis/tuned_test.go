@@ -201,3 +201,31 @@ func TestFreshSeedsThatAgreeByChanceKeepTheKnownNoise(t *testing.T) {
 		t.Errorf("the table has %+v, the summary %+v, and the winner %+v", row, settled, fresh)
 	}
 }
+
+func TestEarlyStoppingDoesNotHideAnEdge(t *testing.T) {
+	for _, c := range []struct {
+		role string
+		acc  []float64 // trials below 0.5 were stopped early
+		edge bool
+	}{
+		{"compare", []float64{0.9, 0.7, 0.2, 0.1, 0.1}, true},
+		{"compare", []float64{0.1, 0.1, 0.2, 0.3, 0.9}, true},
+		{"compare", []float64{0.7, 0.9, 0.2, 0.1, 0.1}, false},
+		{"compare", []float64{0.9, 0.2, 0.1, 0.7, 0.1}, false},
+		{"separate", []float64{0.9, 0.7, 0.2, 0.1, 0.1}, true},
+		{"separate", []float64{0.9, 0.3, 0.2, 0.1, 0.1}, false}, // one survivor shows no trend
+	} {
+		var rows []results.Row
+		for _, opt := range []string{"a", "b"} {
+			for i, acc := range c.acc {
+				if rows = append(rows, tried(acc, "opt", opt, "lr", int64(i+1))); acc < 0.5 {
+					rows[len(rows)-1].Class = sweeps.ClassStopped
+				}
+			}
+		}
+		file := parsed(t, "method: grid\nparameters: {opt: {values: [a, b], role: "+c.role+"}, lr: {values: [1, 2, 3, 4, 5]}}", rows)
+		if answer := Conclude(file, rows).Answer; strings.Contains(answer, "edge") != c.edge {
+			t.Errorf("with the role %s and the results %v, the summary is\n%s", c.role, c.acc, answer)
+		}
+	}
+}
