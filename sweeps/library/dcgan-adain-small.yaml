@@ -1,8 +1,8 @@
 # Does the DCGAN still learn with a mapping network, noise and AdaIN?
 # Takes a few minutes on two cores.
 #
-# The small variant has 1,024 training images of 32×32 and half the feature maps. It shows the
-# trend, not the exact results of the full-size sweep.
+# The small variant has 1,024 training images of 32×32 and half the feature maps. It trains
+# too briefly to draw dogs, and may rank the generators differently than the full-size sweep.
 #
 #   swath run @dcgan-adain-small
 name: dcgan-adain-small

@@ -6,6 +6,7 @@
 #
 # In the sweep vit-patch-size, all sizes share the learning rate 1e-4, although the width grows from
 # 60 to 3840. Here each size gets its best of six rates, and fresh seeds measure each winner.
+# Settling adds about 50 trials to the grid's 24.
 #
 # This is not the full-size model. It has about a fifth of the width, the MLP and the heads, and half
 # the layers. It trains for one epoch, so it has no dropout, smaller batches and a cosine schedule.
