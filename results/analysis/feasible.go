@@ -10,10 +10,10 @@ import (
 // recoveries is the set of metric constraints that some trials violated during training, and satisfied later.
 type recoveries []string
 
-// add adds the constraints that a trial has recovered from.
+// add adds the constraints that a trial has recovered from. A failed or discarded trial is no evidence.
 func (known *recoveries) add(r *results.Row) {
 	for _, name := range r.Recovered {
-		if !slices.Contains(*known, name) {
+		if r.State == sweeps.TrialFinished && !slices.Contains(*known, name) {
 			*known = append(*known, name)
 		}
 	}

@@ -110,3 +110,17 @@ func TestStoppedConfigurationsAreTriedUnlessTheyAreInfeasible(t *testing.T) {
 		}
 	}
 }
+
+func TestADiscardedSeedExcusesNoViolation(t *testing.T) {
+	file := rankedFile(t, latencyGrid+"repeat: 3\nparameters: {x: {values: [0]}}")
+	var trials []*sweeps.Trial
+	for seed, latencies := range [][]float64{{20, 15, 5}, {5, 5, 5}, {15, 15}} {
+		trials = append(trials, latencyTrial(sweeps.Params{"x": int64(0), "seed": int64(seed)}, 0.9, latencies...))
+	}
+	for state, want := range map[sweeps.TrialState]bool{sweeps.TrialFinished: true, sweeps.TrialCancelled: false} {
+		trials[0].State = state
+		if got := Rank(file, readings(t, file, trials)[0]).Winner().Feasible; got != want {
+			t.Errorf("if the seed that recovered is %s, the configuration is feasible: %t", state, got)
+		}
+	}
+}
