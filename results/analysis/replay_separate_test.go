@@ -65,7 +65,7 @@ func TestReplayComparesOnlyWithRivals(t *testing.T) {
 	for i, size := range []float64{64, 32, 8, 9} { // each has a worse loss than the one before
 		start := 10 * int64(i)
 		r := Reported{
-			Trial:  &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}},
+			Trial:  &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}, Params: sweeps.Params{"x": int64(i)}},
 			Others: []sweeps.Point{{Metric: "size", Value: size, Time: time.Unix(start, 0)}},
 		}
 		for step := range int64(3) {

@@ -79,9 +79,13 @@ func (p *Pruner) rivalsOf(t *training) func(*training) bool {
 	if slices.ContainsFunc(p.criteria.Limits, func(l sweeps.Limit) bool { return p.willViolate(t, l) }) {
 		return func(*training) bool { return true }
 	}
+	infeasible := p.infeasibleConfigurations()
 	return func(other *training) bool {
+		if infeasible[other.Configuration] {
+			return false
+		}
 		for _, l := range p.criteria.Limits {
-			if c, has := other.sides[l.Metric]; !has || l.Over(c.latest.value) > 0 {
+			if _, has := other.sides[l.Metric]; !has {
 				return false
 			}
 		}
@@ -97,6 +101,20 @@ func (p *Pruner) rivalsOf(t *training) func(*training) bool {
 		}
 		return true
 	}
+}
+
+// infeasibleConfigurations returns the configurations with a trial that currently violates a constraint. Their other seeds cannot be
+// the result either, because the ranking requires all seeds to satisfy the constraints.
+func (p *Pruner) infeasibleConfigurations() map[string]bool {
+	found := map[string]bool{}
+	for _, l := range p.criteria.Limits {
+		for _, t := range p.trials {
+			if c, has := t.sides[l.Metric]; has && l.Over(c.latest.value) > 0 {
+				found[t.Configuration] = true
+			}
+		}
+	}
+	return found
 }
 
 // willViolate reports whether a trial violates a constraint on a metric that training does not change. Other constraints, such as one

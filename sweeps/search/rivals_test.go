@@ -67,3 +67,29 @@ func TestOnlyRivalsStopATrial(t *testing.T) {
 		}
 	}
 }
+
+func TestSeedsOfAnInfeasibleConfigurationStopNoFeasibleTrial(t *testing.T) {
+	for lastLatency, want := range map[float64]bool{5: true, 15: false} {
+		for _, rule := range []Rule{Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true}, guardedASHA, Median{MinIter: 1, MinTrials: 2}} {
+			p := NewPruner(rule)
+			if p.criteria.Limits = (sweeps.Limits{{Metric: "latency", Bound: 10}}); p.guard != nil {
+				p.guard.audits = 1000
+			}
+			run := func(trial int64, configuration string, loss, latency float64) (stopped bool) {
+				p.Begin(trial, Entrant{Configuration: configuration})
+				p.Note(trial, sweeps.Point{Metric: "latency", Value: latency})
+				for epoch := int64(1); epoch < 10 && !stopped; epoch++ {
+					stopped = p.Report(trial, sweeps.Point{Step: epoch, Value: loss}).Stop
+				}
+				p.End(trial, !stopped)
+				return stopped
+			}
+			for seed, latency := range []float64{5, 5, 5, lastLatency} {
+				run(int64(seed), "wide", 4-float64(seed), latency)
+			}
+			if got := run(4, "narrow", 5, 5); got != want {
+				t.Errorf("%+v: if the last seed of the better configuration has a latency of %v, the other is stopped: %t", rule, lastLatency, got)
+			}
+		}
+	}
+}
