@@ -234,11 +234,13 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 		return d, isFinite(d) && !slices.Contains(best, d)
 	}
 	for _, s := range c.compared {
-		if d, is := further(s); is && len(best) < enough {
+		if d, is := further(s); is {
 			if len(best) > 0 && s.Mean == previous.Mean {
 				return false
 			}
-			best, previous = append(best, d), s
+			if best, previous = append(best, d), s; len(best) == enough {
+				break
+			}
 		}
 	}
 	if len(best) < enough {
