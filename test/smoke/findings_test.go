@@ -19,7 +19,7 @@ import (
 )
 
 // TestFindingsFollowFromTheirData imports each study that has an export in docs/findings, as a reader would, and compares
-// the results and the verdicts with the study's section of the page.
+// the results, verdicts and confidence intervals with the study's section of the page.
 func TestFindingsFollowFromTheirData(t *testing.T) {
 	t.Parallel()
 	exports, _ := filepath.Glob("../../docs/findings/*/trials.csv")
@@ -55,7 +55,28 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 					t.Errorf("the page has %q, but the report is\n%s", verdict, report)
 				}
 			}
+			checkIntervals(t, section, string(report))
 		})
+	}
+}
+
+var interval = regexp.MustCompile(`95%\sCI\s(-?[\d.]*\d)\sto\s(-?[\d.]*\d)`)
+
+// checkIntervals checks that the report has each confidence interval of a section. A difference may have the opposite sign.
+func checkIntervals(t *testing.T, section, report string) {
+	t.Helper()
+	report = strings.ReplaceAll(report, "+", "")
+	negated := func(number string) string { return strings.TrimPrefix("-"+number, "--") }
+	for paragraph := range strings.SplitSeq(section, "\n\n") {
+		if strings.Contains(paragraph, "(examples/") { // its figures are those of another study
+			continue
+		}
+		for _, m := range interval.FindAllStringSubmatch(paragraph, -1) {
+			has := func(low, high string) bool { return strings.Contains(report, "95% CI "+low+" to "+high+",") }
+			if !has(m[1], m[2]) && !has(negated(m[2]), negated(m[1])) {
+				t.Errorf("the page has %q, but the report is\n%s", m[0], report)
+			}
+		}
 	}
 }
 
