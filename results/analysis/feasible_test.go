@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"math"
+	"strings"
 	"testing"
 
 	"swath/results"
@@ -121,6 +122,30 @@ func TestADiscardedSeedExcusesNoViolation(t *testing.T) {
 		trials[0].State = state
 		if got := Rank(file, readings(t, file, trials)[0]).Winner().Feasible; got != want {
 			t.Errorf("if the seed that recovered is %s, the configuration is feasible: %t", state, got)
+		}
+	}
+}
+
+func TestAWinnerThatWasStoppedEarlyIsNotSignificantlyWorse(t *testing.T) {
+	for rule, want := range map[string]PartVerdict{"median": PartUndecided, "plateau, patience: 2": PartWorse} {
+		file := rankedFile(t, latencyGrid+"repeat: 3\nearly_terminate: {type: "+rule+"}\n"+
+			"parameters: {opt: {values: [a, b], role: compare}, x: {values: [0, 1]}}")
+		var trials []*sweeps.Trial
+		for seed := range int64(3) {
+			add := func(opt string, x int64, acc float64, latencies ...float64) {
+				trials = append(trials, latencyTrial(sweeps.Params{"opt": opt, "x": x, "seed": seed}, acc+0.005*math.Sin(float64(len(trials))), latencies...))
+			}
+			add("a", 0, 0.8, 5, 5, 5)
+			add("a", 1, 0.7, 5, 5, 5)
+			add("b", 0, 0.9, 15, 15, 15)
+			add("b", 1, 0.5, 5, 5)
+		}
+		c := Conclude(file, readings(t, file, trials)[1])
+		if got := c.Parts[1].tuned.verdict; got != want {
+			t.Errorf("with %s, b is %s, want %s", rule, got, want)
+		}
+		if table := written(t, c, results.Table, 0); strings.Contains(table, "winner stopped early") != (want == PartUndecided) {
+			t.Errorf("with %s, the table is\n%s", rule, table)
 		}
 	}
 }

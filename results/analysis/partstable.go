@@ -231,7 +231,8 @@ func (c *Conclusion) significance() (said []string) {
 		said = append(said, "All other values with a result are significantly worse.")
 	}
 	if unknown > 0 {
-		said = append(said, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing or have no effect.", plural.Count(unknown, "difference")))
+		said = append(said, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing, were stopped early, or have no effect.",
+			plural.Count(unknown, "difference")))
 	}
 	return said
 }

@@ -10,6 +10,7 @@ import (
 	"swath/internal/plural"
 	"swath/results"
 	"swath/sweeps"
+	"swath/sweeps/search"
 	"swath/sweeps/spec"
 )
 
@@ -136,6 +137,14 @@ func (c *Conclusion) selectedFrom() int {
 	return 1 + count(c.Settings, func(s *Setting) bool { return s.Rival || s.pruned() })
 }
 
+// truncated reports whether a part's tuned result includes trials that were stopped for being behind others, so that it is only
+// a bound. Under the plateau rule, stopping is how training ends.
+func (c *Conclusion) truncated() bool {
+	_, plateau := c.file.EarlyStop.(search.Plateau)
+	s := c.tuned.setting
+	return s != nil && c.tuned.fresh == nil && s.Stopped > 0 && !s.survivors && !plateau
+}
+
 // weighted is the tuned result of a part in a weighted sum.
 type weighted struct {
 	*Conclusion
@@ -152,8 +161,8 @@ func tunedSum(parts ...weighted) Estimate {
 			s = p.tuned.fresh
 		}
 		terms, selections = append(terms, term{s, p.weight}), min(selections*p.selectedFrom(), 1e6)
-		// A mean of survivors is too good, and seeds without effect say nothing about the noise.
-		known = known && !s.survivors && !s.noise.identical()
+		// A mean of survivors is too good, a truncated one too bad, and seeds without effect say nothing about the noise.
+		known = known && !s.survivors && !p.truncated() && !s.noise.identical()
 	}
 	e := sum(slices.Clone(terms)...)
 	if b := terms[0].noise.blocks; b != nil && slices.ContainsFunc(terms, func(t term) bool { return t.noise == terms[0].noise && !slices.Equal(t.seeds, terms[0].seeds) }) {
@@ -204,7 +213,7 @@ const (
 	CaveatEdge      CaveatKind = "edge"      // a best value is at the edge of its range
 	CaveatUnequal   CaveatKind = "unequal"   // another value was tuned more
 	CaveatImproving CaveatKind = "improving" // the search was still improving
-	CaveatMissing   CaveatKind = "missing"   // trials failed, or fresh seeds have no result
+	CaveatMissing   CaveatKind = "missing"   // trials failed, fresh seeds have no result, or the winner was stopped early
 )
 
 // Caveat says why a tuned result may mislead.
@@ -245,6 +254,9 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 	})
 	if failed > 0 && (c.Compared() != nil || c.race != nil) {
 		add(CaveatMissing, "%s failed", plural.Count(failed, "trial"))
+	}
+	if c.Compared() != nil && c.truncated() {
+		add(CaveatMissing, "winner stopped early")
 	}
 	if fresh := c.freshResult(); fresh != nil && fresh.Seeds < freshSeeds {
 		add(CaveatMissing, "only %s", plural.Count(fresh.Seeds, "fresh seed"))
