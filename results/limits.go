@@ -122,8 +122,14 @@ func (r *Row) limit(list sweeps.Limits, extremes func(metric string) (low, high 
 	}
 	r.Breaks, r.Violation = append([]string{}, list.Broken(last, ranToEnd(r.State, r.Class))...), list.Violation(last)
 	for _, l := range list {
-		if low, high := extremes(l.Metric); l.Over(last(l.Metric)) <= 0 && low < high && max(l.Over(low), l.Over(high)) > 0 {
+		if hasRecovered(l, last(l.Metric), extremes) {
 			r.Recovered = append(r.Recovered, l.String())
 		}
 	}
+}
+
+// hasRecovered reports whether a trial's last value satisfies a constraint that an earlier one violated.
+func hasRecovered(l sweeps.Limit, last float64, extremes func(metric string) (low, high float64)) bool {
+	low, high := extremes(l.Metric)
+	return l.Over(last) <= 0 && low < high && max(l.Over(low), l.Over(high)) > 0
 }

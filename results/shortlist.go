@@ -102,11 +102,37 @@ func (s *Selection) pick(indices map[int64]bool) {
 
 // tally sums the results of a configuration's trials.
 type tally struct {
-	part      uint64
-	violation float64
+	part uint64
+	// The largest violations of the complete trials and of the stopped ones.
+	violation, stoppedViolation float64
 	// The costs of the complete trials, of those and the stopped ones, and of the last values of the complete ones.
 	sums, counts [3]float64
-	chosen       bool
+	// A bit for each constraint that a stopped trial violates, and for each that a trial has recovered from.
+	stoppedBreaks, recovered uint32
+	chosen                   bool
+}
+
+// addConstraints adds what a finished trial shows about the constraints.
+func (t *tally) addConstraints(c Cursor, stopped bool) {
+	limits := c.objectives.Limits
+	for i, l := range limits {
+		if last := c.last(l.Metric); stopped && !math.IsNaN(last) && l.Over(last) > 0 {
+			t.stoppedBreaks, t.stoppedViolation = t.stoppedBreaks|1<<i, max(t.stoppedViolation, limits.Violation(c.last))
+		} else if hasRecovered(l, last, c.extremes) {
+			t.recovered |= 1 << i
+		}
+	}
+	if !stopped {
+		t.violation = max(t.violation, limits.Violation(c.last))
+	}
+}
+
+// rankedViolation returns the configuration's violation. As in the ranking, that of a stopped trial counts unless another seed has recovered.
+func (t *tally) rankedViolation() float64 {
+	if t.stoppedBreaks&^t.recovered != 0 {
+		return max(t.violation, t.stoppedViolation)
+	}
+	return t.violation
 }
 
 // pickConfigurations selects all trials of the leading configurations of each part, and of those that have a chosen trial.
@@ -159,9 +185,7 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 				t.sums[i], t.counts[i] = t.sums[i]+goal.Cost(v), t.counts[i]+1
 			}
 		}
-		if !stopped {
-			t.violation = max(t.violation, s.objectives.Limits.Violation(c.last))
-		}
+		t.addConstraints(c, stopped)
 		return true
 	})
 	if err != nil {
@@ -183,7 +207,8 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 // chooseLeaders marks the best configurations of each part by one of their means.
 func chooseLeaders(tallies []tally, criterion int) {
 	compare := func(a, b *tally) int {
-		return cmp.Or(cmp.Compare(a.violation, b.violation), cmp.Compare(a.sums[criterion]/a.counts[criterion], b.sums[criterion]/b.counts[criterion]))
+		return cmp.Or(cmp.Compare(a.rankedViolation(), b.rankedViolation()),
+			cmp.Compare(a.sums[criterion]/a.counts[criterion], b.sums[criterion]/b.counts[criterion]))
 	}
 	leaders := map[uint64][]*tally{}
 	for i := range tallies {

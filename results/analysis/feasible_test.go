@@ -149,3 +149,34 @@ func TestAWinnerThatWasStoppedEarlyIsNotSignificantlyWorse(t *testing.T) {
 		}
 	}
 }
+
+func TestShortlistSkipsConfigurationsWithAnInfeasibleStoppedSeed(t *testing.T) {
+	file := rankedFile(t, latencyGrid+"repeat: 2\nparameters: {x: {min: 0, max: 1199}}")
+	const winner = 200
+	for _, winnersSeeds := range [][2][]float64{{{5, 5, 5}, {5, 5, 5}}, {{20, 15, 5}, {20, 15}}} {
+		var trials []*sweeps.Trial
+		for x := range int64(1200) {
+			seeds := [2][]float64{{5, 5, 5}, {5, 5, 5}}
+			if x < winner {
+				seeds[1] = []float64{15, 15}
+			} else if x == winner {
+				seeds = winnersSeeds
+			}
+			for seed, latencies := range seeds {
+				trial := latencyTrial(sweeps.Params{"x": x, "seed": int64(seed)}, 1-float64(x)/2000, latencies...)
+				trial.Index, trials = int64(len(trials)), append(trials, trial)
+			}
+		}
+		batches, err := results.TrialsOf(trials).ByColumn()
+		if err != nil {
+			t.Fatal(err)
+		}
+		short, err := results.NewDataset(results.Source{File: file, Batches: batches}, start0).Shortlist(nil)
+		if err != nil || len(short) > len(trials)/5 {
+			t.Fatalf("the shortlist has %d trials, %v", len(short), err)
+		}
+		if w := Rank(file, short).Winner(); w.Trial.Params["x"] != int64(winner) || !w.Feasible {
+			t.Errorf("if the best feasible configuration has the latencies %v, the winner is %v", winnersSeeds, w.Trial.Params)
+		}
+	}
+}
