@@ -101,6 +101,7 @@ func (a *invocation) offer(cmd *cobra.Command, ask func(context.Context, *home.C
 		return nil
 	}
 	a.Config = cfg
+	a.Config.Unattended = true
 	ctx, cancel := context.WithTimeout(home.WithoutRetry(cmd.Context()), completing)
 	defer cancel()
 	cl, err := a.Config.Connect(ctx, home.ToRead)

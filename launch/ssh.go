@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"swath/internal/lazyregexp"
 )
 
 // SSH reaches a host with the user's own ssh: its settings, keys, agent and jump hosts.
@@ -26,6 +28,9 @@ type SSH struct {
 	Host    string
 	Options []string // additional arguments of ssh
 	Home    string   // the remote home, which must pass [CheckRemoteHome]; empty for ~/.swath
+
+	Sharing    Sharing
+	Unattended bool // ssh must not prompt
 }
 
 // CheckRemoteHome returns an error if a path cannot be the remote home. The path becomes part of command lines for any shell.
@@ -51,8 +56,20 @@ const unreachable = 255
 // ErrUnreachable says that ssh did not get through to a machine.
 var ErrUnreachable = errors.New("no ssh connection to the host")
 
+// ErrRejected says that a machine refused the login, or that ssh refused its host key. Such an error is also an [ErrUnreachable].
+var ErrRejected = errors.New("the login was rejected")
+
+// rejection matches the messages of ssh that mean [ErrRejected]. Its exit code is the same for all failures.
+var rejection = lazyregexp.New(`.*(Permission denied \(|Too many authentication failures|Authentication failed|Host key verification failed|[Aa]ccount (has expired|is locked)).*`)
+
+// noForwardings disables the forwardings in the user's configuration, which are for interactive sessions.
+var noForwardings = []string{"-o", "ClearAllForwardings=yes"}
+
 func (s SSH) command(ctx context.Context, options []string, remote string) *exec.Cmd {
-	args := slices.Concat([]string{"-T", "-o", "RemoteCommand=none"}, options, s.Options, []string{"-o", "ConnectTimeout=15", "--", s.Host, "sh -c '" + remote + "'"})
+	if s.Sharing == Dedicated {
+		options = append([]string{"-o", "ControlPath=none"}, options...)
+	}
+	args := slices.Concat([]string{"-T", "-o", "RemoteCommand=none"}, options, s.Options, s.connectionOptions(ctx), []string{"--", s.Host, "sh -c '" + remote + "'"})
 	cmd := exec.CommandContext(ctx, "ssh", args...)
 	cmd.WaitDelay = 5 * time.Second
 	return cmd
@@ -66,23 +83,31 @@ func (s SSH) run(ctx context.Context, stdin io.Reader, line string) (string, err
 
 // runWithStderr is run, and also returns the last message on standard error.
 func (s SSH) runWithStderr(ctx context.Context, stdin io.Reader, line string) (stdout, message string, err error) {
-	cmd := s.command(ctx, []string{"-o", "ClearAllForwardings=yes"}, line) // those in the user's settings are for interactive sessions
+	cmd := s.command(ctx, noForwardings, line)
 	var out, complaints bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, &out, &complaints
 	err = cmd.Run()
-	stdout, message = out.String(), lastError(complaints.String())
+	return out.String(), lastError(complaints.String()), sshError(ctx, err, out.String(), complaints.String())
+}
+
+// sshError tells the failures of ssh from those of the remote command. err is the result of running ssh.
+func sshError(ctx context.Context, err error, stdout, stderr string) error {
+	message := lastError(stderr)
 	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:
-		err = context.Cause(ctx)
+		return context.Cause(ctx)
 	case errors.As(err, &exit) && exit.ExitCode() == unreachable && (message != "" || stdout == ""):
-		err = fmt.Errorf("%w: %s", ErrUnreachable, message)
+		if reason := rejection().FindString(stderr); reason != "" {
+			return fmt.Errorf("%w, because %w: %s", ErrUnreachable, ErrRejected, strings.TrimSpace(reason))
+		}
+		return fmt.Errorf("%w: %s", ErrUnreachable, cmp.Or(message, "the connection closed"))
 	case exit != nil:
-		err = &EndedError{exit.ExitCode(), message}
-	case err != nil:
-		err = fmt.Errorf("run ssh: %w", err)
+		return &EndedError{exit.ExitCode(), message}
+	case err != nil && !errors.Is(err, exec.ErrWaitDelay): // the master of a shared connection may keep standard error open
+		return fmt.Errorf("run ssh: %w", err)
 	}
-	return stdout, message, err
+	return nil
 }
 
 // mark begins the lines that our commands print. A shell's start-up files may print lines, too.
@@ -119,11 +144,18 @@ var ErrNoProgram = errors.New("the swath binary is missing on the host")
 
 // Run runs a binary that is on the host already, and returns its output. The arguments are expanded within double quotes.
 func (s SSH) Run(ctx context.Context, remote string, stdin []byte, args ...string) (string, error) {
-	out, err := s.run(ctx, bytes.NewReader(stdin), `test -e "`+remote+`" || { echo `+mark+`missing; exit 1; }; exec "`+remote+`" "`+strings.Join(args, `" "`)+`"`)
-	if strings.Contains(out, mark+"missing") {
+	out, err := s.run(ctx, bytes.NewReader(stdin), programLine(remote, args))
+	if strings.Contains(out, missingMark) {
 		return "", ErrNoProgram
 	}
 	return out, err
+}
+
+const missingMark = mark + "missing"
+
+// programLine returns the line of sh that runs a binary, or prints missingMark.
+func programLine(remote string, args []string) string {
+	return `test -e "` + remote + `" || { echo ` + missingMark + `; exit 1; }; exec "` + remote + `" "` + strings.Join(args, `" "`) + `"`
 }
 
 // Tunnel forwards a socket on the host to an address of this machine. Only the user can open the socket. Tunnel calls

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/test/bufconn"
 
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -18,14 +19,16 @@ import (
 // Client is a connection to a coordinator; close it.
 type Client struct {
 	*wire.Client
-	Addr    string // HOST:PORT; empty if Offline
+	Addr    string // HOST:PORT or ssh://HOST; empty for the files of a home on this machine
 	Offline bool   // reads the home's files, because no coordinator runs there
 	Member  bool   // the coordinator answers members only
-	// Advertised is the address to give to other machines instead of Addr. It is set only for the home's own coordinator.
+	// Advertised is the address to give to other machines instead of Addr. It is set only for the home's own coordinator, and over SSH.
 	Advertised string
+	Link       *Link // nil unless the coordinator is reached through ssh
 
-	identity *wire.Identity // of a member
-	file     string         // of the identity
+	identity *wire.Identity    // of a member
+	file     string            // of the identity
+	embedded *bufconn.Listener // of the home's files
 	closers  []func()
 }
 
@@ -37,8 +40,18 @@ func (c *Client) Close() {
 	c.closers = nil
 }
 
+// Transfer returns a client that takes over the connection. Closing c then has no effect.
+func (c *Client) Transfer() *Client {
+	next := *c
+	c.closers = nil
+	return &next
+}
+
 // User returns the name under which the coordinator knows the user: that of the member, or else the system's.
 func (c *Client) User() string {
+	if c.OverSSH() {
+		return c.Link.Greeting().User
+	}
 	if c.identity != nil && c.identity.Role() != sweeps.RoleOwner {
 		return c.identity.Name()
 	}

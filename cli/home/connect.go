@@ -22,10 +22,11 @@ var DefaultAddress = "127.0.0.1:7420"
 // Route says where a command looks for a coordinator.
 type Route struct {
 	Home        string // the swath home directory; absolute
-	Coordinator string // HOST:PORT that the user named; may be empty
+	Coordinator string // HOST:PORT or ssh://HOST that the user named; may be empty
 	HomeFirst   bool   // the command line names the home, and no coordinator
 	Proxy       bool   // whether the coordinator is reached through the proxy of the environment
 	Token       bool   // the address of the coordinator comes with a token, which a service keeps
+	Unattended  bool   // ssh must not prompt
 
 	Subject string                           // the sweep or trial that the command names; may be empty
 	Say     func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
@@ -37,7 +38,7 @@ type Purpose int
 // The purposes of commands.
 const (
 	ToRead     Purpose = iota // if none runs, the home's files are read
-	ToReadHome                // like ToRead, and the home comes before the coordinator of the last login
+	ToReadHome                // like ToRead, and the home comes before the coordinator of a login with a token
 	ToChange                  // a coordinator must run
 	ToTidy                    // if none runs, a coordinator in this process changes the home's files, and starts no trials
 	ToAdd                     // like ToTidy, and the home is created if there is none
@@ -57,8 +58,13 @@ const (
 // If the command names a sweep or a trial, a place that has it comes before one that lacks it. With HomeFirst, the home's files come
 // before the coordinator of the last login.
 //
+// A login over SSH comes before the home, and is ignored with HomeFirst.
+//
 // For ToEnd and ToWork, sweep is the sweep that the command works on.
 func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+	if r.SSHLogin() != "" {
+		return r.connectSSH(ctx, to, sweep)
+	}
 	return r.connectPatiently(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
 }
 
@@ -75,10 +81,10 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	if to == ToAdd && r.HomeFirst {
 		return alone(r.Home, true, nil)
 	}
-	if r.Coordinator != "" {
+	if r.Coordinator != "" && !IsSSH(r.Coordinator) {
 		return r.dialPatiently(r.Coordinator)
 	}
-	login := r.Login()
+	login := r.TokenLogin()
 	addr := login
 	if addr == "" {
 		var err error
@@ -190,6 +196,9 @@ func (r Route) dialOptions() []grpc.DialOption {
 }
 
 func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Client, error) {
+	if IsSSH(addr) {
+		return nil, fmt.Errorf("%w: a worker cannot connect through %s\nhint: use the join command that `swath token create` prints", sweeps.ErrInvalid, addr)
+	}
 	i, file, err := identity(r.Home, addr, role)
 	if err != nil {
 		return nil, err
@@ -223,7 +232,7 @@ func (r Route) addresses(addr string, i *wire.Identity) func() []string {
 		if now, err := Reach(r.Home); err == nil && now != "" && now != addr && (i != nil || own == addr) {
 			list = append(list, now)
 		}
-		switch login := r.Login(); {
+		switch login := r.TokenLogin(); {
 		case i == nil || login == "" || slices.Contains(list, login):
 		case r.Token && r.joined(login, i.Fingerprint()):
 			list = slices.Insert(list, 0, login)

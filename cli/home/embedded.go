@@ -73,7 +73,7 @@ func alone(dir string, write bool, end []string) (*Client, error) {
 		stop()
 		return nil, errors.Join(err, stores.Close())
 	}
-	return &Client{Client: cl, Offline: true, closers: []func(){
+	return &Client{Client: cl, Offline: true, embedded: listener, closers: []func(){
 		func() { _ = stores.Close() },
 		func() { cancel(); stop() },
 		func() { server.Stop(); <-served },

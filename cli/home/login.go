@@ -2,7 +2,9 @@ package home
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path"
 	"strings"
 	"time"
@@ -19,7 +21,31 @@ const (
 )
 
 // Login returns the address of the coordinator of the last login; empty if there was none.
-func (r Route) Login() string { return readLine(loginFile(r.Home)) }
+func (r Route) Login() string {
+	login := readLine(loginFile(r.Home))
+	if IsSSH(login) {
+		if m, err := r.Remote(login); err == nil && m.Is(r.Home) {
+			return ""
+		}
+	}
+	return login
+}
+
+// TokenLogin is Login, but is empty after a login over SSH.
+func (r Route) TokenLogin() string {
+	if login := r.Login(); !IsSSH(login) {
+		return login
+	}
+	return ""
+}
+
+// Logout makes commands use the home again. Certificates and ssh options stay, for the next login.
+func (r Route) Logout() error {
+	if err := os.Remove(loginFile(r.Home)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%w: remove the login: %w", sweeps.ErrStorage, err)
+	}
+	return nil
+}
 
 // Only returns the route to one place: the coordinator of the last login, or what the user named, or else the home.
 func (r Route) Only(login bool) Route {
@@ -32,8 +58,11 @@ func (r Route) Only(login bool) Route {
 }
 
 // AtLogin returns a client of the coordinator of the last login, which has to answer within the time. It returns nil if there was no
-// login, or if the user named another place.
+// login, or if the user named another place. The time does not limit a login over SSH.
 func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, error) {
+	if r.SSHLogin() != "" {
+		return r.dialSSHLogin(ctx, ServiceAPI)
+	}
 	login := r.Login()
 	if login == "" || r.Coordinator != "" || r.HomeFirst {
 		return nil, nil
@@ -97,7 +126,7 @@ func (r Route) insteadOfHome(ctx context.Context, to Purpose) (*Client, error) {
 	case r.Subject == "":
 		r.say("using the coordinator of the last login, %s. For the home, add --home %s", login, r.Home)
 	case here == "":
-	case there == "", here == there: // only the home has it, or it is the home's own coordinator
+	case there == "", here == there && own.mayBe(ctx, lab, here):
 		lab.Close()
 		return nil, nil
 	case !stays:
@@ -108,6 +137,20 @@ func (r Route) insteadOfHome(ctx context.Context, to Purpose) (*Client, error) {
 		return nil, nil
 	}
 	return lab, nil
+}
+
+// mayBe reports whether two clients that have the same sweep may reach the same coordinator under two names. A home that was restored on
+// another machine also has the same sweeps, and they continue there.
+func (c *Client) mayBe(ctx context.Context, other *Client, id sweeps.SweepID) bool {
+	if c.Offline {
+		return false
+	}
+	ours, err := c.Sweep(ctx, string(id))
+	if err != nil {
+		return false
+	}
+	theirs, err := other.Sweep(ctx, string(id))
+	return err == nil && ours.Counts == theirs.Counts && ours.Ended.Equal(theirs.Ended)
 }
 
 func (r Route) say(format string, args ...any) {

@@ -85,7 +85,7 @@ func (e silentError) Unwrap() error { return e.error }
 func (r Route) connectPatiently(ctx context.Context, connect func() (*Client, error)) (c *Client, err error) {
 	r.Retry(ctx, func() bool {
 		c, err = connect()
-		return errors.As(err, new(silentError)) && (r.Login() != "" || r.MayRestart())
+		return errors.As(err, new(silentError)) && (r.TokenLogin() != "" || r.MayRestart())
 	})
 	return c, err
 }

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/launch"
 	"swath/sweeps"
 )
 
@@ -18,6 +20,9 @@ const patience = 10 * time.Minute
 // Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. was
 // is the lost connection, and lost is its error. It does not wait for a coordinator that rejects the user.
 func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
+	if was.OverSSH() {
+		return a.reconnectSSH(ctx, was, sweep)
+	}
 	ctx = home.WithoutRetry(ctx) // this loop retries
 	gone, login := false, was.Addr != "" && was.Addr == a.Config.Login()
 	for end := console.Now().Add(patience); console.Now().Before(end); {
@@ -46,4 +51,31 @@ func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string
 		}
 	}
 	return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(patience), lost)
+}
+
+// reconnectSSH waits until a client has logged in again. The time without a network does not count, because a laptop may be offline all
+// night while its sweep continues.
+func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep string) (*home.Client, error) {
+	a.Note("lost the connection to %s; waiting until it is back", cl.Addr)
+	for end := console.Now().Add(patience); ; {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(time.Second):
+		}
+		_, err := cl.Sweep(ctx, sweep)
+		switch cause := cl.Link.Err(); {
+		case err == nil:
+			a.Note("reconnected to the coordinator")
+			return cl.Transfer(), nil
+		case !errors.Is(err, sweeps.ErrUnavailable):
+			return nil, err
+		case errors.Is(cause, launch.ErrRejected):
+			return nil, cause
+		case errors.Is(cause, launch.ErrUnreachable):
+			end = console.Now().Add(patience)
+		case console.Now().After(end):
+			return nil, fmt.Errorf("the coordinator did not come back within %s: %w", console.Duration(patience), cmp.Or(cause, err))
+		}
+	}
 }

@@ -140,10 +140,13 @@ func (i *Identity) Due(now time.Time) bool {
 }
 
 // As is an option of [Dial]: the connection is encrypted, and the caller authenticates as the member.
-func As(i *Identity) grpc.DialOption {
+func As(i *Identity) grpc.DialOption { return withTLS(i.TLS()) }
+
+// TLS returns the configuration of a connection to the coordinator that authenticates as the member.
+func (i *Identity) TLS() *tls.Config {
 	c := clientTLS(func(chain []*x509.Certificate) error { return issuedBy(i.authority, chain) })
 	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return i.current(), nil }
-	return withTLS(c)
+	return c
 }
 
 // BetweenWorkers returns the configuration of connections between workers, for both sides. Each side shows its certificate, and

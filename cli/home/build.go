@@ -1,0 +1,133 @@
+package home
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// Build identifies a swath binary. The zero value stands for the releases whose coordinators did not record theirs.
+type Build struct {
+	Version   string           `json:"version"`
+	Committed time.Time        `json:"committed,omitzero"` // only known to builds from a git checkout
+	Features  []sweeps.Feature `json:"features"`
+}
+
+// ThisBuild describes this binary, which has the given version.
+func ThisBuild(version string) Build {
+	b := Build{Version: version, Features: sweeps.Features()}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.time" {
+				b.Committed, _ = time.Parse(time.RFC3339, s.Value) // else it is unknown
+			}
+		}
+	}
+	return b
+}
+
+// String names the build in messages.
+func (b Build) String() string {
+	if b.Version == "" {
+		return "an earlier release"
+	}
+	return "version " + b.Version
+}
+
+// Compare returns a negative number if b is older than other, and a positive one if it is newer. The order may be unknown, for example
+// between a wheel and a build from a checkout.
+func (b Build) Compare(other Build) (order int, known bool) {
+	lacks, adds := len(sweeps.Missing(other.Features, b.Features)), len(sweeps.Missing(b.Features, other.Features))
+	x, y := versionNumbers(b.Version), versionNumbers(other.Version)
+	switch {
+	case lacks+adds > 0: // features are never removed
+		return adds - lacks, lacks == 0 || adds == 0
+	case x != nil && y != nil:
+		return slices.Compare(x, y), true
+	case !b.Committed.IsZero() && !other.Committed.IsZero():
+		return b.Committed.Compare(other.Committed), true
+	}
+	return 0, b.Version == other.Version
+}
+
+// numberedVersion matches the versions of releases and wheels, such as 1.2.3, 1.3.0rc1 and 0.1.dev512+g72a3007ffe16.
+var numberedVersion = lazyregexp.New(`^v?(\d+)\.(\d+)(?:\.(\d+))?(?:[.-]?(dev|a|b|rc)\.?(\d+))?(?:\+.*)?$`)
+
+// versionNumbers returns numbers that sort like the version, or nil.
+func versionNumbers(version string) (numbers []int) {
+	m := numberedVersion().FindStringSubmatch(strings.ToLower(version))
+	if m == nil {
+		return nil
+	}
+	m[4] = strconv.Itoa(slices.Index([]string{"dev", "a", "b", "rc", ""}, m[4]))
+	for _, text := range m[1:] {
+		n, _ := strconv.Atoi(cmp.Or(text, "0")) // it has only digits
+		numbers = append(numbers, n)
+	}
+	return numbers
+}
+
+// Start records how `swath coordinator` last started on a home, so that `swath up` can start it in the same way.
+type Start struct {
+	Build   Build    `json:"build"`
+	Binary  Binary   `json:"binary"`
+	Flags   []string `json:"flags"` // --NAME=VALUE each
+	Dir     string   `json:"dir"`   // the working directory, which may have a config file
+	Address string   `json:"address"`
+}
+
+// Binary identifies an executable file without reading it.
+type Binary struct {
+	Path     string `json:"path"`
+	Size     int64  `json:"size"`
+	Modified int64  `json:"modified"`
+}
+
+// BinaryAt returns the binary that is at a path now; the zero value if there is none.
+func BinaryAt(path string) Binary {
+	info, err := os.Stat(path)
+	if err != nil {
+		return Binary{}
+	}
+	return Binary{path, info.Size(), info.ModTime().Unix()}
+}
+
+// Exists reports whether the file is unchanged.
+func (b Binary) Exists() bool { return b.Path != "" && BinaryAt(b.Path) == b }
+
+func startFile(dir string) string { return filepath.Join(dir, "coordinator.start") }
+
+// LastStart returns the record of the home's last coordinator; the zero value if there is none.
+func LastStart(dir string) (s Start) {
+	if fileio.ReadJSON(startFile(dir), &s) != nil {
+		return Start{}
+	}
+	return s
+}
+
+// SaveStart writes the record. It is private, because the address of a notification channel may be a secret.
+func SaveStart(dir string, s Start) error {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return fileio.ReplaceSecretly(startFile(dir), text)
+}
+
+// RunningBuild returns the build of the coordinator that is running on the home.
+func RunningBuild(dir string) Build {
+	if s := LastStart(dir); s.Address == Address(dir) {
+		return s.Build
+	}
+	return Build{}
+}

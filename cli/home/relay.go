@@ -1,0 +1,97 @@
+package home
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+// A relay is a swath process that ssh starts on the coordinator's machine. It authenticates there, as any local command does, so no key
+// leaves that machine. Then it copies bytes. The client and the relay may be different versions.
+
+// Service is what a relay connects to.
+type Service string
+
+// The services of a relay.
+const (
+	ServiceAPI        Service = "api"          // the running coordinator
+	ServiceAPIOrFiles Service = "api-or-files" // or else the home's files, read-only
+	ServiceDashboard  Service = "dashboard"    // HTTP/2, so that all requests of a browser share one SSH session
+)
+
+// Greeting is the first message of a relay.
+type Greeting struct {
+	Stopped bool   `json:"stopped,omitempty"` // there is nothing to connect to
+	Offline bool   `json:"offline,omitempty"` // as in Client
+	Member  bool   `json:"member,omitempty"`  // as in Client
+	User    string `json:"user"`
+	Home    string `json:"home"`
+
+	Machine   string   `json:"machine"`             // the coordinator's host name
+	Boot      string   `json:"boot,omitempty"`      // tells containers with equal host names apart; empty if unknown
+	Addresses []string `json:"addresses,omitempty"` // at which workers may reach the coordinator, the most likely first
+	Build     Build    `json:"build,omitzero"`      // of the running coordinator
+}
+
+// Greeting returns the part of a greeting that does not depend on a coordinator.
+func (r Route) Greeting() Greeting {
+	return Greeting{User: UserName(), Home: r.Home, Machine: fileio.Machine(), Boot: fileio.Boot()}
+}
+
+// OpenAPI returns an authenticated connection for a relay to the home's coordinator, or nil if the greeting is Stopped. The greeting's
+// address may be a wildcard.
+func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting, error) {
+	g, to := r.Greeting(), ToRun
+	if service == ServiceAPIOrFiles && !r.justStopped() {
+		to = ToRead
+	}
+	c, err := r.OnHome(ctx, to)
+	if c == nil && err == nil && service == ServiceAPIOrFiles {
+		c, err = r.OnHome(ctx, ToRead)
+	}
+	if g.Stopped = c == nil; g.Stopped {
+		return nil, g, err
+	}
+	conn, err := c.rawConn(ctx)
+	if err != nil {
+		c.Close()
+		return nil, g, fmt.Errorf("%w: connect to the coordinator: %w", sweeps.ErrUnavailable, err)
+	}
+	if g.Offline, g.Member = c.Offline, c.Member; !c.Offline {
+		g.Addresses, g.Build = []string{cmp.Or(c.Advertised, c.Addr)}, RunningBuild(r.Home)
+		if machine := readLine(machineFile(r.Home)); machine != "" && machine != g.Machine { // another login node
+			g.Machine, g.Boot = machine, ""
+		}
+	}
+	return clientConn{conn, c}, g, nil
+}
+
+// rawConn opens another connection to what the client is connected to.
+func (c *Client) rawConn(ctx context.Context) (net.Conn, error) {
+	switch {
+	case c.embedded != nil:
+		return c.embedded.DialContext(ctx)
+	case c.identity == nil:
+		return new(net.Dialer).DialContext(ctx, "tcp", c.Addr)
+	}
+	config := c.identity.TLS()
+	config.NextProtos = []string{"h2"}
+	return (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", c.Addr)
+}
+
+// clientConn keeps a client open for as long as a connection, because the client may have the home's files.
+type clientConn struct {
+	net.Conn
+	client *Client
+}
+
+// Close implements [net.Conn].
+func (c clientConn) Close() error {
+	defer c.client.Close()
+	return c.Conn.Close()
+}

@@ -1,0 +1,92 @@
+package home
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"swath/internal/fileio"
+	"swath/launch"
+	"swath/sweeps"
+)
+
+// SSHScheme begins the address of a coordinator that is reached through ssh.
+const SSHScheme = "ssh://"
+
+// IsSSH reports whether a coordinator's address is reached through ssh.
+func IsSSH(addr string) bool { return strings.HasPrefix(addr, SSHScheme) }
+
+// Remote is the record of a swath home on another machine, which the user reaches through ssh.
+type Remote struct {
+	Host       string   `json:"host"`                  // as ssh takes it
+	Options    []string `json:"ssh,omitempty"`         // additional arguments of ssh
+	RemoteHome string   `json:"remote_home,omitempty"` // as the user named it; empty for that machine's default
+	Program    string   `json:"program"`               // the swath binary there
+
+	// What that machine reported.
+	Machine string `json:"machine"`
+	Home    string `json:"home"`
+}
+
+// Address returns the address under which the user knows the coordinator.
+func (m Remote) Address() string { return SSHScheme + strings.TrimPrefix(m.Host, SSHScheme) }
+
+// SSH returns the way to the machine.
+func (m Remote) SSH() launch.SSH {
+	return launch.SSH{Host: m.Host, Options: m.Options, Home: m.RemoteHome, Sharing: launch.Shared}
+}
+
+// Args returns the arguments of a command that uses the home on that machine.
+func (m Remote) Args(command ...string) []string {
+	if m.RemoteHome != "" {
+		return append(command, "--home", m.RemoteHome)
+	}
+	return command
+}
+
+// Is reports whether the record describes a home on this machine. Machines that share a home also share its logins.
+func (m Remote) Is(dir string) bool { return m.Machine == fileio.Machine() && m.Home == dir }
+
+func remoteFile(dir, addr string) string {
+	return filepath.Join(dir, "identities", fileio.Name(strings.TrimPrefix(addr, SSHScheme))+".ssh")
+}
+
+// Remote returns the record of an ssh:// address.
+func (r Route) Remote(addr string) (m Remote, err error) {
+	const hint = "hint: log in with `swath login %[1]s`"
+	switch err = fileio.ReadJSON(remoteFile(r.Home, addr), &m); {
+	case errors.Is(err, fs.ErrNotExist):
+		return m, fmt.Errorf("%[2]w: you have not logged in to %[1]s\n"+hint, addr, sweeps.ErrNotFound)
+	case err != nil:
+		return m, fmt.Errorf("read the login to %s: %w\n"+hint, addr, err)
+	}
+	return m, nil
+}
+
+// SaveSSHLogin makes commands use the coordinator of a remote home.
+func SaveSSHLogin(dir string, m Remote) error {
+	file := remoteFile(dir, m.Address())
+	err := os.MkdirAll(filepath.Dir(file), 0o700)
+	if err == nil {
+		err = fileio.ReplaceJSON(file, m)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: save the login: %w", sweeps.ErrStorage, err)
+	}
+	return SaveLogin(dir, m.Address())
+}
+
+// SSHLogin returns the ssh:// address that the command uses, or "": the one that the user named, or else that of the last login.
+func (r Route) SSHLogin() string {
+	addr := r.Coordinator
+	if addr == "" {
+		addr = r.Login()
+	}
+	if r.HomeFirst || !IsSSH(addr) {
+		return ""
+	}
+	return addr
+}

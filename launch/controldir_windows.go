@@ -1,0 +1,4 @@
+package launch
+
+// controlDir returns "", because OpenSSH for Windows cannot share connections.
+func controlDir() string { return "" }
