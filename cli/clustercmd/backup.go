@@ -22,7 +22,7 @@ import (
 )
 
 func (a *commands) backupCommand() *cobra.Command {
-	return a.withJSON("one object", &cobra.Command{
+	return a.WithJSON("one object", &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up all sweeps to one file, even while they are running",
 		Long: `Write a consistent snapshot of all sweeps to one tar file: trials, metrics, logs, checkpoints, and the
@@ -111,7 +111,7 @@ Backups do not include checkpoints on shared storage. A restored home or sweep u
 	cmd.Flags().StringVar(&opt.sweep, "sweep", "", "restore only this removed `SWEEP`, by name or ID")
 	cmd.Flags().StringVar(&opt.name, "name", "", "with --sweep, a new `NAME` for the sweep, if its old name is taken")
 	a.AddYesFlag(cmd.Flags())
-	return a.withJSON("one object", cmd)
+	return a.WithJSON("one object", cmd)
 }
 
 // restoreBackup restores a whole home directory, or one sweep.
@@ -151,7 +151,7 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 		return err
 	}
 	a.warnOfUnrestoredCheckpoints(ctx, cl, st.Name)
-	err = a.printResult(object{"sweep": apijson.FromSweep(st), "backup_time": asOf},
+	err = a.PrintResult(object{"sweep": apijson.FromSweep(st), "backup_time": asOf},
 		"restored %s from the backup of %s: %s, %s trials ended", st.Name, asOf.Local().Format(time.DateTime), st.State, console.EndedOfTotal(st))
 	if st.Reason != "" && st.Closed {
 		a.Note("%s\nhint: to continue the sweep, run `swath resume %s`", st.Reason, st.Name)

@@ -16,7 +16,7 @@ import (
 )
 
 func (a *commands) compactCommand() *cobra.Command {
-	return a.withJSON("one line per file", &cobra.Command{
+	return a.WithJSON("one line per file", &cobra.Command{
 		Use:   "compact",
 		Short: "Reclaim unused space in the database files",
 		Long: `Rewrite the two database files of the swath home without their free space, and print their sizes before
@@ -47,7 +47,7 @@ func (a *commands) compact() error {
 	}
 	done, err := home.Compact(a.Config.Home)
 	for _, c := range done {
-		err = errors.Join(err, a.printResult(object{"file": c.File, "bytes_before": c.Before, "bytes_after": c.After},
+		err = errors.Join(err, a.PrintResult(object{"file": c.File, "bytes_before": c.Before, "bytes_after": c.After},
 			"%s: %s before, %s after", c.File, bytesize.Format(c.Before), bytesize.Format(c.After)))
 	}
 	if errors.Is(err, sweeps.ErrConflict) {

@@ -55,7 +55,7 @@ commands.`,
 	server.AddDashboardFlag(cmd.Flags())
 	config.AddServerFlags(cmd.Flags())
 	config.AddDiskFlags(cmd.Flags())
-	return a.withJSON("one object when the coordinator is ready", cmd)
+	return a.WithJSON("one object when the coordinator is ready", cmd)
 }
 
 // runCoordinator restores the home directory if requested, and serves it.
@@ -101,7 +101,7 @@ func (a *commands) coordinate(ctx context.Context, members bool) error {
 		ready["join"] = addr + "/" + secret
 		join = fmt.Sprintf("other machines join until %s with: %s", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, addr, secret))
 	}
-	_ = a.printResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output
+	_ = a.PrintResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output
 	page.PrintAddress("")
 	if join != "" && !a.JSON {
 		fmt.Fprintln(a.Stdout, join)

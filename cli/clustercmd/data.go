@@ -30,7 +30,7 @@ func (a *commands) dataCommand() *cobra.Command {
 }
 
 func (a *commands) dataLsCommand() *cobra.Command {
-	return a.withJSON("one line per dataset", &cobra.Command{
+	return a.WithJSON("one line per dataset", &cobra.Command{
 		Use:     "ls",
 		Short:   "List the datasets, and whether this machine has them",
 		Example: `  swath data ls --data ~/datasets`,
@@ -99,7 +99,7 @@ correct checksum is not downloaded again.`,
 	}
 	cmd.Flags().StringVar(&opt.url, "url", "", "download from this `URL` instead of the published source")
 	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "expect this `CHECKSUM` instead of the published one")
-	return a.withJSON("one object", cmd)
+	return a.WithJSON("one object", cmd)
 }
 
 func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions) error {
@@ -134,5 +134,5 @@ func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions)
 		}
 		a.Warn("the files were downloaded, but the trainers cannot read them: %v", err)
 	}
-	return a.printResult(object{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
+	return a.PrintResult(object{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
 }

@@ -37,7 +37,7 @@ speed of both. A GPU that fails this self-check is a warning.`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context()) },
 	}
-	return a.withJSON("one line per check", cmd)
+	return a.WithJSON("one line per check", cmd)
 }
 
 // finding is the result of a check.
@@ -102,7 +102,7 @@ func (a *commands) doctor(ctx context.Context) error {
 		head := fmt.Sprintf("%-7s  %-11s  ", label, f.Check)
 		width, _ := console.TerminalWidth(a.Stdout)
 		text = head + strings.ReplaceAll(console.Wrap(text, width-len(head)), "\n", "\n"+strings.Repeat(" ", len(head)))
-		if err := a.printResult(f, "%s", text); err != nil {
+		if err := a.PrintResult(f, "%s", text); err != nil {
 			return err
 		}
 	}
@@ -166,9 +166,9 @@ func checkGPUs(set gpu.Set, err error) finding {
 	}
 	switch {
 	case len(list) > 0 && set.Note != "":
-		return fine("%s; %s", gpuSummary(list), set.Note)
+		return fine("%s; %s", console.GPUSummary(list), set.Note)
 	case len(list) > 0:
-		return fine("%s", gpuSummary(list))
+		return fine("%s", console.GPUSummary(list))
 	case set.Note != "":
 		return wrong("check the output of nvidia-smi or amd-smi", "%s", set.Note)
 	}

@@ -62,7 +62,7 @@ swath home. Arguments after -- are passed to sbatch.`,
 		},
 	}
 	opt.addFlags(cmd.Flags())
-	return a.withJSON("one line per kind of job with --dry-run", cmd)
+	return a.WithJSON("one line per kind of job with --dry-run", cmd)
 }
 
 func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
@@ -114,7 +114,7 @@ no trial needs them, or if they have an outdated image or pod template.`,
 	cmd.Flags().StringVar(&opt.gpuResource, "gpu-resource", "nvidia.com/gpu", "`NAME` of the cluster's GPU resource")
 	cmd.Flags().StringVar(&opt.pod, "pod", "", "YAML or JSON `FILE` with a Pod or its spec, for labels, volumes, tolerations and the like")
 	cmd.Flags().BoolVar(&opt.keepEntrypoint, "keep-entrypoint", false, "start the worker through the image's entry point, which may activate an environment")
-	return a.withJSON("one line per kind of job with --dry-run", cmd)
+	return a.WithJSON("one line per kind of job with --dry-run", cmd)
 }
 
 // kubernetes starts workers as Kubernetes jobs. args are passed to kubectl.
@@ -188,7 +188,7 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	if err != nil {
 		return nil, fmt.Errorf("%w: create the directory for the cluster's files: %w", sweeps.ErrStorage, err)
 	}
-	name, err := nameOfHome(filepath.Join(dir, "name"))
+	name, err := home.Name(filepath.Join(dir, "name"))
 	if err != nil {
 		return nil, err
 	}
@@ -292,7 +292,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 				return err
 			}
 			result := object{"sweep": d.Sweep, "count": n, "job": job, "note": d.Note}
-			if err := a.printResult(result, "# jobs for %s: %d\n%s", d.Sweep, n, strings.TrimSuffix(job, "\n")); err != nil {
+			if err := a.PrintResult(result, "# jobs for %s: %d\n%s", d.Sweep, n, strings.TrimSuffix(job, "\n")); err != nil {
 				return err
 			}
 			if d.Note != "" {

@@ -34,7 +34,7 @@ first trial fails.`,
 					a.Note("no notification channel is configured\nhint: add one to the config file swath.yaml, as in channel: {lab-chat: https://…}")
 				}
 				for _, name := range names {
-					if err := a.printResult(object{"channel": name}, "%s", name); err != nil {
+					if err := a.PrintResult(object{"channel": name}, "%s", name); err != nil {
 						return err
 					}
 				}
@@ -44,7 +44,7 @@ first trial fails.`,
 		},
 	}
 	config.AddChannelFlag(cmd.Flags())
-	return a.withJSON("one line per channel", cmd)
+	return a.WithJSON("one line per channel", cmd)
 }
 
 func (a *commands) notify(ctx context.Context, name string, known []string) error {
@@ -59,5 +59,5 @@ func (a *commands) notify(ctx context.Context, name string, known []string) erro
 	if err := channel.Send(ctx, m); err != nil {
 		return fmt.Errorf("cannot send through channel %s: %w", name, err)
 	}
-	return a.printResult(object{"channel": name, "sent": true}, "sent through %s", name)
+	return a.PrintResult(object{"channel": name, "sent": true}, "sent through %s", name)
 }

@@ -22,7 +22,7 @@ import (
 )
 
 func (a *commands) loginCommand() *cobra.Command {
-	return a.withJSON("one object", &cobra.Command{
+	return a.WithJSON("one object", &cobra.Command{
 		Use:   "login HOST:PORT/TOKEN",
 		Short: "Log in to a coordinator on another machine",
 		Long: `Exchange a token from swath token create for a client certificate, which is renewed automatically.
@@ -57,7 +57,7 @@ func (a *commands) saveLogin(addr, user string, role sweeps.Role) error {
 	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err
 	}
-	return a.printResult(object{"user": user, "role": role, "coordinator": addr}, "%s is %s of the coordinator at %s", user, article(role), addr)
+	return a.PrintResult(object{"user": user, "role": role, "coordinator": addr}, "%s is %s of the coordinator at %s", user, article(role), addr)
 }
 
 // keepLogin handles a rejected token. If the coordinator still accepts the home's certificate, the login succeeds, so that a script or
@@ -94,7 +94,7 @@ func (a *commands) moveLogin(ctx context.Context, addr string) error {
 	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
 		return err
 	}
-	return a.printResult(object{"user": cl.User(), "coordinator": addr}, "%s is logged in to the coordinator at %s", cl.User(), addr)
+	return a.PrintResult(object{"user": cl.User(), "coordinator": addr}, "%s is logged in to the coordinator at %s", cl.User(), addr)
 }
 
 const exampleToken = "k3v…q7.5ul…x2"
@@ -168,7 +168,7 @@ func (a *commands) tokenCreateCommand() *cobra.Command {
 	f.DurationVar(&opt.expires, "expires", server.TokenLifetime, "lifetime of the token; clients that have joined keep their access")
 	f.IntVar(&opt.uses, "uses", 0, "number of workers or users that may join with it (default unlimited)")
 	f.StringVar(&opt.address, "address", "", "`HOST:PORT` at which the other machine reaches the coordinator (default detected)")
-	return a.withJSON("one object", cmd)
+	return a.WithJSON("one object", cmd)
 }
 
 // createToken creates a join token and prints the command that uses it.
@@ -184,7 +184,7 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 	}
 	addr := cmp.Or(opt.address, server.PublicAddress(cl))
 	line := joinLine(t.Role, addr, secret)
-	if err := a.printResult(object{"id": t.ID, "role": t.Role, "expires": t.Expires, "join": addr + "/" + secret, "command": line}, "%s", line); err != nil {
+	if err := a.PrintResult(object{"id": t.ID, "role": t.Role, "expires": t.Expires, "join": addr + "/" + secret, "command": line}, "%s", line); err != nil {
 		return err
 	}
 	a.Note("for %s, until %s", a.forWhom(t), t.Expires.Local().Format(time.DateTime))
@@ -228,7 +228,7 @@ func (a *commands) tokenListCommand() *cobra.Command {
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listAccess(cmd.Context()) },
 	}
-	return a.withJSON("one line per token, user or worker", cmd)
+	return a.WithJSON("one line per token, user or worker", cmd)
 }
 
 func (a *commands) listAccess(ctx context.Context) error {
@@ -272,7 +272,7 @@ func (a *commands) listAccess(ctx context.Context) error {
 }
 
 func (a *commands) tokenRevokeCommand() *cobra.Command {
-	return a.withJSON("one line per revoked token, user or worker", &cobra.Command{
+	return a.WithJSON("one line per revoked token, user or worker", &cobra.Command{
 		Use:   "revoke TOKEN|NAME",
 		Short: "Revoke a token, a user or a worker immediately",
 		Long: `Revoke a token by its ID, or a user or worker by ID or name. Revoked clients are disconnected, and a
@@ -300,10 +300,10 @@ created. Revoking a token does not affect clients that have already joined with 
 				}
 			}
 			for _, t := range tokens {
-				err = errors.Join(err, a.printResult(t, "token %s is revoked", t.ID))
+				err = errors.Join(err, a.PrintResult(t, "token %s is revoked", t.ID))
 			}
 			for _, m := range members {
-				err = errors.Join(err, a.printResult(m, "%s %s (%s) is revoked", m.Role, m.Name, m.ID))
+				err = errors.Join(err, a.PrintResult(m, "%s %s (%s) is revoked", m.Role, m.Name, m.ID))
 			}
 			return err
 		},

@@ -32,7 +32,7 @@ follows its value after a slash.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.usage(cmd.Context(), opt) },
 	}
 	cmd.Flags().StringVar(&opt.since, "since", "month", "`PERIOD` to total: today, month, all, a number of days such as 7d, or a start date such as 2026-12-01")
-	return a.withJSON("one line per user", cmd)
+	return a.WithJSON("one line per user", cmd)
 }
 
 func (a *commands) usage(ctx context.Context, opt usageOptions) error {

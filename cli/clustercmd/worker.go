@@ -54,7 +54,7 @@ while a process outside swath is using it. Each trial sees only its assigned GPU
 	cmd.Flags().String("name", "", "`NAME` of the worker (default the host name)")
 	cmd.Flags().Duration("time-left", 0, "time until this machine's allocation ends, such as 8h; longer trials are not started (default from Slurm, else unlimited)")
 	opt.addFlags(cmd.Flags())
-	return a.withJSON("one object when the worker is ready", cmd)
+	return a.WithJSON("one object when the worker is ready", cmd)
 }
 
 func (a *commands) work(ctx context.Context) error {
@@ -133,7 +133,7 @@ func (a *commands) work(ctx context.Context) error {
 	run := func() error {
 		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), ends, func(id sweeps.WorkerID) {
 			launch.MarkReady()
-			_ = a.printResult(object{"event": "ready", "worker": id, "slots": a.Config.Slots, "coordinator": addr}, // keep working if nobody reads it
+			_ = a.PrintResult(object{"event": "ready", "worker": id, "slots": a.Config.Slots, "coordinator": addr}, // keep working if nobody reads it
 				"worker %s ready: %d slots for the coordinator at %s", id, a.Config.Slots, addr)
 		})
 		if err != nil {

@@ -8,10 +8,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"time"
 
 	"github.com/spf13/pflag"
 
+	"swath/cli/sshhosts"
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker"
@@ -29,50 +29,17 @@ type workerOptions struct {
 }
 
 func (opt *workerOptions) addFlags(f *pflag.FlagSet) {
-	opt.onIdleExit = addIdleFlags(f)
+	opt.onIdleExit = sshhosts.AddIdleFlags(f)
 	f.BoolVar(&opt.exclusive, "exclusive", false, "keep workers of other machines out of the swath home, and inherit their attempts")
 	f.StringVar(&opt.idleExitFile, "idle-exit-file", "", "record an idle exit in `FILE`")
 	f.Lookup("exclusive").Hidden, f.Lookup("idle-exit-file").Hidden = true, true
-}
-
-// addIdleFlags adds --idle-exit and --on-idle-exit, and returns the value of the latter.
-func addIdleFlags(f *pflag.FlagSet) (command *string) {
-	f.Duration("idle-exit", 0, "exit with code 0 after this time without a trial, such as 10m (default never)")
-	return f.String("on-idle-exit", "", "run the shell `COMMAND` on the worker's machine after --idle-exit, such as a provider's stop command")
-}
-
-var errNoIdleExit = errors.New("--on-idle-exit has no effect without --idle-exit\nhint: add a timeout such as --idle-exit 10m")
-
-// exitsWhenIdle reports whether a worker's arguments set an idle timeout.
-func exitsWhenIdle(args []string) bool {
-	timeout, err := time.ParseDuration(flagValue(args, "idle-exit"))
-	return err == nil && timeout > 0
-}
-
-// Files in the home of a worker that swath up started.
-const (
-	idleExitFile = "idle-exit.json"
-	leaseDir     = "lease"
-)
-
-// idleExit records that a worker has exited because it was idle, so that it is not restarted like a lost one.
-type idleExit struct {
-	CommandError string `json:"command_error,omitempty"` // of --on-idle-exit
-}
-
-// describe is for a machine that could be asked after the exit, so it was still running.
-func (e idleExit) describe() string {
-	if e.CommandError != "" {
-		return "the worker was idle and exited, but --on-idle-exit failed (" + e.CommandError + "); a rented machine is still billed"
-	}
-	return "the worker was idle and exited; a rented machine is billed until it is stopped"
 }
 
 // runWorker runs a worker until it is stopped or idle.
 func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 	command := *opt.onIdleExit
 	if command != "" && a.Config.IdleExit == 0 {
-		return errNoIdleExit
+		return sshhosts.ErrNoIdleExit
 	}
 	work := a.work
 	if opt.exclusive {
@@ -81,7 +48,7 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 	if err := work(ctx); err != nil || ctx.Err() != nil || a.Config.IdleExit == 0 {
 		return err
 	}
-	record := func(e idleExit) {
+	record := func(e sshhosts.IdleExit) {
 		if opt.idleExitFile == "" {
 			return
 		}
@@ -89,7 +56,7 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 			a.Warn("cannot record the idle exit, so the worker may be restarted: %s", err)
 		}
 	}
-	record(idleExit{}) // the command may stop the machine
+	record(sshhosts.IdleExit{}) // the command may stop the machine
 	if command == "" {
 		return nil
 	}
@@ -99,7 +66,7 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 	}
 	cmd.Stdout, cmd.Stderr = a.Stderr, a.Stderr
 	if err := cmd.Run(); err != nil && ctx.Err() == nil { // a machine that shuts down signals this process
-		record(idleExit{CommandError: err.Error()})
+		record(sshhosts.IdleExit{CommandError: err.Error()})
 		return fmt.Errorf("the command of --on-idle-exit failed: %w\nhint: a rented machine is billed until you stop it", err)
 	}
 	return nil
@@ -107,7 +74,7 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 
 // workExclusively runs a worker while it holds the lease of its home. Neither host names nor locks tell containers apart.
 func (a *commands) workExclusively(ctx context.Context) error {
-	dir := filepath.Join(a.Config.Home, leaseDir)
+	dir := filepath.Join(a.Config.Home, sshhosts.LeaseDir)
 	err := os.MkdirAll(dir, 0o700)
 	var lease *fileio.DirLease
 	if err == nil {

@@ -2,7 +2,6 @@ package clustercmd
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,9 +11,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
-	"swath/internal/bytesize"
 	"swath/results/apijson"
-	"swath/sweeps"
 )
 
 func (a *commands) workersCommand() *cobra.Command {
@@ -25,7 +22,7 @@ func (a *commands) workersCommand() *cobra.Command {
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.workers(cmd.Context()) },
 	}
-	return a.withJSON("one line per worker", cmd)
+	return a.WithJSON("one line per worker", cmd)
 }
 
 func (a *commands) workers(ctx context.Context) error {
@@ -58,7 +55,7 @@ func (a *commands) workers(ctx context.Context) error {
 			version = x.Version
 		}
 		rows = append(rows, app.Cells(x.Name, x.ID, apijson.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, console.ByteSize(x.Total.Memory),
-			gpuSummary(x.GPUs), labelLine(x.Labels), version, x.NoTrials))
+			console.GPUSummary(x.GPUs), labelLine(x.Labels), version, x.NoTrials))
 	}
 	err = a.PrintTable([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
 	if err != nil {
@@ -75,38 +72,6 @@ func (a *commands) workers(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// gpuSummary describes a worker's devices briefly, as in "8 x NVIDIA H200 (139.8 GiB), 1 unavailable".
-func gpuSummary(list []sweeps.GPU) string {
-	if len(list) == 0 {
-		return "-"
-	}
-	var kinds []string
-	count, busy := map[string]int{}, 0
-	for _, g := range list {
-		kind := g.Model
-		if kind == "" {
-			kind = "GPU"
-		}
-		if g.Memory > 0 {
-			kind += " (" + bytesize.Format(g.Memory) + ")"
-		}
-		if count[kind]++; count[kind] == 1 {
-			kinds = append(kinds, kind)
-		}
-		if g.Busy != "" {
-			busy++
-		}
-	}
-	var parts []string
-	for _, kind := range kinds {
-		parts = append(parts, fmt.Sprintf("%d x %s", count[kind], kind))
-	}
-	if busy > 0 {
-		parts = append(parts, fmt.Sprintf("%d unavailable", busy))
-	}
-	return strings.Join(parts, ", ")
 }
 
 // labelLine formats labels as name=value. Labels that every worker has, and that the table shows in other columns, are
@@ -140,7 +105,7 @@ several users. --undo also lifts the worker's exclusions.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.drain(cmd.Context(), args, opt) },
 	}
 	cmd.Flags().BoolVar(&opt.undo, "undo", false, "resume scheduling trials on the worker")
-	return a.withJSON("one object", cmd)
+	return a.WithJSON("one object", cmd)
 }
 
 // drain stops giving trials to a worker, or resumes doing so.
@@ -155,5 +120,5 @@ func (a *commands) drain(ctx context.Context, args []string, opt drainOptions) e
 		return err
 	}
 	status := apijson.FromWorker(w)
-	return a.printResult(status, "worker %s is %s: %s running", w.Name, status.State, console.TrialCount(int64(w.Running)))
+	return a.PrintResult(status, "worker %s is %s: %s running", w.Name, status.State, console.TrialCount(int64(w.Running)))
 }

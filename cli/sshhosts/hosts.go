@@ -1,8 +1,7 @@
-package clustercmd
+package sshhosts
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -38,7 +37,7 @@ type upHost struct {
 	RemoteHome string   `json:"remote_home,omitempty"` // empty for ~/.swath
 	// Key identifies the machine in a home directory that machines share. If it is empty, the machine's host name does.
 	Key    string    `json:"key,omitempty"`
-	Exited *idleExit `json:"exited,omitempty"` // set once the worker is known to have exited because it was idle
+	Exited *IdleExit `json:"exited,omitempty"` // set once the worker is known to have exited because it was idle
 }
 
 func (h upHost) ssh() launch.SSH { return launch.SSH{Host: h.Host, Options: h.SSH, Home: h.RemoteHome} }
@@ -118,21 +117,6 @@ func removeIfExists(file string) error {
 
 func (a *commands) nameFile() string { return filepath.Join(a.upDir(), "name") }
 
-// nameOfHome returns the name of this home on other machines. It keeps apart the workers that a user starts for several
-// homes.
-func nameOfHome(file string) (string, error) {
-	if text, err := os.ReadFile(file); err == nil {
-		return strings.TrimSpace(string(text)), nil
-	}
-	var b [5]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	name := sweeps.Letters(b[:])
-	if err := fileio.Replace(file, []byte(name+"\n")); err != nil {
-		return "", fmt.Errorf("%w: save the name of this home: %w", sweeps.ErrStorage, err)
-	}
-	return name, nil
-}
-
 // hostFailed reports an error on one host. The command continues with the other hosts.
 func (a *commands) hostFailed(h upHost, what string, err error) {
 	host, hint := h.Host, ""
@@ -195,7 +179,7 @@ func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.Wo
 	s := hostStatus{upHost: h, State: "away"}
 	for _, w := range workers {
 		if string(w.ID) == h.Worker {
-			s.State, s.Running, s.Slots, s.GPUs = apijson.FromWorker(w).State, w.Running, w.Slots, gpuSummary(w.GPUs)
+			s.State, s.Running, s.Slots, s.GPUs = apijson.FromWorker(w).State, w.Running, w.Slots, console.GPUSummary(w.GPUs)
 		}
 	}
 	_, linked, notHere := a.link(h.Host).Running()
@@ -225,7 +209,7 @@ const statusTimeout = 8 * time.Second
 func (a *commands) askStatus(ctx context.Context, h upHost) (reply hereReply, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, statusTimeout, launch.ErrUnreachable)
 	defer cancel()
-	name, err := nameOfHome(a.nameFile())
+	name, err := home.Name(a.nameFile())
 	if err != nil {
 		return reply, err
 	}
@@ -244,7 +228,7 @@ func (a *commands) askStatus(ctx context.Context, h upHost) (reply hereReply, er
 }
 
 // describeAbsence says why a worker with an idle timeout is away. err is that of asking its host.
-func describeAbsence(exit *idleExit, running bool, err error) string {
+func describeAbsence(exit *IdleExit, running bool, err error) string {
 	unreachable := errors.Is(err, launch.ErrUnreachable)
 	switch {
 	case exit != nil && unreachable:

@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"context"
@@ -25,7 +25,9 @@ type downOptions struct {
 	ssh    sshFlags
 }
 
-func (a *commands) downCommand() *cobra.Command {
+// DownCommand returns `swath down`.
+func DownCommand(invocation *app.App) *cobra.Command {
+	a := &commands{invocation}
 	var opt downOptions
 	cmd := &cobra.Command{
 		Use:   "down [HOST...]",
@@ -43,7 +45,7 @@ still have their ssh options, remote home, idle exit and shared checkpoints, unl
 	}
 	cmd.Flags().BoolVar(&opt.forget, "forget", false, "remove hosts from the list even if they are unreachable, and discard their settings")
 	opt.ssh.add(cmd.Flags())
-	return a.withJSON("one line per host, and one for the coordinator", cmd)
+	return a.WithJSON("one line per host, and one for the coordinator", cmd)
 }
 
 func (a *commands) down(ctx context.Context, args []string, opt downOptions) error {
@@ -94,9 +96,9 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 				left.Store(h.Host, true)
 				a.hostFailed(h, "cannot stop the worker", err)
 			case reached:
-				_ = a.printResult(object{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
+				_ = a.PrintResult(object{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
 			default:
-				_ = a.printResult(object{"host": h.Host, "state": "forgotten"}, "%s: forgotten; it is unreachable, so its worker may still be running", h.Host)
+				_ = a.PrintResult(object{"host": h.Host, "state": "forgotten"}, "%s: forgotten; it is unreachable, so its worker may still be running", h.Host)
 			}
 		})
 	}
@@ -118,7 +120,7 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 		stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
 		if stopped {
 			home.ExpectNoRestart(a.Config.Home)
-			err = errors.Join(err, a.printResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next swath up HOST"))
+			err = errors.Join(err, a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next swath up HOST"))
 		} else if len(list) == 0 && err == nil {
 			a.Note("nothing that swath up started is running")
 		}
@@ -141,7 +143,7 @@ func (a *commands) unknownHost(name string, list []upHost) error {
 
 // stopHost stops the worker of a host, and removes the host from the list.
 func (a *commands) stopHost(ctx context.Context, h upHost, forget bool) (reached bool, err error) {
-	name, err := nameOfHome(a.nameFile())
+	name, err := home.Name(a.nameFile())
 	if err != nil {
 		return false, err
 	}

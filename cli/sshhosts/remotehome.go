@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"errors"
@@ -82,7 +82,7 @@ func claimWorkerHome(dir, owner string, listed []string) (string, error) {
 	}
 	for _, mark := range abandoned {
 		home := filepath.Dir(mark)
-		if fileio.Held(filepath.Join(home, leaseDir)) == nil && os.Rename(mark, filepath.Join(home, ownerPrefix+owner)) == nil {
+		if fileio.Held(filepath.Join(home, LeaseDir)) == nil && os.Rename(mark, filepath.Join(home, ownerPrefix+owner)) == nil {
 			return home, nil
 		}
 	}

@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"fmt"
@@ -133,7 +133,7 @@ func TestHintsForHosts(t *testing.T) {
 		"root@h -p 22":              upHost{Host: "root@h:22"}.sshMistake(),
 		missing + " does not exist": upHost{Host: "ssh://h:22", SSH: []string{"-i", missing}}.sshMistake(),
 		"listed as ssh://root@h:22": new(commands).unknownHost("root@h", []upHost{{Host: "ssh://root@h:22"}}).Error(),
-		"failed (exit status 7)":    describeAbsence(&idleExit{CommandError: "exit status 7"}, false, nil),
+		"failed (exit status 7)":    describeAbsence(&IdleExit{CommandError: "exit status 7"}, false, nil),
 		"killed or crashed":         describeAbsence(nil, false, nil),
 		"is not connected":          describeAbsence(nil, true, nil),
 		"machine is unreachable":    describeAbsence(nil, false, launch.ErrUnreachable),

@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"context"
@@ -43,7 +43,7 @@ type hereRequest struct {
 type hereReply struct {
 	Worker   string    `json:"worker,omitempty"`
 	Slots    int       `json:"slots,omitempty"`
-	Exited   *idleExit `json:"exited,omitempty"`
+	Exited   *IdleExit `json:"exited,omitempty"`
 	Running  bool      `json:"running,omitempty"`  // only for --status
 	Problems []string  `json:"problems,omitempty"` // warnings for the user
 }
@@ -140,7 +140,7 @@ func (a *commands) statusHere(b launch.Background, remoteHome string, r hereRequ
 			home = filepath.Join(dir, filepath.Dir(marks[0]))
 		}
 	}
-	var exit idleExit
+	var exit IdleExit
 	if fileio.ReadJSON(filepath.Join(home, idleExitFile), &exit) == nil {
 		reply.Exited = &exit
 	}
@@ -172,7 +172,7 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	}
 	exitFile := filepath.Join(place.home, idleExitFile)
 	command = append(command, "--idle-exit-file", exitFile)
-	var exit idleExit
+	var exit IdleExit
 	exited := fileio.ReadJSON(exitFile, &exit) == nil
 	if exited && r.Repair {
 		return hereReply{Exited: &exit}, nil

@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"cmp"
@@ -28,8 +28,8 @@ import (
 	"swath/sweeps"
 )
 
-// This file starts workers on machines that the user reaches with ssh. The commands that run on those machines are in
-// launch_ssh.go and launch_here.go, and the list of machines is in hosts.go.
+// This file starts workers on machines that the user reaches with ssh. The command that runs on those machines is in
+// here.go, and the list of machines is in hosts.go.
 
 // upOptions are the flags of `swath up`.
 type upOptions struct {
@@ -40,7 +40,9 @@ type upOptions struct {
 	workerFlags []string // the flags that are passed on to the workers
 }
 
-func (a *commands) upCommand() *cobra.Command {
+// UpCommand returns `swath up`.
+func UpCommand(invocation *app.App) *cobra.Command {
+	a := &commands{invocation}
 	var opt upOptions
 	cmd := &cobra.Command{
 		Use:   "up [HOST...]",
@@ -76,7 +78,7 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
 	cmd.Flags().StringVar(&opt.remoteHome, "remote-home", "", "keep the binary, data, environments, checkpoints and temporary files in `DIR` on the hosts (default ~/.swath)")
 	cmd.Flags().BoolVar(&opt.status, "status", false, "show the state of the workers instead of starting them")
 	cmd.Flags().StringVar(&opt.binary, "binary", "", "`FILE` with the swath binary for hosts that cannot run this one (default swath-OS-ARCH next to this binary)")
-	return a.withJSON("one line per host", cmd)
+	return a.WithJSON("one line per host", cmd)
 }
 
 // upHosts starts workers on the hosts in args, or on the recorded hosts, or prints their status.
@@ -115,7 +117,7 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 		}
 		h, dropped := h.completed(slices.Concat(known, stopped))
 		if !exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") != "" {
-			return errNoIdleExit
+			return ErrNoIdleExit
 		}
 		if len(dropped) > 0 {
 			a.Note("note: %s: no longer using %s", h.Host, shellWords(dropped))
@@ -132,7 +134,7 @@ func (opt upOptions) check(hasHosts bool) error {
 	case !hasHosts && (idle || opt.remoteHome != ""):
 		return errors.New("--remote-home and --idle-exit need a HOST")
 	case !hasHosts && flagValue(opt.workerFlags, "on-idle-exit") != "":
-		return errNoIdleExit
+		return ErrNoIdleExit
 	case opt.remoteHome == "":
 		return nil
 	}
@@ -145,7 +147,7 @@ func (opt upOptions) check(hasHosts bool) error {
 // addPassedFlags adds the flags that up passes on to the workers.
 func addPassedFlags(f *pflag.FlagSet) {
 	config.AddWorkerFlags(f)
-	addIdleFlags(f)
+	AddIdleFlags(f)
 }
 
 // flagValue returns the value of a flag in arguments such as those of workerArgs, or "".
@@ -209,7 +211,7 @@ func (a *commands) up(ctx context.Context, hosts []upHost) error {
 		return err
 	}
 	defer cl.Close()
-	name, err := nameOfHome(a.nameFile())
+	name, err := home.Name(a.nameFile())
 	if err != nil {
 		return err
 	}
@@ -232,7 +234,7 @@ func (a *commands) up(ctx context.Context, hosts []upHost) error {
 			if started.through == throughSSH {
 				through = ", through ssh"
 			}
-			_ = a.printResult(object{"host": host.Host, "worker": started.Worker, "state": "ready"}, // the exit code is about the workers
+			_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready"}, // the exit code is about the workers
 				"%s: worker %s ready: %d slots%s (%s)", host.Host, started.Worker, started.Slots, through, console.Now().Sub(began).Round(100*time.Millisecond))
 			if kept := host.keptSettings(); len(kept) > 0 {
 				a.Note("%s: using %s", host.Host, shellWords(kept))

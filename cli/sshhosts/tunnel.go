@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"context"
@@ -8,41 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"swath/cli/app"
 	"swath/cli/home"
 	"swath/cli/server"
 	"swath/launch"
 	"swath/sweeps"
 )
-
-// launchCommand starts workers on clusters. It also has the hidden commands that swath up runs on both sides of a
-// connection.
-func (a *commands) launchCommand() *cobra.Command {
-	cmd := &cobra.Command{
-		Use: "launch", Short: "Start workers on Slurm, Kubernetes, Ray or another scheduler while trials are waiting",
-		Example: `  swath launch slurm --max 20 -- --partition=gpu`,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-		Args:    app.ExactArgs(0, "a subcommand (slurm, kubernetes, ray or with)"),
-	}
-	cmd.AddCommand(a.launchers()...)
-	cmd.AddCommand(a.hereCommand(), a.linkCommand(), a.repairCommand())
-	return cmd
-}
-
-// repairOptions are the flags of `swath repair`.
-type repairOptions struct {
-	every time.Duration
-}
-
-func (a *commands) repairCommand() *cobra.Command {
-	var opt repairOptions
-	cmd := &cobra.Command{
-		Use: "repair", Short: "Restart lost workers of swath up", Hidden: true, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.repair(cmd.Context(), opt) },
-	}
-	cmd.Flags().DurationVar(&opt.every, "every", 15*time.Second, "interval between checks")
-	return cmd
-}
 
 func (a *commands) linkCommand() *cobra.Command {
 	var ssh launch.SSH

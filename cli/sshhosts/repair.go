@@ -1,4 +1,4 @@
-package clustercmd
+package sshhosts
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/launch"
@@ -17,6 +19,21 @@ import (
 )
 
 // This file starts workers of swath up again whose machines were restarted.
+
+// repairOptions are the flags of `swath repair`.
+type repairOptions struct {
+	every time.Duration
+}
+
+func (a *commands) repairCommand() *cobra.Command {
+	var opt repairOptions
+	cmd := &cobra.Command{
+		Use: "repair", Short: "Restart lost workers of swath up", Hidden: true, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.repair(cmd.Context(), opt) },
+	}
+	cmd.Flags().DurationVar(&opt.every, "every", 15*time.Second, "interval between checks")
+	return cmd
+}
 
 // repairer is the process that starts workers again. It runs as long as a machine is on the list.
 func (a *commands) repairer() launch.Background {
@@ -43,7 +60,7 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
 	}
-	name, err := nameOfHome(a.nameFile())
+	name, err := home.Name(a.nameFile())
 	if err != nil {
 		return err
 	}
