@@ -22,7 +22,7 @@ var groups = []struct {
 	{"Analyze", []string{"results", "plot", "report"}},
 	{"Manage", []string{"submit", "watch", "pause", "cancel", "stop", "edit", "rerun", "extend", "tag", "discard", "reread", "clean", "rm"}},
 	{"Inspect", []string{"best", "explain", "series", "compare", "importance", "artifacts", "checkpoints", "replay", "export", "import"}},
-	{"Cluster", []string{"up", "down", "launch", "coordinator", "worker", "workers", "drain", "login"}},
+	{"Cluster", []string{"up", "down", "launch", "coordinator", "worker", "workers", "drain", "login", "logout"}},
 	{"Admin", []string{"token", "usage", "log", "notify", "backup", "restore", "compact", "doctor"}},
 	{"Other", []string{"library", "trainer", "data", "schema", "bench", "version"}},
 }

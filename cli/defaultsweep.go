@@ -68,7 +68,11 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	cl, err := a.Config.Connect(ctx, home.ToReadHome)
+	first, overSSH := a.Config.Route, a.Config.SSHLogin() != "" && a.Config.Coordinator == ""
+	if overSSH && home.Exists(a.Config.Home) {
+		first = first.Only(false)
+	}
+	cl, err := first.Connect(ctx, home.ToReadHome)
 	if err != nil {
 		return "", err
 	}
@@ -80,9 +84,15 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	last, login, place := lastOf(all, dir, ""), a.Config.Login(), ""
 	atLogin := login != "" && cl.Addr == login
 	if !atLogin {
-		lab, err := a.Config.AtLogin(ctx, home.ShortWait)
-		if err != nil {
-			a.Warn("%s", console.OneLine(err))
+		var lab *home.Client
+		if overSSH {
+			if lab, err = a.Config.Connect(ctx, home.ToRead); err != nil {
+				return "", err
+			}
+		} else if a.Config.Coordinator == "" {
+			if lab, err = a.Config.AtLogin(ctx, home.ShortWait); err != nil {
+				a.Warn("%s", console.OneLine(err))
+			}
 		}
 		if lab != nil {
 			defer lab.Close()
@@ -91,6 +101,9 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 				return "", err
 			}
 			place = ", in the home " + a.Config.Home
+			if last != nil && cl.Offline && slices.ContainsFunc(there, func(sw *sweeps.SweepStatus) bool { return sw.ID == last.ID }) {
+				atLogin, place = true, ", at the coordinator "+login // it was restored there, so the home has an old copy
+			}
 			if sw := lastOf(there, dir, lab.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
 				last, atLogin, place = sw, true, ", at the coordinator "+login
 			}

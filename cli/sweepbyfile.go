@@ -53,6 +53,11 @@ func (a *invocation) sweepOfFile(ctx context.Context, arg string) (string, error
 			return sw.Name, nil
 		}
 	}
+	if cl.OverSSH() && a.Config.Coordinator == "" && home.Exists(a.Config.Home) {
+		a.Note("using the home %s on this machine, because %s has no sweep of %s", a.Config.Home, cl.Addr, arg)
+		a.Config.Route = a.Config.Only(false)
+		return a.sweepOfFile(ctx, arg)
+	}
 	return "", fmt.Errorf("%w: no sweep was started from %s\nhint: start one with `swath run %s`", sweeps.ErrNotFound, arg, command.Quoted(arg))
 }
 

@@ -62,6 +62,11 @@ func (a *commands) backup(ctx context.Context, file string) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: write the backup %s: %w", sweeps.ErrStorage, file, err)
 	}
+	if cl.OverSSH() {
+		a.Note("the backup has the sweeps at %s. For those on this machine, add --home %s", cl.Addr, a.Config.Home)
+	} else if login := a.Config.TokenLogin(); login != "" && login != cl.Addr && a.ConnFlags == "" && a.Config.Coordinator == "" {
+		a.Note("the backup has the sweeps of the home %s. For the coordinator of the last login, add --coordinator %s", a.Config.Home, login)
+	}
 	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), command.Quoted(file))
 	a.warnOfSharedCheckpoints(home.SharedInBackup(file), "back up the directory of --shared-checkpoints separately")
 	if a.JSON {

@@ -19,7 +19,7 @@ func Commands(a *app.App) []*cobra.Command {
 	c := &commands{App: a, host: server.NewHost(a)}
 	return []*cobra.Command{
 		sshhosts.UpCommand(a), sshhosts.DownCommand(a), c.coordinatorCommand(), c.workerCommand(), c.workersCommand(), c.usageCommand(),
-		c.drainCommand(), c.launchCommand(), c.tokenCommand(), c.loginCommand(), c.dataCommand(), c.notifyCommand(),
+		c.drainCommand(), c.launchCommand(), c.tokenCommand(), c.loginCommand(), c.logoutCommand(), c.dataCommand(), c.notifyCommand(),
 		c.doctorCommand(), c.backupCommand(), c.restoreCommand(), c.compactCommand(),
 	}
 }

@@ -29,6 +29,9 @@ the command loses no data.`,
 }
 
 func (a *commands) compact() error {
+	if login := a.Config.SSHLogin(); login != "" {
+		return fmt.Errorf("swath compact works only on this machine, but you are logged in to %s\nhint: run it on that host, or add --home %s", login, a.Config.Home)
+	}
 	if !home.Exists(a.Config.Home) {
 		return fmt.Errorf("%w: nothing is stored in the home %s\nhint: choose another with --home DIR", sweeps.ErrNotFound, a.Config.Home)
 	}

@@ -11,18 +11,20 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"swath/cli/app"
-	"swath/cli/config"
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/server"
+	"swath/cli/sshhosts"
 	"swath/sweeps"
 )
 
 // coordinatorOptions are the flags of `swath coordinator`.
 type coordinatorOptions struct {
 	restore string
+	flags   *pflag.FlagSet
 }
 
 func (a *commands) coordinatorCommand() *cobra.Command {
@@ -45,16 +47,11 @@ commands.`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
-	cmd.Flags().String("listen", home.DefaultAddress, "listen on `HOST:PORT`; port 0 picks a free port")
-	cmd.Flags().String("advertise", "", "give tokens and jobs the address `HOST:PORT`, such as that of a Kubernetes Service or a TLS router (default detected)")
+	sshhosts.AddCoordinatorFlags(cmd.Flags(), home.DefaultAddress)
 	cmd.Flags().BoolVar(&a.host.HideTokens, "hide-tokens", false, "print no join token or dashboard key, for logs that others can read")
 	a.host.AddInsecureFlag(cmd.Flags())
-	cmd.Flags().String("backup-to", "", "write scheduled incremental backups to `DIR`, ideally on another disk or machine")
-	cmd.Flags().Duration("backup-every", home.DefaultBackupEvery, "interval between scheduled backups")
 	cmd.Flags().StringVar(&opt.restore, "restore", "", "restore this `BACKUP` first, if the swath home has no sweeps yet")
-	server.AddDashboardFlag(cmd.Flags())
-	config.AddServerFlags(cmd.Flags())
-	config.AddDiskFlags(cmd.Flags())
+	opt.flags = cmd.Flags()
 	return a.WithJSON("one object when the coordinator is ready", cmd)
 }
 
@@ -76,14 +73,17 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 		}
 	}
 	a.host.Restored = opt.restore
-	return a.coordinate(ctx, reach && !a.host.Insecure)
+	return a.coordinate(ctx, reach && !a.host.Insecure, opt.flags)
 }
 
-func (a *commands) coordinate(ctx context.Context, members bool) error {
+func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.FlagSet) error {
 	defer console.SurviveBrokenPipe()()
 	s, page, err := a.host.Serve(a.Config.Listen, members, a.Logger(a.Stderr, slog.LevelInfo), nil)
 	if err != nil {
 		return err
+	}
+	if err := sshhosts.RecordStart(a.App, flags, s.Addr); err != nil {
+		a.Warn("cannot record the coordinator's flags, so swath up would start it without them: %v", err)
 	}
 	ready, join := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}, ""
 	if url := home.PageAddress(a.Config.Home); url != "" {

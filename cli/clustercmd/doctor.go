@@ -28,7 +28,7 @@ func (a *commands) doctorCommand() *cobra.Command {
 		Short: "Check this machine for problems, and suggest fixes",
 		Long: `Check what sweeps need from this machine: the swath home and its disk, CPUs and memory, GPUs, Python,
 the open file limit, the clock, and the coordinator or a free port for one. The command changes nothing.
-It exits with code 1 if it finds an error.
+After a login over SSH, it checks that coordinator. It exits with code 1 if it finds an error.
 
 On each GPU, it also compares training steps of the built-in trainers with the CPU, and prints the
 speed of both. A GPU that fails this self-check is a warning.`,
@@ -192,7 +192,22 @@ func (a *commands) checkPython(context.Context) finding {
 // checkCoordinator checks the coordinator that the commands would use. If there is none, it checks whether a coordinator
 // could listen.
 func (a *commands) checkCoordinator(ctx context.Context) finding {
+	if a.Config.SSHLogin() != "" {
+		cl, err := a.Config.Connect(ctx, home.ToChange)
+		if err == nil {
+			defer cl.Close()
+			_, err = cl.Workers(ctx)
+		}
+		if err != nil {
+			m := app.ParseMessage(console.OneLine(err))
+			return wrong(strings.ReplaceAll(m.Hint, "\n", "; "), "%s", m.Message)
+		}
+		return a.checkResponding(ctx, cl)
+	}
 	addr := a.Config.Coordinator
+	if home.IsSSH(addr) { // --home overrides it
+		addr = ""
+	}
 	if addr == "" && home.InUse(a.Config.Home) {
 		if addr = home.Address(a.Config.Home); addr == "" {
 			return wrong("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
@@ -209,13 +224,7 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 		} else if errors.Is(refusal, wire.ErrClock) {
 			return wrong("synchronize the clocks of both machines with NTP", "%s", console.OneLine(refusal))
 		}
-		if notes, _ := cl.Notes(ctx); len(notes) > 0 {
-			return wrong("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
-		}
-		if problem, _ := cl.SharedProblem(ctx); problem != "" {
-			return unsure("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
-		}
-		return fine("a coordinator responds at %s", addr)
+		return a.checkResponding(ctx, cl)
 	}
 	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
 	l, err := net.Listen("tcp", listen)
@@ -225,4 +234,26 @@ func (a *commands) checkCoordinator(ctx context.Context) finding {
 	}
 	_ = l.Close() // nobody was served
 	return fine("no coordinator is running on the home; a new one can listen on %s", listen)
+}
+
+// checkResponding checks the state and the version of a coordinator that responds.
+func (a *commands) checkResponding(ctx context.Context, cl *home.Client) finding {
+	addr := cl.Addr
+	if notes, _ := cl.Notes(ctx); len(notes) > 0 {
+		return wrong("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
+	}
+	if problem, _ := cl.SharedProblem(ctx); problem != "" {
+		return unsure("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
+	}
+	this := home.ThisBuild(a.Version)
+	build := this
+	if cl.OverSSH() {
+		build = cl.Link.Greeting().Build
+	} else if addr == home.Address(a.Config.Home) && !home.ServedByRun(a.Config.Home) {
+		build = home.RunningBuild(a.Config.Home)
+	}
+	if order, known := build.Compare(this); known && order < 0 {
+		return unsure("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)
+	}
+	return fine("a coordinator responds at %s", addr)
 }

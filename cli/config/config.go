@@ -89,7 +89,7 @@ var KeysWithoutEnv = []string{"name", "cpus", "memory"}
 func AddGlobalFlags(f *pflag.FlagSet) {
 	f.String("home", "", "store sweeps, results and logs in `DIR`, the swath home directory (SWATH_HOME; default ~/.swath)")
 	f.String("data", "", "look for datasets in `DIR` (SWATH_DATA; default data/ in the swath home)")
-	f.String("coordinator", "", "use the coordinator at `HOST:PORT` (SWATH_COORDINATOR; "+
+	f.String("coordinator", "", "use the coordinator at `HOST:PORT` or ssh://HOST (SWATH_COORDINATOR; "+
 		"default the one on this swath home, then the one of the last swath login, then "+home.DefaultAddress+")")
 	f.Bool("proxy", false, "connect to the coordinator through the proxy in HTTPS_PROXY (SWATH_PROXY)")
 	f.String("config", "", "read the config `FILE` (default swath.yaml in the working directory, if it exists)")

@@ -19,10 +19,13 @@ func addressFile(dir string) string { return filepath.Join(dir, "coordinator.add
 // machineFile has the name of the coordinator's machine, because machines may share the home.
 func machineFile(dir string) string { return filepath.Join(dir, "coordinator.machine") }
 
+// Machine returns the host name of the machine on which the home's last coordinator ran.
+func Machine(dir string) string { return readLine(machineFile(dir)) }
+
 // Reach returns an address at which this machine reaches the home's coordinator; empty if none has run. The error says that
 // the coordinator runs on another machine, and answers only there.
 func Reach(dir string) (string, error) {
-	addr, err := reach(Address(dir), readLine(machineFile(dir)))
+	addr, err := reach(Address(dir), Machine(dir))
 	if err != nil {
 		return "", fmt.Errorf("%w: the coordinator of the home %s %w", sweeps.ErrUnavailable, dir, err)
 	}
@@ -49,6 +52,11 @@ func reach(addr, machine string) (string, error) {
 
 // runFile has the address of the home's coordinator if a `swath run` has it, which ends with its sweeps.
 func runFile(dir string) string { return filepath.Join(dir, "run.addr") }
+
+// ServedByRun reports whether the home's coordinator is that of a `swath run`.
+func ServedByRun(dir string) bool {
+	return Address(dir) != "" && readLine(runFile(dir)) == Address(dir)
+}
 
 // stoppedFile has the time at which the home's coordinator was told to stop. It is removed when a coordinator starts.
 func stoppedFile(dir string) string { return filepath.Join(dir, "coordinator.stopped") }

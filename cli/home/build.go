@@ -79,11 +79,11 @@ func versionNumbers(version string) (numbers []int) {
 
 // Start records how `swath coordinator` last started on a home, so that `swath up` can start it in the same way.
 type Start struct {
-	Build   Build    `json:"build"`
-	Binary  Binary   `json:"binary"`
-	Flags   []string `json:"flags"` // --NAME=VALUE each
-	Dir     string   `json:"dir"`   // the working directory, which may have a config file
-	Address string   `json:"address"`
+	Build   Build               `json:"build"`
+	Binary  Binary              `json:"binary"`
+	Flags   map[string][]string `json:"flags"` // by name
+	Dir     string              `json:"dir"`   // the working directory, which may have a config file
+	Address string              `json:"address"`
 }
 
 // Binary identifies an executable file without reading it.

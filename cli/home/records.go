@@ -20,9 +20,11 @@ type Records struct {
 	timer  *time.Timer
 }
 
-// NewRecords returns the records of a home on which no coordinator runs.
+// NewRecords returns the records of a home, for the times when no coordinator runs.
 func NewRecords(dir string) *Records {
-	_ = os.Remove(pageFile(dir)) // of a coordinator that was killed: another page may have the address by now
+	if !InUse(dir) {
+		_ = os.Remove(pageFile(dir)) // of a coordinator that was killed: another page may have the address by now
+	}
 	return &Records{dir: dir}
 }
 

@@ -6,7 +6,9 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"net/url"
 
+	"swath/coordinator/access"
 	"swath/internal/fileio"
 	"swath/sweeps"
 )
@@ -64,11 +66,29 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 	}
 	if g.Offline, g.Member = c.Offline, c.Member; !c.Offline {
 		g.Addresses, g.Build = []string{cmp.Or(c.Advertised, c.Addr)}, RunningBuild(r.Home)
-		if machine := readLine(machineFile(r.Home)); machine != "" && machine != g.Machine { // another login node
+		if machine := Machine(r.Home); machine != "" && machine != g.Machine { // another login node
 			g.Machine, g.Boot = machine, ""
 		}
 	}
 	return clientConn{conn, c}, g, nil
+}
+
+// OwnDashboard returns the address of the running coordinator's dashboard, and the TLS configuration with which its owner is let in.
+func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
+	page, err := url.Parse(PageAddress(dir))
+	if err != nil || page.Host == "" {
+		return nil, nil, fmt.Errorf("%w: the coordinator serves no dashboard\nhint: restart it with --http 127.0.0.1:7421", sweeps.ErrUnavailable)
+	}
+	_, elsewhere := reach(page.Host, Machine(dir))
+	owner, _, _ := identity(dir, Address(dir), sweeps.RoleUser) // nil if the coordinator has no TLS
+	switch {
+	case page.Scheme == "https" && owner != nil:
+		return page, owner.DashboardTLS(), nil
+	case page.Scheme == "http" && elsewhere == nil && (owner == nil || access.Listening(page.Host).Known):
+		return page, nil, nil
+	}
+	return nil, nil, fmt.Errorf("%w: the dashboard on %s cannot authenticate this SSH login\nhint: restart the coordinator with --listen 0.0.0.0:7420 --http 0.0.0.0:7421",
+		sweeps.ErrUnavailable, Machine(dir))
 }
 
 // rawConn opens another connection to what the client is connected to.

@@ -24,6 +24,7 @@ type Remote struct {
 	Host       string   `json:"host"`                  // as ssh takes it
 	Options    []string `json:"ssh,omitempty"`         // additional arguments of ssh
 	RemoteHome string   `json:"remote_home,omitempty"` // as the user named it; empty for that machine's default
+	Binary     string   `json:"binary,omitempty"`      // the local file to copy there, if it was named
 	Program    string   `json:"program"`               // the swath binary there
 
 	// What that machine reported.

@@ -171,11 +171,11 @@ func (r Route) dialSSHLogin(ctx context.Context, service Service) (*Client, erro
 		return nil, err
 	}
 	c, err := r.DialSSH(ctx, m, service)
-	return c, r.withLocalHint(err)
+	return c, r.WithLocalHint(err)
 }
 
-// withLocalHint tells the user of an unavailable SSH login how to work without it.
-func (r Route) withLocalHint(err error) error {
+// WithLocalHint tells the user of an unavailable SSH login how to work without it.
+func (r Route) WithLocalHint(err error) error {
 	if !errors.Is(err, sweeps.ErrUnavailable) || r.Coordinator != "" {
 		return err
 	}
@@ -204,7 +204,7 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 	}
 	if c.Offline && !reads {
 		c.Close()
-		return nil, r.withLocalHint(c.StoppedError())
+		return nil, r.WithLocalHint(c.StoppedError())
 	}
 	if inHome {
 		r.say("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, r.Home)

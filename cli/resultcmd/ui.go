@@ -29,7 +29,10 @@ func (a *commands) uiCommand() *cobra.Command {
 		Use:   "ui [SWEEP]",
 		Short: "Open the dashboard",
 		Long: `Open the dashboard in a browser, and print its address. If no coordinator is running, this command serves the dashboard for
-the recorded sweeps until you stop it. If a coordinator starts later, the same page shows its sweeps.`,
+the recorded sweeps until you stop it. If a coordinator starts later, the same page shows its sweeps.
+
+After swath up --on or swath login ssh://HOST, it serves that server's dashboard on a local port until you stop it. The printed
+address ends in a secret, without which other users of this machine cannot open it.`,
 		Example: `  swath ui
   swath ui quickstart
   swath ui --home ~/old-experiments --http 127.0.0.1:8000`,
@@ -54,7 +57,7 @@ the recorded sweeps until you stop it. If a coordinator starts later, the same p
 }
 
 func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
-	if a.Config.Coordinator != "" && !a.Config.HomeFirst {
+	if a.Config.Coordinator != "" && !a.Config.HomeFirst && !home.IsSSH(a.Config.Coordinator) {
 		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed\n"+
 			"hint: reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)
 	}
@@ -67,6 +70,17 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 		if !opt.noBrowser {
 			openBrowser(base + path + key)
 		}
+	}
+	remote, err := a.remoteDashboard(ctx)
+	switch login := a.Config.TokenLogin(); {
+	case err != nil:
+		return err
+	case remote != nil && a.Config.HTTP == server.NoDashboard:
+		return errNoDashboard
+	case remote != nil:
+		return a.host.ServeRemote(ctx, *remote, show)
+	case login != "" && !a.Config.HomeFirst && login != home.Address(a.Config.Home):
+		a.Note("using the home %s. The coordinator of the last login, %s, serves its own dashboard", a.Config.Home, login)
 	}
 	if home.InUse(a.Config.Home) {
 		base := home.PageAddress(a.Config.Home)
@@ -83,9 +97,30 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 		return fmt.Errorf("%w: the home directory %s has no sweeps yet\nhint: try `swath run @quickstart`", sweeps.ErrNotFound, a.Config.Home)
 	}
 	if a.Config.HTTP == server.NoDashboard {
-		return errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
+		return errNoDashboard
 	}
 	return a.host.ServeRecords(ctx, show)
+}
+
+var errNoDashboard = errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
+
+// remoteDashboard returns the home of the SSH login, or nil if there is none or the command names a sweep of this machine.
+func (a *commands) remoteDashboard(ctx context.Context) (*home.Remote, error) {
+	login := a.Config.SSHLogin()
+	if login == "" {
+		return nil, nil
+	}
+	if a.Config.Subject != "" {
+		cl, err := a.Config.Connect(ctx, home.ToRead)
+		if err != nil {
+			return nil, err
+		}
+		if cl.Close(); !cl.OverSSH() {
+			return nil, nil
+		}
+	}
+	m, err := a.Config.Remote(login)
+	return &m, err
 }
 
 // pageToken returns a token for the user's browser, unless the dashboard at the address knows the user by the account.

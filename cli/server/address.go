@@ -56,24 +56,24 @@ func TrialAddress(coordinator string) string {
 func PublicAddress(cl *home.Client) string { return cmp.Or(cl.Advertised, ReachableAddress(cl.Addr)) }
 
 // ReachableAddress returns the address at which other machines most likely reach a listener.
-func ReachableAddress(listener string) string {
+func ReachableAddress(listener string) string { return reachableAddresses(listener)[0] }
+
+// reachableAddresses returns all addresses at which other machines may reach a listener, the most likely first.
+func reachableAddresses(listener string) (list []string) {
 	host, port, err := net.SplitHostPort(listener)
-	if err != nil {
-		return listener
-	}
-	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
-		return listener
+	if err != nil || !net.ParseIP(host).IsUnspecified() {
+		return []string{listener}
 	}
 	addrs, _ := net.InterfaceAddrs() // without an address, the machine's name is used
 	for _, want4 := range []bool{true, false} {
 		for _, a := range addrs {
 			if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && (n.IP.To4() != nil) == want4 {
-				return net.JoinHostPort(n.IP.String(), port)
+				list = append(list, net.JoinHostPort(n.IP.String(), port))
 			}
 		}
 	}
 	if name, err := os.Hostname(); err == nil {
-		return net.JoinHostPort(name, port)
+		return append(list, net.JoinHostPort(name, port))
 	}
-	return listener
+	return append(list, listener)
 }

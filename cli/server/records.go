@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httputil"
 	"net/url"
 	"strings"
 
@@ -68,17 +67,14 @@ func orRunning(dir string, records *web.Server) http.Handler {
 			records.ServeHTTP(w, r)
 			return
 		}
-		proxy := httputil.ReverseProxy{
-			Rewrite:       func(p *httputil.ProxyRequest) { p.SetURL(to); p.Out.Host = p.In.Host },
-			FlushInterval: -1, // events are sent as they come
-			ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
-				var op *net.OpError
-				if errors.As(err, &op) && op.Op == "dial" { // the coordinator was killed, and left its address behind
-					records.ServeHTTP(w, r)
-					return
-				}
-				w.WriteHeader(http.StatusBadGateway)
-			},
+		proxy := forward(to, http.DefaultTransport)
+		proxy.ErrorHandler = func(w http.ResponseWriter, r *http.Request, err error) {
+			var op *net.OpError
+			if errors.As(err, &op) && op.Op == "dial" { // the coordinator was killed, and left its address behind
+				records.ServeHTTP(w, r)
+				return
+			}
+			w.WriteHeader(http.StatusBadGateway)
 		}
 		proxy.ServeHTTP(w, r)
 	})

@@ -15,5 +15,5 @@ type object map[string]any
 // HiddenCommands returns the subcommands of `swath launch` that swath itself runs, on both sides of an SSH connection.
 func HiddenCommands(invocation *app.App) []*cobra.Command {
 	a := &commands{invocation}
-	return []*cobra.Command{a.hereCommand(), a.linkCommand(), a.repairCommand()}
+	return []*cobra.Command{a.hereCommand(), a.linkCommand(), a.repairCommand(), a.relayCommand(), a.coordinatorCommand()}
 }

@@ -34,6 +34,8 @@ func DownCommand(invocation *app.App) *cobra.Command {
 		Short: "Stop the workers that swath up started",
 		Long: `Stop the workers on the given hosts, or all workers that swath up started. Their trials are requeued,
 which does not count as a retry. If swath up started the coordinator, it stops with the last worker.
+Its swath home is never deleted. After swath up --on, commands still read the sweeps on that server,
+unless you pass --forget or run swath logout.
 
 The hosts are removed from the list, so name them again to resume the sweeps: swath up HOST. They then
 still have their ssh options, remote home, idle exit and shared checkpoints, unless you pass --forget.`,
@@ -62,7 +64,14 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 	if err != nil {
 		return err
 	}
+	on, err := a.server()
+	if err != nil {
+		return err
+	}
 	for _, name := range names {
+		if on != nil && name == on.Host && len(list) == 0 {
+			continue
+		}
 		if !slices.Contains(hostNames(list), name) && (!opt.forget || !slices.Contains(hostNames(earlier), name)) {
 			return a.unknownHost(name, list)
 		}
@@ -117,11 +126,15 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
 	case remain == 0:
-		stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
-		if stopped {
-			home.ExpectNoRestart(a.Config.Home)
+		if on != nil {
+			if err := a.downServer(ctx, *on, opt.forget && (len(names) == 0 || slices.Contains(names, on.Host))); err != nil {
+				return err
+			}
+		}
+		reply, err := a.stopCoordinator(ctx, coordinatorRequest{})
+		if reply.Change == coordinatorStopped {
 			err = errors.Join(err, a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next swath up HOST"))
-		} else if len(list) == 0 && err == nil {
+		} else if len(list) == 0 && on == nil && err == nil {
 			a.Note("nothing that swath up started is running")
 		}
 		return err

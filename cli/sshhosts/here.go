@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
+	"swath/cli/home"
 	"swath/internal/fileio"
 	"swath/internal/sharedstore"
 	"swath/launch"
@@ -30,9 +31,13 @@ type hereRequest struct {
 	Stop        bool     `json:"stop,omitempty"`
 	Worker      []string `json:"worker,omitempty"` // flags
 	Coordinator string   `json:"coordinator,omitempty"`
-	Join        string   `json:"join,omitempty"`   // address and token; empty if no token is needed
-	Repair      bool     `json:"repair,omitempty"` // a worker that has exited because it was idle is not restarted
-	JSON        bool     `json:"json,omitempty"`   // the reply is a hereReply, and not releasedReply
+	Join        string   `json:"join,omitempty"`    // address and token; empty if no token is needed
+	Repair      bool     `json:"repair,omitempty"`  // a worker that has exited because it was idle is not restarted
+	JSON        bool     `json:"json,omitempty"`    // the reply is a hereReply, and not releasedReply
+	Replace     bool     `json:"replace,omitempty"` // a running worker is replaced even if it has the same flags
+	Move        bool     `json:"move,omitempty"`    // a running worker has another coordinator, to which it must return its trials
+
+	Server *home.Greeting `json:"server,omitempty"` // set if the coordinator is that of --on
 
 	// Owner identifies this machine in a remote home, and Listed all machines that may use it.
 	Owner  string   `json:"owner,omitempty"`
@@ -46,6 +51,8 @@ type hereReply struct {
 	Exited   *IdleExit `json:"exited,omitempty"`
 	Running  bool      `json:"running,omitempty"`  // only for --status
 	Problems []string  `json:"problems,omitempty"` // warnings for the user
+
+	Coordinator string `json:"coordinator,omitempty"` // the address that the worker uses
 }
 
 // releasedReply is the format of the reply that released versions print and expect.
@@ -94,7 +101,7 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 	}
 	if r.Stop {
 		_, err := b.Stop(ctx, syscall.SIGTERM)
-		return err
+		return errors.Join(err, removeBootScript(b))
 	}
 	if status {
 		return a.statusHere(b, remoteHome, r)
@@ -110,11 +117,21 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 			return err
 		}
 	}
+	if r.Server != nil {
+		var problems []string
+		if r, problems, err = r.forServer(ctx); err != nil {
+			return err
+		}
+		place.problems = append(place.problems, problems...)
+	}
 	b.LogDir = place.home
 	reply, err := startHere(ctx, b, place, r)
 	if ended := (*launch.EndedError)(nil); errors.As(err, &ended) {
 		a.Note("%s", ended.Text)
 		return app.ExitCode(ended.Code)
+	}
+	if err == nil && r.Server != nil {
+		err = r.repeatAtBoot(b, remoteHome)
 	}
 	if err != nil {
 		return err
@@ -125,6 +142,16 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 	}
 	_, err = fmt.Fprintf(a.Stdout, releasedReply+" at %s\n", reply.Worker, reply.Slots, r.Coordinator)
 	return err
+}
+
+// repeatAtBoot saves the request for the crontab line. The worker has its certificate by now, so it needs no token.
+func (r hereRequest) repeatAtBoot(b launch.Background, remoteHome string) error {
+	program, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("find the swath binary: %w", err)
+	}
+	r.Join, r.Server, r.Move, r.Replace, r.Repair = "", nil, false, false, true
+	return saveBootScript(b, r, program, "launch", "here", "--remote-home", remoteHome)
 }
 
 // statusHere prints whether the worker is running, or has exited because it was idle.
@@ -181,12 +208,12 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	if err != nil {
 		return reply, fmt.Errorf("check for a running worker: %w", err)
 	}
-	if event := b.Ready(); running && !exited && event != nil && slices.Equal(p.Command, command) {
+	if event := b.Ready(); running && !exited && !r.Replace && event != nil && slices.Equal(p.Command, command) {
 		err = json.Unmarshal(event, &reply)
 		return reply, err
 	}
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them
-	if flagValue(p.Command, "home") != place.home {
+	if r.Move || flagValue(p.Command, "home") != place.home {
 		signal = syscall.SIGTERM // the next worker would not find them
 	}
 	if _, err := b.Stop(ctx, signal); err != nil {

@@ -38,9 +38,17 @@ type upHost struct {
 	// Key identifies the machine in a home directory that machines share. If it is empty, the machine's host name does.
 	Key    string    `json:"key,omitempty"`
 	Exited *IdleExit `json:"exited,omitempty"` // set once the worker is known to have exited because it was idle
+
+	ForServer bool `json:"for_server,omitempty"` // its coordinator is that of --on
 }
 
-func (h upHost) ssh() launch.SSH { return launch.SSH{Host: h.Host, Options: h.SSH, Home: h.RemoteHome} }
+func (h upHost) ssh() launch.SSH {
+	ssh := launch.SSH{Host: h.Host, Options: h.SSH, Home: h.RemoteHome}
+	if h.ForServer {
+		ssh.Sharing = launch.Shared
+	}
+	return ssh
+}
 
 // owner identifies the machine in a remote home.
 func (h upHost) owner() string { return hostDigest(h.Host) }
@@ -152,9 +160,12 @@ func (a *commands) upStatus(ctx context.Context, names []string) error {
 		return nil
 	}
 	var workers []sweeps.WorkerStatus
-	cl, unreached := a.Config.Connect(ctx, home.ToChange)
+	cl, unreached := a.connect(ctx)
 	if unreached == nil {
 		defer cl.Close()
+		if cl.OverSSH() {
+			a.Note("coordinator at %s (home %s)", cl.Addr, cl.Link.Greeting().Home)
+		}
 		if workers, err = cl.Workers(ctx); err != nil {
 			return err
 		}
@@ -184,6 +195,8 @@ func (a *commands) hostStatus(ctx context.Context, h upHost, workers []sweeps.Wo
 	}
 	_, linked, notHere := a.link(h.Host).Running()
 	switch {
+	case errors.Is(unreached, launch.ErrUnreachable):
+		s.State, s.Problem = "unknown", "no SSH connection to the coordinator's host"
 	case unreached != nil:
 		s.Problem = "no coordinator is running; `swath up` starts it"
 	case h.Exited != nil || s.State == "away" && exitsWhenIdle(h.Args):

@@ -25,6 +25,7 @@ func (h upHost) completed(known []upHost) (_ upHost, dropped []string) {
 		return h, nil
 	}
 	h.Key, h.RemoteHome = known[i].Key, cmp.Or(h.RemoteHome, known[i].RemoteHome)
+	h.ForServer = known[i].ForServer
 	if h.SSH == nil {
 		h.SSH = known[i].SSH
 	}

@@ -2,8 +2,10 @@ package sshhosts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"reflect"
 	"slices"
@@ -52,6 +54,7 @@ func (a *commands) keepRepairing(ctx context.Context, program string) error {
 // repair periodically checks which workers are disconnected, and restarts them. A worker may need a while to reconnect on its own, so it
 // must be disconnected in two consecutive checks.
 func (a *commands) repair(ctx context.Context, opt repairOptions) error {
+	a.Config.Unattended = true
 	log := a.Logger(a.Stderr, slog.LevelInfo)
 	if err := a.PrintJSON(object{"event": launch.EventReady}); err != nil {
 		return err
@@ -65,21 +68,38 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 		return err
 	}
 	type patience struct{ looks, wait int } // how often the worker was away, and how often it must be
-	away := map[string]patience{}
+	away, pause := map[string]patience{}, opt.every
+	var cl *home.Client
+	disconnect := func() {
+		if cl != nil {
+			cl.Close()
+		}
+		cl = nil
+	}
+	defer disconnect()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(opt.every):
+		case <-time.After(pause):
 		}
 		list, err := a.hosts()
 		if err != nil || len(list) == 0 {
 			return err
 		}
-		cl, err := a.Config.Connect(ctx, home.ToChange)
-		if err != nil {
+		if cl == nil {
+			cl, err = a.connect(ctx)
+		}
+		switch {
+		case errors.Is(err, launch.ErrRejected):
+			return err // the next swath up starts another repairer
+		case errors.Is(err, launch.ErrUnreachable), errors.Is(err, home.ErrStopped):
+			pause = min(2*pause, 20*opt.every) // each try is a login
+			continue
+		case err != nil:
 			continue // a coordinator that is away misses no worker
 		}
+		pause = opt.every
 		for _, h := range list {
 			if h.Exited != nil || !a.lost(ctx, cl, h) {
 				delete(away, h.Host)
@@ -87,8 +107,11 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 			}
 			p := away[h.Host]
 			if p.looks++; p.looks > max(p.wait, 1) {
-				s, began := &upSession{a, cl, name, program, list}, time.Now()
-				if w, err := s.start(ctx, h, true); err != nil {
+				s, began := &upSession{a, cl, name, program, list, false}, time.Now()
+				if w, err := s.start(ctx, h, true); errors.Is(err, launch.ErrRejected) && h.ForServer {
+					p = patience{0, math.MaxInt}
+					log.Warn("cannot restart a lost worker, and will not repeat the login", "host", h.Host, "err", console.OneLine(err))
+				} else if err != nil {
 					p = patience{0, min(2*p.wait+1, 20)}
 					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.OneLine(err))
 				} else if w.Exited != nil {
@@ -100,7 +123,12 @@ func (a *commands) repair(ctx context.Context, opt repairOptions) error {
 			}
 			away[h.Host] = p
 		}
-		cl.Close()
+		switch { // a working connection over SSH is kept, which saves a login for each check
+		case cl.OverSSH() && errors.Is(cl.Link.Err(), launch.ErrRejected):
+			return cl.Link.Err()
+		case !cl.OverSSH(), cl.Link.Err() != nil:
+			disconnect()
+		}
 	}
 }
 

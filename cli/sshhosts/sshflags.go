@@ -13,10 +13,12 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"swath/cli/home"
 )
 
 // sshScheme begins the name of a host that has a port. ssh itself understands such names.
-const sshScheme = "ssh://"
+const sshScheme = home.SSHScheme
 
 // sshFlags are the options of ssh that GPU providers print with a host. Unlike other flags, each belongs to a host near it.
 type sshFlags struct{ given []sshOption }

@@ -149,6 +149,13 @@ func (i *Identity) TLS() *tls.Config {
 	return c
 }
 
+// DashboardTLS is [Identity.TLS] for the coordinator's dashboard, whose certificate is always valid for localhost.
+func (i *Identity) DashboardTLS() *tls.Config {
+	roots := x509.NewCertPool()
+	roots.AddCert(i.authority)
+	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{*i.current()}}
+}
+
 // BetweenWorkers returns the configuration of connections between workers, for both sides. Each side shows its certificate, and
 // must be a worker of the same coordinator.
 func (i *Identity) BetweenWorkers() *tls.Config {

@@ -159,6 +159,7 @@ swath cancel second
 swath token create --role user --name anna
 swath token ls
 swath login "$(swath token create --role user --address $ADDR | cut -d' ' -f3)" --home anna
+swath logout --home anna
 swath token revoke anna
 `
 

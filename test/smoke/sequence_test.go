@@ -69,7 +69,7 @@ func TestEveryCommandIsInTheSequences(t *testing.T) {
 		"use no coordinator":          "library trainer schema data bench version help completion",
 		"need the home to themselves": "run compact",
 		"do not return":               "ui watch",
-		"need other machines":         "up down launch token login notify",
+		"need other machines":         "up down launch token login logout notify",
 	}
 	for _, commands := range exempt {
 		covered = append(covered, strings.Fields(commands)...)

@@ -1,0 +1,127 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/app"
+	"swath/cli/home"
+	"swath/cli/sshhosts"
+	"swath/sweeps"
+)
+
+func (a *commands) loginCommand() *cobra.Command {
+	var overSSH sshhosts.LoginOptions
+	cmd := &cobra.Command{
+		Use:   "login ssh://HOST|HOST:PORT/TOKEN",
+		Short: "Log in to a coordinator on another machine",
+		Long: `With ssh://HOST, use the coordinator that runs under your account on that host, such as a Slurm login node.
+swath copies its binary there and connects through your ssh command, so you need no token or open port.
+All commands then use that coordinator, including run, ui and backup. --home selects this machine.
+
+Otherwise, exchange a token from swath token create for a client certificate, which is renewed automatically.
+Commands then use this coordinator. If a sweep is not found there, they look in your local swath home.
+--coordinator, --home, and a coordinator that is running on your swath home take precedence.
+
+If the coordinator's address changes, log in with the new address and no token. If you are already logged
+in, a used-up or expired token is only a warning.`,
+		Example: `  swath login ssh://anna@cluster
+  swath login gpu-box:7420/` + exampleToken + `
+  swath login new-box:7420`,
+		Args: app.ExactArgs(1, "one HOST:PORT/TOKEN or ssh://HOST"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case home.IsSSH(strings.TrimSpace(args[0])):
+				return sshhosts.Login(cmd.Context(), a.App, args[0], overSSH)
+			case overSSH.Given(), !strings.ContainsAny(args[0], ":/"):
+				return errors.New("expected HOST:PORT/TOKEN without SSH flags, or ssh://HOST\nhint: to log in over SSH, write ssh:// before the host")
+			case !strings.Contains(args[0], "/"):
+				return a.moveLogin(cmd.Context(), strings.TrimSpace(args[0]))
+			}
+			addr, i, err := a.Config.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
+			if errors.Is(err, sweeps.ErrUnknown) {
+				return a.keepLogin(cmd.Context(), addr, err)
+			}
+			if err != nil {
+				return err
+			}
+			if i.Role() == sweeps.RoleWorker {
+				return fmt.Errorf("%w: the token is for workers\nhint: pass it to a worker's --join flag, or create a user token with `swath token create --role user`", sweeps.ErrInvalid)
+			}
+			return a.saveLogin(addr, i.Name(), i.Role())
+		},
+	}
+	overSSH.AddFlags(cmd.Flags())
+	return a.WithJSON("one object", cmd)
+}
+
+func (a *commands) saveLogin(addr, user string, role sweeps.Role) error {
+	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
+		return err
+	}
+	return a.PrintResult(object{"user": user, "role": role, "coordinator": addr}, "%s is %s of the coordinator at %s", user, article(role), addr)
+}
+
+// keepLogin handles a rejected token. If the coordinator still accepts the home's certificate, the login succeeds, so that a script or
+// an init container can run the same command at every start.
+func (a *commands) keepLogin(ctx context.Context, addr string, rejection error) error {
+	cl, err := a.Config.Dial(addr)
+	if err != nil {
+		return rejection
+	}
+	defer cl.Close()
+	if role := cl.Role(); role == sweeps.RoleWorker || !slices.Contains(sweeps.JoinRoles, role) {
+		return rejection
+	}
+	if answers, refusal := cl.Answers(ctx); !answers || refusal != nil {
+		return rejection
+	}
+	a.Warn("the token is not valid (it may be used up or expired), so the existing login is kept")
+	return a.saveLogin(addr, cl.User(), cl.Role())
+}
+
+// moveLogin changes the address of the last login: the coordinator that the home has joined has a new one.
+func (a *commands) moveLogin(ctx context.Context, addr string) error {
+	cl, err := a.Config.Dial(addr)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	if answers, refusal := cl.Answers(ctx); !answers || refusal != nil {
+		return cmp.Or(refusal, fmt.Errorf("%w: no coordinator responds at %s", sweeps.ErrUnavailable, addr))
+	}
+	if !cl.Member {
+		return fmt.Errorf("%w: the coordinator at %s accepts you without a login\nhint: select it with --coordinator %[2]s, or with SWATH_COORDINATOR", sweeps.ErrInvalid, addr)
+	}
+	if err := home.SaveLogin(a.Config.Home, addr); err != nil {
+		return err
+	}
+	return a.PrintResult(object{"user": cl.User(), "coordinator": addr}, "%s is logged in to the coordinator at %s", cl.User(), addr)
+}
+
+func (a *commands) logoutCommand() *cobra.Command {
+	return a.WithJSON("one object", &cobra.Command{
+		Use:   "logout",
+		Short: "Stop using the coordinator of the last login",
+		Long: `Make commands use the swath home on this machine again. The coordinator and its sweeps keep running.
+To return, log in with its address; that needs no new token.`,
+		Example: `  swath logout`,
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE: func(*cobra.Command, []string) error {
+			login := a.Config.Login()
+			if login == "" {
+				return a.PrintResult(object{"coordinator": nil}, "not logged in")
+			}
+			if err := a.Config.Logout(); err != nil {
+				return err
+			}
+			return a.PrintResult(object{"coordinator": login}, "logged out of %s; commands now use the home %s", login, a.Config.Home)
+		},
+	})
+}

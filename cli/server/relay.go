@@ -1,0 +1,166 @@
+package server
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"time"
+
+	"swath/cli/home"
+	"swath/coordinator/web"
+	"swath/launch"
+	"swath/sweeps"
+)
+
+// Relay connects the standard streams of this process to a service of the home, until either side ends the connection.
+func (a *Host) Relay(ctx context.Context, service home.Service) error {
+	ctx, done := context.WithCancel(ctx)
+	defer done()
+	if service == home.ServiceDashboard {
+		return a.relayDashboard(ctx)
+	}
+	conn, g, err := a.Config.OpenAPI(ctx, service)
+	if err != nil {
+		return err
+	}
+	if g.Stopped {
+		return launch.Greet(a.Stdout, g)
+	}
+	defer func() { _ = conn.Close() }() // the client sees the end of the stream
+	if len(g.Addresses) > 0 {
+		g.Addresses = reachableAddresses(g.Addresses[0])
+	}
+	if err := launch.Greet(a.Stdout, g); err != nil {
+		return err
+	}
+	go func() { defer done(); _, _ = io.Copy(conn, a.Stdin) }()
+	go func() { defer done(); _, _ = io.Copy(a.Stdout, conn) }()
+	<-ctx.Done()
+	return nil
+}
+
+// plainHTTP2 is the protocol inside the SSH session of a dashboard.
+func plainHTTP2() *http.Protocols {
+	var p http.Protocols
+	p.SetUnencryptedHTTP2(true)
+	return &p
+}
+
+// relayDashboard passes requests to the dashboard of the home's coordinator. While none is running, it shows the stored sweeps.
+func (a *Host) relayDashboard(ctx context.Context) error {
+	dir, g := a.Config.Home, a.Config.Greeting()
+	if g.Stopped = !home.Exists(dir); g.Stopped {
+		return launch.Greet(a.Stdout, g)
+	}
+	if home.InUse(dir) {
+		if _, _, err := home.OwnDashboard(dir); err != nil {
+			return err
+		}
+	}
+	records := home.NewRecords(dir)
+	defer records.Close()
+	stored := web.New(web.Options{Open: records.Open, Prepare: prepare, Home: dir, WorkDir: a.Config.WorkDir, Version: a.Version})
+	defer stored.Close()
+	if err := launch.Greet(a.Stdout, g); err != nil {
+		return err
+	}
+	ctx, done := context.WithCancel(ctx)
+	defer done()
+	server := stored.HTTP()
+	server.Protocols, server.ConnContext = plainHTTP2(), nil // ssh has authenticated the caller
+	server.ReadHeaderTimeout = 0                             // the user may open the address much later
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !home.InUse(dir) {
+			stored.ServeHTTP(w, r)
+			return
+		}
+		to, config, err := home.OwnDashboard(dir) // a restart may change both
+		if err != nil {
+			web.Unavailable(w, r, err)
+			return
+		}
+		forward(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
+	})
+	_ = server.Serve(&oneConn{conn: launch.StreamConn(a.Stdin, a.Stdout, done)}) // it returns once it has accepted the connection
+	<-ctx.Done()
+	return nil
+}
+
+// oneConn is a listener that has a single connection.
+type oneConn struct {
+	conn     net.Conn
+	accepted bool
+}
+
+// Accept implements [net.Listener].
+func (l *oneConn) Accept() (net.Conn, error) {
+	if l.accepted {
+		return nil, net.ErrClosed
+	}
+	l.accepted = true
+	return l.conn, nil
+}
+
+// Close implements [net.Listener].
+func (l *oneConn) Close() error { return nil }
+
+// Addr implements [net.Listener].
+func (l *oneConn) Addr() net.Addr { return l.conn.LocalAddr() }
+
+// forward returns a proxy to a dashboard. It keeps the Host header, which the dashboard compares with the origin of a request.
+func forward(to *url.URL, transport http.RoundTripper) *httputil.ReverseProxy {
+	return &httputil.ReverseProxy{
+		Rewrite:       func(p *httputil.ProxyRequest) { p.SetURL(to); p.Out.Host = p.In.Host },
+		Transport:     transport,
+		FlushInterval: -1, // events are sent as they come
+		ErrorHandler:  web.Unavailable,
+		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug), // the page reports a lost connection
+	}
+}
+
+// ServeRemote serves the dashboard of a remote home on a local port, until ctx is done or a login is rejected. It calls show with the
+// address and the secret. Without a secret, every account of this machine would have the user's rights on the server.
+func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, key string)) error {
+	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
+	if p.HasMembers() {
+		return fmt.Errorf("%w: --http %s: swath ui serves only this machine\nhint: use a loopback address, such as %s",
+			sweeps.ErrInvalid, a.Config.HTTP, DefaultDashboardAddress)
+	}
+	if err := p.Listen(); err != nil {
+		return err
+	}
+	defer p.Close()
+	link, err := a.Config.OpenLink(ctx, m, home.ServiceDashboard)
+	if err != nil {
+		return a.Config.WithLocalHint(err)
+	}
+	defer link.Close()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	transport := &http.Transport{Protocols: plainHTTP2(), MaxConnsPerHost: 1, DialContext: func(context.Context, string, string) (net.Conn, error) {
+		conn, err := link.Dial(ctx)
+		if errors.Is(err, launch.ErrRejected) {
+			stop()
+		}
+		return conn, err
+	}}
+	defer transport.CloseIdleConnections()
+	key, addr := rand.Text(), p.listener.Addr().String()
+	server := &http.Server{Handler: web.RequireKey(key, addr, forward(&url.URL{Scheme: "http", Host: "relay"}, transport)), ReadHeaderTimeout: 10 * time.Second}
+	go func() { _ = server.Serve(p.listener) }() // it ends with Close
+	defer func() { _ = server.Close() }()
+	a.Note("showing the dashboard of %s until you press Ctrl-C", m.Address())
+	show("http://"+addr, TokenFragment+key)
+	<-ctx.Done()
+	if err := link.Err(); errors.Is(err, launch.ErrRejected) {
+		return err
+	}
+	return nil
+}

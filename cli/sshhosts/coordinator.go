@@ -1,0 +1,233 @@
+package sshhosts
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"swath/cli/home"
+	"swath/launch"
+)
+
+// This file starts, upgrades and stops the coordinator of a home on this machine. With --on, swath up runs it on the server.
+
+// coordinatorRequest is the desired state of a coordinator.
+type coordinatorRequest struct {
+	Stop   bool       `json:"stop,omitempty"`
+	Server bool       `json:"server,omitempty"` // workers connect to it directly
+	Flags  flagValues `json:"flags,omitempty"`  // in addition to those that it has
+}
+
+// The changes that a request makes to a coordinator.
+const (
+	coordinatorStarted      = "started"
+	coordinatorUpgraded     = "upgraded"
+	coordinatorReconfigured = "reconfigured"
+	coordinatorStopped      = "stopped"
+)
+
+// coordinatorReply is the outcome of a coordinatorRequest.
+type coordinatorReply struct {
+	Change   string   `json:"change,omitempty"`
+	Program  string   `json:"program,omitempty"` // the binary that it runs, if swath up has started it
+	Flags    string   `json:"flags,omitempty"`   // for display
+	Problems []string `json:"problems,omitempty"`
+}
+
+// upCoordinator is the coordinator that up starts if none runs.
+func (a *commands) upCoordinator() launch.Background {
+	return launch.Background{Dir: a.upDir(), Name: "coordinator"}
+}
+
+func (a *commands) coordinatorCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "coordinator", Short: "Start or stop a coordinator in the background, as requested on standard input", Hidden: true, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var r coordinatorRequest
+			if err := json.NewDecoder(a.Stdin).Decode(&r); err != nil {
+				return fmt.Errorf("read the request: %w", err)
+			}
+			apply := a.ensureCoordinator
+			if r.Stop {
+				apply = a.stopCoordinator
+			}
+			reply, err := apply(cmd.Context(), r)
+			if err == nil && reply.Program != "" {
+				err = saveBootScript(a.upCoordinator(), coordinatorRequest{Server: true}, reply.Program, "launch", "coordinator", "--home", a.Config.Home)
+			}
+			if err != nil {
+				return err
+			}
+			return launch.Greet(a.Stdout, reply)
+		},
+	}
+}
+
+// stopCoordinator stops the coordinator if swath up has started it. It leaves the home as it is.
+func (a *commands) stopCoordinator(ctx context.Context, _ coordinatorRequest) (reply coordinatorReply, err error) {
+	stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
+	if stopped {
+		home.ExpectNoRestart(a.Config.Home)
+		reply.Change = coordinatorStopped
+	}
+	return reply, errors.Join(err, removeBootScript(a.upCoordinator()))
+}
+
+// ensureCoordinator starts a coordinator, or replaces the running one if it is older or has other flags. Trials keep running meanwhile.
+func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) (reply coordinatorReply, err error) {
+	dir, b := a.Config.Home, a.upCoordinator()
+	program, err := os.Executable()
+	if err != nil {
+		return reply, fmt.Errorf("find the swath binary: %w", err)
+	}
+	_, running, err := b.Running()
+	if elsewhere := (*launch.ElsewhereError)(nil); err != nil && !errors.As(err, &elsewhere) {
+		return reply, fmt.Errorf("check for a running coordinator: %w", err)
+	}
+	last := home.LastStart(dir)
+	next := home.Start{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).with(r.Flags.withAbsolutePaths())}
+	if !running && home.InUse(dir) {
+		return coordinatorReply{Problems: a.unmanagedProblems(last, next)}, nil
+	}
+	if running && last.Address != home.Address(dir) { // it is a release that writes no record
+		last = home.Start{Flags: last.Flags, Address: home.Address(dir)}
+	}
+	next, problem := withoutDowngrade(last, next, running)
+	if problem != "" {
+		reply.Problems = append(reply.Problems, problem)
+	}
+	next = a.withAddress(last, next, r.Server, running)
+	flags := flagValues(next.Flags)
+	reply.Program, reply.Flags = next.Binary.Path, flags.String()
+	mustOpen := r.Server && !flags.servesOtherMachines(last.Address)
+	switch {
+	case !running:
+		reply.Change = coordinatorStarted
+		return reply, a.startCoordinator(ctx, next)
+	case next.Binary != last.Binary:
+		reply.Change = coordinatorUpgraded
+	case mustOpen || !slices.Equal(flags.args(), flagValues(last.Flags).args()):
+		reply.Change = coordinatorReconfigured
+	default:
+		return reply, nil
+	}
+	if !next.Binary.Exists() {
+		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
+	}
+	return reply, a.replaceCoordinator(ctx, last, next)
+}
+
+// unmanagedProblems says what swath up cannot do to a coordinator that it has not started on this machine.
+func (a *commands) unmanagedProblems(last, next home.Start) (problems []string) {
+	const cause = "swath up did not start it on this machine\nhint: stop that process, and repeat this command; running trials continue"
+	build := home.RunningBuild(a.Config.Home)
+	if order, known := build.Compare(next.Build); known && order < 0 && !home.ServedByRun(a.Config.Home) {
+		problems = append(problems, fmt.Sprintf("the coordinator runs %s, and is not upgraded, because %s", build, cause))
+	}
+	if !slices.Equal(flagValues(next.Flags).args(), flagValues(last.Flags).args()) {
+		problems = append(problems, "the coordinator does not get the new flags, because "+cause)
+	}
+	return problems
+}
+
+// withoutDowngrade returns next with the binary of the last coordinator if that is newer, or is running and may be newer.
+func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, problem string) {
+	switch order, known := last.Build.Compare(next.Build); {
+	case known && order > 0 && (running || last.Binary.Exists()):
+		problem = fmt.Sprintf("the coordinator keeps %s, which is newer than your %s\nhint: upgrade your swath", last.Build, next.Build)
+	case !known && running:
+		problem = fmt.Sprintf("the coordinator keeps %s, which may be newer than your %s\nhint: to replace it anyway, run `swath down` first", last.Build, next.Build)
+	default:
+		return next, ""
+	}
+	next.Build, next.Binary = last.Build, last.Binary
+	return next, problem
+}
+
+// withAddress chooses where the next coordinator listens. A port that workers dial stays the same.
+func (a *commands) withAddress(last, next home.Start, server, running bool) home.Start {
+	flags := flagValues(next.Flags)
+	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")
+	wasOpen := flagValues(last.Flags).servesOtherMachines(last.Address)
+	if server && (flags.value("listen") == "" || !flags.servesOtherMachines(addr)) {
+		if addr = "0.0.0.0:0"; !wasOpen {
+			addr = freeAddress(withPortOf(addr, home.DefaultAddress), addr)
+		}
+	}
+	if open := flags.servesOtherMachines(addr); open == wasOpen && (open || running) {
+		addr = withPortOf(addr, last.Address)
+	}
+	if next.Address = addr; server || flags.value("listen") != "" && flags.servesOtherMachines(addr) {
+		// The flag has the final port from the start, so that the next request finds nothing to change.
+		next.Flags = flags.with(flagValues{"listen": {freeAddress(addr, addr)}})
+	}
+	return next
+}
+
+// freeAddress returns addr with a port on which a process can listen, or else the fallback.
+func freeAddress(addr, fallback string) string {
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		return fallback
+	}
+	defer func() { _ = l.Close() }() // nobody was served
+	return withPortOf(addr, l.Addr().String())
+}
+
+// replaceCoordinator stops the running coordinator and starts the next. If that fails, it starts the previous one again.
+func (a *commands) replaceCoordinator(ctx context.Context, last, next home.Start) error {
+	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
+	if _, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM); err != nil {
+		return err
+	}
+	next.Dir = last.Dir
+	err := a.startCoordinator(ctx, next)
+	if err == nil {
+		return nil
+	}
+	if !last.Binary.Exists() {
+		last.Binary = next.Binary
+	}
+	if a.startCoordinator(ctx, last) == nil {
+		return fmt.Errorf("the coordinator continues as before, because swath could not %w", err)
+	}
+	return err
+}
+
+func (a *commands) startCoordinator(ctx context.Context, s home.Start) error {
+	b := a.upCoordinator()
+	if _, err := os.Stat(s.Dir); err == nil {
+		b.WorkDir = s.Dir
+	}
+	command := append([]string{s.Binary.Path, "coordinator", "--home", a.Config.Home, "--json", "--hide-tokens"}, flagValues(s.Flags).args()...)
+	if _, err := b.Start(ctx, command, []string{"SWATH_LISTEN=" + s.Address}); err != nil { // unlike a flag, it is not kept
+		return fmt.Errorf("start a coordinator: %w", err)
+	}
+	return nil
+}
+
+// noteCoordinator reports what has happened to the coordinator at an address.
+func (a *commands) noteCoordinator(reply coordinatorReply, addr, dir string) {
+	switch reply.Change {
+	case coordinatorStarted:
+		a.Note("coordinator ready at %s (home %s)", addr, dir)
+	case coordinatorUpgraded:
+		a.Note("coordinator at %s upgraded; running trials continue", addr)
+	case coordinatorReconfigured:
+		a.Note("coordinator at %s restarted with the new flags; running trials continue", addr)
+	}
+	if reply.Flags != "" {
+		a.Note("coordinator: using %s", reply.Flags)
+	}
+	for _, problem := range reply.Problems {
+		a.Warn("%s", problem)
+	}
+}

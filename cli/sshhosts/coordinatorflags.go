@@ -1,0 +1,127 @@
+package sshhosts
+
+import (
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"swath/cli/app"
+	"swath/cli/config"
+	"swath/cli/home"
+	"swath/cli/server"
+)
+
+// This file decides with which flags swath up starts a coordinator.
+
+// AddCoordinatorFlags adds the flags that a coordinator keeps when swath up starts it again. --insecure is deliberately not among them.
+func AddCoordinatorFlags(f *pflag.FlagSet, defaultListen string) {
+	f.String("listen", defaultListen, "listen on `HOST:PORT`; port 0 picks a free port")
+	f.String("advertise", "", "give tokens and jobs the address `HOST:PORT`, such as that of a Kubernetes Service or a TLS router (default detected)")
+	f.String("backup-to", "", "write scheduled incremental backups to `DIR`, ideally on another disk or machine")
+	f.Duration("backup-every", home.DefaultBackupEvery, "interval between scheduled backups")
+	server.AddDashboardFlag(f)
+	config.AddServerFlags(f)
+	config.AddDiskFlags(f)
+}
+
+func coordinatorFlagSet() *pflag.FlagSet {
+	f := pflag.NewFlagSet("coordinator", pflag.ContinueOnError)
+	AddCoordinatorFlags(f, "")
+	return f
+}
+
+// flagValues has the values of flags by name. A repeatable flag may have several.
+type flagValues map[string][]string
+
+// givenFlags returns those flags of a command line that are also in the set own.
+func givenFlags(line, own *pflag.FlagSet) flagValues {
+	given := flagValues{}
+	line.Visit(func(flag *pflag.Flag) {
+		switch list, repeatable := flag.Value.(pflag.SliceValue); {
+		case own.Lookup(flag.Name) == nil:
+		case repeatable:
+			given[flag.Name] = list.GetSlice()
+		default:
+			given[flag.Name] = []string{flag.Value.String()}
+		}
+	})
+	return given
+}
+
+func (v flagValues) value(name string) string { return strings.Join(v[name], ",") }
+
+// with returns the flags after some have been given again. An empty value removes a flag.
+func (v flagValues) with(given flagValues) flagValues {
+	all := flagValues{}
+	maps.Copy(all, v)
+	maps.Copy(all, given)
+	maps.DeleteFunc(all, func(name string, _ []string) bool { return all.value(name) == "" })
+	return all
+}
+
+// withAbsolutePaths makes the flags independent of the working directory.
+func (v flagValues) withAbsolutePaths() flagValues {
+	v = maps.Clone(v)
+	for _, name := range []string{"backup-to", "shared-checkpoints", "config"} {
+		value := v.value(name)
+		if abs, err := filepath.Abs(value); err == nil && value != "" && !strings.ContainsAny(value[:1], "/~") {
+			v[name] = []string{abs}
+		}
+	}
+	return v
+}
+
+func (v flagValues) args() (args []string) {
+	for _, name := range slices.Sorted(maps.Keys(v)) {
+		for _, value := range v[name] {
+			args = append(args, "--"+name+"="+value)
+		}
+	}
+	return args
+}
+
+// String lists the flags without the targets of notification channels, which may be secrets.
+func (v flagValues) String() string {
+	var words []string
+	for _, arg := range v.args() {
+		flag, value, _ := strings.Cut(arg, "=")
+		if name, _, _ := strings.Cut(value, "="); flag == "--channel" {
+			value = name + "=..."
+		}
+		words = append(words, flag, value)
+	}
+	return shellWords(words)
+}
+
+// RecordStart records how the coordinator in this process was started. addr is the address of its listener.
+func RecordStart(a *app.App, line *pflag.FlagSet, addr string) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	own := coordinatorFlagSet()
+	own.String("config", "", "")
+	dir, _ := os.Getwd() // a deleted directory has no config file
+	return home.SaveStart(a.Config.Home, home.Start{
+		Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: givenFlags(line, own).withAbsolutePaths(), Dir: dir, Address: addr,
+	})
+}
+
+// servesOtherMachines reports whether a coordinator that listens on addr uses TLS, and can be reached by workers.
+func (v flagValues) servesOtherMachines(addr string) bool {
+	return !server.IsLoopbackAddress(addr) || v.value("advertise") != ""
+}
+
+// withPortOf replaces port 0 in an address by the port of another one, which workers already know.
+func withPortOf(addr, previous string) string {
+	host, port, _ := net.SplitHostPort(addr) // the coordinator reports a malformed address
+	if _, known, err := net.SplitHostPort(previous); err == nil && port == "0" {
+		return net.JoinHostPort(host, known)
+	}
+	return addr
+}

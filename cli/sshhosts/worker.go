@@ -1,0 +1,139 @@
+package sshhosts
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+	"time"
+
+	"swath/cli/app"
+	"swath/cli/home"
+	"swath/cli/server"
+	"swath/launch"
+	"swath/sweeps"
+)
+
+// This file starts the worker of one host.
+
+// upSession is the state of one call of up.
+type upSession struct {
+	*commands
+	cl      *home.Client
+	name    string // of this home, on all machines
+	program string
+	hosts   []upHost // the recorded hosts, and those that are being added
+	replace bool     // the coordinator has new flags, so running workers may need a certificate
+}
+
+// startedWorker is the outcome of starting a worker.
+type startedWorker struct {
+	hereReply
+	through string // as in upHost
+}
+
+// start starts a worker on a host, and records the host. With repair, a worker that has exited because it was idle is not restarted.
+func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w startedWorker, err error) {
+	moves := h.ForServer != s.cl.OverSSH()
+	h.ForServer = s.cl.OverSSH()
+	p, m, err := s.install(ctx, s.ssh(h), s.program, h.Binary)
+	if err != nil {
+		return w, err
+	}
+	r := hereRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
+	for _, other := range s.hosts {
+		r.Listed = append(r.Listed, other.owner())
+	}
+	r.Owner, w.through = h.owner(), throughSSH
+	if h.ForServer { // a tunnel would depend on this machine
+		g := s.cl.Link.Greeting()
+		r.Server = &g
+		if w.hereReply, err = s.ask(ctx, h, p, r, g.Addresses[0]); err != nil {
+			return w, err
+		}
+		w.through = cmp.Or(w.Coordinator, g.Addresses[0])
+	} else if addr := server.PublicAddress(s.cl); !server.IsLoopbackAddress(addr) {
+		if w.hereReply, err = s.ask(ctx, h, p, r, addr); err == nil {
+			w.through = addr
+		} else if ended := (*launch.EndedError)(nil); !errors.As(err, &ended) || ended.Code != app.ExitUnavailable {
+			return w, err
+		}
+	}
+	if w.through == throughSSH {
+		// The socket is never in the remote home, because many network volumes do not support sockets.
+		socket := strings.Join([]string{m.Home, ".swath", "up", socketName(s.name, h.Host)}, "/")
+		if err := s.connectBack(ctx, h, socket); err != nil {
+			return w, fmt.Errorf("open an SSH tunnel to the coordinator: %w", err)
+		}
+		if w.hereReply, err = s.ask(ctx, h, p, r, "unix:"+socket); err != nil {
+			return w, err
+		}
+	}
+	for _, warning := range w.Problems {
+		s.Warn("%s: %s", h.Host, warning)
+	}
+	if w.through != throughSSH || w.Exited != nil {
+		if _, err := s.link(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
+			return w, err
+		}
+	}
+	h.Worker, h.Exited, h.Through, h.Program = cmp.Or(w.Worker, h.Worker), w.Exited, w.through, h.ssh().Path(p)
+	return w, s.keepHost(h)
+}
+
+func (s *upSession) ssh(h upHost) launch.SSH {
+	ssh := h.ssh()
+	ssh.Unattended = s.Config.Unattended
+	return ssh
+}
+
+// socketName names the socket through which the worker on a host reaches the coordinator. Machines may share the directory, so each
+// host has its own. The path of a socket must be short, so the name has no host in it.
+func socketName(home, host string) string {
+	return home + "-" + hostDigest(host) + ".socket"
+}
+
+// ask starts a worker on the host for the coordinator at an address. It creates a token for the worker if the
+// coordinator has members.
+func (s *upSession) ask(ctx context.Context, h upHost, p launch.Program, r hereRequest, addr string) (hereReply, error) {
+	r.Coordinator = addr
+	if s.cl.Member {
+		_, secret, err := s.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Name: h.Host, Uses: 1}, 10*time.Minute)
+		if err != nil {
+			return hereReply{}, err
+		}
+		r.Join = addr + "/" + secret
+	}
+	text, err := json.Marshal(r)
+	if err != nil {
+		return hereReply{}, err
+	}
+	args := []string{"launch", "here"}
+	if h.RemoteHome != "" { // an older binary refuses the flag, whereas it would ignore a field of the request
+		args = append(args, "--remote-home", h.RemoteHome)
+	}
+	out, err := s.ssh(h).Run(ctx, h.ssh().Path(p), text, args...)
+	if err != nil {
+		return hereReply{}, err
+	}
+	reply, released, err := parseHereReply(out)
+	if released && exitsWhenIdle(h.Args) {
+		reply.Problems = append(reply.Problems, p.File+" is an older version of swath, so its worker is restarted after --idle-exit")
+	}
+	return reply, err
+}
+
+// connectBack keeps a connection to the host, through which its worker reaches the coordinator.
+func (s *upSession) connectBack(ctx context.Context, h upHost, socket string) error {
+	command := []string{s.program, "launch", "link", h.Host, socket, "--home", s.Config.Home}
+	if s.cl.Addr != home.Address(s.Config.Home) {
+		command = append(command, "--coordinator", s.cl.Addr)
+	}
+	for _, option := range h.SSH {
+		command = append(command, "--ssh-arg="+option)
+	}
+	return s.link(h.Host).Keep(ctx, command)
+}

@@ -1,0 +1,52 @@
+package web
+
+import (
+	"crypto/subtle"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// This file is for proxies in front of a dashboard on another machine.
+
+// RequireKey passes on only the requests of browsers that have logged in with the key, and those for the files of the login page. addr is
+// the address of the listener.
+func RequireKey(key, addr string, next http.Handler) http.Handler {
+	_, port, _ := net.SplitHostPort(addr)
+	cookie := "swath-ui-" + port // browsers do not keep the cookies of ports apart
+	isKey := func(shown string) bool { return subtle.ConstantTimeCompare([]byte(shown), []byte(key)) == 1 }
+	const refusal = "this dashboard requires the key at the end of the address that swath ui printed"
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		shown, err := r.Cookie(cookie)
+		switch {
+		case r.Method == http.MethodPost && r.URL.Path == "/api/login":
+			var in login
+			if r.Body = http.MaxBytesReader(w, r.Body, 1<<16); body(r, &in) != nil || !isKey(in.Key) {
+				fail(w, http.StatusUnauthorized, refusal)
+				return
+			}
+			http.SetCookie(w, &http.Cookie{Name: cookie, Value: key, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode})
+			_ = answer(w, member{Role: sweeps.RoleOwner}) // a struct of strings always encodes
+		case err == nil && isKey(shown.Value):
+			next.ServeHTTP(w, r)
+		case r.Method != http.MethodGet, strings.HasPrefix(r.URL.Path, "/api/"), r.URL.Path == "/metrics":
+			fail(w, http.StatusUnauthorized, refusal)
+		default: // no path of the caller's choice reaches the dashboard, whatever routes its version has
+			page := r.Clone(r.Context())
+			page.URL = &url.URL{Path: "/"}
+			if _, err := fs.Stat(static, "static"+r.URL.Path); err == nil {
+				page.URL.Path = r.URL.Path
+			}
+			next.ServeHTTP(w, page)
+		}
+	})
+}
+
+// Unavailable responds to a request that a proxy could not pass on.
+func Unavailable(w http.ResponseWriter, _ *http.Request, err error) {
+	fail(w, http.StatusServiceUnavailable, plain(err))
+}
