@@ -46,6 +46,9 @@ func TestReleasedHomes(t *testing.T) {
 					return true // its record may name a checkpoint that was removed because another trial is better
 				}
 				kept[tr.Sweep]++
+				if tr.Sweep == ids["shared"] {
+					return true // the home has only a reference, which test/smoke resolves
+				}
 				for _, c := range tr.Checkpoints {
 					if _, complete, err := s.Blobs.Have(c.Digest); err != nil || !complete {
 						t.Errorf("checkpoint %s of %s/%d is not there, error %v", c.Digest, tr.Sweep, tr.Index, err)

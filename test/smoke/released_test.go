@@ -5,6 +5,7 @@ package smoke_test
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -99,6 +100,36 @@ func TestReleasedHomeKeepsResumesAndSettling(t *testing.T) {
 		swath("status", "resumed", "--json").Stdout(t, `"warnings":[`, "trial 1 did not resume from its checkpoint")
 		swath("status", "settled", "--json").Stdout(t, `"finished":10,`, `"baseline":{"trials":[0,1],`, `"settle":{"settled":true,`)
 		swath("results", "suggested", "--columns", "index,width", "--format", "csv").Stdout(t, "0,8\n", "1,8\n")
+	})
+}
+
+// Compared methods, derived metrics and checkpoints on shared storage keep their meaning after an upgrade.
+func TestReleasedHomeKeepsComparisonsAndSharedCheckpoints(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "shared") {
+			return // a release before ea8ae682
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		if err := os.RemoveAll(filepath.Join(home, "worker", "0", "cached")); err != nil { // the trial must not resume from a local copy
+			t.Fatal(err)
+		}
+		// This comes first, so that the other commands read a home that the current version has written to.
+		shared := filepath.Join(filepath.Dir(home), "shared")
+		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "shared.yaml"), "--gpus", "none", "--shared-checkpoints", shared)
+		swath("logs", "shared/1").Stdout(t, "loaded the model of x 2\n")
+
+		model := filepath.Join(t.TempDir(), "model")
+		swath("checkpoints", "get", "shared/best", "--out", model, "--shared-checkpoints", shared)
+		if got, err := os.ReadFile(filepath.Join(model, "state")); string(got) != "model of x 1\n" {
+			t.Errorf("the best model is %q, error %v", got, err)
+		}
+
+		swath("best", "compared").Stdout(t, "method: b\n", "x: 2\n")
+		swath("results", "derived", "--columns", "index,loss", "--format", "csv").Stdout(t, "1,4\n", "0,5\n", "2,5\n")
 	})
 }
 

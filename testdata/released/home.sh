@@ -8,7 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
-mkdir "$work" "$work/one"
+mkdir "$work" "$work/one" "$work/shared"
 cp "$here"/sweeps/*.yaml "$work"
 cd "$work"
 export SWATH_HOME=$work/home PATH=/usr/bin:/bin HOME=$work
@@ -19,8 +19,8 @@ await() { # TEXT COMMAND...: until the command says it
 	shift
 	until "$@" 2>&1 | grep -q "$text"; do sleep 0.2; done
 }
-run() { # SWEEP SLOTS
-	"$swath" run "$1.yaml" --slots "$2" --gpus none --checkpoint-every 1s >>log 2>&1 &
+run() { # SWEEP SLOTS [FLAG...]
+	"$swath" run "$1.yaml" --slots "$2" --gpus none --checkpoint-every 1s "${@:3}" >>log 2>&1 &
 	run=$!
 	until [[ -e home/coordinator.addr ]]; do sleep 0.1; done
 }
@@ -44,7 +44,7 @@ SWATH_COORDINATOR=$(cat home/coordinator.addr)
 export SWATH_COORDINATOR
 "$swath" worker --home one --name one --slots 2 --gpus none >>log 2>&1 &
 worker=$!
-for name in finished failed reused settled resumed suggested; do
+for name in finished failed reused settled resumed suggested compared derived; do
 	"$swath" submit $name.yaml
 	"$swath" watch $name >>log 2>&1 || true
 done
@@ -65,6 +65,12 @@ unset SWATH_COORDINATOR
 # A run that was interrupted, and whose trial saved a checkpoint without naming it.
 run tentative 1
 await 'loss=0.9' "$swath" logs tentative/0
+kill -INT "$run"
+wait "$run" || true
+
+# An interrupted run whose checkpoints are on shared storage.
+run shared 1 --shared-checkpoints "$work/shared"
+await '"index":1' "$swath" checkpoints shared --json
 kill -INT "$run"
 wait "$run" || true
 
@@ -89,14 +95,15 @@ rm -f home/worker/0/keeper.{log,sock} home/coordinator.machine
 : >home/worker/0/machine # the home is the machine's that opens it
 
 mkdir -p "$to"
-tar --create --sort=name --owner=0 --group=0 --numeric-owner home | gzip -9n >"$to/home.tar.gz"
+tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared | gzip -9n >"$to/home.tar.gz"
+rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
 ask() {
 	echo "$ swath $*"
 	"$swath" "$@" 2>&1
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested cancelled paused tentative resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
@@ -105,6 +112,9 @@ ask() {
 	done
 	ask results reused --columns index,trial,reused_from --format csv
 	ask results failed --columns index,state,error,attempts --format csv
+	ask compare compared --json
+	ask best compared --json
+	ask best derived --json
 	ask logs failed/1 --attempt 1
 	ask logs failed/1
 	ask logs reused/0
