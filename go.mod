@@ -6,7 +6,7 @@ require (
 	codeberg.org/go-pdf/fpdf v0.12.0
 	github.com/chewxy/hm v1.0.0
 	github.com/ebitengine/purego v0.11.3
-	github.com/expr-lang/expr v1.17.8
+	github.com/expr-lang/expr v1.17.8 // 1.18 changes stored trials; see TestSumsAreRoundedAsInReleasedSweeps
 	github.com/google/go-cmp v0.7.0
 	github.com/mattn/go-runewidth v0.0.34
 	github.com/parquet-go/parquet-go v0.34.1
