@@ -6,12 +6,14 @@ import (
 	"swath/internal/plural"
 )
 
-// Exclusion says that a worker gets no trials of one sweep, because they fail there.
+// Exclusion says that a worker gets no trials of one sweep, because they fail there, or cannot start.
 type Exclusion struct {
 	Worker   WorkerID `json:"worker"`
 	Name     string   `json:"name"`
 	Failures int64    `json:"failures"`
 	Error    string   `json:"error"` // of the last failure
+	// NoFiles says that no trial has failed: see [Outcome.NoFiles].
+	NoFiles bool `json:"no_files,omitempty"`
 }
 
 // ExclusionWarning describes some of the sweep's exclusions, of which there must be at least one.
@@ -19,6 +21,11 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 	x, others := list[0], ""
 	if len(list) > 1 {
 		others = fmt.Sprintf(" (and similarly %s)", plural.Count(len(list)-1, "other worker"))
+	}
+	if x.NoFiles {
+		w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: fmt.Sprintf("worker %s gets no trials of this sweep%s: %s", x.Name, others, x.Error)}
+		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", Quoted(s.Name))
+		return w
 	}
 	text := fmt.Sprintf("worker %s was excluded from this sweep%s, and its trials were moved, after %s failed there with %s",
 		x.Name, others, plural.Count(x.Failures, "trial"), x.Error)

@@ -58,4 +58,6 @@ type Edit struct {
 	Resumes bool
 	// Code describes the program, if that has changed since the submission. Trials that begin from now on run it.
 	Code Code
+	// Data replaces the sweep's data, unless it is empty.
+	Data []Data
 }

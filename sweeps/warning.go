@@ -159,8 +159,9 @@ func (l Warnings) Notes() (notes []string) {
 // RecordedWarnings returns the warnings that follow from the sweep's record alone. [SweepStatus.AllWarnings] has these and all others.
 func (s *Sweep) RecordedWarnings() Warnings {
 	list := slices.Clip(s.Warnings)
-	if len(s.Exclusions) > 0 && (s.Finished > 0 || !s.State.Terminal()) { // otherwise the trials failed elsewhere too
-		list.Add(s.ExclusionWarning(s.Exclusions))
+	excluded := slices.DeleteFunc(slices.Clone(s.Exclusions), func(x Exclusion) bool { return x.NoFiles && s.State.Terminal() })
+	if len(excluded) > 0 && (s.Finished > 0 || !s.State.Terminal()) { // otherwise the trials failed elsewhere too
+		list.Add(s.ExclusionWarning(excluded))
 	}
 	problem := ""
 	if n := len(s.Codes); n > 1 {

@@ -113,7 +113,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnOutput:    {LevelWarning, ByRerun, "a final model was not uploaded, and its worker could not report that", false, false},
 	WarnPackages:  {LevelResults, ByRerun, "a Python function ran with other package versions than its caller has", false, false},
 	WarnInput:     {LevelResults, ByRerun, "a file that a Python function reads changed between trials", false, false},
-	WarnExcluded:  {LevelWarning, 0, "a worker gets no trials of the sweep, because they fail there", false, false},
+	WarnExcluded:  {LevelWarning, 0, "a worker gets no trials of the sweep, because they fail there or it cannot get the code", false, false},
 
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},

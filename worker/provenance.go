@@ -44,10 +44,17 @@ func (r *runs) submitted(at *attempt, dir string) bool {
 	if task.Code.Version == "" {
 		return true
 	}
-	p := r.of.Of(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *programRun {
-		return &programRun{program: openProgram(dir, task)}
-	})
-	return sweeps.SameCode(p.program.Digest()+at.named(dir), task.Code.Version)
+	return sweeps.SameCode(r.in(at, dir).Digest()+at.named(dir), task.Code.Version)
+}
+
+// in returns the attempt's program as it is in a directory.
+func (r *runs) in(at *attempt, dir string) *code.Program {
+	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
+	p := r.of.Of(key, func() *programRun { return &programRun{program: openProgram(dir, at.task)} })
+	if p.program.Digest() == "" {
+		r.of.Forget(key) // the user may still put it there
+	}
+	return p.program
 }
 
 // named is what the attempt's parameters add to the version of the program in a directory.
@@ -83,7 +90,7 @@ func (r *runs) watchEdits(at *attempt, cmd exec.Command) (edited func() bool) {
 // checkRecovered marks an attempt of an earlier agent if the program's files differ from the version that the attempt started with.
 func (at *attempt) checkRecovered() {
 	run := at.runInfo()
-	if run == nil || at.task.Trainer != "" {
+	if run == nil || at.task.Trainer != "" || isCopiedFunction(at.task) {
 		return
 	}
 	if now := openProgram(run.Dir, at.task).Digest() + at.named(run.Dir); !sweeps.SameCode(now, run.Code) {
@@ -109,6 +116,9 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 		now = p.program.Version()
 		if at.agent.cache.contains(cmd.Dir) {
 			now.Commit, now.Dirty = task.Code.Commit, task.Code.Dirty // the copy is no repository
+		}
+		if isCopiedFunction(task) {
+			now.Digest = task.Code.Version // a digest includes the file's path, which differs in the copy
 		}
 	}
 	words := at.recordedCommand(cmd)

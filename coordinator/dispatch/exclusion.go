@@ -30,6 +30,25 @@ func (s *State) exclude(now time.Time, sw *sweep, w *worker) {
 	sw.clear(w)
 }
 
+// excludeWithoutFiles gives no more trials of the sweep to a worker that cannot get its code or data. This says nothing about the
+// worker's health.
+func (s *State) excludeWithoutFiles(sw *sweep, w *worker, why string) {
+	if sw.excludes(w) {
+		return
+	}
+	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Error: why, NoFiles: true})
+	s.markDirty(sw)
+	s.recallQueued(w, func(q *queued) bool { return q.trial.Sweep == sw.ID })
+	sw.clear(w)
+}
+
+// recheckFiles lets a worker that connects try again the sweeps whose files it lacked. It may have another directory now.
+func (s *State) recheckFiles(w *worker) {
+	for _, sw := range s.order {
+		s.readmit(sw, func(x sweeps.Exclusion) bool { return x.NoFiles && x.Worker == w.ID })
+	}
+}
+
 // readmit lifts some of a sweep's exclusions.
 func (s *State) readmit(sw *sweep, which func(sweeps.Exclusion) bool) {
 	if slices.ContainsFunc(sw.Exclusions, which) {

@@ -96,3 +96,37 @@ func TestAnExclusionSurvivesARestartUntilItIsLifted(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkerWithoutTheFilesWaitsUntilTheyAreSent(t *testing.T) {
+	refusals, sent := 0, false
+	bare := &machine{id: "bare", slots: 1, run: func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) {
+		if sent {
+			return time.Second, sweeps.Outcome{Class: sweeps.ClassOK}
+		}
+		refusals++
+		return time.Millisecond, sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: -1, Message: "no script", NoFiles: true}
+	}}
+	f, sub := newFleet(t, bare), submission("s", 6, Policy{})
+	f.step(sub)
+	for range 20 {
+		f.turn()
+		for _, a := range bare.running {
+			f.step(Exited{Worker: bare.id, Ref: a.ref, Outcome: a.out})
+		}
+		bare.running = nil
+	}
+	why := strings.Join(f.state.ExplainNext(f.now, "s"), "\n")
+	if refusals != 1 || !strings.Contains(why, "worker bare gets no trials of this sweep: no script") {
+		t.Fatalf("after %d refusals, the explanation is %q", refusals, why)
+	}
+	sent = true
+	f.step(Edit{Sweep: f.records["s"].Clone(), Code: sweeps.Code{Digest: "copy"}, Follow: func(int64, int64) Plan { return sub.Plan }})
+	if f.run(); f.records["s"].Finished != 6 {
+		t.Fatalf("after the edit: %+v", f.records["s"])
+	}
+	for _, row := range f.rows {
+		if row.Attempts() != 1 {
+			t.Errorf("trial %d counts %d attempts", row.Index, row.Attempts())
+		}
+	}
+}

@@ -105,7 +105,7 @@ func (p *Plan) identical(source Source, t *sweeps.Trial) bool {
 }
 
 func (p *Plan) ranSame(source Source, t *sweeps.Trial) bool {
-	return p.spec.fillsStudy() || source.Same != nil && source.Same(t)
+	return p.spec.FillsStudy() || source.Same != nil && source.Same(t)
 }
 
 // foreign is like differences for a trial of another sweep, which must also have the full budget.

@@ -1,0 +1,37 @@
+package worker
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// envFunctionCopy is set for a saved Python function that runs from its snapshot. With the value "data", the snapshot has the
+// sweep's data, so the trial must stay in that directory: see python/swath/_trial.py.
+const envFunctionCopy = "SWATH_FUNCTION_COPY"
+
+// placeFunction adapts the task of a saved Python function to this machine, and returns other tasks unchanged. The sweep file names the
+// function and the interpreter by the caller's paths, because it must stay the same when a local sweep moves to other machines.
+func placeFunction(task *sweeps.Task) *sweeps.Task {
+	if task.SavedFunction() == "" || task.Code.Digest == "" {
+		return task
+	}
+	placed := *task
+	usersData := slices.DeleteFunc(slices.Clone(task.Data), func(d sweeps.Data) bool { return strings.HasPrefix(d.Path, sweeps.FunctionArrays) })
+	hasOriginal := isFile(task.Program) && isFile(task.Command[0]) && isDir(task.WorkDir)
+	if hasOriginal && len(task.Setup) == 0 { // the caller's interpreter would not find what a setup installs
+		placed.Code.Digest, placed.Data = "", usersData
+		return &placed
+	}
+	placed.Program, placed.Command, placed.Snapshot = sweeps.FunctionProgram, []string{"${interpreter}", "${program}"}, true
+	placed.Env = map[string]string{envFunctionCopy: "code"}
+	if len(usersData) > 0 {
+		placed.Env[envFunctionCopy] = "data"
+	}
+	maps.Copy(placed.Env, task.Env)
+	return &placed
+}
+
+func isCopiedFunction(task *sweeps.Task) bool { return task.Env[envFunctionCopy] != "" }
