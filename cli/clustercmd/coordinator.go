@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +17,6 @@ import (
 	"swath/cli/home"
 	"swath/cli/server"
 	"swath/cli/sshhosts"
-	"swath/sweeps"
 )
 
 // coordinatorOptions are the flags of `swath coordinator`.
@@ -85,22 +83,25 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 	if err := sshhosts.RecordStart(a.App, flags, s.Addr); err != nil {
 		a.Warn("cannot record the coordinator's flags, so swath up would start it without them: %v", err)
 	}
-	ready, join := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}, ""
+	ready := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}
 	if url := home.PageAddress(a.Config.Home); url != "" {
 		ready["page"] = url
 	}
-	switch {
-	case s.Members != nil && !a.host.PrintsTokens():
-		join = "other machines join with the command that `swath token create` prints"
-	case s.Members != nil:
-		t, secret, err := s.Members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, server.TokenLifetime)
-		if err != nil {
-			return errors.Join(err, s.Stop())
-		}
-		addr := cmp.Or(a.host.Advertise, server.ReachableAddress(s.Addr))
-		ready["join"] = addr + "/" + secret
-		join = fmt.Sprintf("other machines join until %s with: %s", t.Expires.Local().Format(time.DateTime), joinLine(t.Role, addr, secret))
+	token, join, err := a.host.Invite(s)
+	if err != nil {
+		return errors.Join(err, s.Stop())
 	}
+	if token != "" {
+		ready["join"] = token
+	}
+	cl, err := s.Client()
+	if err != nil {
+		return errors.Join(err, s.Stop())
+	}
+	listing, cancel := context.WithTimeout(ctx, 10*time.Second) // a firewall may hide the coordinator's own address
+	a.host.NoteResumed(listing, cl) // before users learn that they can submit others
+	cancel()
+	cl.Close()
 	_ = a.PrintResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output
 	page.PrintAddress("")
 	if join != "" && !a.JSON {

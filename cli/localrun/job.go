@@ -93,19 +93,17 @@ func (a *Runner) running(ctx context.Context, j *Job) (*home.Client, error) {
 
 // joinJob gives the job to a coordinator that runs on the home already.
 func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
-	if err := a.hasWorker(ctx, cl); err != nil {
-		return err
-	}
 	if j.target == nil {
 		t, err := j.Choose(ctx, cl)
 		if err != nil {
 			return err
 		}
-		a.Note("another swath process uses this home directory, so %s shares its slots", t.Name)
-		if a.Config.GPUs != "" && a.Config.GPUs != "all" {
-			a.Warn("--gpus %s has no effect, because the other process decides which GPUs trials use\n"+
-				"hint: use a separate --home, or set resources: {gpus: 0} in the sweep file to use no GPU", a.Config.GPUs)
+		if waits := t.Resumed && a.Config.Lasts(cl); !waits { // such a sweep needs its files before the first worker comes
+			if err := a.hasWorker(ctx, cl); err != nil {
+				return err
+			}
 		}
+		a.notePlace(cl, t.Name)
 		if err := a.renew(ctx, cl, j.File, t); err != nil {
 			return err
 		}
@@ -156,6 +154,9 @@ func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error)
 	if !a.Config.SlotsGiven {
 		a.Config.Slots = max(a.Config.Slots, m.SlotsToFillGPUs(j.File.Spec.Resources))
 	}
+	if a.listen != "" {
+		return m, nil // the workers that join may have what this machine lacks
+	}
 	return m, m.CheckFits(j.File, a.Config.Slots)
 }
 
@@ -177,7 +178,7 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	began := time.Now()
 	a.Config.Lease = server.DefaultLease
 	log := a.Logger(a.Stderr, slog.LevelWarn)
-	s, page, err := a.host.Serve("127.0.0.1:0", false, log, func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) })
+	s, page, err := a.serve(log, func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) })
 	if errors.Is(err, sweeps.ErrConflict) {
 		return errTaken
 	}
@@ -257,14 +258,16 @@ func (a *Runner) chooseAlone(ctx context.Context, j *Job) (Target, error) {
 
 // finish follows the job's sweep to its end.
 func (a *Runner) finish(ctx context.Context, cl *home.Client, j *Job) error {
-	name := j.target.Name
+	name, lasts := j.target.Name, a.Config.Lasts(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
-		AsJSON: j.AsJSON, Strict: j.Strict, Page: j.page, LeavePaused: true, WorkerReady: j.workerReady,
+		AsJSON: j.AsJSON, Strict: j.Strict, Page: j.page, LeavePaused: true, WorkerReady: j.workerReady, Waits: cl.OverSSH(),
 	})
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
 		return errors.Join(err, a.chooseReading(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
+	case lasts && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err)):
+		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, sweeps.Quoted(name))
 	case errors.Is(err, app.ErrInterrupted):
 		a.Note("\ninterrupted; the results so far are saved\nhint: repeat the command to resume %s", name)
 	case console.IsBrokenPipe(err):
@@ -340,6 +343,9 @@ func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask fun
 	}
 	defer cl.Close()
 	if !cl.Offline {
+		if err := a.Share(ctx, cl, sweep); err != nil {
+			return err
+		}
 		_, err := ask(ctx, cl)
 		return err
 	}

@@ -13,6 +13,7 @@ type Runner struct {
 	files    *sweepfile.Loader
 	host     *server.Host
 	progress *progress.Follower
+	listen   string // the address of --listen; empty for none
 }
 
 // NewRunner returns the Runner of an invocation.

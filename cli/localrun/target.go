@@ -36,7 +36,7 @@ type Target struct {
 
 // Resume resumes a sweep and prints what remains to be done. Failed trials run again if the sweep had ended, or was
 // paused because all its trials failed with the same error: the user has presumably fixed the cause.
-func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
+func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target) error {
 	st, err := cl.Sweep(ctx, string(t.ID))
 	if err != nil {
 		return err
@@ -50,6 +50,9 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 		failed -= replaced
 	}
 	left := "was interrupted; resuming it"
+	if a.Config.Lasts(cl) {
+		left = "has not ended; continuing it"
+	}
 	if t.ended {
 		var parts []string
 		if failed > 0 {
@@ -70,7 +73,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 		}
 	}
 	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, left)
-	if err := a.files.RenewCode(ctx, cl, st); err != nil {
+	if err := a.refresh(ctx, cl, f, t, st); err != nil {
 		return err
 	}
 	if st.State == sweeps.SweepPaused || t.ended && failed > 0 {
@@ -88,12 +91,21 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, t Target) error {
 // ChooseTarget decides whether the run resumes a sweep of this directory or starts a new one under an unused name. The
 // client is nil if there are no sweeps yet.
 func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, error) {
+	t, why, err := findTarget(ctx, cl, req, f)
+	if why.text != "" {
+		a.Note("starting a new sweep, %s, because %s%s", t.Name, why.text, why.ways)
+	}
+	return t, err
+}
+
+// findTarget is ChooseTarget without its message.
+func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, reason, error) {
 	name := req.Name
 	var all []*sweeps.SweepStatus
 	if cl != nil {
 		var err error
 		if all, err = cl.Sweeps(ctx); err != nil {
-			return Target{}, err
+			return Target{}, reason{}, err
 		}
 	}
 	var why reason
@@ -111,27 +123,24 @@ func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request,
 		}
 		st, err := cl.Sweep(ctx, string(sw.ID)) // with its file
 		if err != nil {
-			return Target{}, err
+			return Target{}, reason{}, err
 		}
 		t, because, err := resumeTarget(f, st.Sweep, req)
 		if err != nil || t.Resumed {
-			return t, err
+			return t, reason{}, err
 		}
 		if because.done || why.ways == "" {
 			why = because
 		}
 	}
 	if req.Named && taken[name] {
-		return Target{}, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
+		return Target{}, reason{}, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
 	}
 	t := Target{ID: sweepfile.NewSweepID(), Name: name}
 	for n := 2; taken[t.Name]; n++ {
 		t.Name = fmt.Sprintf("%s-%d", name, n)
 	}
-	if why.text != "" {
-		a.Note("starting a new sweep, %s, because %s%s", t.Name, why.text, why.ways)
-	}
-	return t, nil
+	return t, why, nil
 }
 
 // reason explains why a run does not resume a sweep; ways has the alternatives, as hint lines. It is done if no earlier sweep can be a

@@ -9,6 +9,7 @@ type Host struct {
 	HideTokens bool   // print no tokens, because others can read the output
 	Advertise  string // the address of --advertise; empty for none
 	Restored   string // the backup of --restore; empty for none
+	inRun      bool   // the worker is in its coordinator's process
 }
 
 // NewHost returns the Host of an invocation.

@@ -184,6 +184,11 @@ func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.Sw
 	if st, _, err = cl.Edit(ctx, string(st.ID), e); err != nil {
 		return err
 	}
+	if !st.State.Terminal() {
+		if err := a.local.Share(ctx, cl, string(st.ID)); err != nil {
+			return err
+		}
+	}
 	if a.JSON {
 		err = a.PrintJSON(newEditResult(st, differences, effects))
 	} else {

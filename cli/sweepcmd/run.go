@@ -22,6 +22,7 @@ type runOptions struct {
 	strict  bool
 	hasSet  bool // --set was given
 	noCheck bool
+	locate  bool
 	hasName bool // --name was given
 }
 
@@ -31,7 +32,7 @@ func (a *commands) runCommand() *cobra.Command {
 		Use:         "run FILE",
 		Short:       "Run a sweep from a sweep file or a training script",
 		Annotations: app.ServingAnnotation,
-		Long: `Run a sweep on this machine, show its progress, and print the results. Given a training script
+		Long: `Run a sweep, show its progress, and print the results. Given a training script
 instead of a sweep file, propose a sweep file for its options, and run it if you agree.
 
 Repeat the command to resume an interrupted sweep, to retry failed trials, or to continue with a
@@ -40,7 +41,11 @@ changed, this starts a new sweep under the next free name. While a sweep runs, s
 and logs work in other terminals.
 
 Runs that use the same swath home directory share their slots. If the first run ends, another one
-takes over.`,
+takes over.
+
+Trials run on this machine, unless swath up or swath coordinator has started a coordinator. Its
+workers then get your code and data, and Ctrl-C leaves the sweep running. The same holds after a
+login over SSH, where --home selects this machine.`,
 		Example: `  swath run sweep.yaml
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
@@ -51,18 +56,28 @@ takes over.`,
 			if cmd.Flags().Changed("coordinator") {
 				return errors.New("run starts its own coordinator, so it does not take --coordinator\nhint: omit the flag, or use `swath submit FILE`")
 			}
+			if opt.locate {
+				where, err := a.local.Locate(cmd.Context())
+				if err != nil {
+					return err
+				}
+				return a.PrintJSON(where)
+			}
 			opt.hasName, opt.hasSet = cmd.Flags().Changed("name"), cmd.Flags().Changed("set")
 			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
 			return a.run(cmd.Context(), args[0], opt)
 		},
 	}
 	a.local.AddFlags(cmd.Flags())
+	a.local.AddListenFlag(cmd.Flags())
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
 	cmd.Flags().Lookup("strict").Usage += ", and exit with code 1 if the objective never gets a value"
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
 	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program and the data exist")
+	cmd.Flags().BoolVar(&opt.locate, "locate", false, "only print where the trials would run")
+	cmd.Flags().Lookup("locate").Hidden = true
 	return cmd
 }
 
@@ -83,9 +98,6 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		if err := f.Check(); err != nil {
 			return err
 		}
-		if err := f.CheckData(ctx, a.Config.Data, a.Note); err != nil {
-			return err
-		}
 	}
 	name := f.Spec.Name
 	if opt.hasName {
@@ -95,41 +107,44 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 			return err
 		}
 	}
-	return a.local.RunJob(ctx, &localrun.Job{
+	request := localrun.Request{Name: name, Named: opt.hasName, Set: opt.hasSet, Reuse: reuse}
+	if err := a.local.KeepLocal(ctx, request, f); err != nil {
+		return err
+	}
+	job := &localrun.Job{
 		File: f, AsJSON: a.JSON, Strict: opt.strict,
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
-			return a.local.ChooseTarget(ctx, cl, localrun.Request{Name: name, Named: opt.hasName, Set: opt.hasSet, Reuse: reuse}, f)
+			return a.local.ChooseTarget(ctx, cl, request, f)
 		},
 		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpus string) (bool, error) {
 			return true, a.beginRun(ctx, cl, f, t, gpus, reuse)
 		},
-	})
+	}
+	if a.Config.SSHLogin() != "" {
+		return a.local.RunAtLogin(ctx, job)
+	}
+	if !opt.noCheck {
+		if err := f.CheckData(ctx, a.Config.Data, a.Note); err != nil {
+			return err
+		}
+	}
+	return a.local.RunJob(ctx, job)
 }
 
 // beginRun submits the sweep, or resumes it. gpus is a note on the GPUs that trials use, or empty.
 func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpus string, reuse *bool) error {
 	if target.Resumed {
-		if err := a.local.Resume(ctx, cl, target); err != nil {
+		if err := a.local.Resume(ctx, cl, f, target); err != nil {
 			return err
 		}
 	} else {
-		if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
-			return err
-		}
-		data, err := a.files.SendData(ctx, cl, target.ID, f, false)
+		away := a.local.UsesOtherMachines(ctx, cl)
+		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, Away: away})
 		if err != nil {
 			return err
 		}
-		code, err := a.files.SendCode(ctx, cl, target.ID, f, false)
-		if err != nil {
-			return err
-		}
-		_, err = cl.Submit(ctx, sweeps.Submission{
-			ID: target.ID, Source: f.Source, File: f.Path, Name: target.Name, WorkDir: f.WorkDir, By: home.UserName(), Code: code,
-			Data: data, Reuse: reuse, Program: f.ProgramDigest(),
-		})
-		if err != nil {
-			return err
+		if away {
+			a.files.NoteSent(st)
 		}
 		a.checkChannels(ctx, cl, f, target.ID)
 	}

@@ -88,22 +88,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	defer cl.Close()
-	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
-		return err
-	}
-	id := sweepfile.NewSweepID()
-	data, err := a.files.SendData(ctx, cl, id, f, true)
-	if err != nil {
-		return err
-	}
-	code, err := a.files.SendCode(ctx, cl, id, f, true)
-	if err != nil {
-		return err
-	}
-	st, err := cl.Submit(ctx, sweeps.Submission{
-		ID: id, Source: f.Source, File: f.Path, Name: name, WorkDir: f.WorkDir, By: home.UserName(), Code: code, Data: data,
-		Reuse: reuse, Program: f.ProgramDigest(),
-	})
+	st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: sweepfile.NewSweepID(), Name: name, Reuse: reuse, Away: true})
 	if err != nil {
 		if errors.Is(err, sweeps.ErrExists) {
 			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.DisplayName(), console.OneLine(err))

@@ -40,11 +40,16 @@ func (f *File) ChangedSince(sw *sweeps.Sweep) string {
 		return "" // the sweep does not begin
 	}
 	for _, d := range data {
-		if slices.ContainsFunc(sw.Data, func(was sweeps.Data) bool { return was.Path == d.Path && was.Stamp != "" && was.Stamp != d.Data.Stamp }) {
+		if isChanged(sw, d.Data) {
 			return "had other data in " + d.Path
 		}
 	}
 	return ""
+}
+
+// isChanged reports whether data differs from what the sweep had at the same path.
+func isChanged(sw *sweeps.Sweep, d sweeps.Data) bool {
+	return slices.ContainsFunc(sw.Data, func(was sweeps.Data) bool { return was.Path == d.Path && was.Stamp != "" && was.Stamp != d.Stamp })
 }
 
 // NewSweepID returns a random id for a sweep.

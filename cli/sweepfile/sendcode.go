@@ -22,11 +22,11 @@ import (
 // maxCode is how large the copy of a program's directory may be.
 const maxCode = 256 << 20
 
-// SendCode uploads the program's directory to the coordinator for workers that do not have it, and returns its
+// sendCode uploads the program's directory to the coordinator for workers that do not have it, and returns its
 // description. If away is false, only this machine runs trials, so a copy is needed only if the sweep file requests a
 // snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
 // it.
-func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (sweeps.Code, error) {
+func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (sweeps.Code, error) {
 	seed, _ := f.ParameterDefault(sweeps.SeedParam)
 	if f.Spec.Trainer != "" {
 		return sweeps.Code{Seed: seed}, nil
@@ -36,19 +36,22 @@ func (a *Loader) SendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	if c.EnvTime = code.EnvironTime(c.Env); c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
 	}
-	if !f.Spec.Snapshot && !(away && program.Local()) {
+	if !f.Spec.Snapshot && !(away && f.canCopy()) {
 		return c, nil
 	}
 	if word := program.Fixed(); f.Spec.Snapshot && word != "" {
 		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy\n"+
 			"hint: use a path relative to the directory in which you run swath", word)
 	}
-	err := a.copyFolder(ctx, cl, id, program, f.WorkDir, f.Spec.Data, &c)
+	err := a.copyFolder(ctx, cl, id, f, &c)
 	switch {
 	case err == nil:
 		return c, nil
 	case ctx.Err() != nil, errors.Is(err, sweeps.ErrUnavailable):
 		return c, err
+	case f.function() != "":
+		a.Warn("other machines cannot run the sweep, because its function was not copied: %s", console.OneLine(err))
+		return c, nil
 	case f.Spec.Snapshot:
 		return c, f.Spec.ErrorAt("code", "code: snapshot: %s", console.OneLine(err))
 	}
@@ -82,27 +85,6 @@ func CurrentCode(st *sweeps.SweepStatus) string {
 	return f.codeVersion()
 }
 
-// RenewCode uploads a sweep's program again if it has changed, so that new trials run the new version. Workers that use
-// no copy run what is in the directory.
-func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
-	f, err := ParseRecorded(st)
-	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || !exists(f.WorkDir) {
-		return nil //nolint:nilerr // the coordinator says why it cannot read the file
-	}
-	if now := f.codeVersion(); now == "" || st.Code.Version != "" && sweeps.SameCode(now, st.Code.Version) {
-		return nil
-	}
-	code, err := a.SendCode(ctx, cl, st.ID, f, true)
-	if err != nil {
-		return err
-	}
-	_, _, err = cl.Edit(ctx, string(st.ID), sweeps.Edit{Source: st.Source, File: st.File, Resumes: true, Code: code})
-	if err == nil {
-		a.Note("%s: the program has changed, and trials run the new version from now on", st.Name)
-	}
-	return err
-}
-
 // environment returns the active virtual environment; empty for none. A worker that has it skips the sweep's setup
 // commands. Conda's base environment is active for everybody, so it does not count if there are setup commands.
 func environment(s *spec.Spec) string {
@@ -112,9 +94,25 @@ func environment(s *spec.Spec) string {
 	return cmp.Or(os.Getenv("VIRTUAL_ENV"), os.Getenv("CONDA_PREFIX"))
 }
 
-// copyFolder packs the directory dir of a program and uploads it, unless the coordinator has it. The data in the directory is left out.
-func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, program *code.Program, dir string, data []string, c *sweeps.Code) error {
-	tree, err := code.FindTree(dir, program.Files(), data, maxCode)
+// canCopy reports whether this machine has the program, and whether the program can run in a copy.
+func (f *File) canCopy() bool {
+	if dir := f.function(); dir != "" {
+		return exists(dir)
+	}
+	return f.Spec.Trainer == "" && f.Program().Local()
+}
+
+// tree chooses the files of the program's copy. They do not include the data.
+func (f *File) tree(ctx context.Context) (code.Tree, error) {
+	if f.function() != "" {
+		return f.functionTree(ctx)
+	}
+	return code.FindTree(f.WorkDir, f.Program().Files(), f.Spec.Data, maxCode)
+}
+
+// copyFolder packs the directory of a program and uploads it, unless the coordinator has it.
+func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, c *sweeps.Code) error {
+	tree, err := f.tree(ctx)
 	if err != nil {
 		return err
 	}
@@ -140,7 +138,7 @@ func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 	if err := a.sendFolder(ctx, cl, id, &d, "", func(string, ...any) {}); err != nil {
 		return err
 	}
-	now := program.Version()
+	now := f.Program().Version()
 	c.Digest, c.Size, c.Pieces, c.Dir, c.Commit, c.Dirty = info.Digest, info.Size, d.Digest, tree.Dir, now.Commit, now.Dirty
 	return nil
 }

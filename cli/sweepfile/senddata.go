@@ -29,6 +29,10 @@ type DataDir struct {
 	*chunk.Folder
 }
 
+func newDataDir(path string, folder *chunk.Folder) DataDir {
+	return DataDir{sweeps.Data{Path: path, File: folder.File, Stamp: folder.Fingerprint(), Size: folder.Size(), Files: folder.Files()}, folder}
+}
+
 // ScanData lists the data that the file names, without reading its contents.
 func (f *File) ScanData() (list []DataDir, err error) {
 	if f.data != nil { // it may have millions of files
@@ -52,8 +56,7 @@ func (f *File) ScanData() (list []DataDir, err error) {
 		if err != nil {
 			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
 		}
-		d := sweeps.Data{Path: clean, File: folder.File, Stamp: folder.Fingerprint(), Size: folder.Size(), Files: folder.Files()}
-		list = append(list, DataDir{d, folder})
+		list = append(list, newDataDir(clean, folder))
 	}
 	f.data = list
 	return list, nil
@@ -68,12 +71,17 @@ func (d DataDir) Summary() string {
 	return fmt.Sprintf("data %s: %s, %s", d.Path, files, bytesize.Format(d.Data.Size))
 }
 
-// SendData uploads the data that the coordinator is missing, and returns its description. If away is false, only this
+// sendData uploads the data that the coordinator is missing, and returns its description. If away is false, only this
 // machine runs trials, and they use the data in place.
-func (a *Loader) SendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (list []sweeps.Data, err error) {
+func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, away bool) (list []sweeps.Data, err error) {
 	folders, err := f.ScanData()
 	if err != nil {
 		return nil, err
+	}
+	if away {
+		if list, err = a.sendArrays(ctx, cl, id, f); err != nil {
+			return nil, err
+		}
 	}
 	for _, d := range folders {
 		if !away {

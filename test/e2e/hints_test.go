@@ -203,6 +203,19 @@ var hintScenarios = map[string]string{
 		swath worker --slots 1 --name good &
 		rm wait; until swath status s | grep excluded; do sleep 0.05; done
 		! swath status s; rm hold`,
+	"code that was not sent": interrupt + `
+		echo '# edited' >> train.sh
+		swath coordinator &
+		swath worker --slots 1 &
+		until swath status s | grep 'gets no trials'; do sleep 0.05; done
+		! swath status s`,
+	"sweep that a coordinator resumes": interrupt + `
+		swath coordinator 2> output &
+		! grep hint: output`,
+	"detached run": `
+		swath coordinator &
+		swath worker --slots 1 &
+		! touch wait; swath run sweep.yaml & until [ -e started ]; do sleep 0.05; done; kill $!; wait; rm wait`,
 	"tokens": `
 		swath coordinator --listen 0.0.0.0:0 &
 		! swath login $ADDR/cut.off

@@ -1,0 +1,70 @@
+package localrun
+
+import (
+	"context"
+	"errors"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+)
+
+// KeepLocal makes the command ignore an SSH login if this machine has an unfinished sweep of the file. Sweeps cannot move between homes,
+// and a new one would train the finished trials again.
+func (a *Runner) KeepLocal(ctx context.Context, req Request, f *sweepfile.File) error {
+	login := a.Config.SSHLogin()
+	if login == "" {
+		return nil
+	}
+	cl, err := a.Config.OnHome(ctx, home.ToRead)
+	if cl == nil || err != nil {
+		return err
+	}
+	file := *f // findTarget may adapt it to the local sweep
+	t, _, err := findTarget(ctx, cl, req, &file)
+	cl.Close()
+	if err != nil && !errors.Is(err, sweeps.ErrExists) {
+		return err
+	}
+	if unfinished := t.Resumed && !t.ended; !unfinished || a.isAtLogin(ctx, t.ID) {
+		return nil
+	}
+	a.Note("%s began on this machine and has not ended, so it continues here\nhint: to start a new sweep on %s instead, add --name", t.Name, login)
+	a.Config.HomeFirst, a.ConnFlags = true, " --home "+sweeps.Quoted(a.Config.Home)
+	return nil
+}
+
+// isAtLogin reports whether the login's coordinator is known to have a sweep, which was then restored there from a backup.
+func (a *Runner) isAtLogin(ctx context.Context, id sweeps.SweepID) bool {
+	cl, err := a.Config.AtLogin(ctx, home.ShortWait)
+	if cl == nil || err != nil {
+		return false
+	}
+	defer cl.Close()
+	_, err = cl.Sweep(ctx, string(id))
+	return err == nil
+}
+
+// RunAtLogin gives the job to the coordinator of the SSH login, and follows it. Unlike [Runner.RunJob], it never takes over.
+func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
+	defer console.SurviveBrokenPipe()()
+	cl, err := a.Config.AtLogin(ctx, home.ShortWait)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	t, err := j.Choose(ctx, cl)
+	if err != nil {
+		return err
+	}
+	a.notePlace(cl, t.Name)
+	if err := a.renew(ctx, cl, j.File, t); err != nil {
+		return err
+	}
+	if runs, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl)); err != nil || !runs {
+		return err
+	}
+	j.target = &t
+	return a.finish(ctx, cl, j)
+}

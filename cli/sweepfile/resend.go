@@ -1,0 +1,104 @@
+package sweepfile
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+
+	"swath/cli/home"
+	"swath/sweeps"
+)
+
+// This file sends the code and data of a sweep that was submitted earlier.
+
+// Unsent reports whether this machine has code or data of the file's sweep that other machines cannot get from the coordinator.
+func (f *File) Unsent(sw *sweeps.Sweep) bool {
+	return exists(f.WorkDir) && (sw.Code.Digest == "" && f.canCopy() || lacksData(sw))
+}
+
+func lacksData(sw *sweeps.Sweep) bool {
+	return slices.ContainsFunc(sw.Data, func(d sweeps.Data) bool { return d.Digest == "" })
+}
+
+// SendUnsent uploads the code and data of a sweep that the user began on this machine alone.
+func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
+	f, err := ParseRecorded(st)
+	if err != nil || !a.began(cl, st, f) || !f.Unsent(st.Sweep) {
+		return nil //nolint:nilerr // the coordinator says why it cannot read the file
+	}
+	if f.Spec.FillsStudy() { // its trials need tickets from the study
+		a.Warn("other machines cannot run %s yet\nhint: repeat the call of swath.optimize", st.Name)
+		return nil
+	}
+	return a.Resend(ctx, cl, st, f)
+}
+
+// began reports whether the sweep is this user's. Another user's sweep file must not choose what this process uploads or runs.
+func (a *Loader) began(cl *home.Client, st *sweeps.SweepStatus, f *File) bool {
+	if dir := f.function(); dir != "" && !SameDirectory(filepath.Dir(dir), filepath.Join(a.Config.Home, "functions")) {
+		return false
+	}
+	return st.By == "" || st.By == cl.User() || st.By == home.UserName()
+}
+
+// RenewCode uploads a sweep's program again if it has changed, so that new trials run the new version. Workers that use
+// no copy run what is in the directory.
+func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
+	f, err := ParseRecorded(st)
+	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.function() != "" || !exists(f.WorkDir) {
+		return nil //nolint:nilerr // the coordinator says why it cannot read the file
+	}
+	if now := f.codeVersion(); now == "" || st.Code.Version != "" && sweeps.SameCode(now, st.Code.Version) {
+		return nil
+	}
+	return a.Resend(ctx, cl, st, f)
+}
+
+// Resend gives a sweep a snapshot of the file's code as it is now, unless the file pins the code. It also uploads the data, unless that
+// was done before.
+func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
+	e := sweeps.Edit{Source: st.Source, File: st.File, Of: len(st.Versions) + 1, Resumes: true}
+	unsent := f.Unsent(st.Sweep)
+	if lacksData(st.Sweep) || unsent && f.function() != "" {
+		if e.Data, err = a.sendData(ctx, cl, st.ID, f, true); err != nil {
+			return err
+		}
+	}
+	if !f.Spec.Snapshot && f.canCopy() {
+		if e.Code, err = a.sendCode(ctx, cl, st.ID, f, true); err != nil {
+			return err
+		}
+	}
+	if e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version {
+		e.Code = sweeps.Code{}
+	}
+	if e.Code == (sweeps.Code{}) && len(e.Data) == 0 {
+		return nil
+	}
+	now, _, err := cl.Edit(ctx, string(st.ID), e)
+	if err != nil {
+		return err
+	}
+	if !sweeps.SameCode(now.Code.Version, st.Code.Version) {
+		a.Note("%s: the program has changed, and trials run the new version from now on", st.Name)
+	}
+	for _, d := range e.Data {
+		if isChanged(st.Sweep, d) && st.Finished > 0 {
+			a.Warn("the data %s has changed since %s began, so its earlier and later trials may not be comparable", d.Path, st.Name)
+		}
+	}
+	switch ignored := len(now.Data) < len(e.Data) || lacksData(now.Sweep); {
+	case ignored:
+		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)
+	case unsent:
+		a.NoteSent(now)
+	}
+	return nil
+}
+
+// NoteSent says how trials that run from a snapshot differ from those of a local run.
+func (a *Loader) NoteSent(st *sweeps.SweepStatus) {
+	if st.Code.Digest != "" {
+		a.Note("workers get the code of %s as it is now; your environment variables are not sent, so set those that trials need under `env`", st.Name)
+	}
+}

@@ -1,0 +1,72 @@
+package sweepfile
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/cli/home"
+	"swath/internal/chunk"
+	"swath/sweeps"
+	"swath/worker/code"
+)
+
+// function returns the directory of the saved Python function that the sweep runs; empty for none.
+func (f *File) function() string { return f.Spec.Task().SavedFunction() }
+
+// equip is a Python program that adds what other machines need to a saved function. It finds swath as the function's caller did.
+const equip = `import json, pathlib, sys
+saved = pathlib.Path(sys.argv[1])
+sys.path[:1] = json.loads((saved / "how.json").read_bytes())["path"]
+from swath._travel import equip
+equip(saved, sys.argv[2:])`
+
+// functionTree prepares a saved function for other machines, and lists its files except the arrays.
+func (f *File) functionTree(ctx context.Context) (code.Tree, error) {
+	tree := code.Tree{Root: f.function(), Dir: "."}
+	python := exec.CommandContext(ctx, f.Spec.Command[0], append([]string{"-c", equip, tree.Root}, f.Spec.Setup...)...)
+	python.Dir = f.WorkDir
+	if out, err := python.CombinedOutput(); err != nil {
+		out = bytes.TrimSpace(out)
+		return tree, fmt.Errorf("%s: %w: %s", python.Path, err, out[bytes.LastIndexByte(out, '\n')+1:])
+	}
+	err := fs.WalkDir(os.DirFS(tree.Root), ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		byTrials := name == ".inputs" || strings.HasSuffix(name, ".pyc")
+		if !byTrials && !strings.HasPrefix(name, sweeps.FunctionArrays) {
+			tree.Files = append(tree.Files, name)
+		}
+		return nil
+	})
+	slices.Sort(tree.Files)
+	return tree, err
+}
+
+// sendArrays uploads the large arrays of a saved function. They are data, which has no size limit, and which sweeps share.
+func (a *Loader) sendArrays(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File) (list []sweeps.Data, err error) {
+	dir := f.function()
+	if dir == "" {
+		return nil, nil
+	}
+	names, _ := fs.Glob(os.DirFS(dir), sweeps.FunctionArrays+"*") // the pattern is valid
+	for _, name := range names {
+		folder, err := chunk.Scan(filepath.Join(dir, name))
+		if err != nil {
+			return nil, fmt.Errorf("read the function's data: %w", err)
+		}
+		d := newDataDir(name, folder)
+		if err := a.sendFolder(ctx, cl, id, &d, d.Root, func(string, ...any) {}); err != nil {
+			return nil, fmt.Errorf("send the function's data: %w", err)
+		}
+		list = append(list, d.Data)
+	}
+	return list, nil
+}

@@ -1,0 +1,35 @@
+package sweepfile
+
+import (
+	"context"
+
+	"swath/cli/home"
+	"swath/sweeps"
+)
+
+// Submission is what a command adds to a sweep file.
+type Submission struct {
+	ID    sweeps.SweepID
+	Name  string // empty for the file's
+	Reuse *bool  // nil for the file's setting
+	Away  bool   // other machines may run trials, so they need the code and the data
+}
+
+// Submit uploads what the trials of a new sweep need, and submits the sweep.
+func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submission) (*sweeps.SweepStatus, error) {
+	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+		return nil, err
+	}
+	data, err := a.sendData(ctx, cl, s.ID, f, s.Away)
+	if err != nil {
+		return nil, err
+	}
+	code, err := a.sendCode(ctx, cl, s.ID, f, s.Away)
+	if err != nil {
+		return nil, err
+	}
+	return cl.Submit(ctx, sweeps.Submission{
+		ID: s.ID, Source: f.Source, File: f.Path, Name: s.Name, WorkDir: f.WorkDir, By: cl.User(), Code: code, Data: data,
+		Reuse: s.Reuse, Program: f.ProgramDigest(),
+	})
+}
