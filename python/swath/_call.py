@@ -34,6 +34,7 @@ WORDS = [  # how the command line speaks of what is an argument here
     (r"\brun_cap\b", "trials"),
     (r"`seed`", "seed="),
     (r"--slots (\d+)", r"slots=\1"),
+    (r"--home (.+) selects", r"the argument home (\1) selects"),
     (r"--(name|slots)\b", r"the argument \1"),
     (r"\b(the|this|its) (sweep )?file\b", r"\1 call"),
     (r"\b(version of the|this|in|\w+,) program\b", r"\1 function"),
@@ -114,7 +115,7 @@ class Call:
             del self.spec["metric"]
 
     def _function(self, function: Callable[..., Any], parameters: Mapping[str, Any] | None, several: bool) -> None:
-        from . import _function, _optuna, _probe, _released, _state  # training scripts need none of them
+        from . import _function, _optuna, _probe, _released, _state, _travel  # training scripts need none of them
 
         spec, travels, name = self.spec, self._verb == "submit", _function.name_of(function)
         self.is_objective = _optuna.is_objective(function, parameters is not None)
@@ -165,7 +166,9 @@ class Call:
         if named:
             _probe.declare(spec, declared, named, folder / "trial.py")
         self.spec = _function.keys(name, folder, travels) | {"parameters": declared or None} | spec
-        self.folder = str(folder) if travels else None
+        if travels:
+            _travel.equip(folder, spec.get("setup") or [])
+            self.folder = str(folder)
         if several:
             self._search_front()
 

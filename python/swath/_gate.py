@@ -21,6 +21,14 @@ POLL = 0.005  # seconds
 _POLLS_UNTIL_NOTE = 6000
 
 
+def plan_file(program: str, sweep: str) -> Path:
+    """Return the file that has all tickets of a sweep that began with a gate, and then moved to a coordinator.
+
+    It is beside the saved objective, so it is copied to the workers.
+    """
+    return Path(program).with_name(f"plan-{hashlib.sha256(sweep.encode()).hexdigest()[:16]}.json")
+
+
 class Gate:
     """The files of one sweep."""
 
@@ -29,16 +37,18 @@ class Gate:
         self.directory = Path(root, hashlib.sha256(sweep.encode()).hexdigest()[:16])
         self.history = self.directory / "history"  # the ended trials of the study, one record per line
 
-    def wait(self, index: int) -> Any:
-        """In a trial, ask for its ticket and return it."""
+    def wait(self, index: int, plan: Path) -> Any:
+        """In a trial, ask for its ticket and return it. Return `None` once a plan replaces the gate."""
         ticket, polls = self.directory / f"{index}.ticket", 0
-        while not ticket.exists():
+        while not plan.exists():
+            if ticket.exists():
+                return json.loads(ticket.read_text(encoding="utf-8"))
             if self.directory.is_dir():  # asking again reaches a call that resumes the sweep
                 (self.directory / f"{index}.request").touch()
             if (polls := polls + 1) == _POLLS_UNTIL_NOTE:
                 print("waiting for swath.optimize; if that call has ended, repeat it", file=sys.stderr)
             time.sleep(POLL if polls < _POLLS_UNTIL_NOTE else 1)
-        return json.loads(ticket.read_text(encoding="utf-8"))
+        return None
 
     def finish(self, index: int, record: Path) -> None:
         """In a trial, hand over its complete record, which is faster than downloading it."""

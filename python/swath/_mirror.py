@@ -7,6 +7,7 @@ import copy
 import gc
 import json
 import math
+import os
 import shutil
 import signal
 import sys
@@ -88,12 +89,21 @@ class Options:
     catch: tuple[type[BaseException], ...]
     objective: Any
     deadline: float  # of time.monotonic
-    slots: int
+    jobs: int | None  # n_jobs, as it was passed
     retries: bool
     collect: bool
     place: Mapping[str, str]
     grid: bool = False  # the trials are the points of a GridSampler
     gates: str = ""  # the directory of the gates; empty on a coordinator
+
+    @property
+    def slots(self) -> int:
+        """The number of concurrent trials."""
+        if self.jobs is not None and self.jobs > 0:
+            return int(self.jobs)
+        if not self.gates:
+            return sys.maxsize
+        return 1 if self.jobs is None else os.cpu_count() or 1
 
 
 class Mirror:

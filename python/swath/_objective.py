@@ -19,8 +19,8 @@ from typing import Any
 import optuna
 from optuna.trial import TrialState
 
-from . import _choices, _frozen, _optuna, _record, _state
-from ._gate import Gate
+from . import _choices, _frozen, _optuna, _record, _state, _trial
+from ._gate import Gate, plan_file
 from ._program import Error
 from ._trainer import _append, report
 
@@ -59,8 +59,8 @@ class Objective:
     def __call__(self, trial: Any) -> Any:
         """Run the objective, and write its record."""
         trial._prunes = self.always_prunes
-        gate = Gate(self.gates, os.environ["SWATH_SWEEP"]) if self.gates else None
-        storage = self._begin(trial, gate.wait(trial.number) if gate else self._ticket(trial.number), gate)
+        ticket, gate = self._admit(trial.number)
+        storage = self._begin(trial, ticket, gate)
         before = _state.Snapshot(self.func)
         end: dict[str, Any] = {"state": "FAIL"}
         try:
@@ -89,6 +89,16 @@ class Objective:
             if gate and not trial._stop.requested and (file := _record.path()):  # else only swath knows the outcome
                 trial._stop.ignore()
                 gate.finish(trial.number, file)
+
+    def _admit(self, index: int) -> tuple[dict[str, Any], Gate | None]:
+        """Return the trial's ticket, and the gate if the ticket came from there."""
+        if self.gates:
+            sweep = os.environ["SWATH_SWEEP"]
+            gate, plan = Gate(self.gates, sweep), plan_file(_trial.running, sweep)
+            if ticket := gate.wait(index, plan):
+                return ticket, gate
+            self.plan = json.loads(plan.read_text(encoding="utf-8"))
+        return self._ticket(index), None
 
     def _ticket(self, index: int) -> dict[str, Any]:
         assert self.plan

@@ -5,8 +5,6 @@ from __future__ import annotations
 import contextlib
 import difflib
 import math
-import os
-import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
@@ -41,7 +39,8 @@ def optimize(
     are those of `study.optimize`, except that swath always shows its own progress. The additional arguments are:
 
     - `slots`: the same as `n_jobs`. Default: 1 on this machine, and all slots of a coordinator.
-    - `coordinator`: the address of a coordinator, whose workers then run the trials.
+    - `coordinator`: the address of a coordinator, whose workers then run the trials. Default: that of `swath up`
+      or of an SSH login, if there is one.
     - `home`: the swath home directory.
     - `method`, `early_terminate`: the search method and the pruner. Default: the closest to those of the study.
     - These keys of a sweep file: `seed`, `name`, `description`, `resources`, `requires`, `priority`, `notify`, `env`,
@@ -56,8 +55,6 @@ def optimize(
     jobs = n_jobs if slots is None else slots
     if jobs is not None and jobs < 1 and jobs != -1:
         raise ValueError(f"n_jobs (or slots) must be positive, or -1 for all CPUs, not {jobs}")
-    if jobs in (None, -1):
-        jobs = sys.maxsize if coordinator else 1 if jobs is None else os.cpu_count()
     if timeout is not None and timeout <= 0:
         n_trials = 0
 
@@ -68,7 +65,7 @@ def optimize(
         catch=tuple(catch) if isinstance(catch, Iterable) else (catch,),
         objective=func,
         deadline=math.inf if timeout is None else time.monotonic() + timeout,
-        slots=int(jobs or 1),
+        jobs=jobs,
         retries=bool(keys.get("retries")),
         collect=gc_after_trial,
         place=_place(home, coordinator),

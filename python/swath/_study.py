@@ -13,7 +13,7 @@ import secrets
 import sys
 import tempfile
 import weakref
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from types import FunctionType
 from typing import Any
@@ -24,11 +24,13 @@ from optuna.trial import TrialState
 from . import _choices, _mirror, _samplers, _state, _sweep
 from ._call import Call
 from ._function import _replace, name_of
+from ._gate import plan_file
 from ._objective import VIOLATION, Objective, constraint_values, current_study
 from ._program import Error, answer
 from ._progress import Progress
 
 _DEFAULT_RULE = {"type": "median", "min_trials": 5, "min_iter": 1}  # which every objective gets
+_UNAVAILABLE = 3  # the exit code if the coordinator cannot be reached
 _announced: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()  # by study
 
 
@@ -49,7 +51,11 @@ def optimize(
             saved = {"setup": plan.setup(trials), "sweep": "", "ended": False}
         study._stop_flag = False
         while (wanted := saved["setup"]["keys"]["trials"]) != 0:
-            call = call or plan.call(saved["setup"])
+            if not call:
+                call = plan.call(saved["setup"])
+                saved["call"] = _digest(call)
+                if options.gates:  # a removed sweep of the same name may have left one
+                    plan_file(call.spec["program"], call.spec["name"]).unlink(missing_ok=True)
             plan.announce()
             mirror, last = _run(study, call, options, saved, journal)
             journal.unlink(missing_ok=True)
@@ -73,13 +79,11 @@ def _interrupted(plan: _Plan, journal: Path) -> tuple[dict[str, Any], Call | Non
     if not journal.exists():
         return {}, None
     saved = json.loads(journal.read_text(encoding="utf-8"))
-    try:
-        status = _sweep.Sweep("", saved["sweep"], plan.place)._status()
-    except Error:  # it was removed
-        status = {"state": "cancelled"}
+    status, place = plan.find(saved["sweep"])
     if status["state"] != "cancelled":
         call = plan.call(saved["setup"]) if plan.continues(saved) else None
         if call and saved["call"] == _digest(call):
+            plan.resume(call, status, place)
             return saved | {"ended": status["state"] == "finished"}, call
         Progress.note(f"the interrupted sweep {status['name']} is not resumed, because the call or its study differs\n")
     _requeue(plan.study, saved["sweep"])
@@ -94,12 +98,12 @@ def _run(
     def remember(sweep: str) -> None:
         if sweep != saved["sweep"]:
             _requeue(study, saved["sweep"])
-        _replace(journal, json.dumps(saved | {"call": _digest(call), "sweep": sweep}).encode())
+        _replace(journal, json.dumps(saved | {"sweep": sweep}).encode())
 
     mirror, place = _mirror.Mirror(study, options, remember), options.place
     study._thread_local.in_optimize_loop = True  # so that callbacks may call study.stop
     try:
-        if options.gates and not saved["ended"]:
+        if "coordinator" not in place and not saved["ended"]:
             return mirror, _sweep._follow(_sweep._run_args(call, place), place, call, "raise", mirror)
         sweep = saved["sweep"] or _sweep._submit(call, place)._id
         remember(sweep)
@@ -126,7 +130,40 @@ class _Plan:
         self._rule = _samplers.rule(study.pruner) if self._translates_pruner else keys.get("early_terminate")
         self._runs_pruner = self._translates_pruner and _samplers.is_self_contained(study.pruner)
         options.grid = _samplers.kind(self._sampler) == "GridSampler" and "method" not in keys
-        options.gates = "" if "coordinator" in options.place else str(self.home / "studies")
+        self._away, self._login = _locate(self.place)
+
+    def _use_gates(self, used: bool) -> None:
+        self._options.gates = str(self.home / "studies") if used else ""
+
+    def find(self, sweep: str) -> tuple[dict[str, Any], Mapping[str, str]]:
+        """Return the status and the place of an earlier call's sweep. A removed sweep counts as cancelled."""
+        if self._login:
+            with contextlib.suppress(Error):
+                here = {"home": str(self.home)}
+                return _sweep.Sweep("", sweep, here)._status(), here
+        try:
+            return _sweep.Sweep("", sweep, self.place)._status(), self.place
+        except Error as err:
+            if self._login and err._event.get("exit_code") == _UNAVAILABLE:  # the sweep may be running there
+                raise
+            return {"state": "cancelled"}, self.place
+
+    def resume(self, call: Call, status: dict[str, Any], place: Mapping[str, str]) -> None:
+        """Adapt an interrupted call to where its sweep continues. Other machines cannot reach its gate."""
+        options = self._options
+        if place != self.place:
+            Progress.note(f"{status['name']} began on this machine, so it continues here, and not on {self._login}\n")
+            self.place = options.place = place
+            self._away, self._login = _locate(place)
+        if not options.gates:
+            return
+        file = plan_file(call.spec["program"], status["name"])
+        if self._away and not file.exists():
+            _replace(file, json.dumps(self._tickets(call.spec.get("run_cap"), status["id"])).encode())
+        if file.exists():
+            self._use_gates(False)
+            if self._away and options.slots == sys.maxsize:
+                del call.spec["max_concurrent_trials"]
 
     def identity(self) -> list[Any]:
         """Return what stays the same when the call is repeated, even if the study was only in memory."""
@@ -165,22 +202,32 @@ class _Plan:
         setup["constrained"] = self._is_constrained(before)
         if trials != 0 and method in _samplers.ADAPTIVE and (earlier := self._earlier_sweeps(name)):
             keys["warm_start"] = earlier
-        if not self._options.gates:
-            more = points[:trials] or [{} for _ in range((trials or 0) if self._fixed else 0)]
-            if self._fixed and not trials:
-                raise Error("on a coordinator, a PartialFixedSampler needs n_trials")
-            planned = [optuna.trial.create_trial(state=TrialState.WAITING, system_attrs=attrs) for attrs in more]
-            for number, trial in enumerate(planned, len(before)):
-                trial.number = number
-            tickets = [_mirror.ticket(trial, study.sampler) for trial in [*waiting, *planned]]
-            setup["plan"] = {"study": _mirror.about(study), "tickets": tickets, "next": len(before) + len(planned)}
+        if self._away:
+            setup["plan"] = self._tickets(trials)
         return dict(json.loads(json.dumps(setup)))  # as a repeated call reads it
+
+    def _tickets(self, trials: int | None, sweep: str | None = None) -> dict[str, Any]:
+        """Return the tickets of all trials in advance. The trials that `sweep` has begun keep their numbers."""
+        study = self.study
+        if self._fixed and not trials:
+            raise Error("on a coordinator, a PartialFixedSampler needs n_trials")
+        before = study.get_trials(deepcopy=False)
+        begun = sorted((t for t in before if _mirror.origin(t)[0] == sweep), key=_mirror.origin)
+        waiting = [t for t in before if t.state == TrialState.WAITING and _mirror.origin(t)[0] != sweep]
+        points = _mirror.grid_points(study) if self._options.grid else []
+        more = points[:trials] or [{} for _ in range((trials or 0) if self._fixed else 0)]
+        planned = [optuna.trial.create_trial(state=TrialState.WAITING, system_attrs=attrs) for attrs in more]
+        for number, trial in enumerate(planned, len(before)):
+            trial.number = number
+        tickets = [_mirror.ticket(trial, study.sampler) for trial in [*begun, *waiting, *planned]]
+        return {"study": _mirror.about(study), "tickets": tickets, "next": len(before) + len(planned)}
 
     def call(self, setup: dict[str, Any]) -> Call:
         """Save the objective, and return its sweep file."""
         study, options = self.study, self._options
+        self._use_gates(setup["plan"] is None)
         keys = {"directions": study.directions, **self._keys, **setup["keys"]}
-        keys["env"] = {**(keys.get("env") or {}), "SWATH_OPTIMIZE": "1"}  # see fillsStudy in sweeps/spec/function.go
+        keys["env"] = {**(keys.get("env") or {}), "SWATH_OPTIMIZE": "1"}  # see FillsStudy in sweeps/spec/function.go
         if self._translates_pruner and self._rule != _DEFAULT_RULE:
             keys["early_terminate"] = self._rule
         if setup["constrained"]:
@@ -199,7 +246,7 @@ class _Plan:
             plan=setup["plan"],
         )
         with _pickled_by_reference(study):
-            verb, home = "run" if options.gates else "submit", options.place.get("home", "")
+            verb, home = "submit" if "coordinator" in options.place else "run", options.place.get("home", "")
             return Call(verb, objective, None, keys, home)
 
     def announce(self) -> None:
@@ -254,6 +301,17 @@ class _Plan:
                 metric = "value" if len(self.study.directions) == 1 else "value_0"
                 answer(["import", f"--name={name}", f"--metric={metric}", f"--goal={goal}", *flags, "--", str(file)])
         return [name, *sweeps]
+
+
+def _locate(place: Mapping[str, str]) -> tuple[bool, str]:
+    """Return whether other machines may run the trials of a new sweep, and the SSH login if it applies."""
+    if "coordinator" in place:
+        return True, ""
+    try:
+        found = json.loads(answer(["run", "--locate", *_sweep._flags(place), "--", "-"])[0])
+    except Error:  # the binary is older than this module, or the run itself will report the error
+        return False, ""
+    return found["away"], found["login"]
 
 
 def _row(trial: Any) -> dict[str, Any]:
