@@ -306,7 +306,11 @@ func TestWarningsOutliveTheWorkerThatHasTheFiles(t *testing.T) {
 				m.Close()
 				time.Sleep(5 * time.Minute)
 				w.restart()
-				w.connect("b", 1)
+				b := w.connect("b", 1)
+				for range 12 { // until the fresh lease of worker a has expired
+					time.Sleep(lease / 5)
+					b.RenewLease()
+				}
 				if synctest.Wait(); !w.sweep("s").AllWarnings.Has(sweeps.WarnUnsent) {
 					t.Errorf("the warnings are %+v", w.sweep("s").AllWarnings)
 				}

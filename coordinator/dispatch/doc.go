@@ -44,6 +44,9 @@
 // their end. The end on each machine is recorded. If it is the end of rank 0 or a failure, the other machines are told to stop.
 // The attempt has ended when it has ended on all machines, and only then can the trial be retried.
 //
+// A worker that is silent for longer than its lease loses its attempts. If all workers fell silent together, they get their attempts
+// back, with a fresh lease, when the first of them returns (offline.go).
+//
 // # Invariants
 //
 // [State.Check] verifies them; the simulation calls it after every step.

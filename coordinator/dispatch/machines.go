@@ -19,7 +19,8 @@ import (
 //   - When the attempt has ended on the last machine, it has ended: see [sweeps.Trial.Joint].
 //
 // A worker that was silent for longer than its lease, or comes back without the attempt, has lost it. So a crash between any two
-// steps leaves an attempt that ends on all machines, and is followed by another one.
+// steps leaves an attempt that ends on all machines, and is followed by another one. If all its workers fall silent together, they
+// may get it back (offline.go).
 
 // machinesOf returns the workers that a trial's latest attempt is on.
 func machinesOf(t *sweeps.Trial) []sweeps.Machine {
@@ -67,9 +68,8 @@ func (s *State) spread(t *sweeps.Trial, on []*worker) {
 // The programs of an attempt meet on one of these ports. They are below the ports that systems give to outgoing connections.
 const firstPort, ports = 21000, 1000
 
-// port chooses a port that no other running attempt has. Successive attempts have different ones, in case another program
-// uses the port.
-func (s *State) port(ref sweeps.AttemptRef) int {
+// usedPorts returns the ports of the running attempts.
+func (s *State) usedPorts() map[int]bool {
 	used := map[int]bool{}
 	for _, sw := range s.order {
 		for _, t := range sw.running {
@@ -78,6 +78,13 @@ func (s *State) port(ref sweeps.AttemptRef) int {
 			}
 		}
 	}
+	return used
+}
+
+// port chooses a port that no other running attempt has. Successive attempts have different ones, in case another program
+// uses the port.
+func (s *State) port(ref sweeps.AttemptRef) int {
+	used := s.usedPorts()
 	h := fnv.New32a()
 	fmt.Fprint(h, ref)
 	at := int(h.Sum32() % ports)

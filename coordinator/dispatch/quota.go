@@ -17,6 +17,8 @@ type ledger struct {
 	today day
 	month string                   // such as 2026-12
 	gpus  map[string]time.Duration // GPU time of the trials that ended in the month, by user
+	// chargedUntil has the running attempts that were presumed lost and charged then. It is not stored, so a restart counts that time twice.
+	chargedUntil map[sweeps.TrialKey]time.Time
 }
 
 type ownedDay struct{ day, by string }
@@ -66,12 +68,19 @@ func (l *ledger) spend(day, by string, gpus time.Duration) {
 	}
 }
 
+// unchargedSince returns the time from which a trial's latest attempt is still to be charged.
+func (l *ledger) unchargedSince(t *sweeps.Trial) time.Time {
+	return latest(t.Started, l.chargedUntil[t.TrialKey])
+}
+
 // charge records what an attempt that has ended used, on each day that it ran.
 func (s *State) charge(now time.Time, sw *sweep, t *sweeps.Trial, gpus float64) {
+	l := &s.ledger
+	since := l.unchargedSince(t)
+	delete(l.chargedUntil, t.TrialKey)
 	if t.Started.IsZero() {
 		return
 	}
-	l := &s.ledger
 	l.turn(now)
 	on := func(d day) *sweeps.PersonDay {
 		key := ownedDay{d.name, sw.By}
@@ -84,7 +93,7 @@ func (s *State) charge(now time.Time, sw *sweep, t *sweeps.Trial, gpus float64) 
 		return l.fresh[key]
 	}
 	d := l.today
-	for from := t.Started; from.Before(t.Ended); from = d.ends {
+	for from := since; from.Before(t.Ended); from = d.ends {
 		if !d.has(from) {
 			d = dayOf(from.In(now.Location()))
 		}
@@ -141,7 +150,7 @@ func (s *State) Using(now, since time.Time) map[string]*sweeps.PersonUsage {
 			gpus := s.gpusOf(t)
 			u.SlotsNow += sw.places()
 			u.GPUsNow += gpus
-			if ran := now.Sub(latest(t.Started, since)); !t.Started.IsZero() && ran > 0 {
+			if ran := now.Sub(latest(s.ledger.unchargedSince(t), since)); !t.Started.IsZero() && ran > 0 {
 				u.Slots += ran * time.Duration(sw.places())
 				u.GPUs += scale(ran, gpus)
 			}

@@ -101,8 +101,10 @@ type sim struct {
 	session uint64
 	mail    []letter // in flight, both ways
 	calm    bool     // no more faults: the cluster must come to an end
-	steps   int
-	errs    []error
+	// survivors are the attempts that their workers must still have when they return from an outage.
+	survivors map[sweeps.AttemptRef]bool
+	steps     int
+	errs      []error
 }
 
 // simulate runs the cluster of a seed to its end. It returns the number of steps, and what

@@ -54,6 +54,10 @@ func (s *sim) fault() {
 	case 15: // and so does the coordinator's
 		s.halt = []string{"", "", "the disk is full"}[s.rng.IntN(3)]
 		s.turn(Halt{s.halt})
+	case 23:
+		if s.rng.IntN(4) == 0 {
+			s.goOffline()
+		}
 	case 21, 22:
 		s.extend()
 	case 17:

@@ -420,6 +420,9 @@ func (s *sim) connect(w *simWorker) {
 		if !mine && !forgets[ref] {
 			s.failf("%s came with %v, which is over, and is not told so", w.ID, ref)
 		}
+		if s.survivors[ref] && !mine {
+			s.failf("%s came back from an outage with %v, which was discarded", w.ID, ref)
+		}
 		if lost[ref] && !mine {
 			s.failf("%s came back with %v, of which no other attempt was begun, and that is not its own again", w.ID, ref)
 		}

@@ -39,6 +39,7 @@ import (
 //	rerun SWEEP [unbegun=1] [finished=INDEX]  its failed and cancelled trials, as the coordinator does
 //	wake SWEEP
 //	hello WORKER slots=N [prefetch=N] [burst=N] [cpus=N] [holds=ATTEMPT,…] [at=PLACE] [name=NAME]
+//	                                at=coordinator is the coordinator's own machine
 //	alive WORKER, gone WORKER, leaving WORKER  of its latest session, or of session=N
 //	cordon WORKER, admit WORKER     a user's word on it
 //	hold WORKER [REASON]            it takes no more trials, or without a reason does again
@@ -46,7 +47,7 @@ import (
 //	started WORKER ATTEMPT
 //	exited WORKER ATTEMPT CLASS [ran=SECONDS] [MESSAGE]
 //	returned WORKER ATTEMPT
-//	wait DURATION                   with a tick whenever one is due
+//	wait DURATION [alive=WORKER,…]  with a tick whenever one is due, and heartbeats of these workers
 //	stall DURATION                  in which nothing is done, and a tick
 //	crash [dormant=SWEEP]           the coordinator begins anew from what was committed
 //
@@ -82,6 +83,7 @@ type story struct {
 	sweeps   map[sweeps.SweepID]*sweeps.Sweep
 	trials   map[sweeps.TrialKey]*sweeps.Trial
 	cordoned map[sweeps.WorkerID]Cordoned
+	slotTime time.Duration // of all users
 }
 
 func newStory(t *testing.T) *story {
@@ -90,6 +92,7 @@ func newStory(t *testing.T) *story {
 		sweeps: map[sweeps.SweepID]*sweeps.Sweep{}, trials: map[sweeps.TrialKey]*sweeps.Trial{}, cordoned: map[sweeps.WorkerID]Cordoned{},
 	}
 	s.cfg = DefaultConfig()
+	s.cfg.Host = "host-coordinator"
 	s.now = s.begin
 	s.state = New(s.cfg)
 	return s
@@ -201,7 +204,7 @@ func (s *story) event(line string) string {
 		if err != nil {
 			s.t.Fatalf("%q: %v", line, err)
 		}
-		return s.wait(d)
+		return s.wait(d, strings.Split(args["alive"], ","))
 	case "stall":
 		d, err := time.ParseDuration(arg(0))
 		if err != nil {
@@ -219,12 +222,18 @@ func (s *story) event(line string) string {
 }
 
 // wait lets time pass, and says what came of it.
-func (s *story) wait(d time.Duration) string {
+func (s *story) wait(d time.Duration, alive []string) string {
 	var out strings.Builder
 	for end := s.now.Add(d); s.now.Before(end); {
 		s.now = s.now.Add(min(s.cfg.tickInterval(), end.Sub(s.now)))
-		if said := s.step(Tick{}); said != nothing {
-			out.WriteString(said)
+		var events []Event
+		for _, id := range alive {
+			events = append(events, Heartbeat{sweeps.WorkerID(id), s.sessionOf(id, nil)})
+		}
+		for _, ev := range append(events, Tick{}) {
+			if said := s.step(ev); said != nothing {
+				out.WriteString(said)
+			}
 		}
 	}
 	if out.Len() == 0 {
@@ -259,6 +268,9 @@ func (s *story) step(ev Event) string {
 			continue
 		}
 		fmt.Fprintf(&out, "worker %s is cordoned: %s\n", a.Worker, a.Why)
+	}
+	for _, u := range changes.Used {
+		s.slotTime += u.Slots
 	}
 	for _, id := range changes.Removed {
 		delete(s.sweeps, id)

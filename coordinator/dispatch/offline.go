@@ -1,0 +1,179 @@
+package dispatch
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"swath/sweeps"
+)
+
+// If all workers fall silent together, the coordinator is probably offline, and their attempts continue. But the workers may also be
+// dead, and a launcher replaces them only for pending trials. So leases expire as usual, with two additions:
+//
+//   - They expire together. Otherwise, the trials of the first worker would go to another one that is just as unreachable.
+//   - When the first worker returns, the expiry is undone: the others get their attempts back, and a fresh lease. This is the state
+//     after a restart of the coordinator, and it is reconciled in the same way.
+//
+// A new worker is not a returning one. It probably replaces a dead worker, and gets that worker's trials without a delay.
+
+// contact records when the coordinator heard from workers.
+type contact struct {
+	last       time.Time // from any worker
+	lastRemote time.Time // from a worker on another machine
+	// absent has the workers that went away without shutting down, and since when. Their attempts ended at exactly that time.
+	absent map[sweeps.WorkerID]time.Time
+}
+
+// maxAbsence is how long an absent worker is remembered.
+const maxAbsence = 30 * 24 * time.Hour
+
+// reconnectLease is the lease of a worker that could not reach the coordinator. The worker may first have to notice that its
+// connection is broken.
+func (c Config) reconnectLease() time.Duration { return 2 * c.Lease }
+
+// isLocal reports whether a worker is on the coordinator's machine.
+func (s *State) isLocal(w sweeps.Worker) bool { return s.cfg.Host != "" && w.Agent.Host == s.cfg.Host }
+
+// lastReachable returns the last time at which a message showed that a worker could have reached the coordinator. A local worker
+// shows nothing about the network.
+func (s *State) lastReachable(w sweeps.Worker) time.Time {
+	if s.isLocal(w) {
+		return s.contact.last
+	}
+	return s.contact.lastRemote
+}
+
+// seemsOffline reports whether the coordinator seems to be out of a worker's reach. Half a lease is more than two heartbeats.
+func (s *State) seemsOffline(now time.Time, w sweeps.Worker) bool {
+	return now.Sub(s.lastReachable(w)) > s.cfg.Lease/2
+}
+
+// noteContact records a message from a worker. If it is the first to return, the other workers get time to follow.
+func (s *State) noteContact(now time.Time, from sweeps.Worker) {
+	if s.seemsOffline(now, from) && s.mayBeReturning(from) {
+		s.reinstateAttempts(now, from.ID)
+		for _, w := range s.byID {
+			if !w.lease.IsZero() && s.seemsOffline(now, w.Worker) {
+				w.lease = now.Add(s.cfg.reconnectLease())
+				s.noteLease(w)
+			}
+		}
+	}
+	delete(s.contact.absent, from.ID)
+	s.contact.last = now
+	if !s.isLocal(from) {
+		s.contact.lastRemote = now
+	}
+}
+
+// mayBeReturning reports whether a worker may have been connected before. The store does not list idle workers, so this is true of
+// the first worker after a restart.
+func (s *State) mayBeReturning(w sweeps.Worker) bool {
+	_, absent := s.contact.absent[w.ID]
+	firstSinceRestart := s.lastReachable(w).IsZero()
+	return absent || firstSinceRestart || s.workers[w.ID] != nil
+}
+
+// noteAbsent records that a worker is gone, unless it announced its shutdown.
+func (s *State) noteAbsent(now time.Time, w *worker) {
+	if !w.leaving {
+		s.contact.absent[w.ID] = now
+	}
+}
+
+// restoreAbsent recovers the absent workers from the record of a pending trial.
+func (s *State) restoreAbsent(t *sweeps.Trial) {
+	if !presumedLost(t) {
+		return
+	}
+	for _, m := range machinesOf(t) {
+		s.contact.absent[m.Worker] = latest(s.contact.absent[m.Worker], t.Ended)
+	}
+}
+
+// pruneAbsent keeps dead workers from accumulating.
+func (s *State) pruneAbsent(now time.Time) {
+	maps.DeleteFunc(s.contact.absent, func(_ sweeps.WorkerID, since time.Time) bool { return now.Sub(since) > maxAbsence })
+}
+
+// alignLeases makes the leases of all unreachable workers end with the last of them.
+func (s *State) alignLeases(now time.Time) {
+	var unreachable []*worker
+	var end time.Time
+	for _, w := range s.byID {
+		if !w.lease.IsZero() && s.seemsOffline(now, w.Worker) {
+			unreachable, end = append(unreachable, w), latest(end, w.lease)
+		}
+	}
+	for _, w := range unreachable {
+		w.lease = end
+	}
+}
+
+// expiresEverywhere reports whether a multi-node attempt still runs on all its machines, and all their leases have ended.
+func (s *State) expiresEverywhere(now time.Time, t *sweeps.Trial) bool {
+	return len(t.Machines) > 0 && !slices.ContainsFunc(t.Machines, func(m sweeps.Machine) bool {
+		return !m.Ended.IsZero() || s.workers[m.Worker].lease.After(now)
+	})
+}
+
+// loseEverywhere presumes a multi-node attempt lost on all its machines. Unlike [State.over], it sends no Stop, which could still
+// arrive after the outage.
+func (s *State) loseEverywhere(now time.Time, sw *sweep, t *sweeps.Trial) {
+	t.Machines, t.Silent = slices.Clone(t.Machines), true
+	for i, m := range t.Machines {
+		t.Machines[i].Ended, t.Machines[i].Outcome = now, expiredOutcome(sw, m.Name)
+	}
+	s.end(now, now, sw, t, t.Joint(), nil)
+}
+
+// reinstateAttempts gives the attempts that are presumed lost back to their absent workers. The returning worker lists the attempts
+// that it holds, so those that it ran alone are left to [State.regain].
+func (s *State) reinstateAttempts(now time.Time, returning sweeps.WorkerID) {
+	var lost []*sweeps.Trial
+	for _, sw := range s.order {
+		for _, t := range sw.waiting.all() {
+			leftToRegain := t.Worker == returning && len(t.Machines) == 0
+			if !leftToRegain && !sw.policy.Dormant && s.lostWithAbsentWorkers(t) {
+				lost = append(lost, t)
+			}
+		}
+	}
+	slices.SortFunc(lost, func(a, b *sweeps.Trial) int { return compareKeys(a.TrialKey, b.TrialKey) })
+	for _, t := range lost {
+		sw := s.sweeps[t.Sweep]
+		portTaken := len(t.Machines) > 0 && s.usedPorts()[t.Machines[0].Port]
+		if !portTaken {
+			s.undoLoss(sw, t)
+			s.restoreRunning(now, sw, t)
+			s.settled = false
+		}
+	}
+}
+
+// lostWithAbsentWorkers reports whether a pending trial is presumed lost, and none of its workers has been back since.
+func (s *State) lostWithAbsentWorkers(t *sweeps.Trial) bool {
+	return presumedLost(t) && !slices.ContainsFunc(machinesOf(t), func(m sweeps.Machine) bool {
+		w := s.workers[m.Worker]
+		hasOtherTrials := w != nil && len(w.running) > 0
+		return hasOtherTrials || !s.contact.absent[m.Worker].Equal(t.Ended)
+	})
+}
+
+// undoLoss makes the attempt of a trial that is presumed lost live again. The caller puts it on its workers.
+func (s *State) undoLoss(sw *sweep, t *sweeps.Trial) {
+	sw.waiting.remove(t)
+	s.move(sw, t, sweeps.TrialRunning)
+	// The attempt will end again, and its time must count only once.
+	t.Trained = max(0, t.Trained-sw.policy.savedTime(t))
+	if !t.Started.IsZero() {
+		s.ledger.chargedUntil[t.TrialKey] = t.Ended
+	}
+	t.Outcome, t.Metrics, t.Ended, t.NotBefore = sweeps.Outcome{}, nil, time.Time{}, time.Time{}
+	t.Losses, t.Silent = max(0, t.Losses-1), false
+	t.Machines = slices.Clone(t.Machines)
+	for i := range t.Machines {
+		t.Machines[i].Ended, t.Machines[i].Outcome = time.Time{}, sweeps.Outcome{}
+	}
+}
