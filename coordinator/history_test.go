@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -54,7 +55,9 @@ attempt 2 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
   GPUs: H100 (GPU-a)
 attempt 1 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
   ran the same`
+		preamble := regexp.MustCompile(`cd /w && .* PATH=\S+ `)
 		for i, line := range why {
+			why[i] = preamble.ReplaceAllString(line, "")
 			if before, after, is := strings.Cut(line, "ended 2000-01-01 "); is {
 				why[i] = before + "ended TIME" + after[len("00:00:00 UTC"):]
 			}

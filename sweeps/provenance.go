@@ -30,12 +30,18 @@ type Provenance struct {
 	GPUs      []string `json:"gpus,omitempty"` // descriptions of the devices that the attempt was given
 	// Warm says how the process was started, and why so, if the sweep's file asks for warm starts.
 	Warm string `json:"warm,omitempty"`
+	// Env has the variables that Command needs in a fresh shell, as NAME=value. Values may have macros, including ${envvar:NAME}.
+	// Older workers record none.
+	Env []string `json:"env,omitempty"`
 }
 
 // Identify sets the ID.
 func (p *Provenance) Identify() {
 	text := fmt.Appendf(nil, "%q %q %q %q %q %t %q %q %g %q",
 		p.Command, p.Program, p.Dir, p.Code, p.Commit, p.Dirty, p.Host, p.Processor, p.Cores, p.GPUs)
+	for _, entry := range p.Env {
+		text = fmt.Appendf(text, "%q", entry)
+	}
 	sum := sha256.Sum256(append(text, p.Warm...))
 	p.ID = base64.RawURLEncoding.EncodeToString(sum[:6]) // short, because every trial's record has one
 }

@@ -32,7 +32,7 @@ type runKey struct {
 type programRun struct {
 	program *code.Program // nil of a built-in trainer
 	version code.Version
-	alike   map[string]*sweeps.Provenance // of that version, by the attempts' GPUs and command, and how they were started
+	alike   map[string]*sweeps.Provenance // of that version, by the attempts' GPUs, environment and command, and how they were started
 }
 
 // maxAlike bounds the cached runs of a program, because each trial may have a command of its own.
@@ -121,7 +121,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 			now.Digest = task.Code.Version // a digest includes the file's path, which differs in the copy
 		}
 	}
-	words := at.recordedCommand(cmd)
+	words, env := at.recordedCommand(cmd), at.recordedEnv(cmd)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p.program != nil && now != p.version {
@@ -131,11 +131,11 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 		p.version, p.alike = now, nil
 	}
 	gpus := at.agent.gpus.describe(at.start.GPUs)
-	name := strings.Join(slices.Concat(gpus, []string{how, named}, words), "\x00")
+	name := strings.Join(slices.Concat(gpus, []string{how, named}, env, words), "\x00")
 	run := p.alike[name]
 	if run == nil {
 		run = &sweeps.Provenance{
-			Command: words, Program: cmd.Path, Dir: cmd.Dir,
+			Command: words, Env: env, Program: cmd.Path, Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
 			Host: hostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
 		}

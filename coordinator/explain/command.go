@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -12,18 +13,12 @@ import (
 // Command returns the shell commands that repeat a trial's latest attempt, one on each line.
 func Command(sw *sweeps.Sweep, t *sweeps.Trial) string {
 	steps, _ := repeat(sw, t, t.Run)
-	if t.Run.Dir != "" {
-		steps = slices.Insert(steps, 0, "cd "+command.Quoted(t.Run.Dir))
-	}
 	return strings.Join(steps, "\n")
 }
 
-// commandLines describes an attempt's command. The first line repeats the attempt if it is pasted into a shell in the sweep's directory.
+// commandLines describes an attempt's command. The first line repeats the attempt if it is pasted into a fresh shell on its worker.
 func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string {
 	steps, artifacts := repeat(sw, t, r)
-	if r.Dir != "" && sw.WorkDir != "" && r.Dir != sw.WorkDir {
-		steps = slices.Insert(steps, 0, "cd "+command.Quoted(r.Dir))
-	}
 	lines := []string{"  command: " + strings.Join(steps, " && ")}
 	if artifacts != "" {
 		lines = append(lines, fmt.Sprintf("  %s replaces the trial's artifact directory; "+
@@ -38,29 +33,65 @@ func reference(sw *sweeps.Sweep, t *sweeps.Trial) string {
 	return command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 }
 
-// repeat returns the shell commands that repeat an attempt in its working directory. The attempt's own files are gone, so paths in /tmp
-// replace them. artifacts is the replacement for the artifact directory; it is empty if the commands do not use it.
+// repeat returns the shell commands that repeat an attempt on its worker. Paths in /tmp replace the attempt's own files, so that
+// stored results stay intact. artifacts is the replacement for the artifact directory; it is empty unless an argument or parameter names it.
 func repeat(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
 	base := fmt.Sprintf("/tmp/%s-%d", sw.ID, t.Index)
-	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+".json"
+	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+"/params.json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"
 	argv, err := command.Expand(r.Command, t.Params, command.Values{ParamsFile: params, Names: names})
 	if err != nil {
 		argv = r.Command // macros that cannot be expanded are shown as they are
 	}
-	line := command.Quoted(argv...)
-	if slices.Equal(argv, r.Command) || strings.Contains(line, params) { // the program reads its parameters from a file
-		_, given := command.Values{}.Resume(&sweeps.Task{}, t.Params, command.NoCheckpoint)
-		steps = append(steps, "echo "+command.Quoted(string(names.Params(given).JSON()))+" >"+params)
-		line = "SWATH_PARAMS=" + params + " " + line
-	}
-	steps = append(steps, line)
-	uses := func(dir string) bool { return strings.Contains(strings.Join(steps, " "), dir) }
-	if uses(names["artifacts"]) {
+	_, given := command.Values{}.Resume(&sweeps.Task{}, t.Params, command.NoCheckpoint)
+	values := string(names.Params(given).JSON())
+	if strings.Contains(strings.Join(argv, " ")+values, names["artifacts"]) {
 		artifacts = names["artifacts"]
 	}
-	if artifacts != "" || uses(names["checkpoints"]) {
-		steps = slices.Insert(steps, 0, "mkdir -p "+command.Quoted(names["artifacts"], names["checkpoints"]))
+
+	words := []string{"env"}
+	for _, entry := range slices.Concat(protocolEnv(t, r, base), workerEnv(r)) {
+		words = append(words, command.Assignment(entry, names))
 	}
-	return steps, artifacts
+	if setsVariables := len(argv) > 1 && argv[0] == "env" && !strings.HasPrefix(argv[1], "-"); setsVariables {
+		argv = argv[1:]
+	}
+	if r.Dir != "" {
+		steps = append(steps, "cd "+command.Quoted(r.Dir))
+	}
+	return append(steps,
+		"mkdir -p "+command.Quoted(names["artifacts"], names["checkpoints"]),
+		`printf '%s\n' `+command.Quoted(values)+" >"+params, // echo interprets backslashes in some shells
+		strings.Join(words, " ")+" "+command.Quoted(argv...),
+	), artifacts
+}
+
+// protocolEnv returns the variables of the trainer protocol. Any script may use them, and would otherwise fail or write its
+// checkpoints beside its code.
+func protocolEnv(t *sweeps.Trial, r *sweeps.Provenance, base string) []string {
+	env := []string{
+		"SWATH_PARAMS=" + base + "/params.json", "SWATH_ARTIFACT_DIR=${artifacts}", "SWATH_CHECKPOINT_DIR=${checkpoints}",
+		"SWATH_TRIAL=${trial}", "SWATH_INDEX=${index}", "SWATH_SLOT=${slot}", "SWATH_ATTEMPT=1",
+	}
+	if !runsBuiltIn(r) { // without a report file, a built-in trainer prints its metrics
+		env = append(env, "SWATH_REPORT="+base+"/report.jsonl")
+	}
+	if !slices.Contains(r.Command, "SWATH_OPTIMIZE=1") { // with the sweep's name, the trial would report to the caller's Optuna study
+		env = append(env, "SWATH_SWEEP=${sweep}")
+	}
+	if seed, has := sweeps.Whole(t.Params["seed"]).(int64); has {
+		env = append(env, fmt.Sprintf("SWATH_SEED=%d", seed))
+	}
+	return env
+}
+
+// runsBuiltIn reports whether an attempt ran `swath trainer NAME`.
+func runsBuiltIn(r *sweeps.Provenance) bool { return len(r.Command) == 3 && r.Command[1] == "trainer" }
+
+// workerEnv returns the variables that an attempt had on its worker. An older worker reports only where it found the program.
+func workerEnv(r *sweeps.Provenance) []string {
+	if len(r.Env) == 0 && path.IsAbs(r.Program) {
+		return []string{"PATH=" + path.Dir(r.Program) + ":${envvar:PATH}"}
+	}
+	return r.Env
 }

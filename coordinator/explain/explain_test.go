@@ -37,7 +37,7 @@ func TestHistoryListsAttemptsLatestFirst(t *testing.T) {
 		{Attempt: 3, WorkerName: "a", Started: start.Add(-1500 * time.Millisecond), Ended: start, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, Message: "code 1"}, Run: run},
 	}}
 	want := `attempt 4 on worker b: running for 1m0s
-  command: cd /copy && train --lr=0.5
+  command: ` + strings.ReplaceAll(Command(sw, trial), "\n", " && ") + `
   program: /bin/train, in /copy on host h
   code: git commit 0123456789ab with uncommitted changes
   CPU: Xeon, 2 cores
@@ -60,12 +60,15 @@ attempts before 2 were returned before they started, or are no longer recorded`
 
 func TestCommandRecreatesTheFilesThatATrialNeeds(t *testing.T) {
 	sw := &sweeps.Sweep{ID: "id", Name: "s"}
-	const mkdir = "mkdir -p /tmp/id-0/artifacts /tmp/id-0/checkpoint\n"
+	const preamble = `mkdir -p /tmp/id-0/artifacts /tmp/id-0/checkpoint
+printf '%s\n' '{"lr":0.5}' >/tmp/id-0/params.json
+env SWATH_PARAMS=/tmp/id-0/params.json SWATH_ARTIFACT_DIR=/tmp/id-0/artifacts SWATH_CHECKPOINT_DIR=/tmp/id-0/checkpoint ` +
+		`SWATH_TRIAL= SWATH_INDEX=0 SWATH_SLOT=0 SWATH_ATTEMPT=1 SWATH_REPORT=/tmp/id-0/report.jsonl SWATH_SWEEP=s `
 	for arg, want := range map[string]string{
-		"${args}":        "train --lr=0.5",
-		"plain":          `echo '{"lr":0.5}' >/tmp/id-0.json` + "\nSWATH_PARAMS=/tmp/id-0.json train plain",
-		"${artifacts}":   mkdir + "train /tmp/id-0/artifacts",
-		"${checkpoints}": mkdir + "train /tmp/id-0/checkpoint",
+		"${args}":        preamble + "train --lr=0.5",
+		"plain":          preamble + "train plain",
+		"${artifacts}":   preamble + "train /tmp/id-0/artifacts",
+		"${checkpoints}": preamble + "train /tmp/id-0/checkpoint",
 	} {
 		trial := &sweeps.Trial{Attempt: 1, Params: sweeps.Params{"lr": 0.5}, Run: &sweeps.Provenance{ID: "r", Dir: "/my project", Command: []string{"train", arg}}}
 		if got := Command(sw, trial); got != "cd '/my project'\n"+want {
@@ -73,6 +76,23 @@ func TestCommandRecreatesTheFilesThatATrialNeeds(t *testing.T) {
 		}
 		if got := strings.Join(History(sw, trial, time.Time{}, false), "\n"); strings.Contains(got, "swath artifacts get s/0") != (arg == "${artifacts}") {
 			t.Errorf("%s: the history is\n%s", arg, got)
+		}
+	}
+}
+
+func TestCommandEnvironment(t *testing.T) {
+	for _, c := range []struct {
+		run         sweeps.Provenance
+		want, omits string
+	}{
+		{sweeps.Provenance{Command: []string{"python"}, Program: "/old worker/python"}, `'PATH=/old worker:'"${PATH?}" python`, "envvar"},
+		{sweeps.Provenance{Command: []string{"train"}, Env: []string{"A=${envvar:B}/${index} $C"}}, `A="${B?}"'/0 $C' train`, "PATH"},
+		{sweeps.Provenance{Command: []string{"swath", "trainer", "vit"}}, " swath trainer vit", "SWATH_REPORT"},
+		{sweeps.Provenance{Command: []string{"env", "SWATH_OPTIMIZE=1", "python"}}, ".jsonl SWATH_OPTIMIZE=1 python", "SWATH_SWEEP"},
+	} {
+		got := Command(&sweeps.Sweep{ID: "id", Name: "s"}, &sweeps.Trial{Run: &c.run})
+		if !strings.HasSuffix(got, c.want) || strings.Contains(got, c.omits) {
+			t.Errorf("got\n%s\nwant it to end with %s, and to omit %s", got, c.want, c.omits)
 		}
 	}
 }

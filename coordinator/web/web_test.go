@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -562,8 +563,9 @@ func TestCommandByHand(t *testing.T) {
 	server, _ := site(t)
 	_, body := call(t, server, http.MethodGet, "/api/sweeps/shapes/trials/0", "", nil)
 	var trial struct{ Command string }
-	want := "cd /tmp\necho '{\"lr\":0.1,\"note\":\"</script><b>\",\"seed\":1}' >/tmp/s1-0.json\nSWATH_PARAMS=/tmp/s1-0.json train --lr 'a b'"
-	if err := json.Unmarshal(body, &trial); err != nil || trial.Command != want {
+	want := regexp.MustCompile(`(?s)^cd /tmp\n.* '{"lr":0.1,"note":"</script><b>","seed":1}' >/tmp/s1-0/params.json\n` +
+		`env SWATH_PARAMS=/tmp/s1-0/params.json .* train --lr 'a b'$`)
+	if err := json.Unmarshal(body, &trial); err != nil || !want.MatchString(trial.Command) {
 		t.Errorf("the command is\n%s\nwant\n%s\n%v", trial.Command, want, err)
 	}
 }

@@ -122,7 +122,7 @@ func TestOutcomeOfReleasedWorkers(t *testing.T) {
 func TestMessagesRoundTrip(t *testing.T) {
 	run := &sweeps.Provenance{
 		ID: "r", Command: []string{"python", "a b.py", "${args}"}, Program: "/usr/bin/python3", Dir: "/w", Code: "c", Commit: "d", Dirty: true, Host: "h",
-		Processor: "p", Cores: 1.5, GPUs: []string{"g"},
+		Processor: "p", Cores: 1.5, GPUs: []string{"g"}, Env: []string{"A=b"},
 	}
 	code := sweeps.Code{Digest: "d", Size: 5, Dir: "exp", Env: "/venv", Commit: "c", Dirty: true, Missing: "m", Host: "h", EnvTime: time.Unix(6, 7).UTC(), Seed: "3", Pieces: "p"}
 	source := &sweeps.MetricSource{Metric: "loss", Trial: 3, Line: "loss: 1", Values: 2, Others: []string{"acc"}}

@@ -2020,17 +2020,20 @@ type Run struct {
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// command is the command line. Parts that differ between trials are written as macros, as in
 	// the sweep file.
-	Command       []string `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
-	Program       string   `protobuf:"bytes,3,opt,name=program,proto3" json:"program,omitempty"` // the file that was started, such as the interpreter of a script
-	Dir           string   `protobuf:"bytes,4,opt,name=dir,proto3" json:"dir,omitempty"`         // the working directory
-	Code          string   `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`       // digest of the program's files
-	Commit        string   `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`   // of the git repository that the program is in; empty for none
-	Dirty         bool     `protobuf:"varint,7,opt,name=dirty,proto3" json:"dirty,omitempty"`    // files of the repository differ from the commit
-	Host          string   `protobuf:"bytes,8,opt,name=host,proto3" json:"host,omitempty"`
-	Gpus          []string `protobuf:"bytes,9,rep,name=gpus,proto3" json:"gpus,omitempty"`            // descriptions of the attempt's devices
-	Processor     string   `protobuf:"bytes,10,opt,name=processor,proto3" json:"processor,omitempty"` // the model of the host's processor; empty from older workers
-	Cores         float64  `protobuf:"fixed64,11,opt,name=cores,proto3" json:"cores,omitempty"`       // number of cores that the worker had for its trials
-	Warm          string   `protobuf:"bytes,12,opt,name=warm,proto3" json:"warm,omitempty"`           // how the process was started, and why so, if the task says warm
+	Command   []string `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
+	Program   string   `protobuf:"bytes,3,opt,name=program,proto3" json:"program,omitempty"` // the file that was started, such as the interpreter of a script
+	Dir       string   `protobuf:"bytes,4,opt,name=dir,proto3" json:"dir,omitempty"`         // the working directory
+	Code      string   `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`       // digest of the program's files
+	Commit    string   `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`   // of the git repository that the program is in; empty for none
+	Dirty     bool     `protobuf:"varint,7,opt,name=dirty,proto3" json:"dirty,omitempty"`    // files of the repository differ from the commit
+	Host      string   `protobuf:"bytes,8,opt,name=host,proto3" json:"host,omitempty"`
+	Gpus      []string `protobuf:"bytes,9,rep,name=gpus,proto3" json:"gpus,omitempty"`            // descriptions of the attempt's devices
+	Processor string   `protobuf:"bytes,10,opt,name=processor,proto3" json:"processor,omitempty"` // the model of the host's processor; empty from older workers
+	Cores     float64  `protobuf:"fixed64,11,opt,name=cores,proto3" json:"cores,omitempty"`       // number of cores that the worker had for its trials
+	Warm      string   `protobuf:"bytes,12,opt,name=warm,proto3" json:"warm,omitempty"`           // how the process was started, and why so, if the task says warm
+	// env has the variables that the command needs in a fresh shell, as NAME=value. Values may have
+	// macros. It is empty from older workers.
+	Env           []string `protobuf:"bytes,13,rep,name=env,proto3" json:"env,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2147,6 +2150,13 @@ func (x *Run) GetWarm() string {
 		return x.Warm
 	}
 	return ""
+}
+
+func (x *Run) GetEnv() []string {
+	if x != nil {
+		return x.Env
+	}
+	return nil
 }
 
 // Points are the attempt's points with the sequence numbers first, first+1, …, counted
@@ -2786,7 +2796,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\aStarted\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
 	"\x03ago\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ago\x12\x1f\n" +
-	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\x8d\x02\n" +
+	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\x9f\x02\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x18\n" +
@@ -2800,7 +2810,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\tprocessor\x18\n" +
 	" \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05cores\x18\v \x01(\x01R\x05cores\x12\x12\n" +
-	"\x04warm\x18\f \x01(\tR\x04warm\"\x9f\x01\n" +
+	"\x04warm\x18\f \x01(\tR\x04warm\x12\x10\n" +
+	"\x03env\x18\r \x03(\tR\x03env\"\x9f\x01\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
