@@ -1,0 +1,122 @@
+//go:build system && linux
+
+package journeys_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// allTrials is the run_cap of the README's sweep.
+const allTrials = 20
+
+// createProject saves the README's sweep file on the laptop, with a script for it.
+func (l *lab) createProject() {
+	readme, err := os.ReadFile("../../README.md")
+	must(l.t, err)
+	_, rest, _ := strings.Cut(string(readme), "```yaml\n")
+	file, _, _ := strings.Cut(rest, "```")
+	script, err := os.ReadFile("testdata/train.py")
+	must(l.t, err)
+	l.laptop.write("project/sweep.yaml", file)
+	l.laptop.write("project/train.py", string(script))
+	l.allow(allTrials)
+}
+
+// accuracy is what train.py prints.
+func accuracy(params map[string]any, epoch float64) float64 {
+	distance := math.Log10(params["lr"].(float64)) + 2
+	return 0.8 + params["width"].(float64)/1000 - distance*distance/10 - 0.1/epoch
+}
+
+func (l *lab) machines() []*machine { return append([]*machine{l.laptop}, l.servers...) }
+
+// allow lets the first n trials of each sweep train. The others start, and wait.
+func (l *lab) allow(n int) {
+	for _, m := range l.machines() {
+		m.write("allowed", strconv.Itoa(n))
+	}
+}
+
+// logged returns the indices of a sweep's trials in a log of train.py: "started" or "trained".
+func logged(log, sweep string, machines ...*machine) (indices []int) {
+	for _, m := range machines {
+		for line := range strings.Lines(m.read(log)) {
+			var index int
+			if _, err := fmt.Sscanf(line, sweep+" %d\n", &index); err == nil {
+				indices = append(indices, index)
+			}
+		}
+	}
+	slices.Sort(indices)
+	return indices
+}
+
+// awaitStarted waits until n trials of a sweep have started. If that fills all slots with trials that wait, the others have ended.
+func (l *lab) awaitStarted(sweep string, n int) {
+	l.t.Helper()
+	testutil.Until(l.t, fmt.Sprint(n, " trials of ", sweep, " to start"), func() bool { return len(logged("started", sweep, l.machines()...)) >= n })
+}
+
+// checkResults checks from the laptop that each trial was trained once and has its value, and that the winner's model can be fetched.
+func (l *lab) checkResults(sweep string) []harness.Row {
+	l.t.Helper()
+	t := l.t
+	if trained := logged("trained", sweep, l.machines()...); len(trained) != allTrials || len(slices.Compact(slices.Clone(trained))) != allTrials {
+		t.Errorf("the trials %v of %s were trained, want each of %d once", trained, sweep, allTrials)
+	}
+	rows := harness.ParseRows(t, l.laptop.ok("swath results "+sweep+" --format jsonl"))
+	if len(rows) != allTrials {
+		t.Fatalf("%s has %d trials, want %d", sweep, len(rows), allTrials)
+	}
+	best := 0.0
+	for _, r := range rows {
+		value, _ := r.Metrics["val_acc"].(float64)
+		printedAt := func(epoch float64) bool { return math.Abs(value-accuracy(r.Params, epoch)) < 1e-8 }
+		if r.State != "finished" || !slices.ContainsFunc([]float64{1, 2, 3}, printedAt) { // it may have been stopped early
+			t.Errorf("trial %+v, want it finished with the accuracy %v", r, accuracy(r.Params, 3))
+		}
+		best = max(best, accuracy(r.Params, 3))
+	}
+	l.laptop.ok("rm -rf ~/best && swath checkpoints get " + sweep + "/best --out ~/best")
+	var model map[string]any
+	must(t, json.Unmarshal([]byte(l.laptop.read("best/model.json")), &model))
+	if accuracy(model, 3) < best-1e-8 || !maps.Equal(model, rows[0].Params) {
+		t.Errorf("the model has %v and the accuracy %v, want %v and %v", model, accuracy(model, 3), rows[0].Params, best)
+	}
+	return rows
+}
+
+// browser prints the status and the body of a request, after it has logged in with the key in the address, if there is one.
+const browser = `import json, sys, urllib.error, urllib.request as r
+address, _, key = sys.argv[1].partition("/#key=")
+browser = r.build_opener(r.HTTPCookieProcessor())
+try:
+    if key:
+        browser.open(r.Request(address + "/api/login", json.dumps({"key": key}).encode(), {"Content-Type": "application/json"}))
+    print(200, browser.open(address + sys.argv[2]).read().decode())
+except urllib.error.HTTPError as e:
+    print(e.code, e.read().decode())
+`
+
+// checkDashboard opens the dashboard on the laptop, and checks that it names the winner, but only with the secret.
+func (l *lab) checkDashboard(sweep string, winner harness.Row) {
+	l.t.Helper()
+	l.laptop.write("browser.py", browser)
+	ui := l.laptop.start("swath ui --no-browser")
+	address := ui.Printed(`http://\S+`)
+	base, _, _ := strings.Cut(address, "/#")
+	l.laptop.ok("python3 ~/browser.py "+address+" /").Stdout(l.t, "200 ", "app.js")
+	l.laptop.ok("python3 ~/browser.py "+address+" /api/sweeps/"+sweep+"/best").Stdout(l.t, "200 ", fmt.Sprint(winner.Params["lr"]))
+	l.laptop.ok("python3 ~/browser.py "+base+" /api/sweeps").Stdout(l.t, "401 ")
+	l.laptop.pressCtrlC(ui).Want(l.t, 0)
+}

@@ -1,0 +1,208 @@
+//go:build system && linux
+
+package journeys_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// A sweep starts on a laptop and continues on the servers. The next one runs while the laptop is offline.
+func TestFromALaptopToTheServers(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "gpu1", "gpu2")
+	laptop, gpu1 := l.laptop, l.servers[0]
+
+	// The laptop is too slow.
+	l.allow(4)
+	run := laptop.start("swath run sweep.yaml --slots 1")
+	l.awaitStarted("lr-search", 5)
+	laptop.pressCtrlC(run).Want(t, 130)
+
+	// The same command continues on the servers.
+	l.allow(allTrials)
+	laptop.ok("swath up gpu1 gpu2 --slots 1").Stderr(t, "this machine must stay connected", "lr-search")
+	laptop.ok("swath run sweep.yaml")
+	l.checkResults("lr-search")
+	if here := logged("trained", "lr-search", laptop); len(here) != 4 {
+		t.Errorf("the laptop trained the trials %v, want the first four", here)
+	}
+
+	// The coordinator moves to a server, and the lid closes during the next sweep.
+	laptop.ok("swath up gpu1 gpu2 --slots 1 --on gpu1").Stderr(t, "commands now use ssh://gpu1", "@reboot")
+	l.allow(2)
+	run = laptop.start("swath run sweep.yaml --name overnight")
+	l.awaitStarted("overnight", 4)
+	run.Printed(`val_acc|running`)
+	laptop.unplug()
+	l.allow(allTrials)
+	gpu1.ok("~/.swath/bin/swath-* watch overnight")
+	awaitMessage(t, run, "lost the connection")
+	laptop.await("! pgrep -f '[s]sh: .*mux'") // commands would wait until the shared connection has timed out
+	laptop.run("swath best lr-search").Want(t, 3).Stderr(t, "ssh://gpu1", "--home "+laptop.home()+"/.swath")
+
+	// In the morning.
+	laptop.plugIn()
+	run.Wait().Want(t, 0).Stderr(t, "ssh://gpu1", "reconnected").Stdout(t, "best trial")
+	rows := l.checkResults("overnight")
+	l.checkDashboard("overnight", rows[0])
+	laptop.ok("swath best").Stderr(t, "overnight", "ssh://gpu1")
+	laptop.ok("swath best lr-search").Stderr(t, "on this machine")
+	laptop.run("swath doctor").Stdout(t, "a coordinator responds at ssh://gpu1")
+	laptop.ok("swath backup ~/all.tar && swath restore ~/all.tar --home ~/copy && swath ls --home ~/copy").Stdout(t, "overnight", "asmith")
+
+	// The results outlive the cluster.
+	laptop.ok("swath down").Stdout(t, "gpu1: stopped", "gpu2: stopped", "coordinator: stopped")
+	l.checkResults("overnight")
+	l.checkDashboard("overnight", rows[0])
+	laptop.run("swath run sweep.yaml").Want(t, 3).Stderr(t, "`swath up --on gpu1`")
+	laptop.ok("swath up --on gpu1 && swath down --forget").Stderr(t, "`swath login ssh://gpu1`")
+	laptop.ok("swath ls").Stdout(t, "lr-search")
+	laptop.ok("swath login ssh://gpu1 && swath ls").Stdout(t, "overnight")
+	for _, m := range l.machines() {
+		m.await("! pgrep '^swath'")
+	}
+}
+
+// During one sweep, the user upgrades swath and changes the coordinator's flags, and the servers reboot while the laptop is offline.
+func TestUpgradesAndReboots(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "gpu1", "gpu2")
+	laptop, gpu1 := l.laptop, l.servers[0]
+	const coordinator = "$(pgrep -f 'swath.* [c]oordinator --home')"
+	runs := func(m *machine, version string, flags ...string) {
+		t.Helper()
+		m.ok("/proc/"+coordinator+"/exe version; ps ww "+coordinator).Stdout(t, version).Stdout(t, flags...)
+	}
+
+	l.allow(2)
+	crontab := laptop.ok("swath up gpu1 gpu2 --slots 1 --on gpu1 --listen 0.0.0.0:0 --backup-to backups --channel 'chat=true secret'").Err
+	laptop.ok("swath submit sweep.yaml")
+	l.awaitStarted("lr-search", 4)
+	watch := laptop.start("swath watch lr-search")
+	before := gpu1.ok("echo " + coordinator).Out
+	if laptop.ok("swath up"); gpu1.ok("echo "+coordinator).Out != before || strings.Contains(crontab, "secret") {
+		t.Errorf("up restarted a coordinator that needed no change, or printed a secret:\n%s", crontab)
+	}
+
+	laptop.install(nextVersion)
+	laptop.run("swath doctor").Stdout(t, "but runs version "+firstVersion)
+	laptop.ok("swath up").Stderr(t, "upgraded")
+	runs(gpu1, nextVersion, "--backup-to="+gpu1.home()+"/backups", "--channel=chat")
+
+	laptop.install(firstVersion)
+	laptop.ok("swath up --channel '' --log-quota 1GiB --http 0.0.0.0:7421").Stderr(t, "keeps version "+nextVersion)
+	laptop.run("swath up --listen 0.0.0.0:22").Want(t, 2).Stderr(t, "continues as before", "cannot listen")
+	runs(gpu1, nextVersion, "backups --http", "--log-quota=1GiB")
+	if started := logged("started", "lr-search", l.servers...); len(started) != 4 {
+		t.Errorf("the trials %v were started, want no interruption", started)
+	}
+
+	laptop.unplug()
+	_, line, _ := strings.Cut(crontab, "@reboot ")
+	var cron []*harness.Process
+	for _, m := range l.servers {
+		m.powerOff()
+	}
+	for _, m := range slices.Backward(l.servers) {
+		m.boot()
+		cron = append(cron, m.start(strings.Split(line, "\n")[0]))
+	}
+	for _, p := range cron {
+		p.Wait().Want(t, 0)
+	}
+	l.awaitStarted("lr-search", 6)
+	runs(gpu1, nextVersion, "--backup-to="+gpu1.home()+"/backups")
+	l.allow(allTrials)
+	laptop.plugIn()
+	watch.Wait().Want(t, 0)
+	l.checkDashboard("lr-search", l.checkResults("lr-search")[0])
+
+	// The same holds for a coordinator on the laptop.
+	laptop.ok("swath down --forget && swath up gpu2 --slots 1 --log-quota 2GiB")
+	l.allow(0)
+	laptop.ok("swath submit sweep.yaml --name local")
+	l.awaitStarted("local", 1)
+	laptop.install(nextVersion)
+	laptop.ok("swath up").Stderr(t, "upgraded")
+	laptop.install(firstVersion)
+	laptop.ok("swath up").Stderr(t, "keeps version "+nextVersion)
+	runs(laptop, nextVersion, "--log-quota=2GiB")
+	l.allow(allTrials)
+	laptop.ok("swath watch local")
+	if attempts := harness.Attempts(t, l.checkResults("local")); slices.Max(attempts) != 1 {
+		t.Errorf("the trials took %v attempts", attempts)
+	}
+}
+
+// The coordinator already runs on a login node behind a jump host, whose logins are slow.
+func TestALoginNodeBehindAJumpHost(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "gateway", "cluster")
+	laptop, gateway, cluster := l.laptop, l.servers[0], l.servers[1]
+	config := laptop.read(".ssh/config")
+	laptop.ip("route add unreachable " + cluster.address)
+	laptop.write(".ssh/config", config+"Host cluster\nProxyCommand sh -c 'sleep $(cat ~/delay); exec ssh -W %h:%p gateway'\n")
+	laptop.write("delay", "30")
+	cluster.install(firstVersion)
+	cluster.start("swath coordinator --home ~/sweeps").Printed("ready")
+	cluster.start("swath worker --home ~/sweeps --slots 1").Printed("ready")
+
+	laptop.run("swath login ssh://cluster").Want(t, 3).Stderr(t, "no coordinator is running on cluster", "--remote-home")
+	laptop.ok("swath login ssh://cluster --remote-home "+cluster.home()+"/sweeps").Stdout(t, "asmith is logged in")
+	laptop.ok("swath run sweep.yaml").Stderr(t, "ssh://cluster")
+	l.checkDashboard("lr-search", l.checkResults("lr-search")[0])
+	if n := cluster.sshdLogged("Accepted publickey"); n != 1 {
+		t.Errorf("the commands logged in %d times, want once", n)
+	}
+
+	// The key is withdrawn while a command watches a sweep.
+	l.allow(1)
+	laptop.write(".ssh/config", config+"Host cluster\nProxyJump gateway\n")
+	laptop.ok("swath submit sweep.yaml --name second")
+	watch := laptop.start("swath watch second --json")
+	watch.Printed("event")
+	gateway.ok("rm ~/.ssh/authorized_keys; pkill -u asmith sshd")
+	watch.Wait().Want(t, 3).Stderr(t, "the login was rejected")
+	if n := gateway.sshdLogged("authenticating user asmith"); n > 1 {
+		t.Errorf("the rejected login was tried %d times", n)
+	}
+	laptop.ok("swath logout && swath ls").Stderr(t, "no sweeps yet")
+}
+
+// One server ends processes at logout, and one is behind a firewall. An unfinished sweep is on the laptop, and the machines are rented.
+func TestServersWithRestrictions(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "strict", "gpu1", "gpu2")
+	laptop, strict, gpu1, gpu2 := l.laptop, l.servers[0], l.servers[1], l.servers[2]
+	l.allow(2)
+	run := laptop.start("swath run sweep.yaml --slots 1")
+	l.awaitStarted("lr-search", 3)
+	laptop.pressCtrlC(run)
+
+	// This stands in for logind, which needs systemd.
+	strict.write(".ssh/authorized_keys", `command="eval \"$SSH_ORIGINAL_COMMAND\"; pkill '^swath'; while pgrep '^swath' >/dev/null; do sleep 0.1; done" `+laptop.read(".ssh/id_ed25519.pub"))
+	laptop.run("swath up gpu1 --on strict").Want(t, 3).Stderr(t, "did not survive the logout")
+	laptop.ok("swath ls").Stdout(t, "lr-search")
+
+	gpu2.ip("route add unreachable " + gpu1.address)
+	laptop.run("swath up gpu1 gpu2 --on gpu1").Want(t, 1).Stdout(t, "gpu1: worker").
+		Stderr(t, "gpu2: cannot start a worker", "port 7420 of gpu1", "`swath resume lr-search --home "+laptop.home()+"/.swath`")
+	laptop.run("swath up --on gpu2").Want(t, 2).Stderr(t, "already on gpu1", "`swath down`")
+
+	l.allow(allTrials)
+	laptop.run("swath run sweep.yaml").Stderr(t, "this machine")
+	laptop.ok("swath ls").Stderr(t, "no sweeps yet")
+	laptop.run("swath resume lr-search --home " + laptop.home() + "/.swath")
+	l.checkResults("lr-search")
+
+	gpu2.ip("route delete unreachable " + gpu1.address)
+	laptop.ok("swath up "+gpu1.address+" gpu2 --idle-exit 2s --on-idle-exit 'touch ~/stopped'").Stderr(t, "--on-idle-exit does not apply to this host")
+	gpu2.await("test -e ~/stopped")
+	gpu1.await("ls ~/.swath/up/*/on/*/idle-exit.json && ! pgrep -f 'swath.* [w]orker '")
+	gpu1.ok("test ! -e ~/stopped")
+	laptop.ok("swath workers")
+}
