@@ -189,7 +189,7 @@ func (s SSH) Tunnel(ctx context.Context, socket, address string, up func()) erro
 	_, _ = io.WriteString(in, socket+"\n") // if ssh has ended, its state is in the message
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
-		if lines.Text() == mark+"up" {
+		if strings.HasSuffix(lines.Text(), mark+"up") { // a shell's start-up files may have left a line incomplete
 			up()
 		}
 	}
