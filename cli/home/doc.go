@@ -4,7 +4,8 @@
 //
 // One process at a time works on a home. The lock on its stores says whether a process does. The file coordinator.addr
 // says where that process listens; it may be left by a process that was killed, so it counts only beside the lock. The
-// directory identities has the certificates with which this home is a member of other coordinators.
+// directory identities has the certificates with which this home is a member of other coordinators, and the records of the homes
+// that it reaches through ssh.
 //
 // The package joins the stores, the coordinator and the wire. It is beside the package coordinator and not in it,
 // because a home also belongs to workers, and to users whose coordinator is elsewhere. It reads no flags and prints

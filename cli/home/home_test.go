@@ -103,7 +103,7 @@ func TestTheCoordinatorOfTheLastLogin(t *testing.T) {
 	if err := errors.Join(closed.Close(), os.Mkdir(filepath.Join(dir, "identities"), 0o700), os.WriteFile(filepath.Join(dir, "identities", "login"), []byte(addr+"\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	_, err = home.Route{Home: dir}.Connect(t.Context(), home.ToRead)
+	_, err = home.Route{Home: dir}.Connect(home.WithoutRetry(t.Context()), home.ToRead)
 	if !errors.Is(err, sweeps.ErrUnavailable) || !strings.Contains(err.Error(), "last swath login, "+addr) {
 		t.Errorf("got %v, want that the coordinator at %s does not answer", err, addr)
 	}

@@ -14,6 +14,7 @@ import (
 	"swath/launch"
 	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // This file connects to a coordinator through ssh. The other end is in relay.go.
@@ -88,7 +89,11 @@ func (l *Link) open(ctx context.Context, unattended bool) (net.Conn, error) {
 var ErrStopped = errors.New("no coordinator is running")
 
 func stoppedError(m Remote, dir string) error {
-	return fmt.Errorf("%w: %w on %s (home %s)\nhint: start it with `swath up --on %[3]s`", sweeps.ErrUnavailable, ErrStopped, m.Host, dir)
+	place := []string{m.Host}
+	if m.RemoteHome != "" {
+		place = append(place, "--remote-home", m.RemoteHome)
+	}
+	return fmt.Errorf("%w: %w on %s (home %s)\nhint: start it with `swath up --on %s`", sweeps.ErrUnavailable, ErrStopped, m.Host, dir, command.Quoted(place...))
 }
 
 // Dial returns a connection to the relay. If it is too early for another login, it returns the error of the last one.
@@ -179,7 +184,7 @@ func (r Route) WithLocalHint(err error) error {
 	if !errors.Is(err, sweeps.ErrUnavailable) || r.Coordinator != "" {
 		return err
 	}
-	return fmt.Errorf("%w\nhint: to use this machine instead, add --home %s", err, r.Home)
+	return fmt.Errorf("%w\nhint: to use this machine instead, add --home %s", err, command.Quoted(r.Home))
 }
 
 // connectSSH is Connect after an SSH login. The home is used only for a sweep that the server is known not to have. It never stands in for

@@ -20,24 +20,21 @@ const probeTimeout = 5 * time.Second
 
 // forServer returns the request with an address at which this machine reaches the server. On the server itself, it removes the command
 // that would stop the machine. That is decided here, because one machine may have several names in the user's ssh configuration.
-func (r hereRequest) forServer(ctx context.Context) (_ hereRequest, problems []string, err error) {
+func (r hereRequest) forServer(ctx context.Context) (hereRequest, error) {
 	addresses := r.Server.Addresses
 	_, port, _ := net.SplitHostPort(r.Coordinator) // the coordinator has reported it
 	if isThisMachine(*r.Server) {
 		addresses = append(slices.Clone(addresses), net.JoinHostPort("127.0.0.1", port))
-		if i := slices.Index(r.Worker, "--on-idle-exit"); flagValue(r.Worker, "on-idle-exit") != "" {
-			r.Worker = slices.Concat(r.Worker[:i], r.Worker[i+2:])
-			problems = append(problems, "--on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it")
-		}
+		r.Worker = withoutStopCommand(r.Worker)
 	}
 	addr := firstReachable(ctx, addresses)
 	if addr == "" {
-		return r, nil, fmt.Errorf("%w: it cannot connect to port %s of %s (tried %s)\n"+
+		return r, fmt.Errorf("%w: it cannot connect to port %s of %s (tried %s)\n"+
 			"hint: open that TCP port for this host, choose an open one with --listen 0.0.0.0:PORT, or give another address with --advertise HOST:PORT",
 			sweeps.ErrUnavailable, port, r.Server.Machine, strings.Join(addresses, ", "))
 	}
 	r.Coordinator, r.Join = addr, addr+strings.TrimPrefix(r.Join, r.Coordinator)
-	return r, problems, nil
+	return r, nil
 }
 
 func isThisMachine(g home.Greeting) bool {

@@ -53,6 +53,7 @@ type hereReply struct {
 	Problems []string  `json:"problems,omitempty"` // warnings for the user
 
 	Coordinator string `json:"coordinator,omitempty"` // the address that the worker uses
+	OnServer    bool   `json:"on_server,omitempty"`   // this machine runs the coordinator
 }
 
 // releasedReply is the format of the reply that released versions print and expect.
@@ -118,11 +119,9 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 		}
 	}
 	if r.Server != nil {
-		var problems []string
-		if r, problems, err = r.forServer(ctx); err != nil {
+		if r, err = r.forServer(ctx); err != nil {
 			return err
 		}
-		place.problems = append(place.problems, problems...)
 	}
 	b.LogDir = place.home
 	reply, err := startHere(ctx, b, place, r)
@@ -131,6 +130,7 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 		return app.ExitCode(ended.Code)
 	}
 	if err == nil && r.Server != nil {
+		reply.OnServer = isThisMachine(*r.Server)
 		err = r.repeatAtBoot(b, remoteHome)
 	}
 	if err != nil {

@@ -2,6 +2,7 @@ package sshhosts
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -39,4 +40,14 @@ func (e IdleExit) describe() string {
 		return "the worker was idle and exited, but --on-idle-exit failed (" + e.CommandError + "); a rented machine is still billed"
 	}
 	return "the worker was idle and exited; a rented machine is billed until it is stopped"
+}
+
+// withoutStopCommand returns a worker's arguments without --on-idle-exit.
+func withoutStopCommand(args []string) (rest []string) {
+	for flag := range slices.Chunk(args, 2) {
+		if flag[0] != "--on-idle-exit" {
+			rest = append(rest, flag...)
+		}
+	}
+	return rest
 }

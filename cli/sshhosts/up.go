@@ -233,6 +233,10 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 			}
 			_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready"}, // the exit code is about the workers
 				"%s: worker %s ready: %d slots%s (%s)", host.Host, started.Worker, started.Slots, through, console.Now().Sub(began).Round(100*time.Millisecond))
+			if started.OnServer && flagValue(host.Args, "on-idle-exit") != "" {
+				host.Args = withoutStopCommand(host.Args)
+				a.Warn("%s: --on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it", host.Host)
+			}
 			if kept := host.keptSettings(); len(kept) > 0 {
 				a.Note("%s: using %s", host.Host, shellWords(kept))
 			}

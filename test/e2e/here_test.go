@@ -91,3 +91,32 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A sweep moves to a server by backup and restore, and gets another winner there.
+func TestAMovedSweepDoesNotAnswerFromItsOldCopy(t *testing.T) {
+	t.Parallel()
+	laptop, server, backup := t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "all.tar")
+	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [echo, 'loss=${x}']\nparameters: {x: {values: [5, 6]}}\n")
+	onLaptop := func(args ...string) harness.Outcome {
+		t.Helper()
+		cmd := exec.Command("env", append([]string{"SWATH_HOME=" + laptop, harness.Self(t)}, args...)...)
+		cmd.Dir = filepath.Dir(file)
+		return harness.Launch(t, cmd, args).Wait().Want(t, 0)
+	}
+	onLaptop("run", file)
+	onLaptop("backup", backup)
+	onLaptop("restore", backup, "--home", server)
+	onLaptop("extend", "s", "--best", "1", "x=3", "--home", server)
+	c, addr, _ := harness.Encrypted(t, server)
+	onLaptop("login", harness.Token(t, server, addr, "--role", "user", "--name", "anna"))
+	for _, args := range [][]string{{"best", "s"}, {"best"}, {"best", "s.yaml"}} {
+		onLaptop(args...).Stdout(t, "x: 3").Stderr(t, addr)
+	}
+	onLaptop("best", "s", "--home", laptop).Stdout(t, "x: 5")
+
+	own, _ := harness.Coordinator(t, laptop)
+	onLaptop("best", "s").Stdout(t, "x: 5").Stderr(t, "using s in the home")
+	own.Stop()
+	c.Stop()
+	onLaptop("best", "s").Stdout(t, "x: 5").Stderr(t, "warning: using the home")
+}
