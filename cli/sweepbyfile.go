@@ -50,6 +50,9 @@ func (a *invocation) sweepOfFile(ctx context.Context, arg string) (string, error
 	for _, sw := range all { // newest first
 		if startedFrom(sw.Sweep, arg) {
 			a.Note("%s, the latest sweep of %s:", sw.Name, arg)
+			if cl.OverSSH() {
+				a.Config.Subject = sw.Name // so that the user learns of a local sweep with that name
+			}
 			return sw.Name, nil
 		}
 	}

@@ -99,7 +99,7 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 		return errors.Join(err, s.Stop())
 	}
 	listing, cancel := context.WithTimeout(ctx, 10*time.Second) // a firewall may hide the coordinator's own address
-	a.host.NoteResumed(listing, cl) // before users learn that they can submit others
+	a.host.NoteResumed(listing, cl)                             // before users learn that they can submit others
 	cancel()
 	cl.Close()
 	_ = a.PrintResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output

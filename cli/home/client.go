@@ -40,11 +40,11 @@ func (c *Client) Close() {
 	c.closers = nil
 }
 
-// Transfer returns a client that takes over the connection. Closing c then has no effect.
-func (c *Client) Transfer() *Client {
-	next := *c
-	c.closers = nil
-	return &next
+// Borrow returns a client of the same connection. Closing it has no effect.
+func (c *Client) Borrow() *Client {
+	borrowed := *c
+	borrowed.closers = nil
+	return &borrowed
 }
 
 // User returns the name under which the coordinator knows the user: that of the member, or else the system's.

@@ -21,9 +21,6 @@ import (
 // again, and the sweep file gets the entry.
 func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if err != nil && cl.OverSSH() {
-		return nil //nolint:nilerr // a reconnection has replaced the client, and the results name the candidates
-	}
 	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !seen || !a.CanAsk() {
 		return err
 	}

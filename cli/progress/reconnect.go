@@ -18,7 +18,7 @@ import (
 const patience = 10 * time.Minute
 
 // Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. was
-// is the lost connection, and lost is its error. It does not wait for a coordinator that rejects the user.
+// is the lost connection, which must stay open, and lost is its error. It does not wait for a coordinator that rejects the user.
 func (a *Follower) Reconnect(ctx context.Context, was *home.Client, sweep string, lost error) (*home.Client, error) {
 	if was.OverSSH() {
 		return a.reconnectSSH(ctx, was, sweep)
@@ -67,7 +67,7 @@ func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep stri
 		switch cause := cl.Link.Err(); {
 		case err == nil:
 			a.Note("reconnected to the coordinator")
-			return cl.Transfer(), nil
+			return cl.Borrow(), nil
 		case !errors.Is(err, sweeps.ErrUnavailable):
 			return nil, err
 		case errors.Is(cause, launch.ErrRejected):

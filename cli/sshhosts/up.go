@@ -18,6 +18,7 @@ import (
 	"swath/cli/config"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/server"
 	"swath/sweeps"
 )
 
@@ -208,6 +209,9 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 		return err
 	}
 	defer cl.Close()
+	if coordinator.Change == coordinatorStarted {
+		server.NewHost(a.App).NoteResumed(ctx, cl)
+	}
 	name, err := home.Name(a.nameFile())
 	if err != nil {
 		return err

@@ -49,7 +49,7 @@ func (a *commands) logs(ctx context.Context, trial string, opt logsOptions) erro
 	if err != nil {
 		return err
 	}
-	defer func() { cl.Close() }()
+	defer cl.Close()
 	p := printer{to: map[string]io.Writer{wire.Stdout: a.Stdout, wire.Stderr: a.Stderr}, printed: map[string]int64{}}
 	if !opt.raw {
 		for stream, w := range p.to {
@@ -67,7 +67,7 @@ func (a *commands) logs(ctx context.Context, trial string, opt logsOptions) erro
 			err = lost
 			break
 		}
-		cl.Close()
+		defer again.Close() // one more client for each restart of the coordinator
 		cl = again
 		err = cl.Log(ctx, trial, p.attempt, opt.machine, true, p.again())
 	}

@@ -94,7 +94,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 func (a *commands) removeFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
 	all := filepath.Join(a.Config.Home, "functions")
 	folders, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
-	if err != nil || a.Config.Coordinator != "" { // whose sweeps are not all that use this home's functions
+	if err != nil || a.Config.Coordinator != "" || cl.OverSSH() { // whose sweeps are not all that use this home's functions
 		return err
 	}
 	unused := slices.DeleteFunc(folders, func(program string) bool {

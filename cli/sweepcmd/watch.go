@@ -31,7 +31,8 @@ func (a *commands) watchCommand() *cobra.Command {
 		Use:   "watch SWEEP",
 		Short: "Wait for a sweep to end, and show its progress and results",
 		Long: `Show a sweep's progress, and its results when it has ended. Neither Ctrl-C nor --timeout affects
-the sweep. If the coordinator stops, watch waits up to ten minutes for it to come back.
+the sweep. If the coordinator stops, watch waits up to ten minutes for it to come back. After a login
+over SSH, it waits for as long as the server is unreachable.
 
 The exit code is 1 if trials failed or the sweep was cancelled without any result, and 4 if --timeout
 expired. A paused sweep may be resumed, so watch keeps waiting unless you pass --exit-on-pause.`,
@@ -103,6 +104,10 @@ func (a *commands) connectToWatch(ctx context.Context, sweep string) (cl *home.C
 			return false
 		}
 		cl.Close() // a coordinator that restarts needs the files
+		if cl.OverSSH() {
+			err = cl.StoppedError()
+			return false
+		}
 		err = fmt.Errorf("%w: sweep %q has not ended, and no coordinator runs in %s\n"+
 			"hint: resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
 			sweeps.ErrUnavailable, st.Name, a.Config.Home, command.Quoted(st.Name))

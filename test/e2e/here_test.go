@@ -109,9 +109,10 @@ func TestAMovedSweepDoesNotAnswerFromItsOldCopy(t *testing.T) {
 	onLaptop("extend", "s", "--best", "1", "x=3", "--home", server)
 	c, addr, _ := harness.Encrypted(t, server)
 	onLaptop("login", harness.Token(t, server, addr, "--role", "user", "--name", "anna"))
-	for _, args := range [][]string{{"best", "s"}, {"best"}, {"best", "s.yaml"}} {
+	for _, args := range [][]string{{"best", "s"}, {"best"}} {
 		onLaptop(args...).Stdout(t, "x: 3").Stderr(t, addr)
 	}
+	onLaptop("best", "s.yaml").Stdout(t, "x: 3")
 	onLaptop("best", "s", "--home", laptop).Stdout(t, "x: 5")
 
 	own, _ := harness.Coordinator(t, laptop)

@@ -244,6 +244,11 @@ var placeholders = strings.NewReplacer("FILE", "sweep.yaml", "SWEEP", "s", "DIR"
 // notProvoked has a part of each hint that no scenario provokes, with the reason. The commands of these hints are only parsed.
 var notProvoked = map[string]string{
 	"`swath up HOST...`":                  "needs SSH",
+	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
+	"finish it here with":                 "needs SSH; test/journeys follows it",
+	"`swath login %":                      "needs SSH; test/journeys follows it",
+	"`swath down`":                        "needs SSH",
+	"use the join command that":           "needs SSH",
 	"to request another machine":          "needs Slurm",
 	"`swath data fetch cifar10`":          "downloads from the internet",
 	"start your own with":                 "needs a second account",

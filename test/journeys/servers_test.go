@@ -36,7 +36,7 @@ func TestFromALaptopToTheServers(t *testing.T) {
 	l.allow(2)
 	run = laptop.start("swath run sweep.yaml --name overnight")
 	l.awaitStarted("overnight", 4)
-	run.Printed(`val_acc|running`)
+	awaitMessage(t, run, "reading val_acc")
 	laptop.unplug()
 	l.allow(allTrials)
 	gpu1.ok("~/.swath/bin/swath-* watch overnight")
@@ -194,9 +194,9 @@ func TestServersWithRestrictions(t *testing.T) {
 	laptop.run("swath up --on gpu2").Want(t, 2).Stderr(t, "already on gpu1", "`swath down`")
 
 	l.allow(allTrials)
-	laptop.run("swath run sweep.yaml").Stderr(t, "this machine")
+	laptop.ok("swath run sweep.yaml").Stderr(t, "began on this machine")
 	laptop.ok("swath ls").Stderr(t, "no sweeps yet")
-	laptop.run("swath resume lr-search --home " + laptop.home() + "/.swath")
+	laptop.ok("swath resume lr-search --home " + laptop.home() + "/.swath")
 	l.checkResults("lr-search")
 
 	gpu2.ip("route delete unreachable " + gpu1.address)
