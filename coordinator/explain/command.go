@@ -73,7 +73,9 @@ func protocolEnv(t *sweeps.Trial, r *sweeps.Provenance, base string) []string {
 		"SWATH_PARAMS=" + base + "/params.json", "SWATH_ARTIFACT_DIR=${artifacts}", "SWATH_CHECKPOINT_DIR=${checkpoints}",
 		"SWATH_TRIAL=${trial}", "SWATH_INDEX=${index}", "SWATH_SLOT=${slot}", "SWATH_ATTEMPT=1",
 	}
-	if !runsBuiltIn(r) { // without a report file, a built-in trainer prints its metrics
+	if runsBuiltIn(r) {
+		env = append(env, "SWATH_REPORT=") // it trains only if the variable is set, and prints its metrics if it is empty
+	} else {
 		env = append(env, "SWATH_REPORT="+base+"/report.jsonl")
 	}
 	if !slices.Contains(r.Command, "SWATH_OPTIMIZE=1") { // with the sweep's name, the trial would report to the caller's Optuna study

@@ -87,7 +87,7 @@ func TestCommandEnvironment(t *testing.T) {
 	}{
 		{sweeps.Provenance{Command: []string{"python"}, Program: "/old worker/python"}, `'PATH=/old worker:'"${PATH?}" python`, "envvar"},
 		{sweeps.Provenance{Command: []string{"train"}, Env: []string{"A=${envvar:B}/${index} $C"}}, `A="${B?}"'/0 $C' train`, "PATH"},
-		{sweeps.Provenance{Command: []string{"swath", "trainer", "vit"}}, " swath trainer vit", "SWATH_REPORT"},
+		{sweeps.Provenance{Command: []string{"swath", "trainer", "vit"}}, " SWATH_REPORT= SWATH_SWEEP=s swath trainer vit", "report.jsonl"},
 		{sweeps.Provenance{Command: []string{"env", "SWATH_OPTIMIZE=1", "python"}}, ".jsonl SWATH_OPTIMIZE=1 python", "SWATH_SWEEP"},
 	} {
 		got := Command(&sweeps.Sweep{ID: "id", Name: "s"}, &sweeps.Trial{Run: &c.run})
