@@ -27,7 +27,7 @@ import warnings
 from pathlib import Path
 
 import swath
-from swath import _function
+from swath import _function, _travel
 
 TRAINER = """
 import sys
@@ -822,7 +822,7 @@ class Notebook(InDirectory):
         Path("old/swath/_trial.py").write_text("def run(program):\n    print('old')\n")
         how = {"name": "f", "metric": "value", "takes": [], "python": sys.version_info[:2], "cwd": "."}
         folder = _function.save(lambda: print("new"), how, {}, Path(self.home), True)
-        _function.keys("f", folder, True)
+        _travel.equip(folder, [])
         env = {**os.environ, "PYTHONPATH": "old"}
         done = subprocess.run([sys.executable, folder / "trial.py"], env=env, capture_output=True, text=True)
         self.assertEqual("new\n", done.stdout, done.stderr)

@@ -20,10 +20,11 @@ import (
 // function returns the directory of the saved Python function that the sweep runs; empty for none.
 func (f *File) function() string { return f.Spec.Task().SavedFunction() }
 
-// equip is a Python program that adds what other machines need to a saved function. It finds swath as the function's caller did.
+// equip is a Python program that adds what other machines need to a saved function. The caller may have found swath only
+// through its own path. That comes last, because swath may have been upgraded since.
 const equip = `import json, pathlib, sys
 saved = pathlib.Path(sys.argv[1])
-sys.path[:1] = json.loads((saved / "how.json").read_bytes())["path"]
+sys.path = sys.path[1:] + json.loads((saved / "how.json").read_bytes())["path"]
 from swath._travel import equip
 equip(saved, sys.argv[2:])`
 
