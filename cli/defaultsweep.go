@@ -86,7 +86,7 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	if !atLogin {
 		var lab *home.Client
 		if overSSH {
-			if lab, err = a.Config.Connect(ctx, home.ToRead); err != nil {
+			if lab, err = a.Config.Connect(ctx, home.ToReadHome); err != nil {
 				return "", err
 			}
 		} else if a.Config.Coordinator == "" {
@@ -113,6 +113,7 @@ func (a *invocation) lastHere(ctx context.Context) (string, error) {
 	if last != nil {
 		a.Config.Route = a.Config.Only(atLogin)
 		switch { // the other place may have a sweep of this name, too
+		case overSSH && atLogin: // commands prefer that coordinator anyway
 		case place != "" && atLogin:
 			a.ConnFlags = " --coordinator " + command.Quoted(login)
 		case place != "":

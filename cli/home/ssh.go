@@ -211,8 +211,11 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 		c.Close()
 		return nil, r.WithLocalHint(c.StoppedError())
 	}
-	if inHome {
-		r.say("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, r.Home)
+	switch mayMeanHome := r.Subject == "" && r.Coordinator == "" && Exists(r.Home); {
+	case inHome:
+		r.say("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.Quoted(r.Home))
+	case mayMeanHome && to != ToReadHome: // those callers name the place themselves
+		r.say("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.Quoted(r.Home))
 	}
 	return c, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/home"
+	"swath/internal/fileio"
 	"swath/launch"
 )
 
@@ -94,8 +95,18 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	}
 	last := home.LastStart(dir)
 	next := home.Start{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).with(r.Flags.withAbsolutePaths())}
-	if !running && home.InUse(dir) {
-		return coordinatorReply{Problems: a.unmanagedProblems(last, next)}, nil
+	if !running {
+		switch other, err := a.Config.OnHome(ctx, home.ToChange); { // after a crash, this waits for the home's lock to expire
+		case err != nil:
+			return reply, err
+		case other != nil:
+			other.Close()
+			return coordinatorReply{Problems: a.unmanagedProblems(last, next)}, nil
+		}
+	}
+	if file := flagValues(next.Flags).value("config"); file != "" && fileio.Existing(file) != file {
+		delete(next.Flags, "config") // swath up has no flag that would remove it
+		reply.Problems = append(reply.Problems, "the coordinator's config file "+file+" no longer exists")
 	}
 	if running && last.Address != home.Address(dir) { // it is a release that writes no record
 		last = home.Start{Flags: last.Flags, Address: home.Address(dir)}
