@@ -118,6 +118,15 @@ class Servers(unittest.TestCase):
         self.up()
         self.assertEqual(self.complete(FUNCTION), ["train", 10, []])
 
+    def test_study_with_only_workers_of_its_home(self) -> None:
+        for command in (["coordinator", "--listen=127.0.0.1:0"], ["worker", "--slots=2"]):
+            ready = self.start(_program.find(), *command).stdout
+            assert ready
+            ready.readline()
+        finished = "sum(t.state.is_finished() for t in trial.study.trials)"
+        reads_its_study = STUDY.replace("STORAGE", "None").replace("trial.number", finished)
+        self.assertEqual(self.complete(reads_its_study), STUDIED)
+
     def test_function_moves(self) -> None:
         self.assertIn("repeat the call", self.interrupt(FUNCTION))
         self.up()

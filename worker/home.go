@@ -154,6 +154,17 @@ func LeftBehind(root string) int {
 	return len(leftIn(root, "attempts"))
 }
 
+// IDsOf returns the identities of the workers that use a home.
+func IDsOf(root string) (ids []sweeps.WorkerID) {
+	files, _ := fs.Glob(os.DirFS(root), "worker/*/"+idFile) // the only error is a malformed pattern
+	for _, file := range files {
+		if id, err := os.ReadFile(filepath.Join(root, file)); err == nil {
+			ids = append(ids, sweeps.WorkerID(id))
+		}
+	}
+	return ids
+}
+
 // leftIn returns the entries of a subdirectory of all agents of a home, except for the empty directories of their pools.
 func leftIn(root, name string) []string {
 	dirs, _ := filepath.Glob(filepath.Join(root, "worker", "*", name, "*")) // the only error is a malformed pattern

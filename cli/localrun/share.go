@@ -15,6 +15,7 @@ import (
 	"swath/cli/server"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
+	"swath/worker"
 )
 
 // This file lets other machines take part in a run.
@@ -43,27 +44,50 @@ func (a *Runner) serve(log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*hom
 	return s, page, nil
 }
 
-// UsesOtherMachines reports whether a coordinator may give trials to workers that do not have this machine's files.
-func (a *Runner) UsesOtherMachines(ctx context.Context, cl *home.Client) bool {
+// SendsFiles reports whether a run of the file sends its code and data to a coordinator.
+func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.File) bool {
+	if f.Spec.FillsStudy() {
+		return a.sendsObjective(ctx, cl)
+	}
+	return a.usesOtherMachines(ctx, cl)
+}
+
+// sendsObjective is SendsFiles for swath.optimize. An objective that is sent cannot read its study or wait for the callbacks, so it stays
+// if all workers use this home.
+func (a *Runner) sendsObjective(ctx context.Context, cl *home.Client) bool {
+	own, workers := worker.IDsOf(a.Config.Home), connectedWorkers(ctx, cl)
+	allOwn := len(workers) > 0 && !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return !slices.Contains(own, w.ID) })
+	return cl.OverSSH() || !allOwn && a.usesOtherMachines(ctx, cl)
+}
+
+func connectedWorkers(ctx context.Context, cl *home.Client) []sweeps.WorkerStatus {
+	all, _ := cl.Workers(ctx) // the next request meets the error again
+	return slices.DeleteFunc(all, func(w sweeps.WorkerStatus) bool { return !w.Connected })
+}
+
+// usesOtherMachines reports whether a coordinator may give trials to workers that do not have this machine's files.
+func (a *Runner) usesOtherMachines(ctx context.Context, cl *home.Client) bool {
 	if cl.Offline {
 		return false
 	}
 	if a.listen != "" || a.Config.Lasts(cl) || !server.IsLoopbackAddress(cl.Addr) {
 		return true
 	}
-	// Workers can join even a local run, through a tunnel.
-	workers, _ := cl.Workers(ctx) // the next request meets the error again
-	return len(slices.DeleteFunc(workers, func(w sweeps.WorkerStatus) bool { return !w.Connected })) > 1
+	return len(connectedWorkers(ctx, cl)) > 1 // workers can join even a local run, through a tunnel
 }
 
 // Share sends the code and data of a sweep that began on this machine alone, if other machines may now take its trials. A failed
 // upload is only a warning, because workers that have the files can still run the sweep.
 func (a *Runner) Share(ctx context.Context, cl *home.Client, sweep string) error {
 	st, err := cl.Sweep(ctx, sweep)
-	if err != nil || !a.UsesOtherMachines(ctx, cl) {
+	if err != nil {
 		return err
 	}
-	err = a.files.SendUnsent(ctx, cl, st)
+	f, err := sweepfile.ParseRecorded(st)
+	if err != nil || !a.SendsFiles(ctx, cl, f) {
+		return nil //nolint:nilerr // the coordinator says why it cannot read the file
+	}
+	err = a.files.SendUnsent(ctx, cl, st, f)
 	if ctx.Err() != nil {
 		return app.ErrInterrupted
 	}
@@ -78,7 +102,7 @@ func (a *Runner) refresh(ctx context.Context, cl *home.Client, f *sweepfile.File
 	// The version of the code does not cover the files that setup reads, which the user may have corrected.
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0
 	repairs := st.Finished == 0 && mayHaveFailed || t.change.Has("setup")
-	if (f.Unsent(st.Sweep) || repairs) && a.UsesOtherMachines(ctx, cl) {
+	if (f.Unsent(st.Sweep) || repairs) && a.SendsFiles(ctx, cl, f) {
 		return a.files.Resend(ctx, cl, st, f)
 	}
 	return a.files.RenewCode(ctx, cl, st)
@@ -119,5 +143,5 @@ func (a *Runner) Locate(ctx context.Context) (Location, error) {
 		return Location{}, err
 	}
 	defer cl.Close()
-	return Location{Away: a.UsesOtherMachines(ctx, cl)}, nil
+	return Location{Away: a.sendsObjective(ctx, cl)}, nil
 }

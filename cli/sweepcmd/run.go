@@ -138,7 +138,7 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 			return err
 		}
 	} else {
-		away := a.local.UsesOtherMachines(ctx, cl)
+		away := a.local.SendsFiles(ctx, cl, f)
 		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, Away: away})
 		if err != nil {
 			return err

@@ -21,10 +21,9 @@ func lacksData(sw *sweeps.Sweep) bool {
 }
 
 // SendUnsent uploads the code and data of a sweep that the user began on this machine alone.
-func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
-	f, err := ParseRecorded(st)
-	if err != nil || !a.began(cl, st, f) || !f.Unsent(st.Sweep) {
-		return nil //nolint:nilerr // the coordinator says why it cannot read the file
+func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) error {
+	if !a.began(cl, st, f) || !f.Unsent(st.Sweep) {
+		return nil
 	}
 	if f.Spec.FillsStudy() { // its trials need tickets from the study
 		a.Warn("other machines cannot run %s yet\nhint: repeat the call of swath.optimize", st.Name)
