@@ -94,11 +94,7 @@ func (r *run) restart(n *node, s syscall.Signal, downtime time.Duration) {
 func (r *run) terminateDuringOutage(s step) {
 	r.stop(r.coordinator, syscall.SIGKILL)
 	r.sleep(s.seconds(0, 1))
-	w, signal := r.workers[s.worker], syscall.SIGTERM
-	if r.rollout.running[w.name] { // see rollout
-		signal = syscall.SIGKILL
-	}
-	r.restart(w, signal, 0)
+	r.restart(r.workers[s.worker], syscall.SIGTERM, 0)
 	r.start(r.coordinator)
 }
 

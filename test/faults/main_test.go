@@ -39,22 +39,20 @@ var (
 	faultFirst    = flag.Uint64("fault.first", 0, "random faults: the first seed")
 	faultCount    = flag.Uint64("fault.count", 4, "random faults: how many seeds to run")
 	faultSteps    = flag.Int("fault.steps", 14, "random faults: how many faults and commands each run has")
-	faultTime     = flag.Duration("fault.time", 0, "random faults: start no additional seed after this time; 0 for no limit")
 	faultParallel = flag.Int("fault.parallel", 6, "random faults: how many seeds run concurrently")
-	faultReleased = flag.String("fault.released", "", "random faults: the absolute path of a binary of release 1d76eb96, to upgrade from during each run")
+	faultReleased = flag.String("fault.released", "", "random faults: the absolute path of a binary of the newest release, to upgrade from during each run")
 	faultPatience = flag.Duration("fault.patience", 2*time.Minute, "random faults: how long to wait for a condition before failing")
 )
 
 func TestMain(m *testing.M) { harness.Main(m, "127.0.0.1:27431") }
 
 func TestRandomFaults(t *testing.T) {
-	began := time.Now()
 	var taken atomic.Uint64
 	var lanes sync.WaitGroup
 	// Runs mostly sleep, so their number is independent of -parallel.
 	for range *faultParallel {
 		lanes.Go(func() {
-			for *faultTime == 0 || time.Since(began) < *faultTime {
+			for {
 				n := taken.Add(1) - 1
 				if n >= *faultCount {
 					return
@@ -81,12 +79,10 @@ func play(t *testing.T, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	sw := drawSweep(seed, rng)
 	layout := layout{sharedHome: rng.IntN(4) == 0, smallDisks: rng.IntN(2) == 0}
-	if *faultReleased == "" { // the release does not have the flag
-		layout.sharedBy = []string{"", "workers", "", "coordinator"}[seed%4]
-	}
+	layout.sharedBy = []string{"", "workers", "", "coordinator"}[seed%4]
 	upgrade, flags := &rollout{}, ""
 	if *faultReleased != "" {
-		upgrade, flags = drawRollout(seed, *faultReleased, sw, &layout), " -fault.released "+*faultReleased
+		upgrade, flags = drawRollout(seed, *faultReleased), " -fault.released "+*faultReleased
 		t.Logf("starts with the released binary: %v", upgrade.starts)
 	}
 	t.Logf("kind %s, style %s, %+v", sw.kind, sw.style, layout)
@@ -96,7 +92,7 @@ func play(t *testing.T, seed uint64) {
 		}
 	})
 	r := &run{cluster: newCluster(t, seed, layout, upgrade.over(currentBuild(t))), sweep: sw, rollout: upgrade, retention: newRetention()}
-	r.whileWaiting, upgrade.beforeUpgrade = r.findMissing, r.findMissing
+	r.whileWaiting = r.findMissing
 	r.writeSweep()
 	r.heal()
 	r.must("submit s.json")

@@ -92,11 +92,7 @@ func (r *run) findMissing() {
 	}
 	newest := k.newest(r.ledger()) // the script may have saved again during the search
 	for _, c := range missing {
-		switch {
-		case newest[c.index] != c:
-		case r.onReleasedWorker(c): // a known fault; see rollout
-			k.released[c.index] = c.attempt
-		default:
+		if newest[c.index] == c {
 			k.vanished[c] = time.Now()
 		}
 	}
