@@ -28,7 +28,7 @@ import (
 
 var (
 	crashRounds = flag.Int("crash.rounds", testutil.Rounds(1, 5), "crash test: how many times to kill the coordinator")
-	crashSeed   = flag.Uint64("crash.seed", 0, "crash test: seed of the instants and the load; 0 draws one")
+	crashSeed   = flag.Uint64("crash.seed", 1, "crash test: seed of the instants and the load")
 )
 
 // crashHome is the environment variable that makes the test binary a coordinator on a home.
@@ -110,9 +110,6 @@ func (v *victim) kill() {
 // with the next coordinator, and at the end every trial has finished, in its first attempt.
 func TestCrash(t *testing.T) {
 	seed := *crashSeed
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
 	t.Logf("crash.seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	// A home takes so many crashes; then a new one begins, since all of it is checked each

@@ -3,7 +3,6 @@ package spec
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -149,8 +148,8 @@ include: [{a: 100}, {b: 0}, {a: 9, b: 0}, {a: 50, b: 5}]
 	if n := p.Count(); n.Trials != int64(len(found)) {
 		t.Errorf("%d trials, and Count says %+v", len(found), n)
 	}
-	for range 100 {
-		if i := rand.Int64N(p.Size()); p.Skip(i) < i {
+	for i := range p.Size() {
+		if p.Skip(i) < i {
 			t.Errorf("Skip(%d) is %d", i, p.Skip(i))
 		}
 	}

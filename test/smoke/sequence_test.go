@@ -30,7 +30,6 @@ var (
 	sequenceCount = flag.Int("sequence.count", 3, "random sequences: how many seeds to run")
 	sequenceFirst = flag.Uint64("sequence.first", 0, "random sequences: the first seed")
 	sequenceSteps = flag.Int("sequence.steps", 25, "random sequences: how many changes each has; a query follows every change")
-	sequenceTime  = flag.Duration("sequence.time", 0, "random sequences: start no further seed after this time; 0 for no limit")
 )
 
 // TestRandomSequences mixes the commands that change a sweep with queries, HTTP requests and restarts, against a real
@@ -39,7 +38,6 @@ var (
 // parameters imply. A seed fixes the kind of sweep and the commands, but not their timing.
 func TestRandomSequences(t *testing.T) {
 	t.Parallel()
-	began := time.Now()
 	seeds := make(chan uint64, *sequenceCount)
 	for i := range uint64(*sequenceCount) {
 		seeds <- *sequenceFirst + i
@@ -49,9 +47,6 @@ func TestRandomSequences(t *testing.T) {
 		t.Run(fmt.Sprint("lane", lane), func(t *testing.T) {
 			t.Parallel()
 			for seed := range seeds {
-				if *sequenceTime > 0 && time.Since(began) > *sequenceTime {
-					return
-				}
 				t.Run(fmt.Sprint("seed", seed), func(t *testing.T) { newSequence(t, seed).play() })
 			}
 		})

@@ -23,7 +23,7 @@ func TestLab(t *testing.T) {
 	t.Parallel()
 	var n *network
 	var b *boxes
-	if *labFor > 0 {
+	if *labEvents > 0 {
 		n, b = labNetwork(t)
 	} else {
 		b = newBoxes(t)

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -23,9 +24,12 @@ import (
 )
 
 var (
-	labFor  = flag.Duration("lab", 0, "how long the people of TestLab go on at random; needs root and -exec 'unshare --net'")
-	labSeed = flag.Uint64("lab.seed", 0, "what they do; 0 draws a seed, which is printed")
+	labEvents = flag.Int("lab.events", 0, "TestLab: how many random machine events follow, about two per minute; needs root and -exec 'unshare --net'")
+	labSeed   = flag.Uint64("lab.seed", 1, "TestLab: the seed of these events and of the users' actions")
 )
+
+// actionsPerEvent keeps each user busy for about as long as the machine events last.
+const actionsPerEvent = 5
 
 // labNetwork is the network of the long mode. The test's own process is on it, as the machine c.
 func labNetwork(t *testing.T) (*network, *boxes) {
@@ -36,9 +40,6 @@ func labNetwork(t *testing.T) (*network, *boxes) {
 	}
 	if slices.ContainsFunc(cards, func(c net.Interface) bool { return c.Flags&net.FlagUp != 0 }) {
 		t.Fatal("this test changes its network: run it on a new one, with -exec 'unshare --net'")
-	}
-	if *labSeed == 0 {
-		*labSeed = rand.Uint64()
 	}
 	t.Logf("lab.seed %d", *labSeed)
 	n := newNetwork(t, *labSeed, "c")
@@ -64,7 +65,8 @@ type hour struct {
 	own    map[string]string // the homes for workers of their own
 	dir    string
 	nas    string // for backups
-	ends   time.Time
+
+	ended atomic.Pointer[time.Time] // when the random events and actions ended; nil until then
 
 	// Who holds calm for writing is alone. So is who holds power, with the machines.
 	calm, power sync.RWMutex
@@ -313,7 +315,7 @@ func (h *hour) forget(which func(what string) bool) {
 
 // live simulates one user's activity in the lab.
 func (h *hour) live(person string, r *rand.Rand) {
-	for time.Now().Before(h.ends) {
+	for range *labEvents * actionsPerEvent {
 		time.Sleep(time.Duration(r.IntN(10_000)) * time.Millisecond)
 		h.calm.RLock()
 		func() {
@@ -553,7 +555,8 @@ func (h *hour) unfair(stop chan struct{}) {
 			for rich := range h.people {
 				pair := [2]string{poor, rich}
 				// All machines are back a while after the last one failed. Then also trials on two of them get their turn.
-				starves := time.Since(h.ends) > 2*time.Minute && slots[poor] == 0 && slots[rich] > 0
+				ended := h.ended.Load()
+				starves := ended != nil && time.Since(*ended) > 2*time.Minute && slots[poor] == 0 && slots[rich] > 0
 				if waits[poor] < 3 || slots[poor]+1 >= slots[rich] && !starves {
 					delete(since, pair)
 				} else if since[pair].IsZero() {
@@ -571,7 +574,6 @@ func (h *hour) unfair(stop chan struct{}) {
 // play is the hour, and what is left of it.
 func (h *hour) play() {
 	h.alive, h.said, h.own = map[int]string{}, map[string]string{}, map[string]string{}
-	h.ends = time.Now().Add(*labFor)
 	h.dir, h.nas = h.t.TempDir(), h.t.TempDir()
 	h.c.Stop()
 	h.serve() // with backups
@@ -594,12 +596,13 @@ func (h *hour) play() {
 	var watch sync.WaitGroup
 	watch.Go(func() { h.unfair(stop) })
 	r := rand.New(rand.NewPCG(*labSeed, 99))
-	for time.Now().Before(h.ends) {
+	for range *labEvents {
 		time.Sleep(time.Duration(10+r.IntN(30)) * time.Second)
 		h.happen(r)
 		h.check()
 	}
 	people.Wait()
+	h.ended.Store(new(time.Now()))
 	h.t.Log("=== all go home, and wait for their trials")
 	for _, s := range h.sweeps {
 		if s.paused && !s.removed {

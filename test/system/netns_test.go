@@ -5,7 +5,6 @@ package system_test
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,7 +20,7 @@ import (
 
 var (
 	netns     = flag.Bool("netns", false, "run the test on a network of its own, in namespaces; needs root")
-	netnsSeed = flag.Uint64("netns.seed", 0, "which frames are lost and late on it; 0 draws a seed, which is printed")
+	netnsSeed = flag.Uint64("netns.seed", 1, "which frames are lost and late on it")
 )
 
 // TestNetwork runs a sweep of real processes on a coordinator and two workers, while the
@@ -46,9 +45,6 @@ func TestNetwork(t *testing.T) {
 		lease  = 6 * time.Second
 	)
 	seed := *netnsSeed
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
 	t.Logf("netns.seed %d", seed)
 	n := newNetwork(t, seed, "")
 	dir := t.TempDir()

@@ -320,8 +320,9 @@ func TestTemplateDies(t *testing.T) {
 	works := make(chan struct{}, 1) // a template has forked a trial
 	var killer sync.WaitGroup
 	killer.Go(func() {
+		rng := rand.New(rand.NewPCG(1, 0))
 		for range works {
-			time.Sleep(time.Duration(rand.IntN(60)) * time.Millisecond)
+			time.Sleep(time.Duration(rng.IntN(60)) * time.Millisecond)
 			for _, pid := range templates(t) {
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 			}
@@ -463,6 +464,7 @@ func TestCallerDies(t *testing.T) {
 			p.run(t, start)
 		}
 	}
+	rng := rand.New(rand.NewPCG(1, 0))
 	for range 8 {
 		p := program(t, "import sys\nopen('ran', 'a').write(sys.argv[1] + '\\n')")
 		ran := func() []string {
@@ -480,7 +482,7 @@ func TestCallerDies(t *testing.T) {
 		for len(ran()) < 3 { // the second one waited for the template
 			time.Sleep(time.Millisecond)
 		}
-		time.Sleep(time.Duration(rand.IntN(50)) * time.Millisecond)
+		time.Sleep(time.Duration(rng.IntN(50)) * time.Millisecond)
 		if err := caller.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
