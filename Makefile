@@ -1,6 +1,6 @@
 # Shortcuts for common tasks. .ci/run has all checks.
 
-.PHONY: help build release test e2e system sim proto web docs lint benchmarks
+.PHONY: help build release test e2e system sim explore proto web docs lint benchmarks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / { printf "%-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -24,6 +24,9 @@ system: ## run the fast tests, and those that need root, sshd or Slurm
 SEEDS ?= 20000
 sim: ## simulate SEEDS clusters with failures (default 20000)
 	go test ./coordinator/dispatch -count=1 -run TestSimulation -sim.seeds $(SEEDS)
+
+explore: ## run the randomized tests with new seeds, and fuzz
+	.ci/run explore
 
 proto: ## lint the API and generate its code
 	.ci/run proto
