@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -12,10 +13,31 @@ import (
 
 // preferredDirs returns the numbers of the agent directories that a worker claims if it can. The directory of a killed job comes first,
 // because nobody restarts that job, and it would otherwise wait until enough jobs run on the node concurrently.
-func (cfg Config) preferredDirs(root string) (numbers []int) {
-	if !cfg.Launched {
-		return nil
+func (cfg Config) preferredDirs(root string) []int {
+	switch {
+	case cfg.Launched:
+		return dirsWithLeftovers(root)
+	case cfg.CoordinatorID != "":
+		return dirsFor(root, cfg.CoordinatorID)
 	}
+	return nil
+}
+
+// dirsFor returns the agent directories in which a coordinator's trials have left something, and then the first one without leftovers. That
+// passes over the trials of other coordinators, which this one would refuse, and keeps them for when their own is back.
+func dirsFor(root, coordinator string) []int {
+	left, clean := dirsWithLeftovers(root), 0
+	for slices.Contains(left, clean) {
+		clean++
+	}
+	isForeign := func(n int) bool {
+		id, err := os.ReadFile(filepath.Join(root, "worker", strconv.Itoa(n), coordinatorFile))
+		return err == nil && string(id) != coordinator
+	}
+	return append(slices.DeleteFunc(left, isForeign), clean)
+}
+
+func dirsWithLeftovers(root string) (numbers []int) {
 	for _, left := range slices.Concat(leftIn(root, "attempts"), leftIn(root, "unsent")) {
 		if n, err := strconv.Atoi(filepath.Base(filepath.Dir(filepath.Dir(left)))); err == nil && !slices.Contains(numbers, n) {
 			numbers = append(numbers, n)

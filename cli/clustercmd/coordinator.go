@@ -80,7 +80,7 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 	if err != nil {
 		return err
 	}
-	if err := sshhosts.RecordStart(a.App, flags, s.Addr); err != nil {
+	if err := sshhosts.RecordStart(a.App, flags, s); err != nil {
 		a.Warn("cannot record the coordinator's flags, so swath up would start it without them: %v", err)
 	}
 	ready := object{"event": "ready", "address": s.Addr, "home": a.Config.Home}

@@ -78,6 +78,9 @@ func (a *commands) doctor(ctx context.Context) error {
 	for _, d := range gpus.Devices { // last, because they take seconds
 		checks = append(checks, check{"self-check", func(ctx context.Context) finding { return checker.check(ctx, d) }})
 	}
+	if login := a.Config.SSHLogin(); login != "" {
+		a.Note("checking the coordinator at %s; the other checks are about this machine", login)
+	}
 	bad := false
 	for _, c := range checks {
 		f := c.look(ctx)
@@ -250,7 +253,7 @@ func (a *commands) checkResponding(ctx context.Context, cl *home.Client) finding
 	if cl.OverSSH() {
 		build = cl.Link.Greeting().Build
 	} else if addr == home.Address(a.Config.Home) && !home.ServedByRun(a.Config.Home) {
-		build = home.RunningBuild(a.Config.Home)
+		build = home.Running(a.Config.Home).Build
 	}
 	if order, known := build.Compare(this); known && order < 0 {
 		return unsure("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)

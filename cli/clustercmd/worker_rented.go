@@ -24,15 +24,17 @@ type workerOptions struct {
 	onIdleExit *string // a shell command
 
 	// Only swath up passes these.
-	exclusive    bool
-	idleExitFile string
+	exclusive     bool
+	idleExitFile  string
+	coordinatorID string
 }
 
 func (opt *workerOptions) addFlags(f *pflag.FlagSet) {
 	opt.onIdleExit = sshhosts.AddIdleFlags(f)
 	f.BoolVar(&opt.exclusive, "exclusive", false, "keep workers of other machines out of the swath home, and inherit their attempts")
 	f.StringVar(&opt.idleExitFile, "idle-exit-file", "", "record an idle exit in `FILE`")
-	f.Lookup("exclusive").Hidden, f.Lookup("idle-exit-file").Hidden = true, true
+	f.StringVar(&opt.coordinatorID, "coordinator-id", "", "leave alone the trials of coordinators with another home `ID`")
+	f.Lookup("exclusive").Hidden, f.Lookup("idle-exit-file").Hidden, f.Lookup("coordinator-id").Hidden = true, true, true
 }
 
 // runWorker runs a worker until it is stopped or idle.
@@ -41,6 +43,7 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 	if command != "" && a.Config.IdleExit == 0 {
 		return sshhosts.ErrNoIdleExit
 	}
+	a.host.CoordinatorID = opt.coordinatorID
 	work := a.work
 	if opt.exclusive {
 		work = a.workExclusively

@@ -84,6 +84,7 @@ type Start struct {
 	Flags   map[string][]string `json:"flags"` // by name
 	Dir     string              `json:"dir"`   // the working directory, which may have a config file
 	Address string              `json:"address"`
+	ID      string              `json:"id"` // of the home
 }
 
 // Binary identifies an executable file without reading it.
@@ -124,10 +125,10 @@ func SaveStart(dir string, s Start) error {
 	return fileio.ReplaceSecretly(startFile(dir), text)
 }
 
-// RunningBuild returns the build of the coordinator that is running on the home.
-func RunningBuild(dir string) Build {
+// Running returns the record of the coordinator that is running on the home; the zero value if that has written none.
+func Running(dir string) Start {
 	if s := LastStart(dir); s.Address == Address(dir) {
-		return s.Build
+		return s
 	}
-	return Build{}
+	return Start{}
 }

@@ -38,6 +38,7 @@ type Greeting struct {
 	Boot      string   `json:"boot,omitempty"`      // tells containers with equal host names apart; empty if unknown
 	Addresses []string `json:"addresses,omitempty"` // at which workers may reach the coordinator, the most likely first
 	Build     Build    `json:"build,omitzero"`      // of the running coordinator
+	ID        string   `json:"id,omitempty"`        // as in Start
 }
 
 // Greeting returns the part of a greeting that does not depend on a coordinator.
@@ -65,7 +66,8 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 		return nil, g, fmt.Errorf("%w: connect to the coordinator: %w", sweeps.ErrUnavailable, err)
 	}
 	if g.Offline, g.Member = c.Offline, c.Member; !c.Offline {
-		g.Addresses, g.Build = []string{cmp.Or(c.Advertised, c.Addr)}, RunningBuild(r.Home)
+		running := Running(r.Home)
+		g.Addresses, g.Build, g.ID = []string{cmp.Or(c.Advertised, c.Addr)}, running.Build, running.ID
 		if machine := Machine(r.Home); machine != "" && machine != g.Machine { // another login node
 			g.Machine, g.Boot = machine, ""
 		}

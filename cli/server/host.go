@@ -10,6 +10,8 @@ type Host struct {
 	Advertise  string // the address of --advertise; empty for none
 	Restored   string // the backup of --restore; empty for none
 	inRun      bool   // the worker is in its coordinator's process
+
+	CoordinatorID string // see worker.Config
 }
 
 // NewHost returns the Host of an invocation.

@@ -139,7 +139,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 // unmanagedProblems says what swath up cannot do to a coordinator that it has not started on this machine.
 func (a *commands) unmanagedProblems(last, next home.Start) (problems []string) {
 	const cause = "swath up did not start it on this machine\nhint: stop that process, and repeat this command; running trials continue"
-	build := home.RunningBuild(a.Config.Home)
+	build := home.Running(a.Config.Home).Build
 	if order, known := build.Compare(next.Build); known && order < 0 && !home.ServedByRun(a.Config.Home) {
 		problems = append(problems, fmt.Sprintf("the coordinator runs %s, and is not upgraded, because %s", build, cause))
 	}

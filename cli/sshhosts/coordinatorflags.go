@@ -98,8 +98,8 @@ func (v flagValues) String() string {
 	return shellWords(words)
 }
 
-// RecordStart records how the coordinator in this process was started. addr is the address of its listener.
-func RecordStart(a *app.App, line *pflag.FlagSet, addr string) error {
+// RecordStart records how the coordinator in this process was started.
+func RecordStart(a *app.App, line *pflag.FlagSet, s *home.Server) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -108,7 +108,8 @@ func RecordStart(a *app.App, line *pflag.FlagSet, addr string) error {
 	own.String("config", "", "")
 	dir, _ := os.Getwd() // a deleted directory has no config file
 	return home.SaveStart(a.Config.Home, home.Start{
-		Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: givenFlags(line, own).withAbsolutePaths(), Dir: dir, Address: addr,
+		Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: givenFlags(line, own).withAbsolutePaths(), Dir: dir,
+		Address: s.Addr, ID: s.Coordinator.Home(),
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -37,7 +38,8 @@ type hereRequest struct {
 	Replace     bool     `json:"replace,omitempty"` // a running worker is replaced even if it has the same flags
 	Move        bool     `json:"move,omitempty"`    // a running worker has another coordinator, to which it must return its trials
 
-	Server *home.Greeting `json:"server,omitempty"` // set if the coordinator is that of --on
+	CoordinatorID string         `json:"coordinator_id,omitempty"` // of its home; empty if unknown
+	Server        *home.Greeting `json:"server,omitempty"`         // set if the coordinator is that of --on
 
 	// Owner identifies this machine in a remote home, and Listed all machines that may use it.
 	Owner  string   `json:"owner,omitempty"`
@@ -184,6 +186,9 @@ type workerPlace struct {
 	problems []string
 }
 
+// startTimeout ends the wait for a worker that the coordinator keeps refusing. Its trials keep running, for the next worker.
+const startTimeout = 3 * time.Minute
+
 // startHere starts the requested worker, unless it is running.
 func startHere(ctx context.Context, b launch.Background, place workerPlace, r hereRequest) (reply hereReply, err error) {
 	program, err := os.Executable()
@@ -196,6 +201,9 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	}
 	if r.Key != "" || place.home != b.Dir {
 		command = append(command, "--exclusive")
+	}
+	if r.CoordinatorID != "" {
+		command = append(command, "--coordinator-id", r.CoordinatorID)
 	}
 	exitFile := filepath.Join(place.home, idleExitFile)
 	command = append(command, "--idle-exit-file", exitFile)
@@ -213,7 +221,9 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 		return reply, err
 	}
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them
-	if r.Move || flagValue(p.Command, "home") != place.home {
+	previous := flagValue(p.Command, "coordinator-id")
+	otherHome := previous != "" && r.CoordinatorID != "" && previous != r.CoordinatorID
+	if r.Move || otherHome || flagValue(p.Command, "home") != place.home {
 		signal = syscall.SIGTERM // the next worker would not find them
 	}
 	if _, err := b.Stop(ctx, signal); err != nil {
@@ -226,6 +236,8 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	if r.Join != "" {
 		env = append(env, "SWATH_JOIN="+r.Join)
 	}
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, b.Log()))
+	defer cancel()
 	event, err := b.Start(ctx, asLogin(command), env)
 	if err != nil {
 		return reply, fmt.Errorf("start a worker: %w", err)

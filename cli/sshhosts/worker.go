@@ -47,7 +47,7 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 	for _, other := range s.hosts {
 		r.Listed = append(r.Listed, other.owner())
 	}
-	r.Owner, w.through = h.owner(), throughSSH
+	r.Owner, r.CoordinatorID, w.through = h.owner(), s.coordinatorID(), throughSSH
 	if h.ForServer { // a tunnel would depend on this machine
 		g := s.cl.Link.Greeting()
 		r.Server = &g
@@ -82,6 +82,17 @@ func (s *upSession) start(ctx context.Context, h upHost, repair bool) (w started
 	}
 	h.Worker, h.Exited, h.Through, h.Program = cmp.Or(w.Worker, h.Worker), w.Exited, w.through, h.ssh().Path(p)
 	return w, s.keepHost(h)
+}
+
+// coordinatorID returns the ID of the coordinator's home, or "" if it is not known.
+func (s *upSession) coordinatorID() string {
+	switch {
+	case s.cl.OverSSH():
+		return s.cl.Link.Greeting().ID
+	case s.cl.Addr == home.Address(s.Config.Home):
+		return home.Running(s.Config.Home).ID
+	}
+	return ""
 }
 
 func (s *upSession) ssh(h upHost) launch.SSH {
