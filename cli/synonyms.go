@@ -81,6 +81,7 @@ var flagSynonyms = map[string]string{
 	"top": "limit", "n": "limit", "head": "limit", "max": "limit", "count": "limit",
 	"by": "group-by", "filter": "where", "query": "where", "order": "sort", "order-by": "sort", "sort-by": "sort", "fields": "columns", "select": "columns",
 	"tail": "follow", "force": "yes", "y": "yes", "parallel": "slots", "jobs": "slots", "j": "slots", "workers": "slots",
+	"J": "ssh-option",
 }
 
 // unknownFlag matches the flag library's message about an unknown flag.

@@ -27,7 +27,7 @@ func TestLauncherReports(t *testing.T) {
 		explains("name-s/next", text, "no worker is connected")
 		explains("name-s/0", text, "no worker is connected")
 		time.Sleep(time.Minute)
-		explains("name-s/next", "no worker is connected; hint: start one with `swath worker`")
+		explains("name-s/next", "no worker is connected; hint: start one with `swath worker`, or over SSH with swath up HOST")
 
 		w.connect("a", 1).Started(at("s", 0, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
 		synctest.Wait()

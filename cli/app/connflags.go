@@ -20,7 +20,7 @@ var hinted = regexp.MustCompile("`swath [a-z][^`\n]*`|  swath [a-z][^\n]*")
 var standalone = []string{"help", "version", "plan", "data", "trainer", "bench", "completion", "library", "schema"}
 
 // homeOnly are the commands that use a home, but no coordinator.
-var homeOnly = []string{"run", "coordinator", "compact"}
+var homeOnly = []string{"run", "coordinator", "compact", "login"}
 
 // WithConnFlags adds flags to the commands in a message, so that they use the same coordinator or home as this command.
 func (a *App) WithConnFlags(text string) string {

@@ -88,6 +88,9 @@ func (a *commands) work(ctx context.Context) error {
 		}
 	}
 	if addr == "" {
+		addr = a.Config.SSHLogin() // the error says how to join that coordinator
+	}
+	if addr == "" {
 		var err error
 		if addr, err = a.Config.Default(); err != nil {
 			return err

@@ -39,7 +39,7 @@ func (a *commands) workers(ctx context.Context) error {
 		return app.PrintJSONLines(a.App, list, apijson.FromWorker)
 	}
 	if len(list) == 0 {
-		a.Note("no workers are connected\nhint: start one with `swath worker`")
+		a.Note("no workers are connected\nhint: start one with `swath worker`, or over SSH with swath up HOST")
 		return nil
 	}
 	var rows [][]string

@@ -197,7 +197,7 @@ func (r Route) dialOptions() []grpc.DialOption {
 
 func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Client, error) {
 	if IsSSH(addr) {
-		return nil, fmt.Errorf("%w: a worker cannot connect through %s\nhint: use the join command that `swath token create` prints", sweeps.ErrInvalid, addr)
+		return nil, fmt.Errorf("%w: a worker cannot connect through %s\nhint: use the join command that `swath token create` prints, or start workers on servers with `swath up HOST...`", sweeps.ErrInvalid, addr)
 	}
 	i, file, err := identity(r.Home, addr, role)
 	if err != nil {

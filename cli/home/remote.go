@@ -6,11 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"swath/internal/fileio"
 	"swath/launch"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // SSHScheme begins the address of a coordinator that is reached through ssh.
@@ -40,12 +42,15 @@ func (m Remote) SSH() launch.SSH {
 	return launch.SSH{Host: m.Host, Options: m.Options, Home: m.RemoteHome, Sharing: launch.Shared}
 }
 
+// SSHArgs returns what the user types after ssh to reach the machine.
+func (m Remote) SSHArgs() string { return command.Quoted(append(slices.Clip(m.Options), m.Host)...) }
+
 // Args returns the arguments of a command that uses the home on that machine.
-func (m Remote) Args(command ...string) []string {
+func (m Remote) Args(words ...string) []string {
 	if m.RemoteHome != "" {
-		return append(command, "--home", m.RemoteHome)
+		return append(words, "--home", m.RemoteHome)
 	}
-	return command
+	return words
 }
 
 // Is reports whether the record describes a home on this machine. Machines that share a home also share its logins.

@@ -72,7 +72,7 @@ func (l *Link) open(ctx context.Context, unattended bool) (net.Conn, error) {
 	case errors.Is(err, launch.ErrNoProgram):
 		err = fmt.Errorf("%w: cannot reach the coordinator at %s: %w\nhint: copy it again with `swath login %[2]s`", sweeps.ErrUnavailable, addr, err)
 	case errors.Is(err, launch.ErrUnreachable):
-		err = fmt.Errorf("%w: cannot reach the coordinator at %s: %w\nhint: check that `ssh %s` works", sweeps.ErrUnavailable, addr, err, l.remote.Host)
+		err = fmt.Errorf("%w: cannot reach the coordinator at %s: %w\nhint: check that `ssh %s` works", sweeps.ErrUnavailable, addr, err, l.remote.SSHArgs())
 	default:
 		err = fmt.Errorf("%w: %s: %w", sweeps.ErrUnavailable, addr, err)
 	}

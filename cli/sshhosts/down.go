@@ -127,9 +127,12 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 		return app.ErrInterrupted
 	case remain == 0:
 		if on != nil {
-			if err := a.downServer(ctx, *on, opt.forget && (len(names) == 0 || slices.Contains(names, on.Host))); err != nil {
-				return err
-			}
+			err = a.downServer(ctx, *on, opt.forget && (len(names) == 0 || slices.Contains(names, on.Host)))
+		} else if wasDown := len(list) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.Login()) {
+			err = a.forgetLogin()
+		}
+		if err != nil {
+			return err
 		}
 		reply, err := a.stopCoordinator(ctx, coordinatorRequest{})
 		if reply.Change == coordinatorStopped {

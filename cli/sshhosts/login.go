@@ -145,7 +145,7 @@ func (a *commands) installOn(ctx context.Context, m home.Remote, binary string) 
 	}
 	p, _, err := a.install(ctx, m.SSH(), program, m.Binary)
 	if errors.Is(err, launch.ErrUnreachable) {
-		hint := cmp.Or(upHost{Host: m.Host, SSH: m.Options}.sshMistake(), "check that `ssh "+m.Host+"` works")
+		hint := cmp.Or(upHost{Host: m.Host, SSH: m.Options}.sshMistake(), "check that `ssh "+m.SSHArgs()+"` works")
 		return m, fmt.Errorf("%w: %s: %w\nhint: %s", sweeps.ErrUnavailable, m.Host, err, hint)
 	}
 	if err != nil {

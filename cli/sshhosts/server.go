@@ -157,6 +157,12 @@ func (a *commands) upServer(ctx context.Context, m home.Remote, opt upOptions) (
 	if err != nil {
 		return nil, reply, err
 	}
+	if !cl.Member {
+		cl.Close()
+		return nil, reply, fmt.Errorf("%w: a coordinator is already running on %s, and does not accept workers over TLS\n"+
+			"hint: stop that process and its workers, and repeat this command with all hosts that should have a worker",
+			sweeps.ErrConflict, m.Host)
+	}
 	a.noteCoordinator(reply, cl.Addr, cl.Link.Greeting().Home)
 	if err := a.recordServer(m, cl.Link.Greeting()); err != nil {
 		cl.Close()
@@ -167,10 +173,6 @@ func (a *commands) upServer(ctx context.Context, m home.Remote, opt upOptions) (
 
 // recordServer makes the hosts and all commands use a coordinator.
 func (a *commands) recordServer(m home.Remote, g home.Greeting) error {
-	if !g.Member {
-		return fmt.Errorf("%w: a coordinator is already running on %s, and does not accept workers over TLS\nhint: stop that process, and repeat this command",
-			sweeps.ErrConflict, m.Host)
-	}
 	m.Machine, m.Home = g.Machine, g.Home
 	if err := fileio.ReplaceJSON(a.serverFile(), m); err != nil {
 		return fmt.Errorf("%w: record the coordinator's host: %w", sweeps.ErrStorage, err)
@@ -226,8 +228,13 @@ func (a *commands) downServer(ctx context.Context, m home.Remote, forget bool) e
 		a.Note("no coordinator that swath up started is running on %s", m.Host)
 	}
 	if forget && a.Config.Login() == m.Address() {
-		a.Note("commands now use this machine\nhint: to read the sweeps on %s again, run `swath login %s`", m.Host, m.Address())
-		err = errors.Join(err, a.Config.Logout())
+		err = errors.Join(err, a.forgetLogin())
 	}
 	return errors.Join(err, os.Remove(a.serverFile()))
+}
+
+// forgetLogin ends a login over SSH.
+func (a *commands) forgetLogin() error {
+	a.Note("commands now use this machine\nhint: to read the server's sweeps again, run `swath login %s`", a.Config.Login())
+	return a.Config.Logout()
 }

@@ -164,6 +164,9 @@ func (h *upHost) apply(o sshOption) (err error) {
 		}
 		h.SSH = append(h.SSH, o.flag, key)
 	case "-o":
+		if !strings.ContainsAny(o.value, "= \t") {
+			return errors.New("expected an ssh option as NAME=VALUE\nhint: long flags, such as --on, start with two dashes")
+		}
 		h.SSH = append(h.SSH, o.flag, o.value)
 	}
 	return err

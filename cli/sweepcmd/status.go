@@ -77,6 +77,8 @@ func (a *commands) printSource(ctx context.Context, sweep string) error {
 func whyIdle(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
 	switch {
 	case st.State.Terminal():
+	case cl.Offline && cl.OverSSH():
+		return []string{console.OneLine(cl.StoppedError())}, nil
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
 			command.Quoted(st.Name))}, nil

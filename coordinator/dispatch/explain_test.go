@@ -121,7 +121,7 @@ func TestExplainsTheNextTrial(t *testing.T) {
 	}
 	explains("")
 	step(submission("s", 2, Policy{Retries: 1}))
-	explains("no worker is connected; hint: start one with `swath worker`")
+	explains("no worker is connected; hint: start one with `swath worker`, or over SSH with swath up HOST")
 	step(Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 2}, Session: 1})
 	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: 1}, Attempt: 1}
 	step(Exited{Worker: "a", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1"}})

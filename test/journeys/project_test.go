@@ -43,7 +43,7 @@ func (l *lab) machines() []*machine { return append([]*machine{l.laptop}, l.serv
 // allow lets the first n trials of each sweep train. The others start, and wait.
 func (l *lab) allow(n int) {
 	for _, m := range l.machines() {
-		m.write("allowed", strconv.Itoa(n))
+		must(l.t, os.WriteFile(m.path("allowed"), []byte(strconv.Itoa(n)), 0o644)) // the machine may be off
 	}
 }
 

@@ -173,6 +173,27 @@ func TestALoginNodeBehindAJumpHost(t *testing.T) {
 	laptop.ok("swath logout && swath ls").Stderr(t, "no sweeps yet")
 }
 
+// The coordinator's server fails during a sweep. The user works on the other one, until the first is repaired.
+func TestTheCoordinatorsServerFails(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "gpu1", "gpu2")
+	laptop, gpu1 := l.laptop, l.servers[0]
+	l.allow(2)
+	laptop.ok("swath up gpu2 --slots 1 --on gpu1 && swath submit sweep.yaml")
+	l.awaitStarted("lr-search", 3)
+	gpu1.powerOff()
+	laptop.ok("swath down --forget").Stdout(t, "gpu2: stopped", "coordinator: forgotten")
+
+	l.allow(allTrials)
+	laptop.ok("swath up gpu2 --on gpu2 && swath run sweep.yaml --name meanwhile")
+	l.checkResults("meanwhile")
+	laptop.ok("swath down && swath down --forget && swath logout").Stdout(t, "not logged in")
+
+	gpu1.boot()
+	laptop.ok("swath up gpu2 --on gpu1 && swath watch lr-search").Stderr(t, "resuming the interrupted sweep lr-search")
+	l.checkResults("lr-search")
+}
+
 // One server ends processes at logout, and one is behind a firewall. An unfinished sweep is on the laptop, and the machines are rented.
 func TestServersWithRestrictions(t *testing.T) {
 	t.Parallel()

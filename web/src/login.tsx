@@ -1,6 +1,6 @@
 // On an address that other machines can reach, the dashboard answers only members. A token makes a browser a member.
 
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { get, mayAdmit, post } from './api'
 import { Page, Problem } from './parts'
 
@@ -19,6 +19,11 @@ const login = (key: string): Promise<unknown> => post('/api/login', { key })
 export function LoginPage() {
   const [key, setKey] = useState('')
   const [error, setError] = useState('')
+  useEffect(() => { // an address that differs only in its key does not load the page again
+    const reload = () => location.reload()
+    addEventListener('hashchange', reload)
+    return () => removeEventListener('hashchange', reload)
+  }, [])
   const submit = (e: Event) => {
     e.preventDefault()
     login(key.trim().replace(/^.*#key=/, '').replace(/^.*\//, '')).then(() => location.reload(), (e: Error) => setError(e.message))
@@ -27,7 +32,7 @@ export function LoginPage() {
     <Page path={[]}>
       <form class="login" onSubmit={submit}>
         <h1>Log in</h1>
-        <p>This dashboard requires authentication. To open it on the coordinator's machine, run <code>swath ui</code> there. To invite others, run <code>swath token create --role viewer</code>.</p>
+        <p>This dashboard requires authentication. Open the whole address that <code>swath ui</code> prints, including the key at its end. On a shared server, ask for a token from <code>swath token create --role viewer</code>.</p>
         <label><span>Token</span><input type="password" autocomplete="off" required value={key} onInput={(e) => setKey(e.currentTarget.value)} /></label>
         {error && <Problem error={error} />}
         <button class="main">Log in</button>
