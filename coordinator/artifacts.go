@@ -87,7 +87,8 @@ func (c *Coordinator) admitArtifact(worker sweeps.WorkerID, a *sweeps.Artifact) 
 	if c.artifacts == nil || !c.Running() {
 		return false, errNotRunning
 	}
-	if !c.fence.passes(worker, a.Ref) {
+	// An attempt that is presumed lost has no successor whose files it could overwrite, and its worker sends each file only once.
+	if from, _, ok := c.fence.uploader(a.Ref); !ok || from != worker {
 		return false, nil
 	}
 	if a.Name == "" || len(a.Name) > maxArtifactName {
@@ -205,7 +206,7 @@ func (c *Coordinator) evictArtifacts(quota int64) (dropped int, size int64, err 
 	var large, small, best []sweeps.Artifact
 	for _, a := range stored {
 		switch size += a.Size; {
-		case a.Size > limit && c.fence.live(a.Ref):
+		case a.Size > limit && c.fence.mayFinish(a.Ref):
 			waiting += a.Size
 		case a.Size <= limit:
 			small = append(small, a)

@@ -4,13 +4,18 @@ import (
 	"slices"
 	"sync"
 
+	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
 
 // fence knows the current attempt of every running trial, as committed. Reports of any other attempt are refused.
+//
+// It also knows the attempts that are only presumed lost. Uploads are not part of a session, so after an outage they may arrive before
+// the Hello that regains their attempt.
 type fence struct {
 	mu   sync.RWMutex
 	held map[sweeps.TrialKey]holder
+	lost map[sweeps.TrialKey]holder
 }
 
 type holder struct {
@@ -23,6 +28,7 @@ func (f *fence) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.held = map[sweeps.TrialKey]holder{}
+	f.lost = map[sweeps.TrialKey]holder{}
 }
 
 func (f *fence) update(trials []*sweeps.Trial) {
@@ -41,7 +47,30 @@ func (f *fence) update(trials []*sweeps.Trial) {
 		} else {
 			delete(f.held, t.TrialKey)
 		}
+		if dispatch.MayReturn(t) {
+			f.lost[t.TrialKey] = holder{attempt: t.Attempt, worker: t.Worker}
+		} else {
+			delete(f.lost, t.TrialKey)
+		}
 	}
+}
+
+// uploader returns the worker that may upload an attempt's files, and whether the attempt is presumed lost. ok is false if the attempt
+// is over for good. One call answers all this, because the attempt could be regained between two.
+func (f *fence) uploader(ref sweeps.AttemptRef) (worker sweeps.WorkerID, lost, ok bool) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	h, running := f.held[ref.TrialKey]
+	if !running {
+		h, lost = f.lost[ref.TrialKey]
+	}
+	return h.worker, lost, (running || lost) && h.attempt == ref.Attempt
+}
+
+// mayFinish reports whether an attempt is running or only presumed lost.
+func (f *fence) mayFinish(ref sweeps.AttemptRef) bool {
+	_, _, ok := f.uploader(ref)
+	return ok
 }
 
 // passes reports whether ref is the current attempt of its trial, on this worker. Of several machines only the first passes.

@@ -16,7 +16,7 @@ type Upload struct {
 	by     owner
 	digest string
 	size   int64
-	wanted func() error                // nil if the file is still wanted; else an error that wraps ErrRefused
+	wanted func() error                // nil if the file is still wanted; else errPresumedLost, or an error that wraps ErrRefused
 	record func(context.Context) error // names the file in a record
 	have   int64                       // bytes that have arrived
 	whole  bool                        // the complete file exists
@@ -33,6 +33,10 @@ var ErrRefused = errors.New("checkpoint refused")
 
 // errArriving says that another upload of the same file is under way.
 var errArriving = fmt.Errorf("%w: the same file is being uploaded on another connection", sweeps.ErrUnavailable)
+
+// errPresumedLost makes a worker repeat an upload, as it does while the coordinator is away. Its Hello ends the wait: the worker either
+// regains the attempt, or is told to forget it.
+var errPresumedLost = fmt.Errorf("%w: the attempt is presumed lost until its worker has reconnected", sweeps.ErrUnavailable)
 
 // overLimit reports whether an attempt has reported a value that violates a metric constraint. An attempt whose limits cannot be
 // read keeps them.
@@ -78,8 +82,11 @@ func (c *Coordinator) upload(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt
 		}
 	}
 	u.wanted = func() error {
-		if !c.fence.passes(worker, ref) {
+		switch from, lost, ok := c.fence.uploader(ref); {
+		case !ok || from != worker:
 			return fmt.Errorf("%w: attempt %d of the trial was replaced by another attempt", ErrRefused, ref.Attempt)
+		case lost:
+			return errPresumedLost
 		}
 		return nil
 	}
@@ -197,6 +204,9 @@ func (u *Upload) Finish(ctx context.Context) error {
 	err := u.record(ctx)
 	if u.unsure = err != nil; errors.Is(err, sweeps.ErrFenced) {
 		u.unsure = false
+		if !u.late && !errors.Is(u.wanted(), ErrRefused) { // the lease expired after the last write
+			return errPresumedLost
+		}
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	if err != nil {

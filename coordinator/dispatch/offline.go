@@ -152,6 +152,9 @@ func (s *State) reinstateAttempts(now time.Time, returning sweeps.WorkerID) {
 	}
 }
 
+// MayReturn reports whether a trial's latest attempt is only presumed lost, so that its worker may still get it back.
+func MayReturn(t *sweeps.Trial) bool { return t.State == sweeps.TrialPending && presumedLost(t) }
+
 // lostWithAbsentWorkers reports whether a pending trial is presumed lost, and none of its workers has been back since.
 func (s *State) lostWithAbsentWorkers(t *sweeps.Trial) bool {
 	return presumedLost(t) && !slices.ContainsFunc(machinesOf(t), func(m sweeps.Machine) bool {

@@ -17,7 +17,7 @@
 //   - The end of an attempt is reported after its last checkpoint has arrived, so that the next attempt resumes from there, and after
 //     all artifacts have arrived, so that a sweep that has ended has them all.
 //   - If an upload is refused, or fails [MaxTries] times although the coordinator answers, the end is reported without it, and the
-//     files stay on the worker. While the coordinator is away, the end waits.
+//     files stay on the worker. While the coordinator is away, or presumes the attempt lost, the end waits.
 //   - A script never starts without its checkpoint unless the user is warned; see [Attempt.Restore].
 package upload
 
