@@ -743,6 +743,24 @@ class Notebook(InDirectory):
         done = subprocess.run([sys.executable, "tune.py"], capture_output=True, text=True)
         self.assertEqual("[1, 4] 1 True\n", done.stdout, done.stderr)
 
+    def test_cached_bytecode_is_the_same_function(self):
+        module = "class Net:\n    best = float('nan')\ndef loss(x):\n    return sum([x * len(s) for s in ('a', %r)])\n"
+        script = (
+            "import sys, swath._call; sys.dont_write_bytecode = False; import mine\n"
+            "print(swath._call.Call('run', lambda x: mine.loss(x), {'x': 1}, {}, 'home').spec['program'])"
+        )
+
+        def program():
+            return subprocess.check_output([sys.executable, "-c", script])
+
+        Path("mine.py").write_text(module % "b")
+        first = program()
+        self.assertEqual(first, program())
+        Path("mine.py").write_text(module % "loss")
+        edited = program()
+        self.assertNotEqual(first, edited)
+        self.assertEqual(edited, program())
+
     def test_result_warnings_are_issued_once(self):
         Path("train.py").write_text(SHARES_A_FILE)
         with contextlib.redirect_stderr(io.StringIO()):
