@@ -112,6 +112,7 @@ class Servers(unittest.TestCase):
         (self.root / "go").touch()
         printed = self.finish(sys.executable, "-c", PRELUDE + script)
         self.assertEqual(sorted((self.root / "trained").read_text().split()), list("01234"), self.notes)
+        self.assertNotIn("the objective changes", self.notes)
         return json.loads(printed)
 
     def test_function(self) -> None:

@@ -97,14 +97,15 @@ class Objective:
             gate, plan = Gate(self.gates, sweep), plan_file(_trial.running, sweep)
             if ticket := gate.wait(index, plan):
                 return ticket, gate
-            self.plan = json.loads(plan.read_text(encoding="utf-8"))
-        return self._ticket(index), None
-
-    def _ticket(self, index: int) -> dict[str, Any]:
+            return self._ticket(json.loads(plan.read_text(encoding="utf-8")), index), None
         assert self.plan
-        tickets = self.plan["tickets"]
-        own = tickets[index] if index < len(tickets) else {"number": self.plan["next"] + index - len(tickets)}
-        return {"study": self.plan["study"], **own}
+        return self._ticket(self.plan, index), None
+
+    @staticmethod
+    def _ticket(plan: dict[str, Any], index: int) -> dict[str, Any]:
+        tickets = plan["tickets"]
+        own = tickets[index] if index < len(tickets) else {"number": plan["next"] + index - len(tickets)}
+        return {"study": plan["study"], **own}
 
     def _begin(self, trial: Any, ticket: dict[str, Any], gate: Gate | None) -> _Storage:
         about = ticket["study"]
