@@ -47,6 +47,7 @@ SSH = """#!/bin/sh
 for last; do case $last in -G|-O) exit;; esac; done
 unset SWATH_HOME; export HOME="$ROOT"; cd; exec sh -c "$last"
 """
+SWEEP = "{name: s, command: [echo, loss=1], metric: {name: loss}, method: grid, parameters: {x: {values: [1]}}}"
 STUDIED = [[0, 1, 2, 3, 4], [10, 20, 30, 40]]
 
 
@@ -113,6 +114,7 @@ class Servers(unittest.TestCase):
         printed = self.finish(sys.executable, "-c", PRELUDE + script)
         self.assertEqual(sorted((self.root / "trained").read_text().split()), list("01234"), self.notes)
         self.assertNotIn("the objective changes", self.notes)
+        self.assertEqual("slots=1" in script, "slots=1 has no effect" in self.notes, self.notes)
         return json.loads(printed)
 
     def test_function(self) -> None:
@@ -160,6 +162,15 @@ class Servers(unittest.TestCase):
         self.interrupt("STORAGE = None" + STUDY)
         self.up()
         self.assertEqual(self.complete("STORAGE = None" + STUDY), STUDIED)
+
+    def test_worker_flags(self) -> None:
+        self.up()
+        (self.project / "s.yaml").write_text(SWEEP)
+        self.finish(_program.find(), "run", "s.yaml", "--slots=1", "--grace=1s")
+        self.assertRegex(self.notes, "--slots 1 has no effect.*\n.*max_concurrent_trials.*\n.*--grace has no effect")
+        self.env |= {"SWATH_SLOTS": "1", "SWATH_GRACE": "1s"}
+        self.finish(_program.find(), "run", "s.yaml")
+        self.assertNotIn("no effect", self.notes)
 
     def test_stored_study_moves(self) -> None:
         script = "STORAGE = 'sqlite:///study.db'" + STUDY

@@ -40,7 +40,7 @@ type Job struct {
 // AddFlags adds the flags of commands that may run trials on this machine.
 func (a *Runner) AddFlags(f *pflag.FlagSet) {
 	config.AddChannelFlag(f)
-	config.AddWorkerFlags(f)
+	a.addWorkerFlags(f)
 	config.AddDiskFlags(f)
 	server.AddDashboardFlag(f)
 	a.host.AddInsecureFlag(f)
@@ -103,7 +103,7 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 				return err
 			}
 		}
-		a.notePlace(cl, t.Name)
+		a.notePlace(cl, j.File, t.Name)
 		if err := a.renew(ctx, cl, j.File, t); err != nil {
 			return err
 		}

@@ -1,6 +1,8 @@
 package localrun
 
 import (
+	"github.com/spf13/pflag"
+
 	"swath/cli/app"
 	"swath/cli/progress"
 	"swath/cli/server"
@@ -14,6 +16,8 @@ type Runner struct {
 	host     *server.Host
 	progress *progress.Follower
 	listen   string // the address of --listen; empty for none
+
+	workerFlags []*pflag.Flag // of all commands; only those of the running one can be changed
 }
 
 // NewRunner returns the Runner of an invocation.

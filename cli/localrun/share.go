@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"swath/cli/app"
+	"swath/cli/config"
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/server"
@@ -109,7 +110,7 @@ func (a *Runner) refresh(ctx context.Context, cl *home.Client, f *sweepfile.File
 }
 
 // notePlace says which other process runs a sweep, and which flags therefore have no effect.
-func (a *Runner) notePlace(cl *home.Client, name string) {
+func (a *Runner) notePlace(cl *home.Client, f *sweepfile.File, name string) {
 	switch {
 	case cl.OverSSH():
 		a.Note("%s runs on %s; --home %s selects this machine instead", name, cl.Addr, sweeps.Quoted(a.Config.Home))
@@ -124,6 +125,33 @@ func (a *Runner) notePlace(cl *home.Client, name string) {
 	}
 	if a.listen != "" {
 		a.Warn("--listen %s has no effect, because the coordinator already runs at %s\nhint: use a separate --home", a.listen, cl.Addr)
+	}
+	if cl.OverSSH() || a.Config.Lasts(cl) { // otherwise they apply when this process takes over
+		a.warnOfWorkerFlags(f)
+	}
+}
+
+// addWorkerFlags adds the flags of this process's worker, and remembers them for warnOfWorkerFlags.
+func (a *Runner) addWorkerFlags(f *pflag.FlagSet) {
+	own := pflag.NewFlagSet("worker", pflag.ContinueOnError)
+	own.SortFlags = false
+	config.AddWorkerFlags(own)
+	own.VisitAll(func(flag *pflag.Flag) { a.workerFlags = append(a.workerFlags, flag) })
+	f.AddFlagSet(own)
+}
+
+// warnOfWorkerFlags warns of the worker flags on the command line. The environment and the config file also serve other commands.
+func (a *Runner) warnOfWorkerFlags(f *sweepfile.File) {
+	for _, flag := range a.workerFlags {
+		switch {
+		case !flag.Changed || flag.Name == "gpus": // notePlace has a better hint
+		case flag.Name != "slots":
+			a.Warn("--%s has no effect, because the coordinator's workers have their own settings\n"+
+				"hint: pass it when you start the workers, or use a separate --home", flag.Name)
+		case f.Spec.MaxConcurrent == 0 || f.Spec.MaxConcurrent > a.Config.Slots:
+			a.Warn("--slots %d has no effect, because the coordinator's workers have their own slots\n"+
+				"hint: to limit this sweep, set max_concurrent_trials in the sweep file", a.Config.Slots)
+		}
 	}
 }
 

@@ -58,7 +58,7 @@ func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	if err != nil {
 		return err
 	}
-	a.notePlace(cl, t.Name)
+	a.notePlace(cl, j.File, t.Name)
 	if err := a.renew(ctx, cl, j.File, t); err != nil {
 		return err
 	}

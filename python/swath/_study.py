@@ -162,6 +162,8 @@ class _Plan:
             _replace(file, json.dumps(self._tickets(call.spec.get("run_cap"), status["id"])).encode())
         if file.exists():
             self._use_gates(False)
+            if self._away:
+                call.slots = 0  # the workers have their own
             if self._away and options.slots == sys.maxsize:
                 del call.spec["max_concurrent_trials"]
 
