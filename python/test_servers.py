@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -182,6 +184,15 @@ class Servers(unittest.TestCase):
         self.log_in()
         self.assertEqual(self.complete(FUNCTION), ["train", 10, []])
         self.assertIn("runs on ssh://server", self.notes)
+
+    def test_ssh_names_a_finished_local_sweep(self) -> None:
+        (self.project / "s.yaml").write_text(SWEEP)
+        self.finish(_program.find(), "run", "s.yaml")
+        self.log_in()
+        for flags in (["--name=s"], []):
+            self.finish(_program.find(), "run", "s.yaml", *flags)
+            (command,) = re.findall("s already ran on this machine.*`swath (.*)`", self.notes)
+            self.assertIn("loss", self.finish(_program.find(), *shlex.split(command)))
 
     def test_ssh_study(self) -> None:
         self.log_in()

@@ -22,10 +22,14 @@ func (a *Runner) KeepLocal(ctx context.Context, req Request, f *sweepfile.File) 
 		return err
 	}
 	file := *f // findTarget may adapt it to the local sweep
-	t, _, err := findTarget(ctx, cl, req, &file)
+	t, why, err := findTarget(ctx, cl, req, &file)
 	cl.Close()
 	if err != nil && !errors.Is(err, sweeps.ErrExists) {
 		return err
+	}
+	a.endedHere = why.complete
+	if t.Resumed && t.ended {
+		a.endedHere = t
 	}
 	if unfinished := t.Resumed && !t.ended; !unfinished || a.isAtLogin(ctx, t.ID) {
 		return nil
@@ -46,6 +50,18 @@ func (a *Runner) isAtLogin(ctx context.Context, id sweeps.SweepID) bool {
 	return err == nil
 }
 
+// noteEndedHere says that a new sweep at the login repeats a local one, which commands no longer show by default.
+func (a *Runner) noteEndedHere(ctx context.Context, cl *home.Client, t Target) {
+	if a.endedHere.ID == "" || t.Resumed {
+		return
+	}
+	if _, err := cl.Sweep(ctx, string(a.endedHere.ID)); err == nil { // it was restored there from a backup
+		return
+	}
+	a.Note("note: %s already ran on this machine, and the new sweep on %s does not use its results (see `swath results %[1]s --home %[3]s`)",
+		a.endedHere.Name, cl.Addr, sweeps.Quoted(a.Config.Home))
+}
+
 // RunAtLogin gives the job to the coordinator of the SSH login, and follows it. Unlike [Runner.RunJob], it never takes over.
 func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	defer console.SurviveBrokenPipe()()
@@ -59,6 +75,7 @@ func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 		return err
 	}
 	a.notePlace(cl, j.File, t.Name)
+	a.noteEndedHere(ctx, cl, t)
 	if err := a.renew(ctx, cl, j.File, t); err != nil {
 		return err
 	}

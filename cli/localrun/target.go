@@ -92,7 +92,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 // client is nil if there are no sweeps yet.
 func (a *Runner) ChooseTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.File) (Target, error) {
 	t, why, err := findTarget(ctx, cl, req, f)
-	if why.text != "" {
+	if err == nil && why.text != "" {
 		a.Note("starting a new sweep, %s, because %s%s", t.Name, why.text, why.ways)
 	}
 	return t, err
@@ -134,7 +134,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		}
 	}
 	if req.Named && taken[name] {
-		return Target{}, reason{}, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
+		return Target{}, why, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
 	}
 	t := Target{ID: sweepfile.NewSweepID(), Name: name}
 	for n := 2; taken[t.Name]; n++ {
@@ -148,6 +148,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 type reason struct {
 	text, ways string
 	done       bool
+	complete   Target // the sweep, if the reason is that it has all trials
 }
 
 // resumeTarget decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
@@ -181,19 +182,19 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 		} else if changed == "" && t.change.Impossible == nil && f.Path != "-" {
 			ways += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.Quoted(f.Path))
 		}
-		why = reason{fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), ways, false}
+		why = reason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), ways: ways}
 	case changed != "" && sw.Counts.Finished > 0:
-		why = reason{fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways, false}
+		why = reason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways: ways}
 	case before.OutOfTime(sw) && now.Spec.TimeLimit > 0 && now.Spec.TimeLimit <= before.TimeLimit:
-		why = reason{sw.Name + " has reached its time limit", "\nhint: to continue it instead, raise `time_limit` or --time-limit", true}
+		why = reason{text: sw.Name + " has reached its time limit", ways: "\nhint: to continue it instead, raise `time_limit` or --time-limit", done: true}
 	case sw.State == sweeps.SweepCancelled && !before.OutOfTime(sw):
-		why = reason{sw.Name + " was cancelled", fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), true}
+		why = reason{text: sw.Name + " was cancelled", ways: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), done: true}
 	case ended && (sw.Counts.Failed == 0 || sw.Enough) && len(t.change.Keys) == 0:
 		draws := ""
 		if f.Spec.Method != spec.Grid { // random configurations are the same in every sweep of the file
 			draws = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"
 		}
-		why = reason{fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), draws, true}
+		why = reason{text: fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), ways: draws, done: true, complete: t}
 	default:
 		t.Resumed = true
 		*f = *now
