@@ -90,6 +90,7 @@ class Servers(unittest.TestCase):
     def up(self, *flags: str) -> None:
         """Start a coordinator, and a worker that has old data in place of the project."""
         coordinator = self.start(_program.find(), "coordinator", "--listen=127.0.0.1:0", "--json", *flags)
+        self.coordinator = coordinator
         assert coordinator.stdout
         address = json.loads(coordinator.stdout.readline())["address"]
         hide = 'mount -t tmpfs none project && echo 7 > project/scale && exec "$@"'
@@ -131,6 +132,27 @@ class Servers(unittest.TestCase):
         finished = "sum(t.state.is_finished() for t in trial.study.trials)"
         reads_its_study = STUDY.replace("STORAGE", "None").replace("trial.number", finished)
         self.assertEqual(self.complete(reads_its_study), STUDIED)
+
+    def test_missing_data(self) -> None:
+        (self.project / "tables").mkdir()
+        (self.project / "tables/a.csv").touch()
+        self.up()
+        for call in ("swath.run(read, {'x': 1})", "import optuna; swath.optimize(optuna.create_study(), read, 1)"):
+            script = f"import swath\ndef read(x): open('tables/a.csv')\n{call}"
+            self.assertIn("pass data='tables'", self.start(sys.executable, "-c", script).communicate()[1])
+
+    def test_outage_is_shown_at_once(self) -> None:
+        self.up()
+        self.interrupt(FUNCTION)
+        script = "import swath; swath._progress.Progress.INTERVAL = 0; swath.sweep('train').wait()"
+        waiting = self.start("timeout", "-s", "INT", "60", sys.executable, "-c", script)
+        assert waiting.stderr
+        waiting.stderr.readline()
+        self.coordinator.kill()
+        (self.root / "go").touch()
+        self.assertTrue(any("lost the connection" in line for line in waiting.stderr))
+        waiting.send_signal(signal.SIGINT)
+        waiting.communicate()
 
     def test_function_moves(self) -> None:
         self.assertIn("repeat the call", self.interrupt(FUNCTION))

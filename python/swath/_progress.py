@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import html
+import os
 import re
 import shutil
 import sys
@@ -12,6 +13,8 @@ from typing import Any
 
 from ._call import warn
 from ._program import Error
+
+_CONNECTION = re.compile(r"(?m)^(?:lost the connection|reconnected) to .*\n")  # see cli/progress/reconnect.go
 
 
 def interactive() -> bool:
@@ -78,6 +81,7 @@ class Progress:
             if self._failed is not None:
                 _, found, rest = self._logs(self.last, self._failed).partition("Traceback (most recent call last)")
                 hint = f"hint: swath.sweep({self.last['name']!r}).logs({self._failed}) returns the trial's output\n"
+                hint = self.data_hint + hint
                 self.traceback = "".join((found + rest).splitlines(True)[-self.TRACEBACK_LINES :]) + hint
                 self._failed = None
                 if not (end and self.hopeless):
@@ -88,6 +92,21 @@ class Progress:
                     self.warn(text)
         except Error:  # the sweep is just ending, and close tries again
             pass
+
+    @property
+    def data_hint(self) -> str:
+        """A line of advice if the first failed trial lacked a file that the caller has. A worker cannot know that."""
+        found = re.search(r"No such file or directory: '([^']+)'", self.error)
+        if not found or os.path.isabs(found[1]) or found[1].startswith("..") or not os.path.exists(found[1]):
+            return ""
+        top = os.path.normpath(found[1]).split(os.sep)[0]
+        return f"hint: {found[1]} exists here; to send it to workers on other machines, pass data={top!r}\n"
+
+    def note_connection(self, notes: str) -> str:
+        """Show the notes about the connection, which explain why progress has stopped, and return the others."""
+        for line in _CONNECTION.findall(notes):
+            self.note("\r\x1b[K" * (sys.stderr.isatty() and not _notebook()) + line)
+        return _CONNECTION.sub("", notes)
 
     @property
     def hopeless(self) -> bool:
