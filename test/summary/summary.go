@@ -29,6 +29,7 @@ type summary struct {
 	held     map[string]*packageOutput
 	ended    []event  // the last event of each package
 	passed   []string // "package test"
+	skipped  []string // "package test condition"
 	problems []error
 }
 
@@ -98,7 +99,9 @@ func (s *summary) endTest(p *packageOutput, e event) {
 	case "pass":
 		s.passed = append(s.passed, e.Package+" "+e.Test)
 	case "skip":
-		if !slices.ContainsFunc(s.allowed, func(a allowedSkip) bool { return a.matches(e.Test, output) }) {
+		if i := slices.IndexFunc(s.allowed, func(a allowedSkip) bool { return a.matches(e.Test, output) }); i >= 0 {
+			s.skipped = append(s.skipped, e.Package+" "+e.Test+" "+s.allowed[i].condition)
+		} else {
 			s.problems = append(s.problems, fmt.Errorf("%s: %s was skipped, but is not in the list of allowed skips:\n%s",
 				e.Package, e.Test, strings.TrimRight(output, "\n")))
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -81,6 +82,16 @@ func TestVerboseOutputAndPassedTests(t *testing.T) {
 	}
 	if out.String() != "seed 7\nok a\n" || !slices.Equal(s.passed, []string{"a TestA/sub", "a TestA"}) {
 		t.Errorf("printed %q, passed %q", &out, s.passed)
+	}
+}
+
+func TestSkippedTestsAreRecorded(t *testing.T) {
+	s := summary{out: io.Discard, allowed: []allowedSkip{{condition: "tags", test: "*", reason: "-tags"}}}
+	if err := s.read(events(t, "output a TestA/sub run with -tags e2e", "skip a TestA/sub", "pass a TestA", "pass a -")); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(s.skipped, []string{"a TestA/sub tags"}) {
+		t.Errorf("skipped %q", s.skipped)
 	}
 }
 
