@@ -22,8 +22,9 @@ type parsedSpec struct {
 	measured time.Time
 }
 
+// parse reads the file of a new sweep.
 func parse(source []byte, file string) (*parsedSpec, error) {
-	return load(&sweeps.Sweep{Source: source, File: file})
+	return load(&sweeps.Sweep{Source: source, File: file, Features: sweeps.Features()})
 }
 
 func load(sw *sweeps.Sweep) (*parsedSpec, error) {

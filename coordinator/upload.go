@@ -53,7 +53,7 @@ func (c *Coordinator) overLimit(ref sweeps.AttemptRef) bool {
 	if t.Metrics, err = (metricView{c: c, file: l.spec}).Summaries(ref); err != nil {
 		return false
 	}
-	return len(l.spec.Limits.Broken(t.LastValue, false)) > 0
+	return l.spec.Limits.Check(t.MetricRange).Violated != 0
 }
 
 // Upload begins or resumes the upload of an attempt's checkpoint. The error wraps ErrRefused if the checkpoint is not

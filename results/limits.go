@@ -61,9 +61,11 @@ func (c Cursor) last(metric string) float64 {
 	return c.value(columns.Key{Space: columns.Last, Name: metric}).floatOrNaN()
 }
 
-// extremes returns the lowest and the highest value of a metric; NaN if the trial has none.
-func (c Cursor) extremes(metric string) (low, high float64) {
-	return c.value(columns.Key{Space: columns.Min, Name: metric}).floatOrNaN(), c.value(columns.Key{Space: columns.Max, Name: metric}).floatOrNaN()
+// metricRange returns the last, the lowest and the highest value of a metric; NaN if the trial has none.
+func (c Cursor) metricRange(metric string) (last, low, high float64) {
+	low = c.value(columns.Key{Space: columns.Min, Name: metric}).floatOrNaN()
+	high = c.value(columns.Key{Space: columns.Max, Name: metric}).floatOrNaN()
+	return c.last(metric), low, high
 }
 
 // byViolation sorts trials that keep the limits before the others, and the others by how far they break them.
@@ -110,7 +112,7 @@ func (a *Answer) bestFirst() Order {
 func (r *Row) Broken() string { return "violates " + strings.Join(r.Breaks, ", ") }
 
 // limit records which metric constraints the trial violates, and which ones it has recovered from.
-func (r *Row) limit(list sweeps.Limits, extremes func(metric string) (low, high float64)) {
+func (r *Row) limit(list sweeps.Limits, values func(metric string) (last, low, high float64)) {
 	if len(list) == 0 {
 		return
 	}
@@ -120,16 +122,6 @@ func (r *Row) limit(list sweeps.Limits, extremes func(metric string) (low, high 
 		}
 		return math.NaN()
 	}
-	r.Breaks, r.Violation = append([]string{}, list.Broken(last, ranToEnd(r.State, r.Class))...), list.Violation(last)
-	for _, l := range list {
-		if hasRecovered(l, last(l.Metric), extremes) {
-			r.Recovered = append(r.Recovered, l.String())
-		}
-	}
-}
-
-// hasRecovered reports whether a trial's last value satisfies a constraint that an earlier one violated.
-func hasRecovered(l sweeps.Limit, last float64, extremes func(metric string) (low, high float64)) bool {
-	low, high := extremes(l.Metric)
-	return l.Over(last) <= 0 && low < high && max(l.Over(low), l.Over(high)) > 0
+	r.Breaks = append([]string{}, list.Broken(last, ranToEnd(r.State, r.Class))...)
+	r.ConstraintCheck = list.Check(values)
 }

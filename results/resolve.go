@@ -284,7 +284,7 @@ func steadyField(name string) field {
 	best := f.get
 	f.steady = true
 	f.get = func(c Cursor) value {
-		if v := c.value(last); v.kind == float && !finite(v.float()) {
+		if v := c.value(last); v.kind == float && sweeps.Diverged(v.float()) {
 			return floatValue(math.NaN())
 		}
 		return best(c)

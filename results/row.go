@@ -22,10 +22,7 @@ type Row struct {
 	Reached int64
 	// Breaks lists the metric constraints that the trial violates; nil if the sweep has none.
 	Breaks []string
-	// Violation says how far it breaks them.
-	Violation float64
-	// Recovered lists the metric constraints that the trial violated at an earlier step, but satisfies now.
-	Recovered []string
+	sweeps.ConstraintCheck
 	// Attempts is the number of attempts so far, including a running one.
 	Attempts int
 	// Worker is the name of the worker of the latest attempt, or its id if it has no name.
@@ -92,7 +89,7 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 		r.Best[name], r.BestStep[name] = s.Best(goal)
 		r.Reached = max(r.Reached, s.LastStep)
 	}
-	r.limit(objectives.Limits, func(metric string) (low, high float64) { return t.Metrics[metric].Min, t.Metrics[metric].Max })
+	r.limit(objectives.Limits, t.MetricRange)
 	return r
 }
 
@@ -127,9 +124,23 @@ func (c Cursor) Row() Row {
 		}
 	}
 	r.Reached, _ = c.stopped()
-	r.limit(c.objectives.Limits, c.extremes)
+	r.limit(c.objectives.Limits, c.metricRange)
 	r.mark(c)
 	return r
+}
+
+// Completion classifies the trial by one of its metrics.
+func (r *Row) Completion(metric string) sweeps.Completion {
+	last, reported := r.Metrics[metric]
+	return sweeps.CompletionOf(r.State, r.Class, last, reported)
+}
+
+// completion is [Row.Completion] for a scan.
+func (c Cursor) completion(metric string) sweeps.Completion {
+	state := sweeps.TrialState(c.value(columns.Key{Name: columns.State}).str)
+	class := sweeps.Class(c.value(columns.Key{Name: columns.Class}).str)
+	last := c.value(columns.Key{Space: columns.Last, Name: metric})
+	return sweeps.CompletionOf(state, class, last.floatOrNaN(), last.kind != missing)
 }
 
 // Stopped reports whether the trial was stopped early, by a rule or a user. Its values are those of a shorter training run.

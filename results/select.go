@@ -300,7 +300,7 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	probe.stopped() // tables say it in the column of the state
 	// The receiver's ranking needs Row.Recovered.
 	for _, l := range s.objectives.Limits {
-		probe.extremes(l.Metric)
+		probe.metricRange(l.Metric)
 	}
 	wanted := map[columns.Key]bool{}
 	for _, o := range probe.cells.open {

@@ -100,39 +100,21 @@ func (s *Selection) pick(indices map[int64]bool) {
 	}
 }
 
+// league has configurations that the ranking orders by violation and mean alone. Each league has its own leaders, so that the
+// shortlist has the winner however the ranking orders the leagues.
+type league struct {
+	part              uint64
+	diverged, stopped bool // some of their seeds
+	checked           bool // they have more results than planned
+}
+
 // tally sums the results of a configuration's trials.
 type tally struct {
-	part uint64
-	// The largest violations of the complete trials and of the stopped ones.
-	violation, stoppedViolation float64
+	league      league
+	feasibility sweeps.Feasibility
 	// The costs of the complete trials, of those and the stopped ones, and of the last values of the complete ones.
 	sums, counts [3]float64
-	// A bit for each constraint that a stopped trial violates, and for each that a trial has recovered from.
-	stoppedBreaks, recovered uint32
-	chosen                   bool
-}
-
-// addConstraints adds what a finished trial shows about the constraints.
-func (t *tally) addConstraints(c Cursor, stopped bool) {
-	limits := c.objectives.Limits
-	for i, l := range limits {
-		if last := c.last(l.Metric); stopped && !math.IsNaN(last) && l.Over(last) > 0 {
-			t.stoppedBreaks, t.stoppedViolation = t.stoppedBreaks|1<<i, max(t.stoppedViolation, limits.Violation(c.last))
-		} else if hasRecovered(l, last, c.extremes) {
-			t.recovered |= 1 << i
-		}
-	}
-	if !stopped {
-		t.violation = max(t.violation, limits.Violation(c.last))
-	}
-}
-
-// rankedViolation returns the configuration's violation. As in the ranking, that of a stopped trial counts unless another seed has recovered.
-func (t *tally) rankedViolation() float64 {
-	if t.stoppedBreaks&^t.recovered != 0 {
-		return max(t.violation, t.stoppedViolation)
-	}
-	return t.violation
+	chosen       bool
 }
 
 // pickConfigurations selects all trials of the leading configurations of each part, and of those that have a chosen trial.
@@ -142,14 +124,15 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 		role := file.RoleOf(name).Role
 		keys[role] = append(keys[role], columns.Key{Space: columns.Param, Name: name})
 	}
+	configurations := file.Configurations()
 	seed := maphash.MakeSeed()
 	hash := func(c Cursor, sum uint64, keys []columns.Key) uint64 {
 		for _, k := range keys {
 			v := c.value(k)
-			own := uint64(v.kind)
+			own := uint64(missing)
 			if v.kind.number() {
 				own = math.Float64bits(v.float())
-			} else if v.kind != missing {
+			} else if v.kind != missing && !configurations.IsOutputPath(k.Name, v.str) {
 				own = maphash.String(seed, v.plain())
 			}
 			high, low := bits.Mul64(sum^own^0x9e3779b97f4a7c15, 0xd1342543de82ef95) // a collision only lengthens or perturbs the shortlist
@@ -161,7 +144,8 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 	var previous uint64
 	var at int32
 	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
-	result, goal := steadyField(s.Objective.Name), s.Objective.Goal
+	best, goal := bestField(s.Objective.Name), s.Objective.Goal
+	planned := float64(file.PlannedTrials())
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		part := hash(c, hash(c, 0, keys[spec.Separate]), keys[spec.Compared])
 		key := hash(c, part, keys[spec.Tune])
@@ -169,23 +153,27 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 			var known bool
 			if at, known = places[key]; !known {
 				at = int32(len(tallies))
-				places[key], tallies = at, append(tallies, tally{part: part})
+				places[key], tallies = at, append(tallies, tally{league: league{part: part}})
 			}
 			previous = key
 		}
 		tallyOf = append(tallyOf, at)
-		t, v := &tallies[at], result.get(c).floatOrNaN()
+		t, v := &tallies[at], best.get(c).floatOrNaN()
 		t.chosen = t.chosen || chosen[c.Index]
-		if !finite(v) || c.value(columns.Key{Name: columns.State}).str != string(sweeps.TrialFinished) {
+		completion := c.completion(s.Objective.Name)
+		stopped := completion == sweeps.CompletionStopped
+		t.league.stopped = t.league.stopped || stopped
+		t.league.diverged = t.league.diverged || completion == sweeps.CompletionDiverged
+		t.feasibility.Add(completion, c.objectives.Limits.Check(c.metricRange))
+		if !completion.HasResult(v) {
 			return true
 		}
-		stopped := c.value(columns.Key{Name: columns.Class}).str == string(sweeps.ClassStopped)
 		for i, v := range [3]float64{v, v, c.last(s.Objective.Name)} {
 			if i == 1 || !stopped {
 				t.sums[i], t.counts[i] = t.sums[i]+goal.Cost(v), t.counts[i]+1
 			}
 		}
-		t.addConstraints(c, stopped)
+		t.league.checked = t.counts[1] > planned
 		return true
 	})
 	if err != nil {
@@ -204,22 +192,22 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 	})
 }
 
-// chooseLeaders marks the best configurations of each part by one of their means.
+// chooseLeaders marks the best configurations of each league by one of their means.
 func chooseLeaders(tallies []tally, criterion int) {
 	compare := func(a, b *tally) int {
-		return cmp.Or(cmp.Compare(a.rankedViolation(), b.rankedViolation()),
+		return cmp.Or(cmp.Compare(a.feasibility.Violation(), b.feasibility.Violation()),
 			cmp.Compare(a.sums[criterion]/a.counts[criterion], b.sums[criterion]/b.counts[criterion]))
 	}
-	leaders := map[uint64][]*tally{}
+	leaders := map[league][]*tally{}
 	for i := range tallies {
 		t := &tallies[i]
-		list := leaders[t.part]
+		list := leaders[t.league]
 		if t.counts[criterion] == 0 || len(list) == shortlisted && compare(t, list[shortlisted-1]) >= 0 {
 			continue
 		}
 		at := sort.Search(len(list), func(i int) bool { return compare(t, list[i]) < 0 })
 		list = slices.Insert(list, at, t)
-		leaders[t.part] = list[:min(len(list), shortlisted)]
+		leaders[t.league] = list[:min(len(list), shortlisted)]
 	}
 	for _, list := range leaders {
 		for _, t := range list {

@@ -167,13 +167,13 @@ func SameSetting(a, b sweeps.Params) bool { return a.Setting() == b.Setting() }
 // Diverged reports whether the last value of a metric is NaN or infinite.
 func (r *Row) Diverged(metric string) bool {
 	last, has := r.Metrics[metric]
-	return has && !finite(last)
+	return has && sweeps.Diverged(last)
 }
 
 // Result returns the best value of a metric. ok is false if it is no result: the trial did not finish, or it diverged.
 func (r *Row) Result(metric string) (v float64, ok bool) {
 	v, has := r.Best[metric]
-	return v, has && finite(v) && r.State == sweeps.TrialFinished && !r.Diverged(metric)
+	return v, has && sweeps.CompletionOf(r.State, r.Class, r.Metrics[metric], true).HasResult(v)
 }
 
 // Contends returns the best value of a metric. ok is false if the trial cannot be the best one: the value is no result, or the trial

@@ -30,6 +30,9 @@ const (
 	FeatureDerived Feature = "derived-metrics"
 	// FeatureIfResume replaces the macro of that name.
 	FeatureIfResume Feature = "${if_resume:WORD}"
+	// FeatureSearch2 selects the current rules of adaptive searches: a small one has fewer initial points, a parallel one uses TPE no
+	// sooner than a sequential one, and added trials displace no seeds. A sweep that was started without it keeps its proposals.
+	FeatureSearch2 Feature = "search-2"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -63,7 +66,7 @@ var history = []struct {
 
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
-	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume)
+	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2)
 }
 
 // Releases returns the releases that do not list their features, newest first.

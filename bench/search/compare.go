@@ -22,6 +22,14 @@ func ownMethod(name string) Method {
 	return spec.Method(name).Proposer()
 }
 
+// sizedBayes returns bayes as a sweep with this run_cap runs it.
+func sizedBayes(trials int) Method {
+	return func(s search.Space, h search.History, seed uint64) search.Proposal {
+		h.Initial = search.InitialPoints(int64(trials))
+		return search.Bayes(s, h, seed)
+	}
+}
+
 // own reports whether swath has a method.
 func own(method string) bool { return ownMethod(method) != nil || shortFirst[method] != nil }
 
@@ -183,6 +191,8 @@ func (c *comparison) search(p *Problem, s searchKey) (at [3]float64, err error) 
 	}
 	var regret []float64
 	switch propose := ownMethod(s.Method); {
+	case spec.Method(s.Method) == spec.Bayes:
+		regret = Run(p, sizedBayes(s.Trials), s.Trials, s.Parallel, s.Seed)
 	case propose != nil:
 		regret = Run(p, propose, s.Trials, s.Parallel, s.Seed)
 	case own(s.Method):

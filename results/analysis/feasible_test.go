@@ -180,3 +180,40 @@ func TestShortlistSkipsConfigurationsWithAnInfeasibleStoppedSeed(t *testing.T) {
 		}
 	}
 }
+
+func TestATargetNeedsAllFolds(t *testing.T) {
+	for _, method := range []string{"grid", "bayes", "random", "random\nunique: true"} {
+		file := rankedFile(t, "method: "+method+"\nmetric: {name: acc, goal: maximize, target: 0.95}\n"+
+			"parameters: {x: {values: [0, 1]}, fold: {values: [0, 1, 2], role: average}}")
+		var trials []*sweeps.Trial
+		for fold := range int64(3) {
+			trials = append(trials, latencyTrial(sweeps.Params{"x": int64(0), "fold": fold}, 0.96, 5, 5, 5))
+			if why := Rank(file, readings(t, file, trials)[1]).TargetReached(); (why != "") != (fold == 2) {
+				t.Errorf("%s, after fold %d: %q", method, fold, why)
+			}
+		}
+	}
+}
+
+func TestShortlistHasTheBestConfigurationWithoutADivergedSeed(t *testing.T) {
+	file := rankedFile(t, latencyGrid+"repeat: 2\nparameters: {x: {min: 0, max: 1199}}")
+	const stable = 200
+	var trials []*sweeps.Trial
+	for index := range int64(2400) {
+		x, seed := index/2, index%2
+		acc := 1 - float64(x)/2000
+		if x < stable && seed == 1 {
+			acc = math.NaN()
+		}
+		trials = append(trials, latencyTrial(sweeps.Params{"x": x, "seed": seed}, acc, 5, 5, 5))
+		trials[index].Index = index
+	}
+	batches, err := results.TrialsOf(trials).ByColumn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	short, err := results.NewDataset(results.Source{File: file, Batches: batches}, start0).Shortlist(nil)
+	if err != nil || rowAt(short, 2*stable) == nil {
+		t.Errorf("x=%d is not among the %d trials of the shortlist: %v", stable, len(short), err)
+	}
+}

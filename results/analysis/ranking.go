@@ -287,16 +287,6 @@ func (c *Conclusion) leaderByLastValue() *Setting {
 	return slices.MinFunc(c.compared, func(a, b *Setting) int { return cmp.Compare(c.Goal.Cost(a.last), c.Goal.Cost(b.last)) })
 }
 
-// plannedTrials returns how many trials the sweep file gives each configuration. A search draws the averaged parameters, so its
-// configurations are only repeated.
-func (c *Conclusion) plannedTrials() int {
-	n := int64(max(c.file.Repeat, 1))
-	if c.grid {
-		n *= max(c.file.GridSize(spec.Average), 1)
-	}
-	return int(n)
-}
-
 // TargetReached says that a complete, feasible configuration has reached the sweep's target, in every part. It is empty otherwise.
 func (r Ranking) TargetReached() string {
 	file, parts := r.whole.file, r.parts()
@@ -304,9 +294,11 @@ func (r Ranking) TargetReached() string {
 		return ""
 	}
 	why := ""
+	planned := int(file.PlannedTrials())
 	for _, part := range parts {
 		at := slices.IndexFunc(part.compared, func(s *Setting) bool {
-			return s.Count >= part.plannedTrials() && !part.Goal.Better(*file.Target, float64(s.Mean))
+			complete := s.Count >= planned && s.Diverged == 0
+			return complete && !part.Goal.Better(*file.Target, float64(s.Mean))
 		})
 		if at < 0 {
 			return ""

@@ -124,7 +124,7 @@ func (c *Conclusion) splitByCompleteness() (incomplete []*Setting, complete *Con
 			open[r.Index] = true
 		}
 	}
-	planned, keys := c.plannedTrials(), map[string]bool{}
+	planned, keys := int(c.file.PlannedTrials()), map[string]bool{}
 	for _, s := range withResult(c.Settings) {
 		if len(s.Trials) < planned && (c.race == nil || c.grid) || slices.ContainsFunc(s.Trials, func(index int64) bool { return open[index] }) {
 			incomplete, keys[c.roles.key(s.Params)] = append(incomplete, s), true

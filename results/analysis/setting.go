@@ -51,7 +51,7 @@ type Setting struct {
 	parts     []*Setting           // the configurations of a group, unless they are a random sample
 	ranked    []rankedTrial        // the trials with a result, the best first
 	violation float64
-	recovered recoveries
+	evidence  sweeps.Feasibility
 	leader    bool
 	survivors bool // the mean lacks seeds that did badly
 
@@ -107,14 +107,14 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
-		s.recovered.add(r)
+		s.evidence.Add(r.Completion(c.Metric), r.ConstraintCheck)
 		switch {
 		case redundant[r]:
 			s.Redundant++
 			if v, ok := c.value(r); ok && !c.Unpromoted(r) { // a copy is still listed beside its original
 				s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(c.lastValue(r, v))})
 			}
-		case r.Diverged(c.Metric) || r.Class == sweeps.ClassDiverged:
+		case r.Completion(c.Metric) == sweeps.CompletionDiverged:
 			s.Diverged, s.survivors = s.Diverged+1, true
 		case transient(r):
 			s.Missing++
@@ -131,7 +131,7 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 	}
 	for s, trials := range stopped {
 		for _, r := range trials {
-			if s.Count > 0 && s.recovered.infeasible(r, c.Metric) {
+			if s.Count > 0 && s.evidence.ViolatedBy(sweeps.CompletionStopped, r.ConstraintCheck) {
 				s.violate(r)
 			}
 		}

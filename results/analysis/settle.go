@@ -153,7 +153,7 @@ func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric st
 	s.mean += (v - s.mean) / float64(len(s.rows))
 	s.pending = s.pending || !row.State.Terminal()
 	s.interrupted = s.interrupted || row.State == sweeps.TrialCancelled
-	s.diverged = s.diverged || row.State != sweeps.TrialCancelled && (row.Diverged(metric) || row.Class == sweeps.ClassDiverged)
+	s.diverged = s.diverged || row.State != sweeps.TrialCancelled && row.Completion(metric) == sweeps.CompletionDiverged
 }
 
 // in returns the entrant's seeds of some phases.
@@ -255,7 +255,7 @@ func (r *race) eligible(field []*entrant, phases ...spec.Phase) []*entrant {
 		for _, s := range e.in(phases...) {
 			trials = append(trials, s.rows...)
 		}
-		return !recoveriesOf(trials).feasible(trials, r.file.Objective.Name)
+		return anyViolates(feasibilityOf(trials, r.file.Objective.Name), trials, r.file.Objective.Name)
 	})
 	stable := slices.DeleteFunc(slices.Clone(field), func(e *entrant) bool {
 		return slices.ContainsFunc(e.in(phases...), func(s *seedRun) bool { return s.diverged })
@@ -280,7 +280,7 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 				switch {
 				case complete:
 					s.Count, s.Time, s.last = s.Count+1, s.Time+row.Duration, s.last+row.Metrics[objective.Name]/float64(len(run.rows))
-				case row.Diverged(objective.Name) || row.Class == sweeps.ClassDiverged:
+				case row.Completion(objective.Name) == sweeps.CompletionDiverged:
 					s.Diverged++
 				case row.State == sweeps.TrialFailed:
 					s.Failed++

@@ -250,7 +250,7 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 		add(CaveatImproving, "still improving")
 	}
 	failed := count(c.rows, func(r results.Row) bool { // tuning rules out the configurations that diverge
-		return r.State == sweeps.TrialFailed && r.Class != sweeps.ClassDiverged && !r.Diverged(c.Metric)
+		return r.State == sweeps.TrialFailed && r.Completion(c.Metric) != sweeps.CompletionDiverged
 	})
 	if failed > 0 && (c.Compared() != nil || c.race != nil) {
 		add(CaveatMissing, "%s failed", plural.Count(failed, "trial"))
@@ -293,7 +293,7 @@ type Tried struct {
 // Tried returns the configurations of a part that have a valid result, in the order in which they were chosen.
 func (c *Conclusion) Tried() (list []Tried) {
 	tried := c.triedInOrder()
-	anyRecovered := recoveriesOf(slices.Concat(tried...))
+	allEvidence := feasibilityOf(slices.Concat(tried...), c.Metric)
 	for _, rows := range tried {
 		var values []float64
 		for _, r := range rows {
@@ -301,11 +301,11 @@ func (c *Conclusion) Tried() (list []Tried) {
 				values = append(values, v)
 			}
 		}
-		recovered := recoveriesOf(rows)
+		evidence := feasibilityOf(rows, c.Metric)
 		if values == nil { // only other configurations can show that training would have satisfied a constraint
-			recovered = anyRecovered
+			evidence = allEvidence
 		}
-		t := Tried{Params: rows[0].Params, Mean: math.NaN(), feasible: recovered.feasible(rows, c.Metric)}
+		t := Tried{Params: rows[0].Params, Mean: math.NaN(), feasible: !anyViolates(evidence, rows, c.Metric)}
 		if values != nil && t.feasible {
 			t.Mean = MeanOf(values, "").Value
 		}

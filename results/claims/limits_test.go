@@ -44,6 +44,11 @@ func TestVerdictsSayOnlyWhatTheTrialsSupport(t *testing.T) {
 			r.Best["acc"] = 0.8 - 0.3*float64(r.Params["a"].(int64)) + seeds*float64(r.Params["seed"].(int64))
 		})
 	}
+	oneSeedViolates := each(grid(byA(0.9, 0.8, 0.7)), func(r *results.Row) {
+		if r.Params["a"] == int64(0) && r.Params["seed"] == int64(0) {
+			r.Violation = 0.2
+		}
+	})
 	crossed := grid(func(a, b, _ int64) float64 { return [][]float64{{0.85, 0.85}, {0.5, 0.9}, {0.1, 0.1}}[a][b] })
 	for name, c := range map[string]struct {
 		claim, role string
@@ -52,6 +57,8 @@ func TestVerdictsSayOnlyWhatTheTrialsSupport(t *testing.T) {
 		says        string
 	}{
 		"the claimed value diverges":     {"best: {a: 0}", "tune", diverges(0), claims.Undecided, "could change the verdict (2 diverged)"},
+		"the claimed value violates":     {"best: {a: 0}", "tune", oneSeedViolates, claims.Undecided, "violate a metric constraint: 6 trials"},
+		"a better rival violates":        {"best: {a: 1}", "tune", oneSeedViolates, claims.Supported, ""},
 		"a rival diverges":               {"best: {a: 0}", "tune", diverges(1), claims.Supported, ""},
 		"the refuting value diverges":    {"best: {a: 1}, than: 0", "tune", diverges(0), claims.Undecided, "2 diverged"},
 		"the losing end diverges":        {"smaller_is_better: a", "tune", diverges(2), claims.Supported, ""},

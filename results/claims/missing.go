@@ -21,7 +21,7 @@ func (j *judge) missing(r *results.Row) string {
 	switch {
 	case r.Discarded():
 		return ""
-	case r.Diverged(j.metric) || r.Class == sweeps.ClassDiverged:
+	case r.Completion(j.metric) == sweeps.CompletionDiverged:
 		return diverged
 	case r.State == sweeps.TrialFailed:
 		return "failed"

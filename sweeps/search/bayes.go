@@ -23,15 +23,22 @@ func (g *process) forecast(p Point) float64 {
 const (
 	spreadStart = 10 // until then the points are spread evenly
 	mixedShare  = 1.0 / 3
-	mixedFrom   = 25 // from this trial on TPE proposes a share of the points; with parallel trials it does so from the model's first proposal on
+	mixedFrom   = 25 // from this trial on TPE proposes a share of the points
 )
 
-// Spread is how many points a search tries before it learns from results.
+// Spread is how many points a search tries before it learns from results, unless [History.Initial] says otherwise.
 const Spread = spreadStart
+
+// InitialPoints returns [History.Initial] for a search by [Bayes] of this many configurations. A small search leaves half of them to
+// the model. Long searches do worse with fewer than [Spread].
+func InitialPoints(configurations int64) int {
+	const least = 4
+	return int(min(max(configurations/2, least), Spread))
+}
 
 // Start proposes the first points. They do not depend on results.
 func Start(s Space, h History, seed uint64, number int) Proposal {
-	return begin(s, h, seed, number, spreadStart)
+	return begin(s, h, seed, number, h.initial())
 }
 
 // begin is like Start, for a search that begins with another number of points.
@@ -64,7 +71,8 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 	}
 	r := generator(seed, number, 'b')
 	proposal := Proposal{Why: "largest expected improvement of the model"}
-	if (number < mixedFrom && len(h.Running) == 0) || r.Float64() >= mixedShare {
+	mixes := number >= mixedFrom || (h.MixesEarly && len(h.Running) > 0)
+	if !mixes || r.Float64() >= mixedShare {
 		g.limit(h)
 		proposal.Point = g.improve(h.closed(s), r)
 	}

@@ -10,16 +10,16 @@ import (
 // good, but its value is not the one that its point would have now. Hints come in groups, one for each source, because the values
 // of different sources are not comparable.
 
-// Mean returns the mean result of a point that ran several times.
+// Mean returns the mean result of a point that ran several times. Every run must satisfy the constraints, so of those the worst counts.
 func Mean(point Point, results []Result) Result {
-	m, n := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), Over: make([]float64, len(results[0].Over))}, float64(len(results))
+	m, n := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), Over: slices.Clone(results[0].Over)}, float64(len(results))
 	for _, r := range results {
 		m.Value += r.Value / n
 		for i, cost := range r.Costs {
 			m.Costs[i] += cost / n
 		}
 		for i, over := range r.Over {
-			m.Over[i] += over / n
+			m.Over[i] = max(m.Over[i], over)
 		}
 	}
 	return m

@@ -101,3 +101,28 @@ func TestBrokenLimitsRankLast(t *testing.T) {
 		t.Errorf("the next turn is %+v, want that run 1 is promoted", turn)
 	}
 }
+
+func TestADivergedRunDoesNotBlockThePromotionOfInfeasibleOnes(t *testing.T) {
+	runs := []Run{{First: 0, Ended: true, Value: math.NaN()}, {First: 1, Ended: true, Value: 7, Violation: 0.1}, {First: 2, Ended: true, Value: 2, Violation: 0.5}}
+	for _, p := range []Promoter{ASHA{Rungs: 2, Eta: 3}, Brackets{Rungs: 2, Eta: 3}} {
+		if turn, is := p.Next(runs, false); !is || turn.Of != 1 {
+			t.Errorf("%T: %+v, %t", p, turn, is)
+		}
+	}
+}
+
+func TestAParallelSearchUsesTPEAsLateAsASequentialOne(t *testing.T) {
+	s := Space{{Name: "x", High: 1}}
+	for _, early := range []bool{false, true} {
+		h := History{MixesEarly: early, Running: []Point{{0.5}}}
+		usedTPE := false
+		for h.trials() < mixedFrom {
+			p := Bayes(s, h, 1)
+			usedTPE = usedTPE || (!h.begins() && p.Why == TPE(s, h, 1).Why)
+			h.Finished = append(h.Finished, Result{Point: p.Point, Value: math.Sin(9 * p.Point[0])})
+		}
+		if usedTPE != early {
+			t.Errorf("with MixesEarly %t, TPE proposed a point: %t", early, usedTPE)
+		}
+	}
+}

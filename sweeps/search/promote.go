@@ -58,10 +58,18 @@ func tiers(runs []Run, many int, of func(run int) int) []tier {
 	}
 	for _, t := range list {
 		slices.SortStableFunc(t.ended, func(a, b int) int {
-			return cmp.Or(cmp.Compare(runs[a].Violation, runs[b].Violation), cmp.Compare(worth(runs[a]), worth(runs[b])))
+			return cmp.Or(cmp.Compare(runs[a].violation(), runs[b].violation()), cmp.Compare(worth(runs[a]), worth(runs[b])))
 		})
 	}
 	return list
+}
+
+// violation is the first key by which runs are sorted. A run without a result ranks last, even if it satisfied the constraints.
+func (r Run) violation() float64 {
+	if r.failed() {
+		return math.Inf(1)
+	}
+	return r.Violation
 }
 
 // worth is the value by which runs are sorted.

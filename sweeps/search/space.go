@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -56,7 +57,13 @@ type History struct {
 	Tried []Point
 	// Excluded reports whether a point must not be proposed; nil if all may be.
 	Excluded func(Point) bool
+	// Initial is how many points do not depend on results; 0 for [Spread].
+	Initial int
+	// MixesEarly lets TPE make a share of all proposals of a parallel search by [Bayes], as in the sweeps of earlier releases.
+	MixesEarly bool
 }
+
+func (h History) initial() int { return cmp.Or(h.Initial, Spread) }
 
 // trials is the number of the next proposal, from 0.
 func (h History) trials() int { return len(h.Finished) + len(h.Running) }
@@ -67,7 +74,7 @@ func (h History) begins() bool {
 	if h.Earlier > 0 {
 		return false
 	}
-	return h.trials() < spreadStart || len(h.Finished) < 2
+	return h.trials() < h.initial() || len(h.Finished) < 2
 }
 
 // flat reports whether all results are equal, so that a model would learn nothing from them.

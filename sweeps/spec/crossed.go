@@ -28,7 +28,7 @@ type crossing struct {
 
 // crossing returns nil if the method chooses all parameters. A grid has every combination anyway, and an import chooses nothing.
 func (s *Spec) crossing() *crossing {
-	if s.Method == Grid || s.Trainer == Imported || s.Method == Random && s.Unique && s.Space.countable(int64(max(s.Repeat, 1))) {
+	if s.Trainer == Imported || s.enumerates() {
 		return nil
 	}
 	c := &crossing{runs: 1, problems: 1}
@@ -50,13 +50,23 @@ func (s *Spec) crossing() *crossing {
 	return c
 }
 
-// trialsPerConfiguration is the size of a block of indices for a method other than grid.
-func (s *Spec) trialsPerConfiguration() int64 {
+// PlannedTrials returns how many trials the file gives each configuration: one for each seed and fold. A search draws the averaged
+// parameters whose role the file does not state, so those add none.
+func (s *Spec) PlannedTrials() int64 {
 	n := int64(max(s.Repeat, 1))
+	if s.Space == nil || s.enumerates() {
+		return n * max(s.GridSize(Average), 1)
+	}
 	if c := s.crossing(); c != nil {
 		n *= c.runs
 	}
 	return n
+}
+
+// enumerates reports whether the method runs every combination of a grid, in any order.
+func (s *Spec) enumerates() bool {
+	shuffles := s.Method == Random && s.Unique && s.Space.countable(int64(max(s.Repeat, 1)))
+	return s.Method == Grid || shuffles
 }
 
 // cross adapts the plan of a method that draws to the file's stated roles.
@@ -64,7 +74,7 @@ func (p *Plan) cross() {
 	if p.crossed = p.spec.crossing(); p.crossed == nil {
 		return
 	}
-	p.repeat = p.spec.trialsPerConfiguration()
+	p.repeat = p.spec.PlannedTrials()
 	if b := p.spec.Budget; b != nil {
 		size := min(b.size(p.spec.Method), math.MaxInt64/p.crossed.problems)
 		if size < math.MaxInt64/p.crossed.problems {
@@ -192,17 +202,19 @@ func (s *Spec) vary(from sweeps.Params, values map[string]any) (sweeps.Params, e
 func (p *Plan) proposeCrossed(index int64, trials []*sweeps.Trial, earlier prior) (sweeps.Planned, error) {
 	block := index / p.repeat
 	if i := slices.IndexFunc(trials, func(t *sweeps.Trial) bool { return t.Index/p.repeat == block }); i >= 0 {
-		return p.inBlock(index, sweeps.Planned{Params: trials[i].Params, Why: fmt.Sprintf("a repetition of trial %d", trials[i].Index)})
+		return p.inBlock(index, sweeps.Planned{Params: trials[i].Params, Why: "the same configuration with another seed or fold"})
 	}
 	type turn struct {
 		problem int64
 		trials  []*sweeps.Trial
+		planned int // trials that were added do not use up its turns
 	}
 	turns := make([]turn, p.crossed.problems)
 	for n := range p.crossed.problems {
-		turns[n] = turn{n, having(trials, p.spec.Space.combination(p.crossed.separate, n))}
+		own := having(trials, p.spec.Space.combination(p.crossed.separate, n))
+		turns[n] = turn{n, own, len(slices.DeleteFunc(slices.Clone(own), isAdded))}
 	}
-	slices.SortStableFunc(turns, func(a, b turn) int { return len(a.trials) - len(b.trials) })
+	slices.SortStableFunc(turns, func(a, b turn) int { return a.planned - b.planned })
 	none := ErrSearched
 	for _, next := range turns {
 		search, values, err := p.problem(next.problem)

@@ -127,8 +127,8 @@ func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.Histo
 	if len(l.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
 		return nil, "drawn by the trial, because no trial has defined the search space yet", nil
 	}
-	h := p.historyByRun(l, own)
-	h.Excluded = p.history(axes, declared, nil, -1).Excluded
+	h := p.history(axes, declared, nil, noBlock)
+	p.recordByRun(&h, l, own)
 	hint := p.inform(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
 		if observed := p.observe(axes, declared, []*sweeps.Trial{t}); len(observed) > 0 {
 			return l.locate(observed[0], false)
@@ -149,39 +149,32 @@ func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.Histo
 	return l.values(proposal.Point), proposal.Why + p.expected(proposal), nil
 }
 
-// historyByRun returns what the search knows. The repetitions of a configuration count once, with the mean of their results.
-func (p *Plan) historyByRun(l *learned, own []observation) (h search.History) {
+// recordByRun adds the trials to a history. The repetitions of a configuration count once, with the mean of their results.
+func (p *Plan) recordByRun(h *search.History, l *learned, own []observation) {
 	var completed []float64
 	for _, o := range own {
-		if value, _ := p.result(o.Trial); o.completed() && !math.IsNaN(value) {
+		if value := p.cost(o.Trial); o.completed() && !math.IsNaN(value) {
 			completed = append(completed, value)
 		}
 	}
 	slices.Sort(completed)
+	cost := func(t *sweeps.Trial) float64 {
+		o := p.spec.Objective
+		if t.Completion(o.Name) != sweeps.CompletionStopped || len(completed) == 0 {
+			return p.cost(t)
+		}
+		// An intermediate value may be lucky, or another quantity, so it only ranks the trial within the worse half.
+		return min(max(o.Goal.Cost(t.LastValue(o.Name)), completed[len(completed)/2]), completed[len(completed)-1])
+	}
 	for len(own) > 0 {
 		first := own[0]
-		var results []search.Result
-		running := false
+		var block []*sweeps.Trial
 		for ; len(own) > 0 && own[0].Index/p.repeat == first.Index/p.repeat; own = own[1:] {
-			t := own[0].Trial
-			value, ended := p.result(t)
-			running = running || !ended
-			if last, has := t.Metrics[p.spec.Objective.Name]; has && t.Outcome.Class == sweeps.ClassStopped && len(completed) > 0 {
-				// An intermediate value may be lucky, or another quantity, so it only ranks the trial within the worse half.
-				value = min(max(p.spec.Objective.Goal.Cost(last.Last), completed[len(completed)/2]), completed[len(completed)-1])
-			}
-			if ended && !missing(t) {
-				results = append(results, search.Result{Value: value, Costs: p.costs(t), Over: p.over(t)})
-			}
+			block = append(block, own[0].Trial)
 		}
 		point, _ := l.locate(first, true)
-		if running || len(results) == 0 {
-			h.Running = append(h.Running, point)
-		} else {
-			h.Finished = append(h.Finished, search.Mean(point, results))
-		}
+		p.record(h, point, block, cost)
 	}
-	return h
 }
 
 // spreadByRun returns the values of a draw of sobol or lhs. For other methods the trial draws them, because it knows its exact ranges.

@@ -173,10 +173,10 @@ const whyHint = "one of the best earlier configurations, which has not run with 
 // It leaves out failed trials, because they may not fail here.
 func (p *Plan) inform(h *search.History, space search.Space, k prior, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
 	observe := func(trials []*sweeps.Trial) (list []search.Result) {
-		for _, t := range trials {
-			if value, ended := p.result(t); ended && !math.IsNaN(value) {
-				if point, inside := locate(t); inside {
-					list = append(list, search.Result{Point: point, Value: value, Costs: p.costs(t), Over: p.over(t)})
+		for _, configuration := range p.earlierConfigurations(trials) {
+			if ranked := p.ranked(configuration); len(ranked) > 0 {
+				if point, inside := locate(ranked[0]); inside {
+					list = append(list, p.mean(point, ranked, p.cost))
 				}
 			}
 		}
@@ -266,9 +266,8 @@ type Earlier struct {
 func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
 	axes, space := p.spec.Space.axes()
 	usable := func(t *sweeps.Trial) bool {
-		value, _ := p.result(t)
 		_, inside := p.locate(axes, space, t.Params)
-		return t.State == sweeps.TrialFinished && inside && !math.IsNaN(value)
+		return inside && p.hasResult(t)
 	}
 	differences := map[string]bool{}
 	count := func(names []string, same bool) {

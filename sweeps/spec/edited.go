@@ -27,6 +27,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		if sw.Name != "" { // --name, a rename or an edit with another file makes it differ from the file's name
 			s.Name = sw.Name
 		}
+		s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
 		if plan.ownSeed = sw.Code.Seed; i > 0 {
 			plan.Follow(before, sw.Versions[i-1])
 		}
@@ -39,6 +40,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 // must not have been used.
 func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 	p.ownSeed = before.ownSeed
+	p.spec.legacySearch = before.spec.legacySearch
 	switch {
 	case v.Next == 0:
 	case p.draws: // draws continue to be counted from the sweep's first trial

@@ -49,6 +49,14 @@ func (s *Spec) Features() []sweeps.Feature {
 	return slices.Concat(s.needs.coordinator, sweeps.Missing(s.needs.worker, s.needs.coordinator))
 }
 
+// NewSweepFeatures returns the features that a new sweep of this file records. Besides those that it needs, they select the search's rules.
+func (s *Spec) NewSweepFeatures() []sweeps.Feature {
+	if s.Method.Searches() {
+		return append(s.Features(), sweeps.FeatureSearch2)
+	}
+	return s.Features()
+}
+
 // findNeeds returns the features that a decoded file needs. given returns the value of a key that has an effect.
 func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 	for _, k := range fileKeys {
@@ -192,6 +200,9 @@ func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *swee
 		pinned = sw.Clone()
 	}
 	pinned.Features = featuresOf(pinned)
+	if slices.Contains(sw.Features, sweeps.FeatureSearch2) { // no file shows it
+		pinned.Features = append(pinned.Features, sweeps.FeatureSearch2)
+	}
 	ignored = sweeps.Missing(written, pinned.Features)
 	return pinned, sweeps.Missing(ignored, []sweeps.Feature{sweeps.FeatureTasks}), nil // it names no key
 }

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"fmt"
-	"math"
 
 	"swath/sweeps"
 )
@@ -26,7 +25,7 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 		}
 		h.Finished++
 		why := "other conditional parameters"
-		if value, _ := p.result(t); math.IsNaN(value) {
+		if !p.hasResult(t) {
 			why = "no value of " + p.spec.Objective.Name
 		} else if _, inside := p.locate(axes, space, t.Params); inside {
 			h.Usable++

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"math"
+	"slices"
 
 	"swath/sweeps"
 	"swath/sweeps/search"
@@ -32,39 +33,8 @@ func (p *Plan) locate(axes []axis, space search.Space, params sweeps.Params) (se
 // history returns what the search can learn from the trials so far, without the trials of point `but`. The trials of
 // a point that is repeated count as one, with the mean of their results.
 func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, but int64) search.History {
-	type group struct {
-		point   search.Point
-		ended   []search.Result
-		running bool
-	}
-	var order []int64
-	groups := map[int64]*group{}
-	for _, t := range trials {
-		number := t.Index / p.repeat
-		if number == but {
-			continue
-		}
-		g := groups[number]
-		if g == nil {
-			point, inside := p.locate(axes, space, t.Params)
-			if !inside {
-				continue // the trial is from another version of the file
-			}
-			if last := len(axes) - 1; last >= 0 && axes[last].progress != nil {
-				point[last] = axes[last].progress(t)
-			}
-			g = &group{point: point}
-			groups[number] = g
-			order = append(order, number)
-		}
-		value, ended := p.result(t)
-		g.running = g.running || !ended
-		if ended && !missing(t) { // else the model expects what the other trials say
-			g.ended = append(g.ended, search.Result{Value: value, Costs: p.costs(t), Over: p.over(t)})
-		}
-	}
 	e := newEvaluator(p.spec.Space)
-	h := search.History{Excluded: func(point search.Point) bool {
+	h := search.History{Initial: p.initialPoints(), MixesEarly: p.spec.legacySearch, Excluded: func(point search.Point) bool {
 		p.place(e, axes, point)
 		by, err := e.firstFalse(p.spec.Space.constraints)
 		return by != nil || err != nil
@@ -72,56 +42,100 @@ func (p *Plan) history(axes []axis, space search.Space, trials []*sweeps.Trial, 
 	if len(p.spec.Space.constraints) == 0 {
 		h.Excluded = nil
 	}
-	for _, number := range order {
-		if g := groups[number]; len(g.ended) > 0 && !g.running {
-			h.Finished = append(h.Finished, search.Mean(g.point, g.ended))
-		} else {
-			h.Running = append(h.Running, g.point)
+	for _, block := range p.blocks(trials) {
+		first := block[0]
+		point, inside := p.locate(axes, space, first.Params) // a trial of another version of the file may be outside
+		if !inside || first.Index/p.repeat == but {
+			continue
 		}
+		if last := len(axes) - 1; last >= 0 && axes[last].progress != nil {
+			point[last] = axes[last].progress(first)
+		}
+		p.record(&h, point, block, p.cost)
 	}
 	return h
 }
 
-// missing reports whether a trial has ended without saying anything about its parameters.
-func missing(t *sweeps.Trial) bool { return t.Discarded() || t.FailedTransiently() }
-
-// costs returns, for a search with several goals, the best value that a trial reported for each goal; smaller is
-// better. The costs of a failed trial are NaN.
-func (p *Plan) costs(t *sweeps.Trial) (costs []float64) {
-	for _, goal := range p.spec.Front() {
-		cost := math.NaN()
-		if summary, has := t.Metrics[goal.Name]; has && t.State != sweeps.TrialFailed {
-			best, _ := summary.Best(goal.Goal)
-			cost = goal.Goal.Cost(best)
-		}
-		costs = append(costs, cost)
+// record adds a configuration to a history. cost returns the result of one of its trials.
+func (p *Plan) record(h *search.History, point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) {
+	trials = slices.DeleteFunc(slices.Clone(trials), missing)
+	if len(trials) == 0 || slices.ContainsFunc(trials, isUnfinished) {
+		h.Running = append(h.Running, point) // the model expects what the other configurations suggest
+		return
 	}
-	return costs
+	h.Finished = append(h.Finished, p.mean(point, trials, cost))
 }
 
-// over returns, for each metric constraint, how far a trial lies beyond it.
-func (p *Plan) over(t *sweeps.Trial) []float64 {
+// missing reports whether a trial has ended without saying anything about its parameters. A discarded trial is also cancelled.
+func missing(t *sweeps.Trial) bool { return t.State == sweeps.TrialCancelled || t.FailedTransiently() }
+
+// mean returns the result of a configuration's ended trials. It is NaN if one of them diverged or failed, so the search avoids the point.
+func (p *Plan) mean(point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) search.Result {
+	// A lost machine counts against a configuration only if it may be the cause, because all its trials lost theirs.
+	trials = preferring(trials, func(t *sweeps.Trial) bool {
+		return t.Outcome.Class != sweeps.ClassLost && t.Outcome.Class != sweeps.ClassPreempted
+	})
+	results := make([]search.Result, len(trials))
+	for i, t := range trials {
+		results[i].Value = cost(t)
+		for _, o := range p.spec.Front() {
+			results[i].Costs = append(results[i].Costs, o.Goal.Cost(t.Result(o)))
+		}
+	}
+	mean := search.Mean(point, results)
+	mean.Over = p.over(trials)
+	return mean
+}
+
+// preferring returns the trials that satisfy a condition, or all if none does.
+func preferring(trials []*sweeps.Trial, wanted func(*sweeps.Trial) bool) []*sweeps.Trial {
+	if !slices.ContainsFunc(trials, wanted) {
+		return trials
+	}
+	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return !wanted(t) })
+}
+
+// over returns, for each metric constraint, how far a configuration lies beyond it: as far as the worst trial that decides its feasibility.
+func (p *Plan) over(trials []*sweeps.Trial) []float64 {
+	feasibility := p.feasibility(trials)
+	trials = preferring(trials, func(t *sweeps.Trial) bool {
+		completion := t.Completion(p.spec.Objective.Name)
+		return completion == sweeps.CompletionFull || feasibility.ViolatedBy(completion, p.spec.Limits.Check(t.MetricRange))
+	})
 	out := make([]float64, len(p.spec.Limits))
 	for i, l := range p.spec.Limits {
-		out[i] = l.Over(t.LastValue(l.Metric))
+		out[i] = math.Inf(-1)
+		for _, t := range trials {
+			out[i] = max(out[i], l.Over(t.LastValue(l.Metric)))
+		}
 	}
 	return out
 }
 
-// result returns the best value of the objective that a trial reported; smaller is better. The result of a failed
-// trial is NaN, as of a training that diverged, so the search keeps away from its point.
-func (p *Plan) result(t *sweeps.Trial) (value float64, ended bool) {
-	if !t.State.Terminal() {
-		return 0, false
+// feasibility returns the feasibility of the configuration that has these trials.
+func (p *Plan) feasibility(trials []*sweeps.Trial) (f sweeps.Feasibility) {
+	for _, t := range trials {
+		f.Add(t.Completion(p.spec.Objective.Name), p.spec.Limits.Check(t.MetricRange))
 	}
-	o := p.spec.Objective
-	summary, has := t.Metrics[o.Name]
-	if !has || t.State == sweeps.TrialFailed {
-		return math.NaN(), true
+	return f
+}
+
+// cost returns a trial's result so that smaller is better, or NaN if it has none.
+func (p *Plan) cost(t *sweeps.Trial) float64 {
+	return p.spec.Objective.Goal.Cost(t.Result(p.spec.Objective))
+}
+
+func (p *Plan) hasResult(t *sweeps.Trial) bool { return !math.IsNaN(p.cost(t)) }
+
+func (p *Plan) diverged(t *sweeps.Trial) bool {
+	return t.Completion(p.spec.Objective.Name) == sweeps.CompletionDiverged
+}
+
+// ranked returns the trials by which the ranking judges a configuration: those with a result, and those that diverged. It is empty if
+// none has a result.
+func (p *Plan) ranked(trials []*sweeps.Trial) []*sweeps.Trial {
+	if !slices.ContainsFunc(trials, p.hasResult) {
+		return nil
 	}
-	best, _ := summary.Best(o.Goal)
-	if o.Goal == sweeps.Maximize {
-		best = -best
-	}
-	return best, true
+	return preferring(trials, func(t *sweeps.Trial) bool { return p.hasResult(t) || p.diverged(t) })
 }

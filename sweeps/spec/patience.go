@@ -3,6 +3,7 @@ package spec
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 
@@ -32,30 +33,25 @@ func (d *decoder) patience(s *Spec, n *yaml.Node) {
 func (s *Spec) Proposes() bool { return s.Method.Searches() || s.DefineByRun || s.Patience > 0 }
 
 // stalled returns a *[sweeps.StalledError] if the search has run out of patience, and [sweeps.ErrNotYet] if only a running
-// trial can prevent that. The seeds of a configuration count once, with their mean.
+// trial can prevent that. The seeds of a configuration count once, with their mean. One that is infeasible, or has a diverged seed, is no
+// improvement.
 func (p *Plan) stalled(trials []*sweeps.Trial) error {
 	if p.spec.Patience == 0 {
 		return nil
 	}
 	best, since, running := math.Inf(1), int64(0), false
-	for len(trials) > 0 {
-		first := trials[0].Index
-		sum, n, feasible, ended := 0.0, 0.0, true, true
-		for ; len(trials) > 0 && trials[0].Index/p.repeat == first/p.repeat; trials = trials[1:] {
-			value, over := p.result(trials[0])
-			if ended = ended && over; over && !math.IsNaN(value) {
-				sum, n = sum+value, n+1
-				feasible = feasible && p.spec.Limits.Violation(trials[0].LastValue) == 0
-			}
-		}
-		switch {
-		case !ended:
+	for _, block := range p.blocks(trials) {
+		switch ranked := p.ranked(block); {
+		case isAdded(block[0]): // the search did not choose it
+		case slices.ContainsFunc(block, isUnfinished):
 			running = true
-		case n == 0: // a failure says nothing about the progress of the search
-		case feasible && sum/n < best:
-			best, since = sum/n, 0
+		case len(ranked) == 0: // a failure says nothing about the progress of the search
 		default:
 			since++
+			feasibility := p.feasibility(block)
+			if mean := p.mean(nil, ranked, p.cost).Value; mean < best && feasibility.Violation() == 0 {
+				best, since = mean, 0
+			}
 		}
 	}
 	switch {

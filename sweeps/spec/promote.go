@@ -37,7 +37,7 @@ func (p *Plan) promote(index int64, trials []*sweeps.Trial, earlier prior) (swee
 			continue
 		}
 		at[t.Index] = len(runs)
-		value, ended := p.reached(t)
+		value, ended := p.reached(t), t.State.Terminal()
 		outstanding = outstanding || !ended
 		rows, runs = append(rows, t), append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.Limits.Violation(t.LastValue)})
 	}
@@ -90,17 +90,16 @@ func unresumable(trials []*sweeps.Trial) (failed *sweeps.Trial) {
 }
 
 // reached returns the result by which a trial is ranked; smaller is better. For a population it is the last value,
-// since the best one may belong to a state that was discarded. A trial that was stopped early or cancelled has NaN,
-// so it is not promoted.
-func (p *Plan) reached(t *sweeps.Trial) (value float64, ended bool) {
-	value, ended = p.result(t)
-	if o := p.spec.Objective; p.spec.Method == PBT && ended && !math.IsNaN(value) {
-		value = o.Goal.Cost(t.Metrics[o.Name].Last)
+// since the best one may belong to a state that was discarded. A trial that did not complete its budget has NaN, so it is not promoted.
+func (p *Plan) reached(t *sweeps.Trial) float64 {
+	o := p.spec.Objective
+	switch {
+	case t.Completion(o.Name) != sweeps.CompletionFull:
+		return math.NaN()
+	case p.spec.Method == PBT:
+		return o.Goal.Cost(t.Metrics[o.Name].Last)
 	}
-	if t.Outcome.Class == sweeps.ClassStopped || t.State == sweeps.TrialCancelled {
-		value = math.NaN()
-	}
-	return value, ended
+	return p.cost(t)
 }
 
 // entry computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearched]
@@ -128,7 +127,7 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 	propose := searches[b.Sampler]
 	if propose != nil || len(earlier.hints) > 0 {
 		axes, space = p.lengths(trials)
-		h = p.history(axes, space, trials, -1)
+		h = p.history(axes, space, trials, noBlock)
 		h.Tried = p.entries(axes, space, trials)
 		point = p.inform(&h, space, earlier, p.locator(axes, space))
 	}
@@ -144,7 +143,7 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 		return failed(err)
 	} else if p.spec.Space.countable(1) { // in an infinite space no two draws are equal
 		axes, space = p.spec.Space.axes()
-		h = p.history(axes, space, nil, -1)
+		h = p.history(axes, space, nil, noBlock)
 		h.Tried = p.entries(axes, space, trials)
 		drawn, _ := p.locate(axes, space, p.params(e, index))
 		if point = space.Fresh(drawn, h, p.spec.Seed); point == nil {
@@ -278,7 +277,7 @@ func (p *Plan) explore(e *evaluator, index int64, params sweeps.Params) {
 	if !inside {
 		return // the trial is from another version of the file
 	}
-	excluded := p.history(axes, space, nil, -1).Excluded
+	excluded := p.history(axes, space, nil, noBlock).Excluded
 	for try := range tries {
 		if beside := space.Perturb(point, p.spec.Seed, int(index)+try<<32); excluded == nil || !excluded(beside) {
 			p.place(e, axes, beside)

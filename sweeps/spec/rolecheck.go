@@ -66,7 +66,7 @@ func (d *decoder) checkRoles(s *Spec) {
 			}
 		}
 	}
-	if each := s.trialsPerConfiguration(); crossed.runs > 1 && s.RunCap%each != 0 {
+	if each := s.PlannedTrials(); crossed.runs > 1 && s.RunCap%each != 0 {
 		warn(s.places.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete; hint: write run_cap: %d", each, (s.RunCap/each+1)*each)
 	}
 }
