@@ -3,8 +3,6 @@ package coordinator
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"math"
 
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
@@ -27,10 +25,7 @@ type earlyStopper struct {
 }
 
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
-	e := &earlyStopper{file: file, attempts: map[int64]seen{}}
-	if file.TargetIsLive() {
-		e.target = file.Target
-	}
+	e := &earlyStopper{file: file, attempts: map[int64]seen{}, target: file.LiveTarget()}
 	if file.EarlyStop != nil {
 		criteria := file.Criteria()
 		e.pruner, e.others, e.curves = search.NewPruners(file.EarlyStop, criteria), criteria.Metrics(), map[int64]*judgedCurve{}
@@ -88,7 +83,7 @@ func (c *Coordinator) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) 
 		return nil, err
 	}
 	l, err := c.specs.get(sw)
-	if err != nil || l.spec.EarlyStop == nil && !l.spec.TargetIsLive() {
+	if err != nil || l.spec.EarlyStop == nil && l.spec.LiveTarget() == nil {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
 	e := earlyStopperOf(l.spec)
@@ -118,7 +113,7 @@ func (c *Coordinator) earlyStopPoints(e *earlyStopper, ref sweeps.AttemptRef) (p
 	return points, err
 }
 
-// checkEarlyStopping passes newly recorded points to the earlyStoppers of their sweeps. It closes sweeps that have reached their
+// checkEarlyStopping passes newly recorded points to the earlyStoppers of their sweeps. It reports attempts that have reached a
 // target, and returns the attempts to stop. next is the number of points that each attempt now has.
 func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops []dispatch.EndEarly) {
 	for i, b := range batches {
@@ -161,9 +156,8 @@ func (c *Coordinator) checkEarlyStopping(batches []Batch, next []int64) (stops [
 		if stop := c.prune(e, b.Ref, points); stop != "" {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
 		}
-		enough := e.observe(b.Ref.Index, points)
-		if enough != "" {
-			c.enqueue(dispatch.TargetReached{Sweep: b.Ref.Sweep, Why: enough})
+		if reached, known := e.onTarget(points); known {
+			c.enqueue(dispatch.OnTarget{Ref: b.Ref, Reached: reached})
 		}
 	}
 	return stops
@@ -181,27 +175,20 @@ func (c *Coordinator) beginAttempt(e *earlyStopper, b Batch, recorded []sweeps.P
 	return err
 }
 
-// observe compares new points of a trial with the target. It returns the reason why the sweep needs no more trials, if any.
-func (e *earlyStopper) observe(trial int64, points []sweeps.Point) (enough string) {
+// onTarget compares new points of a trial with the target. known is false if they change nothing: a worse value does not undo a better one.
+func (e *earlyStopper) onTarget(points []sweeps.Point) (reached, known bool) {
+	if e.target == nil {
+		return false, false
+	}
 	objective := e.file.Objective
 	for _, p := range points {
-		if p.Partial || p.Metric != objective.Name {
-			continue
-		}
-		if p.Anew { // a better source of the metric was found: values read before do not count
-			enough = ""
-		}
-		if enough == "" {
-			enough = reaches(trial, objective, p.Value, e.target)
+		switch {
+		case p.Partial || p.Metric != objective.Name:
+		case !sweeps.Diverged(p.Value) && !objective.Goal.Better(*e.target, p.Value):
+			reached, known = true, true
+		case sweeps.Diverged(p.Value) || p.Anew: // the earlier values no longer count
+			reached, known = false, true
 		}
 	}
-	return enough
-}
-
-// reaches says that a value of a trial reached the sweep's target; it is empty if the value did not.
-func reaches(trial int64, o sweeps.Objective, value float64, target *float64) string {
-	if target == nil || o.Goal.Better(*target, value) || math.IsNaN(value) {
-		return ""
-	}
-	return fmt.Sprintf("trial %d reached %s %g, the target is %g", trial, o.Name, value, *target)
+	return reached, known
 }

@@ -53,6 +53,7 @@ func (ps *parsedSpec) policy() dispatch.Policy {
 		RunCap: ps.plan.RunCap(), MaxConcurrent: ps.spec.MaxConcurrent, MaxFailures: ps.spec.MaxFailures, Retries: ps.spec.Retries, RetryOn: ps.spec.RetryOn, Needs: ps.spec.Needs(), Requires: ps.spec.Requirements(),
 		Priority: ps.spec.Priority, After: ps.spec.After, TimeLimit: ps.spec.TimeLimit, Timeouts: ps.spec.Timeouts, TrainTime: ps.spec.TrainTime, Unqueued: ps.spec.Target != nil,
 		Chained: ps.spec.Continue != "", Searches: ps.spec.Proposes(), Promotes: ps.spec.Method.Promotes(), Retention: ps.spec.Retention, Goal: ps.spec.Objective.Goal, Measured: ps.measured,
+		Target:        ps.spec.LiveTarget(),
 		StartParams:   ps.spec.StartParams,
 		ProposesAhead: ps.spec.Method == spec.Bayes, DefineByRun: ps.spec.DefineByRun, Declared: ps.spec.Declared(), Objective: ps.spec.Objective.Name, Limits: ps.spec.Limits,
 		KeepsOutput: !ps.spec.DiscardOutput, Settles: ps.spec.Settle != nil && ps.spec.Trainer != spec.Imported, RetryDelay: ps.spec.RetryDelay,

@@ -6,14 +6,14 @@ import (
 	"swath/sweeps/spec"
 )
 
-// noteTargets remembers the changed sweeps whose target only a ranking can decide, and reports whether there are any. The ingest loop
-// decides the other targets; see [spec.Spec.TargetIsLive].
+// noteTargets remembers the changed sweeps whose target only a ranking can decide, and reports whether there are any. The dispatcher
+// decides the other targets; see [spec.Spec.LiveTarget].
 func (c *Coordinator) noteTargets(changes dispatch.Changes) (some bool) {
 	for _, sw := range changes.Sweeps {
 		if sw.Closed || sw.State.Terminal() || sw.Counts.Finished == 0 {
 			continue
 		}
-		if l, err := c.specs.get(sw); err == nil && l.spec.Target != nil && !l.spec.TargetIsLive() {
+		if l, err := c.specs.get(sw); err == nil && l.spec.Target != nil && l.spec.LiveTarget() == nil {
 			c.targets.Store(sw.ID, true)
 			some = true
 		}
@@ -52,16 +52,6 @@ func (c *Coordinator) checkTarget(id sweeps.SweepID) error {
 func (c *Coordinator) enough(sw *sweeps.Sweep, file *spec.Spec) (why string, err error) {
 	if file.Target == nil {
 		return "", nil
-	}
-	if file.TargetIsLive() { // any value counts, also one of a running trial
-		err = c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
-			if summary := t.Metrics[file.Objective.Name]; summary.Count > 0 {
-				best, _ := summary.Best(file.Objective.Goal)
-				why = reaches(t.Index, file.Objective, best, file.Target)
-			}
-			return why == ""
-		})
-		return why, err
 	}
 	ranking, err := c.rank(sw, file)
 	if err != nil {

@@ -3,7 +3,7 @@ package dispatch
 import "swath/sweeps"
 
 // reuse records the trial at the cursor as finished, with the result of another.
-func (s *State) reuse(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) {
+func (s *State) reuse(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *sweeps.Trial {
 	t := &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: p.Index}, ID: p.ID, Params: p.Params,
 		Worker: origin.Worker, WorkerName: origin.WorkerName,
@@ -14,6 +14,7 @@ func (s *State) reuse(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) {
 	sw.Dispatched++
 	sw.Reused++
 	s.move(sw, t, sweeps.TrialFinished)
+	return t
 }
 
 // ran is how many of the sweep's trials finished by running. Reused results say

@@ -1,10 +1,55 @@
 package dispatch
 
 import (
+	"fmt"
 	"time"
 
 	"swath/sweeps"
 )
+
+// OnTarget reports that a running attempt has reached [Policy.Target], or has since diverged. While an attempt is on target, its sweep
+// starts no trials, but stays open, because the trial may still end without a result. This is not stored: after a restart, the
+// attempt's next values repeat the event.
+type OnTarget struct {
+	Ref     sweeps.AttemptRef
+	Reached bool
+}
+
+func (OnTarget) event() {}
+
+func (s *State) noteOnTarget(e OnTarget) {
+	sw := s.sweeps[e.Ref.Sweep]
+	if sw == nil {
+		return
+	}
+	switch t := sw.running[e.Ref.Index]; {
+	case t == nil || t.Attempt != e.Ref.Attempt:
+	case e.Reached && sw.mayBeClosedBy(t):
+		if sw.onTarget == nil {
+			sw.onTarget = map[int64]bool{}
+		}
+		sw.onTarget[t.Index] = true
+	default:
+		delete(sw.onTarget, t.Index)
+	}
+}
+
+// mayBeClosedBy reports whether a trial's own result decides the target. That of an added seed is only part of a mean.
+func (sw *sweep) mayBeClosedBy(t *sweeps.Trial) bool {
+	return sw.policy.Target != nil && !sw.Closed && t.Origin.Kind != sweeps.OriginRepeated
+}
+
+// closeIfOnTarget closes the sweep if an ended trial has a result that reaches [Policy.Target].
+func (s *State) closeIfOnTarget(now time.Time, sw *sweep, t *sweeps.Trial) {
+	if !sw.mayBeClosedBy(t) {
+		return
+	}
+	p := &sw.policy
+	result := t.Result(sweeps.Objective{Name: p.Objective, Goal: p.Goal})
+	if !p.Goal.Better(*p.Target, result) {
+		s.closeSweep(now, sw, fmt.Sprintf("trial %d reached %s %g, the target is %g", t.Index, p.Objective, result, *p.Target))
+	}
+}
 
 func (s *State) onTargetReached(now time.Time, e TargetReached) {
 	sw := s.sweeps[e.Sweep]

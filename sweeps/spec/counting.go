@@ -30,14 +30,20 @@ func (s *Spec) ResultRule() sweeps.ResultRule {
 	return sweeps.ResultRule{Goals: s.Objectives(), Limits: s.Limits, Countings: s.Countings()}
 }
 
-// TargetIsLive reports whether a single value of a running trial can reach the sweep's target. Otherwise the result of a whole
-// configuration must reach it, which is known only when its trials have ended.
-func (s *Spec) TargetIsLive() bool {
-	if s.Target == nil || s.Repeat > 1 || len(s.Limits) > 0 || len(s.Objectives()) > 1 || !s.Counting(s.Objective.Name).Best() {
-		return false
+// LiveTarget returns the sweep's target if a single value of a running trial reaches it, provided that the trial ends with a result.
+// It is nil if only the ranking can decide, when a configuration's trials have ended.
+func (s *Spec) LiveTarget() *float64 {
+	if s.Target == nil {
+		return nil
 	}
+	ranksTrials := s.Repeat <= 1 && s.GridSize(Average) == 1 && s.GridSize(Separate) == 1 && s.GridSize(Compared) == 1
+	onlyObjectiveCounts := len(s.Limits) == 0 && len(s.Objectives()) <= 1 && s.Budget == nil
 	// A derived value may change when a late input arrives.
-	return !s.IsDerived(s.Objective.Name) && s.GridSize(Average) == 1 && s.GridSize(Separate) == 1 && s.GridSize(Compared) == 1
+	anyValueCounts := s.Counting(s.Objective.Name).Best() && !s.IsDerived(s.Objective.Name)
+	if ranksTrials && onlyObjectiveCounts && anyValueCounts {
+		return s.Target
+	}
+	return nil
 }
 
 // GridSize returns how many combinations the parameters of a role have, without repeat. It is 0 if one of them is continuous.
