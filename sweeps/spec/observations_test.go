@@ -153,6 +153,16 @@ func TestALongerTrainingIsNoImprovementForPatience(t *testing.T) {
 	}
 }
 
+func TestPatienceEndsASearchInWhichOneSeedAlwaysDiverges(t *testing.T) {
+	p := mustRead(t, searchOfX+"method: random\nrepeat: 2\npatience: 3")
+	trials := searchUntil(t, p, nil, 20, func(trial *sweeps.Trial) {
+		trial.Metrics["loss"] = summaryOf([]float64{1, math.NaN()}[trial.Index%2])
+	})
+	if len(trials) != 8 {
+		t.Errorf("the search ended after %d trials, want 8", len(trials))
+	}
+}
+
 func TestOnlyANewSmallSearchUsesItsModelSooner(t *testing.T) {
 	for keys, want := range map[string][2]int{ // the random starts of a new sweep, and of one of an earlier release
 		"run_cap: 10":            {5, 10},

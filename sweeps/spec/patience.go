@@ -33,29 +33,30 @@ func (d *decoder) patience(s *Spec, n *yaml.Node) {
 func (s *Spec) Proposes() bool { return s.Method.Searches() || s.DefineByRun || s.Patience > 0 }
 
 // stalled returns a *[sweeps.StalledError] if the search has run out of patience, and [sweeps.ErrNotYet] if only a running
-// trial can prevent that. The seeds of a configuration count once, with their mean. One that is infeasible, or has a diverged seed, is no
-// improvement.
+// trial can prevent that. The seeds of a configuration count once, with their mean. As in the ranking, an infeasible one is never the best, and
+// one with a diverged seed is behind those without.
 func (p *Plan) stalled(trials []*sweeps.Trial) error {
 	if p.spec.Patience == 0 {
 		return nil
 	}
-	best, since, running := math.Inf(1), int64(0), false
+	var best []float64 // see rankKey
+	since, running := int64(0), false
 	for _, block := range p.blocks(trials) {
-		switch ranked := p.ranked(block); {
+		switch {
 		case isAdded(block[0]): // the search did not choose it
 		case slices.ContainsFunc(block, isUnfinished):
 			running = true
-		case len(ranked) == 0: // a failure says nothing about the progress of the search
+		case !slices.ContainsFunc(block, p.hasResult): // a failure says nothing about the progress of the search
 		default:
 			since++
-			feasibility := p.feasibility(block)
-			if mean := p.mean(nil, ranked, p.cost).Value; mean < best && feasibility.Violation() == 0 {
-				best, since = mean, 0
+			feasibility, key := p.feasibility(block), p.rankKey(block)
+			if feasibility.Violation() == 0 && (best == nil || slices.Compare(key, best) < 0) {
+				best, since = key, 0
 			}
 		}
 	}
 	switch {
-	case math.IsInf(best, 1) || since < p.spec.Patience:
+	case best == nil || since < p.spec.Patience:
 		return nil
 	case running:
 		return sweeps.ErrNotYet
@@ -65,4 +66,13 @@ func (p *Plan) stalled(trials []*sweeps.Trial) error {
 		unit = "configurations"
 	}
 	return &sweeps.StalledError{Reason: fmt.Sprintf("%s has not improved in the last %d %s (patience: %d)", p.spec.Objective.Name, since, unit, p.spec.Patience)}
+}
+
+// rankKey orders feasible configurations that have a result, the best first.
+func (p *Plan) rankKey(trials []*sweeps.Trial) []float64 {
+	mean := p.mean(nil, preferring(trials, p.hasResult), p.cost).Value
+	if slices.ContainsFunc(trials, p.diverged) {
+		return []float64{1, mean}
+	}
+	return []float64{0, mean}
 }
