@@ -16,6 +16,7 @@ import (
 // contestRules are the features of a generated sweep, and the values that its script reports.
 type contestRules struct {
 	repeat, folds, datasets, constraint, twoGoals, pruner, asha, settle bool
+	bayes, diverges, target, claims, reuse                              bool
 
 	last   int
 	values map[string][]contestStep // by curveKey
@@ -53,15 +54,17 @@ type contestTrial struct {
 func (r *contestRules) drawValues(rng *rand.Rand) string {
 	var table strings.Builder
 	r.values = map[string][]contestStep{}
-	for n := range 4 * 2 {
+	for n := range 8 * 2 {
 		level, violates := rng.Float64()*30, rng.IntN(3) == 0
 		for k := range 2 * 5 {
-			key := contestParams{X: n / 2, Dataset: []string{"a", "b"}[n%2], Fold: k % 2, Seed: int64(k / 2)}.curveKey()
+			p := contestParams{X: n / 2, Dataset: []string{"a", "b"}[n%2], Fold: k % 2, Seed: int64(k / 2)}
+			key := p.curveKey()
 			for epoch := 1; epoch <= 7; epoch++ {
 				s := contestStep{math.Round(1000*(10+level+rng.Float64()*40)) / 1000, float64(rng.IntN(maxSize + 4)), float64(rng.IntN(1000))}
 				if !violates && epoch >= 4 {
 					s.size = min(s.size, maxSize)
 				}
+				r.mislead(p, epoch, &s)
 				r.values[key] = append(r.values[key], s)
 				fmt.Fprintln(&table, key, epoch, s.acc, s.size, s.cost)
 			}

@@ -13,11 +13,12 @@ import (
 // role only after it has finished.
 func TestEveryCommandNamesOneWinnerOfComparedValues(t *testing.T) {
 	t.Parallel()
-	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount*2/5; seed++ {
+	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount/4; seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
 			c, afterward := newContest(t, seed), seed%2 == 1
 			c.datasets, c.twoGoals = true, false
+			c.bayes, c.target, c.reuse = false, false, false
 			if seed%4 == 0 {
 				c.settle, c.asha, c.pruner = true, false, false
 			}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -17,7 +18,7 @@ import (
 )
 
 var (
-	winnerCount = flag.Uint64("winner.count", 10, "one winner: how many seeds to run")
+	winnerCount = flag.Uint64("winner.count", 16, "one winner: how many seeds to run")
 	winnerFirst = flag.Uint64("winner.first", 0, "one winner: the first seed")
 )
 
@@ -29,7 +30,14 @@ func TestEveryCommandNamesOneWinner(t *testing.T) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
 			c := newContest(t, seed)
-			c.check(c.swath("run", "s.yaml", "--slots", "2", "--http", "off").Want(t, 0).Out, c.settle)
+			c.checkDivergenceSteersLikeFailure()
+			if c.reuse {
+				c.runEarlierSweep()
+			}
+			printed := c.swath("run", "s.yaml", "--slots", "2", "--http", "off").Want(t, 0).Out
+			c.checkTarget()
+			c.check(printed, c.settle)
+			c.checkClaims()
 			if c.change() {
 				c.check(c.swath("watch", "s").Out, true)
 			}
@@ -46,11 +54,13 @@ grep "^$x $dataset $fold $((seed % 5)) " "$TABLE" | head -n "$epochs" | while re
   if [ -z "$DERIVED" ]; then
     echo "{\"step\": $epoch, \"metrics\": {\"acc\": $acc, \"size\": $size, \"cost\": $cost}}"
   else # the inputs arrive apart, and none of them ranks trials as acc does
+    [ "$acc" = NaN ] && negated=NaN || negated=-$acc
     [ "$epoch" != 1 ] || echo '{"step": 1, "metrics": {"sign": -1}}'
     echo "{\"step\": $epoch, \"metrics\": {\"cost\": $cost, \"raw.size\": $((size + x))}}"
-    echo "{\"step\": $epoch, \"metrics\": {\"val/negated\": -$acc, \"same_cost\": $cost}}"
+    echo "{\"step\": $epoch, \"metrics\": {\"val/negated\": $negated, \"same_cost\": $cost}}"
   fi >>"$SWATH_REPORT"
   [ -z "$PAUSE" ] || sleep "$PAUSE"
+  [ "$acc $epoch" != "NaN $epochs" ] || exit "${NAN_STATUS:-0}"
 done
 `
 
@@ -72,13 +82,21 @@ func newContest(t *testing.T, seed uint64) *contest {
 		}
 	})
 	c.write("train.sh", contestTrainer)
-	c.write("table", c.drawValues(c.rng))
 	for range 100 { // some features exclude each other
 		chance := func(p float64) bool { return c.rng.Float64() < p }
 		c.repeat, c.folds, c.datasets, c.constraint, c.twoGoals = chance(0.5), chance(0.35), chance(0.35), chance(0.4), chance(0.2)
 		c.pruner, c.asha, c.settle, c.last = chance(0.3), chance(0.3), chance(0.35), max(0, c.rng.IntN(5)-2)
+		c.diverges = chance(0.3)
+		c.bayes = chance(0.25) && !c.asha && !c.settle // bruteForce knows only the race of a grid
+		c.target = chance(0.25) && !c.twoGoals
+		c.claims = chance(0.4) && !c.twoGoals
+		c.reuse = chance(0.25)
+		if rare := int(seed%16) - 10; rare >= 0 {
+			c.contestRules, c.derived = rareContests[rare], false
+		}
 		c.history = []string{c.sweepFile()}
 		if c.write("s.yaml", c.sweepFile()); c.swath("plan", "s.yaml").Code == 0 {
+			c.write("table", c.drawValues(c.rng))
 			return c
 		}
 	}
@@ -106,15 +124,23 @@ func (c *contest) sweepFile() string {
 	}
 	add(true, fmt.Sprintf("env: {TABLE: %q, PAUSE: %q, DERIVED: %q}", filepath.Join(c.dir, "table"), pause, derived))
 	add(c.twoGoals, "metrics: [{name: acc, goal: maximize"+rule+"}, {name: cost, goal: minimize}"+size+"]")
-	add(!c.twoGoals, "metric: {name: acc, goal: maximize}")
+	add(!c.twoGoals && !c.target, "metric: {name: acc, goal: maximize}")
+	add(c.target, fmt.Sprintf("metric: {name: acc, goal: maximize, target: %d}", contestTarget))
 	add(!c.twoGoals && rule != "", "metrics: [{name: acc"+rule+"}"+size+"]")
 	add(c.repeat, "repeat: 2")
 	add(c.constraint, fmt.Sprintf("constraints: [metrics.size <= %d]", maxSize))
 	add(c.pruner, "early_terminate: {type: median, min_iter: 1, min_trials: 2}")
 	add(c.settle, "settle: {max_seeds: 4}")
 	add(c.asha, "method: asha", "run_cap: 12", "budget: {parameter: epochs, eta: 2, resume: false}")
-	add(!c.asha, "method: grid")
-	add(true, "parameters:", "  x: {values: [0, 1, 2, 3]}")
+	add(c.bayes, "method: bayes", fmt.Sprint("run_cap: ", 6*twiceIf(c.repeat, c.folds, c.datasets)))
+	add(!c.asha && !c.bayes, "method: grid")
+	add(c.reuse, "reuse: true")
+	add(c.claims, "claims:")
+	for x := range 4 {
+		add(c.claims, fmt.Sprintf("  - {claim: x%d wins, best: {x: %[1]d}, noise: 0.001}", x))
+	}
+	add(c.bayes, "parameters:", "  x: {values: [0, 1, 2, 3, 4, 5, 6, 7]}")
+	add(!c.bayes, "parameters:", "  x: {values: [0, 1, 2, 3]}")
 	add(c.asha, "  epochs: {min: 1, max: 4}")
 	add(!c.asha, "  epochs: {value: 4}")
 	add(c.folds, "  fold: {values: [0, 1], role: average}")
@@ -156,6 +182,9 @@ func (c *contest) trials() []contestTrial {
 		step, _ := steps[i]["acc.last_step"].(float64)
 		list[i].reached = int(step)
 		list[i].Class, _ = steps[i]["class"].(string)
+		if t := &list[i]; t.reached > 0 && math.IsNaN(c.values[t.Params.curveKey()][t.reached-1].acc) {
+			t.State = "diverged"
+		}
 	}
 	return list
 }
@@ -305,6 +334,9 @@ func (c *contest) checkExtend() {
 		return
 	}
 	before := len(c.trials())
+	if c.target && !c.bayes && !c.asha && before < 4*twiceIf(c.repeat, c.folds, c.datasets) {
+		return // extend refuses a grid with trials that never started
+	}
 	c.swath("extend", "s", "--best", "1", "epochs=7").Want(c.t, 0)
 	added := c.trials()[before:]
 	for _, trial := range added {
