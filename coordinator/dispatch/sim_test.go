@@ -249,6 +249,9 @@ func (s *sim) submit(id sweeps.SweepID) {
 		pol.RunCap = 1 + s.rng.Int64N(30)
 	}
 	pol.Unqueued = s.rng.IntN(6) == 0
+	if pol.Unqueued {
+		pol.Target = &simTarget
+	}
 	if s.rng.IntN(4) == 0 {
 		pol.MaxConcurrent = 1 + s.rng.IntN(5)
 	}
@@ -561,3 +564,6 @@ func (s *sim) finished() bool {
 	}
 	return true
 }
+
+// simTarget is shared by all sweeps, because the trace prints its address.
+var simTarget float64

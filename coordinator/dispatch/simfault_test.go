@@ -65,7 +65,17 @@ func (s *sim) fault() {
 	case 20: // a trial reaches the target
 		if s.rng.IntN(4) == 0 {
 			s.command(func(id sweeps.SweepID) Event { return TargetReached{id, "it found enough"} })
+			break
 		}
+		s.command(func(id sweeps.SweepID) Event { // it is still running, and will end without a result
+			e := OnTarget{Reached: s.rng.IntN(4) > 0}
+			for _, t := range s.disk.rows(id) {
+				if t.State == sweeps.TrialRunning && t.Index >= e.Ref.Index {
+					e.Ref = t.Latest()
+				}
+			}
+			return e
+		})
 	case 18, 19: // a user stops some trials
 		s.command(func(id sweeps.SweepID) Event {
 			stop := StopTrials{Sweep: id}
