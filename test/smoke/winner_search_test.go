@@ -32,7 +32,7 @@ const (
 // also makes the first fold easy.
 func (r *contestRules) mislead(p contestParams, epoch int, s *contestStep) {
 	switch {
-	case p.X == decoy && r.diverges:
+	case r.diverges && (p.X == decoy || p.X >= 6): // bayes has more values, and does not try all
 		s.acc += 200
 		if epoch > 1 {
 			s.acc = math.NaN()
@@ -43,6 +43,10 @@ func (r *contestRules) mislead(p contestParams, epoch int, s *contestStep) {
 		if p.Seed == 0 && p.Fold == 0 {
 			s.size++
 		}
+	case r.target && r.reuse && p.X == 3: // only a reused configuration reaches the target
+		s.acc += contestTarget
+	case r.target && r.reuse:
+		s.acc /= 2
 	case r.target && r.folds && p.Fold == 0:
 		s.acc += 20
 	case r.target && r.folds:
