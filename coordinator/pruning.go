@@ -45,7 +45,7 @@ func (e *earlyStopper) beginCurve(t *sweeps.Trial, curve *judgedCurve) {
 		curve.judged = max(curve.judged, parent.values)
 	}
 	e.curves[t.Index] = curve
-	e.pruner.Begin(t.Index, e.file.Entrant(t.Index, t.Params))
+	e.pruner.Begin(t.Index, e.file.Entrant(t.Index, t.Params, t.Origin.Kind))
 	e.pruner.Recall(t.Index, curve.decided)
 }
 

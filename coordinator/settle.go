@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"swath/coordinator/dispatch"
-	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -25,11 +24,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	if err != nil {
 		return nil, err
 	}
-	source, file, err := c.withoutIdlePruner(sw, l.spec)
-	if err != nil {
-		return nil, err
-	}
-	if why := file.CannotSettle(); why != "" {
+	if why := l.spec.CannotSettle(); why != "" {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q: settle %s", sweeps.ErrConflict, sw.Name, why)
 	}
 	if sw.State.Terminal() && l.displacesGrid(sw.Next) {
@@ -39,7 +34,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 		options = spec.Settle{Within: cmp.Or(options.Within, old.Within), MaxSeeds: cmp.Or(options.MaxSeeds, old.MaxSeeds)}
 	}
 	if old := l.spec.Settle; old == nil || *old != options {
-		edit := sweeps.Edit{Source: spec.WithSettle(source, options), File: sw.File, Of: len(sw.Versions) + 1}
+		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, Of: len(sw.Versions) + 1}
 		if _, _, err := c.Edit(ctx, string(sw.ID), edit); err != nil {
 			if wrong := (*spec.FileError)(nil); errors.As(err, &wrong) { // its position is in a line that the user has not written
 				err = fmt.Errorf("%w: cannot settle sweep %q: %s", sweeps.ErrInvalid, sw.Name, wrong.Message)
@@ -53,31 +48,6 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 		return nil, err
 	}
 	return c.Sweep(string(sw.ID))
-}
-
-// CanSettle reports whether [Coordinator.Settle] accepts the file of a sweep.
-func (c *Coordinator) CanSettle(sw *sweeps.Sweep, file *spec.Spec) bool {
-	_, file, err := c.withoutIdlePruner(sw, file)
-	return err == nil && file.CannotSettle() == ""
-}
-
-// withoutIdlePruner returns the file of a sweep, without the default pruner of an Optuna objective if the sweep has ended and no trial
-// was stopped. All training runs are complete then, as settling requires.
-func (c *Coordinator) withoutIdlePruner(sw *sweeps.Sweep, file *spec.Spec) ([]byte, *spec.Spec, error) {
-	source, has := file.WithoutDefaultPruner()
-	if !has || !sw.State.Terminal() {
-		return sw.Source, file, nil
-	}
-	stopped := false
-	err := c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
-		stopped = t.Outcome.Class == sweeps.ClassStopped
-		return !stopped
-	})
-	if err != nil || stopped {
-		return sw.Source, file, err
-	}
-	file, err = spec.Parse(source, sw.File)
-	return source, file, err
 }
 
 // resumeSettling starts the next round of a sweep that has ended, if it needs one. The dispatcher asks for the rounds of any other
@@ -113,25 +83,14 @@ func (ps *parsedSpec) displacesGrid(index int64) bool {
 }
 
 // round computes the trials of the next round, from an index on.
-func (c *Coordinator) round(l *parsedSpec, index int64, trials []*sweeps.Trial) (round []*sweeps.Trial, err error) {
+func (c *Coordinator) round(l *parsedSpec, index int64, trials []*sweeps.Trial) ([]*sweeps.Trial, error) {
 	if l.displacesGrid(index) { // the sweep was canceled, and only some of its trials were rerun
 		return nil, nil
 	}
 	if slices.ContainsFunc(trials, l.spec.ReplacedSeed) {
 		return nil, fmt.Errorf("%w: the trials choose their own seed; hint: let them use the parameter seed that swath passes", sweeps.ErrConflict)
 	}
-	rows, objectives, now := make([]results.Row, len(trials)), results.ObjectivesOf(l.spec), c.cfg.Now()
-	for i, t := range trials {
-		rows[i] = results.FromTrial(t, objectives, now)
-	}
-	for i, r := range analysis.NextRound(l.spec, rows) {
-		planned, err := l.plan.Repeat(index+int64(i), r)
-		if err != nil {
-			return nil, err
-		}
-		round = append(round, &sweeps.Trial{ID: planned.ID, Params: planned.Params, Why: planned.Why, Origin: planned.Origin})
-	}
-	return round, nil
+	return l.repetitions(index, analysis.NextRound(l.spec, c.asRows(l.spec, trials)))
 }
 
 // answerRound answers a NextRound effect of the dispatcher, outside the loop.

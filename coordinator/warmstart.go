@@ -162,15 +162,16 @@ func (c *Coordinator) betterEarlier(l *parsedSpec, own []*sweeps.Trial, source s
 	const shift = 1 << 50 // earlier trials follow the sweep's own, which therefore win ties
 	objectives, now := results.ObjectivesOf(l.spec), c.cfg.Now()
 	var rows []results.Row
+	configurations := l.spec.Configurations()
 	ran := map[string]bool{}
 	for _, t := range own {
 		rows = append(rows, results.FromTrial(t, objectives, now))
 		if t.State == sweeps.TrialFinished {
-			ran[t.Params.Setting()] = true
+			ran[configurations.Key(t.Params)] = true
 		}
 	}
 	for _, t := range l.plan.Results(source) {
-		if !ran[t.Params.Setting()] {
+		if !ran[configurations.Key(t.Params)] {
 			row := results.FromTrial(t, objectives, now)
 			row.Index += shift
 			rows = append(rows, row)

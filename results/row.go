@@ -39,6 +39,8 @@ type Row struct {
 	Code string
 	// ReusedFrom is the attempt of another sweep whose result this is, as NAME/INDEX#ATTEMPT; empty for a trial that ran.
 	ReusedFrom string
+	// Origin says whether a user or settling added the trial.
+	Origin sweeps.OriginKind
 	// Tags and Note are the trial's user annotations.
 	Tags []string
 	Note string
@@ -63,7 +65,7 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 		Error:    t.Outcome.Message,
 		Started:  t.Started,
 		Ended:    t.Ended,
-		Code:     t.Code(), ReusedFrom: t.ReusedFrom.String(),
+		Code:     t.Code(), ReusedFrom: t.ReusedFrom.String(), Origin: t.Origin.Kind,
 	}
 	if r.Class == sweeps.ClassStopped {
 		r.Error = "" // the message says why the trial was stopped early, which is no error
@@ -102,6 +104,7 @@ func (c Cursor) Row() Row {
 		Class: sweeps.Class(at(columns.Class).str), Error: at(columns.Error).str,
 		Started: c.time(columns.Started), Ended: c.time(columns.Ended),
 		Code: at(columns.Code).str, ReusedFrom: at(columns.ReusedFrom).str, Sweep: at(columns.Sweep).str,
+		Origin: sweeps.ParseOriginKind(at(columns.Origin).str),
 	}
 	for _, h := range c.batch.Heads() {
 		switch o := c.find(h.Key); {

@@ -302,7 +302,7 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	for _, l := range s.objectives.Limits {
 		probe.metricRange(l.Metric)
 	}
-	wanted := map[columns.Key]bool{}
+	wanted := map[columns.Key]bool{{Name: columns.Origin}: true}
 	for _, o := range probe.cells.open {
 		wanted[probe.cells.real(o.key)] = true
 	}

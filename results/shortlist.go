@@ -105,7 +105,6 @@ func (s *Selection) pick(indices map[int64]bool) {
 type league struct {
 	part              uint64
 	diverged, stopped bool // some of their seeds
-	checked           bool // they have more results than planned
 }
 
 // tally sums the results of a configuration's trials.
@@ -145,7 +144,6 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 	var at int32
 	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
 	best, goal := bestField(s.Objective.Name), s.Objective.Goal
-	planned := float64(file.PlannedTrials())
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		part := hash(c, hash(c, 0, keys[spec.Separate]), keys[spec.Compared])
 		key := hash(c, part, keys[spec.Tune])
@@ -159,7 +157,8 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 		}
 		tallyOf = append(tallyOf, at)
 		t, v := &tallies[at], best.get(c).floatOrNaN()
-		t.chosen = t.chosen || chosen[c.Index]
+		checked := c.value(columns.Key{Name: columns.Origin}).str == string(sweeps.OriginRepeated) // it may win with any mean
+		t.chosen = t.chosen || chosen[c.Index] || checked
 		completion := c.completion(s.Objective.Name)
 		stopped := completion == sweeps.CompletionStopped
 		t.league.stopped = t.league.stopped || stopped
@@ -173,7 +172,6 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 				t.sums[i], t.counts[i] = t.sums[i]+goal.Cost(v), t.counts[i]+1
 			}
 		}
-		t.league.checked = t.counts[1] > planned
 		return true
 	})
 	if err != nil {

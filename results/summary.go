@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // SeedParam is the parameter in which the repeats of a trial differ.
@@ -47,7 +48,7 @@ type Broken struct {
 }
 
 // Summarise returns the [Summary] of a sweep's rows. best and nearest come from the ranking of package analysis.
-func Summarise(rows []Row, objective sweeps.Objective, best, nearest *Row) Summary {
+func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Configurations, best, nearest *Row) Summary {
 	s := Summary{Total: len(rows), Best: best, Nearest: nearest}
 	for i := range rows {
 		r := &rows[i]
@@ -87,7 +88,7 @@ func Summarise(rows []Row, objective sweeps.Objective, best, nearest *Row) Summa
 			s.Tied = r
 		}
 	}
-	s.Alike = s.Best != nil && alike(rows, objective)
+	s.Alike = s.Best != nil && alike(rows, objective, configurations)
 	s.Worsened = s.Best != nil && worsened(rows, objective)
 	return s
 }
@@ -140,7 +141,7 @@ func (s Summary) Limited() string {
 
 // alike reports whether there are several finished trials, of several settings, that all reported the same. The program
 // may not read its parameters then.
-func alike(rows []Row, objective sweeps.Objective) bool {
+func alike(rows []Row, objective sweeps.Objective, configurations spec.Configurations) bool {
 	var first *Row
 	settings := false
 	for i := range rows {
@@ -156,13 +157,10 @@ func alike(rows []Row, objective sweeps.Objective) bool {
 			r.Metrics[objective.Name] != first.Metrics[objective.Name] {
 			return false
 		}
-		settings = settings || !SameSetting(r.Params, first.Params)
+		settings = settings || configurations.Key(r.Params) != configurations.Key(first.Params)
 	}
 	return settings
 }
-
-// SameSetting reports whether two trials differ in nothing but their seeds.
-func SameSetting(a, b sweeps.Params) bool { return a.Setting() == b.Setting() }
 
 // Diverged reports whether the last value of a metric is NaN or infinite.
 func (r *Row) Diverged(metric string) bool {

@@ -2,14 +2,12 @@ package sweeps
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"math"
-	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -74,16 +72,8 @@ func (p Params) Get(path string) (any, bool) {
 	return nil, false
 }
 
-// SeedParam is the parameter in which the repetitions of a setting differ.
+// SeedParam is the seed that swath passes if the sweep file has no other.
 const SeedParam = "seed"
-
-// Setting identifies what a trial tried: its parameters without the seed. Trials with the same setting are repetitions.
-func (p Params) Setting() string {
-	return string(AppendPoint(make([]byte, 0, 256), map[string]any(p.WithoutSeed())))
-}
-
-// WithoutSeed returns the parameters without the seed. It returns p itself if p has no seed.
-func (p Params) WithoutSeed() Params { return p.Without(SeedParam) }
 
 // Without returns the parameters without those at the dotted paths, and without the groups that become empty. It copies only the
 // maps that change.
@@ -111,25 +101,6 @@ func (p Params) Without(paths ...string) Params {
 		}
 	}
 	return p
-}
-
-// Seed returns the seed of a trial as text. A trial without the parameter ran with own, the program's default seed. If that is unknown, it
-// counts as 0, the most common default, so that added seeds do not repeat the trial and understate the noise.
-func (p Params) Seed(own string) string {
-	if v, has := p[SeedParam]; has {
-		return FormatValue(v)
-	}
-	return cmp.Or(own, "0")
-}
-
-// UnusedSeeds returns the n smallest seeds that are not among the used ones, which are written as [Params.Seed] returns them.
-func UnusedSeeds(used []string, n int) (seeds []int) {
-	for seed := 0; len(seeds) < n; seed++ {
-		if !slices.Contains(used, strconv.Itoa(seed)) {
-			seeds = append(seeds, seed)
-		}
-	}
-	return seeds
 }
 
 // Leaf is one parameter of a flattened Params.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -120,14 +119,5 @@ func TestParamsWithout(t *testing.T) {
 	}
 	if got := string(p.JSON()); got != all {
 		t.Errorf("the original has changed to %s", got)
-	}
-}
-
-func TestUnusedSeeds(t *testing.T) {
-	if got := UnusedSeeds([]string{"0", "2", "42"}, 3); !slices.Equal(got, []int{1, 3, 4}) {
-		t.Errorf("got %v", got)
-	}
-	if got := UnusedSeeds([]string{"0", "1"}, -1); got != nil {
-		t.Errorf("a configuration with more seeds than requested gets %v", got)
 	}
 }

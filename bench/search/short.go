@@ -79,7 +79,7 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, e
 			from = length(rows[l.Parent].Params)
 		}
 		if pruner != nil {
-			pruner.Begin(index, file.Entrant(index, planned.Params))
+			pruner.Begin(index, file.Entrant(index, planned.Params, planned.Origin.Kind))
 		}
 		var sum sweeps.Summary
 		class := sweeps.ClassOK

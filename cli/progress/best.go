@@ -25,32 +25,27 @@ type BestTrial struct {
 	Value     float64
 	feasible  bool
 
-	sample *sweeps.Trial // a finished trial that the others are compared with
-	differ bool          // in their values
-	varied bool          // in their parameters, apart from the seed
+	configurations spec.Configurations
+	sample         *sweeps.Trial // a finished trial that the others are compared with
+	differ         bool          // in their values
+	varied         bool          // in their configurations
 
 	stale bool      // a trial has ended since the coordinator was asked
 	next  time.Time // when it may be asked again
 }
 
 func newBestTrial(file *spec.Spec) BestTrial {
-	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file), stale: true}
+	l := BestTrial{names: results.Varying(file), aims: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
 	if file.Front() == nil {
 		l.Objective = file.Objective
 	}
 	return l
 }
 
-// FindBestTrial asks the coordinator for the best trial. If the request fails, there is none.
-func FindBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
+// BestTrialOf asks the coordinator for the best trial, and whether the parameters had any effect. If the request fails, there is none.
+func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
 	l := newBestTrial(file)
 	l.refresh(ctx, cl, id)
-	return l
-}
-
-// BestTrialOf is like [FindBestTrial], and also finds out whether the parameters had any effect.
-func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
-	l := FindBestTrial(ctx, cl, id, file)
 	if l.Trial == nil {
 		return l
 	}
@@ -119,11 +114,8 @@ func (l *BestTrial) compare(t *sweeps.Trial) {
 	v, _ := s.Best(l.Objective.Goal)
 	other, _ := first.Best(l.Objective.Goal)
 	l.differ = l.differ || v != other || s.Last != first.Last || s.Count != first.Count
-	l.varied = l.varied || !results.SameSetting(t.Params, l.sample.Params)
+	l.varied = l.varied || l.configurations.Key(t.Params) != l.configurations.Key(l.sample.Params)
 }
-
-// Feasible reports whether the configuration of the trial satisfies the metric constraints. Otherwise the sweep has no winner.
-func (l *BestTrial) Feasible() bool { return l.feasible }
 
 // alike reports whether the parameters had no effect on the metric. Then no trial is the best.
 func (l *BestTrial) alike() bool { return l.varied && !l.differ }

@@ -80,32 +80,15 @@ func (e *ending) ranking(file *spec.Spec) analysis.Ranking {
 	return ranking
 }
 
-// worthRepeating returns how many of the best trials are worth repeating with more seeds. It is 0 if the sweep has no ranking, or
-// its winner already has repeats.
-func (e *ending) worthRepeating(file *spec.Spec) int {
-	// Trials of multi-fidelity methods continue each other, and imported trials cannot run.
-	plain := !slices.Contains([]spec.Method{spec.ASHA, spec.Hyperband, spec.PBT}, file.Method) && file.Trainer != spec.Imported
-	if !plain || e.State != sweeps.SweepFinished || len(e.MayBe) > 0 || file.Front() != nil || e.ranking(file).Summary(e.rows).Alike {
-		return 0
+// check returns the check that the ranking needs, or nil.
+func (e *ending) check(file *spec.Spec) *analysis.Check {
+	if e.State != sweeps.SweepFinished || len(e.MayBe) > 0 {
+		return nil
 	}
-	if !file.CanSet("seed") {
-		return 0 // swath extend would refuse, because the script cannot get a seed
+	if plan, err := file.Plan(); err != nil || plan.Displaces(e.Next) {
+		return nil // swath extend would refuse, because a part of the grid has not run
 	}
-	for _, name := range results.Varying(file) {
-		if file.RoleOf(name).Role != spec.Tune {
-			return 0
-		}
-	}
-	seen := map[string]bool{}
-	for i := range e.rows {
-		if _, ok := e.rows[i].Contends(file.Objective.Name); ok {
-			seen[e.rows[i].Params.Setting()] = true
-		}
-	}
-	if winner := e.ranking(file).Winner().Setting; len(seen) < 2 || winner == nil || len(winner.Trials) > 1 {
-		return 0
-	}
-	return min(len(seen), 3)
+	return e.ranking(file).SuggestCheck()
 }
 
 // allReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
@@ -128,7 +111,7 @@ func (e *ending) nextStep(file *spec.Spec) string {
 	name := command.Quoted(e.Name)
 	runs := file.Trainer != spec.Imported
 	failed := slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed })
-	switch best := e.worthRepeating(file); {
+	switch check := e.check(file); {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case runs && e.State == sweeps.SweepPaused:
@@ -137,8 +120,8 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:
 		return ""
-	case best > 0:
-		return fmt.Sprintf("check the ranking with `swath extend %s --best %d --seeds 5`", name, best)
+	case check != nil:
+		return fmt.Sprintf("check the ranking with `swath extend %s --best %d --seeds %d` (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
 	case file.Front() != nil && !e.noValue:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}

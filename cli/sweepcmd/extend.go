@@ -7,7 +7,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -45,7 +44,8 @@ winner and its contenders keep one. To keep more, set checkpoints: {keep_best: 3
 
 --best N selects the N best configurations, with all of their seeds and folds. Of several objectives, the first decides.
 
---seeds N repeats the selected configurations with other seeds, until each has N.
+--seeds N repeats the selected configurations with other seeds, until each has N. Each seed runs with every
+fold, and is never stopped early.
 
 --settle adds seeds to the best configuration and its rivals until no other can be better by more than
 --within. Three fresh seeds then give an unbiased value. It adds the key settle to the sweep's stored file.
@@ -130,13 +130,22 @@ func (a *commands) settle(ctx context.Context, args []string, opt extendOptions)
 		case err != nil:
 			return nil, err
 		case f.Spec.Settle == nil: // a released coordinator ignores the request
-			return nil, errors.New("the coordinator does not support --settle\nhint: upgrade it, or add seeds with --best and --seeds")
+			return nil, errors.New("the coordinator does not support --settle\nhint: upgrade it")
 		case st.State.Terminal():
 			console.Say(told, "%s gets no more seeds; `swath results %[1]s` has its summary", st.Name)
 		case st.State == sweeps.SweepPaused:
 			console.Say(told, "%s is paused, and settles after `swath resume %[1]s`", st.Name)
 		default:
-			console.Say(told, "%s adds seeds until its best configuration is settled, at most %d for each configuration", st.Name, f.Spec.Settle.MaxSeeds)
+			most := analysis.MaxSettleTrials(f.Spec, f.Count.Trials)
+			if before.State.Terminal() {
+				_, found, err := a.query.Ask(ctx, cl, string(st.ID), results.Question{}, "", "")
+				if err != nil {
+					return nil, err
+				}
+				most = analysis.Rank(f.Spec, found.Rows).MaxSettleTrials()
+			}
+			console.Say(told, "%s adds seeds until its best configuration is settled, at most %d for each configuration and %s in all; --max-seeds lowers that",
+				st.Name, f.Spec.Settle.MaxSeeds, console.TrialCount(most))
 		}
 		return st, nil
 	})
@@ -170,7 +179,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 			}
 		}
 		if opt.seeds > 0 {
-			return a.repeat(ctx, cl, told, f, before, indices, opt.seeds)
+			return addSeeds(ctx, cl, told, f, before.ID, indices, opt.seeds)
 		}
 		var options []string
 		for _, change := range changes {
@@ -183,34 +192,21 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		if err != nil {
 			return nil, err
 		}
-		var added []addedTrials
-		for i, effect := range effects {
-			added = append(added, addedTrials{first: st.Next - int64(len(effects)-i), count: 1, what: effect})
-		}
-		printAdded(told, st.Name, added)
+		printAdded(told, st, effects)
 		return st, nil
 	})
 }
 
-// addedTrials are consecutive new trials, and what they do.
-type addedTrials struct {
-	first, count int64
-	what         string
-}
-
 // printAdded lists the first few new trials, and those that differ from them in more than numbers, such as by having no checkpoint.
-func printAdded(w io.Writer, sweep string, list []addedTrials) {
+func printAdded(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 	const most = 5
-	omitted, seen := int64(0), map[string]bool{}
-	for i, added := range list {
-		kind := results.ErrorKind(added.what)
-		switch {
-		case i >= most && seen[kind]:
-			omitted += added.count
-		case added.count == 1:
-			console.Say(w, "new trial %s/%d: %s", sweep, added.first, added.what)
-		default:
-			console.Say(w, "new trials %s/%d to %d: %s", sweep, added.first, added.first+added.count-1, added.what)
+	omitted, seen := 0, map[string]bool{}
+	for i, effect := range effects {
+		kind := results.ErrorKind(effect)
+		if i >= most && seen[kind] {
+			omitted++
+		} else {
+			console.Say(w, "new trial %s/%d: %s", st.Name, st.Next-int64(len(effects)-i), effect)
 		}
 		seen[kind] = true
 	}
@@ -219,39 +215,18 @@ func printAdded(w io.Writer, sweep string, list []addedTrials) {
 	}
 }
 
-// repeat adds trials with other seeds to the configurations of some trials, until each configuration has want trials.
-func (a *commands) repeat(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.File, sw *sweeps.SweepStatus, indices []int64, want int) (*sweeps.SweepStatus, error) {
-	own, _ := f.ParameterDefault(sweeps.SeedParam)
-	seeds, first, chosen := map[string][]string{}, map[string]int64{}, []string(nil)
-	err := cl.Trials(ctx, string(sw.ID), func(t *sweeps.Trial) bool {
-		key := t.Params.Setting()
-		if seeds[key] = append(seeds[key], t.Params.Seed(own)); slices.Contains(indices, t.Index) && !slices.Contains(chosen, key) {
-			first[key], chosen = t.Index, append(chosen, key)
-		}
-		return true
-	})
+// addSeeds repeats the configurations of some trials until each has so many seeds.
+func addSeeds(ctx context.Context, cl *home.Client, told io.Writer, f *sweepfile.File, id sweeps.SweepID, indices []int64, total int) (*sweeps.SweepStatus, error) {
+	defaultSeed, _ := f.ParameterDefault(sweeps.SeedParam)
+	st, effects, err := cl.AddSeeds(ctx, string(id), indices, total, defaultSeed)
 	if err != nil {
 		return nil, err
 	}
-	st := sw
-	var added []addedTrials
-	defer func() { printAdded(told, sw.Name, added) }() // even if a later request fails
-	for _, key := range chosen {
-		for i, seed := range sweeps.UnusedSeeds(seeds[key], want-len(seeds[key])) {
-			var effects []string
-			if st, effects, err = cl.Extend(ctx, string(sw.ID), []int64{first[key]}, []string{sweeps.SeedParam + "=" + strconv.Itoa(seed)}, nil); err != nil {
-				return nil, err
-			}
-			if last := len(added) - 1; i > 0 && added[last].first+added[last].count == st.Next-1 {
-				added[last].count++
-				added[last].what = fmt.Sprintf("they repeat trial %d with other seeds", first[key])
-			} else {
-				added = append(added, addedTrials{first: st.Next - 1, count: 1, what: strings.Join(effects, "; ")})
-			}
-		}
-	}
-	if st == sw {
-		return nil, fmt.Errorf("each selected configuration of sweep %q has %d trials already", sw.Name, want)
+	if len(effects) == 1 {
+		printAdded(told, st, effects)
+	} else {
+		console.Say(told, "new trials %s/%d to %d: they repeat the selected configurations until each has %d seeds",
+			st.Name, st.Next-int64(len(effects)), st.Next-1, total)
 	}
 	return st, nil
 }

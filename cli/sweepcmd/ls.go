@@ -14,8 +14,8 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
-	"swath/cli/progress"
 	"swath/results"
+	"swath/results/analysis"
 	"swath/results/apijson"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -31,7 +31,7 @@ func (a *commands) lsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls [SWEEP...]",
 		Short: "List sweeps",
-		Long:  "List sweeps. BEST is the result of one trial, SWEEP/best. For the mean over seeds, see swath best.",
+		Long:  "List sweeps. BEST is the result of the winning configuration: its mean over seeds and folds, as in the summary.",
 		Example: `  swath ls
   swath ls 'vit-*' --state running`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -104,7 +104,7 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 	}
 	var asked sync.WaitGroup
 	for i, st := range list {
-		asked.Go(func() { rows[i][bestColumn] = bestValue(ctx, cl, st) })
+		asked.Go(func() { rows[i][bestColumn] = a.bestValue(ctx, cl, st) })
 	}
 	asked.Wait()
 	return a.PrintTable(heads, rows)
@@ -115,27 +115,27 @@ const (
 	mostValued = 30 // sweeps have their best value in the list: each takes two requests
 )
 
-// bestValue is the best value of a sweep's objective with its name.
-func bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) string {
+// bestValue returns the objective's name and the result of the sweep's winner, as its summary states it.
+func (a *commands) bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) string {
 	if st.Counts.Finished == 0 {
 		return "-"
 	}
-	st, err := cl.Sweep(ctx, string(st.ID)) // the list has no files
+	st, found, err := a.query.Ask(ctx, cl, string(st.ID), results.Question{Sort: "index", Shortlist: true}, "", "")
 	if err != nil || len(st.MayBe) > 0 {
 		return "-"
 	}
 	file, err := spec.Parse(st.Source, st.File)
-	if err != nil { // another version wrote it
+	if err != nil || file.Front() != nil {
 		return "-"
 	}
-	best := progress.FindBestTrial(ctx, cl, st.ID, file)
-	if best.Trial == nil {
+	winner := analysis.Rank(file, found.Rows).Winner()
+	switch {
+	case winner.Setting == nil:
 		return "-"
-	}
-	if !best.Feasible() {
+	case !winner.Feasible:
 		return "infeasible"
 	}
-	return best.Objective.Name + " " + results.Short(best.Value, 4)
+	return file.Objective.Name + " " + results.Short(winner.Value(), 4)
 }
 
 // tellInterrupted marks a running sweep as interrupted if no process works on it.

@@ -10,6 +10,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -148,6 +149,9 @@ func (f *File) Summary(name string) string {
 			points = "configuration"
 		}
 		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.Excluded), points, by)
+	}
+	if f.Spec.Settle != nil && f.Spec.Trainer != spec.Imported {
+		fmt.Fprintf(&b, "; settling adds at most %s", console.TrialCount(analysis.MaxSettleTrials(f.Spec, f.Count.Trials)))
 	}
 	goals := f.Spec.Front()
 	if o := f.Spec.Objective; goals == nil && o.Name != "" {

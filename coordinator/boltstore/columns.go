@@ -303,9 +303,11 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 		return errCorrupt
 	}
 	d := &decoder{b: c}
+	checkpoints := 0
 	if version >= 2 {
 		d.bool() // Continued
-		for range d.count() {
+		checkpoints = d.count()
+		for range checkpoints {
 			skipCheckpoint(d)
 		}
 	}
@@ -319,10 +321,11 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 		s.running = append(s.running, running{b.Rows() - 1, latest})
 	}
 	ran := false
+	var why []byte
 	if version >= 4 {
-		d.bool()   // Silent
-		d.block()  // Outcome.Hint
-		d.block()  // Why
+		d.bool()  // Silent
+		d.block() // Outcome.Hint
+		why = d.block()
 		d.varint() // Preemptions
 		run := d.block()
 		if ran = len(run) > 0; ran && string(run) != s.run {
@@ -344,12 +347,45 @@ func (s *scanner) row(tx *bbolt.Tx, number uint32, index int64, record []byte, e
 			}
 		}
 	}
+	if version >= 9 {
+		skipToOrigin(d, checkpoints)
+		b.Origin(sweeps.OriginKind(d.block()))
+	} else {
+		b.Origin(originIn(string(why)).Kind)
+	}
 	code := ""
 	if ran {
 		code = s.code
 	}
 	b.Fields(state, worker, class, message, []byte(code), reused, attempt-returned, started, end)
 	return d.err
+}
+
+// skipToOrigin skips the fields between the lineage and the origin.
+func skipToOrigin(d *decoder, checkpoints int) {
+	for range d.count() { // Machines
+		d.block()  // Worker
+		d.block()  // Name
+		d.varint() // Port
+		d.time()   // Ended
+		d.block()  // Outcome.Class
+		d.varint() // Outcome.ExitCode
+		d.block()  // Outcome.Message
+		d.block()  // Outcome.Hint
+	}
+	d.varint() // Trained
+	for range checkpoints {
+		d.bool() // Tentative
+		d.bool() // Failed
+	}
+	d.block() // Suggested
+	for range checkpoints {
+		d.byte() // flags
+	}
+	d.varint() // FreshAfter
+	d.bool()   // Pruning.Audit
+	d.block()  // Pruning.Stop
+	d.varint() // Pruning.Values
 }
 
 func skipPast(d *decoder) {

@@ -35,7 +35,7 @@ func TestSuggestionsReplaceTheProposalWhenTheTrialEnds(t *testing.T) {
 		s.step(Exited{Worker: "w", Ref: s.ref(attempt), Outcome: out, Metrics: lossOf(2)})
 		return s.rows("s")[0]
 	}
-	if got := end("s/0#1", sweeps.ClassExit).Params; got.Setting() != proposed.Setting() {
+	if got := end("s/0#1", sweeps.ClassExit).Params; string(got.JSON()) != string(proposed.JSON()) {
 		t.Errorf("the next attempt gets %v", got)
 	}
 	s.event("crash")

@@ -133,7 +133,7 @@ func cellsOf(t *sweeps.Trial) map[string]any {
 	put(columns.Field, columns.Attempts, int64(t.Attempts()))
 	for name, text := range map[string]string{
 		columns.State: string(t.State), columns.Worker: worker, columns.Class: string(t.Outcome.Class), columns.Error: message,
-		columns.Code: t.Code(), columns.ReusedFrom: t.ReusedFrom.String(),
+		columns.Code: t.Code(), columns.ReusedFrom: t.ReusedFrom.String(), columns.Origin: t.Origin.Kind.Text(),
 	} {
 		if text != "" {
 			put(columns.Field, name, text)

@@ -21,6 +21,8 @@ type winner struct {
 	Count    int                `json:"count"` // 0 if no trial has finished; Mean is then the value that Trial has reached
 	Feasible bool               `json:"feasible"`
 	YAML     string             `json:"yaml"`
+	// Fresh is the unbiased result of a settled winner, which pages show instead of Mean.
+	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
 }
 
 // best lists the winners of a sweep, beginning with the one that SWEEP/best names. Unlike the summary, it is cheap for a large sweep.
@@ -60,7 +62,7 @@ func (d *dataset) winners(where string) ([]winner, error) {
 	}
 	list, overall := []winner{}, ranking.Winner()
 	for _, w := range ranking.Winners() {
-		out := winner{For: w.For, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible}
+		out := winner{For: w.For, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, Fresh: w.Fresh}
 		params := w.Trial.Params
 		if w.Setting != nil {
 			out.Mean, out.Count, params = w.Setting.Mean, w.Setting.Count, w.Setting.Params

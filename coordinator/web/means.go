@@ -83,7 +83,7 @@ func (s *Server) means(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	header := meansHeader{Means: []meanHeader{}, Of: of}
 	var steps, values, low, high []float64
 	for _, group := range (figures.Data{File: d.file, Rows: rows}).Groups(r.Form["by"]) {
-		m := spread.Mean(group, points)
+		m := spread.Mean(d.file.Configurations(), group, points)
 		if header.Left += m.Left; m.Trials == 0 {
 			continue
 		}

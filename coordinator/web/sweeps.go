@@ -147,7 +147,8 @@ type parameter struct {
 	Distribution string `json:"distribution"`
 	Values       string `json:"values"` // the values, the bounds, or the expression
 	Varies       bool   `json:"varies"`
-	Role         string `json:"role"` // a [spec.Role], or "budget" for the parameter that a multi-fidelity search raises
+	Role         string `json:"role"`             // a [spec.Role], or "budget" for the parameter that a multi-fidelity search raises
+	Output       bool   `json:"output,omitempty"` // it only says where a trial writes, so it is not part of a configuration
 }
 
 func parameterRole(file *spec.Spec, name string) string {
@@ -158,9 +159,9 @@ func parameterRole(file *spec.Spec, name string) string {
 }
 
 func parametersOf(file *spec.Spec, described []spec.ParameterInfo) []parameter {
-	list := []parameter{}
+	list, configurations := []parameter{}, file.Configurations()
 	for _, p := range described {
-		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Distribution != spec.Constant && p.Size != 1, parameterRole(file, p.Name)})
+		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Distribution != spec.Constant && p.Size != 1, parameterRole(file, p.Name), configurations.IsOutputPath(p.Name, nil)})
 	}
 	return list
 }
@@ -173,7 +174,7 @@ func suggestedParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *sp
 		return nil
 	}
 	for _, p := range file.SuggestedParameters(trials) {
-		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Size != 1, parameterRole(file, p.Name)})
+		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Size != 1, parameterRole(file, p.Name), false})
 	}
 	return list
 }
@@ -196,7 +197,7 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		}
 		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file, tried), results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
-		d.CanSettle = c.CanSettle(st.Sweep, file)
+		d.CanSettle = file.CannotSettle() == ""
 	}
 	if !st.State.Terminal() {
 		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {

@@ -180,6 +180,10 @@ func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysi
 		if err != nil {
 			return nil, err
 		}
+		if where == "" && len(d.parts) == 0 { // the buttons act on one whole sweep
+			found.Check = found.Ranking().SuggestCheck()
+			found.MaxSettleTrials = found.Ranking().MaxSettleTrials()
+		}
 		if labelled {
 			found = found.Labelled(d.file.Labels)
 		}

@@ -60,7 +60,7 @@ func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 			size += len(params)
 			first := min(len(t.Points), importPoints-points)
 			m.Trials = append(m.Trials, &pb.ImportedTrial{
-				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Error: t.Error, Attempts: int32(t.Attempts),
+				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Error: t.Error, Attempts: int32(t.Attempts), Origin: string(t.Origin),
 				Started: stamp(t.Started), Ended: stamp(t.Ended), Points: Each(t.Points[:first], PointToProto),
 			})
 			points += first
@@ -88,7 +88,7 @@ func ImportedFromProto(trials []*pb.ImportedTrial) ([]sweeps.ImportedTrial, erro
 			return nil, err
 		}
 		out[i] = sweeps.ImportedTrial{
-			Params: params, State: state, Stopped: t.GetStopped(), Error: t.GetError(), Attempts: int(t.GetAttempts()),
+			Params: params, State: state, Stopped: t.GetStopped(), Error: t.GetError(), Attempts: int(t.GetAttempts()), Origin: sweeps.OriginKind(t.GetOrigin()),
 			Started: unstamp(t.GetStarted()), Ended: unstamp(t.GetEnded()), Points: Each(t.GetPoints(), PointFromProto),
 		}
 	}

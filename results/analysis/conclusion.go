@@ -47,6 +47,9 @@ type Conclusion struct {
 	Moving string `json:"moving,omitempty"`
 	// Settle is nil unless the sweep has added seeds to settle its best configuration.
 	Settle *Settlement `json:"settle,omitempty"`
+	// Check and MaxSettleTrials describe the dashboard's buttons. Only it sets them; see the methods of [Ranking].
+	Check           *Check `json:"check,omitempty"`
+	MaxSettleTrials int64  `json:"max_settle_trials,omitempty"`
 	// Names are the parameters in which configurations differ, and Averaged those that are averaged over, other than the seed.
 	Names    []string `json:"names"`
 	Averaged []string `json:"averaged,omitempty"`
@@ -60,29 +63,31 @@ type Conclusion struct {
 	Table *PartsTable        `json:"table,omitempty"`
 	Goals []sweeps.Objective `json:"-"` // the objectives, if there are several
 
-	file     *spec.Spec
-	rows     []results.Row
-	roles    roles
-	race     *race             // nil unless settling has added trials
-	tuned    tuned             // of a part
-	lead     string            // the first sentence
-	remarks  []string          // the sentences between the first and the notes
-	ahead    int               // stopped trials that count, because they had already beaten the complete ones
-	common   int64             // the last step that all trials reached, if some were stopped early; else 0
-	at       map[int64]float64 // values at this step, by trial, which count instead of the results
-	budget   float64           // the largest budget with a result in a multi-fidelity search
-	compared []*Setting        // those with a result that meet the metric constraints
-	moving   []*Setting        // those that may overtake the best one with more training
-	labels   spec.Labels       // what the sentences call parameters and metrics
-	noise    *noise            // nil without a result, and if there are parts
-	limits   string
-	grid     bool
-	unseeded bool // no trial has a seed
-	peaks    bool // the best value of some trial is not its last value
-	crash    *results.Row
-	atEdge   []edge
-	grouping string // for groups: the note on the configurations that they were compared on
-	matched  bool   // for groups: configurations that some groups lack were left out
+	file         *spec.Spec
+	rows         []results.Row
+	roles        roles
+	race         *race             // nil unless settling has added trials
+	overtaken    bool              // a later extension has beaten the winner of the race
+	ignoredSeeds bool              // added seeds only copied the results of folds
+	tuned        tuned             // of a part
+	lead         string            // the first sentence
+	remarks      []string          // the sentences between the first and the notes
+	ahead        int               // stopped trials that count, because they had already beaten the complete ones
+	common       int64             // the last step that all trials reached, if some were stopped early; else 0
+	at           map[int64]float64 // values at this step, by trial, which count instead of the results
+	budget       float64           // the largest budget with a result in a multi-fidelity search
+	compared     []*Setting        // those with a result that meet the metric constraints
+	moving       []*Setting        // those that may overtake the best one with more training
+	labels       spec.Labels       // what the sentences call parameters and metrics
+	noise        *noise            // nil without a result, and if there are parts
+	limits       string
+	grid         bool
+	unseeded     bool // no trial has a seed
+	peaks        bool // the best value of some trial is not its last value
+	crash        *results.Row
+	atEdge       []edge
+	grouping     string // for groups: the note on the configurations that they were compared on
+	matched      bool   // for groups: configurations that some groups lack were left out
 }
 
 // Conclude summarizes a sweep from its trials.
@@ -144,6 +149,7 @@ func conclude(metric string, file *spec.Spec, rows []results.Row, r roles, part 
 			c.effects(valued[0])
 		}
 		c.adoptRace()
+		c.addOtherTrials()
 		for _, s := range c.Settings { // those outside the race are not compared
 			s.Undecided = s.Undecided && s.Rival
 		}
@@ -303,7 +309,8 @@ func (c *Conclusion) varying() []string {
 		first, _ := list[0].Params.Get(name)
 		return order[name] < 0 || !slices.ContainsFunc(list, func(s *Setting) bool {
 			v, _ := s.Params.Get(name)
-			return results.CompareValues(v, first) != 0
+			isOutputPath := c.roles.configurations.IsOutputPath
+			return results.CompareValues(v, first) != 0 && !isOutputPath(name, v) && !isOutputPath(name, first)
 		})
 	})
 	slices.SortStableFunc(found, func(a, b string) int { return cmp.Compare(order[a], order[b]) })
@@ -325,9 +332,14 @@ func (c *Conclusion) tradeoffs() {
 			costs[i] = append(costs[i], goal.Goal.Cost(float64(v)))
 		}
 	}
-	for _, front := range sweeps.Fronts(costs, 1) {
-		for _, i := range front {
-			c.Tradeoffs = append(c.Tradeoffs, c.compared[i])
-		}
+	// A mean of surviving seeds may be on the front, but cannot remove a complete configuration from it. Those are ranked first.
+	complete := count(c.compared, func(s *Setting) bool { return !s.survivors })
+	front := slices.Concat(sweeps.Fronts(costs, 1)...)
+	if complete < len(costs) {
+		front = append(slices.Concat(sweeps.Fronts(costs[:complete], 1)...), slices.DeleteFunc(front, func(i int) bool { return i < complete })...)
+		slices.SortStableFunc(front, func(a, b int) int { return cmp.Compare(costs[a][0], costs[b][0]) })
+	}
+	for _, i := range front {
+		c.Tradeoffs = append(c.Tradeoffs, c.compared[i])
 	}
 }

@@ -177,7 +177,7 @@ func TestAnswers(t *testing.T) {
 		"one trial each":        {[]results.Row{tried(0.5, "x", int64(1)), tried(0.4, "x", int64(2))}, "The best configuration is x=1, with the highest acc 0.5 (one trial). Only one seed was run, so the ranking may be due to noise."},
 		"clearly worse":         {seeds, "The best configuration is x=1, with the highest acc 0.810 ± 0.043 (mean of 2 trials, 95% confidence interval). All other configurations are significantly worse."},
 		"one more, tried once":  {append(slices.Clone(seeds), tried(0.809, "x", int64(3))), "The best configuration is x=1, with the highest acc 0.810 ± 0.062 (mean of 2 trials, 95% confidence interval). The difference from x=3 is not statistically significant."},
-		"a seed of it diverged": {append(slices.Clone(seeds), diverged, other), "acc 0.81 (mean of 2 of 3 trials; 1 diverged). The best configuration without a diverged or failed trial is x=2. " + survived},
+		"a seed of it diverged": {append(slices.Clone(seeds), diverged, other), "The mean of x=1 is better, but cannot win, because it has only 2 of 3 trials (1 diverged)."},
 		"stopped while it led":  {append(slices.Clone(seeds), stopped), "1 trial counts although it was stopped early, because it had already beaten the complete ones."},
 		"stopped while behind": {append(slices.Clone(seeds), behind), "All other configurations with a result are significantly worse. 1 of 5 trials was stopped early and is excluded. " +
 			"Consider a wider range, because the best value is at its edge: x=1 (lower end)."},

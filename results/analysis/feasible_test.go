@@ -66,13 +66,13 @@ const latencyGrid = "method: grid\nmetric: {name: acc, goal: maximize}\n" + unde
 func TestAStoppedSeedCanMakeItsConfigurationInfeasible(t *testing.T) {
 	for name, c := range map[string]struct {
 		complete, stopped []float64 // the latencies of the seeds of x=1, which has the better accuracy
-		winner            int64
+		infeasible        bool
 	}{
-		"it violates the constraint":         {[]float64{5, 5, 5}, []float64{15, 15}, 0},
-		"its latency is noisy":               {[]float64{5, 6, 4}, []float64{16, 15}, 0},
-		"it satisfies the constraint":        {[]float64{5, 5, 5}, []float64{5, 5}, 1},
-		"it has not reported the metric":     {[]float64{5, 5, 5}, nil, 1},
-		"the other seeds began in violation": {[]float64{20, 15, 5}, []float64{20, 15}, 1},
+		"it violates the constraint":         {[]float64{5, 5, 5}, []float64{15, 15}, true},
+		"its latency is noisy":               {[]float64{5, 6, 4}, []float64{16, 15}, true},
+		"it satisfies the constraint":        {[]float64{5, 5, 5}, []float64{5, 5}, false},
+		"it has not reported the metric":     {[]float64{5, 5, 5}, nil, false},
+		"the other seeds began in violation": {[]float64{20, 15, 5}, []float64{20, 15}, false},
 	} {
 		for _, keys := range []string{"repeat: 3\n", "repeat: 3\nsettle: true\n"} {
 			file := rankedFile(t, latencyGrid+keys+"parameters: {x: {values: [0, 1]}}")
@@ -88,9 +88,12 @@ func TestAStoppedSeedCanMakeItsConfigurationInfeasible(t *testing.T) {
 				}
 				trials = append(trials, own, latencyTrial(sweeps.Params{"x": int64(0), "seed": seed}, 0.8+0.01*math.Cos(float64(seed)), 5, 5, 5))
 			}
+			for _, added := range trials[6:] {
+				added.Origin.Kind = sweeps.OriginSettled
+			}
 			for _, rows := range readings(t, file, trials) {
-				if w := Rank(file, rows).Winner(); w.Trial.Params["x"] != c.winner || !w.Feasible {
-					t.Errorf("%s, with %q: the winner is %v, feasible: %t", name, keys, w.Trial.Params, w.Feasible)
+				if feasible := Rank(file, rows).whole.compared; (len(feasible) == 1) != c.infeasible {
+					t.Errorf("%s, with %q: %d configurations are feasible", name, keys, len(feasible))
 				}
 			}
 		}
@@ -156,11 +159,9 @@ func TestShortlistSkipsConfigurationsWithAnInfeasibleStoppedSeed(t *testing.T) {
 	for _, winnersSeeds := range [][2][]float64{{{5, 5, 5}, {5, 5, 5}}, {{20, 15, 5}, {20, 15}}} {
 		var trials []*sweeps.Trial
 		for x := range int64(1200) {
-			seeds := [2][]float64{{5, 5, 5}, {5, 5, 5}}
+			seeds := winnersSeeds
 			if x < winner {
-				seeds[1] = []float64{15, 15}
-			} else if x == winner {
-				seeds = winnersSeeds
+				seeds = [2][]float64{{5, 5, 5}, {15, 15}}
 			}
 			for seed, latencies := range seeds {
 				trial := latencyTrial(sweeps.Params{"x": x, "seed": int64(seed)}, 1-float64(x)/2000, latencies...)

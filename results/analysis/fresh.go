@@ -20,7 +20,7 @@ type FreshResult struct {
 
 // freshRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
 func (c *Conclusion) freshRuns() []*seedRun {
-	if !c.raced() || len(c.race.next) > 0 {
+	if !c.raced() || c.overtaken || len(c.race.next) > 0 {
 		return nil
 	}
 	runs := c.race.ranked[0].in(spec.Fresh)
@@ -76,7 +76,7 @@ func (f *FreshResult) Basis() string {
 // rankedSeeds says which seeds are in the means of a settled ranking. It is empty if all are.
 func (c *Conclusion) rankedSeeds() string {
 	switch {
-	case c.raced() && !c.grid:
+	case c.raced() && c.file.SettlesFinalists():
 		return "Finalists are ranked by settling's seeds only; the best trial may have any seed."
 	case c.freshRuns() != nil:
 		return "The ranking omits the winner's fresh seeds; the best trial may have any seed."

@@ -112,7 +112,7 @@ func sampleRows() []results.Row {
 // recordOf returns a record that reads as the row does.
 func recordOf(r results.Row) *sweeps.Trial {
 	t := &sweeps.Trial{
-		TrialKey: sweeps.TrialKey{Index: r.Index}, ID: r.Trial, State: r.State, Params: r.Params, Attempt: r.Attempts, WorkerName: r.Worker,
+		TrialKey: sweeps.TrialKey{Index: r.Index}, ID: r.Trial, State: r.State, Params: r.Params, Attempt: r.Attempts, WorkerName: r.Worker, Origin: sweeps.TrialOrigin{Kind: r.Origin},
 		Started: r.Started, Ended: r.Ended, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error}, Metrics: map[string]sweeps.Summary{},
 	}
 	if r.Code != "" {

@@ -15,7 +15,7 @@ import (
 // notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
 func (c *Conclusion) notes() (said []string) {
 	for _, note := range []func() string{
-		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.misleadingRanks, c.crashed,
+		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.survivorsBehind, c.misleadingRanks, c.crashed,
 		c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving, c.missingResults,
 	} {
 		if text := note(); text != "" {
@@ -80,6 +80,9 @@ func (c *Conclusion) repetitions() string {
 }
 
 func (c *Conclusion) identicalSeeds() string {
+	if c.ignoredSeeds {
+		return "The added seeds only repeated earlier results, so they are not counted. Check that the script uses the parameter seed."
+	}
 	if !c.noise.identical() {
 		return ""
 	}
@@ -90,8 +93,11 @@ func (c *Conclusion) identicalSeeds() string {
 // script's default seed, so it may have added that seed again, and one run then counts twice.
 func (c *Conclusion) repeatedSeed() string {
 	unseeded := func(r results.Row) bool { _, has := r.Params[results.SeedParam]; return !has }
-	if c.noise == nil || c.noise.freedom == 0 || c.noise.identical() || !slices.ContainsFunc(c.rows, unseeded) {
+	if c.ignoredSeeds || c.noise == nil || c.noise.freedom == 0 || c.noise.identical() || !slices.ContainsFunc(c.rows, unseeded) {
 		return ""
+	}
+	withoutSeed := func(r *results.Row) string {
+		return c.roles.key(r.Params) + pointKey(r.Params, c.roles.besidesSeed()...)
 	}
 	type result struct{ best, last float64 }
 	seeded := map[result]map[string]*results.Row{} // by configuration, because thousands of trials may tie
@@ -102,7 +108,7 @@ func (c *Conclusion) repeatedSeed() string {
 			if seeded[at] == nil {
 				seeded[at] = map[string]*results.Row{}
 			}
-			key := r.Params.Setting()
+			key := withoutSeed(r)
 			seeded[at][key] = cmp.Or(seeded[at][key], r)
 		}
 	}
@@ -113,9 +119,9 @@ func (c *Conclusion) repeatedSeed() string {
 		if !ok || !unseeded(*r) || tied == nil {
 			continue
 		}
-		if twin := tied[r.Params.Setting()]; twin != nil {
+		if twin := tied[withoutSeed(r)]; twin != nil {
 			return fmt.Sprintf("Trials %d and %d have identical results. If seed %s is the script's default, one run counts twice; exclude trial %[2]d with `swath discard`.",
-				r.Index, twin.Index, twin.Params.Seed(""))
+				r.Index, twin.Index, sweeps.FormatValue(twin.Params[results.SeedParam]))
 		}
 	}
 	return ""
@@ -127,6 +133,16 @@ func (c *Conclusion) luckySeeds() string {
 		return ""
 	}
 	return "Early stopping kept only the better seeds, so the means are optimistic."
+}
+
+// survivorsBehind explains why a configuration with a better mean is not the winner.
+func (c *Conclusion) survivorsBehind() string {
+	at := slices.IndexFunc(c.compared, (*Setting).leadsBySurvivors)
+	if at < 0 || len(c.Tradeoffs) > 0 {
+		return ""
+	}
+	s := c.compared[at]
+	return fmt.Sprintf("The mean of %s is better, but cannot win, because it has only %s trials (%s).", c.name(s), s.Of(), s.Lost())
 }
 
 // bestCrash returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.

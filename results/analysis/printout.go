@@ -159,7 +159,12 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Setting, tota
 		if mean = "mean "; c.Averaged != nil || c.unseeded {
 			count = "trials"
 		}
-		add(results.Heading{Name: count}, func(_ int, s *Setting) any { return s.Of() })
+		add(results.Heading{Name: count}, func(_ int, s *Setting) any {
+			if s.Unchecked {
+				return s.Of() + ", unchecked"
+			}
+			return s.Of()
+		})
 	}
 	for _, goal := range c.Goals {
 		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Setting) any { return float64(s.Goals[goal.Name]) })
@@ -232,7 +237,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			part := parts[0]
 			key := pointKey(part.rows[0].Params, c.roles.separate...)
 			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
-			reportBest(b, names, d.Objective, part.winner().summary(own, d.Objective), part, c.describe(part.rows[0].Params, separate))
+			reportBest(b, names, d.Objective, part.winner().summary(own, c.file), part, c.describe(part.rows[0].Params, separate))
 		}
 	}
 	c.reportCaveats(b, c.remarks)

@@ -148,7 +148,7 @@ func TestDivergedTrialsDoNotLead(t *testing.T) {
 
 // One lucky seed does not make a point the best.
 func TestReportNamesTheBestMean(t *testing.T) {
-	rows := repeatRows()
+	rows := repeatRows()[:5] // without the diverged seed
 	for i := range rows {
 		if v, has := rows[i].Best["test_accuracy"]; has && rows[i].Params["heads"] == int64(2) {
 			rows[i].Best = map[string]float64{"test_accuracy": v / 2}
@@ -195,8 +195,8 @@ func TestMeansOverSeeds(t *testing.T) {
 	}
 	for i, want := range []struct {
 		name, of string
-		mean, ci float64 // SciPy computed the interval; a mean without a diverged seed has none
-	}{{"heads 4", "2 of 3", 0.85, math.NaN()}, {"heads 2", "3", 0.6, 0.1677296475980678}} {
+		mean, ci float64 // the interval is t(0.9875, 3) × sqrt(0.025/3/3); a mean without a diverged seed has none
+	}{{"heads 2", "3", 0.6, 0.2201227140125175}, {"heads 4", "2 of 3", 0.85, math.NaN()}} {
 		s := found[i]
 		if s.Name != want.name || s.Of() != want.of {
 			t.Errorf("setting %d is %s with %s trials, want %s with %s", i, s.Name, s.Of(), want.name, want.of)

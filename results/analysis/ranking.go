@@ -39,6 +39,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles, part stri
 	}
 	if c.Parts == nil && len(c.rankConfigurations()) > 0 && c.Goal != "" {
 		c.adoptRace()
+		c.addOtherTrials()
 	}
 	c.orderParts()
 	return c
@@ -77,6 +78,14 @@ type Winner struct {
 
 	problem string    // identifies the values of the separate parameters, without the compared ones
 	key     []float64 // orders the winners of a sweep, the best first
+}
+
+// Value returns the result that all views state for the winner, which must have a Setting.
+func (w Winner) Value() float64 {
+	if w.Fresh != nil {
+		return float64(w.Fresh.Mean)
+	}
+	return float64(w.Setting.Mean)
 }
 
 // Winners returns the winner of each part that has one. With several objectives, it is the best configuration by the first.
@@ -159,9 +168,14 @@ func (c *Conclusion) winner() (w Winner) {
 	if len(c.Settings) > 0 && c.Settings[0].BestTrial != nil {
 		s := c.Settings[0]
 		w.Setting, w.Trial, w.Feasible, w.Fresh = s, rowAt(c.rows, *s.BestTrial), s.Over == 0, c.freshResult()
-		if w.key = []float64{0, s.violation, c.Goal.Cost(float64(s.Mean))}; c.Compared() != nil {
-			w.key[2] = c.Goal.Cost(c.tunedMean())
+		mean, biased := float64(s.Mean), 0.0
+		if c.Compared() != nil {
+			mean = c.tunedMean()
+			if s.survivors {
+				biased = 1
+			}
 		}
+		w.key = []float64{0, s.violation, biased, c.Goal.Cost(mean)}
 		return w
 	}
 	for i := range c.rows {
@@ -187,10 +201,11 @@ func rowAt(rows []results.Row, index int64) *results.Row {
 
 // Summary counts trials by state, and names the winner among them. The rows may have more fields than those that were ranked.
 func (r Ranking) Summary(rows []results.Row) results.Summary {
-	return r.Winner().summary(rows, r.whole.file.Objective)
+	return r.Winner().summary(rows, r.whole.file)
 }
 
-func (w Winner) summary(rows []results.Row, objective sweeps.Objective) results.Summary {
+func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {
+	objective := file.Objective
 	var best, nearest *results.Row
 	switch {
 	case w.Trial == nil || objective.Name == "":
@@ -199,7 +214,7 @@ func (w Winner) summary(rows []results.Row, objective sweeps.Objective) results.
 	case !math.IsInf(w.Trial.Violation, 1):
 		nearest = rowAt(rows, w.Trial.Index)
 	}
-	s := results.Summarise(rows, objective, best, nearest)
+	s := results.Summarise(rows, objective, file.Configurations(), best, nearest)
 	if w.Setting != nil && w.Setting.Count > 1 { // the means decide, so single trials do not tie
 		s.Tied = nil
 	}
@@ -275,6 +290,9 @@ func (r Ranking) Top(n int) (indices []int64) {
 				indices, taken[part.roles.key(s.Params)] = append(indices, s.trials()...), true
 			}
 			left -= len(taken)
+			if left == 0 {
+				break
+			}
 			rest := slices.DeleteFunc(slices.Clone(part.rows), func(row results.Row) bool { return taken[part.roles.key(row.Params)] })
 			part = rank(part.Metric, part.file, rest, part.roles, part.For)
 		}
@@ -284,7 +302,8 @@ func (r Ranking) Top(n int) (indices []int64) {
 
 // leaderByLastValue returns the feasible configuration that would win if the last values of the trials counted. There must be one.
 func (c *Conclusion) leaderByLastValue() *Setting {
-	return slices.MinFunc(c.compared, func(a, b *Setting) int { return cmp.Compare(c.Goal.Cost(a.last), c.Goal.Cost(b.last)) })
+	rivals := slices.DeleteFunc(slices.Clone(c.compared), func(s *Setting) bool { return s != c.compared[0] && (s.Unchecked || !s.competesWith(c.compared[0])) })
+	return slices.MinFunc(rivals, func(a, b *Setting) int { return cmp.Compare(c.Goal.Cost(a.last), c.Goal.Cost(b.last)) })
 }
 
 // TargetReached says that a complete, feasible configuration has reached the sweep's target, in every part. It is empty otherwise.

@@ -32,7 +32,7 @@ func (c *Conclusion) redundant(rows []results.Row, keys []string, transient func
 	found := map[*results.Row]bool{}
 	var copies []*results.Row
 	deterministic := true
-	for _, twins := range c.identicalTrials(rows, keys) {
+	for _, twins := range c.identicalTrials(rows, keys, slices.Concat(c.roles.average, c.roles.progress)) {
 		var first *results.Row
 		var result float64
 		for _, r := range twins {
@@ -55,15 +55,38 @@ func (c *Conclusion) redundant(rows []results.Row, keys []string, transient func
 	for _, r := range copies {
 		found[r] = deterministic
 	}
+	for _, r := range c.copiedFolds(rows, keys) {
+		found[r] = true
+		c.ignoredSeeds = true
+	}
 	return found
 }
 
-// identicalTrials returns the groups of two or more trials with the same parameters, including the seed, each in order of index.
-func (c *Conclusion) identicalTrials(rows []results.Row, keys []string) map[int][]*results.Row {
+// copiedFolds returns the trials with added seeds if each has exactly the result of its fold's first trial, because the script ignores the
+// seed. The folds still differ, so the copies would pass for measurements, and narrow the intervals.
+func (c *Conclusion) copiedFolds(rows []results.Row, keys []string) (copies []*results.Row) {
+	if c.Averaged == nil || !slices.ContainsFunc(rows, func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }) {
+		return nil
+	}
+	for _, seeds := range c.identicalTrials(rows, keys, c.roles.besidesSeed()) {
+		seeds = slices.DeleteFunc(seeds, func(r *results.Row) bool { _, ok := c.value(r); return !ok || r.Stopped() })
+		for i, r := range seeds {
+			if !maps.Equal(r.Best, seeds[0].Best) || r.Metrics[c.Metric] != seeds[0].Metrics[c.Metric] || r.Violation != seeds[0].Violation {
+				return nil
+			}
+			if i > 0 && r.Origin == sweeps.OriginRepeated {
+				copies = append(copies, r)
+			}
+		}
+	}
+	return copies
+}
+
+// identicalTrials returns the groups of two or more trials of a configuration that agree in the other parameters, each in order of index.
+func (c *Conclusion) identicalTrials(rows []results.Row, keys, others []string) map[int][]*results.Row {
 	if c.file.Adjusts() { // the result of a member of a population depends on its whole history
 		return nil
 	}
-	others := slices.Concat(c.roles.average, c.roles.progress)
 	first, groups := make(map[[2]string]int, len(rows)), map[int][]*results.Row{}
 	for i := range rows {
 		key := [2]string{keys[i], pointKey(rows[i].Params, others...)}

@@ -95,7 +95,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		}
 		if !begun[p.curve] {
 			begun[p.curve] = true
-			pruner.Begin(t.Index, file.Entrant(t.Index, t.Params))
+			pruner.Begin(t.Index, file.Entrant(t.Index, t.Params, t.Origin.Kind))
 		}
 		if p.value < 0 {
 			if !stopped[p.curve] {

@@ -6,7 +6,6 @@ import (
 
 	"swath/results"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // mostContenders is how many models of each part are kept beside the winner's.
@@ -95,25 +94,26 @@ func (c *Conclusion) judgeModels(verdicts map[int64]Verdict) {
 			}
 		}
 	}
-	for i := range c.rows {
-		r := &c.rows[i]
-		// A discarded trial keeps its model for `discard --undo`.
-		if _, is := verdicts[r.Index]; is && r.State == sweeps.TrialFinished {
-			v, isKept := kept[r.Index]
-			if !isKept && !c.mayBeRankedLater(r) {
-				v = Beaten
+	// The only reason to delete a model is that the ranking has placed its trial behind a stored one.
+	placed := make(map[int64]bool, len(verdicts))
+	for _, s := range c.Settings {
+		for _, index := range slices.Concat(s.Trials, s.OtherTrials) {
+			if _, isStored := verdicts[index]; isStored {
+				placed[index] = true
 			}
-			verdicts[r.Index] = v
 		}
 	}
-}
-
-// mayBeRankedLater reports whether a trial has a fresh seed, which the ranking omits while it waits for other trials, such as those
-// of an extension. Afterward, that trial may be the winner's best.
-func (c *Conclusion) mayBeRankedLater(r *results.Row) bool {
-	return c.race != nil && spec.PhaseOf(r.Params, c.file.SeedParameters()) == spec.Fresh && slices.ContainsFunc(c.rows, func(other results.Row) bool {
-		return other.State == sweeps.TrialPending || other.State == sweeps.TrialRunning
-	})
+	for i := range c.rows {
+		r := &c.rows[i]
+		if !placed[r.Index] || r.State != sweeps.TrialFinished { // a discarded trial keeps its model for `discard --undo`
+			continue
+		}
+		verdict, isKept := kept[r.Index]
+		if !isKept {
+			verdict = Beaten
+		}
+		verdicts[r.Index] = verdict
+	}
 }
 
 // splitByCompleteness returns the configurations with a result that may get more, the best first, and the ranking without them.
@@ -126,7 +126,9 @@ func (c *Conclusion) splitByCompleteness() (incomplete []*Setting, complete *Con
 	}
 	planned, keys := int(c.file.PlannedTrials()), map[string]bool{}
 	for _, s := range withResult(c.Settings) {
-		if len(s.Trials) < planned && (c.race == nil || c.grid) || slices.ContainsFunc(s.Trials, func(index int64) bool { return open[index] }) {
+		trials := slices.Concat(s.Trials, s.OtherTrials)
+		lacksTrials := len(s.Trials) < planned && (c.race == nil || !c.file.SettlesFinalists())
+		if lacksTrials || slices.ContainsFunc(trials, func(index int64) bool { return open[index] }) {
 			incomplete, keys[c.roles.key(s.Params)] = append(incomplete, s), true
 		}
 	}
@@ -139,6 +141,5 @@ func (c *Conclusion) splitByCompleteness() (incomplete []*Setting, complete *Con
 
 // takesSeeds reports whether extend or settle can repeat the sweep's configurations with other seeds.
 func (c *Conclusion) takesSeeds() bool {
-	names := c.file.SeedParameters()
-	return !c.file.Method.Promotes() && len(names) > 0 && (c.file.Repeat > 1 || c.file.CanSet(names[0]))
+	return !c.file.Method.Promotes() && c.file.SeedParameters() != nil && c.file.CannotAddSeeds() == ""
 }

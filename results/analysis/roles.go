@@ -11,6 +11,8 @@ import (
 
 // roles lists the parameters that are not tuned.
 type roles struct {
+	configurations spec.Configurations
+
 	average  []string // seeds and folds: trials that differ only in these are repetitions of a configuration
 	separate []string // datasets and compared methods: each value has its own ranking
 	// progress has the budget of a multi-fidelity search, followed by the derived parameters, which may depend on it.
@@ -23,15 +25,11 @@ type roles struct {
 func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	names := []string{results.SeedParam}
 	r.short = shortValues(file, rows)
-	if file.Budget != nil && !slices.Contains(tuned, file.Budget.Parameter) {
-		r.progress = []string{file.Budget.Parameter}
-	}
+	r.configurations = file.Configurations(tuned...)
+	r.progress = r.configurations.Budget
 	for _, p := range file.Space.Parameters() {
 		if p.Name != results.SeedParam {
 			names = append(names, p.Name)
-		}
-		if p.Distribution == spec.Derived && r.progress != nil {
-			r.progress = append(r.progress, p.Name)
 		}
 	}
 	for _, name := range names {
@@ -77,8 +75,11 @@ func pointKey(params sweeps.Params, names ...string) string {
 }
 
 // key identifies the configuration of a trial.
-func (r roles) key(params sweeps.Params) string {
-	return string(sweeps.AppendPoint(make([]byte, 0, 256), map[string]any(params.Without(r.average...).Without(r.progress...))))
+func (r roles) key(params sweeps.Params) string { return r.configurations.Key(params) }
+
+// besidesSeed returns the parameters in which the trials of a configuration differ, other than the one called seed.
+func (r roles) besidesSeed() []string {
+	return slices.DeleteFunc(slices.Concat(r.average, r.progress), func(name string) bool { return name == results.SeedParam })
 }
 
 // ofRole returns the names of the reported parameters that have one of the roles.
@@ -127,6 +128,14 @@ func (r roles) split(rows []results.Row) [][]results.Row {
 	}
 	slices.SortStableFunc(parts, func(a, b []results.Row) int { return compareParams(a[0].Params, b[0].Params, r.separate) })
 	return parts
+}
+
+// each is like split, but also returns a single group.
+func (r roles) each(rows []results.Row) [][]results.Row {
+	if parts := r.split(rows); parts != nil {
+		return parts
+	}
+	return [][]results.Row{rows}
 }
 
 // groupBy groups the items that have the same key, in order of first appearance.

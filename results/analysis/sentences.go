@@ -109,7 +109,7 @@ func (c *Conclusion) sentences() (said []string) {
 		extreme = "highest"
 	}
 	leading := "the " + extreme + " " + reached
-	if c.freshRuns() != nil { // the other configurations have no fresh seeds
+	if c.freshRuns() != nil || c.outscoring() != nil { // another configuration may have a better mean
 		leading = reached
 	}
 	switch {
@@ -125,7 +125,7 @@ func (c *Conclusion) sentences() (said []string) {
 		say("No configuration meets the metric constraints. The closest is %s, with %s.", best.Label, reached)
 	case len(c.Tradeoffs) > 0:
 		say("%s", c.traded())
-	case len(c.compared) > 1 && c.compared[0].Mean == c.compared[len(c.compared)-1].Mean:
+	case c.allTied():
 		say("No configuration is best: all %d have the same %s, %s.", len(c.compared), metric, results.FormatNumber(float64(best.Mean)))
 	case c.file.Adjusts():
 		said = c.populationSentences(extreme)
@@ -192,6 +192,14 @@ const oneSeed = "Only one seed was run, so the ranking may be due to noise."
 // survived is the sentence about a leader of which some seeds diverged or were stopped.
 const survived = "The leading mean has only the seeds that survived, so it is optimistic and has no interval."
 
+// outscoring returns the first feasible configuration that has a better mean than the winner, or nil.
+func (c *Conclusion) outscoring() *Setting {
+	if at := slices.IndexFunc(c.compared, func(s *Setting) bool { return s.Behind < 0 }); at >= 0 {
+		return c.compared[at]
+	}
+	return nil
+}
+
 // rivals returns the sentences about the configurations that are not significantly worse than the best.
 func (c *Conclusion) rivals() (said []string) {
 	if c.raced() { // the settlement compares the configurations
@@ -203,7 +211,10 @@ func (c *Conclusion) rivals() (said []string) {
 			said = append(said, fmt.Sprintf("The best configuration without a diverged or failed trial is %s.", c.name(c.compared[i])))
 		}
 	}
-	others := c.compared[1:]
+	if s := c.outscoring(); s != nil && s.Unchecked {
+		said = append(said, "Unchecked configurations stay behind the checked ones, because their results may be just as lucky as those were.")
+	}
+	others := slices.DeleteFunc(slices.Clone(c.compared[1:]), (*Setting).leadsBySurvivors) // a note is about those
 	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Rival || s.Undecided })
 	undecided := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Undecided })
 	switch {
@@ -220,6 +231,8 @@ func (c *Conclusion) rivals() (said []string) {
 	case len(undecided) > 0:
 	case len(others) == len(c.Settings)-1:
 		return append(said, "All other configurations are significantly worse.")
+	case len(others) < len(c.compared)-1:
+		return append(said, "All other complete configurations are significantly worse.")
 	default:
 		return append(said, "All other configurations with a result are significantly worse.")
 	}
@@ -240,11 +253,9 @@ func (c *Conclusion) Standing(index int64) string {
 			return "for " + part.Label + ", " + said
 		}
 	}
-	at := slices.IndexFunc(c.Settings, func(s *Setting) bool { return slices.Contains(s.Trials, index) })
-	if row := rowAt(c.rows, index); at < 0 && row != nil && c.raced() { // the ranking omits some seeds of a configuration
-		key := c.roles.key(row.Params)
-		at = slices.IndexFunc(c.Settings, func(s *Setting) bool { return c.roles.key(s.Params) == key })
-	}
+	at := slices.IndexFunc(c.Settings, func(s *Setting) bool {
+		return slices.Contains(s.Trials, index) || (c.raced() && slices.Contains(s.OtherTrials, index))
+	})
 	if at < 0 || c.Settings[at].Count == 0 || c.Goal == "" || len(c.Names) == 0 || len(c.Tradeoffs) > 0 || c.Parts != nil {
 		return ""
 	}
@@ -256,6 +267,10 @@ func (c *Conclusion) Standing(index int64) string {
 		return said + ", the best of all configurations"
 	case s.Over > 0:
 		return said + ", and violates a metric constraint"
+	case s.leadsBySurvivors():
+		return said + ", but follows " + best.Label + ", because this mean omits its bad seeds"
+	case s.Behind < 0:
+		return said + ", but follows " + best.Label + ", which was checked with more seeds"
 	case !isFinite(float64(s.BehindCI)) || c.IdenticalSeeds:
 		return said + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Label)
 	case s.Undecided:

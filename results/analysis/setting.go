@@ -16,6 +16,8 @@ type Setting struct {
 	Name   string        `json:"name"`   // the same in the released form, for programs: "lr 0.1, width 64"
 	Params sweeps.Params `json:"params"` // without the averaged parameters
 	Trials []int64       `json:"trials"` // the indices of its trials
+	// OtherTrials also belong to it, but the mean and the counts do not consider them: seeds outside settling's race, and smaller budgets.
+	OtherTrials []int64 `json:"other_trials,omitempty"`
 	// BestTrial is the index of the trial with the best result among them; nil if none has a result.
 	BestTrial *int64 `json:"best_trial,omitempty"`
 	// Count is the number of trials in the mean. The others are running, were stopped early, diverged or failed.
@@ -40,6 +42,8 @@ type Setting struct {
 	Undecided bool `json:"undecided,omitempty"`
 	Over      int  `json:"over,omitempty"` // trials that violate a metric constraint
 	Baseline  bool `json:"baseline,omitempty"`
+	// Unchecked marks a configuration that stays behind the checked leaders, whatever its mean; see check.go.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// Goals has the mean of each objective of a multi-objective sweep.
 	Goals map[string]NullFloat `json:"goals,omitempty"`
 	Time  time.Duration        `json:"-"` // the mean duration of the trials in the mean
@@ -52,6 +56,7 @@ type Setting struct {
 	ranked    []rankedTrial        // the trials with a result, the best first
 	violation float64
 	evidence  sweeps.Feasibility
+	added     int // of the trials in the mean, those with an added seed
 	leader    bool
 	survivors bool // the mean lacks seeds that did badly
 
@@ -68,6 +73,14 @@ func (s *Setting) runs() int { return len(s.Trials) - s.Redundant }
 
 // pruned reports whether early stopping has eliminated the configuration.
 func (s *Setting) pruned() bool { return s.Count == 0 && s.Stopped > 0 }
+
+// competesWith reports whether only the means decide between a configuration and a better-ranked one.
+func (s *Setting) competesWith(leader *Setting) bool {
+	return s.Count > 0 && s.Over == 0 && s.survivors == leader.survivors
+}
+
+// leadsBySurvivors reports whether the mean is better than the winner's, but omits stopped or diverged seeds.
+func (s *Setting) leadsBySurvivors() bool { return s.survivors && s.Behind < 0 }
 
 // Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
 func (s *Setting) Leading() bool { return s.leader || s.Rival }
@@ -99,6 +112,7 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 		keys[i] = c.roles.key(rows[i].Params)
 	}
 	redundant := c.redundant(rows, keys, transient)
+	owners := make([]*Setting, len(rows))
 	for i, key := range keys {
 		r := &rows[i]
 		s := place[key]
@@ -107,6 +121,7 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
+		owners[i] = s
 		s.evidence.Add(r.Completion(c.Metric), r.ConstraintCheck)
 		switch {
 		case redundant[r]:
@@ -142,6 +157,13 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 			c.include(s, r, seeds)
 		}
 	}
+	for s, trials := range stopped {
+		// Added seeds are not pruned, so a mean of them alone is unbiased.
+		onlyAdded := s.Count > 0 && s.added == s.Count && !slices.ContainsFunc(trials, func(r *results.Row) bool { return r.Origin.AddsSeed() })
+		if onlyAdded && s.Diverged == 0 {
+			s.survivors = false
+		}
+	}
 	for _, s := range list {
 		s.finish()
 	}
@@ -150,6 +172,7 @@ func (c *Conclusion) settings(rows []results.Row) (list []*Setting) {
 		if c.noise = fitNoise(valued, len(seeds)); c.noise.blocks != nil {
 			c.order(list)
 		}
+		c.applyCheck(list, rows, owners)
 	}
 	return list
 }
@@ -170,6 +193,9 @@ func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
 	s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(last)})
 	if r.Violation > 0 {
 		s.violate(r)
+	}
+	if r.Origin.AddsSeed() {
+		s.added++
 	}
 	s.Time += r.Duration
 	for _, goal := range c.Goals {
@@ -192,7 +218,7 @@ func (c *Conclusion) lastValue(r *results.Row, result float64) float64 {
 	return result
 }
 
-// aheadWhenStopped returns the feasible configurations whose stopped trials count, because even with these no other configuration
+// aheadWhenStopped returns the feasible configurations whose stopped trials count, because even with these no complete configuration
 // is as good. More training could only have improved their best values. A rule such as plateau often stops the best trial.
 // Under a stated rule, such as the mean of all folds, a partial result proves nothing.
 func (c *Conclusion) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*results.Row) (ahead []*Setting) {
@@ -226,11 +252,18 @@ func (c *Conclusion) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*r
 		}
 		return means
 	}
-	var complete [][]float64
+	var complete, survivors [][]float64
 	for _, s := range list {
-		if s.Count > 0 && s.Over == 0 {
+		switch {
+		case s.Count == 0 || s.Over > 0:
+		case s.survivors:
+			survivors = append(survivors, costs(s, nil))
+		default:
 			complete = append(complete, costs(s, nil))
 		}
+	}
+	if complete == nil {
+		complete = survivors
 	}
 	front := slices.Concat(sweeps.Fronts(complete, 1)...)
 	for _, s := range list {
@@ -249,10 +282,7 @@ func (c *Conclusion) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*r
 // finish computes the means, once all trials are known.
 func (s *Setting) finish() {
 	slices.Sort(s.Trials) // rows may be in any order
-	slices.SortFunc(s.ranked, func(a, b rankedTrial) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.index, b.index)) })
-	if len(s.ranked) > 0 {
-		s.BestTrial = &s.ranked[0].index
-	}
+	s.orderTrials()
 	mean, _, _ := results.Interval(s.values)
 	s.Mean, s.CI, s.Behind, s.BehindCI = NullFloat(mean), NullFloat(math.NaN()), NullFloat(math.NaN()), NullFloat(math.NaN())
 	s.last /= float64(len(s.values))
@@ -266,12 +296,52 @@ func (s *Setting) finish() {
 	}
 }
 
-// order puts the best configurations first.
+// orderTrials puts the best trial first.
+func (s *Setting) orderTrials() {
+	slices.SortFunc(s.ranked, func(a, b rankedTrial) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.index, b.index)) })
+	if len(s.ranked) > 0 {
+		s.BestTrial = &s.ranked[0].index
+	}
+}
+
+// addOtherTrials gives each trial that the means do not consider to its configuration. Such a seed may still have the best model.
+func (c *Conclusion) addOtherTrials() {
+	if c.file.Settle == nil && c.roles.progress == nil {
+		return
+	}
+	listed, byKey := make(map[int64]bool, len(c.rows)), make(map[string]*Setting, len(c.Settings))
+	for _, s := range c.Settings {
+		byKey[c.roles.key(s.Params)] = s
+		for _, index := range s.Trials {
+			listed[index] = true
+		}
+	}
+	for i := range c.rows {
+		r := &c.rows[i]
+		if listed[r.Index] {
+			continue
+		}
+		s := byKey[c.roles.key(r.Params)]
+		if s == nil { // a filter has selected only added seeds of it
+			continue
+		}
+		s.OtherTrials = append(s.OtherTrials, r.Index)
+		slices.Sort(s.OtherTrials)
+		v, contends := r.Contends(c.Metric)
+		isCompleteSeed := contends && !r.Stopped() && c.roles.progress == nil
+		if isCompleteSeed && s.Count > 0 && !slices.Contains(s.trials(), r.Index) {
+			s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(c.lastValue(r, v))})
+			s.orderTrials()
+		}
+	}
+}
+
+// order puts the best configurations first. A mean that omits stopped or diverged seeds is too good, so it follows the complete ones.
 func (c *Conclusion) order(list []*Setting) {
 	// Sorting keys with their position is several times as fast as a stable sort of pointers.
 	type key struct {
 		setting         *Setting
-		empty           int
+		empty, biased   int
 		first           int64 // breaks ties, whatever the order of the rows
 		violation, cost float64
 	}
@@ -283,10 +353,13 @@ func (c *Conclusion) order(list []*Setting) {
 		}
 		if s.Count > 0 && c.Goal != "" {
 			keys[i].violation, keys[i].cost = s.violation, c.Goal.Cost(float64(s.Mean))
+			if isGroup := s.ranked == nil; s.survivors && !isGroup {
+				keys[i].biased = 1
+			}
 		}
 	}
 	slices.SortFunc(keys, func(a, b key) int {
-		return cmp.Or(a.empty-b.empty, cmp.Compare(a.violation, b.violation), cmp.Compare(a.cost, b.cost), cmp.Compare(a.first, b.first))
+		return cmp.Or(a.empty-b.empty, cmp.Compare(a.violation, b.violation), a.biased-b.biased, cmp.Compare(a.cost, b.cost), cmp.Compare(a.first, b.first))
 	})
 	for i, k := range keys {
 		list[i] = k.setting
@@ -303,7 +376,8 @@ func (c *Conclusion) rank(a, b *Setting) int {
 // equal configuration is. pruned is the number of further configurations that early stopping eliminated.
 func compare(list []*Setting, goal sweeps.Goal, comparisons, pruned int) {
 	leader, candidates := list[0], 1+pruned
-	leader.leader = true
+	leader.leader, leader.Rival = true, false
+	leader.Behind, leader.BehindCI = NullFloat(math.NaN()), NullFloat(math.NaN())
 	for _, s := range list[1:] {
 		s.Behind = NullFloat(goal.Cost(float64(s.Mean)) - goal.Cost(float64(leader.Mean)))
 		// A mean of survivors is too good. It can show that a configuration is worse, but not that it is better.
@@ -323,11 +397,15 @@ func compare(list []*Setting, goal sweeps.Goal, comparisons, pruned int) {
 // markUndecided marks the rivals that are further behind than a significantly worse configuration, and those that would be significantly
 // worse even with twice the standard error of the leader.
 func markUndecided(list []*Setting, comparisons int) {
-	leader, passed := list[0], false
+	leader := list[0]
 	far := math.Hypot(1, 2) * sum(term{leader, 1}).Half(comparisons)
 	for _, s := range list[1:] {
-		s.Undecided = s.Rival && isFinite(float64(s.BehindCI)) && (passed || float64(s.Behind) > far)
-		passed = passed || !s.Rival
+		if !s.Rival && s.Over == 0 {
+			far = min(far, float64(s.Behind))
+		}
+	}
+	for _, s := range list[1:] {
+		s.Undecided = s.Rival && isFinite(float64(s.BehindCI)) && float64(s.Behind) > far
 	}
 }
 

@@ -29,12 +29,9 @@ const (
 
 // race is the state of settling for one combination of separate parameters.
 type race struct {
-	file      *spec.Spec
-	roles     roles
-	seedNames []string   // the parameters that a repetition changes
-	all       []*entrant // in the order of their first trials
-	folds     []fold     // of all configurations
-	added     bool       // settling has added a trial
+	*seedTable
+	extensions []int64 // the first trial of each configuration that a user added after settling began
+	added      bool    // settling has added a trial
 
 	ranked   []*entrant // those that can win, the leader first
 	diverged int        // configurations that cannot win, because a seed diverged
@@ -53,34 +50,6 @@ const (
 	seedsHaveNoEffect
 )
 
-// fold is a combination of the averaged parameters other than seeds, by dotted name. Each seed runs with every fold.
-type fold struct {
-	key    string
-	values map[string]any
-}
-
-// entrant is a configuration in a race.
-type entrant struct {
-	first   *results.Row
-	folds   []fold
-	seeds   []*seedRun
-	setting *Setting // its standing in the last ranking
-}
-
-// seedRun has the trials of a configuration with one seed, which differ in their fold.
-type seedRun struct {
-	key   string
-	phase spec.Phase
-	rows  []*results.Row
-	// mean is that of the trials' results; NaN if one of them has none.
-	mean                 float64
-	diverged             bool
-	pending, interrupted bool // a trial has not ended; a trial was canceled or discarded
-}
-
-// lost reports whether the seed ended without a result, for another reason than a user's command.
-func (s *seedRun) lost() bool { return math.IsNaN(s.mean) && !s.pending && !s.interrupted }
-
 // NextRound returns the trials that a sweep with the key settle needs next, once all of its trials have ended. If there are none, the
 // sweep is over.
 func NextRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
@@ -88,11 +57,7 @@ func NextRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
 		return nil
 	}
 	roles := rolesOf(file, rows)
-	parts := roles.split(rows)
-	if parts == nil {
-		parts = [][]results.Row{rows}
-	}
-	for _, part := range parts {
+	for _, part := range roles.each(rows) {
 		next = append(next, newRace(file, part, roles).next...)
 	}
 	return next
@@ -100,65 +65,24 @@ func NextRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
 
 // newRace groups the trials of one problem by configuration and seed, and decides the race.
 func newRace(file *spec.Spec, rows []results.Row, roles roles) *race {
-	r := &race{file: file, roles: roles, seedNames: file.SeedParameters()}
-	foldNames := slices.DeleteFunc(slices.Clone(roles.average), func(name string) bool { return slices.Contains(r.seedNames, name) })
-	// A parameter that follows another one may follow the seed, so it does not identify a fold.
-	keyNames := slices.DeleteFunc(slices.Clone(foldNames), func(name string) bool { return file.RoleOf(name).Follows != "" })
-	sorted := make([]*results.Row, len(rows))
-	for i := range rows {
-		sorted[i] = &rows[i]
-	}
-	slices.SortFunc(sorted, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
-	entrants := map[string]*entrant{}
-	for _, row := range sorted {
-		key := roles.key(row.Params)
-		e := entrants[key]
-		if e == nil {
-			e = &entrant{first: row}
-			entrants[key], r.all = e, append(r.all, e)
+	r := &race{seedTable: newSeedTable(file, rows, roles, nil)}
+	began := int64(math.MaxInt64) // the index of the first trial that settling added
+	for _, e := range r.all {
+		for _, run := range e.in(spec.Race, spec.Fresh) {
+			began = min(began, run.rows[0].Index)
 		}
-		f := fold{pointKey(row.Params, keyNames...), map[string]any{}}
-		for _, name := range foldNames {
-			if v, has := row.Params.Get(name); has {
-				f.values[name] = v
-			}
-		}
-		phase := spec.PhaseOf(row.Params, r.seedNames)
-		e.add(row, pointKey(row.Params, r.seedNames...), phase, file.Objective.Name)
-		e.folds, r.folds, r.added = withFold(e.folds, f), withFold(r.folds, f), r.added || phase != spec.Planned
 	}
+	r.added = began != math.MaxInt64
+	// A user who trains the settled winner longer asks for one trial, and not for another race at that length.
+	r.all = slices.DeleteFunc(r.all, func(e *entrant) bool {
+		isLateExtension := e.first.Origin.Extends() && e.first.Index > began && len(e.in(spec.Race, spec.Fresh)) == 0
+		if isLateExtension {
+			r.extensions = append(r.extensions, e.first.Index)
+		}
+		return isLateExtension
+	})
 	r.decide()
 	return r
-}
-
-func withFold(list []fold, f fold) []fold {
-	if slices.ContainsFunc(list, func(other fold) bool { return other.key == f.key }) {
-		return list
-	}
-	return append(list, f)
-}
-
-// add adds a trial to the run of its seed.
-func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric string) {
-	at := slices.IndexFunc(e.seeds, func(s *seedRun) bool { return s.key == seed })
-	if at < 0 {
-		at, e.seeds = len(e.seeds), append(e.seeds, &seedRun{key: seed, phase: phase})
-	}
-	s := e.seeds[at]
-	v, ok := row.Result(metric)
-	if !ok || row.Stopped() {
-		v = math.NaN()
-	}
-	s.rows = append(s.rows, row)
-	s.mean += (v - s.mean) / float64(len(s.rows))
-	s.pending = s.pending || !row.State.Terminal()
-	s.interrupted = s.interrupted || row.State == sweeps.TrialCancelled
-	s.diverged = s.diverged || row.State != sweeps.TrialCancelled && row.Completion(metric) == sweeps.CompletionDiverged
-}
-
-// in returns the entrant's seeds of some phases.
-func (e *entrant) in(phases ...spec.Phase) []*seedRun {
-	return slices.DeleteFunc(slices.Clone(e.seeds), func(s *seedRun) bool { return !slices.Contains(phases, s.phase) })
 }
 
 // failing reports whether so many added seeds ended without a result that the configuration gets no more.
@@ -176,7 +100,7 @@ func seedMeans(seeds []*seedRun) (means []float64) {
 
 // evidence returns the phases whose results decide the race.
 func (r *race) evidence() []spec.Phase {
-	if r.file.Method == spec.Grid {
+	if !r.file.SettlesFinalists() {
 		return []spec.Phase{spec.Planned, spec.Race}
 	}
 	return []spec.Phase{spec.Race}
@@ -185,21 +109,15 @@ func (r *race) evidence() []spec.Phase {
 // decide ranks the configurations, and plans the next round.
 func (r *race) decide() {
 	field := r.all
-	if r.file.Method != spec.Grid {
-		field = r.rank(r.eligible(field, spec.Planned), spec.Planned)
-		cut := min(len(field), finalists)
-		if at := slices.IndexFunc(field, func(e *entrant) bool { return r.file.IsBaseline(e.first.Params) }); at >= cut {
-			field[cut] = field[at] // the summary compares the winner with the baseline, so it needs the same seeds
-			cut++
-		}
-		field = field[:cut]
+	if r.file.SettlesFinalists() {
+		field = r.finalists()
 	}
 	field = r.eligible(field, spec.Planned, spec.Race)
 	r.ranked = r.rank(field, r.evidence()...)
 	if r.stuck = r.obstacle(); r.stuck != noObstacle {
 		return
 	}
-	if r.file.Method != spec.Grid {
+	if r.file.SettlesFinalists() {
 		for _, e := range field {
 			r.repeat(e, spec.Race, min(2-len(seedMeans(e.in(spec.Race))), r.room(e)))
 		}
@@ -234,6 +152,30 @@ func (r *race) decide() {
 			r.repeat(leader, spec.Fresh, freshSeeds-done)
 		}
 	}
+}
+
+// finalists returns the configurations that lead the ranking without settling's seeds. One that has entered the race stays in it. The
+// baseline enters too, because the summary compares the winner with it.
+func (r *race) finalists() (field []*entrant) {
+	var planned []results.Row
+	owners := map[int64]*entrant{}
+	for _, e := range r.eligible(r.all, spec.Planned) {
+		for _, run := range e.in(spec.Planned) {
+			for _, row := range run.rows {
+				planned = append(planned, *row)
+				owners[row.Index] = e
+			}
+		}
+	}
+	search := newConclusion(r.file.Objective.Name, r.file, planned, r.roles, "")
+	for _, s := range search.settings(planned) {
+		e := owners[s.Trials[0]]
+		qualifies := s.Count > 0 && (len(field) < finalists || r.file.IsBaseline(e.first.Params))
+		if qualifies || len(seedMeans(e.in(spec.Race))) > 0 {
+			field = append(field, e)
+		}
+	}
+	return field
 }
 
 // seedsOf returns how many results of a configuration decide the race.
@@ -373,28 +315,7 @@ func (r *race) tolerance() float64 {
 	return rounded
 }
 
-// repeat plans n more seeds of a configuration. All configurations take the seeds of a phase in the same order, so they are compared on
-// equal seeds.
+// repeat plans n more seeds of a configuration.
 func (r *race) repeat(e *entrant, phase spec.Phase, n int) {
-	folds := e.folds
-	if r.file.Method != spec.Grid { // a search may have drawn only one fold for the configuration
-		folds = r.folds
-	}
-	for k := 0; n > 0; k++ {
-		seed, ok := phase.Seed(k)
-		if !ok {
-			return
-		}
-		used := slices.ContainsFunc(e.seeds, func(s *seedRun) bool {
-			v, _ := s.rows[0].Params.Get(r.seedNames[0])
-			return sweeps.Whole(v) == any(seed)
-		})
-		if used {
-			continue
-		}
-		for _, f := range folds {
-			r.next = append(r.next, spec.Repetition{Of: e.first.Index, Params: e.first.Params, Values: f.values, Phase: phase, Seed: seed})
-		}
-		n--
-	}
+	r.next = append(r.next, r.moreSeeds(e, phase, n)...)
 }

@@ -39,7 +39,7 @@ func (s *settlingSweep) add(p sweeps.Planned, err error) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	row := results.Row{Index: p.Index, Trial: p.ID, Params: p.Params, State: sweeps.TrialFailed}
+	row := results.Row{Index: p.Index, Trial: p.ID, Params: p.Params, Origin: p.Origin.Kind, State: sweeps.TrialFailed}
 	if v := s.result(p.Params); !math.IsInf(v, 0) {
 		row.State, row.Class, row.Metrics = sweeps.TrialFinished, sweeps.ClassOK, map[string]float64{"loss": v}
 		row.Best = row.Metrics

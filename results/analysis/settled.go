@@ -17,9 +17,10 @@ func (c *Conclusion) findRace(rows []results.Row) []results.Row {
 		return rows
 	}
 	seeds := c.file.SeedParameters()
+	phaseOf := c.file.Phases()
 	kept := slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool {
-		phase := spec.PhaseOf(row.Params, seeds)
-		return phase == spec.Fresh || phase == spec.Race && !c.grid
+		phase := phaseOf(row.Origin, row.Params)
+		return phase == spec.Fresh || (phase == spec.Race && c.file.SettlesFinalists())
 	})
 	if len(kept) == 0 || slices.ContainsFunc(seeds, func(name string) bool { return !slices.Contains(c.roles.average, name) }) {
 		return rows // a filter selects the added trials, or the trials are grouped by seed
@@ -35,7 +36,8 @@ func (c *Conclusion) raced() bool {
 	return c.race != nil && c.race.stuck == noObstacle && len(c.race.ranked) > 0
 }
 
-// adoptRace puts the ranking of the race first. The configurations that took no part in it follow, without a comparison.
+// adoptRace puts the ranking of the race first. The configurations that took no part in it follow, without a comparison. Only an
+// extension that a user added afterward, such as a longer run of the winner, can beat the settled winner.
 func (c *Conclusion) adoptRace() {
 	if !c.raced() {
 		return
@@ -46,7 +48,22 @@ func (c *Conclusion) adoptRace() {
 		inRace[c.roles.key(s.Params)] = true
 	}
 	rest := slices.DeleteFunc(c.Settings, func(s *Setting) bool { return inRace[c.roles.key(s.Params)] })
-	for _, s := range rest {
+	var better []*Setting
+	rest = slices.DeleteFunc(rest, func(s *Setting) bool {
+		wins := slices.Contains(c.race.extensions, s.Trials[0]) && s.competesWith(c.compared[0]) && c.rank(s, c.compared[0]) < 0
+		if wins {
+			better = append(better, s)
+		}
+		return wins
+	})
+	uncompared := rest
+	if better != nil {
+		c.overtaken = true
+		c.compared = slices.Concat(better, c.compared)
+		uncompared = slices.Concat(c.compared[1:], rest)
+		compare(c.compared[:1], c.Goal, 0, 0)
+	}
+	for _, s := range uncompared {
 		s.Behind = NullFloat(c.Goal.Cost(float64(s.Mean)) - c.Goal.Cost(float64(c.compared[0].Mean)))
 		s.BehindCI, s.Rival, s.leader = NullFloat(math.NaN()), false, false
 	}
@@ -89,9 +106,12 @@ func (c *Conclusion) settlement() *Settlement {
 	case len(r.ranked) == 0:
 		out.Text = "Not settled yet: no configuration has a result with an added seed."
 		return out
+	case c.overtaken:
+		out.Text = fmt.Sprintf("It was added after settling, and took no part in it. Settling chose %s.", c.name(r.ranked[0].setting))
+		return out
 	}
 	leader, kind := r.ranked[0], "configuration"
-	if !c.grid {
+	if c.file.SettlesFinalists() {
 		kind = "finalist"
 	}
 	out.Seeds = r.seedsOf(leader)

@@ -267,14 +267,11 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 // triedInOrder returns the trials of each configuration that has a valid result, in the order in which the method chose them. The trials
 // that settling added are left out.
 func (c *Conclusion) triedInOrder() [][]*results.Row {
-	var seeds []string
-	if c.file.Settle != nil {
-		seeds = c.file.SeedParameters()
-	}
+	phaseOf := c.file.Phases()
 	var valid []*results.Row
 	for i := range c.rows {
 		r := &c.rows[i]
-		if _, ok := c.value(r); (ok || r.Stopped() && !r.Diverged(c.Metric)) && spec.PhaseOf(r.Params, seeds) == spec.Planned {
+		if _, ok := c.value(r); (ok || r.Stopped() && !r.Diverged(c.Metric)) && phaseOf(r.Origin, r.Params) == spec.Planned {
 			valid = append(valid, r)
 		}
 	}

@@ -79,6 +79,7 @@ func (m *methods) run(t *testing.T, seed int, r *rand.Rand) *analysis.Conclusion
 		}
 		v += sigma * (noise + shifts[p.Params["seed"]])
 		rows = append(rows, finished(len(rows), p.Params, v, v))
+		rows[len(rows)-1].Origin = p.Origin.Kind
 	}
 	for i := range plan.Size() {
 		add(plan.At(i))

@@ -50,12 +50,21 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return n, fmt.Errorf("cannot create the export directory: %w", err)
 	}
+	rules := s.Spec.RankingRules()
+	rules.Origins = map[int64]sweeps.OriginKind{}
 	err = write(path, func(w io.Writer) error {
 		out, err := trials(w, results.ExportColumns(fields))
 		if err != nil {
 			return err
 		}
-		if err := s.rows(func(_ *sweeps.Trial, at results.Cursor) error { n.Trials++; return out.Write(at) }); err != nil {
+		err = s.rows(func(t *sweeps.Trial, at results.Cursor) error {
+			n.Trials++
+			if kind := t.Origin.Kind; kind.AddsSeed() || kind.Extends() {
+				rules.Origins[t.Index] = kind
+			}
+			return out.Write(at)
+		})
+		if err != nil {
 			return err
 		}
 		return out.Close()
@@ -63,7 +72,7 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	if err != nil || alone {
 		return n, err
 	}
-	err = write(filepath.Join(dir, spec.RankingRulesFile), func(w io.Writer) error { return json.NewEncoder(w).Encode(s.Spec.RankingRules()) })
+	err = write(filepath.Join(dir, spec.RankingRulesFile), func(w io.Writer) error { return json.NewEncoder(w).Encode(rules) })
 	if err != nil {
 		return n, err
 	}

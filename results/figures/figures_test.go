@@ -138,7 +138,7 @@ func TestMeansDoNotJumpWhereTrialsEnd(t *testing.T) {
 		{[]*results.Row{whole, row(3, 98, sweeps.ClassOK), stopped}, 2, 2, 98, 1},
 		{[]*results.Row{late, row(70, 95, sweeps.ClassStopped), stopped}, 2, 80, 95, 1},
 	} {
-		m := figures.Deviation.Mean(c.rows, points)
+		m := figures.Deviation.Mean(new(spec.Spec).Configurations(), c.rows, points)
 		if m.Trials != c.trials || m.Left != c.left || len(m.Points) != c.steps || slices.ContainsFunc(m.Points, func(p plot.Point) bool { return p.Y != c.mean }) {
 			t.Errorf("the mean of %d trials without %d has %d steps: %v; want %+v", m.Trials, m.Left, len(m.Points), m.Points[0], c)
 		}

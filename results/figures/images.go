@@ -8,6 +8,7 @@ import (
 	_ "image/gif"  // trainers write pictures
 	_ "image/jpeg" // in these formats
 	_ "image/png"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -228,22 +229,24 @@ func picture(f File, read func(File) ([]byte, error)) (image.Image, error) {
 // bestFirst orders settings, whose parameters are by, as the answer does.
 func (d Data) bestFirst(settings []setting, by []string) []setting {
 	answer := d.answer()
-	if !slices.Equal(by, answer.Names) || len(settings) != len(answer.Settings) { // otherwise grouping changes nothing
+	merges := slices.ContainsFunc(answer.Names, func(name string) bool { return !slices.Contains(by, name) })
+	if merges || len(settings) != len(answer.Settings) { // otherwise each group is a configuration
 		answer = answer.By(by)
 	}
 	place := make(map[int64]int, len(d.Rows))
 	if answer != nil {
-		for _, part := range answer.Each() { // the best configuration of each dataset comes first
+		parts := answer.Each()
+		for at, part := range parts { // the best configuration of each dataset or method comes first
 			for i, s := range part.Settings {
 				for _, index := range s.Trials {
-					place[index] = i
+					place[index] = i*len(parts) + at
 				}
 			}
 		}
 	}
 	places := make([]int, len(settings))
 	for i, s := range settings {
-		places[i] = len(settings)
+		places[i] = math.MaxInt
 		for _, r := range s.rows { // a multi-fidelity search ranks only the longest trial of a configuration
 			if at, has := place[r.Index]; has {
 				places[i] = at

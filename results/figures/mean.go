@@ -8,6 +8,7 @@ import (
 	"swath/results"
 	"swath/results/plot"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 // Mean is the mean of curves, with the spread around it.
@@ -23,12 +24,12 @@ const mostSteps = 250 // at which a mean is computed
 
 // Mean returns the mean of the trials' curves, as the answer to a sweep has means: first of the seeds of each setting, then of the settings. The same
 // trials count at each step, so the mean does not jump where a trial ends. It ends where the first of them does.
-func (s Spread) Mean(rows []*results.Row, points map[int64][]plot.Point) (m Mean) {
+func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, points map[int64][]plot.Point) (m Mean) {
 	rows, m.Left = lasting(rows, points)
 	settings, place := [][][]plot.Point(nil), map[string]int{}
 	var steps []float64
 	for _, r := range rows {
-		key := r.Params.Setting()
+		key := configurations.Key(r.Params)
 		at, known := place[key]
 		if !known {
 			at = len(settings)

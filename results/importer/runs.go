@@ -89,7 +89,13 @@ func (o Options) runs(t *table) (*Found, error) {
 	if len(f.Trials) == 0 {
 		return nil, errNoRuns
 	}
-	f.Trials = ordered(f.Trials, t.indices(columns, rows))
+	positions := t.indices(columns, rows)
+	if t.rules != nil {
+		for index, position := range positions {
+			f.Trials[position].Origin = t.rules.Origins[int64(index)]
+		}
+	}
+	f.Trials = ordered(f.Trials, positions)
 	if open > 0 {
 		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))
 	}

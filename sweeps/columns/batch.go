@@ -39,6 +39,7 @@ const (
 	Error      = "error"
 	Code       = "code"
 	ReusedFrom = "reused_from"
+	Origin     = "origin" // see [sweeps.OriginKind.Text]
 	Parent     = "parent" // the trial that this one continues, in a search that promotes
 	Tags       = "tags"   // with spaces between them; only Gather writes it
 	Note       = "note"   // only Gather writes it

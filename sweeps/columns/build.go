@@ -37,11 +37,12 @@ const (
 	fieldError
 	fieldCode
 	fieldReused
+	fieldOrigin
 	fieldTrial
 	fieldCount
 )
 
-var fieldNames = [fieldCount]string{Attempts, Started, Ended, Parent, State, Worker, Class, Error, Code, ReusedFrom, Trial}
+var fieldNames = [fieldCount]string{Attempts, Started, Ended, Parent, State, Worker, Class, Error, Code, ReusedFrom, Origin, Trial}
 
 // Rows is how many trials were begun.
 func (b *Builder) Rows() int { return len(b.indices) }
@@ -74,6 +75,11 @@ func (b *Builder) Fields(state, worker, class, message, code, reused []byte, att
 			e.add(len(b.indices), text)
 		}
 	}
+}
+
+// Origin says who added the current trial.
+func (b *Builder) Origin(kind sweeps.OriginKind) {
+	b.fields[fieldOrigin].add(len(b.indices), []byte(kind.Text()))
 }
 
 // Parent names the trial that the current trial continues.
@@ -189,6 +195,7 @@ func (b *Builder) Add(t *sweeps.Trial) {
 	if l := t.Lineage; l != nil && l.Parent != t.Index {
 		b.Parent(l.Parent)
 	}
+	b.Origin(t.Origin.Kind)
 	b.Params(t.Params)
 	for _, name := range slices.Sorted(maps.Keys(t.Metrics)) {
 		s := t.Metrics[name]

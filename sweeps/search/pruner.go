@@ -51,7 +51,7 @@ type sample struct {
 // Entrant is what a pruner knows about a trial before its first value.
 type Entrant struct {
 	Lengths       map[string]int64 // see [Lengths]
-	Baseline      bool             // it is never stopped
+	Exempt        bool             // it is never stopped
 	Configuration string           // equal for trials that differ only in their seed or fold
 	Problem       string           // equal for trials that may be compared; see [Pruners]
 }
@@ -175,7 +175,7 @@ func (p *Pruner) Restore(trial int64, point sweeps.Point) {
 // trials that have not begun.
 func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	t := p.trials[trial]
-	if !p.take(t, point) || t.Baseline || t.decided.Audit {
+	if !p.take(t, point) || t.Exempt || t.decided.Audit {
 		return Verdict{}
 	}
 	if p.guard != nil {

@@ -27,7 +27,8 @@ func (s *Spec) Configurations(tuned ...string) Configurations {
 	}
 	c := Configurations{space: s.Space}
 	isAveraged := func(r ParameterRole) bool {
-		return r.Role == Average && !slices.Contains(tuned, r.Name) && !slices.Contains(tuned, r.Follows)
+		followsTuned := r.Follows != "" && slices.Contains(tuned, r.Follows)
+		return r.Role == Average && !slices.Contains(tuned, r.Name) && !followsTuned
 	}
 	if isAveraged(s.RoleOf(seedParameter)) {
 		c.Averaged = []string{seedParameter}
@@ -72,4 +73,14 @@ func (c Configurations) IsOutputPath(name string, value any) bool {
 // isOutputPath reports whether the parameter's only value is a path of the trial's own. Several values are a choice that the user tunes.
 func (p *param) isOutputPath() bool {
 	return len(p.values) == 1 && len(p.included) == 0 && command.IsTrialPath(p.values[0])
+}
+
+// withoutOutputPaths removes the file's constant output paths from an earlier trial's parameters, so that a new trial gets the current ones.
+func (s *Spec) withoutOutputPaths(params sweeps.Params) sweeps.Params {
+	for _, p := range s.Space.params {
+		if p.dist == Constant && p.isOutputPath() {
+			params = params.Without(p.name())
+		}
+	}
+	return params
 }

@@ -104,7 +104,7 @@ func TestDefineByRunLearnsTheSpace(t *testing.T) {
 			if _, has := trial.Params["momentum"]; has != (trial.Params["optimizer"] == "sgd") {
 				t.Errorf("%s: a trial has %v", method, trial.Params)
 			}
-			best, settings[trial.Params.Setting()] = min(best, trial.Metrics["loss"].Min), true
+			best, settings[new(Spec).ConfigurationKey(trial.Params)] = min(best, trial.Metrics["loss"].Min), true
 		}
 		if len(settings) != 30 || method == "bayes" && best > 0.1 {
 			t.Errorf("%s: %d distinct trials, the best with loss %g", method, len(settings), best)
@@ -149,7 +149,7 @@ func TestDefineByRunGridRunsEachCombinationOnce(t *testing.T) {
 			}
 			return 0
 		}) {
-			seen[trial.Params.Setting()]++
+			seen[new(Spec).ConfigurationKey(trial.Params)]++
 		}
 		for setting, n := range seen {
 			if n != 2 || len(seen) != 2*(1+6) {

@@ -120,7 +120,7 @@ func (p *Plan) foreign(params sweeps.Params) []string {
 }
 
 // differences returns the parameters that the file would set otherwise at the point of a trial: constants and expressions with
-// another value, and parameters that only one of the two has.
+// another value, and parameters that only one of the two has. Output paths do not count.
 func (p *Plan) differences(params sweeps.Params) (names []string) {
 	space := p.spec.Space
 	e := newEvaluator(space)
@@ -163,7 +163,11 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 			names = append(names, l.Path)
 		}
 	}
-	return names
+	if names == nil {
+		return nil
+	}
+	configurations := p.spec.Configurations()
+	return slices.DeleteFunc(names, func(name string) bool { return configurations.IsOutputPath(name, params[name]) })
 }
 
 // whyHint explains the parameters of a trial that repeats a hint.
@@ -199,12 +203,12 @@ func (p *Plan) locator(axes []axis, space search.Space) func(*sweeps.Trial) (sea
 	return func(t *sweeps.Trial) (search.Point, bool) { return p.locate(axes, space, t.Params) }
 }
 
-// mostHints is how many hints may run first: a quarter of run_cap, and no more than the random start that they replace.
+// mostHints is how many hints may run first: a quarter of the trials that remained at the last edit, and no more than the random start that they replace.
 func (p *Plan) mostHints() int {
 	if p.spec.RunCap == 0 {
 		return search.Spread
 	}
-	return int(min(p.spec.RunCap/4/p.repeat, search.Spread))
+	return int(min(max(p.spec.RunCap-p.from, 0)/4/p.repeat, search.Spread))
 }
 
 // withoutMissing removes the configurations whose trials all failed transiently, so that the search continues as if they had never
@@ -220,8 +224,8 @@ func (p *Plan) withoutMissing(trials []*sweeps.Trial, next int64) (kept []*sweep
 		for ; n < len(trials) && trials[n].Index/p.repeat == number; n++ {
 			transient = transient && trials[n].FailedTransiently()
 		}
-		if transient && number != next/p.repeat && !missed[trials[0].Params.Setting()] {
-			missed[trials[0].Params.Setting()] = true
+		if transient && number != next/p.repeat && !missed[p.spec.ConfigurationKey(trials[0].Params)] {
+			missed[p.spec.ConfigurationKey(trials[0].Params)] = true
 		} else {
 			kept = append(kept, trials[:n]...)
 		}

@@ -33,16 +33,3 @@ func (s *Spec) StartParams(t *sweeps.Trial) sweeps.Params {
 	maps.Copy(params, t.Params)
 	return params
 }
-
-// WithoutDefaultPruner returns the sweep file without the pruner that the Python module gives every Optuna objective. It reports
-// false if the file has no such pruner.
-func (s *Spec) WithoutDefaultPruner() (source []byte, ok bool) {
-	if s.DefineByRun && s.runsFunction() {
-		for _, pruner := range []string{`{"type": "median"}`, `{"type": "median", "guard": true}`} {
-			if before, after, found := bytes.Cut(s.source, []byte(`, "early_terminate": `+pruner)); found {
-				return bytes.Join([][]byte{before, after}, nil), true
-			}
-		}
-	}
-	return nil, false
-}

@@ -9,13 +9,15 @@ import (
 // RankingRulesFile is the file of an export that has the [RankingRules] as JSON.
 const RankingRulesFile = "ranking.json"
 
-// RankingRules are the parts of a sweep file that decide the winner, and that a table of trials does not show.
+// RankingRules are the facts that decide the winner, and that a table of trials does not show.
 type RankingRules struct {
 	Goals       []RankingGoal       `json:"goals,omitempty"`
 	Front       bool                `json:"front,omitempty"` // the result is a Pareto front; otherwise, the first goal decides
 	Constraints []RankingConstraint `json:"constraints,omitempty"`
 	Roles       map[string]Role     `json:"roles,omitempty"` // those that the file states, by parameter
 	Settle      *RankingSettle      `json:"settle,omitempty"`
+	// Origins has the trials that a user or settling added, by index.
+	Origins map[int64]sweeps.OriginKind `json:"origins,omitempty"`
 }
 
 // RankingSettle says how a sweep was settled; see [Settle].
@@ -55,7 +57,7 @@ func (s *Spec) RankingRules() RankingRules {
 		}
 	}
 	if s.Settle != nil {
-		rules.Settle = &RankingSettle{Within: s.Settle.Within, MaxSeeds: s.Settle.MaxSeeds, Grid: s.Method == Grid}
+		rules.Settle = &RankingSettle{Within: s.Settle.Within, MaxSeeds: s.Settle.MaxSeeds, Grid: !s.SettlesFinalists()}
 	}
 	return rules
 }

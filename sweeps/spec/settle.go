@@ -2,7 +2,6 @@ package spec
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -26,7 +25,7 @@ type Settle struct {
 const (
 	MinSeeds        = 3
 	DefaultMaxSeeds = 40
-	maxMaxSeeds     = 1000
+	SeedLimit       = 1000 // also of the seeds that a user adds
 )
 
 var settleKeys = []string{"within", "max_seeds"}
@@ -34,8 +33,8 @@ var settleKeys = []string{"within", "max_seeds"}
 // Phase says why a trial of a sweep that settles was run.
 type Phase int
 
-// The trials that settling adds are recognized by their seeds alone, so settling needs no stored state. These seeds are far from
-// those that users write, so that a later edit of repeat does not run them again.
+// Each phase has its own seeds. Those of settling are far from those that users write, so that a later edit of repeat does not run
+// them again.
 const (
 	// Planned is a trial of the sweep's method, or one that a user added.
 	Planned Phase = iota
@@ -45,86 +44,45 @@ const (
 	Fresh
 
 	phaseStride   = 100_000
-	seedsPerPhase = 2 * maxMaxSeeds
+	seedsPerPhase = 2 * SeedLimit
 )
 
 // Seed returns the n-th seed of a phase, from 0. ok is false if the phase has no more seeds.
 func (p Phase) Seed(n int) (seed int64, ok bool) {
+	if p == Planned {
+		return int64(n), n < phaseStride
+	}
 	return int64(p)*phaseStride + 1 + int64(n), n < seedsPerPhase
 }
 
-// PhaseOf returns the phase of a trial. seeds are the file's [Spec.SeedParameters].
-func PhaseOf(params sweeps.Params, seeds []string) Phase {
-	if len(seeds) > 0 {
-		v, _ := params.Get(seeds[0])
+// Phases returns a function that gives the phase of a trial. Its origin says whether settling added it, and its seed in which phase.
+// Earlier releases neither sent nor exported origins, so the seed alone decides for their coordinators and for imported trials.
+func (s *Spec) Phases() func(sweeps.OriginKind, sweeps.Params) Phase {
+	seedName := s.SeedsToChange()[0]
+	return func(origin sweeps.OriginKind, params sweeps.Params) Phase {
+		lacksOrigin := origin == sweeps.OriginUnknown || (origin == "" && s.Trainer == Imported)
+		if s.Settle == nil || (origin != sweeps.OriginSettled && !lacksOrigin) {
+			return Planned
+		}
+		v, _ := params.Get(seedName)
 		seed, _ := sweeps.Whole(v).(int64)
 		for _, p := range []Phase{Race, Fresh} {
 			if first, _ := p.Seed(0); seed >= first && seed < first+seedsPerPhase {
 				return p
 			}
 		}
+		return Planned
 	}
-	return Planned
 }
 
-// SeedParameters returns the parameters that a repetition changes: the seeds that the file varies, or else a constant seed, or else
-// the parameter that repeat would add. It is empty if the file has a parameter seed that cannot be changed.
-func (s *Spec) SeedParameters() (names []string) {
-	if s.Repeat > 0 {
-		names = append(names, seedParameter)
-	}
-	constant := ""
-	for _, p := range s.Space.params {
-		switch {
-		case p.dist == Derived && p.row == nil, p.couples != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
-		case p.dist != Constant:
-			names = append(names, p.name())
-		case constant == "" || p.name() == seedParameter:
-			constant = p.name()
-		}
-	}
-	switch {
-	case names != nil:
-		return names
-	case constant != "":
-		return []string{constant}
-	case s.Space.lacks(seedParameter):
-		return []string{seedParameter}
-	}
-	return nil
-}
-
-// Repetition is a trial that settling adds.
-type Repetition struct {
-	Of     int64          // the index of an earlier trial of the configuration
-	Params sweeps.Params  // of that trial
-	Values map[string]any // the averaged parameters that get another value, by dotted name
-	Phase  Phase
-	Seed   int64
-}
-
-// Repeat computes a repetition as the trial with this index.
-func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
-	values := map[string]any{}
-	maps.Copy(values, r.Values)
-	for _, name := range p.spec.SeedParameters() {
-		values[name] = r.Seed
-	}
-	params, err := p.spec.vary(r.Params, values)
-	if err != nil {
-		return sweeps.Planned{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Of, p.spec.Name, err)
-	}
-	why := fmt.Sprintf("settling repeats trial %d with another seed, to compare it with its rivals", r.Of)
-	if r.Phase == Fresh {
-		why = fmt.Sprintf("settling repeats trial %d with a fresh seed, to measure the winner without selection bias", r.Of)
-	}
-	return sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Why: why, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Of}}, nil
-}
+// SettlesFinalists reports whether only the best configurations race, and only with added seeds, because a search or early stopping has
+// selected them for their earlier results. In a plain grid, all configurations and seeds count.
+func (s *Spec) SettlesFinalists() bool { return s.Method != Grid || s.EarlyStop != nil }
 
 // ReplacedSeed reports whether a repetition ran with another seed than it was given, as a define-by-run trial may. Such a trial is not
 // recognized as a repetition, so settling would ask for it again and again.
 func (s *Spec) ReplacedSeed(t *sweeps.Trial) bool {
-	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && PhaseOf(t.Params, s.SeedParameters()) == Planned
+	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && s.Phases()(t.Origin.Kind, t.Params) == Planned
 }
 
 // withoutSettling removes the trials that settling added. A search must not learn from them, because it takes neighboring
@@ -133,8 +91,7 @@ func (s *Spec) withoutSettling(trials []*sweeps.Trial) []*sweeps.Trial {
 	if s.Settle == nil {
 		return trials
 	}
-	seeds := s.SeedParameters()
-	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return PhaseOf(t.Params, seeds) != Planned })
+	return slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return t.Origin.Kind == sweeps.OriginSettled })
 }
 
 // WithSettle returns a sweep file with the key settle. Zero fields are left to their defaults.
@@ -174,7 +131,7 @@ func (d *decoder) settle(s *Spec, n *yaml.Node) *Settle {
 					d.errorf(e.value, "settle.within must be greater than 0, not %s", x.text)
 				}
 			case "max_seeds":
-				most, _ := d.whole(e.value, "settle.max_seeds", MinSeeds, maxMaxSeeds)
+				most, _ := d.whole(e.value, "settle.max_seeds", MinSeeds, SeedLimit)
 				out.MaxSeeds = int(most)
 			default:
 				d.unknownKey(e, "settle", settleKeys)
@@ -199,11 +156,6 @@ func (s *Spec) CannotSettle() string {
 		return "needs an objective, such as metric: {name: loss, goal: minimize}"
 	case s.Method.Promotes():
 		return fmt.Sprintf("compares complete training runs, so it cannot be combined with method %s", s.Method)
-	case s.EarlyStop != nil && s.DefineByRun: // swath.run gives an objective a pruner by default
-		return "compares complete training runs, so it cannot be combined with early_terminate; " +
-			"hint: remove the key, or in Python pass settle without early_terminate"
-	case s.EarlyStop != nil:
-		return "compares complete training runs, so it cannot be combined with early_terminate"
 	case s.Continue != "":
 		return "cannot be combined with continue, because such trials are not independent"
 	case s.Target != nil:

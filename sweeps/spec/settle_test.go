@@ -14,12 +14,11 @@ func TestSettleKey(t *testing.T) {
 		}
 	}
 	for more, want := range map[string]string{
-		"settle: {within: 0}":                           "greater than 0",
-		"settle: {max_seeds: 2}":                        "between 3 and 1000",
-		"settle: {withn: 1}":                            `did you mean "within"`,
-		"settle: true\nrun_cap: 2":                      "whole grid",
-		"settle: true\nearly_terminate: {type: median}": "early_terminate",
-		"settle: true\ncontinue: x":                     "continue",
+		"settle: {within: 0}":       "greater than 0",
+		"settle: {max_seeds: 2}":    "between 3 and 1000",
+		"settle: {withn: 1}":        `did you mean "within"`,
+		"settle: true\nrun_cap: 2":  "whole grid",
+		"settle: true\ncontinue: x": "continue",
 	} {
 		if _, _, err := Read([]byte(grid+more), "s.yaml"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\ngives %v, want %q", more, err, want)

@@ -135,20 +135,18 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	return h
 }
 
-// Entrant describes a trial to a pruner.
-func (s *Spec) Entrant(index int64, params sweeps.Params) search.Entrant {
-	e := search.Entrant{Lengths: search.Lengths(params), Baseline: s.IsBaseline(params), Problem: s.problemOf(params)}
+// Entrant describes a trial to a pruner. Added seeds are never stopped, because the mean of the surviving ones would be biased.
+func (s *Spec) Entrant(index int64, params sweeps.Params, origin sweeps.OriginKind) search.Entrant {
+	e := search.Entrant{Lengths: search.Lengths(params), Exempt: s.IsBaseline(params) || origin.AddsSeed(), Problem: s.problemOf(params)}
 	if s.DefineByRun { // its parameters are not known yet
 		e.Configuration = strconv.FormatInt(index/int64(max(s.Repeat, 1)), 10)
 		return e
 	}
-	var key []byte
-	for _, leaf := range params.Leaves() {
-		if s.RoleOf(leaf.Path).Role != Average {
-			key = sweeps.AppendPoint(strconv.AppendQuote(key, leaf.Path), leaf.Value)
-		}
+	e.Configuration = s.ConfigurationKey(params)
+	if s.Budget != nil { // a promoted trial is no other seed of its parent
+		budget, _ := params.Get(s.Budget.Parameter)
+		e.Configuration += sweeps.FormatValue(budget)
 	}
-	e.Configuration = string(key)
 	return e
 }
 

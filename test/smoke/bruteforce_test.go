@@ -18,8 +18,12 @@ type contestRules struct {
 	repeat, folds, datasets, constraint, twoGoals, pruner, asha, settle bool
 	bayes, diverges, target, claims, reuse                              bool
 
-	last   int
-	values map[string][]contestStep // by curveKey
+	keepBest, renamedSeed, followsAdvice bool
+
+	// unchecked has the trials that the summary holds behind checked leaders. Its significance test is not repeated here.
+	unchecked []int64
+	last      int
+	values    map[string][]contestStep // by curveKey
 }
 
 type contestStep struct{ acc, size, cost float64 }
@@ -100,6 +104,7 @@ type contestant struct {
 	trials []int64
 	best   contestTrial
 	means  [2]float64
+	biased bool // its mean omits stopped or diverged seeds
 }
 
 // contestPart has the winner, or the Pareto front, for one dataset.
@@ -132,14 +137,29 @@ func (r *contestRules) isAsGood(a, b contestant) bool {
 	return (a.means[0] > b.means[0] || near(a.means[0], b.means[0])) && (!r.twoGoals || a.means[1] <= b.means[1])
 }
 
+func (r *contestRules) beats(a, b contestant) bool {
+	if a.biased != b.biased && (a.biased || !r.twoGoals) {
+		return b.biased
+	}
+	return r.isAsGood(a, b) && !r.isAsGood(b, a)
+}
+
+// isExtension reports whether a trial is a longer run that the user added.
+func (r *contestRules) isExtension(t contestTrial) bool { return !r.asha && t.Params.Epochs > 4 }
+
+// hasAddedSeed reports whether a user or settling added the trial's seed.
+func (r *contestRules) hasAddedSeed(t contestTrial) bool {
+	return t.Params.Seed >= int64(twiceIf(r.repeat)) && !r.isExtension(t)
+}
+
 // bruteForce returns the parts that have a winner.
 func (r *contestRules) bruteForce(trials []contestTrial) (parts []contestPart) {
 	for _, dataset := range []string{"a", "b"} {
 		own := slices.DeleteFunc(slices.Clone(trials), func(t contestTrial) bool { return t.Params.dataset() != dataset })
-		field := r.contestants(own)
+		field := slices.DeleteFunc(r.contestants(own), func(c contestant) bool { return slices.Contains(r.unchecked, c.best.Index) })
 		part := contestPart{dataset: dataset}
 		for _, c := range field {
-			beaten := slices.ContainsFunc(field, func(other contestant) bool { return r.isAsGood(other, c) && !r.isAsGood(c, other) })
+			beaten := slices.ContainsFunc(field, func(other contestant) bool { return r.beats(other, c) })
 			if !beaten && (r.twoGoals || part.winners == nil) {
 				part.winners = append(part.winners, c)
 			}
@@ -154,7 +174,10 @@ func (r *contestRules) bruteForce(trials []contestTrial) (parts []contestPart) {
 // contestants returns the feasible configurations of one dataset.
 func (r *contestRules) contestants(trials []contestTrial) (field []contestant) {
 	phase := func(t contestTrial) spec.Phase {
-		return spec.PhaseOf(map[string]any{"seed": t.Params.Seed}, []string{"seed"})
+		if r.isExtension(t) {
+			return spec.Planned
+		}
+		return spec.Phase(t.Params.Seed / 100_000)
 	}
 	raced := r.settle && slices.ContainsFunc(trials, func(t contestTrial) bool { return phase(t) != spec.Planned })
 	key := func(t contestTrial) [2]int {
@@ -180,7 +203,7 @@ func (r *contestRules) contestants(trials []contestTrial) (field []contestant) {
 			continue
 		}
 		r.score(&t)
-		if t.feasible {
+		if t.feasible && t.Class != "stopped" {
 			all[k] = append(all[k], t)
 		}
 		// A race counts a seed only with all of its folds, and fresh seeds only measure the winner.
@@ -188,7 +211,8 @@ func (r *contestRules) contestants(trials []contestTrial) (field []contestant) {
 			return key(o) == k && o.Params.Seed == t.Params.Seed && o.State != "finished"
 		})
 		switch {
-		case raced && (phase(t) == spec.Fresh || lacksFold && t.feasible):
+		case raced && !r.isExtension(t) && (phase(t) == spec.Fresh || lacksFold && t.feasible):
+		case raced && !r.isExtension(t) && (r.bayes || r.pruner) && phase(t) == spec.Planned && t.feasible: // it selected the finalists
 		case t.Class == "stopped" && anyComplete:
 			stopped[k] = append(stopped[k], t)
 		default:
@@ -200,18 +224,28 @@ func (r *contestRules) contestants(trials []contestTrial) (field []contestant) {
 		return slices.ContainsFunc(stopped[k], func(t contestTrial) bool { return !t.feasible }) &&
 			!slices.ContainsFunc(slices.Concat(complete[k], stopped[k]), func(t contestTrial) bool { return t.recovered })
 	})
-	var finishers []contestant
+	diverged := func(k [2]int) bool {
+		return slices.ContainsFunc(trials, func(t contestTrial) bool { return key(t) == k && t.State == "diverged" })
+	}
+	var finishers, survivors []contestant
 	for _, k := range keys {
-		if c, ok := average(complete[k]); ok {
+		if c, ok := average(complete[k]); ok && stopped[k] == nil && !diverged(k) {
 			finishers = append(finishers, c)
+		} else if ok {
+			survivors = append(survivors, c)
 		}
+	}
+	if finishers == nil {
+		finishers = survivors
 	}
 	for _, k := range keys {
 		c, ok := average(slices.Concat(complete[k], stopped[k]))
 		if !ok || r.last > 0 || slices.ContainsFunc(finishers, func(other contestant) bool { return r.isAsGood(other, c) }) {
 			c, ok = average(complete[k])
+			c.biased = stopped[k] != nil && slices.ContainsFunc(complete[k], func(t contestTrial) bool { return !r.hasAddedSeed(t) })
 		}
-		if ok && raced { // any of its trials may have the best model
+		c.biased = c.biased || diverged(k)
+		if ok && raced && all[k] != nil { // any of its trials may have the best model
 			everything, _ := average(all[k])
 			c.best = everything.best
 		}

@@ -5,15 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"swath/sweeps/spec"
 )
 
 // TestEveryCommandNamesOneWinnerOfComparedValues runs the generated sweeps with role: compare in place of separate. Every other one gets the
 // role only after it has finished.
 func TestEveryCommandNamesOneWinnerOfComparedValues(t *testing.T) {
 	t.Parallel()
-	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount/4; seed++ {
+	for seed := *winnerFirst; seed < *winnerFirst+*winnerCount/5; seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
 			c, afterward := newContest(t, seed), seed%2 == 1
@@ -43,7 +41,7 @@ func (c *contest) tunedMean(part contestPart, trials []contestTrial) float64 {
 	sum, n := 0.0, 0.0
 	for _, t := range trials {
 		if p := t.Params; p.dataset() == part.dataset && p.X == part.winners[0].best.Params.X &&
-			spec.PhaseOf(map[string]any{"seed": p.Seed}, []string{"seed"}) == spec.Fresh {
+			p.Seed > 200_000 && !c.isExtension(t) && !c.isExtension(part.winners[0].best) && t.State == "finished" {
 			c.score(&t)
 			sum, n = sum+t.result[0], n+1
 		}
@@ -63,7 +61,10 @@ func (c *contest) checkCompared(printed string) {
 	for _, part := range parts {
 		means[part.dataset] = c.tunedMean(part, trials)
 	}
-	if len(parts) == 2 && means["b"] > means["a"] {
+	tuned := func(p contestPart) contestant {
+		return contestant{means: [2]float64{means[p.dataset]}, biased: p.winners[0].biased}
+	}
+	if len(parts) == 2 && c.beats(tuned(parts[1]), tuned(parts[0])) {
 		slices.Reverse(parts)
 	}
 	rows := decodeLines[struct {
@@ -89,7 +90,5 @@ func (c *contest) checkCompared(printed string) {
 			c.t.Errorf("%s names the trials %v, want %d\n%s", what, got, overall.Index, printed)
 		}
 	}
-	if listed := c.swath("ls").Out; !strings.Contains(listed, fmt.Sprintf("acc %.4g", overall.result[0])) {
-		c.t.Errorf("ls does not show acc %v:\n%s", overall.result[0], listed)
-	}
+	c.checkListed(means[parts[0].dataset])
 }

@@ -19,6 +19,10 @@ var rareContests = []contestRules{
 	{target: true, reuse: true},
 	{target: true, bayes: true, folds: true},
 	{claims: true, constraint: true, repeat: true, folds: true},
+	{followsAdvice: true, bayes: true},
+	{followsAdvice: true, pruner: true},
+	{followsAdvice: true, repeat: true, renamedSeed: true, folds: true},
+	{keepBest: true, repeat: true},
 }
 
 const (

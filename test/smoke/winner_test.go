@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	winnerCount = flag.Uint64("winner.count", 16, "one winner: how many seeds to run")
+	winnerCount = flag.Uint64("winner.count", 20, "one winner: how many seeds to run")
 	winnerFirst = flag.Uint64("winner.first", 0, "one winner: the first seed")
 )
 
@@ -38,6 +38,10 @@ func TestEveryCommandNamesOneWinner(t *testing.T) {
 			c.checkTarget()
 			c.check(printed, c.settle)
 			c.checkClaims()
+			if c.followsAdvice && !c.asha && !c.twoGoals && !c.target {
+				c.checkSettleAndTrainLonger()
+				return
+			}
 			if c.change() {
 				c.check(c.swath("watch", "s").Out, true)
 			}
@@ -49,6 +53,7 @@ func TestEveryCommandNamesOneWinner(t *testing.T) {
 // contestTrainer prints the rows of its table, and saves its parameters as its model.
 const contestTrainer = `seed=0 fold=0 dataset=a
 for a; do eval "${a#--}"; done
+seed=${random_state:-$seed}
 echo "$x $dataset $fold $seed $epochs" >"$SWATH_CHECKPOINT_DIR/model"
 grep "^$x $dataset $fold $((seed % 5)) " "$TABLE" | head -n "$epochs" | while read -r _ _ _ _ epoch acc size cost; do
   if [ -z "$DERIVED" ]; then
@@ -87,11 +92,12 @@ func newContest(t *testing.T, seed uint64) *contest {
 		c.repeat, c.folds, c.datasets, c.constraint, c.twoGoals = chance(0.5), chance(0.35), chance(0.35), chance(0.4), chance(0.2)
 		c.pruner, c.asha, c.settle, c.last = chance(0.3), chance(0.3), chance(0.35), max(0, c.rng.IntN(5)-2)
 		c.diverges = chance(0.3)
-		c.bayes = chance(0.25) && !c.asha && !c.settle // bruteForce knows only the race of a grid
+		c.bayes = chance(0.25) && !c.asha
 		c.target = chance(0.25) && !c.twoGoals
 		c.claims = chance(0.4) && !c.twoGoals
 		c.reuse = chance(0.25)
-		if rare := int(seed%16) - 10; rare >= 0 {
+		c.keepBest, c.renamedSeed, c.followsAdvice = chance(0.3) && !c.reuse && !c.twoGoals, chance(0.4), chance(0.4)
+		if rare := int(seed%20) - 10; rare >= 0 {
 			c.contestRules, c.derived = rareContests[rare], false
 		}
 		c.history = []string{c.sweepFile()}
@@ -127,7 +133,8 @@ func (c *contest) sweepFile() string {
 	add(!c.twoGoals && !c.target, "metric: {name: acc, goal: maximize}")
 	add(c.target, fmt.Sprintf("metric: {name: acc, goal: maximize, target: %d}", contestTarget))
 	add(!c.twoGoals && rule != "", "metrics: [{name: acc"+rule+"}"+size+"]")
-	add(c.repeat, "repeat: 2")
+	add(c.repeat && !c.renamedSeed, "repeat: 2")
+	add(c.keepBest, "checkpoints: {keep_best: 1}")
 	add(c.constraint, fmt.Sprintf("constraints: [metrics.size <= %d]", maxSize))
 	add(c.pruner, "early_terminate: {type: median, min_iter: 1, min_trials: 2}")
 	add(c.settle, "settle: {max_seeds: 4}")
@@ -143,6 +150,7 @@ func (c *contest) sweepFile() string {
 	add(!c.bayes, "parameters:", "  x: {values: [0, 1, 2, 3]}")
 	add(c.asha, "  epochs: {min: 1, max: 4}")
 	add(!c.asha, "  epochs: {value: 4}")
+	add(c.repeat && c.renamedSeed, "  random_state: {values: [0, 1], role: average}")
 	add(c.folds, "  fold: {values: [0, 1], role: average}")
 	add(c.datasets, "  dataset: {values: [a, b], role: separate}")
 	return strings.Join(lines, "\n") + "\n"
@@ -176,7 +184,8 @@ func decodeLines[T any](t *testing.T, text string) (list []T) {
 
 // trials returns the sweep's trials. Only their parameters and how they ended come from swath.
 func (c *contest) trials() []contestTrial {
-	list := decodeLines[contestTrial](c.t, c.swath("results", "s", "--sort", "index", "--format", "jsonl").Want(c.t, 0).Out)
+	rows := c.swath("results", "s", "--sort", "index", "--format", "jsonl").Want(c.t, 0).Out
+	list := decodeLines[contestTrial](c.t, strings.ReplaceAll(rows, "random_state", "seed"))
 	steps := decodeLines[map[string]any](c.t, c.swath("results", "s", "--sort", "index", "--format", "jsonl", "--columns", "acc.last_step,class").Want(c.t, 0).Out)
 	for i := range list {
 		step, _ := steps[i]["acc.last_step"].(float64)
@@ -206,6 +215,12 @@ func (c *contest) change() (changed bool) {
 // expected returns the winners by brute force. It is false if the summary has adjusted the means for missing seeds, which bruteForce does not.
 func (c *contest) expected() (parts []contestPart, status contestStatus, comparable bool) {
 	status = decodeLines[contestStatus](c.t, c.swath("status", "s", "--json").Want(c.t, 0).Out)[0]
+	c.unchecked = nil
+	for _, s := range status.Answer.Settings {
+		if s.Unchecked && !c.settle {
+			c.unchecked = append(c.unchecked, s.Trials...)
+		}
+	}
 	return c.bruteForce(c.trials()), status, c.twoGoals || !strings.Contains(status.Answer.Answer, "are adjusted")
 }
 
@@ -213,6 +228,8 @@ type contestSetting struct {
 	Trials    []int64
 	BestTrial int64 `json:"best_trial"`
 	Mean      float64
+	Unchecked bool
+	Fresh     *struct{} // nil while settling is unfinished
 }
 
 type contestStatus struct {
@@ -296,8 +313,20 @@ func (c *contest) check(printed string, mayLackModel bool) {
 		same("the report", numbersIn(string(report), `Best trial\W+(\d+):`, -1), one)
 	}
 	same("replay", numbersIn(c.swath("replay", "s", "--early-terminate", "{type: plateau, patience: 9}", "--json").Want(c.t, 0).Out, `"best":\{"index":(\d+)`, -1), one)
-	if listed := c.swath("ls").Out; !strings.Contains(listed, fmt.Sprintf("acc %.4g", overall.best.result[0])) {
-		c.t.Errorf("ls does not show acc %v:\n%s", overall.best.result[0], listed)
+	stated := overall.means[0]
+	if slices.ContainsFunc(named, func(s contestSetting) bool { return s.BestTrial == one[0] && s.Fresh != nil }) {
+		stated = c.tunedMean(contestPart{overall.best.Params.dataset(), []contestant{overall}}, c.trials())
+	}
+	c.checkListed(stated)
+}
+
+// checkListed checks the winner's value in the list of sweeps.
+func (c *contest) checkListed(want float64) {
+	listed := c.swath("ls", "s").Out
+	_, cell, _ := strings.Cut(listed, " acc ")
+	var got float64
+	if _, err := fmt.Sscan(cell, &got); err != nil || math.Abs(got/want-1) > 6e-4 {
+		c.t.Errorf("ls does not show acc %v:\n%s", want, listed)
 	}
 }
 

@@ -1,7 +1,7 @@
 // The summary of a sweep: its best configuration, how certain that is, and the effect of each parameter. The coordinator computes it.
 
 import { type ComponentChildren } from 'preact'
-import { type Answer, type Effect, type Importances, type Setting, type SweepDetails, type Winner, mayChange, post, sweepPath, trialPath } from './api'
+import { type Answer, type Effect, type Importances, type Setting, type SweepDetails, type Winner, trialPath } from './api'
 import { nameOf } from './column'
 import { apart, duration, flat, number, plural, shortNames, telling, value, whole, within } from './format'
 import { ImportanceChart } from './importance'
@@ -9,15 +9,13 @@ import { called, factorOf } from './labels'
 import { Link } from './link'
 import { Kind, type Model } from './model'
 import { painterOf } from './paint'
-import { Ask, useChanges, useTheme } from './parts'
+import { useChanges, useTheme } from './parts'
 import { Parts } from './partstable'
 import { SearchProgress } from './progress'
 import { linear } from './scale'
 import { Scatter } from './scatter'
-import { Settle, offersSettle } from './settle'
+import { SeedButtons } from './seeds'
 import { Configuration, ModelDownload } from './winner'
-
-const deciding = 5 // at most so many settings are run again to find the best one
 
 const title = (found: Answer | null, text = 'Best configuration') => (found?.label ? `${text} for ${found.label}` : text)
 
@@ -42,7 +40,7 @@ export function Summary({ model, sweep, found, winners }: Props) {
   if (sweep.in_doubt) {
     return <section><h2>Best configuration</h2><p>The metric is ambiguous: several printed numbers could be {sweep.metric}. The command <code>swath results {sweep.name}</code> lists the candidates.</p></section>
   }
-  if (found?.table) return <Parts sweep={model.sweep} table={found.table} metric={found.metric} notes={found.own_notes} />
+  if (found?.table) return <Parts sweep={model.sweep} table={found.table} metric={found.metric} notes={found.own_notes}><SeedButtons sweep={sweep} found={found} /></Parts>
   if (found?.parts) return <section><h2>Best configurations</h2><p>The results for each value of the separate parameters are below.</p>{found.own_notes?.map((note) => <p key={note} class="quiet">{note}</p>)}</section>
   if (found?.tradeoffs) {
     return <section><h2>{title(found, 'Pareto front')}<span>{whole(found.tradeoffs.length)} of {plural(found.count, 'configuration')}</span></h2><Tradeoffs model={model} found={found} /></section>
@@ -92,7 +90,9 @@ function SoFar({ model, winner }: { model: Model; winner: Winner | undefined }) 
 
 function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: SweepDetails; found: Answer; settings: Setting[]; winner: Winner | undefined }) {
   const best = settings[0]!
-  const [mean, around] = within(best.mean!, best.ci ?? NaN).split(' ± ')
+  const fresh = found.settle?.value ?? null
+  const stated = fresh === null ? best : { mean: fresh * factorOf(found.metric), ci: found.settle!.ci && found.settle!.ci * factorOf(found.metric) }
+  const [mean, around] = within(stated.mean!, stated.ci ?? NaN).split(' ± ')
   const rivals = settings.filter((s) => s.rival)
   const undecided = rivals.filter((s) => s.undecided).length
   const lost = [[best.diverged, 'diverged'], [best.failed, 'failed'], [best.stopped, 'stopped early']].filter(([n]) => n).map(([n, how]) => `${n} ${how}`)
@@ -107,19 +107,18 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
     <section>
       <h2>{title(found)}</h2>
       <p class="headline">
-        <b>{best.ci === null ? telling(settings.slice(0, 10).map((s) => s.mean!))(best.mean!) : mean}</b>{around && ` ± ${around}`} {called(found.metric)}
-        {best.count === 1 ? <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link> : <span class="quiet"> {plural(best.count, 'trial')}</span>}
+        <b>{stated.ci === null ? telling(settings.slice(0, 10).map((s) => s.mean!))(stated.mean!) : mean}</b>{around && ` ± ${around}`} {called(found.metric)}
+        {best.count === 1 ? <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link> : <span class="quiet"> {fresh === null ? plural(best.count, 'trial') : 'fresh seeds'}</span>}
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name}=${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
       {found.baseline && others > 0 && <Baseline model={model} found={found} rivals={rivals} />}
       {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(trial))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
       {found.settle && <p>{found.settle.text}</p>}
-      {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : [rivals.length > undecided && `Not significantly worse: ${whole(rivals.length - undecided)} of ${plural(others, 'other configuration')}.`, undecided > 0 && `Far behind, but undecided because of noise: ${plural(undecided, 'configuration')}.`].filter(Boolean).join(' ')}</p>}
+      {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short && best.ci === null) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : [rivals.length > undecided && `Not significantly worse: ${whole(rivals.length - undecided)} of ${plural(others, 'other configuration')}.`, undecided > 0 && `Far behind, but undecided because of noise: ${plural(undecided, 'configuration')}.`].filter(Boolean).join(' ')}</p>}
       {found.notes?.map((note) => <p key={note}>{note}</p>)}
       <p class="buttons">
-        {sweep.alive && mayChange() && offersSettle(sweep, found) && <Settle sweep={sweep} />}
-        {sweep.alive && mayChange() && !found.settle && <Decide model={model} sweep={sweep} settings={[best, ...rivals.filter((s) => !s.undecided)]} single={best.ci === null} />}
+        <SeedButtons sweep={sweep} found={found} />
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
       <ModelDownload sweep={sweep.id} index={trial} metric={sweep.metric} stamp={found} />
@@ -128,27 +127,6 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
       {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early, so their values are from shorter training runs.' : `${plural(found.stopped, 'trial')} stopped early and excluded from means.`}</p>}
       {found.saved && found.saved.share >= 0.01 && <p class="quiet">Early stopping saved about {Math.min(99, Math.round(100 * found.saved.share))}% of the training{found.saved.seconds >= 1 && ` (${duration(found.saved.seconds)} of trial time)`}.</p>}
     </section>
-  )
-}
-
-// Decide runs the settings again that may be the best one, with other seeds.
-function Decide({ model, sweep, settings, single }: { model: Model; sweep: SweepDetails; settings: Setting[]; single: boolean }) {
-  const over = ['finished', 'cancelled'].includes(sweep.state)
-  if (!over || settings.length < 2 || /^trainer: imported$/m.test(sweep.source)) return null
-  const few = settings.slice(0, deciding)
-  const seeds = single ? 2 : 3
-  const took = model.column('duration_s').values
-  const seconds = seeds * few.reduce((sum, s) => sum + (took[model.row(s.trials[0]!)] || 0), 0)
-  const these = few.length === settings.length && !single ? `these ${['two', 'three', 'four', 'five'][few.length - 2]}` : `the best ${few.length}`
-  return (
-    <Ask
-      main={!sweep.can_settle}
-      by={sweep.by}
-      title={`Run ${these} with ${seeds} more seeds`}
-      action={`Run ${few.length * seeds} trials`}
-      text={`This adds ${few.length * seeds} trials to the sweep: ${seeds} new seeds for each of ${few.length} configurations.${seconds >= 1 ? ` They need about ${duration(seconds)} of trial time in total.` : ''}`}
-      run={() => post(`${sweepPath(sweep.id)}/repeat`, { indices: few.map((s) => s.trials[0]), seeds })}
-    />
   )
 }
 
@@ -201,7 +179,7 @@ function Intervals({ model, settings, names, important }: { model: Model; settin
         {settings.map((s, i) => (
           <tr key={i} title={s.label}>
             {shown.map((n, k) => <td key={n}>{cells[k]![i]}</td>)}
-            <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}{s.undecided && <span class="quiet"> undecided</span>}</td>
+            <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}{(s.unchecked || s.undecided) && <span class="quiet"> {s.unchecked ? 'unchecked' : 'undecided'}</span>}</td>
             <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!), background: color(model.row(s.best_trial!)) }} /></td>
           </tr>
         ))}

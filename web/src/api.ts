@@ -64,6 +64,7 @@ export interface Parameter {
   values: string
   varies: boolean
   role: 'tune' | 'average' | 'separate' | 'compare' | 'budget'
+  output?: boolean // it only says where a trial writes
 }
 
 export interface Warning {
@@ -179,6 +180,7 @@ export interface Setting {
   ci: number | null // half the width of its 95 % confidence interval
   rival: boolean // whether it may be as good as the best one
   undecided?: boolean // a rival that is far behind, and too noisy for that to be significant
+  unchecked?: boolean // it stays behind the leaders that were checked with more seeds
   goals?: Record<string, number>
 }
 
@@ -190,6 +192,7 @@ export interface Winner {
   count: number // of the trials in the mean; 0 while none has finished
   feasible: boolean
   yaml: string
+  fresh?: { mean: number; ci: number | null; seeds: number } // the unbiased result of a settled winner
 }
 
 // StoredModel describes a trial's last stored checkpoint.
@@ -219,8 +222,10 @@ export interface Answer {
   rule?: string // the value of a curve that counts
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean
-  settle?: { settled: boolean; unfinished: boolean; text: string } // once the sweep has added seeds to settle its best configuration
+  settle?: { settled: boolean; unfinished: boolean; value: number | null; ci: number | null; text: string } // once the sweep has added seeds to settle its best configuration
   baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null } // gain is the lead of the best configuration
+  check?: { best: number; seeds: number; trials: number; indices: number[] } // suggested if a winner has one seed
+  max_settle_trials?: number
   saved?: { share: number; seconds: number } // by early stopping
   parts?: Answer[] // one for each value of the separate parameters
   table?: PartsTable // with parts and a single objective

@@ -108,7 +108,7 @@ function SweepRow({ sweep: s, alive, known, owned, chosen, choose }: { sweep: Sw
       <td>{chosen !== undefined && <input type="checkbox" checked={chosen} onChange={choose} aria-label={`Compare ${s.name}`} />}<Link to={`/sweep/${encodeURIComponent(s.name)}`} title={s.name}>{s.name}</Link></td>
       <td><SweepState sweep={s} alive={alive} />{(s.reason || s.why) && <span class="quiet" title={s.reason || s.why}> {s.reason || s.why}</span>}</td>
       <td><Progress sweep={s} />{s.failed > 0 && <span class="bad"> {s.failed} failed</span>}</td>
-      <td>{!best || best.mean === null ? '' : !best.feasible ? <span class="quiet">no configuration meets the constraints</span> : <><b>{number(best.mean * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}, {best.count > 1 ? `mean of ${best.count} trials` : `trial ${best.best_trial}`}{best.for && `, ${best.for}`}</span></>}</td>
+      <td>{!best || best.mean === null ? '' : !best.feasible ? <span class="quiet">no configuration meets the constraints</span> : <><b>{number((best.fresh?.mean ?? best.mean) * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}, {best.fresh ? 'mean of fresh seeds' : best.count > 1 ? `mean of ${best.count} trials` : `trial ${best.best_trial}`}{best.for && `, ${best.for}`}</span></>}</td>
       <td>{took(s, alive, known)}</td>
       <td>{when(s.created)}</td>
       {owned && <td>{s.by}</td>}

@@ -303,6 +303,12 @@ export class Model {
     return this.parameters.filter((c) => (this.declaration(c)?.role ?? (c.label === 'seed' ? 'average' : 'tune')) === 'average')
   }
 
+  // configuring has the parameters that distinguish configurations, as the coordinator declares them.
+  get configuring(): Column[] {
+    const { averaged, budget } = this
+    return this.parameters.filter((c) => !averaged.includes(c) && c !== budget && !this.declaration(c)?.output)
+  }
+
   // dividing has the separate and compared parameters, whose values each have their own winner.
   get dividing(): Column[] {
     return this.parameters.filter((c) => ['separate', 'compare'].includes(this.declaration(c)?.role ?? ''))
@@ -722,9 +728,9 @@ export class Model {
   }
 }
 
-// settingsOf numbers the settings of the trials: those of one setting differ in nothing but the seed.
-const settingsOf = once((seed: Column, rows: number, m): Int32Array => {
-  const others = (m as Model).parameters.filter((p) => p !== seed)
+// configurationsOf numbers the configurations of the trials.
+const configurationsOf = once((_: Column, rows: number, m): Int32Array => {
+  const others = (m as Model).configuring
   const known = new Map<string, number>()
   return Int32Array.from({ length: rows }, (_, r) => {
     const key = others.map((p) => p.values[r]).join()
@@ -733,11 +739,11 @@ const settingsOf = once((seed: Column, rows: number, m): Int32Array => {
   })
 })
 
-// seedsOf returns how many of the trials that count have the setting of a trial.
+// seedsOf returns how many of the trials that count have the configuration of a trial.
 export function seedsOf(model: Model, counts: (row: number) => boolean): (row: number) => number {
-  const seed = model.parameters.find((p) => p.label === 'seed')
+  const seed = model.averaged[0]
   if (!seed) return () => 1
-  const settings = settingsOf(model, seed)
+  const settings = configurationsOf(model, seed)
   const seeds = new Int32Array(model.rows)
   for (const r of model.shown) if (counts(r)) seeds[settings[r]!]!++
   return (row) => seeds[settings[row]!]!

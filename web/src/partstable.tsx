@@ -1,11 +1,12 @@
 // The summary of a sweep with separate or compared parameters: the best configuration for each of their values.
 
+import { type ComponentChildren } from 'preact'
 import { type PartRow, type PartsTable, trialPath } from './api'
 import { telling, within } from './format'
 import { called } from './labels'
 import { Link } from './link'
 
-export function Parts({ sweep, table, metric, notes = [] }: { sweep: string; table: PartsTable; metric: string; notes: string[] | undefined }) {
+export function Parts({ sweep, table, metric, notes = [], children }: { sweep: string; table: PartsTable; metric: string; notes: string[] | undefined; children: ComponentChildren }) {
   const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
   const single = telling(table.rows.map((r) => r.mean ?? NaN))
   const estimate = (value: number | null, ci: number | null) => (value === null ? '–' : ci === null ? single(value) : within(value, ci))
@@ -42,6 +43,7 @@ export function Parts({ sweep, table, metric, notes = [] }: { sweep: string; tab
         </table>
       </div>
       {[table.caption, ...notes].map((note) => <p key={note} class="quiet">{note}</p>)}
+      <p class="buttons">{children}</p>
     </section>
   )
 }

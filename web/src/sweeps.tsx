@@ -82,7 +82,7 @@ function Together({ model, sweeps, alive, running }: { model: Model; sweeps: Swe
       .then((list) => { if (!gone) setBest(new Map(list)) }, () => undefined) // the page reports a lost connection
     return () => { gone = true }
   }, [model.dataVersion])
-  const value = (s: Sweep) => best.get(s.id)?.mean ?? NaN
+  const value = (s: Sweep) => best.get(s.id)?.fresh?.mean ?? best.get(s.id)?.mean ?? NaN
   const sorted = [...sweeps].sort((a, b) => (model.maximize ? value(b) - value(a) : value(a) - value(b)) || 0)
   return (
     <>

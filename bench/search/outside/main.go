@@ -108,7 +108,7 @@ func (s *sweep) propose() (reply, error) {
 		TrialKey: sweeps.TrialKey{Index: index}, Params: p.Params, Lineage: p.Lineage, State: sweeps.TrialRunning, Metrics: map[string]sweeps.Summary{},
 	})
 	if s.pruners != nil {
-		s.pruners.Begin(index, s.file.Entrant(index, p.Params))
+		s.pruners.Begin(index, s.file.Entrant(index, p.Params, p.Origin.Kind))
 	}
 	parent := index
 	if p.Lineage != nil {

@@ -128,6 +128,7 @@ type ImportedTrial struct {
 	Ended         *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=ended,proto3" json:"ended,omitempty"`
 	Points        []*Point               `protobuf:"bytes,7,rep,name=points,proto3" json:"points,omitempty"`      // of each metric in order of step
 	Attempts      int32                  `protobuf:"varint,8,opt,name=attempts,proto3" json:"attempts,omitempty"` // 0 if unknown; started and ended are those of the latest attempt
+	Origin        string                 `protobuf:"bytes,9,opt,name=origin,proto3" json:"origin,omitempty"`      // as in Trial; empty if it was planned, or if that is unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -218,6 +219,13 @@ func (x *ImportedTrial) GetAttempts() int32 {
 	return 0
 }
 
+func (x *ImportedTrial) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
 // ImportSweepResponse is the sweep as recorded.
 type ImportSweepResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -276,7 +284,7 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\x06points\x18\x06 \x03(\v2\x0f.swath.v1.PointR\x06points\x12/\n" +
 	"\x06trials\x18\x05 \x03(\v2\x17.swath.v1.ImportedTrialR\x06trials\x12\x1f\n" +
 	"\vtrial_count\x18\a \x01(\x03R\n" +
-	"trialCount\"\xa3\x02\n" +
+	"trialCount\"\xbb\x02\n" +
 	"\rImportedTrial\x12\x1f\n" +
 	"\vparams_json\x18\x01 \x01(\fR\n" +
 	"paramsJson\x12\x14\n" +
@@ -286,7 +294,8 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\astarted\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\astarted\x120\n" +
 	"\x05ended\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\x12'\n" +
 	"\x06points\x18\a \x03(\v2\x0f.swath.v1.PointR\x06points\x12\x1a\n" +
-	"\battempts\x18\b \x01(\x05R\battempts\"<\n" +
+	"\battempts\x18\b \x01(\x05R\battempts\x12\x16\n" +
+	"\x06origin\x18\t \x01(\tR\x06origin\"<\n" +
 	"\x13ImportSweepResponse\x12%\n" +
 	"\x05sweep\x18\x01 \x01(\v2\x0f.swath.v1.SweepR\x05sweep2]\n" +
 	"\rImportService\x12L\n" +

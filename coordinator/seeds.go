@@ -1,0 +1,60 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"swath/results"
+	"swath/results/analysis"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// AddSeeds repeats the configurations of some trials with other seeds, for all folds. It returns why each new trial exists.
+func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request sweeps.MoreSeeds) (*sweeps.SweepStatus, []string, error) {
+	return c.addTrials(ctx, nameOrID, func(sw *sweeps.Sweep, l *parsedSpec) ([]*sweeps.Trial, error) {
+		if why := l.spec.CannotAddSeeds(); why != "" {
+			return nil, fmt.Errorf("%w: cannot add seeds to sweep %q: %s", sweeps.ErrInvalid, sw.Name, why)
+		}
+		for _, index := range request.Indices {
+			if _, err := c.endedTrial(sw, index); err != nil {
+				return nil, err
+			}
+		}
+		trials, err := c.rows(sw.ID)
+		if err != nil {
+			return nil, err
+		}
+		request.DefaultSeed = cmp.Or(request.DefaultSeed, sw.Code.Seed)
+		list, err := analysis.AddSeeds(l.spec, c.asRows(l.spec, trials), request)
+		if err != nil {
+			return nil, err
+		}
+		if len(list) == 0 {
+			return nil, fmt.Errorf("%w: each selected configuration of sweep %q has %d seeds already", sweeps.ErrInvalid, sw.Name, request.Total)
+		}
+		return l.repetitions(sw.Next, list)
+	})
+}
+
+// repetitions returns the trials with added seeds, from an index on.
+func (ps *parsedSpec) repetitions(index int64, list []spec.Repetition) (trials []*sweeps.Trial, err error) {
+	for i, r := range list {
+		planned, err := ps.plan.Repeat(index+int64(i), r)
+		if err != nil {
+			return nil, err
+		}
+		trials = append(trials, &sweeps.Trial{ID: planned.ID, Params: planned.Params, Why: planned.Why, Origin: planned.Origin})
+	}
+	return trials, nil
+}
+
+func (c *Coordinator) asRows(file *spec.Spec, trials []*sweeps.Trial) []results.Row {
+	rows := make([]results.Row, len(trials))
+	objectives, now := results.ObjectivesOf(file), c.cfg.Now()
+	for i, t := range trials {
+		rows[i] = results.FromTrial(t, objectives, now)
+	}
+	return rows
+}

@@ -1,0 +1,211 @@
+package analysis
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"swath/results"
+	"swath/sweeps"
+)
+
+// A check adds seeds to the leading configurations. They were selected for lucky results, so their means get worse, and the next
+// configuration, whose one result is nearly as lucky, would take the lead. It therefore stays behind them, unless it is significantly
+// better than the winner's added seeds, which no selection has biased. check_test.go measures the gain.
+
+const (
+	// The suggested check repeats so many configurations, until each has so many seeds.
+	checkBest  = 3
+	checkSeeds = 5
+	// minLeaders is how many leaders must be checked. With one, the check has compared nothing.
+	minLeaders = 2
+	// maxChallengers bounds the number of unchecked configurations for which the test is corrected. Those far behind are no real
+	// candidates, and the shortlist of a large sweep must give the same verdict as all trials.
+	maxChallengers = 30
+)
+
+// Check is the suggested check of a ranking: `swath extend SWEEP --best Best --seeds Seeds`.
+type Check struct {
+	Best    int     `json:"best"`
+	Seeds   int     `json:"seeds"`
+	Trials  int     `json:"trials"`  // how many it adds
+	Indices []int64 `json:"indices"` // the trials of the configurations that it repeats
+}
+
+// SuggestCheck returns the check that all views suggest, or nil if no winner rests on a single seed, or if seeds cannot help.
+func (r Ranking) SuggestCheck() *Check {
+	file := r.whole.file
+	if !r.whole.takesSeeds() || file.Front() != nil || file.Settle != nil || !slices.ContainsFunc(r.parts(), (*Conclusion).needsCheck) {
+		return nil
+	}
+	check := &Check{Seeds: checkSeeds}
+	for _, part := range r.parts() {
+		check.Best = max(check.Best, min(part.candidateCount(), checkBest))
+	}
+	check.Indices = r.Top(check.Best)
+	added, err := AddSeeds(file, r.whole.rows, sweeps.MoreSeeds{Indices: check.Indices, Total: checkSeeds})
+	if err != nil || len(added) == 0 {
+		return nil
+	}
+	check.Trials = len(added)
+	return check
+}
+
+// candidateCount returns how many configurations of a part could be the best one.
+func (c *Conclusion) candidateCount() int {
+	return len(c.compared) + count(c.Settings, (*Setting).pruned)
+}
+
+// needsCheck reports whether the winner of a part was selected by a single seed. A user who trained it longer has already chosen it.
+func (c *Conclusion) needsCheck() bool {
+	hasRivals := c.candidateCount() > 1 || c.Compared() != nil
+	if len(c.compared) == 0 || !hasRivals || c.allTied() {
+		return false
+	}
+	winner, seedNames := c.compared[0], c.file.SeedsToChange()
+	first := rowAt(c.rows, winner.Trials[0])
+	hasOtherSeed := func(index int64) bool {
+		return pointKey(rowAt(c.rows, index).Params, seedNames...) != pointKey(first.Params, seedNames...)
+	}
+	return !first.Origin.Extends() && !slices.ContainsFunc(winner.Trials, hasOtherSeed)
+}
+
+// allTied reports whether there are several feasible configurations, and all have the same mean.
+func (c *Conclusion) allTied() bool {
+	return len(c.compared) > 1 && !slices.ContainsFunc(c.compared, func(s *Setting) bool { return s.Mean != c.compared[0].Mean })
+}
+
+// checkRecord separates the results of a configuration from before a check from those that the check added.
+type checkRecord struct {
+	*Setting
+	before     []float64
+	costBefore float64
+	checked    bool
+	firstAdded int64          // the index of the first trial with an added seed
+	added      []*results.Row // those with a result
+}
+
+// recordsBeforeCheck returns the checked configurations, and the others that could win, in their order before any seeds were added.
+// owners has the configuration of each row.
+func (c *Conclusion) recordsBeforeCheck(list []*Setting, rows []results.Row, owners []*Setting) (records []*checkRecord) {
+	of := make(map[*Setting]*checkRecord, len(list))
+	for _, s := range list {
+		of[s] = &checkRecord{Setting: s, firstAdded: math.MaxInt64}
+	}
+	for i := range rows {
+		r, record := &rows[i], of[owners[i]]
+		v, hasResult := c.value(r)
+		hasResult = hasResult && !c.Unpromoted(r)
+		switch {
+		case r.Origin == sweeps.OriginRepeated:
+			record.checked = true
+			record.firstAdded = min(record.firstAdded, r.Index)
+			if hasResult && !r.Stopped() {
+				record.added = append(record.added, r)
+			}
+		case hasResult:
+			record.before = append(record.before, v)
+		}
+	}
+	for _, s := range list {
+		if record := of[s]; len(record.before) > 0 && (record.checked || s.competesWith(list[0])) {
+			slices.Sort(record.before) // the order of the rows must not change a rounding error, and with it a tie
+			record.costBefore = c.Goal.Cost(MeanOf(record.before, "").Value)
+			records = append(records, record)
+		}
+	}
+	slices.SortFunc(records, func(a, b *checkRecord) int {
+		return cmp.Or(cmp.Compare(a.costBefore, b.costBefore), cmp.Compare(a.Trials[0], b.Trials[0]))
+	})
+	return records
+}
+
+// findLeaders returns the checked configurations that no unchecked one was ahead of when they got their seeds, and the unchecked ones that
+// were behind enough of them. A configuration that ran after the check is in neither list.
+func findLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
+	oldestUnchecked, lastCheck := int64(math.MaxInt64), int64(-1)
+	for _, record := range records {
+		switch {
+		case !record.checked:
+			oldestUnchecked = min(oldestUnchecked, record.Trials[0])
+			if len(leaders) >= minLeaders && record.Trials[0] < lastCheck {
+				behind = append(behind, record)
+			}
+		case record.firstAdded < oldestUnchecked:
+			leaders = append(leaders, record)
+			lastCheck = max(lastCheck, record.firstAdded)
+		}
+	}
+	return leaders, behind
+}
+
+// applyCheck moves the checked leaders of an ordered list ahead of the unchecked configurations that were behind them.
+func (c *Conclusion) applyCheck(list []*Setting, rows []results.Row, owners []*Setting) {
+	isAdded := func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }
+	if c.Goal == "" || c.at != nil || c.file.Front() != nil || !slices.ContainsFunc(rows, isAdded) {
+		return
+	}
+	leaders, behind := findLeaders(c.recordsBeforeCheck(list, rows, owners))
+	leaders = slices.DeleteFunc(leaders, func(l *checkRecord) bool { return !l.competesWith(list[0]) })
+	if len(leaders) == 0 || len(behind) == 0 {
+		return
+	}
+	isLeader := map[*Setting]bool{}
+	for _, l := range leaders {
+		isLeader[l.Setting] = true
+	}
+	slices.SortFunc(leaders, func(a, b *checkRecord) int {
+		return cmp.Or(c.rank(a.Setting, b.Setting), cmp.Compare(a.Trials[0], b.Trials[0]))
+	})
+	winner, added := leaders[0].Setting, c.addedSeeds(leaders)
+	for _, record := range behind {
+		overtakes := c.rank(record.Setting, winner) < 0 && c.beatsAddedSeeds(record, added, min(len(behind), maxChallengers))
+		record.Unchecked = !overtakes
+	}
+	var ahead, rest []*Setting
+	winnerAt := slices.Index(list, winner)
+	for i, s := range list {
+		if isLeader[s] || (i < winnerAt && !s.Unchecked) {
+			ahead = append(ahead, s)
+		} else {
+			rest = append(rest, s)
+		}
+	}
+	copy(list, slices.Concat(ahead, rest))
+}
+
+// addedSeeds returns the results of the first leader's added seeds, with the noise of those of all leaders. It is nil if there are none.
+func (c *Conclusion) addedSeeds(leaders []*checkRecord) *Setting {
+	if len(leaders[0].added) == 0 {
+		return nil
+	}
+	var list []*Setting
+	seeds := map[string]int{}
+	for _, l := range leaders {
+		s := &Setting{goals: map[string][]float64{}}
+		for _, r := range l.added {
+			c.include(s, r, seeds)
+		}
+		s.finish()
+		list = append(list, s)
+	}
+	fitNoise(withResult(list), len(seeds))
+	return list[0]
+}
+
+// beatsAddedSeeds reports whether an unchecked configuration, the luckiest of so many, is significantly better than the winner's added seeds.
+func (c *Conclusion) beatsAddedSeeds(unchecked *checkRecord, added *Setting, among int) bool {
+	if added == nil {
+		return false
+	}
+	variance, freedom := added.noise.of(added)
+	lead := Estimate{
+		Value:    c.Goal.Cost(float64(added.Mean)) - unchecked.costBefore,
+		variance: variance/float64(added.Count) + variance/float64(len(unchecked.before)),
+		freedom:  freedom,
+	}
+	if b := added.noise.blocks; b != nil { // the two ran with different seeds, so their shifts do not cancel
+		lead.shared = b.half
+	}
+	return lead.Value > lead.Half(among)
+}

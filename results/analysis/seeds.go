@@ -1,0 +1,188 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"swath/results"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// This file plans the trials with added seeds, for extend, the dashboard and settling.
+
+// maxAddedTrials limits one request, whose trials are committed together.
+const maxAddedTrials = 100_000
+
+// AddSeeds returns the trials that a user's request adds. The configurations take turns, so that they can be compared early.
+func AddSeeds(file *spec.Spec, rows []results.Row, request sweeps.MoreSeeds) (list []spec.Repetition, err error) {
+	if n := cmp.Or(request.Total, request.Additional); n < 1 || n > spec.SeedLimit {
+		return nil, fmt.Errorf("%w: the number of seeds must be from 1 to %d, not %d", sweeps.ErrInvalid, spec.SeedLimit, n)
+	}
+	selected := map[int64]bool{}
+	for _, index := range request.Indices {
+		selected[index] = true
+	}
+	roles := rolesOf(file, rows)
+	for _, part := range roles.each(rows) {
+		table := newSeedTable(file, part, roles, selected)
+		table.defaultSeed = request.DefaultSeed
+		for _, e := range table.all {
+			list = append(list, table.moreSeeds(e, spec.Planned, cmp.Or(request.Additional, request.Total-len(e.seeds)))...)
+			if len(list) > maxAddedTrials {
+				return nil, fmt.Errorf("%w: this would add more than %d trials; hint: select fewer configurations or seeds", sweeps.ErrInvalid, maxAddedTrials)
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b spec.Repetition) int { return cmp.Compare(a.Seed, b.Seed) })
+	return list, nil
+}
+
+// seedTable has the trials of one part of a sweep, by configuration and seed.
+type seedTable struct {
+	file        *spec.Spec
+	roles       roles
+	seedNames   []string   // the parameters that a repetition changes
+	defaultSeed string     // see [sweeps.MoreSeeds]
+	all         []*entrant // in the order of their first trials
+	folds       []fold     // of all configurations
+}
+
+// fold is a combination of the averaged parameters other than seeds, by dotted name. Each seed runs with every fold.
+type fold struct {
+	key    string
+	values map[string]any
+}
+
+// entrant is a configuration with its seeds.
+type entrant struct {
+	first   *results.Row
+	folds   []fold
+	seeds   []*seedRun
+	setting *Setting // its standing in the last ranking
+}
+
+// seedRun has the trials of a configuration with one seed, which differ in their fold.
+type seedRun struct {
+	key   string
+	phase spec.Phase
+	rows  []*results.Row
+	// mean is that of the trials' results; NaN if one of them has none.
+	mean                 float64
+	diverged             bool
+	pending, interrupted bool // a trial has not ended; a trial was canceled or discarded
+}
+
+// lost reports whether the seed ended without a result, for another reason than a user's command.
+func (s *seedRun) lost() bool { return math.IsNaN(s.mean) && !s.pending && !s.interrupted }
+
+// newSeedTable groups the trials of a part. Unless selected is nil, it keeps only the configurations that have one of those trials.
+func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map[int64]bool) *seedTable {
+	t := &seedTable{file: file, roles: roles, seedNames: file.SeedsToChange()}
+	// Earlier releases added the parameter seed even if the file had another one.
+	foldNames := slices.DeleteFunc(slices.Clone(roles.average), func(name string) bool { return name == sweeps.SeedParam || slices.Contains(t.seedNames, name) })
+	// A parameter that follows another one may follow the seed, so it does not identify a fold.
+	keyNames := slices.DeleteFunc(slices.Clone(foldNames), func(name string) bool { return file.RoleOf(name).Follows != "" })
+	keyOf := func(row *results.Row) string { // seeds repeat one budget of a configuration
+		return roles.key(row.Params.Without(t.seedNames...)) + sweeps.FormatValue(roles.budget(row))
+	}
+	sorted, wanted := make([]*results.Row, len(rows)), map[string]bool{}
+	for i := range rows {
+		sorted[i] = &rows[i]
+		if selected[rows[i].Index] {
+			wanted[keyOf(&rows[i])] = true
+		}
+	}
+	slices.SortFunc(sorted, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
+	entrants, phaseOf := map[string]*entrant{}, file.Phases()
+	for _, row := range sorted {
+		f := fold{pointKey(row.Params, keyNames...), map[string]any{}}
+		for _, name := range foldNames {
+			if v, has := row.Params.Get(name); has {
+				f.values[name] = v
+			}
+		}
+		t.folds = withFold(t.folds, f)
+		if selected != nil && len(wanted) == 0 {
+			continue
+		}
+		key := keyOf(row)
+		if selected != nil && !wanted[key] {
+			continue
+		}
+		e := entrants[key]
+		if e == nil {
+			e = &entrant{first: row}
+			entrants[key] = e
+			t.all = append(t.all, e)
+		}
+		e.add(row, pointKey(row.Params, t.seedNames...), phaseOf(row.Origin, row.Params), file.Objective.Name)
+		e.folds = withFold(e.folds, f)
+	}
+	return t
+}
+
+func withFold(list []fold, f fold) []fold {
+	if slices.ContainsFunc(list, func(other fold) bool { return other.key == f.key }) {
+		return list
+	}
+	return append(list, f)
+}
+
+// add adds a trial to the run of its seed.
+func (e *entrant) add(row *results.Row, seed string, phase spec.Phase, metric string) {
+	at := slices.IndexFunc(e.seeds, func(s *seedRun) bool { return s.key == seed })
+	if at < 0 {
+		at, e.seeds = len(e.seeds), append(e.seeds, &seedRun{key: seed, phase: phase})
+	}
+	s := e.seeds[at]
+	v, ok := row.Result(metric)
+	if !ok || row.Stopped() {
+		v = math.NaN()
+	}
+	s.rows = append(s.rows, row)
+	s.mean += (v - s.mean) / float64(len(s.rows))
+	s.pending = s.pending || !row.State.Terminal()
+	s.interrupted = s.interrupted || row.State == sweeps.TrialCancelled
+	s.diverged = s.diverged || row.State != sweeps.TrialCancelled && row.Completion(metric) == sweeps.CompletionDiverged
+}
+
+// in returns the entrant's seeds of some phases.
+func (e *entrant) in(phases ...spec.Phase) []*seedRun {
+	return slices.DeleteFunc(slices.Clone(e.seeds), func(s *seedRun) bool { return !slices.Contains(phases, s.phase) })
+}
+
+// moreSeeds plans n more seeds of a configuration, each with every fold. All configurations take the seeds of a phase in the same order,
+// so they are compared on equal seeds.
+func (t *seedTable) moreSeeds(e *entrant, phase spec.Phase, n int) (list []spec.Repetition) {
+	// A search or a user may have run only one fold of the configuration, whereas a grid lacks only those that its constraints exclude.
+	folds := t.folds
+	if t.file.Method == spec.Grid && !e.first.Origin.Extends() {
+		folds = e.folds
+	}
+	used := map[string]bool{}
+	for _, run := range e.seeds {
+		if v, has := run.rows[0].Params.Get(t.seedNames[0]); has {
+			used[sweeps.FormatValue(sweeps.Whole(v))] = true
+		} else {
+			used[cmp.Or(t.defaultSeed, "0")] = true
+		}
+	}
+	for k := 0; n > 0; k++ {
+		seed, ok := phase.Seed(k)
+		if !ok {
+			break
+		}
+		if used[strconv.FormatInt(seed, 10)] {
+			continue
+		}
+		for _, f := range folds {
+			list = append(list, spec.Repetition{Of: e.first.Index, Params: e.first.Params, Values: f.values, Phase: phase, Seed: seed})
+		}
+		n--
+	}
+	return list
+}

@@ -1,0 +1,93 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"swath/sweeps"
+)
+
+// SeedParameters returns the parameters that a repetition changes: the seeds that the file varies, or else a constant seed, or else
+// the parameter that repeat would add. It is empty if the file has a parameter seed that cannot be changed.
+func (s *Spec) SeedParameters() (names []string) {
+	if s.Repeat > 0 {
+		names = append(names, seedParameter)
+	}
+	constant := ""
+	for _, p := range s.Space.params {
+		switch {
+		case p.dist == Derived && p.row == nil, p.couples != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
+		case p.dist != Constant:
+			names = append(names, p.name())
+		case constant == "" || p.name() == seedParameter:
+			constant = p.name()
+		}
+	}
+	switch {
+	case names != nil:
+		return names
+	case constant != "":
+		return []string{constant}
+	case s.Space.lacks(seedParameter):
+		return []string{seedParameter}
+	}
+	return nil
+}
+
+// SeedsToChange returns the parameters that get an added seed. Unlike settling, a user may also change a seed that is not averaged.
+func (s *Spec) SeedsToChange() []string {
+	if names := s.SeedParameters(); names != nil {
+		return names
+	}
+	return []string{seedParameter}
+}
+
+// CannotAddSeeds says why the sweep's configurations cannot be repeated with other seeds. It is empty if they can.
+func (s *Spec) CannotAddSeeds() string {
+	name := s.SeedsToChange()[0]
+	isComputed := func(p *param) bool { return p.name() == name && p.dist == Derived && p.row == nil }
+	switch {
+	case s.Trainer == Imported:
+		return "it was imported"
+	case slices.ContainsFunc(s.Space.params, isComputed):
+		return name + " is computed from other parameters; hint: change those instead"
+	case s.Repeat < 2 && !s.CanSet(name):
+		return fmt.Sprintf("the command does not pass %s; hint: add ${%[1]s} or ${args} to it, and run the file as a new sweep", name)
+	}
+	return ""
+}
+
+// Repetition is a trial that repeats a configuration with an added seed.
+type Repetition struct {
+	Of     int64          // the index of an earlier trial of the configuration
+	Params sweeps.Params  // of that trial
+	Values map[string]any // the fold: the other averaged parameters, by dotted name
+	Phase  Phase
+	Seed   int64
+}
+
+// Repeat computes a repetition as the trial with this index.
+func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
+	values := map[string]any{}
+	maps.Copy(values, r.Values)
+	names := p.spec.SeedsToChange()
+	for _, name := range names {
+		values[name] = r.Seed
+	}
+	params, err := p.spec.vary(p.spec.withoutOutputPaths(r.Params), values)
+	if err != nil {
+		return sweeps.Planned{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Of, p.spec.Name, err)
+	}
+	t := sweeps.Planned{Index: index, ID: p.id(params, index), Params: params, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Of}}
+	switch r.Phase {
+	case Planned:
+		t.Origin.Kind = sweeps.OriginRepeated
+		t.Why = fmt.Sprintf("it repeats trial %d with %s=%d", r.Of, names[0], r.Seed)
+	case Race:
+		t.Why = fmt.Sprintf("settling repeats trial %d with another seed, to compare it with its rivals", r.Of)
+	case Fresh:
+		t.Why = fmt.Sprintf("settling repeats trial %d with a fresh seed, to measure the winner without selection bias", r.Of)
+	}
+	return t, nil
+}
