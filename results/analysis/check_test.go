@@ -103,6 +103,7 @@ func TestACheckEndsInAnAnswer(t *testing.T) {
 		s.addSeeds(5, 0, 1)
 		s.extend(0, "x=9")
 		s.wantOrder("9 0 1 2? 3? 4?")
+		s.wantSummary("The winner extends one selected trial")
 		s.addSeeds(5, 4)
 		s.wantOrder("9 0 1 2? 3? 4")
 	})

@@ -15,8 +15,8 @@ import (
 // notes returns the caveats that follow the summary's main sentences. To add one, add its method to the list.
 func (c *Conclusion) notes() (said []string) {
 	for _, note := range []func() string{
-		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.survivorsBehind, c.misleadingRanks, c.crashed,
-		c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving, c.missingResults,
+		c.inferredRoles, c.sharedShifts, c.unevenFolds, c.identicalSeeds, c.repeatedSeed, c.luckySeeds, c.survivorsBehind, c.singleExtension,
+		c.misleadingRanks, c.crashed, c.lastValues, c.edges, c.unfairEdges, c.unequalTuning, c.stillImproving, c.missingResults,
 	} {
 		if text := note(); text != "" {
 			said = append(said, text)
@@ -143,6 +143,17 @@ func (c *Conclusion) survivorsBehind() string {
 	}
 	s := c.compared[at]
 	return fmt.Sprintf("The mean of %s is better, but cannot win, because it has only %s trials (%s).", c.name(s), s.Of(), s.Lost())
+}
+
+// singleExtension warns if the winner is one extended trial among means. SWEEP/best is the luckiest seed, on the easiest fold.
+func (c *Conclusion) singleExtension() string {
+	if len(c.compared) < 2 || c.compared[0].Count > 1 || c.compared[1].Count < 2 || len(c.Tradeoffs) > 0 {
+		return ""
+	}
+	if r := rowAt(c.rows, c.compared[0].Trials[0]); r == nil || !r.Origin.Extends() {
+		return ""
+	}
+	return "The winner extends one selected trial, so its result is optimistic beside the means of the others."
 }
 
 // bestCrash returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.

@@ -107,7 +107,7 @@ func (c *Conclusion) settlement() *Settlement {
 		out.Text = "Not settled yet: no configuration has a result with an added seed."
 		return out
 	case c.overtaken:
-		out.Text = fmt.Sprintf("It was added after settling, and took no part in it. Settling chose %s.", c.name(r.ranked[0].setting))
+		out.Text = fmt.Sprintf("The winner was added after settling, which chose %s.", c.name(r.ranked[0].setting))
 		return out
 	}
 	leader, kind := r.ranked[0], "configuration"
