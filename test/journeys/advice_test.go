@@ -1,6 +1,6 @@
 //go:build system && linux
 
-package journeys
+package journeys_test
 
 import (
 	"encoding/json"

@@ -215,13 +215,13 @@ async function clickAll(t, { source, edit }, free) {
     await until(trial(3), { state: free ? 'finished' : 'cancelled' })
   })
 
-  await step('Run the best 5 with 2 more seeds', async () => {
+  await step('Check the best 3 with 5 seeds', async () => {
     await finish({ failed: 0, finished: free ? 6 : 5 })
     await page.goto('/sweep/clicks') // an open page may delay its summary by 15 s
-    await confirm('Run the best 5 with 2 more seeds', 'Run 10 trials')
-    await until(sweep, { total: 16, ...active(10) })
+    await confirm('Check the best 3 with 5 seeds', 'Run 12 trials')
+    await until(sweep, { total: 18, ...active(12) })
   })
-  await interrupt('additional seeds', 10)
+  await interrupt('additional seeds', 12)
 
   await step('Apply changes', async () => {
     const { edition } = await sweep()
@@ -230,7 +230,7 @@ async function clickAll(t, { source, edit }, free) {
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source.replace(...edit))
     await button('Apply changes').click()
     const changed = await until(sweep, { edition: edition + 1, state: 'running' })
-    assert.ok(changed.source.includes(edit[1]) && changed.total > 16, JSON.stringify(changed))
+    assert.ok(changed.source.includes(edit[1]) && changed.total > 18, JSON.stringify(changed))
     await button('Edit').waitFor()
   })
 

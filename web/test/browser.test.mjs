@@ -375,10 +375,10 @@ test('the rows of the table stay in their places while the pointer is there', as
 test('the settings that decide run again with other seeds, and then have intervals', async () => {
   await page.getByText('Only one seed was run').waitFor()
   await page.getByRole('heading', { name: 'Configurations', exact: true }).waitFor()
-  assert.match(await confirm('Run the best 2 with 2 more seeds', 'Run 4 trials'), /adds 4 trials/)
-  await until('the new trials', async () => (await count()) === '6 trials' && (await page.locator('.status .state').innerText()) === 'finished')
-  await until('the mean', async () => /^0\.9\d* ± .* acc 3 trials$/.test(await page.locator('.headline').innerText()))
-  await page.getByRole('img', { name: 'when 6 trials ran' }).waitFor()
+  assert.match(await confirm('Check the best 2 with 5 seeds', 'Run 8 trials'), /adds 8 trials/)
+  await until('the new trials', async () => (await count()) === '10 trials' && (await page.locator('.status .state').innerText()) === 'finished')
+  await until('the mean', async () => /^0\.9\d* ± .* acc 5 trials$/.test(await page.locator('.headline').innerText()))
+  await page.getByRole('img', { name: 'when 10 trials ran' }).waitFor()
   await accessible('settings with seeds')
 })
 
