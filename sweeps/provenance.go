@@ -33,6 +33,8 @@ type Provenance struct {
 	// Env has the variables that Command needs in a fresh shell, as NAME=value. Values may have macros, including ${envvar:NAME}.
 	// Older workers record none.
 	Env []string `json:"env,omitempty"`
+	// Python is the interpreter that the command names, or else the one that its scripts find; empty if there is none, or it is not known.
+	Python string `json:"python,omitempty"`
 }
 
 // Identify sets the ID.
@@ -42,7 +44,7 @@ func (p *Provenance) Identify() {
 	for _, entry := range p.Env {
 		text = fmt.Appendf(text, "%q", entry)
 	}
-	sum := sha256.Sum256(append(text, p.Warm...))
+	sum := sha256.Sum256(append(text, p.Warm+p.Python...))
 	p.ID = base64.RawURLEncoding.EncodeToString(sum[:6]) // short, because every trial's record has one
 }
 

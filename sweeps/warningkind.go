@@ -21,6 +21,9 @@ const (
 	WarnInput     WarningKind = "input-changed"
 	WarnExcluded  WarningKind = "excluded"
 
+	WarnEnvironment WarningKind = "environment"
+	WarnSnapshot    WarningKind = "snapshot"
+
 	WarnRestarted   WarningKind = "restarted"
 	WarnMoved       WarningKind = "moved"
 	WarnFallback    WarningKind = "fallback"
@@ -114,6 +117,9 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnPackages:  {LevelResults, ByRerun, "a Python function ran with other package versions than its caller has", false, false},
 	WarnInput:     {LevelResults, ByRerun, "a file that a Python function reads changed between trials", false, false},
 	WarnExcluded:  {LevelWarning, 0, "a worker gets no trials of the sweep, because they fail there or it cannot get the code", false, false},
+
+	WarnEnvironment: {LevelResults, ByRerun, "a trial ran in another environment than the submitted one or that of `setup`", false, false},
+	WarnSnapshot:    {LevelResults, ByRerun, "Python imports some of the project's code from outside its snapshot", false, false},
 
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},

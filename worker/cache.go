@@ -39,6 +39,9 @@ type dirCache struct {
 	mu     sync.Mutex
 	making map[string]*making // by directory
 
+	// variables has a setup.Result for each key of variablesKey. They may name this job, so no later agent gets them.
+	variables sync.Map
+
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]
 	progress     map[string]*copyProgress

@@ -1,67 +1,170 @@
 package worker
 
 import (
-	"errors"
+	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
-	"swath/internal/fileio"
+	"swath/internal/environ"
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
-	"swath/worker/exec"
+	"swath/sweeps/command"
+	"swath/trainer/protocol"
+	"swath/worker/code"
+	"swath/worker/setup"
 )
 
-// environFile has the environment of the process that submitted a sweep to a worker of another process.
-func environFile(root string, id sweeps.SweepID) string {
-	return filepath.Join(root, "code", environPrefix+safeName(string(id)))
-}
-
-const environPrefix = "environ-"
-
-// SaveEnviron notes the environment of this process for the trials of a sweep. So they see it in the slots of another process of the home, too.
-// Only this user can read the file.
-func SaveEnviron(root string, id sweeps.SweepID) error {
-	file := environFile(root, id)
-	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(strings.Join(exec.BaseEnv(), "\x00")), 0o600))
-}
-
-// ForgetEnviron removes what SaveEnviron has noted.
-func ForgetEnviron(root string, id sweeps.SweepID) {
-	_ = os.Remove(environFile(root, id)) // else it is removed when it is old
-}
-
-// StandBy tells the process that runs the trials of a sweep that this one can take them over, until the returned file is closed.
-func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
-	f, err := os.OpenFile(environFile(root, id), os.O_RDWR, 0)
-	if err != nil {
-		return nil, err
+// environment returns the variables that a trial has in addition to the worker's. Later entries win, in the order of
+// docs/guides/environments.md. What depends on the slot follows when the process starts: its GPUs and its temporary directory.
+func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string {
+	env := slices.Concat(
+		at.submitted(),
+		at.program.env,
+		groupEnv(at.start.Group, len(at.start.GPUs), at.agent.cfg.Address),
+		fromParams,
+		command.Environ(task, at.names(), at.lookupEnv),
+	)
+	if roots := at.program.imports; len(roots) > 0 {
+		env = append(env, environ.Prepend(append(os.Environ(), env...), "PYTHONPATH", roots...))
 	}
-	return f, fileio.Lock(f)
-}
-
-// HandsOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
-// keep running, and the agent of that process adopts them.
-func (a *Agent) HandsOver(id sweeps.SweepID) bool {
-	return a.launcher.current() != nil && fileio.Locked(environFile(a.home.root, id))
-}
-
-// submitted returns the variables in which the environment of the submitting process differs from that of this one.
-func (at *attempt) submitted() []string {
-	b, err := os.ReadFile(environFile(at.agent.home.root, at.start.Ref.Sweep))
-	if err != nil {
-		return nil // the sweep was submitted in another way
+	if task.Adjusted {
+		env = append(env, protocol.EnvAdjusted+"=1")
 	}
-	own := exec.BaseEnv()
-	return slices.DeleteFunc(strings.Split(string(b), "\x00"), func(v string) bool { return slices.Contains(own, v) })
+	if task.Trainer == "" {
+		env = slices.Concat(at.wandbEnv(env), at.loggersEnv(env), env)
+	}
+	return env
 }
 
-// lookupEnv looks a variable up as the submitting process has it, or else this one.
+// inherited returns all variables that the trial has before those of its sweep file, as far as they are known yet.
+func (at *attempt) inherited() []string {
+	return slices.Concat(os.Environ(), at.submitted(), at.program.env)
+}
+
+// lookupEnv looks up an inherited variable.
 func (at *attempt) lookupEnv(name string) (string, bool) {
-	for _, v := range at.submitted() {
-		if value, is := strings.CutPrefix(v, name+"="); is {
-			return value, true
+	var own []string
+	if value, set := os.LookupEnv(name); set { // Windows ignores the case
+		own = []string{name + "=" + value}
+	}
+	return environ.Lookup(slices.Concat(own, at.submitted(), at.program.env), name)
+}
+
+// commonEnv returns the added variables of the processes that prepare the trials of a sweep.
+func (at *attempt) commonEnv() []string {
+	return slices.Concat(at.submitted(), at.program.env, at.agent.gpus.set.OfferedEnv(), command.Environ(at.task, at.names(), at.lookupEnv))
+}
+
+// activate chooses the Python environment of the attempt's program, and applies the sweep's setup.
+func (at *attempt) activate() error {
+	c, p := at.task.Code, &at.program
+	plan := setup.Read(p.dir, at.task.Setup)
+	// Another machine may have a different environment at the same path.
+	isOriginal := code.HasPython(c.Env) && (c.Host == hostname(0) || code.EnvironTime(c.Env).Equal(c.EnvTime))
+	if plan.Installs() && !isOriginal {
+		return at.install(plan)
+	}
+	problem, err := at.useSubmitted()
+	if err != nil {
+		return err
+	}
+	if plan.SetsVariables() {
+		before := code.Python(at.inherited())
+		if isOriginal && strings.Contains(plan.Text(), "VIRTUAL_ENV") { // the commands may activate what they would have created
+			p.env = append(p.env, "VIRTUAL_ENV="+code.ActiveEnviron(at.inherited()))
+		}
+		if !isOriginal {
+			err = at.addVariables(plan, plan.Everything(), "")
+		} else if err := at.addVariables(plan, plan.Replay(), ""); err != nil { // a laptop needs none of a cluster's modules
+			p.warn(sweeps.WarnEnvironment, "%s, so trials may lack its variables; hint: correct the command, or append \"|| true\" if only some machines need it", err)
+		}
+		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.Python(at.inherited()) != before {
+			problem = ""
 		}
 	}
-	return os.LookupEnv(name)
+	// A saved function compares the versions of its packages instead.
+	if problem != "" && at.task.SavedFunction() == "" && !isCopiedFunction(at.task) && at.usesActivePython() {
+		p.warn(sweeps.WarnEnvironment, "worker %s used %s instead of the submitted environment %s, %s",
+			at.agent.cfg.Name, cmp.Or(code.Python(at.inherited()), "no Python"), c.Env, problem)
+	}
+	return err
+}
+
+// useSubmitted activates the submitted environment. If it does not, it returns the reason and a hint.
+func (at *attempt) useSubmitted() (problem string, err error) {
+	c := at.task.Code
+	if c.Env == "" {
+		return "", nil
+	}
+	env, dir := at.inherited(), code.FindEnviron(c.Env, c.EnvInHome)
+	active := code.ActiveEnviron(env)
+	isChosen := active != "" && !code.IsCondaBase(env, active)
+	switch {
+	case active == c.Env || sameDir(active, dir):
+		return "", nil
+	case dir == "":
+		return "which it does not have; hint: create the environment there, or install or activate one with setup in the sweep file", nil
+	case isChosen && c.Host != hostname(0) && code.IsCondaBase(nil, dir):
+		return "which is only Conda's base; hint: submit the sweep in the project's environment, or activate one with setup in the sweep file", nil
+	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameDir(active, loginEnviron()):
+		return "because it was started in another one; hint: deactivate that environment before you start swath there", nil
+	}
+	at.program.env = code.Activate(env, dir)
+	if hooks := filepath.Join(dir, "etc", "conda", "activate.d"); isDir(hooks) { // packages such as CUDA set their variables there
+		plan := setup.Read(dir, []string{"for hook in " + command.Quoted(hooks) + `/*.sh; do . "$hook" || true; done`})
+		err = at.addVariables(plan, plan.Everything(), "")
+	}
+	return "", err
+}
+
+// loginEnviron returns the environment that the user's start-up files activate, or "".
+var loginEnviron = sync.OnceValue(func() string {
+	fresh := []string{"PATH=/usr/local/bin:/usr/bin:/bin", "SHELL=" + cmp.Or(os.Getenv("SHELL"), "bash")}
+	for _, name := range []string{"HOME", "USER", "LOGNAME"} {
+		fresh = append(fresh, name+"="+os.Getenv(name))
+	}
+	env, _ := environ.Login(context.Background(), fresh, true) // then the worker's environment stays, with a warning
+	return code.ActiveEnviron(env)
+})
+
+func sameDir(a, b string) bool {
+	first, errA := os.Stat(a)
+	second, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(first, second)
+}
+
+var (
+	// choosesPython matches a command or a shell script that selects an environment itself.
+	choosesPython = lazyregexp.New(`/python[\d.]*\s|[ /]activate\b|\b(?:uv|conda|mamba|micromamba|poetry|pixi|pdm|pipenv|docker|podman|apptainer|singularity) (?:run|exec)\b`)
+	runsPython    = lazyregexp.New(`\bpython|\.(?:py|ipynb)\b`)
+)
+
+// usesActivePython reports whether the trial runs the Python that is first in its inherited PATH.
+func (at *attempt) usesActivePython() bool {
+	return at.agent.usesPython.Of(at.task, func() bool {
+		text := strings.Join(append(slices.Clip(at.task.Command), at.task.Program), " ")
+		if !runsPython().MatchString(text) {
+			text += " " + openProgram(at.program.dir, at.task).Text()
+		}
+		return runsPython().MatchString(text) && !choosesPython().MatchString(text) && at.task.Env["PATH"] == ""
+	})
+}
+
+// python returns the interpreter of a trial that starts a program with added variables; "" if it has none, or selects one itself.
+func (at *attempt) python(program string, added []string) string {
+	switch {
+	case isPython(program):
+		return program
+	case at.task.Trainer == "" && at.usesActivePython():
+		return code.Python(append(os.Environ(), added...))
+	}
+	return ""
+}
+
+func isPython(program string) bool {
+	return strings.TrimRight(strings.TrimSuffix(filepath.Base(program), ".exe"), "0123456789.") == "python"
 }

@@ -1,9 +1,7 @@
 package worker
 
 import (
-	"cmp"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -33,11 +31,6 @@ func placeFunction(task *sweeps.Task) *sweeps.Task {
 		placed.Env[envFunctionCopy] = "data"
 	}
 	maps.Copy(placed.Env, task.Env)
-	// The snapshot has the caller's version of the Python module. An older one on this machine would wait for a study's gate forever.
-	placed.Env["PYTHONPATH"] = "python"
-	if rest := cmp.Or(task.Env["PYTHONPATH"], os.Getenv("PYTHONPATH")); rest != "" {
-		placed.Env["PYTHONPATH"] += string(os.PathListSeparator) + rest
-	}
 	return &placed
 }
 

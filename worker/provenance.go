@@ -135,7 +135,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 	run := p.alike[name]
 	if run == nil {
 		run = &sweeps.Provenance{
-			Command: words, Env: env, Program: cmd.Path, Dir: cmd.Dir,
+			Command: words, Env: env, Program: cmd.Path, Python: at.python(cmd.Path, cmd.Env), Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
 			Host: hostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/environ"
 	"swath/sweeps/command"
 	"swath/trainer/protocol"
 	"swath/worker/exec"
@@ -22,11 +23,11 @@ var recordedVariables = []string{
 // recordedEnv returns the Env of an attempt's provenance: what a fresh shell on this machine needs in order to run the recorded command.
 func (at *attempt) recordedEnv(cmd exec.Command) (env []string) {
 	for _, name := range recordedVariables {
-		value, set := lastValue(cmd.Env, name)
+		value, set := environ.Lookup(cmd.Env, name)
 		if _, inFile := at.task.Env[name]; inFile && set {
 			continue
 		}
-		if !set {
+		if unset := slices.Contains(cmd.Env, name); !set && !unset {
 			value, set = os.LookupEnv(name)
 		}
 		if name == "PATH" {
@@ -38,7 +39,7 @@ func (at *attempt) recordedEnv(cmd exec.Command) (env []string) {
 	}
 	// The recorded command sets the sweep file's other variables.
 	for _, name := range slices.Sorted(maps.Keys(at.task.Env)) {
-		if _, set := lastValue(cmd.Env, name); set && command.UsesEnvVar(at.task.Env[name]) {
+		if _, set := environ.Lookup(cmd.Env, name); set && command.UsesEnvVar(at.task.Env[name]) {
 			env = append(env, name+"="+at.task.Env[name])
 		}
 	}
@@ -59,15 +60,4 @@ func (at *attempt) recordedPath(path string, cmd exec.Command) string {
 		dirs = append(dirs, programDir)
 	}
 	return strings.Join(append(dirs, "${envvar:PATH}"), string(os.PathListSeparator))
-}
-
-// lastValue returns the value that a list of NAME=value entries gives a variable.
-func lastValue(env []string, name string) (string, bool) {
-	prefix := name + "="
-	for _, entry := range slices.Backward(env) {
-		if value, is := strings.CutPrefix(entry, prefix); is {
-			return value, true
-		}
-	}
-	return "", false
 }

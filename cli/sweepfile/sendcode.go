@@ -1,7 +1,6 @@
 package sweepfile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +34,7 @@ func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	c := sweeps.Code{Env: environment(f.Spec), Version: f.codeVersion(), Seed: seed}
 	if c.EnvTime = code.EnvironTime(c.Env); c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
+		c.EnvInHome = code.InHome(c.Env)
 	}
 	if !f.Spec.Snapshot && !(away && f.canCopy()) {
 		return c, nil
@@ -85,13 +85,14 @@ func CurrentCode(st *sweeps.SweepStatus) string {
 	return f.codeVersion()
 }
 
-// environment returns the active virtual environment; empty for none. A worker that has it skips the sweep's setup
-// commands. Conda's base environment is active for everybody, so it does not count if there are setup commands.
+// environment returns the active virtual environment; empty for none. A worker that has it skips the installations of the sweep's
+// setup. Conda's base environment is active for everybody, so it does not count if there are setup commands.
 func environment(s *spec.Spec) string {
-	if os.Getenv("CONDA_DEFAULT_ENV") == "base" && len(s.Setup) > 0 {
-		return os.Getenv("VIRTUAL_ENV")
+	active := code.ActiveEnviron(os.Environ())
+	if len(s.Setup) > 0 && code.IsCondaBase(os.Environ(), active) {
+		return ""
 	}
-	return cmp.Or(os.Getenv("VIRTUAL_ENV"), os.Getenv("CONDA_PREFIX"))
+	return active
 }
 
 // canCopy reports whether this machine has the program, and whether the program can run in a copy.

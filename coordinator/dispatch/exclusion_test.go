@@ -97,6 +97,16 @@ func TestAnExclusionSurvivesARestartUntilItIsLifted(t *testing.T) {
 	}
 }
 
+func TestAFailedSetupIsNoLostWorker(t *testing.T) {
+	f := newFleet(t)
+	f.step(submission("s", 1, Policy{}))
+	s := f.state
+	trial := &sweeps.Trial{Losses: s.cfg.MaxLosses, Outcome: sweeps.Outcome{Class: sweeps.ClassLost, Message: "the setup failed", SetupFailed: true}}
+	if state := s.verdict(s.sweeps["s"], trial, false); state != sweeps.TrialFailed || trial.Outcome.Message != "the setup failed" {
+		t.Errorf("the trial is %v with %+v", state, trial.Outcome)
+	}
+}
+
 func TestAWorkerWithoutTheFilesWaitsUntilTheyAreSent(t *testing.T) {
 	refusals, sent := 0, false
 	bare := &machine{id: "bare", slots: 1, run: func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) {

@@ -73,6 +73,9 @@ func duration(d time.Duration) string {
 // runLines describes what an attempt ran.
 func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string {
 	lines := append(commandLines(sw, t, r), fmt.Sprintf("  program: %s, in %s on host %s", r.Program, r.Dir, r.Host))
+	if r.Python != "" && r.Python != r.Program {
+		lines = append(lines, "  Python: "+r.Python)
+	}
 	code := r.Code
 	if r.Commit != "" {
 		code += ", git commit " + r.Commit[:min(12, len(r.Commit))]

@@ -83,7 +83,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 		return *got, nil
 	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "Enough", "MetricSource", "Reread", "Yielding", "Stopping"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "Exclusions"), // they are sent as sentences
-		cmpopts.IgnoreFields(sweeps.Code{}, "Pieces", "Missing", "Size", "Dir", "Env", "Host", "EnvTime", "Commit", "Dirty", "Seed"))
+		cmpopts.IgnoreFields(sweeps.Code{}, "Pieces", "Missing", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {
 		tr.State, tr.Outcome.Class = sweeps.TrialFailed, sweeps.ClassExit
 		tr.Run = &sweeps.Provenance{Code: tr.Run.Code} // only the version of the code is sent

@@ -1,32 +1,95 @@
 package code
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"time"
+
+	"swath/internal/environ"
 )
 
-// Environ returns the variables of a virtual environment of Python or Conda, as its activate script sets
-// them; nothing if the directory is no such environment.
-func Environ(dir string) []string {
-	bin := filepath.Join(dir, "bin")
+// binDir returns the directory of a virtual environment's programs.
+func binDir(dir string) string {
 	if runtime.GOOS == "windows" {
-		bin = filepath.Join(dir, "Scripts")
+		return filepath.Join(dir, "Scripts")
 	}
-	if dir == "" || !isFile(filepath.Join(bin, "python")) && !isFile(filepath.Join(bin, "python.exe")) {
-		return nil
+	return filepath.Join(dir, "bin")
+}
+
+// HasPython reports whether a directory is a usable environment of Python or Conda.
+func HasPython(dir string) bool {
+	python := filepath.Join(binDir(dir), "python")
+	return dir != "" && (isFile(python) || isFile(python+".exe"))
+}
+
+// Activate returns the changes to env that activate the environment in a directory.
+func Activate(env []string, dir string) []string {
+	if runtime.GOOS == "windows" { // where the variable is spelled Path
+		env = append([]string{"PATH=" + os.Getenv("PATH")}, env...)
 	}
-	name := "VIRTUAL_ENV"
+	path := environ.Prepend(env, "PATH", binDir(dir))
 	if isDir(filepath.Join(dir, "conda-meta")) {
-		name = "CONDA_PREFIX"
+		return []string{path, "CONDA_PREFIX=" + dir, "CONDA_DEFAULT_ENV=" + filepath.Base(dir), "VIRTUAL_ENV"}
 	}
-	path := bin
-	if rest := os.Getenv("PATH"); rest != "" {
-		path = strings.Join([]string{bin, rest}, string(os.PathListSeparator))
+	return []string{path, "VIRTUAL_ENV=" + dir}
+}
+
+// ActiveEnviron returns the environment that variables activate, or "". If there are two, PATH decides.
+func ActiveEnviron(env []string) string {
+	venv, conda := environ.Get(env, "VIRTUAL_ENV"), environ.Get(env, "CONDA_PREFIX")
+	if venv != "" && conda != "" && filepath.Dir(Python(env)) == binDir(conda) {
+		return conda
 	}
-	return []string{name + "=" + dir, "PATH=" + path}
+	return cmp.Or(venv, conda)
+}
+
+// IsCondaBase reports whether a directory is Conda's base environment.
+func IsCondaBase(env []string, dir string) bool {
+	if name := environ.Get(env, "CONDA_DEFAULT_ENV"); name != "" && dir == environ.Get(env, "CONDA_PREFIX") {
+		return name == "base"
+	}
+	return isDir(filepath.Join(dir, "condabin"))
+}
+
+// InHome returns a path relative to the user's home directory, with slashes; empty if it is elsewhere.
+func InHome(path string) string {
+	home, _ := os.UserHomeDir()                // without one, Rel fails
+	resolved, _ := filepath.EvalSymlinks(home) // likewise
+	for _, dir := range []string{home, resolved} {
+		if name, err := filepath.Rel(dir, path); err == nil && filepath.IsLocal(name) {
+			return filepath.ToSlash(name)
+		}
+	}
+	return ""
+}
+
+// FindEnviron returns where this machine has an environment: at the same path, or else at the same place in the user's home directory.
+func FindEnviron(dir, inHome string) string {
+	if HasPython(dir) {
+		return dir
+	}
+	if home, err := os.UserHomeDir(); err == nil && inHome != "" && HasPython(filepath.Join(home, inHome)) {
+		return filepath.Join(home, inHome)
+	}
+	return ""
+}
+
+// Python returns the interpreter in the PATH of env, or "". The preferred names come before python and python3.
+func Python(env []string, preferred ...string) string {
+	dirs := filepath.SplitList(cmp.Or(environ.Get(env, "PATH"), os.Getenv("PATH")))
+	for _, name := range append(preferred, "python", "python3") {
+		if runtime.GOOS == "windows" {
+			name += ".exe"
+		}
+		for _, dir := range dirs {
+			if file := filepath.Join(dir, name); filepath.IsAbs(dir) && isFile(file) {
+				return file
+			}
+		}
+	}
+	return ""
 }
 
 // EnvironTime is when packages were last installed into a virtual environment or removed from it; zero if

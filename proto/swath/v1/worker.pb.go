@@ -2034,6 +2034,7 @@ type Run struct {
 	// env has the variables that the command needs in a fresh shell, as NAME=value. Values may have
 	// macros. It is empty from older workers.
 	Env           []string `protobuf:"bytes,13,rep,name=env,proto3" json:"env,omitempty"`
+	Python        string   `protobuf:"bytes,14,opt,name=python,proto3" json:"python,omitempty"` // the attempt's Python interpreter; empty if there is none, or it is not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2157,6 +2158,13 @@ func (x *Run) GetEnv() []string {
 		return x.Env
 	}
 	return nil
+}
+
+func (x *Run) GetPython() string {
+	if x != nil {
+		return x.Python
+	}
+	return ""
 }
 
 // Points are the attempt's points with the sequence numbers first, first+1, …, counted
@@ -2796,7 +2804,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\aStarted\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
 	"\x03ago\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ago\x12\x1f\n" +
-	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\x9f\x02\n" +
+	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\xb7\x02\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x18\n" +
@@ -2811,7 +2819,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	" \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05cores\x18\v \x01(\x01R\x05cores\x12\x12\n" +
 	"\x04warm\x18\f \x01(\tR\x04warm\x12\x10\n" +
-	"\x03env\x18\r \x03(\tR\x03env\"\x9f\x01\n" +
+	"\x03env\x18\r \x03(\tR\x03env\x12\x16\n" +
+	"\x06python\x18\x0e \x01(\tR\x06python\"\x9f\x01\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +

@@ -1,0 +1,5 @@
+package environ
+
+import "os/exec"
+
+func detach(*exec.Cmd) {}

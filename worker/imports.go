@@ -1,0 +1,57 @@
+package worker
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+)
+
+// importFromSnapshot makes Python prefer the attempt's snapshot to an installation of the same project.
+func (at *attempt) importFromSnapshot() {
+	p, a := &at.program, at.agent
+	if isCopiedFunction(at.task) {
+		// The snapshot has the caller's version of the Python module. An older one on this machine would wait for a study's gate forever.
+		p.imports = []string{"python"}
+		return
+	}
+	if p.snapshot == "" {
+		return
+	}
+	key := fmt.Sprint(at.start.Ref.Sweep, p.dir, p.env, at.task.Env, at.task.Command)
+	found, err := a.imports.Of(key, func() func() (code.Imports, error) { return sync.OnceValues(at.findImports) })()
+	if err != nil {
+		a.imports.Forget(key)
+		if at.usesActivePython() {
+			p.warn(sweeps.WarnSnapshot, "worker %s cannot check that Python imports the code of the snapshot: %s", a.cfg.Name, err)
+		}
+	}
+	p.imports = found.Roots
+	for _, problem := range found.Problems {
+		p.warn(sweeps.WarnSnapshot, "on worker %s, %s; hint: keep that installation at the submitted version until the sweep ends", a.cfg.Name, problem)
+	}
+}
+
+func (at *attempt) findImports() (code.Imports, error) {
+	dir, task, cache := at.program.dir, at.task, at.agent.cache.dir
+	env := append(os.Environ(), at.commonEnv()...)
+	name, _, _ := strings.Cut(strings.TrimPrefix(dir, cache+string(filepath.Separator)), string(filepath.Separator))
+	s := code.Snapshot{Root: originalOf(dir, task.Code), Dir: dir, Links: filepath.Join(cache, name, "imports"), Installed: at.program.venv}
+
+	python, words := code.Python(env), command.Words(command.Common(task, code.Values(dir, task)))
+	if i := slices.IndexFunc(words, isPython); i >= 0 && filepath.Base(words[i]) != words[i] {
+		python = words[i]
+	} else if i >= 0 {
+		python = code.Python(env, words[i])
+	}
+	if i := slices.IndexFunc(words, func(word string) bool { return word == "-m" || filepath.Ext(word) == ".py" }); i >= 0 {
+		s.First = filepath.Dir(words[i])
+	}
+	return s.Imports(python, env)
+}

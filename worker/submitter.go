@@ -1,0 +1,60 @@
+package worker
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/internal/environ"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/worker/exec"
+)
+
+// environFile has the environment of the process that submitted a sweep to a worker of another process.
+func environFile(root string, id sweeps.SweepID) string {
+	return filepath.Join(root, "code", environPrefix+safeName(string(id)))
+}
+
+const environPrefix = "environ-"
+
+// SaveEnviron notes the environment of this process for the trials of a sweep. So they see it in the slots of another process of the home, too.
+// Only this user can read the file.
+func SaveEnviron(root string, id sweeps.SweepID) error {
+	file := environFile(root, id)
+	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(strings.Join(exec.BaseEnv(), "\x00")), 0o600))
+}
+
+// ForgetEnviron removes what SaveEnviron has noted.
+func ForgetEnviron(root string, id sweeps.SweepID) {
+	_ = os.Remove(environFile(root, id)) // else it is removed when it is old
+}
+
+// StandBy tells the process that runs the trials of a sweep that this one can take them over, until the returned file is closed.
+func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
+	f, err := os.OpenFile(environFile(root, id), os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	return f, fileio.Lock(f)
+}
+
+// HandsOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
+// keep running, and the agent of that process adopts them.
+func (a *Agent) HandsOver(id sweeps.SweepID) bool {
+	return a.launcher.current() != nil && fileio.Locked(environFile(a.home.root, id))
+}
+
+// submitted returns the variables in which the environment of the submitting process differs from that of this one.
+func (at *attempt) submitted() []string {
+	b, err := os.ReadFile(environFile(at.agent.home.root, at.start.Ref.Sweep))
+	if err != nil {
+		return nil // the sweep was submitted in another way
+	}
+	// This process keeps its other variables, such as those that hide GPUs.
+	return slices.DeleteFunc(environ.Changes(exec.BaseEnv(), strings.Split(string(b), "\x00")), func(entry string) bool {
+		return !strings.Contains(entry, "=") && entry != "VIRTUAL_ENV" && entry != "CONDA_PREFIX"
+	})
+}
