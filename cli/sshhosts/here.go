@@ -48,11 +48,11 @@ type hereRequest struct {
 
 // hereReply describes the worker that is running, or that has exited.
 type hereReply struct {
-	Worker   string    `json:"worker,omitempty"`
-	Slots    int       `json:"slots,omitempty"`
-	Exited   *IdleExit `json:"exited,omitempty"`
-	Running  bool      `json:"running,omitempty"`  // only for --status
-	Problems []string  `json:"problems,omitempty"` // warnings for the user
+	Worker  string    `json:"worker,omitempty"`
+	Slots   int       `json:"slots,omitempty"`
+	Exited  *IdleExit `json:"exited,omitempty"`
+	Running bool      `json:"running,omitempty"` // only for --status
+	loginReport
 
 	Coordinator string `json:"coordinator,omitempty"` // the address that the worker uses
 	OnServer    bool   `json:"on_server,omitempty"`   // this machine runs the coordinator
@@ -138,7 +138,7 @@ func (a *commands) launchHere(ctx context.Context, remoteHome string, status boo
 	if err != nil {
 		return err
 	}
-	if reply.Problems = place.problems; r.JSON {
+	if reply.Problems = append(reply.Problems, place.problems...); r.JSON {
 		fmt.Fprintln(a.Stdout) // a shell's start-up files may have left a line incomplete
 		return a.PrintJSON(reply)
 	}
@@ -217,9 +217,12 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 		return reply, fmt.Errorf("check for a running worker: %w", err)
 	}
 	if event := b.Ready(); running && !exited && !r.Replace && event != nil && slices.Equal(p.Command, command) {
+		_ = fileio.ReadJSON(loginReportFile(b), &reply.loginReport) // the worker runs without it too
 		err = json.Unmarshal(event, &reply)
 		return reply, err
 	}
+	login, report := readLogin(ctx, flagValue(r.Worker, "on-idle-exit"))
+	reply.loginReport = report
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them
 	previous := flagValue(p.Command, "coordinator-id")
 	otherHome := previous != "" && r.CoordinatorID != "" && previous != r.CoordinatorID
@@ -232,13 +235,16 @@ func startHere(ctx context.Context, b launch.Background, place workerPlace, r he
 	if err := removeIfExists(exitFile); err != nil {
 		return reply, err
 	}
+	if err := errors.Join(os.MkdirAll(b.Dir, 0o700), fileio.ReplaceJSON(loginReportFile(b), report)); err != nil {
+		return reply, err
+	}
 	env := place.env
 	if r.Join != "" {
 		env = append(env, "SWATH_JOIN="+r.Join)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, b.Log()))
 	defer cancel()
-	event, err := b.Start(ctx, asLogin(command), env)
+	event, err := startInLogin(ctx, b, command, login, env)
 	if err != nil {
 		return reply, fmt.Errorf("start a worker: %w", err)
 	}
@@ -261,14 +267,4 @@ func workerHere(dir, key string) (launch.Background, error) {
 		return earlier, nil
 	}
 	return launch.Background{Dir: filepath.Join(dir, "on", fileio.Machine()), Name: "worker"}, nil
-}
-
-// asLogin runs a command in the user's login shell, so that training scripts find the same programs as the user. Shells that do
-// not support such arguments are not used. The echo ends a line that the shell's start-up files may have left incomplete.
-func asLogin(command []string) []string {
-	shell := os.Getenv("SHELL")
-	if !slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, filepath.Base(shell)) {
-		return command
-	}
-	return append([]string{shell, "-l", "-c", `echo; exec "$0" "$@"`}, command...)
 }

@@ -231,12 +231,15 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 				a.hostFailed(host, "cannot start a worker", err)
 				return
 			}
-			through := ""
+			through, python := "", ""
+			if started.Python != "" {
+				python = "; Python: " + started.Python
+			}
 			if started.through == throughSSH {
 				through = ", through ssh"
 			}
-			_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready"}, // the exit code is about the workers
-				"%s: worker %s ready: %d slots%s (%s)", host.Host, started.Worker, started.Slots, through, console.Now().Sub(began).Round(100*time.Millisecond))
+			_ = a.PrintResult(object{"host": host.Host, "worker": started.Worker, "state": "ready", "python": started.Python}, // the exit code is about the workers
+				"%s: worker %s ready: %d slots%s (%s)%s", host.Host, started.Worker, started.Slots, through, console.Now().Sub(began).Round(100*time.Millisecond), python)
 			if started.OnServer && flagValue(host.Args, "on-idle-exit") != "" {
 				host.Args = withoutStopCommand(host.Args)
 				a.Warn("%s: --on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it", host.Host)

@@ -1,0 +1,101 @@
+package sshhosts
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"swath/internal/environ"
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+	"swath/launch"
+	"swath/sweeps/command"
+	"swath/worker/code"
+)
+
+// This file gives a host's worker the variables that the user has after logging in there. They never leave the host.
+
+// loginReport is what the user learns about a worker's environment.
+type loginReport struct {
+	Python   string   `json:"python,omitempty"`
+	Problems []string `json:"problems,omitempty"` // warnings for the user
+}
+
+// loginReportFile keeps the report for as long as the worker runs.
+func loginReportFile(b launch.Background) string { return filepath.Join(b.Dir, "login.json") }
+
+// readLogin returns the variables of an interactive login, or else of a plain one.
+func readLogin(ctx context.Context, stopCommand string) (env []string, report loginReport) {
+	env, err := environ.Login(ctx, os.Environ(), true)
+	if err != nil {
+		report.Problems = append(report.Problems, fmt.Sprintf("trials do not get the variables of an interactive shell: %s\n"+
+			"hint: activate your environment in ~/.profile on that host, or under setup in the sweep file", err))
+		if env, err = environ.Login(ctx, os.Environ(), false); err != nil {
+			env = os.Environ()
+		}
+	}
+	for _, name := range unsetVariables(stopCommand, env) {
+		report.Problems = append(report.Problems, fmt.Sprintf("--on-idle-exit reads $%s, which is not set on this host, so a rented machine may keep billing\n"+
+			"hint: write the value into the command", name))
+	}
+	report.Python = code.Python(env)
+	return environ.Without(env, "SWATH_JOIN"), report
+}
+
+var (
+	// quoting matches the parts of a shell command that quotes or backslashes enclose.
+	quoting = lazyregexp.New(`\\.|'[^']*'|"(?:\\.|[^"\\])*"`)
+	// expansion matches a variable that has no default value, and skips escaped characters.
+	expansion = lazyregexp.New(`\\.|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(?:[}#%]|:?\?)`)
+	// sourcing matches a command that may define any variable.
+	sourcing  = lazyregexp.New(`(?:^|[;&|\n(])\s*(?:\.|source|eval|export\s+"?\$\(\S*)\s`)
+	shellName = lazyregexp.New(`^[A-Za-z_]\w*$`)
+)
+
+// unsetVariables returns the variables that a shell command reads, although neither it nor env gives them a value.
+func unsetVariables(line string, env []string) (names []string) {
+	line = quoting().ReplaceAllStringFunc(line, func(part string) string {
+		if part[0] == '\'' {
+			return "''"
+		}
+		return part
+	})
+	line = sourcing().Split(line, 2)[0]
+	for _, m := range expansion().FindAllStringSubmatch(line, -1) {
+		name := m[1] + m[2]
+		if slices.Contains([]string{"", "PWD", "PPID"}, name) || environ.Get(env, name) != "" || slices.Contains(names, name) {
+			continue
+		}
+		if assigns := regexp.MustCompile(`(?:^|[\s;&(])(?:` + name + `=|(?:for|read)(?: -r)? +` + name + `\b)`); !assigns.MatchString(line) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// startInLogin starts a worker with the variables of a login, and those of added.
+func startInLogin(ctx context.Context, b launch.Background, words, login, added []string) ([]byte, error) {
+	env := slices.Concat(added, login, []string{environ.FromLogin + "=1"})
+	shell := os.Getenv("SHELL")
+	if !slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, filepath.Base(shell)) {
+		return b.Start(ctx, words, env)
+	}
+	// A login shell also sets limits and the umask. It may reset PATH, so a script restores the variables. Some are read-only.
+	var restore strings.Builder
+	for _, entry := range login {
+		if name, value, _ := strings.Cut(entry, "="); shellName().MatchString(name) {
+			fmt.Fprintf(&restore, "[ \"${%[1]s-}\" = %[2]s ] || ! (%[1]s=) 2>/dev/null || export %[1]s=%[2]s\n", name, command.Quoted(value))
+		}
+	}
+	file := filepath.Join(b.Dir, "login.sh")
+	if err := fileio.ReplaceSecretly(file, []byte(restore.String())); err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.Remove(file) }() // only this user can read it
+	// The echo ends a line that the start-up files may have left incomplete.
+	return b.Start(ctx, append([]string{shell, "-l", "-c", "echo; . " + command.Quoted(file) + `; exec "$0" "$@"`}, words...), env)
+}
