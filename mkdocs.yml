@@ -59,6 +59,7 @@ nav:
   - Scaling:
       - guides/gpus.md
       - guides/ssh.md
+      - guides/environments.md
       - guides/rented-gpus.md
       - guides/slurm.md
       - guides/kubernetes.md

@@ -64,7 +64,6 @@ func newLab(t *testing.T, servers ...string) *lab {
 	for i, name := range servers {
 		m := l.add(name, "asmith", fmt.Sprintf("192.0.2.%d", i+1), hosts)
 		m.write(".ssh/authorized_keys", l.laptop.read(".ssh/id_ed25519.pub"))
-		m.write(".bashrc", "echo 'Welcome! Your quota:'; printf '12 GB'; echo 'module: no such module' >&2\n")
 		l.servers = append(l.servers, m)
 	}
 	l.laptop.install(firstVersion)
@@ -107,6 +106,7 @@ func (l *lab) add(name, user, address, hosts string) *machine {
 	harness.Output(l.t, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", filepath.Join(m.dir, "etc", "key"))
 	harness.Output(l.t, "chown", uid, m.path(""))
 	m.boot()
+	m.addClutter()
 	return m
 }
 
@@ -155,7 +155,7 @@ func (m *machine) command(line string) *exec.Cmd {
 	home := m.home()
 	cmd := exec.Command("env", "--ignore-signal=INT", "nsenter", "--target", m.pid, "--net", "--uts", "--mount", "--pid=/proc/"+m.pid+"/ns/pid_for_children",
 		"--setuid", uid, "--setgid", uid, "env", "--default-signal=INT", "-i", "HOME="+home, "PATH="+home+"/bin:/usr/bin:/bin",
-		"bash", "--norc", "-c", "cd ~/project 2>/dev/null || cd; "+line)
+		"bash", "--norc", "-c", "test ! -f ~/.interactive || . ~/.interactive; cd -P ~/project 2>/dev/null || cd; "+line)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	return cmd
 }

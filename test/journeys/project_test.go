@@ -19,7 +19,33 @@ import (
 // allTrials is the run_cap of the README's sweep.
 const allTrials = 20
 
-// createProject saves the README's sweep file on the laptop, with a script for it.
+// clutter is what a user's account has. ~/.bashrc prints a greeting, and activates a general environment after its early return. The
+// project's own environment has an editable installation of a checkout, which is outdated except on the laptop.
+const clutter = `set -e
+mkdir -p "my project/src/network"
+printf '[project]\nname = "network"\n' >"my project/pyproject.toml"
+echo 'BASELINE = 0' >"my project/src/network/__init__.py"
+python3 -m venv --without-pip "my envs/general" "my envs/project"
+site=$(echo "my envs"/project/lib/python*/site-packages)
+echo 'EPOCHS = (1, 2, 3)' >"$site/framework.py"
+echo "$HOME/my project/src" >"$site/__editable__.network-0.pth"
+echo '. ~/.bashrc' >.profile
+cat >.bashrc <<'END'
+echo 'Welcome! Your quota:'; printf '12 GB'; echo 'module: no such module' >&2
+case $- in *i*) ;; *) return ;; esac
+. ~/.interactive
+END
+cat >.interactive <<'END'
+. ~/'my envs'/general/bin/activate
+export WANDB_MODE=offline DATASETS=~/datasets
+END`
+
+func (m *machine) addClutter() {
+	m.t.Helper()
+	m.start(clutter).Wait().Want(m.t, 0)
+}
+
+// createProject saves the README's sweep file on the laptop, with a script for it. ~/project is a link to its directory.
 func (l *lab) createProject() {
 	readme, err := os.ReadFile("../../README.md")
 	must(l.t, err)
@@ -27,6 +53,9 @@ func (l *lab) createProject() {
 	file, _, _ := strings.Cut(rest, "```")
 	script, err := os.ReadFile("testdata/train.py")
 	must(l.t, err)
+	l.laptop.ok(`ln -s "my project" ~/project`)
+	l.laptop.write("project/src/network/__init__.py", "BASELINE = 0.8\n")
+	l.laptop.write(".interactive", l.laptop.read(".interactive")+". ~/'my envs'/project/bin/activate\n")
 	l.laptop.write("project/sweep.yaml", file)
 	l.laptop.write("project/train.py", string(script))
 	l.allow(allTrials)
@@ -74,7 +103,11 @@ func (l *lab) checkResults(sweep string) []harness.Row {
 	if trained := logged("trained", sweep, l.machines()...); len(trained) != allTrials || len(slices.Compact(slices.Clone(trained))) != allTrials {
 		t.Errorf("the trials %v of %s were trained, want each of %d once", trained, sweep, allTrials)
 	}
-	rows := harness.ParseRows(t, l.laptop.ok("swath results "+sweep+" --format jsonl"))
+	results := l.laptop.ok("swath results " + sweep + " --format jsonl")
+	if strings.Contains(results.Err, "environment") || strings.Contains(results.Err, "snapshot") {
+		t.Errorf("the results have a false warning: %s", results.Err)
+	}
+	rows := harness.ParseRows(t, results)
 	if len(rows) != allTrials {
 		t.Fatalf("%s has %d trials, want %d", sweep, len(rows), allTrials)
 	}

@@ -24,7 +24,8 @@ func TestFromALaptopToTheServers(t *testing.T) {
 
 	// The same command continues on the servers.
 	l.allow(allTrials)
-	laptop.ok("swath up gpu1 gpu2 --slots 1").Stderr(t, "this machine must stay connected", "lr-search")
+	laptop.ok("swath up gpu1 gpu2 --slots 1").Stderr(t, "this machine must stay connected", "lr-search").
+		Stdout(t, "Python: "+gpu1.home()+"/my envs/general/bin/python")
 	laptop.ok("swath run sweep.yaml")
 	l.checkResults("lr-search")
 	if here := logged("trained", "lr-search", laptop); len(here) != 4 {
@@ -221,7 +222,8 @@ func TestServersWithRestrictions(t *testing.T) {
 	l.checkResults("lr-search")
 
 	gpu2.ip("route delete unreachable " + gpu1.address)
-	laptop.ok("swath up "+gpu1.address+" gpu2 --idle-exit 2s --on-idle-exit 'touch ~/stopped'").Stderr(t, "--on-idle-exit does not apply to this host")
+	laptop.ok("swath up "+gpu1.address+" gpu2 --idle-exit 2s --on-idle-exit 'touch ~/stopped$POD_ID'").
+		Stderr(t, "gpu2: --on-idle-exit reads $POD_ID", "--on-idle-exit does not apply to this host")
 	gpu2.await("test -e ~/stopped")
 	gpu1.await("ls ~/.swath/up/*/on/*/idle-exit.json && ! pgrep -f 'swath.* [w]orker '")
 	gpu1.ok("test ! -e ~/stopped")

@@ -7,6 +7,11 @@ import os
 import time
 from pathlib import Path
 
+import framework
+import network
+
+assert os.environ["DATASETS"] == str(Path.home() / "datasets")
+
 parser = argparse.ArgumentParser()
 parser.add_argument("--lr", type=float)
 parser.add_argument("--width", type=int)
@@ -22,5 +27,6 @@ with (home / "trained").open("a") as log:
     print(os.environ["SWATH_SWEEP"], index, file=log)
 
 Path(os.environ["SWATH_CHECKPOINT_DIR"], "model.json").write_text(json.dumps(vars(args)))
-for epoch in (1, 2, 3):
-    print(f"epoch={epoch} val_acc={0.8 + args.width / 1000 - (math.log10(args.lr) + 2) ** 2 / 10 - 0.1 / epoch:.9f}")
+for epoch in framework.EPOCHS:
+    accuracy = network.BASELINE + args.width / 1000 - (math.log10(args.lr) + 2) ** 2 / 10 - 0.1 / epoch
+    print(f"epoch={epoch} val_acc={accuracy:.9f}")
