@@ -128,7 +128,11 @@ func (c *Coordinator) Sizes() (map[sweeps.SweepID]int64, error) {
 		}
 	}
 	for _, sw := range list {
-		for _, k := range sw.Best {
+		best, err := c.bestCheckpoints(sw)
+		if err != nil {
+			return nil, err
+		}
+		for _, k := range best {
 			add(sw.ID, k.Checkpoint)
 		}
 		if c.artifacts == nil {

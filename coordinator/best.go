@@ -130,8 +130,7 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 	}
 	for _, t := range trials {
 		switch {
-		case t.State != sweeps.TrialFinished || len(t.Checkpoints) == 0 || c.Kept(t.Checkpoints[0].Digest):
-		case slices.ContainsFunc(files.Unsent, func(u sweeps.Unsent) bool { return u.Ref.Index == t.Index && u.Complete }):
+		case !c.lacksModel(t, file):
 		case slices.ContainsFunc(files.Evicted, func(e sweeps.Eviction) bool { return e.Index == t.Index }) && others.Has(sweeps.WarnEvicted):
 		default:
 			list.Add(sweeps.Warning{
@@ -141,6 +140,18 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 		}
 	}
 	return list
+}
+
+// lacksModel reports whether it is certain that no model can be fetched for the best trial of a winning configuration.
+func (c *Coordinator) lacksModel(t *sweeps.Trial, file *spec.Spec) bool {
+	if gone, err := c.isModelGone(t); err != nil || !gone {
+		return false
+	}
+	if file.Front() != nil { // users name these trials by index, so no other seed stands in
+		return true
+	}
+	other, err := c.bestStoredSeed(t)
+	return err == nil && other.Index == t.Index
 }
 
 // savesModels reports whether one of a sweep's first trials has saved a checkpoint. It spares other sweeps a ranking for each status.

@@ -56,8 +56,9 @@ type arriving struct {
 type owner = sweeps.TrialKey
 
 const (
-	ownsBest = -1 - iota // the sweep's best checkpoints
-	ownsData             // the data that its trials need, and the copy of its program's directory
+	ownsBest       = -1 - iota // the sweep's best checkpoints
+	ownsData                   // the data that its trials need, and the copy of its program's directory
+	ownsBestEpochs             // the best checkpoint of each trial that is not beaten
 )
 
 // owned are the blobs that an owner names.
@@ -92,8 +93,14 @@ func (k *blobs) load(records Store) error {
 	if err != nil {
 		return fmt.Errorf("load the sweeps: %w", err)
 	}
+	files := fileRecords{store: records}
 	for _, sw := range list {
-		k.set(owner{Sweep: sw.ID, Index: ownsBest}, ownedBySweep(sw))
+		f, err := files.get(sw.ID)
+		if err != nil {
+			return err
+		}
+		k.set(owner{Sweep: sw.ID, Index: ownsBestEpochs}, ownedAsBest(f.BestEpochs))
+		k.set(owner{Sweep: sw.ID, Index: ownsBest}, ownedAsBest(sw.Best))
 		if err := k.loadData(sw); err != nil {
 			return err
 		}
@@ -104,8 +111,9 @@ func (k *blobs) load(records Store) error {
 	}
 	k.inherited = map[sweeps.SweepID]sweeps.SweepState{}
 	for _, sw := range list {
+		k.inherited[sw.ID] = sw.State
 		if len(k.outputs[sw.ID]) > 0 {
-			k.inherited[sw.ID], k.unranked[sw.ID] = sw.State, due
+			k.unranked[sw.ID] = due
 		}
 		if sw.State.Terminal() {
 			k.settle(sw)
@@ -129,9 +137,12 @@ func (k *blobs) update(changes dispatch.Changes) (dropped []string) {
 	defer k.mu.Unlock()
 	for _, t := range changes.Trials {
 		dropped = append(dropped, k.setTrial(t)...)
+		if t.State == sweeps.TrialFinished {
+			delete(k.inherited, t.Sweep)
+		}
 	}
 	for _, sw := range changes.Sweeps {
-		dropped = append(dropped, k.set(owner{Sweep: sw.ID, Index: ownsBest}, ownedBySweep(sw))...)
+		dropped = append(dropped, k.set(owner{Sweep: sw.ID, Index: ownsBest}, ownedAsBest(sw.Best))...)
 		k.pinData(sw)
 		if sw.State.Terminal() {
 			dropped = append(dropped, k.settle(sw)...)
@@ -148,6 +159,21 @@ func (k *blobs) update(changes dispatch.Changes) (dropped []string) {
 		}
 	}
 	return dropped
+}
+
+// updateInherited is like update for a trial whose output an earlier release kept on a worker. Its arrival deletes no other output.
+func (k *blobs) updateInherited(t *sweeps.Trial) (dropped []string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.setTrial(t)
+}
+
+// isInherited reports whether a sweep has got no new result since the start.
+func (k *blobs) isInherited(id sweeps.SweepID) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, is := k.inherited[id]
+	return is || k.inherited == nil // the account is loaded only while the coordinator runs
 }
 
 // setTrial applies the record of a trial to the account. It returns the digests that no owner names any more. The caller holds mu.

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -26,9 +27,9 @@ func ownedByTrial(t *sweeps.Trial) owned {
 	return o
 }
 
-func ownedBySweep(sw *sweeps.Sweep) owned {
+func ownedAsBest(list []sweeps.KeptCheckpoint) owned {
 	o := owned{}
-	for _, c := range sw.Best {
+	for _, c := range list {
 		o.trials = append(o.trials, c.Index)
 		o.digests = append(o.digests, c.Digest)
 		o.saved = later(o.saved, c.Saved)
@@ -182,85 +183,53 @@ type ListedCheckpoint struct {
 }
 
 // Checkpoints lists the kept checkpoints of a sweep, by index, the latest first. If trial is not empty, it lists the
-// checkpoints of that trial only, which is named as in FindTrial.
-func (c *Coordinator) Checkpoints(nameOrID, trial string) ([]ListedCheckpoint, error) {
-	sw, only, err := c.checkpointOwner(nameOrID, trial)
-	if err != nil {
-		return nil, err
-	}
-	if c.blobs.store == nil {
-		return nil, nil
-	}
+// checkpoints of that trial only, which is named as in FindTrial. The first is then the trial's model.
+func (c *Coordinator) Checkpoints(nameOrID, trial string) (list []ListedCheckpoint, err error) {
 	c.rankOutputs() // do not list what is about to be deleted
-	there, shared, err := c.blobs.list()
+	if trial == "" {
+		list, err = c.sweepCheckpoints(nameOrID)
+	} else {
+		var t *sweeps.Trial
+		if t, err = c.FindTrial(trial); err == nil {
+			list, err = c.checkpointsOf(t)
+		}
+	}
+	c.lookForCopies(list)
+	return list, err
+}
+
+func (c *Coordinator) sweepCheckpoints(nameOrID string) (list []ListedCheckpoint, err error) {
+	sw, err := c.find(nameOrID)
+	if err != nil || c.blobs.store == nil {
+		return nil, err
+	}
+	sizes, _, err := c.blobs.list()
 	if err != nil {
 		return nil, err
 	}
-	var list []ListedCheckpoint
-	add := func(k sweeps.KeptCheckpoint, id sweeps.TrialID, best bool) {
-		if _, is := there[k.Digest]; !is || only >= 0 && k.Index != only {
-			return
-		}
-		for i := range list {
-			if list[i].Index == k.Index && list[i].Digest == k.Digest {
-				list[i].Last, list[i].Best = list[i].Last || !best, list[i].Best || best
-				return
-			}
-		}
-		listed := ListedCheckpoint{KeptCheckpoint: k, Trial: id, Last: !best, Best: best}
-		if at, is := shared[k.Digest]; is {
-			listed.Copy = &at
-		}
-		list = append(list, listed)
+	isStored := func(digest string) bool { _, is := sizes[digest]; return is }
+	best, err := c.bestCheckpoints(sw)
+	if err != nil {
+		return nil, err
 	}
-	var measured time.Time
-	if l, unread := c.specs.get(sw); unread == nil {
-		measured = l.measured
-	}
-	err = c.store.Checkpointed(func(t *sweeps.Trial) bool {
-		if t.Sweep == sw.ID {
-			for _, k := range t.Checkpoints {
-				if k.Saved.Before(measured) || t.Assigned.Before(measured) { // the value is that of an earlier objective
-					k.Value = math.NaN()
-				}
-				add(sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: k}, t.ID, false)
+	trials, err := c.store.Rows(sw.ID, ownedAsBest(best).trials)
+	if err == nil {
+		err = c.store.Checkpointed(func(t *sweeps.Trial) bool {
+			hasStored := slices.ContainsFunc(t.Checkpoints, func(k sweeps.Checkpoint) bool { return isStored(k.Digest) })
+			if t.Sweep == sw.ID && hasStored && !slices.ContainsFunc(best, ofTrial(t.Index)) {
+				trials = append(trials, t)
 			}
-		}
-		return true
-	})
+			return true
+		})
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the checkpoints of sweep %q: %w", sw.Name, err)
 	}
-	for _, k := range sw.Best {
-		var id sweeps.TrialID
-		err := c.store.Trials(sw.ID, k.Index, func(t *sweeps.Trial) bool { id = t.ID; return false })
-		if err != nil {
-			return nil, fmt.Errorf("read trial %d of sweep %q: %w", k.Index, sw.Name, err)
+	for _, t := range trials {
+		if t != nil {
+			list = append(list, c.listCheckpoints(sw, t, best, isStored)...)
 		}
-		add(k, id, true)
 	}
-	slices.SortStableFunc(list, func(a, b ListedCheckpoint) int {
-		if a.Index != b.Index {
-			return int(min(max(a.Index-b.Index, -1), 1))
-		}
-		return b.Saved.Compare(a.Saved)
-	})
-	c.lookForCopies(list)
+	slices.SortStableFunc(list, func(a, b ListedCheckpoint) int { return cmp.Compare(a.Index, b.Index) })
 	return list, nil
-}
-
-// checkpointOwner returns the sweep that has the checkpoints of a sweep or, if trial is not empty, of a trial. index is that of the
-// trial in that sweep, or -1.
-func (c *Coordinator) checkpointOwner(nameOrID, trial string) (sw *sweeps.Sweep, index int64, err error) {
-	index = -1
-	if trial != "" {
-		t, err := c.FindTrial(trial)
-		if err != nil {
-			return nil, 0, err
-		}
-		ran := t.Latest() // of another sweep, if the result was reused
-		nameOrID, index = string(ran.Sweep), ran.Index
-	}
-	sw, err = c.find(nameOrID)
-	return sw, index, err
 }

@@ -189,13 +189,13 @@ func TestLastAndBestAreKept(t *testing.T) {
 				must(t, w.save("a", ref, int64(step+1), content(fmt.Sprint(i, step), 10), v))
 			}
 		}
-		w.wantKept("s", "0 at 3, 0 at 2 best, 1 at 3, 1 at 2, 2 at 3, 2 at 2 best")
+		w.wantKept("s", "0 at 3, 0 at 2 best, 1 at 3, 1 at 2, 1 at 1 best, 2 at 3, 2 at 2 best") // trial 1 may still win
 		for i := range int64(3) {
 			m.exit(at("s", i, 1), sweeps.ClassOK)
 		}
-		w.wantKept("s", "0 at 3, 0 at 2 best, 1 at 3, 2 at 3, 2 at 2 best")
+		w.wantKept("s", "0 at 3, 0 at 2 best, 1 at 3, 1 at 1 best, 2 at 3, 2 at 2 best") // without results, no trial is beaten
 		w.restart()
-		w.wantFiles(5)
+		w.wantFiles(6)
 		list, err := w.Checkpoints("", "name-s/2")
 		if err != nil || len(list) != 2 || !slices.IsSortedFunc(list, func(a, b coordinator.ListedCheckpoint) int { return b.Saved.Compare(a.Saved) }) {
 			t.Errorf("of trial 2: %+v, %v", list, err)

@@ -39,6 +39,9 @@ func (c *Coordinator) Discard(ctx context.Context, nameOrID string, indices []in
 		e.Of = append(e.Of, m)
 	}
 	if len(e.Of) > 0 {
+		if err := c.carryBestEpochs(sw, &e); err != nil {
+			return nil, 0, err
+		}
 		if _, err := c.revise(ctx, sw, func(sw *sweeps.Sweep) dispatch.Event { e.Sweep = sw; return e }); err != nil {
 			return nil, 0, err
 		}
@@ -47,4 +50,29 @@ func (c *Coordinator) Discard(ctx context.Context, nameOrID string, indices []in
 	c.watch.touch(sw.ID)
 	st, err := c.Sweep(string(sw.ID))
 	return st, int64(len(e.Of)), err
+}
+
+// carryBestEpochs keeps the best checkpoints of discarded trials, which give up their places among the sweep's best until an undo.
+func (c *Coordinator) carryBestEpochs(sw *sweeps.Sweep, e *dispatch.Discard) error {
+	best, err := c.bestCheckpoints(sw)
+	best = slices.DeleteFunc(best, func(k sweeps.KeptCheckpoint) bool {
+		return !slices.ContainsFunc(e.Of, func(m dispatch.Remeasured) bool { return m.Ref.Index == k.Index })
+	})
+	if err != nil || len(best) == 0 {
+		return err
+	}
+	if e.Undo {
+		l, err := c.specs.get(sw)
+		if err == nil {
+			e.Best, e.Policy = best, l.policy()
+		}
+		return err
+	}
+	c.updateBestEpochs(sw.ID, func(list []sweeps.KeptCheckpoint) []sweeps.KeptCheckpoint {
+		for _, k := range best {
+			list = append(slices.DeleteFunc(list, ofTrial(k.Index)), k)
+		}
+		return list
+	})
+	return nil
 }

@@ -12,6 +12,10 @@ import (
 
 // This file applies the retention rule to the checkpoints that are only on workers. When uncertain, a directory is kept.
 
+// rankingVersion must be raised by a release that may call a model beaten that the previous one kept. Unsent models are then not
+// compared until their sweep has a new result, so that an upgrade alone deletes none.
+const rankingVersion = 1
+
 // judgedUnsent is an unsent checkpoint with its disposition.
 type judgedUnsent struct {
 	sweeps.Unsent
@@ -40,7 +44,8 @@ func (c *Coordinator) judgeUnsent(sw *sweeps.Sweep) ([]judgedUnsent, error) {
 	for i, u := range f.Unsent {
 		list = append(list, judgedUnsent{u, trials[i], dispositionOf(u, trials[i], byTrial[u.Ref.Index], f.CheckpointsFreed, keepsLast)})
 	}
-	if unreadable == nil && !keepsBeatenOutputs(sw, l) {
+	justUpgraded := f.RankingVersion < rankingVersion && c.blobs.isInherited(sw.ID)
+	if unreadable == nil && !keepsBeatenOutputs(sw, l) && !justUpgraded {
 		err = c.dropBeatenUnsent(sw, l, list)
 	}
 	return list, err
@@ -75,7 +80,11 @@ func isSuperseded(u sweeps.Unsent, t *sweeps.Trial, others []sweeps.Unsent) bool
 		if finished && (u.Trial == "" || u.Ref.Attempt > t.Attempt) {
 			return attempt == t.Attempt
 		}
-		return attempt > u.Ref.Attempt && (finished || step > 0 && step >= u.Step) || attempt == u.Ref.Attempt && u.Complete && step > u.Step
+		if attempt == u.Ref.Attempt {
+			return u.Complete && step > u.Step
+		}
+		caughtUp := step > 0 && step >= u.Step
+		return attempt > u.Ref.Attempt && (finished || caughtUp)
 	}
 	return slices.ContainsFunc(t.Checkpoints, func(c sweeps.Checkpoint) bool {
 		return !c.Failed && (finished || !c.Tentative) && replaces(c.Attempt, c.Step)

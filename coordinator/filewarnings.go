@@ -89,7 +89,8 @@ func (c *Coordinator) isStillEvicted(sw *sweeps.Sweep, e sweeps.Eviction) bool {
 		return false
 	}
 	rows, err := c.store.Rows(sw.ID, []int64{e.Index})
-	return err != nil || slices.ContainsFunc(sw.Best, func(k sweeps.KeptCheckpoint) bool { return k.Digest == e.Digest }) ||
+	best, unread := c.bestCheckpoints(sw)
+	return err != nil || unread != nil || slices.ContainsFunc(best, func(k sweeps.KeptCheckpoint) bool { return k.Digest == e.Digest }) ||
 		rows[0] != nil && slices.ContainsFunc(rows[0].Checkpoints, func(k sweeps.Checkpoint) bool { return k.Digest == e.Digest })
 }
 

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -39,7 +40,6 @@ func (k *blobs) enter(trial sweeps.TrialKey, o owned) {
 	}
 	k.outputs[trial.Sweep][trial.Index] = leading
 	k.unranked[trial.Sweep]++
-	delete(k.inherited, trial.Sweep)
 }
 
 // withdraw removes an output from the comparison. The caller holds mu.
@@ -169,6 +169,7 @@ func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string)
 	verdicts := judge(indices)
 	ended, needed := sw.State.Terminal(), keepsBeatenOutputs(sw, l)
 	var dropped []string
+	beaten := map[int64]bool{}
 	k := &c.blobs
 	k.mu.Lock()
 	_, inherited := k.inherited[id]
@@ -177,6 +178,7 @@ func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string)
 		switch o := k.owners[trial]; {
 		case k.outputs[id][index] == 0 || len(o.digests) == 0 || o.digests[0] != digest: // rerun or removed meanwhile
 		case verdicts[index] == analysis.Beaten && (needed || !inherited):
+			beaten[index] = !inherited
 			if k.withdraw(trial); !needed {
 				dropped = append(dropped, k.set(trial, owned{})...)
 			}
@@ -187,7 +189,7 @@ func (c *Coordinator) rankOutputsOf(id sweeps.SweepID, outputs map[int64]string)
 		}
 	}
 	k.mu.Unlock()
-	return k.discard(dropped)
+	return errors.Join(c.dropBestEpochs(id, beaten), k.discard(dropped))
 }
 
 // keepsBeatenOutputs reports whether a sweep keeps the output of every finished trial for now.

@@ -119,3 +119,22 @@ func TestRestartDeletesNoOutput(t *testing.T) {
 		w.wantKept("s", "0 at 1, 1 at 1")
 	})
 }
+
+// The same holds for a model that an earlier release has left on a worker, before and after its upload.
+func TestUpgradeDeletesNoUnsentModel(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 3, "")
+		m.train(0, 2)
+		worse, better := m.trainUnsent(1, 3), m.trainUnsent(2, 1)
+		worse.Worker, better.Worker = "a", "a"
+		must(w.T, w.store.PutSweepFiles(sweeps.SweepFiles{Sweep: "s", Unsent: []sweeps.Unsent{worse, better}}))
+		w.restart()
+		w.wantOrders("a", "upload upload", worse, better)
+		must(w.T, w.save("a", better.Ref, 9, content("better", 100), math.NaN()))
+		must(w.T, w.save("a", worse.Ref, 9, content("worse", 100), math.NaN()))
+		w.wantKept("s", "0 at 1, 1 at 9, 2 at 9")
+		w.restart()
+		w.wantKept("s", "0 at 1, 1 at 9, 2 at 9")
+	})
+}

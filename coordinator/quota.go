@@ -37,10 +37,11 @@ func missingSpace(store BlobStore) int64 {
 type worth int
 
 const (
-	worthFallback worth = iota // an older checkpoint of an unfinished trial
-	worthOrdinary              // a checkpoint of a finished trial that is not among the best
-	worthBest                  // an output that no other has beaten, or a checkpoint that keep_best keeps
-	worthPinned                // never evicted: a resume point, the leading output of a running sweep, code or data
+	worthFallback  worth = iota // an older checkpoint of an unfinished trial
+	worthOrdinary               // a checkpoint of a finished trial that is not among the best
+	worthBestEpoch              // the best epoch of a trial that may win, beyond the number that keep_best states
+	worthBest                   // an output that no other has beaten, or a checkpoint that keep_best keeps
+	worthPinned                 // never evicted: a resume point, the leading output of a running sweep, code or data
 )
 
 // victim is a checkpoint that may be evicted.
@@ -63,6 +64,11 @@ func (k *blobs) victims(spared func(digest string) bool) (list []victim) {
 				w = worthPinned
 			case by.Index == ownsBest:
 				w, v.bestOf = worthBest, append(v.bestOf, owner{Sweep: by.Sweep, Index: o.trials[i]})
+			case by.Index == ownsBestEpochs:
+				w = worthBestEpoch
+				if k.outputs[by.Sweep][o.trials[i]] != 0 {
+					v.bestOf = append(v.bestOf, owner{Sweep: by.Sweep, Index: o.trials[i]})
+				}
 			case i == 0 && output == unbeaten:
 				w, v.bestOf = worthBest, append(v.bestOf, by)
 			case o.resumes != "":
@@ -88,7 +94,7 @@ func (k *blobs) victims(spared func(digest string) bool) (list []victim) {
 func choose(list []victim, bytes, bestBytes int64) (chosen []victim, enough bool) {
 	freed := int64(0)
 	for _, v := range list {
-		if freed >= bytes || v.worth == worthBest && freed >= bestBytes {
+		if freed >= bytes || (v.worth >= worthBestEpoch && freed >= bestBytes) {
 			break
 		}
 		chosen, freed = append(chosen, v), freed+v.size
@@ -121,18 +127,16 @@ func (k *blobs) freeSpace(u *Upload) (evicted []victim, reason string, err error
 	if u.final && !k.quota.Default && k.quota.Total > 0 && u.size > k.quota.Total {
 		return nil, fmt.Sprintf("it has %s, but the quota for all checkpoints is %s; hint: raise the coordinator's checkpoint-quota", bytesize.Format(u.size), bytesize.Format(k.quota.Total)), nil
 	}
-	coming, left := int64(0), int64(0)
+	coming := int64(0)
 	for _, a := range k.busy {
 		if !a.data {
 			coming += a.size
 		}
-		left += a.left
 	}
 	if k.quota.Total > 0 && coming > 0 && coming+u.size > k.quota.Total {
 		return nil, "", fmt.Errorf("%w: %s of checkpoints are being uploaded, and the coordinator's checkpoint-quota is %s", sweeps.ErrUnavailable, bytesize.Format(coming), bytesize.Format(k.quota.Total))
 	}
-	free, disk := k.store.Space()
-	if over := left + u.size - u.have + k.quota.Reserve - free; disk > 0 && over > 0 {
+	if over, free := k.beyondDisk(u); over > 0 {
 		bestBytes := min(over, missingSpace(k.store))
 		if u.late { // its worker keeps it, so it must not cost the only copy of another model
 			bestBytes = 0
@@ -150,20 +154,53 @@ func (k *blobs) freeSpace(u *Upload) (evicted []victim, reason string, err error
 	return evicted, "", nil
 }
 
+// beyondDisk returns how many bytes the disk lacks for an upload and those under way, and how many are free. The caller holds mu.
+func (k *blobs) beyondDisk(u *Upload) (over, free int64) {
+	free, disk := k.store.Space()
+	if disk <= 0 {
+		return 0, free
+	}
+	over = u.size - u.have + k.quota.Reserve - free
+	for _, a := range k.busy {
+		over += a.left
+	}
+	return over, free
+}
+
+func (k *blobs) lacksDiskFor(u *Upload) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	over, _ := k.beyondDisk(u)
+	return over > 0
+}
+
+// beyondQuota returns by how many bytes the checkpoints exceed the quota. The caller holds mu.
+func (k *blobs) beyondQuota() int64 {
+	if k.quota.Total <= 0 {
+		return 0
+	}
+	over := -k.quota.Total
+	for digest, n := range k.sizes {
+		isWanted := k.names[digest] > 0 || k.busy[digest] != nil // the others are about to be removed
+		if isWanted && k.data[digest] == 0 && !k.isShared(digest) {
+			over += n
+		}
+	}
+	return over
+}
+
+func (k *blobs) exceedsQuota() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.beyondQuota() > 0
+}
+
 // enforce evicts checkpoints until all together fit into the quota, but never the one just recorded, named by but. Data does not
 // count, and is not evicted. It returns the evicted checkpoints.
 func (k *blobs) enforce(but string) (evicted []victim, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.quota.Total <= 0 {
-		return nil, nil
-	}
-	over := -k.quota.Total
-	for digest, n := range k.sizes {
-		if k.data[digest] == 0 && !k.isShared(digest) && (k.names[digest] > 0 || k.busy[digest] != nil) { // blobs that no record names are about to be removed
-			over += n
-		}
-	}
+	over := k.beyondQuota()
 	if over <= 0 {
 		return nil, nil
 	}

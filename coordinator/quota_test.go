@@ -34,6 +34,8 @@ type listedRecords struct {
 
 func (r listedRecords) Sweeps() ([]*sweeps.Sweep, error) { return r.sweeps, nil }
 
+func (r listedRecords) SweepFiles() ([]sweeps.SweepFiles, error) { return nil, nil }
+
 func (r listedRecords) Checkpointed(fn func(*sweeps.Trial) bool) error {
 	for _, t := range r.trials {
 		fn(t)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"swath/coordinator/dispatch"
@@ -20,6 +21,8 @@ type Saved interface {
 	// Copy brings the trials, series, output and artifacts back into the stores. It calls change with each trial before. Nothing leads to them
 	// before [dispatch.Changes.Returned] has the sweep. Until then, Store.Removed has it.
 	Copy(change func(*sweeps.Trial)) error
+	// BestEpochs returns [sweeps.SweepFiles.BestEpochs].
+	BestEpochs() ([]sweeps.KeptCheckpoint, error)
 	// Blob brings a file back into the BlobStore, and returns its size. The error wraps ErrNotFound if the backup lacks the file.
 	Blob(digest string) (size int64, err error)
 	// Reference returns where a checkpoint was on shared storage. The error wraps ErrNotFound if it was not there.
@@ -142,7 +145,11 @@ func (c *Coordinator) bringBack(saved Saved, owners dispatch.Changes) error {
 		return err
 	}
 	sw := owners.Sweeps[0]
-	list := ownedBySweep(sw).digests
+	epochs, err := saved.BestEpochs()
+	if err != nil {
+		return err
+	}
+	list := ownedAsBest(slices.Concat(sw.Best, epochs)).digests
 	for _, t := range owners.Trials {
 		list = append(list, ownedByTrial(t).digests...)
 	}
@@ -165,6 +172,7 @@ func (c *Coordinator) bringBack(saved Saved, owners dispatch.Changes) error {
 		}
 	}
 	k.update(owners)
+	c.updateBestEpochs(sw.ID, func([]sweeps.KeptCheckpoint) []sweeps.KeptCheckpoint { return epochs })
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.loadData(sw)

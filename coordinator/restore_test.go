@@ -18,6 +18,7 @@ type savedSweep struct {
 	sweep   *sweeps.Sweep
 	trials  []*sweeps.Trial
 	blob    []byte
+	epochs  []sweeps.KeptCheckpoint
 	copyErr error
 	shared  sharedstore.Copy
 }
@@ -32,6 +33,8 @@ func (s *savedSweep) Reference(digest string) (sharedstore.Copy, error) {
 func (s *savedSweep) Sweep() *sweeps.Sweep { return s.sweep }
 func (s *savedSweep) At() time.Time        { return s.sweep.Created }
 func (s *savedSweep) Close()               {}
+
+func (s *savedSweep) BestEpochs() ([]sweeps.KeptCheckpoint, error) { return s.epochs, nil }
 
 func (s *savedSweep) Copy(change func(*sweeps.Trial)) error {
 	for _, t := range s.trials {

@@ -84,6 +84,9 @@ func (c *Coordinator) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, li
 		return nil, err
 	}
 	changed, err := c.files.update(id, func(f *sweeps.SweepFiles) {
+		if len(f.Unsent) == 0 {
+			f.RankingVersion = rankingVersion
+		}
 		f.Unsent = append(slices.DeleteFunc(f.Unsent, func(u sweeps.Unsent) bool { return u.Worker == worker }), list...)
 		slices.SortFunc(f.Unsent, func(a, b sweeps.Unsent) int {
 			return cmp.Or(cmp.Compare(a.Ref.Index, b.Ref.Index), cmp.Compare(b.Ref.Attempt, a.Ref.Attempt), cmp.Compare(a.Worker, b.Worker))
@@ -103,7 +106,16 @@ func (c *Coordinator) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, li
 // Unsent lists the checkpoints of a sweep that are only on workers and still wanted, by index, the latest first. If trial is not
 // empty, it lists those of that trial only, which is named as in FindTrial.
 func (c *Coordinator) Unsent(nameOrID, trial string) (list []sweeps.Unsent, err error) {
-	sw, only, err := c.checkpointOwner(nameOrID, trial)
+	only := int64(-1)
+	if trial != "" {
+		t, err := c.FindTrial(trial)
+		if err != nil {
+			return nil, err
+		}
+		ran := t.Latest() // of another sweep, if the result was reused
+		nameOrID, only = string(ran.Sweep), ran.Index
+	}
+	sw, err := c.find(nameOrID)
 	if err != nil {
 		return nil, err
 	}
@@ -146,8 +158,9 @@ func (c *Coordinator) recordLate(ctx context.Context, worker sweeps.WorkerID, re
 		return err
 	}
 	ckpt.Attempt, ckpt.Value = ref.Attempt, c.valueAt(ctx, ref, ckpt)
+	mayBeBest := c.mayBeBest(ref)
 	_, err = c.revise(ctx, sw, func(sw *sweeps.Sweep) dispatch.Event {
-		return dispatch.LateCheckpoint{Sweep: sw, Trial: t, Policy: l.policy(), Checkpoint: ckpt, Barred: c.overLimit(ref)}
+		return dispatch.LateCheckpoint{Sweep: sw, Trial: t, Policy: l.policy(), Checkpoint: ckpt, Barred: !mayBeBest}
 	})
 	if err != nil {
 		return err
@@ -156,7 +169,16 @@ func (c *Coordinator) recordLate(ctx context.Context, worker sweeps.WorkerID, re
 		if _, t, err = c.records(ref.TrialKey); err != nil {
 			return err
 		}
-		c.tidy(dispatch.Changes{Trials: []*sweeps.Trial{t}})
+		if f, err := c.files.get(ref.Sweep); err != nil || f.RankingVersion < rankingVersion {
+			c.drop(c.blobs.updateInherited(t))
+		} else {
+			c.tidy(dispatch.Changes{Trials: []*sweeps.Trial{t}})
+		}
+	}
+	if mayBeBest {
+		if err := c.noteBestEpoch(ref, ckpt); err != nil {
+			return err
+		}
 	}
 	// The worker deletes its copy when the upload is acknowledged. Its next report says the same, but it may exit before that.
 	_, _ = c.files.update(ref.Sweep, func(f *sweeps.SweepFiles) {

@@ -93,8 +93,13 @@ func (c *Coordinator) upload(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt
 	u.record = func(ctx context.Context) error {
 		c.refused.clear(ref.TrialKey)
 		ckpt.Value, ckpt.Shared = c.valueAt(ctx, ref, ckpt), u.shared != nil
+		mayBeBest := c.mayBeBest(ref)
 		// The context's end is ignored: the checkpoint has arrived, and counts even if the worker has just died.
-		return c.apply(context.WithoutCancel(ctx), dispatch.Checkpointed{Worker: worker, Ref: ref, Checkpoint: ckpt, Barred: c.overLimit(ref)})
+		err := c.apply(context.WithoutCancel(ctx), dispatch.Checkpointed{Worker: worker, Ref: ref, Checkpoint: ckpt, Barred: !mayBeBest})
+		if err != nil || !mayBeBest {
+			return err
+		}
+		return c.noteBestEpoch(ref, ckpt)
 	}
 	noRoom, err := u.begin()
 	if noRoom != "" {
@@ -125,6 +130,9 @@ func (u *Upload) begin() (noRoom string, err error) {
 	if err == nil && !u.whole && u.store != "" {
 		u.shared, err = u.c.nameCopy(u.store, u.digest, u.size)
 	} else if err == nil && !u.whole {
+		if k.lacksDiskFor(u) {
+			u.c.rankOutputs() // beaten outputs go before anything is evicted
+		}
 		var evicted []victim
 		evicted, noRoom, err = k.freeSpace(u)
 		u.c.noteEvicted(evicted, diskIsLow)
@@ -211,6 +219,9 @@ func (u *Upload) Finish(ctx context.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	if !k.exceedsQuota() {
+		return nil
 	}
 	u.c.rankOutputs() // beaten outputs go before anything is evicted
 	evicted, err := k.enforce(u.digest)

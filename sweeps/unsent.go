@@ -55,12 +55,17 @@ const (
 	DispositionDelete Disposition = "delete" // the retention rule or a user says so
 )
 
-// SweepFiles is the coordinator's record of a sweep's files that are not in its store. It outlives the sweep, because a worker may
+// SweepFiles is the coordinator's record of a sweep's files, which the dispatcher does not need. It outlives the sweep, because a worker may
 // be offline when the sweep is removed.
 type SweepFiles struct {
 	Sweep   SweepID    `json:"sweep"`
 	Unsent  []Unsent   `json:"unsent,omitempty"`
 	Evicted []Eviction `json:"evicted,omitempty"`
+	// RankingVersion identifies the ranking rules of the release that recorded the oldest of Unsent.
+	RankingVersion int `json:"ranking_version,omitempty"`
+	// BestEpochs has, with keep_best, the best checkpoint of each trial that is not beaten.
+	BestEpochs    []KeptCheckpoint `json:"best_epochs,omitempty"`
+	DerivedChecks []DerivedCheck   `json:"derived_checks,omitempty"` // a cache, the latest first
 	// CheckpointsFreed and ArtifactsFreed are when a user last deleted these files; zero for never.
 	CheckpointsFreed time.Time `json:"checkpoints_freed,omitzero"`
 	ArtifactsFreed   time.Time `json:"artifacts_freed,omitzero"`
@@ -69,7 +74,16 @@ type SweepFiles struct {
 // Clone returns a copy that shares no slices with the record.
 func (f SweepFiles) Clone() SweepFiles {
 	f.Unsent, f.Evicted = slices.Clone(f.Unsent), slices.Clone(f.Evicted)
+	f.BestEpochs, f.DerivedChecks = slices.Clone(f.BestEpochs), slices.Clone(f.DerivedChecks)
 	return f
+}
+
+// DerivedCheck says what is wrong with the series of a derived metric, if anything. See spec.Derivation for the fields.
+type DerivedCheck struct {
+	Key       string `json:"key"` // identifies the attempt, the metric, the version of the sweep file and the inputs
+	Problem   string `json:"problem,omitempty"`
+	Missing   string `json:"missing,omitempty"`
+	NotFinite bool   `json:"not_finite,omitempty"`
 }
 
 // Eviction records that one of a sweep's best models was deleted to make room.

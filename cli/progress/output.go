@@ -6,8 +6,10 @@ import (
 	"math"
 	"slices"
 
+	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/sweepfile"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
@@ -47,17 +49,21 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 
 // describeOutputOf describes the output of a best trial, which name selects on the command line.
 func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, file *spec.Spec, best *sweeps.Trial, name string) (lines []string) {
-	trial := fmt.Sprintf("%s/%d", sw.ID, best.Index)
+	model, err := cl.FindModel(ctx, best)
+	if err != nil {
+		model = best
+	}
+	trial := fmt.Sprintf("%s/%d", sw.ID, model.Index)
 	checkpoints, _ := cl.Checkpoints(ctx, "", trial)
 	unsent, _ := cl.Unsent(ctx, "", trial)
 	final := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete })
 	switch {
 	case final >= 0:
 		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location()))
-	case best.Outcome.Hint.Kind == sweeps.WarnOutput:
+	case model.Outcome.Hint.Kind == sweeps.WarnOutput:
 		lines = append(lines, "its checkpoint was not uploaded; see the warning above")
 	case len(checkpoints) > 0:
-		k := checkpoints[max(slices.IndexFunc(checkpoints, func(k wire.ListedCheckpoint) bool { return k.Last }), 0)]
+		k := checkpoints[0]
 		if k.Missing {
 			lines = append(lines, "the best trial's checkpoint is missing from the shared directory; `swath rerun "+name+"` trains it again")
 			break
@@ -66,12 +72,16 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 		if score := ModelScore(file, k.Checkpoint); score != "" {
 			about += fmt.Sprintf(", step %d, %s", k.Step, score)
 		}
-		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  swath checkpoints get %s --out DIR", about, name))
+		what := "best trial's checkpoint"
+		if model.Index != best.Index {
+			what = fmt.Sprintf("checkpoint of the best stored seed, trial %d", model.Index)
+		}
+		lines = append(lines, fmt.Sprintf("%s (%s):  swath checkpoints get %s --out DIR", what, about, name))
 		if k.Unseen {
 			lines = append(lines, "the coordinator cannot read the shared directory, so that command needs a connected worker that has it, "+
 				"or --shared-checkpoints DIR on a machine that has it")
 		}
-		if note := BestStepNote(file, best, k, checkpoints, name); note != "" {
+		if note := BestStepNote(file, model, k, checkpoints, name); note != "" {
 			lines = append(lines, note)
 		}
 	case len(best.Checkpoints) > 0:
@@ -79,7 +89,7 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 	case file.DiscardOutput:
 		lines = append(lines, "its checkpoint was not kept, because the sweep file has `keep_best: 0`")
 	}
-	artifacts, _ := cl.Artifacts(ctx, "", trial)
+	artifacts, _ := cl.Artifacts(ctx, "", fmt.Sprintf("%s/%d", sw.ID, best.Index))
 	if command.CopiedSettings(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {
 		return lines // only swath's copy of the config file
 	}
@@ -102,6 +112,26 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 	return append(lines, fmt.Sprintf("best trial's artifacts (%s):  %s", console.ByteSize(size), where))
 }
 
+// FindModel returns the trial whose model stands for that of a best trial, and warns if it is another seed.
+func FindModel(ctx context.Context, a *app.App, cl *home.Client, best *sweeps.Trial) (*sweeps.Trial, error) {
+	t, err := cl.FindModel(ctx, best)
+	if err != nil || t.Index == best.Index {
+		return t, err
+	}
+	st, err := cl.Sweep(ctx, string(t.Sweep))
+	if err != nil {
+		return nil, err
+	}
+	score := ""
+	if f, err := sweepfile.ParseRecorded(st); err == nil && len(f.Spec.Objectives()) > 0 {
+		o := f.Spec.Objectives()[0]
+		value, _ := t.Metrics[o.Name].Best(o.Goal)
+		score = fmt.Sprintf(" (%s %s)", o.Name, results.FormatNumber(value))
+	}
+	a.Warn("the model of trial %s/%d is not kept; using trial %[1]s/%[3]d%s, the best stored seed of the same configuration", st.Name, best.Index, t.Index, score)
+	return t, nil
+}
+
 // ModelScore formats the value of the objective at which a checkpoint was saved, as "acc 0.92". It is empty if that is unknown.
 func ModelScore(file *spec.Spec, k sweeps.Checkpoint) string {
 	if file.Objective.Name == "" || math.IsNaN(k.Value) {
@@ -111,7 +141,7 @@ func ModelScore(file *spec.Spec, k sweeps.Checkpoint) string {
 }
 
 // MissedBestHint explains why keep_best did not keep the checkpoint of a trial's best step.
-const MissedBestHint = "the checkpoint of that step was not uploaded, or other trials' checkpoints were better. " +
+const MissedBestHint = "the checkpoint of that step was not uploaded, or was deleted when better trials were ahead. " +
 	"If epochs are short, lower --checkpoint-every or let the script report its checkpoints"
 
 // BestStepNote says how to get the model of a trial's best step, if its checkpoint k is of another step. kept are the trial's

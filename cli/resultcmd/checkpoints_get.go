@@ -38,9 +38,10 @@ const (
 
 // checkpointsGetOptions are the flags of `swath checkpoints get`.
 type checkpointsGetOptions struct {
-	out    string
-	best   bool
-	stored bool
+	out     string
+	best    bool
+	stored  bool
+	anySeed bool
 }
 
 func (a *commands) checkpointsGetCommand() *cobra.Command {
@@ -50,7 +51,8 @@ func (a *commands) checkpointsGetCommand() *cobra.Command {
 		Short: "Download a trial's last checkpoint",
 		Long: `Download a trial's last checkpoint into a new directory, under the name that the training script gave it. TRIAL is
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/best is the best trial of the winning configuration, and
-SWEEP/best:dataset=mnist that of one value of a separate parameter.
+SWEEP/best:dataset=mnist that of one value of a separate parameter. If that trial's model has been deleted, the command
+fetches the best stored seed of the same configuration, fold and length, and prints its trial and score.
 
 If the last checkpoint could not be uploaded, the command copies it from the worker's home directory if that is on this
 machine, and otherwise says where it is.`,
@@ -70,6 +72,7 @@ machine, and otherwise says where it is.`,
 	a.AddJSONFlag(cmd.Flags(), "print the checkpoint and its path as a JSON object")
 	cmd.Flags().BoolVar(&opt.best, "best", false, "download the checkpoint with the best objective value instead of the last one, if the sweep keeps it")
 	cmd.Flags().BoolVar(&opt.stored, "stored", false, "download the last uploaded checkpoint, even if a worker has a newer one")
+	cmd.Flags().BoolVar(&opt.anySeed, "any-seed", false, "if the model has been deleted, download that of the best stored seed, as for SWEEP/best")
 	return cmd
 }
 
@@ -92,8 +95,14 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return err
 	}
 	_, index, _ := strings.Cut(trial, "/")
-	if _, isBest := sweeps.CutBest(index); isBest {
+	selector, isBest := sweeps.CutBest(index)
+	if isBest {
 		a.warnAbout(st, "")
+	}
+	if isBest || opt.anySeed {
+		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
+			return err
+		}
 	}
 	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
 	list, err := cl.Checkpoints(ctx, "", key)
@@ -108,20 +117,12 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if newer >= 0 && !opt.stored && (!opt.best || len(list) == 0) {
 		return a.copyUnsent(ctx, t, unsent[newer], len(list) > 0, opt.out)
 	}
-	var found *wire.ListedCheckpoint
-	for i, k := range list {
-		if found == nil && (opt.best && k.Best || !opt.best && k.Last) {
-			found = &list[i]
-		}
-	}
-	if found == nil && !opt.best && len(list) > 0 { // the sweep keeps only the best ones
-		found = &list[0]
-	}
 	file := &spec.Spec{} // a file that another version wrote has no known objective
 	if f, err := sweepfile.ParseRecorded(st); err == nil {
 		file = f.Spec
 	}
-	if selector, isBest := sweeps.CutBest(index); isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
+	found := chooseCheckpoint(file, t, list, opt.best)
+	if isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
 		a.Warn("each value of a separate parameter has its own winner, and this is the one with the best value\nhint: choose one with %s/best:NAME=VALUE", st.Name)
 	}
 	if found == nil && len(list) > 0 && file.Retention.Best > 0 {
@@ -159,6 +160,24 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		}
 	}
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
+}
+
+// chooseCheckpoint returns a trial's model, or with best the checkpoint of its best epoch; nil if it is not in the list.
+func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckpoint, best bool) *wire.ListedCheckpoint {
+	if len(list) == 0 {
+		return nil
+	}
+	if !best {
+		return &list[0]
+	}
+	if i := slices.IndexFunc(list, func(k wire.ListedCheckpoint) bool { return k.Best }); i >= 0 {
+		return &list[i]
+	}
+	// A model that was saved before its score was reported has no value until its trial ends.
+	if value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal); file.Retention.Best > 0 && list[0].Value == value {
+		return &list[0]
+	}
+	return nil
 }
 
 // extractCheckpoint unpacks a checkpoint into the directory out. It reads shared storage directly if this machine has it.

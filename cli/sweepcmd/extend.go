@@ -153,7 +153,10 @@ func (a *commands) settle(ctx context.Context, args []string, opt extendOptions)
 
 // extendTrials continues training the selected trials, or repeats them with more seeds.
 func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOptions) error {
-	split := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(arg, "=") })
+	split := slices.IndexFunc(args, func(arg string) bool {
+		name, _, assigns := strings.Cut(arg, "=")
+		return assigns && !strings.Contains(name, "/"+sweeps.BestTrial+":")
+	})
 	if split < 0 {
 		split = len(args)
 	}
@@ -161,7 +164,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 	if split == 0 || len(changes) > 0 == (opt.seeds > 0) {
 		return errors.New("extend needs a sweep, and exactly one of NAME=VALUE, --seeds N and --settle")
 	}
-	sweep, indices, err := a.namedTrials(ctx, "extend", args[:split])
+	sweep, indices, err := a.resolveTrials(ctx, "extend", args[:split], len(changes) > 0)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/results"
 	"swath/results/apijson"
@@ -68,6 +69,11 @@ func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOpti
 
 // namedTrials parses the arguments of a command: one sweep, or several trials of one sweep as SWEEP/INDEX or SWEEP/best.
 func (a *commands) namedTrials(ctx context.Context, commandName string, args []string) (sweep string, indices []int64, err error) {
+	return a.resolveTrials(ctx, commandName, args, false)
+}
+
+// resolveTrials is namedTrials. With needsModel, another seed stands in for SWEEP/best if its model is gone.
+func (a *commands) resolveTrials(ctx context.Context, commandName string, args []string, needsModel bool) (sweep string, indices []int64, err error) {
 	for i, arg := range args {
 		name, index, named := strings.Cut(arg, "/")
 		if !named && len(args) == 1 {
@@ -79,7 +85,7 @@ func (a *commands) namedTrials(ctx context.Context, commandName string, args []s
 			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX or SWEEP/best", commandName, strings.Join(args, " "))
 		}
 		if isBest {
-			if n, err = a.indexOf(ctx, arg); err != nil {
+			if n, err = a.indexOf(ctx, arg, needsModel); err != nil {
 				return "", nil, err
 			}
 		}
@@ -127,7 +133,7 @@ func (a *commands) resolveTrialID(ctx context.Context, arg string) (string, erro
 }
 
 // indexOf asks the coordinator for the index of a trial.
-func (a *commands) indexOf(ctx context.Context, trial string) (int64, error) {
+func (a *commands) indexOf(ctx context.Context, trial string, needsModel bool) (int64, error) {
 	cl, err := a.Config.Connect(ctx, home.ToRead, trial)
 	if err != nil {
 		return 0, err
@@ -140,7 +146,13 @@ func (a *commands) indexOf(ctx context.Context, trial string) (int64, error) {
 	if len(found) != 1 {
 		return 0, fmt.Errorf("%w: no trial %q", sweeps.ErrNotFound, trial)
 	}
-	return found[0].Index, nil
+	t := found[0]
+	if needsModel {
+		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
+			return 0, err
+		}
+	}
+	return t.Index, nil
 }
 
 func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where string, which sweeps.Rerun) (*sweeps.SweepStatus, error) {

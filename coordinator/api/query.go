@@ -145,8 +145,12 @@ func sendRest(m *pb.QueryTrialsResponse, stream answers) error {
 
 func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*pb.FindTrialsResponse, error) {
 	m := &pb.FindTrialsResponse{}
+	find := s.c.Inspect
+	if r.GetAnySeed() {
+		find = s.c.FindModel
+	}
 	for _, name := range r.GetTrials() {
-		t, err := s.c.Inspect(name)
+		t, err := find(name)
 		if err != nil {
 			return nil, err
 		}

@@ -46,3 +46,17 @@ func (s *stateStore) SweepFiles() (list []sweeps.SweepFiles, err error) {
 	})
 	return list, err
 }
+
+// BestEpochs implements coordinator.Saved.
+func (v *saved) BestEpochs() ([]sweeps.KeptCheckpoint, error) {
+	list, err := (&stateStore{f: v.state}).SweepFiles()
+	if err != nil {
+		return nil, inBackup(err)
+	}
+	for _, f := range list {
+		if f.Sweep == v.sweep.ID {
+			return f.BestEpochs, nil
+		}
+	}
+	return nil, nil
+}

@@ -12,6 +12,9 @@ type Discard struct {
 	Sweep *sweeps.Sweep // as in Remeasure
 	Undo  bool
 	Of    []Remeasured
+	// With Undo, Best has the best checkpoints of the trials, which compete again under Policy.
+	Best   []sweeps.KeptCheckpoint
+	Policy Policy
 }
 
 func (Discard) event() {}
@@ -32,6 +35,9 @@ func (s *State) onDiscard(e Discard) error {
 		record.Counts.Add(to, 1, 1)
 		record.Best = slices.DeleteFunc(record.Best, func(k sweeps.KeptCheckpoint) bool { return k.Index == m.Ref.Index })
 		s.remeasured = append(s.remeasured, m)
+	}
+	for _, k := range e.Best {
+		rank(record, e.Policy, k)
 	}
 	s.dirtySweeps[record.ID] = record
 	if sw != nil {

@@ -97,7 +97,11 @@ type model struct {
 
 // findModel returns the checkpoint that `swath checkpoints get --stored` would fetch for the trial of a request.
 func findModel(r *http.Request, c *coordinator.Coordinator) (m model, err error) {
-	t, err := c.FindTrial(r.PathValue("sweep") + "/" + r.PathValue("index"))
+	find := c.FindTrial
+	if _, isBest := sweeps.CutBest(r.PathValue("index")); isBest || r.URL.Query().Get("any_seed") == "true" {
+		find = c.FindModel
+	}
+	t, err := find(r.PathValue("sweep") + "/" + r.PathValue("index"))
 	if err != nil {
 		return m, err
 	}
@@ -117,7 +121,7 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m model, err error)
 	m = model{Index: t.Index, Kept: len(list) > 0, Value: analysis.NullFloat(math.NaN()), sweep: sw.Name}
 	missing := false
 	if m.Kept {
-		k := list[max(slices.IndexFunc(list, func(k coordinator.ListedCheckpoint) bool { return k.Last }), 0)]
+		k := list[0]
 		m.Step, m.Value, m.Size, m.digest = k.Step, analysis.NullFloat(k.Value), k.Size, k.Digest
 		m.Kept, missing = !k.Missing, k.Missing
 	}

@@ -252,11 +252,11 @@ func (p *Plan) continueTrial(index int64, turn search.Turn, of, from, unresumed 
 		how = "it starts from scratch"
 	case unresumed != nil:
 		how = fmt.Sprintf("it starts from scratch, because trial %d could not continue from its checkpoint", unresumed.Index)
-	case len(from.Checkpoints) > 0:
+	case from.ResumePoint() >= 0:
 		if p.spec.Method != PBT { // a population's history of parameters cannot be repeated from the beginning
 			planned.Lineage.Resume = sweeps.ResumeExpected
 		}
-		c := from.Checkpoints[0]
+		c := from.Checkpoints[from.ResumePoint()]
 		c.Attempt = 0
 		planned.Checkpoint, how = &c, fmt.Sprintf("it resumes from the checkpoint of step %d", c.Step)
 	}

@@ -245,3 +245,40 @@ func TestTheModelOfTheBestTrial(t *testing.T) {
 		}
 	}
 }
+
+// x=7 loses at first, so its model is deleted. It wins when the others are discarded, and gets a second seed that is worse than the first.
+func TestTheWinnersBestStoredSeedIsFetchedAndExtended(t *testing.T) {
+	t.Parallel()
+	home, out := t.TempDir(), filepath.Join(t.TempDir(), "out")
+	file := harness.Write(t, "s.yaml", `name: s
+method: grid
+metric: {name: loss, goal: minimize}
+command: [sh, -c, 'echo loss=$(($1 * 10 + $2 - $3)); echo $1 $2 $3 >>$SWATH_CHECKPOINT_DIR/model', sh, '${x}', '${seed}', '${epochs}']
+parameters: {x: {values: [1, 2, 3, 4, 5, 6, 7]}, seed: {value: 0}, epochs: {value: 1}}
+`)
+	swath := func(args ...string) string {
+		t.Helper()
+		r := harness.Swath(t, append(args, "--home", home)...)
+		r.Want(t, 0)
+		return r.Out
+	}
+	swath("run", file, "--http", "off")
+	swath("discard", "s/0", "s/1", "s/2", "s/3", "s/4", "s/5")
+	swath("extend", "s/6", "seed=3", "--http", "off")
+	const warning = "the model of trial s/6 is not kept; using trial s/7 (loss 72)"
+	got := swath("checkpoints", "get", "s/best", "--json", "--out", out)
+	for _, want := range []string{`"index":7`, `"objective":72`, warning} {
+		if !strings.Contains(got, want) {
+			t.Errorf("get printed %s, without %s", got, want)
+		}
+	}
+	harness.Swath(t, "checkpoints", "get", "s/6", "--out", out+"6", "--home", home).Want(t, 2)
+	swath("checkpoints", "get", "s/6", "--any-seed", "--out", out+"6")
+	if got := swath("extend", "s/best", "epochs=20", "--json", "--http", "off"); !strings.Contains(got, warning) {
+		t.Errorf("extend printed %s, without %s", got, warning)
+	}
+	swath("checkpoints", "get", "s/best", "--out", out+"8")
+	if got, err := os.ReadFile(filepath.Join(out+"8", "model")); err != nil || string(got) != "7 3 1\n7 3 20\n" {
+		t.Errorf("the extended model is %q, %v", got, err)
+	}
+}

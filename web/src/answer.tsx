@@ -121,7 +121,7 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
         <SeedButtons sweep={sweep} found={found} />
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>
       </p>
-      <ModelDownload sweep={sweep.id} index={trial} metric={sweep.metric} stamp={found} />
+      <ModelDownload sweep={sweep.id} index={trial} metric={sweep.metric} stamp={found} anySeed />
       {winner && <Configuration winner={winner} />}
       {best.count > 1 && <p class="quiet">Mean of each trial's {found.rule}{around && ', with its 95% confidence interval'}.{model.row(trial) >= 0 && <> Its best trial: {model.text(model.result, model.row(trial))}, <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link>.</>}</p>}
       {found.stopped > 0 && <p class="quiet">{found.short ? 'All trials were stopped early, so their values are from shorter training runs.' : `${plural(found.stopped, 'trial')} stopped early and excluded from means.`}</p>}

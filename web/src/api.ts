@@ -197,6 +197,7 @@ export interface Winner {
 
 // StoredModel describes a trial's last stored checkpoint.
 export interface StoredModel {
+  index: number
   kept: boolean
   step: number
   value: number | null // of the objective at that step

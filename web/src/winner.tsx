@@ -31,14 +31,15 @@ export function Configuration({ winner }: { winner: Winner }) {
 }
 
 // ModelDownload offers a trial's checkpoint with its own step and score, which may differ from the trial's result. It shows nothing
-// if the trial never saved one.
-export function ModelDownload({ sweep, index, metric, stamp }: { sweep: string; index: number; metric: string | undefined; stamp: unknown }) {
-  const path = `${sweepPath(sweep)}/models/${index}`
-  const m = useLoaded<StoredModel>(path, stamp)
+// if the trial never saved one. With anySeed, another seed stands in if the model is gone.
+export function ModelDownload({ sweep, index, metric, stamp, anySeed }: { sweep: string; index: number; metric: string | undefined; stamp: unknown; anySeed?: boolean }) {
+  const path = `${sweepPath(sweep)}/models`
+  const m = useLoaded<StoredModel>(`${path}/${index}${anySeed ? '?any_seed=true' : ''}`, stamp)
   if (!m || (!m.kept && !m.note)) return null
   return (
     <p class="model">
-      {m.kept && <><a href={`${path}/archive`} download>Download model</a> <span class="quiet">trial {index}, step {m.step}{metric && m.value !== null && `, ${called(metric)} ${number(m.value * factorOf(metric))}`}, {bytes(m.size)}</span> </>}
+      {m.kept && <><a href={`${path}/${m.index}/archive`} download>Download model</a> <span class="quiet">trial {m.index}, step {m.step}{metric && m.value !== null && `, ${called(metric)} ${number(m.value * factorOf(metric))}`}, {bytes(m.size)}</span> </>}
+      {m.index !== index && `This is another seed, because the model of trial ${index} is not kept. `}
       {m.note && `${m.note[0]!.toUpperCase()}${m.note.slice(1)}.`}
       {m.rerun && <> <code>{m.rerun}</code> trains it again.</>}
     </p>

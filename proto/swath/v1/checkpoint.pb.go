@@ -455,7 +455,8 @@ func (x *ListCheckpointsRequest) GetTrial() string {
 	return ""
 }
 
-// ListCheckpointsResponse has the checkpoints, by index of their trial, the latest first.
+// ListCheckpointsResponse has the checkpoints, by index of their trial, the latest first. For a single trial,
+// the latest usable one comes first.
 type ListCheckpointsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Checkpoints   []*ListedCheckpoint    `protobuf:"bytes,1,rep,name=checkpoints,proto3" json:"checkpoints,omitempty"`

@@ -1,0 +1,164 @@
+package coordinator_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"swath/coordinator"
+	"swath/coordinator/storetest"
+	"swath/sweeps"
+)
+
+// trainEpochs is like train, but saves a checkpoint after each loss. Steps start at 0.
+func (m *machine) trainEpochs(index int64, attempt int, losses ...float64) {
+	m.w.Helper()
+	synctest.Wait()
+	ref := at("s", index, attempt)
+	m.Started(ref, 0, nil)
+	for i, loss := range losses {
+		m.report(ref, int64(i), "loss", int64(i), loss)
+		must(m.w.T, m.w.save("a", ref, int64(i), content(fmt.Sprint(ref, " epoch ", i), 100), loss))
+	}
+	m.exit(ref, sweeps.ClassOK)
+	synctest.Wait()
+}
+
+// submitGrid is like submit, with more parameters, which change faster than x.
+func (w *world) submitGrid(n int, parameters, more string) {
+	w.Helper()
+	s := submission("s", n, more)
+	s.Source = []byte(strings.Replace(string(s.Source), "]}}", "]}, "+parameters+"}", 1))
+	_, err := w.Submit(w.Context(), s)
+	must(w.T, err)
+}
+
+func TestKeepBestKeepsTheWinnersBestEpoch(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 2, "repeat: 2\ncheckpoints: {keep_best: 1}")
+		for i, best := range []float64{1, 8, 3, 2} { // the first seed is lucky, but the second configuration wins
+			m.trainEpochs(int64(i), 1, 9, best, 9, 9)
+		}
+		const want = "0 at 3, 0 at 1 best, 3 at 3, 3 at 1 best"
+		w.wantKept("s", want)
+		w.wantFiles(4)
+		w.restart()
+		w.wantKept("s", want)
+
+		m = w.connect("a", 1)
+		_, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{3}, Finished: true})
+		must(w.T, err)
+		m.trainEpochs(3, 2, 2.5, 9)
+		w.wantKept("s", "0 at 3, 0 at 1 best, 3 at 1, 3 at 0 best")
+	})
+}
+
+func TestBeatenTrialsKeepNoBestEpoch(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 3, "checkpoints: {keep_best: 1}")
+		for i, best := range []float64{2, 1, 3} {
+			m.trainEpochs(int64(i), 1, best, best+5)
+		}
+		w.wantKept("s", "1 at 1, 1 at 0 best")
+		w.wantFiles(2)
+	})
+}
+
+func TestUndoRestoresTheBestEpoch(t *testing.T) {
+	for index := range int64(2) { // the winner, and a beaten trial that is among the best two
+		bubble(t, func(w *world) {
+			m := w.connect("a", 1)
+			w.submit("s", 2, "checkpoints: {keep_best: 2}")
+			m.trainEpochs(0, 1, 1, 8)
+			m.trainEpochs(1, 1, 2, 9)
+			for _, undo := range []bool{false, true} {
+				_, _, err := w.Discard(w.Context(), "s", []int64{index}, undo)
+				must(w.T, err)
+				w.restart()
+				w.wantKept("s", "0 at 1, 0 at 0 best, 1 at 0 best")
+			}
+			if best := w.sweep("s").Best; len(best) != 2 {
+				w.Errorf("the best checkpoints are %v, want two", best)
+			}
+		})
+	}
+}
+
+func TestRestoreBringsBackBestEpochs(t *testing.T) {
+	bubble(t, func(w *world) {
+		saved := w.backUpRunningSweep(new(string))
+		saved.trials[1].Checkpoints = nil
+		saved.epochs = []sweeps.KeptCheckpoint{{Checkpoint: sweeps.Checkpoint{Attempt: 1, Digest: storetest.Digest(saved.blob)}}}
+		_, _, err := w.Restore(w.Context(), "", "s", "")
+		must(w.T, err)
+		w.restart()
+		w.wantFiles(1)
+	})
+}
+
+func TestExtendContinuesAReusedResult(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 1, "")
+		m.train(0, 1)
+		m.said()
+		w.submitReusing("t", 1, "", "")
+		synctest.Wait()
+		_, _, err := w.Extend(w.Context(), "t", []coordinator.Extension{{Changes: []string{"x=5"}}}, nil)
+		must(w.T, err)
+		m.wantSaid("start t/1#1 from step 1")
+	})
+}
+
+func TestACheckpointThatFailedToLoadIsNotTheModel(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submit("s", 1, "retries: 1")
+		synctest.Wait()
+		m.Started(at("s", 0, 1), 0, nil)
+		must(w.T, w.save("a", at("s", 0, 1), 1, content("whole", 100), 2))
+		must(w.T, w.save("a", at("s", 0, 1), 2, content("torn", 100), 1))
+		m.exit(at("s", 0, 1), sweeps.ClassExit)
+		time.Sleep(2 * time.Second) // the backoff
+		m.Started(at("s", 0, 2), 0, nil)
+		must(w.T, m.Exited(at("s", 0, 2), sweeps.Outcome{Class: sweeps.ClassExit, Resumption: &sweeps.Resumption{Stalled: true}}, 0, 0, nil))
+		synctest.Wait()
+		if list, err := w.Checkpoints("", "s/0"); err != nil || len(list) != 2 || list[0].Step != 1 {
+			w.Errorf("the checkpoints are %v, %v; want that of step 1 first", list, err)
+		}
+	})
+}
+
+func TestAnotherSeedStandsInForADeletedModel(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 1)
+		w.submitGrid(1, "fold: {values: [0, 1]}, random_state: {values: [0, 1, 2]}", "checkpoints: {keep_last: 1}")
+		for i, loss := range []float64{1, 6, 5, 2, 3, 4} { // the first three have fold 0
+			m.train(i, loss)
+		}
+		lose := func(index int) {
+			must(w.T, w.files.Remove(storetest.Digest(content(fmt.Sprint("model ", index), 100))))
+		}
+		want := func(index int64, warnings string) {
+			w.Helper()
+			w.wantKinds("s", warnings)
+			if got, err := w.FindModel("s/best"); err != nil || got.Index != index {
+				w.Errorf("the model is that of %+v, %v; want trial %d", got, err, index)
+			}
+		}
+		want(0, "")
+		lose(0)
+		want(2, "")
+		w.wantOrders("a", "upload", w.unsent(at("s", 0, 1), 9))
+		want(0, "unsent 0")
+		w.wantOrders("a", "")
+		lose(2)
+		want(1, "")
+		lose(1)
+		want(0, string(sweeps.WarnNoModel)+" 0")
+	})
+}
