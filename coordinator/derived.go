@@ -43,7 +43,13 @@ func (v metricView) deriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
 	if unlessNotFound(err) != nil {
 		return nil, err
 	}
+	recorded, err := v.c.metrics.Summaries(ref)
+	if err != nil {
+		return nil, err
+	}
 	d := &spec.Deriver{Spec: v.file, Read: func(metric string) (points []sweeps.Point, err error) {
+		n := recorded[metric].Count
+		points = make([]sweeps.Point, 0, n+n/16) // more may have arrived
 		err = v.c.metrics.Read(ref, metric, func(p sweeps.Point) bool { points = append(points, p); return true })
 		return points, err
 	}}

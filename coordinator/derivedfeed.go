@@ -11,8 +11,8 @@ import (
 // inputs have grown.
 type derivedFeed struct {
 	passed  map[string]passedSeries
-	inputs  int // the number of the inputs' points
-	pending int // how many of them came after the last computation
+	inputs  int64 // the number of the inputs' points
+	pending int64 // how many of them came after the last computation
 }
 
 // passedSeries identifies the beginning of a series.
@@ -61,8 +61,7 @@ func (c *Coordinator) withDerived(e *earlyStopper, ref sweeps.AttemptRef, f *der
 			f.inputs, f.pending = f.inputs+1, f.pending+1
 		}
 	}
-	// A computation reads whole series. Waiting until they have grown by 1% keeps the total cost linear.
-	if f.pending == 0 || 100*f.pending < f.inputs {
+	if !isWorthDeriving(f.pending, f.inputs) {
 		return points
 	}
 	for _, name := range names {

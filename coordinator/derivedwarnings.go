@@ -58,7 +58,7 @@ func (v metricView) notFiniteWarning(sw *sweeps.Sweep, data *results.Dataset, me
 	if err != nil || rows[0] == nil {
 		return w, err
 	}
-	if series, err := v.derive(rows[0].Latest(), metric); err != nil || !series.NotFinite {
+	if check, err := v.checkDerived(sw, rows[0].Latest(), metric); err != nil || !check.NotFinite {
 		return w, err
 	}
 	return about(found, sweeps.Warning{
@@ -96,9 +96,9 @@ func (v metricView) warning(sw *sweeps.Sweep, data *results.Dataset, metric stri
 	if err != nil || rows[0] == nil {
 		return w, err
 	}
-	series, err := v.derive(rows[0].Latest(), metric)
-	w = sweeps.NewWarning(sweeps.WarnDerived, series.Problem)
-	if series.Missing != "" {
+	check, err := v.checkDerived(sw, rows[0].Latest(), metric)
+	w = sweeps.NewWarning(sweeps.WarnDerived, check.Problem)
+	if check.Missing != "" {
 		w.Fix = fmt.Sprintf("compare the name with what the script prints: `swath logs %s`", command.Quoted(fmt.Sprintf("%s/%d", sw.Name, examined[0])))
 	}
 	if len(lacking) > 0 {

@@ -82,6 +82,11 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 		}
 	}
 	var out Derivation
+	points := math.MaxInt // growing a long series step by step would need twice its memory
+	for _, i := range curvesAmong(inputs, d.Count == nil) {
+		points = min(points, len(inputs[i]))
+	}
+	out.Points = slices.Grow(out.Points, points)
 	value := m.evaluator(d.Params)
 	var failed error
 	unused := align(inputs, d.Count == nil, func(p sweeps.Point, values []sweeps.Point) {
