@@ -139,7 +139,7 @@ func (s *Selection) pickConfigurations(file *spec.Spec, chosen map[int64]bool) e
 		}
 		return sum
 	}
-	var tallies []tally
+	tallies := make([]tally, 0, int64(s.Trials())/file.PlannedTrials())
 	var previous uint64
 	var at int32
 	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
