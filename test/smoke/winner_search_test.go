@@ -38,7 +38,8 @@ func (r *contestRules) mislead(p contestParams, epoch int, s *contestStep) {
 	switch {
 	case r.diverges && (p.X == decoy || p.X >= 6): // bayes has more values, and does not try all
 		s.acc += 200
-		if epoch > 1 {
+		survives := r.repeat && p.Seed == 1 // the mean of such seeds must not win either
+		if epoch > 1 && !survives {
 			s.acc = math.NaN()
 		}
 	case p.X == decoy && r.claims && r.constraint:
