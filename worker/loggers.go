@@ -25,7 +25,11 @@ func (at *attempt) loggersTrial(began time.Time) loggers.Trial {
 	if err != nil {
 		dir = at.dir
 	}
-	return loggers.Trial{Key: at.key(), Began: began, Dir: dir, CheckpointDir: at.uploads.CheckpointDir}
+	key := at.key() + at.secret
+	return loggers.Trial{
+		Key: at.key(), Began: began, Dir: dir, CheckpointDir: at.uploads.CheckpointDir,
+		WandbKey: key, WandbDir: at.agent.wandb.UserDir(key),
+	}
 }
 
 // endLoggers reads the rest of what the program has given to loggers, and reports whether the report has metrics
@@ -45,7 +49,7 @@ func (at *attempt) logger(read exec.Position) string {
 	switch name, reported := read.Unprinted(at.task.Objective); {
 	case name != "":
 		return loggers.Recorder(at.dir, name)
-	case reported && at.byWandb.Load():
+	case reported && (at.byWandb.Load() || loggers.HasWandbRuns(at.dir)):
 		return "W&B"
 	case reported:
 		return "the report file"

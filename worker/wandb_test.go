@@ -3,6 +3,7 @@
 package worker
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/worker/wandb"
 )
 
 // wandbScript is a script as W&B's manual has them. Its last metric waits until the first was recorded.
@@ -66,9 +68,10 @@ with tempfile.TemporaryDirectory() as folder:
     run.finish()
 `
 
-// W&B's own client reports to the worker, where Python has it, on a machine without a network.
-// SWATH_WANDB is a Python that does; .ci/run makes one.
-func TestWandbScriptRunsWithoutNetwork(t *testing.T) {
+// isolatedWandb returns a Python with the W&B client if the test can reach only loopback. Otherwise it runs the test again in such a
+// namespace, and returns "". SWATH_WANDB names that Python; .ci/run makes one.
+func isolatedWandb(t *testing.T) string {
+	t.Helper()
 	testutil.System(t)
 	python := os.Getenv("SWATH_WANDB")
 	if python == "" {
@@ -89,13 +92,22 @@ func TestWandbScriptRunsWithoutNetwork(t *testing.T) {
 		if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
 			t.Errorf("%v\n%s", err, out)
 		}
-		return
+		return ""
 	}
 	for _, name := range []string{"WANDB_API_KEY", "WANDB_BASE_URL", "WANDB_MODE"} {
 		t.Setenv(name, "") // puts it back at the end
 		if err := os.Unsetenv(name); err != nil {
 			t.Fatal(err)
 		}
+	}
+	return python
+}
+
+// W&B's own client reports to the worker, on a machine without a network.
+func TestWandbScriptRunsWithoutNetwork(t *testing.T) {
+	python := isolatedWandb(t)
+	if python == "" {
+		return
 	}
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
@@ -183,5 +195,79 @@ func TestQuietOfflineRunIsRecorded(t *testing.T) {
 		if got := c.values(m.Ref, "loss"); index == 1 && !slices.Equal(got, []float64{0.5}) {
 			t.Errorf("the loss is %v, not that of the file", got)
 		}
+	}
+}
+
+// wandbCurveScript ends its curve only after the first value was recorded, as early stopping needs it.
+const wandbCurveScript = `
+import os, sys, time, wandb
+with wandb.init(dir=sys.argv[1] or None) as run:
+    assert list(dict(run.config)) == ["x"], run.config
+    run.define_metric("loss", step_metric="epoch")
+    run.log({"epoch": 1, "loss": 9})
+    while not os.path.exists("seen"):
+        time.sleep(0.05)
+    run.log({"epoch": 2, "loss": run.config.x})
+    run.log({"epoch": 3, "loss": 6})
+    run.summary["best"] = 0.75
+`
+
+// Concurrent trials in one directory keep their curves, and the client keeps the user's destination and directory.
+func TestWandbCurvesWithUsersDestination(t *testing.T) {
+	python := isolatedWandb(t)
+	if python == "" {
+		return
+	}
+	project, elsewhere := filepath.Join(t.TempDir(), "my project"), t.TempDir()
+	received := filepath.Join(t.TempDir(), "received")
+	account := wandb.Server{File: filepath.Join(t.TempDir(), "address")}
+	defer account.Shutdown()
+	env, err := account.Environ(wandb.Trial{Key: "account", Dir: t.TempDir(), Report: received}, []string{"NETRC=" + os.DevNull})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, url, _ := strings.Cut(env[slices.IndexFunc(env, func(v string) bool { return strings.HasPrefix(v, "WANDB_BASE_URL=") })], "=")
+	os.Mkdir(project, 0o755)
+	os.WriteFile(filepath.Join(project, "train.py"), []byte(wandbCurveScript), 0o644)
+	os.WriteFile(filepath.Join(project, "netrc"), fmt.Appendf(nil, "machine %s\n login user\n password %040d\n", strings.Split(url, "/")[2], 1), 0o600)
+	t.Setenv("WANDB_BASE_URL", url)
+	t.Setenv("NETRC", filepath.Join(project, "netrc"))
+	t.Setenv("WANDB_ERROR_REPORTING", "false")
+	t.Setenv("WANDB_X_DISABLE_STATS", "true")
+
+	c := newCoordinator(t)
+	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 3 }))
+	var trials []wire.Start
+	for i, how := range []struct{ env, dir string }{{}, {env: "WANDB_MODE=offline"}, {"WANDB_MODE=offline WANDB_SILENT=true", elsewhere}} {
+		m := shell(int64(i), fmt.Sprintf("cd '%s' && %s %s train.py '%s'", project, how.env, python, how.dir))
+		m.Params = sweeps.Params{"x": float64(i) + 0.123456789}
+		c.start(m)
+		trials = append(trials, m)
+	}
+	for _, m := range trials {
+		c.until("the first metric, or the end", func() bool {
+			_, over := c.exits[m.Ref]
+			return len(c.points[m.Ref]) > 0 || over
+		})
+	}
+	os.WriteFile(filepath.Join(project, "seen"), nil, 0o644)
+	for i, m := range trials {
+		if out := c.ended(m.Ref); !out.OK() {
+			t.Fatalf("trial %d: outcome is %+v\n%s", i, out, c.log(m.Ref, "stderr"))
+		}
+		for metric, want := range map[string][]float64{"loss": {9, m.Params["x"].(float64), 6}, "best": {0.75}} {
+			if got := c.values(m.Ref, metric); !slices.Equal(got, want) {
+				t.Errorf("trial %d: %s is %v, not %v", i, metric, got, want)
+			}
+		}
+		if got := c.steps(m.Ref, "loss"); !slices.Equal(got, []int64{1, 2, 3}) {
+			t.Errorf("trial %d: the steps are %v", i, got)
+		}
+	}
+	if got, _ := os.ReadFile(received); !strings.Contains(string(got), "0.123456789") {
+		t.Errorf("the user's account received %q", got)
+	}
+	if runs, _ := filepath.Glob(filepath.Join(project, "wandb", "*run-*")); len(runs) != 2 {
+		t.Errorf("the project has the runs %q, not two", runs)
 	}
 }

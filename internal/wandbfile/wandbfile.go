@@ -25,6 +25,7 @@ type Record struct {
 	// Steps is, in a record of the kind Metric, the metric whose values are the steps of the metric Name; empty for
 	// none. If Name ends with *, it stands for all metrics that begin so.
 	Steps string
+	End   int64 // the offset in the file after the record
 }
 
 // Kind is the kind of a record.
@@ -62,20 +63,26 @@ const (
 )
 
 // Each calls fn with the records up to the first that is not whole: the run may have been killed.
-func Each(r io.Reader, fn func(Record) error) error {
+func Each(r io.Reader, fn func(Record) error) error { return EachFrom(r, 0, fn) }
+
+// EachFrom is [Each] for a reader that is at an offset of the file: 0, or the End of a record.
+func EachFrom(r io.Reader, at int64, fn func(Record) error) error {
 	b := bufio.NewReaderSize(r, blockSize)
 	head := make([]byte, chunkHeader)
-	if _, err := io.ReadFull(b, head); err != nil {
-		return ignoreEOF(err) // nothing was written
-	}
-	if string(head) != fileHeader {
-		return errors.New("not a W&B run file, or one of an unsupported version")
+	if at == 0 {
+		if _, err := io.ReadFull(b, head); err != nil {
+			return ignoreEOF(err) // nothing was written
+		}
+		if string(head) != fileHeader {
+			return errors.New("not a W&B run file, or one of an unsupported version")
+		}
+		at = int64(len(fileHeader))
 	}
 	var record []byte
-	for at := len(fileHeader); ; {
+	for {
 		if left := blockSize - at%blockSize; left < chunkHeader {
-			n, _ := b.Discard(left) // the next read returns the error
-			at += n
+			n, _ := b.Discard(int(left)) // the next read returns the error
+			at += int64(n)
 		}
 		if _, err := io.ReadFull(b, head); err != nil {
 			return ignoreEOF(err)
@@ -87,14 +94,16 @@ func Each(r io.Reader, fn func(Record) error) error {
 		if crc32.Update(crc32.ChecksumIEEE(head[6:]), crc32.IEEETable, data) != binary.LittleEndian.Uint32(head) {
 			return fmt.Errorf("damaged at byte %d; the rest is ignored", at)
 		}
-		at += len(head) + len(data)
+		at += int64(len(head) + len(data))
 		kind := head[6]
 		if kind == wholeRecord || kind == firstOfRecord {
 			record = record[:0]
 		}
 		record = append(record, data...)
 		if kind == wholeRecord || kind == lastOfRecord {
-			if err := fn(recordOf(record)); err != nil {
+			parsed := recordOf(record)
+			parsed.End = at
+			if err := fn(parsed); err != nil {
 				return err
 			}
 		}

@@ -38,7 +38,7 @@ var marks = []struct {
 	prefix string
 	role   role
 }{
-	{"config._wandb", ignored}, {"config.wandb_version", ignored},
+	{"config._wandb", ignored}, {"config._swath", ignored}, {"config.wandb_version", ignored},
 	{"summary._step", stepOf}, {"summary._timestamp", ended}, {"summary._runtime", duration}, {"summary._", ignored}, {"summary.graph_", ignored},
 	{"params.", param}, {"params_", param}, {"config.", param}, {"data.params.", param},
 	{"metrics.", metric}, {"summary.", metric}, {"values_", metric}, {"data.metrics.", metric},
@@ -79,7 +79,7 @@ var ofWandb = map[string]role{
 	"user": ignored, "notes": ignored, "tags": ignored, "sweep": ignored, "description": ignored, "updated": ignored, "end_time": ended, "start_time": started,
 	"group": ignored, "job_type": ignored, "hostname": ignored, "host": ignored, "github": ignored, "commit": ignored, "git_commit": ignored,
 	"gpu_type": ignored, "gpu_count": ignored, "os": ignored, "python_version": ignored, "relative_time_(process)": ignored,
-	"_runtime": ignored, "_timestamp": ended, "_step": stepOf, "_wandb": ignored,
+	"_runtime": ignored, "_timestamp": ended, "_step": stepOf, "_wandb": ignored, "_swath": ignored,
 }
 
 // column is a column with its role.

@@ -1,6 +1,6 @@
 // Package loggers reads what a trial's program gives to loggers that write files, and adds the metrics to the trial's
 // report file. So a program that only calls SummaryWriter.add_scalar or mlflow.log_metric has metrics, without any
-// setting. Package wandb does the same for W&B's client, which needs a server.
+// setting. It also follows the run files of a W&B client that does not report to the server of package wandb.
 //
 // # Vocabulary
 //
@@ -16,6 +16,7 @@
 //   - Event files that a process of the trial has open.
 //   - Event files below the working directory that were made since the trial began, if their name has the number of
 //     a process of the trial. If the name has no such number, no other trial may have run there at the same time.
+//   - W&B run files that have the attempt's mark, wherever they are found: see wandb.go.
 //
 // # Names
 //

@@ -8,10 +8,17 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"swath/worker/wandb"
 )
 
 // mark is in the names of all event files: events.out.tfevents.TIME.HOST, and often the number of the process.
 const mark = ".tfevents."
+
+// isLog reports whether a path is that of an event file, or of a run file of the W&B client.
+func isLog(path string) bool {
+	return strings.Contains(filepath.Base(path), mark) || wandb.IsRunFile(path)
+}
 
 // origin is what an event file's name says of its writer.
 type origin struct {
@@ -56,7 +63,7 @@ const (
 	manyFolders = 100
 )
 
-// search returns the event files below a directory, those in near directories first. since is when the trial began. The search
+// search returns the event files and run files below a directory, those in near directories first. since is when the trial began. The search
 // leaves out the directory skipped, and directories that hold no results.
 func search(root, skipped string, since time.Time) (found []string) {
 	left := int(min(maxEntries, piece+perSecond*time.Since(since).Seconds()))
@@ -74,7 +81,7 @@ func search(root, skipped string, since time.Time) (found []string) {
 			for _, e := range list {
 				path := filepath.Join(dir, e.Name())
 				switch {
-				case strings.Contains(e.Name(), mark) && !e.IsDir():
+				case isLog(path) && !e.IsDir():
 					found, results = append(found, path), true
 				case strings.HasPrefix(e.Name(), "."), path == skipped, e.Name() == "node_modules", e.Name() == "site-packages":
 				case e.IsDir(), e.Type()&fs.ModeSymlink != 0 && dir == root && isDir(path): // runs may be on another disk
@@ -104,7 +111,7 @@ func isDir(path string) bool {
 	return err == nil && st.IsDir()
 }
 
-// openFiles returns the event files that a process has open. It returns none where the system does not tell.
+// openFiles returns the event files and run files that a process has open. It returns none where the system does not tell.
 func openFiles(pid int) (found []string) {
 	dir := filepath.Join("/proc", strconv.Itoa(pid), "fd")
 	f, err := os.Open(dir)
@@ -114,7 +121,7 @@ func openFiles(pid int) (found []string) {
 	names, _ := f.Readdirnames(-1) // the process may have ended
 	_ = f.Close()                  // opened for reading
 	for _, name := range names {
-		if path, err := os.Readlink(filepath.Join(dir, name)); err == nil && strings.Contains(path, mark) && !strings.HasSuffix(path, " (deleted)") {
+		if path, err := os.Readlink(filepath.Join(dir, name)); err == nil && isLog(path) && !strings.HasSuffix(path, " (deleted)") {
 			found = append(found, path)
 		}
 	}

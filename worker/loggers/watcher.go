@@ -25,6 +25,8 @@ type Trial struct {
 	CheckpointDir string
 	// Others is a directory that may be below the working directory, with the files of other trials.
 	Others string
+	// WandbKey is the attempt's key in package wandb, and WandbDir is the user's WANDB_DIR, if any.
+	WandbKey, WandbDir string
 	// NoEventFiles says that the attempt has ended without writing any, so that the search for them is skipped.
 	NoEventFiles bool
 }

@@ -1,6 +1,7 @@
 package wandb
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,8 +9,23 @@ import (
 	"swath/sweeps"
 )
 
-// Config returns the parameters as the file that the client reads them from.
-func Config(params sweeps.Params) []byte {
+// markKey is the entry of a run's configuration that identifies its attempt. The underscore hides it from scripts that iterate over wandb.config.
+const markKey = "_swath"
+
+// mark identifies an attempt, and whether its client reports to the server. It may reach the user's account, so it hides the key.
+func mark(key string, served bool) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, key, served)))
+}
+
+// Config returns the file from which a trial's client reads its parameters and its mark. Call it after [Server.Environ], which
+// decides where the client reports.
+func (s *Server) Config(key string, params sweeps.Params) []byte {
+	marked := sweeps.Params{markKey: mark(key, s.find(key) != nil)}
+	maps.Copy(marked, params)
+	return encodeConfig(marked)
+}
+
+func encodeConfig(params sweeps.Params) []byte {
 	b := []byte{'{'}
 	for i, name := range slices.Sorted(maps.Keys(params)) {
 		if i > 0 {

@@ -14,7 +14,7 @@
 //
 // # Rules
 //
-//   - The client finds its parameters in a file ([Config]), and the server by its environment
+//   - The client finds its parameters in a file ([Server.Config]), and the server by its environment
 //     ([Server.Environ]). If the user has set where the client reports, the server is not
 //     used.
 //   - Metrics become lines of the trial's report file, so the rest of the worker knows nothing of
@@ -22,7 +22,8 @@
 //   - Files that the script logs or saves stay with the trial's artifacts. The server gives them back to the
 //     scripts of the same trial alone.
 //   - The runs of a trial count as one if the script resumes them, as in W&B's own sweeps.
-//   - A run that the script keeps offline writes a file, which is read when the trial has ended.
+//   - A run that is offline or goes to the user's account is read from the client's run file ([RunReader]), which package loggers
+//     finds and follows. Concurrent trials share directories, so each run has its attempt's mark in its configuration.
 //   - The client repeats lines that were not acknowledged. The server recognises repeated lines by
 //     their numbers.
 //   - The server keeps its port in a file, and the next agent's server listens on it again. So

@@ -31,8 +31,8 @@ const dummyKey = "0000000000000000000000000000000000000000"
 
 // Environ returns the variables by which the client finds its parameters and the server. It starts
 // the server if necessary. Variables that the user has set, for the worker or in the sweep file
-// (added), stay as they are. If the user has set where the client reports, only the variable for
-// the parameters is returned.
+// (added), stay as they are. If the user has set where the client reports, the client keeps that
+// destination and its directory.
 func (s *Server) Environ(t Trial, added []string) ([]string, error) {
 	env := make([]string, 0, 12)
 	set := func(name, value string) {
@@ -41,6 +41,10 @@ func (s *Server) Environ(t Trial, added []string) ([]string, error) {
 		}
 	}
 	set("WANDB_SWEEP_PARAM_PATH", t.Config)
+	set("WANDB_X_TRANSACTION_LOG_FLUSH_INTERVAL", "0.5") // seconds; less than the transmit interval, see stepsOf
+	if dir, taken := lookup("WANDB_DIR", added); taken {
+		s.userDirs.Store(t.Key, dir)
+	}
 	for _, name := range destination {
 		if _, taken := lookup(name, added); taken {
 			return env, nil
@@ -62,9 +66,17 @@ func (s *Server) Environ(t Trial, added []string) ([]string, error) {
 	set("WANDB_ERROR_REPORTING", "false")                                      // it would go to W&B
 	set("WANDB_SILENT", "true")
 	set("WANDB_X_DISABLE_STATS", "true")
-	set("WANDB_X_FILE_STREAM_TRANSMIT_INTERVAL", "1")    // seconds
-	set("WANDB_X_TRANSACTION_LOG_FLUSH_INTERVAL", "0.5") // less than the other, see stepsOf
+	set("WANDB_X_FILE_STREAM_TRANSMIT_INTERVAL", "1") // seconds
 	return append(env, bypassProxy(added)...), nil
+}
+
+// UserDir returns the WANDB_DIR that the user has set for a trial, if any.
+func (s *Server) UserDir(key string) string {
+	stored, _ := s.userDirs.Load(key)
+	if dir, ok := stored.(string); ok {
+		return dir
+	}
+	return os.Getenv("WANDB_DIR") // an earlier agent may have started the trial
 }
 
 // account matches the entry of a server of W&B in a netrc file. The client also notes logins at our own server there, which is 127.0.0.1.

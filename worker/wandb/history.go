@@ -92,7 +92,7 @@ func (t *trial) take(id string, files map[string]json.RawMessage, complete bool)
 }
 
 // close writes the metrics that are left. Afterwards nothing more is written to the report.
-func (t *trial) close(noFiles bool) (reported bool, err error) {
+func (t *trial) close() (reported bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var out []byte
@@ -101,12 +101,7 @@ func (t *trial) close(noFiles bool) (reported bool, err error) {
 	}
 	file := t.report
 	t.report = ""
-	err = appendTo(file, out)
-	if noFiles {
-		return len(t.runs) > 0, err
-	}
-	offline, _ := offlineRuns(t.dir) // the pattern is a good one
-	return len(t.runs)+len(offline) > 0, errors.Join(err, readOffline(t.dir, file))
+	return len(t.runs) > 0, appendTo(file, out)
 }
 
 // lines are a piece of one of a run's files.

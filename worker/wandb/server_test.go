@@ -180,7 +180,7 @@ func TestMetricsAreReported(t *testing.T) {
 	c.stream("r1", `{"files": {"wandb-summary.json": {"content": ["{\"loss\": {\"min\": 0.25}, \"best\": 0.75, \"_step\": 8}"]}}, "complete": true, "exitcode": 0}`)
 	c.wrote(`{"step": 8, "metrics": {"best": 0.75}}`)
 	c.stream("r2", `{"files": {"wandb-summary.json": {"content": ["{\"last\": 3}"]}}}`)
-	if _, err := s.Close("s1-0-1", false); err != nil { // its process was killed
+	if _, err := s.Close("s1-0-1"); err != nil { // its process was killed
 		t.Fatal(err)
 	}
 	c.wrote(`{"step": 0, "metrics": {"last": 3}}`)
@@ -234,7 +234,7 @@ func TestUsersChoiceStays(t *testing.T) {
 		t.Errorf("a proxy is not asked for %q", got)
 	}
 	env, err = s.Environ(trial, []string{"WANDB_MODE=offline"})
-	if err != nil || len(env) != 1 || env[0] != "WANDB_SWEEP_PARAM_PATH=config.yaml" {
+	if err != nil || len(env) != 2 || env[0] != "WANDB_SWEEP_PARAM_PATH=config.yaml" {
 		t.Errorf("with a mode of the user's the trial gets %q, %v", env, err)
 	}
 	// A user with an account still sees the runs there.
@@ -242,16 +242,16 @@ func TestUsersChoiceStays(t *testing.T) {
 	if err := os.WriteFile(keys, []byte("machine api.wandb.ai\n  login user\n  password key\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if env, err = s.Environ(trial, []string{"NETRC=" + keys}); err != nil || len(env) != 1 {
+	if env, err = s.Environ(trial, []string{"NETRC=" + keys}); err != nil || len(env) != 2 {
 		t.Errorf("logged in, the trial gets %q, %v", env, err)
 	}
-	if env, err = s.Environ(trial, []string{"NETRC=" + os.DevNull}); err != nil || len(env) < 2 {
+	if env, err = s.Environ(trial, []string{"NETRC=" + os.DevNull}); err != nil || len(env) <= 2 {
 		t.Errorf("logged in nowhere, the trial gets %q, %v", env, err)
 	}
 }
 
 func TestConfigIsYAML(t *testing.T) {
-	got := string(Config(sweeps.Params{
+	got := string(encodeConfig(sweeps.Params{
 		"lr": 1e-7, "big": 1.5e300, "huge": 1e22, "list": []any{0.5, 2e-9, int64(3), true, nil}, "size": "größe 1e5 \"e\" 😀\u2028", "group": map[string]any{"a": 2.0},
 	}))
 	want := `{"big": {"value": 1.5e+300}, "group": {"value": {"a":2.0}}, "huge": {"value": 1.0e+22}, "list": {"value": [0.5,2.0e-9,3,true,null]}, ` +

@@ -104,12 +104,59 @@ func TestOfflineRunIsRead(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(folder, "run-a.wandb"), c.file, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		to := filepath.Join(t.TempDir(), "report.jsonl")
-		if err := readOffline(dir, to); (err != nil) != c.bad {
+		r := NewRunReader(0)
+		got, _, err := r.History(filepath.Join(folder, "run-a.wandb"))
+		if (err != nil) != c.bad {
 			t.Errorf("%s: error %v", name, err)
 		}
-		if got, err := os.ReadFile(to); err != nil || string(got) != want {
-			t.Errorf("%s: the report has %d bytes, not %d, and begins with %.300s (%v)", name, len(got), len(want), got, err)
+		if got = append(got, r.Summary()...); string(got) != want {
+			t.Errorf("%s: the report has %d bytes, not %d, and begins with %.300s", name, len(got), len(want), got)
+		}
+	}
+
+	// The file grows in pieces that end amid records, and now and then another agent takes over.
+	var got []byte
+	r := NewRunReader(0)
+	const piece = 4099
+	for size := 0; size < len(whole)+2*piece; size += piece {
+		file := filepath.Join(folder, "run-a.wandb")
+		if err := os.WriteFile(file, whole[:min(size, len(whole))], 0o644); err != nil {
+			t.Fatal(err)
+		}
+		lines, offset, err := r.History(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, lines...)
+		if size%3 == 0 && size < len(whole) {
+			r = NewRunReader(offset)
+		}
+	}
+	if got = append(got, r.Summary()...); string(got) != want {
+		t.Errorf("the growing file gives %d bytes, not %d", len(got), len(want))
+	}
+}
+
+func TestOnlyOwnUnservedRunsNeedReading(t *testing.T) {
+	runWith := func(mark string) []byte {
+		return logOf(protowire.AppendBytes(protowire.AppendTag(nil, 17, protowire.BytesType), recordOf(4, markKey, `"`+mark+`"`)))
+	}
+	for _, c := range []struct {
+		name, folder string
+		file         []byte
+		needs, known bool
+	}{
+		{"in the user's account", "run-1-a", runWith(mark("mine", false)), true, true},
+		{"received by the server", "run-1-a", runWith(mark("mine", true)), false, true},
+		{"kept offline by the script", "offline-run-1-a", runWith(mark("mine", true)), true, true},
+		{"of another trial", "offline-run-1-a", runWith(mark("other", false)), false, true},
+		{"not written yet", "offline-run-1-a", logOf(), false, false},
+	} {
+		path := filepath.Join(t.TempDir(), c.folder, "run-a.wandb")
+		os.Mkdir(filepath.Dir(path), 0o755)
+		os.WriteFile(path, c.file, 0o644)
+		if needs, known := NeedsReading(path, "mine", t.TempDir()); needs != c.needs || known != c.known {
+			t.Errorf("a run %s: needs reading: %v, known: %v", c.name, needs, known)
 		}
 	}
 }

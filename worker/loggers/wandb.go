@@ -1,0 +1,119 @@
+package loggers
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"swath/internal/lazyregexp"
+	"swath/worker/exec"
+	"swath/worker/wandb"
+)
+
+// runFile is a file of the W&B client whose run does not reach the worker's server. Its values become the same lines that the
+// server would write, so that results do not depend on where the client reports.
+type runFile struct {
+	Path   string `json:"path"`
+	Offset int64  `json:"offset"`
+	Done   bool   `json:"done,omitempty"` // its summary is in the report
+
+	reader *wandb.RunReader
+}
+
+// takeRunFiles adds the trial's own run files among some paths, and returns the paths that are no run files.
+func (t *trial) takeRunFiles(paths []string) (others []string) {
+	slices.Sort(paths) // by the time in their names
+	for _, path := range paths {
+		if !wandb.IsRunFile(path) {
+			others = append(others, path)
+			continue
+		}
+		// Links and copies give a run several paths.
+		isSame := func(r *runFile) bool { return filepath.Base(filepath.Dir(r.Path)) == filepath.Base(filepath.Dir(path)) }
+		if t.seenRuns[path] || slices.ContainsFunc(t.state.Runs, isSame) {
+			continue
+		}
+		needs, known := wandb.NeedsReading(path, t.WandbKey, exec.ArtifactDir(t.Dir))
+		if t.seenRuns == nil {
+			t.seenRuns = map[string]bool{}
+		}
+		t.seenRuns[path] = known
+		if needs {
+			t.state.Runs = append(t.state.Runs, &runFile{Path: path})
+			t.unsaved = true
+		}
+	}
+	return others
+}
+
+// announcedRun matches the line in which the client names a run's directory, unless it is silenced.
+var announcedRun = lazyregexp.New(`Run data is saved locally in ([^\r\n]+)`)
+
+// searchRuns looks for run files where the search of the working directory does not reach.
+func (t *trial) searchRuns() {
+	root := t.WandbDir
+	if !filepath.IsAbs(root) {
+		root = filepath.Join(t.WorkDir, root)
+	}
+	dirs := []string{filepath.Join(root, "wandb"), filepath.Join(root, ".wandb")}
+	if f, err := os.Open(filepath.Join(t.Dir, string(exec.Stderr))); err == nil {
+		head, _ := io.ReadAll(io.LimitReader(f, 256<<10)) // a part is enough
+		_ = f.Close()                                     // opened for reading
+		for _, m := range announcedRun().FindAllSubmatch(head, -1) {
+			dirs = append(dirs, string(m[1]))
+		}
+	}
+	for _, dir := range dirs {
+		t.takeRunFiles(search(dir, "", t.Began))
+	}
+}
+
+// readRuns adds what is new in the trial's run files to its report.
+func (t *trial) readRuns() {
+	var undecided []string // they were still empty, and may be closed by now
+	for path, decided := range t.seenRuns {
+		if !decided {
+			undecided = append(undecided, path)
+		}
+	}
+	t.takeRunFiles(undecided)
+	for _, r := range t.state.Runs {
+		if err := t.followRun(r); err != nil && t.ended { // until then, the next look tries again
+			t.watcher.Log.Warn("some metrics of the W&B client are not recorded", "attempt", t.Key, "file", r.Path, "err", err)
+		}
+	}
+}
+
+func (t *trial) followRun(r *runFile) error {
+	if r.reader == nil {
+		r.reader = wandb.NewRunReader(r.Offset)
+	}
+	for !r.Done {
+		before := r.Offset
+		lines, offset, unread := r.reader.History(r.Path)
+		if errors.Is(unread, fs.ErrNotExist) { // the script has cleaned up
+			unread = nil
+		}
+		r.Offset = offset
+		atEnd := len(lines) == 0
+		if atEnd && t.ended {
+			lines, r.Done = r.reader.Summary(), true
+		}
+		if len(lines) > 0 {
+			if err := t.add(lines); err != nil {
+				*r = runFile{Path: r.Path, Offset: before}
+				return err
+			}
+		}
+		if atEnd {
+			return unread
+		}
+	}
+	return nil
+}
+
+// HasWandbRuns reports whether run files of the W&B client were read for the attempt in a directory.
+func HasWandbRuns(attemptDir string) bool { return len(stateOf(attemptDir).Runs) > 0 }

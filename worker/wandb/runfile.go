@@ -1,0 +1,141 @@
+package wandb
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/internal/wandbfile"
+	"swath/trainer/protocol"
+)
+
+// IsRunFile reports whether a path is that of the file to which the client writes a run, wherever it reports.
+func IsRunFile(path string) bool {
+	return strings.HasSuffix(path, ".wandb") && (isOffline(path) || strings.HasPrefix(filepath.Base(filepath.Dir(path)), "run-"))
+}
+
+func isOffline(path string) bool {
+	return strings.HasPrefix(filepath.Base(filepath.Dir(path)), "offline-run-")
+}
+
+// NeedsReading reports whether a run file has metrics of a trial that the server does not receive. key and dir are those of the [Trial].
+// known is false until the client has written the run's configuration.
+func NeedsReading(path, key, dir string) (needs, known bool) {
+	if isOffline(path) && filepath.Dir(filepath.Dir(path)) == filepath.Join(dir, "wandb") {
+		return true, true // even without a mark, which the runs of wandb.agent lack
+	}
+	err := readFile(path, func(r wandbfile.Record) error {
+		if r.Kind != wandbfile.Run {
+			return nil
+		}
+		for _, it := range r.Items {
+			if it.Path[0] == markKey {
+				found := strings.Trim(string(it.Value), `"`)
+				needs = found == mark(key, false) || isOffline(path) && found == mark(key, true)
+			}
+		}
+		return errEnough
+	})
+	return needs, errors.Is(err, errEnough)
+}
+
+// RunReader converts a growing run file to lines of a report.
+type RunReader struct {
+	run      run
+	summary  map[string]wandbfile.Item
+	offset   int64
+	reported int64
+}
+
+// NewRunReader returns a reader for a file whose history up to an offset is in the report already. It reads that part again for the
+// summary and for the definitions of metrics.
+func NewRunReader(reported int64) *RunReader {
+	return &RunReader{
+		run:      run{steps: steps{}, logged: map[string]bool{}, summary: map[string]string{}},
+		summary:  map[string]wandbfile.Item{},
+		reported: reported,
+	}
+}
+
+// History returns up to about a megabyte of new lines, and the offset after their records. The lines are valid even with an error.
+func (r *RunReader) History(path string) (lines []byte, offset int64, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, r.reported, err
+	}
+	defer func() { _ = f.Close() }() // opened for reading
+	err = wandbfile.EachFrom(io.NewSectionReader(f, r.offset, math.MaxInt64), r.offset, func(record wandbfile.Record) error {
+		r.offset = record.End
+		if line := r.convert(record); record.End > r.reported {
+			lines = append(lines, line...)
+			r.reported = record.End
+		}
+		if len(lines) >= 1<<20 {
+			return errEnough
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return lines, r.reported, err
+}
+
+func (r *RunReader) convert(record wandbfile.Record) []byte {
+	switch record.Kind {
+	case wandbfile.Metric:
+		r.run.steps.define(record.Name, record.Steps)
+	case wandbfile.History:
+		metrics, time := r.run.metricsOf(record.Items)
+		for name := range metrics {
+			r.run.logged[name] = true
+		}
+		return r.run.render(metrics, time)
+	case wandbfile.Summary:
+		for _, it := range record.Items {
+			r.summary[strings.Join(it.Path, "\x00")] = it
+		}
+	}
+	return nil
+}
+
+// Summary returns the lines for the metrics that only the summary has. Call it after the whole history was read.
+func (r *RunReader) Summary() []byte {
+	metrics, time := r.run.metricsOf(slices.Collect(maps.Values(r.summary)))
+	return r.run.render(r.run.unlogged(metrics), time)
+}
+
+// metricsOf returns the metrics among the items and their time, and stores their step in the run.
+func (r *run) metricsOf(items []wandbfile.Item) (metrics map[string]string, time json.RawMessage) {
+	metrics = map[string]string{}
+	var media []string // the names of images and the like, whose parts are no metrics
+	for _, it := range items {
+		last := len(it.Path) - 1
+		value, err := protocol.DecodeObject(slices.Concat([]byte(`{"value": `), it.Value, []byte("}")))
+		switch name := it.Path[last]; {
+		case err != nil:
+		case it.Path[0] == "_step":
+			r.step = value["value"]
+		case it.Path[0] == "_timestamp":
+			time = value["value"]
+		case name == "_type":
+			media = append(media, strings.Join(it.Path[:last], ".")+".")
+		case !strings.HasPrefix(it.Path[0], "_"):
+			prefix := ""
+			if last > 0 {
+				prefix = strings.Join(it.Path[:last], ".") + "."
+			}
+			flatten(metrics, prefix, map[string]json.RawMessage{name: value["value"]})
+		}
+	}
+	maps.DeleteFunc(metrics, func(name, _ string) bool {
+		return slices.ContainsFunc(media, func(m string) bool { return strings.HasPrefix(name, m) })
+	})
+	return metrics, time
+}
