@@ -110,5 +110,21 @@ class PruningCallbacks(unittest.TestCase):
         self.check(with_lightning)
 
 
+class Seeds(unittest.TestCase):
+    @needs("torch")
+    def test_pytorch_is_seeded_by_the_caller(self) -> None:
+        import torch
+
+        def draws() -> list[float]:
+            torch.manual_seed(1)
+            with tempfile.TemporaryDirectory() as home:
+                sweep = swath.run(lambda x: torch.rand(1).item(), {"x": [1, 2]}, home=home)
+                return [row["value"] for row in sweep.results(sort="index")]
+
+        first = draws()
+        self.assertNotEqual(*first)
+        self.assertEqual(first, draws())
+
+
 if __name__ == "__main__":
     unittest.main()

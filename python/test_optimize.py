@@ -1,10 +1,13 @@
 """Tests `swath.optimize` with the real Optuna and optuna-dashboard: run it with a Python that has them and swath."""
 
 import contextlib
+import functools
 import io
 import json
 import math
+import operator
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -21,8 +24,9 @@ import numpy
 import optuna
 import swath
 import tqdm
+from cloudpickle import cloudpickle
 from optuna.trial import TrialState
-from swath import _optuna, _program, _record
+from swath import _caller, _mirror, _optuna, _program, _record
 
 optuna.logging.set_verbosity(optuna.logging.ERROR)
 warnings.simplefilter("ignore", optuna.exceptions.ExperimentalWarning)
@@ -151,7 +155,8 @@ class LikeOptuna(InDirectory):
         def program(optimize):
             def objective(trial):
                 x = trial.suggest_float("x", 0, 9)
-                trial.set_constraint("small", 1.5 - x)
+                if hasattr(trial, "set_constraint"):  # since Optuna 5
+                    trial.set_constraint("small", 1.5 - x)
                 trial.report(x, 0)
                 if trial.should_prune():
                     raise optuna.TrialPruned
@@ -163,7 +168,7 @@ class LikeOptuna(InDirectory):
             optimize(study, objective)
             return study
 
-        self.assertEqual({"x": 2}, self.compare(program).best_params)
+        self.assertEqual({"x": 2 if hasattr(optuna.Trial, "set_constraint") else 1}, self.compare(program).best_params)
         self.assertEqual(1, self.said.getvalue().count("swath runs the points of GridSampler, and keeps Threshold"))
 
 
@@ -214,6 +219,16 @@ class Optimize(InDirectory):
         self.assertEqual((3, {1, 2}), (len(study.trials), {t.value for t in study.trials[:2]}))
         said = {str(w.message).partition(",")[0] for w in warned}
         self.assertLessEqual({"the objective changes seen", "a callback changes seen"}, said)
+
+    def test_infeasible_configurations_do_not_pause_the_sweep(self) -> None:
+        study = optuna.create_study()
+        swath.optimize(study, lambda trial: [None, parabola(trial)][trial.number == 12], 13)
+        self.assertEqual(["FAIL"] * 12 + ["COMPLETE"], states(study))
+
+    def test_a_lost_coordinator_does_not_hide_the_exception(self) -> None:
+        lost = unittest.mock.patch.object(_mirror.Mirror, "sync", side_effect=swath.Error("cannot reach it"))
+        with lost, self.assertRaises(ZeroDivisionError):
+            swath.optimize(optuna.create_study(), lambda trial: 1 / 0, 1)
 
     def test_timeout_lets_the_running_trial_finish(self):
         study = optuna.create_study()
@@ -328,6 +343,125 @@ class Resume(InDirectory):
 
     def test_after_an_interruption_in_memory(self):
         self.check("", signal.SIGINT)
+
+
+CALLER = """
+import argparse, json, logging, os, random, sys, numpy, optuna, swath
+
+def objective(trial):
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--epochs", type=int, default=1)
+    logging.getLogger("training").info("shown")
+    logging.getLogger("training").debug("hidden")
+    trial.set_user_attr("drawn", [random.random(), numpy.random.rand()])
+    return parser.parse_args().epochs
+
+def crash(study, trial):
+    if os.environ["CRASH"]:
+        raise OSError
+
+logging.basicConfig(level=logging.INFO)
+random.seed(int(os.environ["SEED"]))
+numpy.random.seed(int(os.environ["SEED"]))
+study = optuna.create_study()
+sweep = swath.optimize(study, objective, 2, callbacks=[crash], method="random")
+print(json.dumps([[t.value for t in study.trials], [t.user_attrs["drawn"] for t in study.trials], sweep.logs(1)]))
+"""
+
+
+class Caller(InDirectory):
+    def tune(self, epochs: int, seed: int, crash: str = "") -> list:
+        Path("tune.py").write_text(CALLER)
+        env = os.environ | {"SEED": str(seed), "CRASH": crash}
+        done = subprocess.run(
+            [sys.executable, "tune.py", f"--epochs={epochs}"], capture_output=True, text=True, env=env
+        )
+        self.assertEqual(bool(crash), bool(done.returncode), done.stderr)
+        return json.loads(done.stdout or "[]")
+
+    def test_arguments_logging_and_seeds(self) -> None:
+        self.tune(5, seed=2, crash="yes")
+        values, drawn, log = self.tune(50, seed=1)  # not resumed, because the objective has read its arguments
+        self.assertEqual([50, 50], values)
+        self.assertEqual(4, len({*drawn[0], *drawn[1]}))
+        self.assertIn("shown", log)
+        self.assertNotIn("hidden", log)
+        self.tune(50, seed=1, crash="yes")
+        self.assertEqual(drawn, self.tune(50, seed=2)[1])  # resumed, with the seeds of its first call
+
+    def test_each_call_gets_other_numbers_until_the_caller_seeds_again(self) -> None:
+        def draw() -> float:
+            return swath.run(lambda x: numpy.random.rand(), {"x": [1]}, name=os.urandom(4).hex()).best["value"]
+
+        numpy.random.seed(1)
+        first = draw()
+        self.assertNotEqual(first, draw())
+        numpy.random.seed(1)
+        self.assertEqual(first, draw())
+
+    def test_concurrent_programs_do_not_share_arguments(self) -> None:
+        folder = Path("function").absolute()
+        self.assertEqual(folder, _caller.directory(folder, []))
+        other = "import pathlib, swath._caller as c; print(c.directory(pathlib.Path('function').absolute(), []))"
+        chosen = subprocess.check_output([sys.executable, "-c", other, "--epochs=7"], text=True)
+        self.assertNotEqual(str(folder), chosen.strip())
+
+    def test_shared_state_of_an_imported_objective(self) -> None:
+        Path("training.py").write_text(
+            "record, scores = 9, []\n"
+            "class Tuner:\n"
+            "    def objective(self, trial):\n"
+            "        global record\n"
+            "        record = self.best = 1\n"
+            "        scores.append(1)\n"
+            "        return 1\n"
+        )
+        self.addCleanup(sys.modules.pop, "training")
+        with unittest.mock.patch.object(sys, "path", [os.getcwd(), *sys.path]):
+            import training
+        for run in swath.run, functools.partial(swath.optimize, optuna.create_study()):
+            with self.assertWarnsRegex(UserWarning, "the objective changes self.best, record, scores"):
+                run(training.Tuner().objective, n_trials=1)
+
+
+class Versions(unittest.TestCase):
+    def test_old_optuna_is_refused(self) -> None:
+        with unittest.mock.patch.object(optuna, "__version__", "2.10.1"), self.assertRaisesRegex(swath.Error, "3.1 or"):
+            swath.optimize(optuna.create_study(), parabola, 1)
+
+    def test_private_names_exist(self) -> None:
+        warnings.simplefilter("ignore", optuna.exceptions.ExperimentalWarning)
+        samplers, pruners, study = optuna.samplers, optuna.pruners, optuna.create_study()
+        study.ask()
+        read = [
+            (optuna, "storages._heartbeat.is_heartbeat_enabled"),
+            (study, "_storage _study_id _stop_flag _pop_waiting_trial_id"),
+            (study, "_thread_local.in_optimize_loop _thread_local.cached_all_trials"),
+            (study.trials[0], "_trial_id"),
+            (samplers.GridSampler({"x": [1]}), "_param_names _all_grids _search_space _same_search_space"),
+            (samplers.PartialFixedSampler({}, study.sampler), "_base_sampler _fixed_params"),
+            (samplers.TPESampler(), "_rng _constraints_func"),
+            (samplers.NSGAIISampler(), "_rng _constraints_func"),
+            (samplers.NSGAIIISampler(), "_rng _constraints_func"),
+            (samplers.RandomSampler(), "_rng"),
+            (samplers.CmaEsSampler(), "_cma_rng"),
+            (samplers.QMCSampler(), "_seed"),
+            (pruners.MedianPruner(), "_percentile _n_startup_trials _n_min_trials _n_warmup_steps"),
+            (pruners.SuccessiveHalvingPruner(), "_reduction_factor _min_resource _min_early_stopping_rate"),
+            (pruners.HyperbandPruner(), "_reduction_factor _min_resource"),
+            (pruners.PatientPruner(None, 1), "_wrapped_pruner"),
+            (cloudpickle, "_code_reduce _module_reduce _DYNAMIC_CLASS_TRACKER_BY_CLASS"),
+            (cloudpickle.Pickler, "_function_reduce _function_getnewargs _dynamic_function_reduce"),
+        ]
+        if not optuna.__version__.startswith("3."):  # there, it needs PyTorch
+            read.append((samplers.GPSampler(), "_rng _constraints_func"))
+        for owner, names in read:
+            with self.subTest(owner=owner):
+                operator.attrgetter(*names.split())(owner)
+        # A name that is read with a default would disappear silently, so the list must have each one.
+        source = "".join(file.read_text(encoding="utf-8") for file in Path(swath.__file__).parent.glob("*.py"))
+        optional = set(re.findall(r'getattr\([\w.]*(?:sampler|pruner|study), "(_[a-z]\w*)"', source))
+        self.assertLessEqual(optional, {name for _, names in read for name in names.split()})
 
 
 class Coordinator(InDirectory):

@@ -41,8 +41,8 @@ func (f *File) functionTree(ctx context.Context) (code.Tree, error) {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		byTrials := name == ".inputs" || strings.HasSuffix(name, ".pyc")
-		if !byTrials && !strings.HasPrefix(name, sweeps.FunctionArrays) {
+		isLocal := name == ".inputs" || strings.HasPrefix(name, ".caller/") || strings.HasSuffix(name, ".pyc")
+		if !isLocal && !strings.HasPrefix(name, sweeps.FunctionArrays) {
 			tree.Files = append(tree.Files, name)
 		}
 		return nil

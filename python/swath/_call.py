@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, Union
 
-from . import _choices
+from . import _caller, _choices
 from ._program import Error, answer
 from ._space import space
 
@@ -75,6 +75,8 @@ class Call:
         self.spec: dict[str, Any] = {}
         self.choices: _choices.Table = {}
         self.folder: str | None = None  # of a function that is copied to workers
+        self.saved: Path | None = None  # the directory of any function
+        self._settings: dict[str, Any] = {}
         self._muted = ["duplicate-key"]  # kinds of warnings; swath appends the key metric when it infers the goal
         keys = _without_aliases(keys)
         self.slots = max(keys.pop("slots", 0), 0)  # Optuna's n_jobs=-1 is swath's default
@@ -163,6 +165,7 @@ class Call:
         elif self.is_objective:
             how["objective"] = self._objective(declared, goals) | ({"probed": named} if named else {})
         folder = _function.save(function, how, self.choices, self._home, travels)
+        self.saved, self._settings = folder, _caller.settings()
         if named:
             _probe.declare(spec, declared, named, folder / "trial.py")
         self.spec = _function.keys(name, folder, travels) | {"parameters": declared or None} | spec
@@ -197,6 +200,16 @@ class Call:
             repeated = settings["repetitions"] != 1  # the guard prunes whole configurations, and not unlucky seeds
             spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
         return settings
+
+    def started(self, sweep: Mapping[str, Any]) -> None:
+        """Take the status of the sweep that this call has started or resumed."""
+        if self.saved:
+            _caller.keep(self.saved, sweep["name"], sweep["id"], self._settings)
+
+    def ended(self) -> None:
+        """Note that the call was not interrupted, so that the next one is another experiment."""
+        if self.saved:
+            _caller.advance()
 
     @property
     def flags(self) -> list[str]:

@@ -348,7 +348,8 @@ class Mirror:
         if self._gate:
             busy = (self._granted | self.added) - self._committed
             if busy and time.monotonic() > self._synced + _SYNC_SECONDS:
-                self.sync()
+                with contextlib.suppress(Error):  # `swath run` may be exiting, and its last event syncs again
+                    self.sync()
         else:
             self._send("pause")
             busy = set() if status["state"] == "paused" and not status["running"] else {0}

@@ -76,7 +76,8 @@ class Objective:
             return values
         except _Unusable as err:  # Optuna fails such a trial, and continues
             end["unusable"] = True
-            _append({"end": {"class": "exit", "message": str(err)}})
+            # Identical errors pause a sweep, but this one concerns only its own, infeasible configuration.
+            _append({"end": {"class": "exit", "message": f"{err} (trial {trial.number})"}})
             raise
         except BaseException as err:
             if end["state"] == "FAIL" and not trial._stop.requested:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import contextlib
 import difflib
 import math
+import re
 import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
+from ._program import Error
 from ._sweep import Sweep, _place
 
 # The keys of a sweep file that leave one trial of the study for each trial of the sweep.
@@ -58,6 +60,7 @@ def optimize(
     if timeout is not None and timeout <= 0:
         n_trials = 0
 
+    _check_optuna()
     from . import _mirror, _study
 
     options = _mirror.Options(
@@ -99,6 +102,16 @@ def patch_optuna(**arguments: Any) -> Iterator[None]:
         yield
     finally:
         optuna.Study.optimize = original
+
+
+def _check_optuna() -> None:
+    import optuna
+
+    if [int(part) for part in re.findall(r"\d+", optuna.__version__)[:2]] < [3, 1]:
+        raise Error(
+            f"swath.optimize needs Optuna 3.1 or later, and this is {optuna.__version__}\n"
+            "hint: run `pip install --upgrade optuna`, or pass the objective to swath.run, which needs no study"
+        )
 
 
 def _check(keys: dict[str, Any]) -> None:

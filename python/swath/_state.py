@@ -21,6 +21,7 @@ MAX_ITEMS = 20  # of a container; more would mean walking through data
 MAX_VARIABLES = 2000
 MAX_HASHED_BYTES = 4 << 20  # of an array; hashing a larger one would slow down every trial
 INSTALLED = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "platstdlib", "purelib", "platlib"))
+stubs: set[str] = set()  # the user's modules that a trial has restored without their files
 
 
 def variables(function: Any) -> Iterator[tuple[str, Any]]:
@@ -194,7 +195,9 @@ def load_matrix(saved: memoryview) -> Any:
 
 def _is_users(module: str | None) -> bool:
     """Report whether a module is the user's code. In a trial, such a module may not be imported."""
-    return module is not None and (module == "__main__" or module not in sys.modules or is_own(sys.modules[module]))
+    if module == "__main__" or module in stubs:
+        return True
+    return module is not None and (module not in sys.modules or is_own(sys.modules[module]))
 
 
 def is_carried(module: ModuleType) -> bool:

@@ -110,6 +110,10 @@ def _run(
         return mirror, _sweep._follow(
             ["watch", "--json", *_sweep._flags(place), "--", sweep], place, None, "raise", mirror
         )
+    except Error:
+        if mirror.error:  # the objective's exception came first, and the caller raises it
+            return mirror, {}
+        raise
     finally:
         study._thread_local.in_optimize_loop = False
         mirror.close()

@@ -9,9 +9,10 @@ from pathlib import Path
 
 import cloudpickle
 
+from ._caller import ARGUMENTS, LATEST
 from ._function import _replace
 
-_RESERVED = ("trial.py", "function", "how.json", "packages.json", "python")  # in the function's directory
+_RESERVED = ("trial.py", "function", "how.json", "packages.json", "python", ARGUMENTS, LATEST)  # beside the function
 _NAMES_FILES = (".txt", ".in", ".sh", ".yml", ".yaml")  # package lists and scripts
 _PROJECT = ("pyproject.toml", "uv.lock", "poetry.lock", ".python-version")  # which uv and Poetry read unasked
 
