@@ -53,7 +53,9 @@ func (f *File) mistakes() (all []mistake) {
 	warn := func(grave bool, name, format string, args ...any) {
 		all = append(all, mistake{FileError: f.Spec.ErrorAt(name, format, args...), grave: grave})
 	}
-	if unread, advice := program.Unread(names); unread != nil && command.Passes(task) {
+	all = append(f.joinedOptions(task, program), f.literalReferences(task, program, values)...)
+	mustArrive := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(task.Inputs, name) })
+	if unread, advice := program.Unread(mustArrive); unread != nil && command.Passes(task) {
 		warn(f.varies(unread), unread[0], "%s seems not to read %s\nhint: %s", runs, strings.Join(unread, ", "), advice)
 		return all
 	}
@@ -67,13 +69,13 @@ func (f *File) mistakes() (all []mistake) {
 			warn(errors.Is(err, sweeps.ErrInvalid), "command", "%s", console.OneLine(err))
 		}
 		for _, name := range slices.Sorted(maps.Keys(rest)) {
-			if !command.Mentions(task.Command, name) {
+			if !command.Mentions(task.Command, name) && slices.Contains(mustArrive, name) {
 				warn(true, name, "%s has no key %s", file.Path, name)
 			}
 		}
 		return all
 	}
-	lacking := f.lacking(program, task, params, names)
+	lacking := f.lacking(program, task, params, mustArrive)
 	for _, name := range lacking {
 		warn(true, name, "%s has no option for %s\nhint: %s", runs, name, program.Instead(name))
 	}
@@ -82,12 +84,21 @@ func (f *File) mistakes() (all []mistake) {
 	}
 	for _, name := range names {
 		for _, v := range values[name] {
+			isNamed := slices.ContainsFunc(task.Command, func(item string) bool { return strings.Contains(item, "${"+name+"}") })
+			if v == nil && program.OmitsNull(name) && !isNamed {
+				continue
+			}
 			if takes := program.Refuses(name, v); takes != "" && !slices.Contains(lacking, name) {
 				how := ""
 				if _, drawn := v.(float64); drawn && takes == "integers" {
 					how = "\nhint: list integers, or use a distribution that draws them, such as int_uniform or q_log_uniform_values"
 				}
 				warn(true, name, "%s of %s takes %s, not %s%s", name, runs, takes, sweeps.FormatValue(v), how)
+				break
+			}
+			if v == nil && program.MisreadsNull(name) && (isNamed || command.Passes(task)) {
+				warn(false, name, "%s gets null for %s as the string \"None\"\n"+
+					"hint: convert the string in the script, or make None the option's default and pass it with ${args}", runs, name)
 				break
 			}
 		}
@@ -167,14 +178,25 @@ func (f *File) unpassed(task *sweeps.Task, params sweeps.Params) (names []string
 		return nil, ""
 	}
 	read := code.Values(f.WorkDir, task).Variables(task.Command, params)
-	for _, name := range results.Varying(f.Spec) {
+	isPassed := func(name string) bool {
 		group, _, _ := strings.Cut(name, ".")
 		isRead := func(v string) bool { return strings.HasPrefix(strings.ToLower(v), strings.ToLower(name)+"=") }
-		if name != sweeps.SeedParam && !command.Mentions(task.Command, name) && !command.Mentions(task.Command, group) && !slices.ContainsFunc(read, isRead) {
-			names = append(names, name)
-		}
+		return name == sweeps.SeedParam || command.Mentions(task.Command, name) || command.Mentions(task.Command, group) || slices.ContainsFunc(read, isRead)
 	}
-	if names == nil {
+	isInput := func(name string) bool {
+		group, _, _ := strings.Cut(name, ".")
+		return slices.Contains(task.Inputs, name) || slices.Contains(task.Inputs, group)
+	}
+	names = slices.DeleteFunc(results.Varying(f.Spec), isPassed)
+	if slices.ContainsFunc(names, isInput) { // then what is computed from them must be passed
+		for _, p := range f.Spec.Space.Parameters() {
+			if p.Distribution == spec.Derived && !isPassed(p.Name) {
+				names = append(names, p.Name)
+			}
+		}
+		names = slices.DeleteFunc(names, isInput)
+	}
+	if len(names) == 0 {
 		return nil, ""
 	}
 	advice = "add ${args} to the command, or ${" + names[0] + "} where the value belongs"

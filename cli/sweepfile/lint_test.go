@@ -56,3 +56,74 @@ func TestWarningsAboutGPUsAndResuming(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyWorkingArgumentsArePassed(t *testing.T) {
+	t.Parallel()
+	const (
+		anyArgs = "?"
+		null    = "parameters: {x: {values: [null]}}\n"
+		inputs  = "parameters: {size: {values: [1, 2]}, outer: {value: 9}, sizes: {expr: '[size, outer]'}}\n"
+		sizes   = "p.add_argument('--sizes', type=int, nargs='+')\n"
+		plain   = "p.add_argument('--x')\n"
+		asText  = `as the string "None"`
+		refers  = "parameters: {x: {value: 1}, out: {value: 'run-${x}'}}\n"
+	)
+	command := func(items string) string { return "command: [python, -m, '${program}', " + items + "]\n" }
+	for _, c := range []struct{ source, file, args, warning string }{
+		{plain, null, "", ""},
+		{"p.add_argument('--x', type=int, default=None)", null, "", ""},
+		{"p.add_argument('--x', choices=['a', 'none'])\np.set_defaults(func=main)", null, "", ""},
+		{"@click.option('--x', type=click.Choice(['a']))", null, "", ""},
+		{"class A:\n    x: Optional[str] = field(default=None)\nHfArgumentParser(A)", null, "", ""},
+		{plain, null + command("'${args_no_equals}'"), "", ""},
+		{plain, null + command("'--x=${x}'"), "--x=None", asText},
+		{"p.add_argument('--x', default='cosine')", null, "--x=None", asText},
+		{"p.add_argument('--x', required=True)", null, "--x=None", asText},
+		{"p.add_argument('--x', dest='y')\np.set_defaults(y='a')", null, "--x=None", asText},
+		{plain + "p.set_defaults(**config)", null, "--x=None", asText},
+		{"p.add_argument('--x', type=int, default=3)", null, "--x=None", "takes integers"},
+		{"p.add_argument('--x', type=none_or_int)", null, "--x=None", ""},
+		{"p.add_argument('--x', action=Parse)", null, "--x=None", ""},
+		{"p.add_argument('--x', choices=['a', 'None'])", null, "--x=None", ""},
+		{plain + "if a.x.lower() == 'none': pass", null, "--x=None", ""},
+		{plain + "ast.literal_eval(a.x)", null, "--x=None", ""},
+
+		{sizes, inputs, "--sizes 1 9", ""},
+		{sizes + "p.add_argument('--outer')", inputs, "--outer=9 --sizes 1 9", ""},
+		{sizes + "p.parse_known_args()", inputs, "--outer=9 --size=1 --sizes 1 9", ""},
+		{sizes, inputs + command("--sizes, '${sizes}'"), "--sizes 1 9", ""},
+		{sizes, inputs + command("fit"), "fit", "passes sizes to no program"},
+
+		{plain + "p.add_argument('--out')", refers, "--out=run-${x} --x=1", "with expr"},
+		{"", refers + command("'${args_override_hydra}'"), anyArgs, ""},
+		{plain, null + "env: {OUT: '${trial}-${x}'}\n", "", "${x} in env.OUT"},
+		{plain, null + command("'--mode=fit --x=3'"), "--mode=fit --x=3", "one argument"},
+		{plain, null + command("'--x=-O2 -g', --x, '-O2 -g'"), anyArgs, ""},
+	} {
+		dir := t.TempDir()
+		os.Mkdir(filepath.Join(dir, "pkg"), 0o700)
+		os.WriteFile(filepath.Join(dir, "pkg", "train.py"), []byte("import argparse\np = argparse.ArgumentParser()\n"+c.source+"\np.parse_args()\n"), 0o600)
+		if !strings.Contains(c.file, "command:") {
+			c.file += command("'${args}'")
+		}
+		s, plan, err := spec.Read([]byte("program: pkg.train\nmethod: grid\n"+c.file), "s.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, warned := &File{Spec: s, Plan: plan, WorkDir: dir}, ""
+		if err := f.Check(); err != nil {
+			t.Fatal(err)
+		}
+		first, _ := f.first()
+		argv, _ := f.Argv(first)
+		if got := strings.Join(argv, " "); c.args != anyArgs && got != strings.TrimSpace("python -m pkg.train "+c.args) {
+			t.Errorf("%s\n%sruns %q, want the arguments %q", c.source, c.file, got, c.args)
+		}
+		for _, m := range f.mistakes() {
+			warned += m.Message + "\n" + m.hint
+		}
+		if !strings.Contains(warned, c.warning) || (warned == "") != (c.warning == "") {
+			t.Errorf("%s\n%swarns %q, want %q", c.source, c.file, warned, c.warning)
+		}
+	}
+}

@@ -236,11 +236,12 @@ func (f *File) chooseWorkDir() {
 
 // modules returns the files that a module of Python may be, if the command starts one.
 func (f *File) modules() []string {
-	i := slices.Index(f.Spec.Command, "-m") + 1
-	if i == 0 || i == len(f.Spec.Command) {
+	items := f.Spec.Task().Command
+	i := slices.Index(items, "-m") + 1
+	if i == 0 || i == len(items) {
 		return nil
 	}
-	module := strings.ReplaceAll(f.Spec.Command[i], ".", "/")
+	module := strings.ReplaceAll(items[i], ".", "/")
 	return []string{module + ".py", module + "/__main__.py"}
 }
 
@@ -280,7 +281,7 @@ func (f *File) Check() error {
 
 // checkProgram looks for the program on this machine.
 func (f *File) checkProgram() error {
-	if p := f.Spec.Program; p != "" && !IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && IsFile(p)) && !installed(p) {
+	if p := f.Spec.Task().Program; p != "" && !IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && IsFile(p)) && !installed(p) {
 		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file\n"+
 			"hint: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
 	}

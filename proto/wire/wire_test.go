@@ -163,7 +163,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 			Data:  []sweeps.Data{{Path: "../faces", Digest: "d", Stamp: "s", File: "f", Source: "/srv", Size: 5, Files: 6}},
 			Needs: sweeps.Resources{CPUs: 0.5, GPUs: 2, GPUMemory: 3, NoGPU: true, Memory: 4, Machines: 2}, ShowsGPUs: true, Timeout: time.Hour, Priority: -3,
 			Metrics: []sweeps.MetricRule{{Name: "loss", Pattern: "loss (.*)"}, {Name: "acc"}}, Objective: "loss",
-			Retention: sweeps.Retention{Last: 1, Best: 2}, Continued: true, Adjusted: true,
+			Retention: sweeps.Retention{Last: 1, Best: 2}, Continued: true, Adjusted: true, Inputs: []string{"depth"},
 		}},
 	}
 	for _, want := range toWorker {

@@ -203,6 +203,9 @@ func (p *Program) declare(o Option, variable, sub, call string, args []field) {
 	if off[0] != "" || o.Switch != nil || constant != "" || strings.HasPrefix(action, "store_") || set["is_flag"] == "True" {
 		o.Switch = onOff(o.Name, off[0])
 	}
+	if call != "Option" { // typer has the default in several places
+		o.null = nullFormOf(o, set)
+	}
 	own, unset := o, o
 	unset.Switch = onOff(off[0], o.Name)
 	switch {
@@ -252,6 +255,7 @@ func (p *Program) add(name string, o Option, sub string) {
 			}
 		}
 	}
+	p.options[name].null = min(p.options[name].null, o.null) // subcommands may declare it differently
 	if of := &p.options[name].commands; sub != "" && !slices.Contains(*of, sub) {
 		*of, p.subcommands = append(*of, sub), append(p.subcommands, sub)
 	}

@@ -255,6 +255,9 @@ func (m making) parameters(s *source, fields []field, group, sub string) {
 			continue
 		}
 		o.Place = o.Place || m.maker == typer && strings.Contains(code, "Argument(")
+		if (m.maker == plain || m.maker == typer) && !strings.Contains(code, "default_factory") { // the others read None
+			o.null = nullFormOf(o, nil)
+		}
 		m.add(group+name, o, sub)
 	}
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -17,9 +18,8 @@ import (
 // Lacks returns the parameters for which the program has no option, if its source shows all options. Parsers of Python also take the
 // beginning of a name.
 func (p *Program) Lacks(names []string) []string {
-	all := p.sets == nil && (p.closed || p.style == dashed && len(p.options) > 0)
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		if !all || name == sweeps.SeedParam || slices.Contains(p.known, underscored(name)) {
+		if !p.showsAll() || name == sweeps.SeedParam || slices.Contains(p.known, underscored(name)) {
 			return true
 		}
 		for option := range p.options {
@@ -29,6 +29,41 @@ func (p *Program) Lacks(names []string) []string {
 		}
 		return false
 	})
+}
+
+// showsAll reports whether the program takes only the options that its source shows.
+func (p *Program) showsAll() bool {
+	return p.sets == nil && (p.closed || p.style == dashed && len(p.options) > 0)
+}
+
+// withoutRejected returns the parameters without the inputs of expressions for which the program has no option.
+func (p *Program) withoutRejected(params sweeps.Params, inputs []string) sweeps.Params {
+	if len(inputs) == 0 || !p.showsAll() {
+		return params
+	}
+	passed := maps.Clone(params)
+	for _, name := range inputs {
+		if p.option(name) == nil && !slices.Contains(p.known, underscored(name)) && !p.abbreviates(name, params) {
+			delete(passed, name)
+		}
+	}
+	return passed
+}
+
+// abbreviates reports whether a name is the beginning of exactly one option, which no parameter sets.
+func (p *Program) abbreviates(name string, params sweeps.Params) bool {
+	matches := map[string]bool{}
+	for _, o := range p.options {
+		if strings.HasPrefix(o.Name, "--"+name) {
+			matches[o.Name] = true
+		}
+	}
+	for other := range params {
+		if o := p.option(other); o != nil && matches[o.Name] {
+			return false
+		}
+	}
+	return len(matches) == 1
 }
 
 // Needs returns the options without which the program does not run, if neither the parameters nor the words of the command give them.

@@ -1099,6 +1099,7 @@ type Task struct {
 	Trainer   string            `protobuf:"bytes,3,opt,name=trainer,proto3" json:"trainer,omitempty"`                                                                   // the built-in trainer; empty if trials run a command
 	Program   string            `protobuf:"bytes,4,opt,name=program,proto3" json:"program,omitempty"`                                                                   // what the macro ${program} stands for
 	Command   []string          `protobuf:"bytes,5,rep,name=command,proto3" json:"command,omitempty"`                                                                   // with macros; a worker refuses trials with a macro that it does not know
+	Inputs    []string          `protobuf:"bytes,40,rep,name=inputs,proto3" json:"inputs,omitempty"`                                                                    // parameters that expressions read; they are not passed to a program that would reject them
 	Env       map[string]string `protobuf:"bytes,6,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // variables for the process, with macros of names
 	WorkDir   string            `protobuf:"bytes,7,opt,name=work_dir,json=workDir,proto3" json:"work_dir,omitempty"`
 	// code is for a worker that does not have the program in work_dir, or for all workers if snapshot
@@ -1188,6 +1189,13 @@ func (x *Task) GetProgram() string {
 func (x *Task) GetCommand() []string {
 	if x != nil {
 		return x.Command
+	}
+	return nil
+}
+
+func (x *Task) GetInputs() []string {
+	if x != nil {
+		return x.Inputs
 	}
 	return nil
 }
@@ -2722,14 +2730,15 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xe6\x06\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xfe\x06\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
 	"sweep_name\x18\x02 \x01(\tR\tsweepName\x12\x18\n" +
 	"\atrainer\x18\x03 \x01(\tR\atrainer\x12\x18\n" +
 	"\aprogram\x18\x04 \x01(\tR\aprogram\x12\x18\n" +
-	"\acommand\x18\x05 \x03(\tR\acommand\x12)\n" +
+	"\acommand\x18\x05 \x03(\tR\acommand\x12\x16\n" +
+	"\x06inputs\x18( \x03(\tR\x06inputs\x12)\n" +
 	"\x03env\x18\x06 \x03(\v2\x17.swath.v1.Task.EnvEntryR\x03env\x12\x19\n" +
 	"\bwork_dir\x18\a \x01(\tR\aworkDir\x12\"\n" +
 	"\x04code\x18\b \x01(\v2\x0e.swath.v1.CodeR\x04code\x12\x1a\n" +

@@ -1,0 +1,75 @@
+package sweepfile
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// This file finds text that reaches the program as it is written, although the user expects it to be split or expanded.
+
+var (
+	// severalOptions matches an item such as "--mode=fit --epochs=3". A value that is quoted or begins with a dash is meant as one argument.
+	severalOptions = lazyregexp.New(`^--?[A-Za-z][\w.-]*(?:[= ][^\s"'-][^\s"']*)?\s+--?([A-Za-z][\w.-]*)`)
+	reference      = lazyregexp.New(`(\$+)\{([\w.-]+)\}`)
+)
+
+// joinedOptions warns about items of the command that have several options.
+func (f *File) joinedOptions(task *sweeps.Task, program *command.Program) (all []mistake) {
+	for i, item := range task.Command {
+		m := severalOptions().FindStringSubmatch(item)
+		if m == nil || i == 0 || command.IsScript(task.Command, i) {
+			continue
+		}
+		// The item may be a value that the program passes on, as in --flags "-O2 -g".
+		_, isOwn := program.Takes(m[1])
+		followsOption := strings.HasPrefix(task.Command[i-1], "-") && !strings.Contains(task.Command[i-1], "=")
+		if !isOwn && (followsOption || len(program.Lacks(m[1:])) > 0) {
+			continue
+		}
+		all = append(all, mistake{
+			FileError: f.Spec.ErrorAt("command", "%q is passed as one argument", item),
+			hint:      "write each argument as a separate item: " + strings.Join(strings.Fields(item), ", "),
+		})
+	}
+	return all
+}
+
+// literalReferences warns about ${name} of a parameter in env and in values. Expanding it would change Hydra's own interpolations.
+func (f *File) literalReferences(task *sweeps.Task, program *command.Program, values map[string][]any) (all []mistake) {
+	referred := func(text string) string {
+		for _, m := range reference().FindAllStringSubmatch(text, -1) {
+			group, _, _ := strings.Cut(m[2], ".")
+			isParameter := values[m[2]] != nil || values[group] != nil
+			isMacro := m[2] == "resume" || slices.Contains(command.Macros(), m[2])
+			if m[1] == "$" && isParameter && !isMacro {
+				return m[2]
+			}
+		}
+		return ""
+	}
+	for _, variable := range slices.Sorted(maps.Keys(task.Env)) {
+		if name := referred(task.Env[variable]); name != "" {
+			all = append(all, mistake{
+				FileError: f.Spec.ErrorAt("env", "${%s} in env.%s is passed literally", name, variable),
+				hint:      fmt.Sprintf("begin the command with [env, %q], or compute a parameter with expr", variable+"="+task.Env[variable]),
+			})
+		}
+	}
+	for _, owner := range slices.Sorted(maps.Keys(values)) {
+		name := referred(fmt.Sprint(values[owner]))
+		if name == "" || program.Interpolates(task.Command) || strings.Contains(f.Program().Text(), "OmegaConf") {
+			continue
+		}
+		all = append(all, mistake{
+			FileError: f.Spec.ErrorAt(owner, "${%s} in the value of %s is passed literally", name, owner),
+			hint:      fmt.Sprintf(`compute the value with expr, as in {expr: '"run-" + string(%s)'}`, name),
+		})
+	}
+	return all
+}
