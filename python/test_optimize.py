@@ -162,7 +162,7 @@ class LikeOptuna(InDirectory):
                     raise optuna.TrialPruned
                 return x
 
-            sampler = optuna.samplers.GridSampler({"x": [1.0, 2.0, 7.0]})
+            sampler = optuna.samplers.GridSampler({"x": [1.0, 2.0, 7.0]}, seed=0)
             study = optuna.create_study(sampler=sampler, pruner=optuna.pruners.ThresholdPruner(upper=5))
             optimize(study, objective, n_trials=1)
             optimize(study, objective)

@@ -671,7 +671,9 @@ class Objectives(InDirectory):
         folder.mkdir(parents=True)
         saved.write(folder)
         (folder / "how.json").write_text(json.dumps({**how, "path": sys.path, "sources": {}}))
-        (folder / "trial.py").write_text(_function.PROGRAM.format(name="objective", imports="import sys"))
+        (folder / "trial.py").write_text(
+            _function.PROGRAM.format(name="objective", imports="import sys", newest="_choices")
+        )
         released = {"method": "bayes", "run_cap": 1, "metric": {"name": "value"}}
         released |= _function.keys("objective", folder, False) | {
             "parameters": {"size": {"values": ["None", "(1, 2)"]}}
