@@ -33,7 +33,7 @@ func (s *countingMetrics) Read(ref sweeps.AttemptRef, metric string, fn func(swe
 	return s.MetricStore.Read(ref, metric, func(p sweeps.Point) bool { s.points.Add(1); return fn(p) })
 }
 
-// In a sweep of 1,000 trials, outputs are compared four at a time, unless their space is needed.
+// In a sweep of 400 trials, outputs are compared four at a time, unless their space is needed.
 func TestUploadsRankOnlyToMakeRoom(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.end()
@@ -41,9 +41,9 @@ func TestUploadsRankOnlyToMakeRoom(t *testing.T) {
 		w.store.Store, w.quota.Total = store, 1000
 		w.start(nil)
 		m := w.connect("a", 1)
-		w.submit("s", 1100, "")
+		w.submit("s", 450, "")
 		next := 0
-		for ; next < 1000; next++ {
+		for ; next < 400; next++ {
 			synctest.Wait()
 			m.run(at("s", int64(next), 1), sweeps.ClassOK, 5000)
 			m.said()
@@ -70,7 +70,7 @@ func TestUploadsRankOnlyToMakeRoom(t *testing.T) {
 			},
 		} {
 			train(1)
-			w.wantKept("s", "1000 at 1")
+			w.wantKept("s", "400 at 1")
 			train(2)
 			w.wantFiles(3)
 			upload()

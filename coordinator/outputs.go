@@ -51,7 +51,7 @@ func (k *blobs) withdraw(trial sweeps.TrialKey) {
 
 // trialsPerComparison bounds the cost of comparisons, which read all trials of a sweep: one is due when a sweep has this many trials
 // for each new output. So a sweep's size does not change the cost per trial, and few outputs wait.
-const trialsPerComparison = 250
+const trialsPerComparison = 100
 
 // due is the count in blobs.unranked of a sweep that needs a comparison regardless of its size.
 const due = math.MaxInt32
