@@ -42,7 +42,7 @@ func TestFollowingTheAdvice(t *testing.T) {
 			if checked.Count < 4*c.folds { // its first seed may have been stopped early
 				t.Errorf("the checked winner has only %d trials", checked.Count)
 			}
-			laptop.ok("swath export lr-search ~/exported --format csv && swath import ~/exported --name copy")
+			laptop.ok("swath export lr-search -o ~/exported --format csv && swath import ~/exported --name copy")
 			laptop.ok("swath best copy --json").Stdout(t, fmt.Sprintf(`"best_trial":%d`, checked.Trial))
 			if c.settle {
 				laptop.followAdvice(laptop.ok("swath extend lr-search --settle --max-seeds 3").Stdout(t, "trials in all", "fresh seeds"))
