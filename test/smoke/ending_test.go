@@ -118,7 +118,7 @@ func checkEnding(t *testing.T, kind, ending string, rows, winners int) {
 		"lines beyond 25":         {max(height-25, 0), 0},
 		"rows":                    {count(`(?m)^ *\d+  `), rows},
 		"best trials":             {count(`(?m)^best trial(?: for \S+)?: \d+`), winners},
-		"next steps":              {count("(?m)^next: [^`]*`swath [^`\n]*`\n"), 1},
+		"next steps":              {count("(?m)^next: [^`]*`swath [^`\n]*`( \\(\\d+ trials\\))?\n"), 1},
 		"hints":                   {count(`(?m)^hint: `), 0},
 		"parameters without =":    {count(`\b(?:lr|width|dataset|method) \d`), 0},
 		"numbers with all digits": {count(`\d{12}`), 0},

@@ -52,7 +52,7 @@ func TestRun(t *testing.T) {
 	}
 	for _, line := range []string{
 		"bowl: 3 trials, grid over x (0.9, 0.5, 0.1); minimize loss; 2 at a time\ndashboard: ",
-		"\nnext: check the ranking with `swath extend bowl --home " + home + " --best 3 --seeds 5`\n",
+		"\nnext: check the ranking with `swath extend bowl --home " + home + " --best 3 --seeds 5` (12 trials)\n",
 	} {
 		if !strings.Contains(o.Err, line) {
 			t.Errorf("standard error lacks %q:\n%s", line, o.Err)
