@@ -301,3 +301,38 @@ func TestShortlistHasTheCheckedLeaders(t *testing.T) {
 		t.Errorf("the winner of the shortlist is %+v, %v", w.Setting, err)
 	}
 }
+
+func TestAnExtensionOfAllSeedsIsComparedOnThem(t *testing.T) {
+	for _, gain := range []float64{0.01, -0.01} {
+		s := newSettlingSweep(t, "method: random\nrun_cap: 9\nsettle: {max_seeds: 3}\nparameters: {x: {min: 0.0, max: 0.001}, epochs: {value: 1}}").run(
+			func(p sweeps.Params) float64 {
+				loss := math.Sin(numberOf(p, "seed")*numberOf(p, "x")*1e4)/10 - gain*numberOf(p, "epochs")
+				if numberOf(p, "seed") > 200_000 { // the race's seeds were lucky
+					loss++
+				}
+				return loss
+			})
+		before := int64(len(s.rows))
+		for _, index := range Rank(s.file, s.rows).Top(1) {
+			s.extend(index, "epochs=2")
+		}
+		var stored []int64
+		for _, r := range s.rows {
+			stored = append(stored, r.Index)
+		}
+		ranking := Rank(s.file, s.rows)
+		if wins := ranking.Winner().Trial.Index >= before; wins != (gain > 0) || ranking.JudgeModels(stored)[before] == Beaten {
+			t.Errorf("with a gain of %v, the extension wins: %t; its model's verdict is %v", gain, wins, ranking.JudgeModels(stored)[before])
+		}
+	}
+}
+
+func TestATieIsNoRepeatedDefaultSeed(t *testing.T) {
+	s := newSettlingSweep(t, "method: grid\nparameters: {x: {values: [0, 1]}}").run(func(p sweeps.Params) float64 {
+		return numberOf(p, "x") + math.Mod(numberOf(p, "seed"), 2+numberOf(p, "x"))/10
+	})
+	s.addSeeds(3, 0, 1)
+	if note := Conclude(s.file, s.rows).repeatedSeed(); note != "" {
+		t.Error(note)
+	}
+}

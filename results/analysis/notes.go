@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -99,29 +98,34 @@ func (c *Conclusion) repeatedSeed() string {
 	withoutSeed := func(r *results.Row) string {
 		return c.roles.key(r.Params) + pointKey(r.Params, c.roles.besidesSeed()...)
 	}
-	type result struct{ best, last float64 }
-	seeded := map[result]map[string]*results.Row{} // by configuration, because thousands of trials may tie
+	complete := func(r *results.Row) bool { _, ok := c.value(r); return ok && !r.Stopped() }
+	originals := map[string]*results.Row{}
 	for i := range c.rows {
-		r := &c.rows[i]
-		if v, ok := c.value(r); ok && !unseeded(*r) {
-			at := result{v, r.Metrics[c.Metric]}
-			if seeded[at] == nil {
-				seeded[at] = map[string]*results.Row{}
-			}
-			key := withoutSeed(r)
-			seeded[at][key] = cmp.Or(seeded[at][key], r)
+		if r := &c.rows[i]; complete(r) && unseeded(*r) {
+			originals[withoutSeed(r)] = r
 		}
 	}
+	// Accuracies often tie by chance. The default seed would repeat the result of every configuration.
+	var twins []*results.Row
+	ruledOut := map[string]bool{}
+	seedOf := func(r *results.Row) string { return sweeps.FormatValue(r.Params[results.SeedParam]) }
 	for i := range c.rows {
 		r := &c.rows[i]
-		v, ok := c.value(r)
-		tied := seeded[result{v, r.Metrics[c.Metric]}]
-		if !ok || !unseeded(*r) || tied == nil {
+		if !complete(r) || unseeded(*r) || r.Origin == sweeps.OriginSettled {
 			continue
 		}
-		if twin := tied[withoutSeed(r)]; twin != nil {
+		switch original := originals[withoutSeed(r)]; {
+		case original == nil:
+		case r.Best[c.Metric] == original.Best[c.Metric] && r.Metrics[c.Metric] == original.Metrics[c.Metric]:
+			twins = append(twins, r)
+		default:
+			ruledOut[seedOf(r)] = true
+		}
+	}
+	for _, twin := range twins {
+		if !ruledOut[seedOf(twin)] {
 			return fmt.Sprintf("Trials %d and %d have identical results. If seed %s is the script's default, one run counts twice; exclude trial %[2]d with `swath discard`.",
-				r.Index, twin.Index, sweeps.FormatValue(twin.Params[results.SeedParam]))
+				originals[withoutSeed(twin)].Index, twin.Index, seedOf(twin))
 		}
 	}
 	return ""

@@ -29,8 +29,9 @@ const (
 //
 //  1. the best of the configurations that have all their trials;
 //  2. the leader by last value, because a trial's model is usually that of its last step;
-//  3. configurations that still lack trials;
-//  4. configurations that are not significantly worse than the winner, if seeds can be added.
+//  3. the best configuration that a user extended, because its model is what the user asked for;
+//  4. configurations that still lack trials;
+//  5. configurations that are not significantly worse than the winner, if seeds can be added.
 //
 // A configuration is represented by its best trial that has a stored model.
 func (r Ranking) JudgeModels(stored []int64) map[int64]Verdict {
@@ -82,6 +83,9 @@ func (c *Conclusion) judgeModels(verdicts map[int64]Verdict) {
 			keep(byLast, Undecided)
 		}
 	}
+	if s := c.bestExtension(); s != nil {
+		keep(s.ranked, Undecided)
+	}
 	for _, s := range incomplete {
 		if s.Over == 0 {
 			keep(s.ranked, Undecided)
@@ -114,6 +118,20 @@ func (c *Conclusion) judgeModels(verdicts map[int64]Verdict) {
 		}
 		verdicts[r.Index] = verdict
 	}
+}
+
+// bestExtension returns the best configuration that a user added by changing parameters, or nil.
+func (c *Conclusion) bestExtension() *Setting {
+	extended := map[int64]bool{}
+	for i := range c.rows {
+		if r := &c.rows[i]; r.Origin.Extends() {
+			extended[r.Index] = true
+		}
+	}
+	if at := slices.IndexFunc(c.Settings, func(s *Setting) bool { return extended[s.Trials[0]] }); at >= 0 {
+		return c.Settings[at]
+	}
+	return nil
 }
 
 // splitByCompleteness returns the configurations with a result that may get more, the best first, and the ranking without them.

@@ -50,7 +50,7 @@ func (c *Conclusion) adoptRace() {
 	rest := slices.DeleteFunc(c.Settings, func(s *Setting) bool { return inRace[c.roles.key(s.Params)] })
 	var better []*Setting
 	rest = slices.DeleteFunc(rest, func(s *Setting) bool {
-		wins := slices.Contains(c.race.extensions, s.Trials[0]) && s.competesWith(c.compared[0]) && c.rank(s, c.compared[0]) < 0
+		wins := slices.Contains(c.race.extensions, s.Trials[0]) && s.competesWith(c.compared[0]) && c.beatsSettledWinner(s)
 		if wins {
 			better = append(better, s)
 		}
@@ -73,6 +73,25 @@ func (c *Conclusion) adoptRace() {
 	}
 	c.Baseline = c.findBaseline()
 	c.compareBaseline()
+}
+
+// beatsSettledWinner reports whether an extension has a better mean than the winner of the race, or better results with the seeds and folds
+// that both ran. The race selected its winner for lucky seeds, so that mean alone could hide a real gain.
+func (c *Conclusion) beatsSettledWinner(extension *Setting) bool {
+	winner := c.race.ranked[0].setting
+	seedOf := func(t rankedTrial) string { return pointKey(rowAt(c.rows, t.index).Params, c.roles.average...) }
+	costs := map[string]float64{}
+	for _, t := range winner.ranked {
+		costs[seedOf(t)] = t.cost
+	}
+	gain, pairs := 0.0, 0
+	for _, t := range extension.ranked {
+		if cost, shared := costs[seedOf(t)]; shared {
+			gain += cost - t.cost
+			pairs++
+		}
+	}
+	return c.rank(extension, winner) < 0 || (pairs >= spec.MinSeeds && gain > 0)
 }
 
 // Settlement is the state of a sweep that adds seeds until its best configuration is settled.
