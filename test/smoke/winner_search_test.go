@@ -103,7 +103,10 @@ func (c *contest) checkClaims() {
 	if !c.claims {
 		return
 	}
-	parts := c.bruteForce(c.trials())
+	parts, _, comparable := c.expected()
+	if !comparable {
+		return
+	}
 	path := filepath.Join(c.dir, "claims.md")
 	c.swath("report", "s", "-o", path).Want(c.t, 0)
 	report, _ := os.ReadFile(path)

@@ -246,7 +246,12 @@ type contestStatus struct {
 func (c *contest) check(printed string, mayLackModel bool) {
 	parts, status, comparable := c.expected()
 	if !comparable {
-		c.t.Skip("the means are adjusted")
+		// Whether means are adjusted may depend on timing. The commands must still agree with each other.
+		named := decodeLines[contestSetting](c.t, c.swath("best", "s", "--json").Out)
+		if len(named) > 0 && !c.datasets && named[0].BestTrial != status.Answer.Settings[0].BestTrial {
+			c.t.Errorf("swath best names %+v, but the summary says: %s", named[0], status.Answer.Answer)
+		}
+		return
 	}
 	var want, wantTrials []int64
 	for _, part := range parts {
