@@ -95,9 +95,9 @@ var grids = []world{
 			return v
 		}
 		return math.NaN()
-	}, bounds: bounds{bestCovered: atLeast(82), falseBetter: atMost(11)}},
+	}, bounds: bounds{falseBetter: atMost(11), falseWorse: atMost(17)}}, // this and the next have 12 equal configurations; see ties
 	{name: "no effect, early stopping of single seeds", levels: []int{4, 3}, repeat: 3, curve: rising(flat, 3, 3, 3, 3), stopAt: 3, bounds: bounds{
-		bestCovered: atLeast(55), meansCovered: atLeast(73)}},
+		bestCovered: atLeast(87), meansCovered: atLeast(84), falseWorse: atMost(11)}},
 	{name: "the best starts slowly and is stopped", levels: []int{4, 3}, repeat: 3, truth: byA(-4, -2, 0, 3), curve: rising(byA(-4, -2, 0, 3), 2, 2.5, 3, 6), stopAt: 3,
 		bounds: bounds{bestCovered: atLeast(78), meansCovered: atLeast(78), bestKept: unbounded, falseBetter: unbounded}},
 }

@@ -154,6 +154,7 @@ func (w *world) run(file *spec.Spec, r *rand.Rand) (rows []results.Row, early ma
 		for _, s := range analysis.Conclude(file, rows).Settings[:3] {
 			for seed := s.Count; seed < w.extend; seed++ {
 				row, _ := w.trial(len(rows), w.pointOf(s), seed, shifts[seed], r)
+				row.Origin = sweeps.OriginRepeated
 				rows = append(rows, row)
 			}
 		}
