@@ -160,19 +160,16 @@ func describeEarlier(n spec.Earlier) string {
 // such a result, so its own ranking would hide it.
 func (c *Coordinator) betterEarlier(l *parsedSpec, own []*sweeps.Trial, source spec.Source) (w sweeps.Warning, is bool) {
 	const shift = 1 << 50 // earlier trials follow the sweep's own, which therefore win ties
-	objectives, now := results.ObjectivesOf(l.spec), c.cfg.Now()
-	var rows []results.Row
+	rows := c.asRows(l.spec, own)
 	configurations := l.spec.Configurations()
 	ran := map[string]bool{}
 	for _, t := range own {
-		rows = append(rows, results.FromTrial(t, objectives, now))
 		if t.State == sweeps.TrialFinished {
 			ran[configurations.Key(t.Params)] = true
 		}
 	}
-	for _, t := range l.plan.Results(source) {
-		if !ran[configurations.Key(t.Params)] {
-			row := results.FromTrial(t, objectives, now)
+	for _, row := range c.asRows(l.spec, l.plan.Results(source)) {
+		if !ran[configurations.Key(row.Params)] {
 			row.Index += shift
 			rows = append(rows, row)
 		}

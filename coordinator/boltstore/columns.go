@@ -368,10 +368,7 @@ func skipToOrigin(d *decoder, checkpoints int) {
 		d.block()  // Name
 		d.varint() // Port
 		d.time()   // Ended
-		d.block()  // Outcome.Class
-		d.varint() // Outcome.ExitCode
-		d.block()  // Outcome.Message
-		d.block()  // Outcome.Hint
+		skipOutcome(d)
 	}
 	d.varint() // Trained
 	for range checkpoints {
@@ -393,11 +390,15 @@ func skipPast(d *decoder) {
 	d.block()  // WorkerName
 	d.time()   // Started
 	d.time()   // Ended
-	d.block()  // Outcome.Class
-	d.varint() // Outcome.ExitCode
-	d.block()  // Outcome.Message
-	d.block()  // Outcome.Hint
-	d.block()  // Run
+	skipOutcome(d)
+	d.block() // Run
+}
+
+func skipOutcome(d *decoder) {
+	d.block()  // Class
+	d.varint() // ExitCode
+	d.block()  // Message
+	d.block()  // Hint
 }
 
 func skipCheckpoint(d *decoder) {
