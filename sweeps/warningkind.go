@@ -23,6 +23,7 @@ const (
 
 	WarnEnvironment WarningKind = "environment"
 	WarnSnapshot    WarningKind = "snapshot"
+	WarnNotPrivate  WarningKind = "not-private"
 
 	WarnRestarted   WarningKind = "restarted"
 	WarnMoved       WarningKind = "moved"
@@ -120,6 +121,7 @@ var warningKinds = map[WarningKind]KindInfo{
 
 	WarnEnvironment: {LevelResults, ByRerun, "a trial ran in another environment than the submitted one or that of `setup`", false, false},
 	WarnSnapshot:    {LevelResults, ByRerun, "Python imports some of the project's code from outside its snapshot", false, false},
+	WarnNotPrivate:  {LevelResults, ByRerun, "a path of `outputs` changed in the project itself, or a finished trial wrote none of them", false, false},
 
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},
