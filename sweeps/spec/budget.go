@@ -25,6 +25,8 @@ type Budget struct {
 	// Resume says that a promoted training resumes from a checkpoint, if there is one. Otherwise it starts from
 	// scratch.
 	Resume bool
+	// ResumeStated says that the file has the key resume, so that Resume is the user's decision and not the default.
+	ResumeStated bool
 	// Population is how many members train side by side.
 	Population int
 	// Passes is how often Hyperband runs all its rounds.
@@ -155,7 +157,7 @@ func (d *decoder) budget(s *Spec, n *yaml.Node) *Budget {
 			case e.key == "sampler":
 				b.Sampler = d.sampler(e.value)
 			case e.key == "resume":
-				b.Resume = d.boolean(e.value, "budget.resume")
+				b.Resume, b.ResumeStated = d.boolean(e.value, "budget.resume"), true
 			case e.key == "guard":
 				b.Guard = d.boolean(e.value, "budget.guard")
 			case e.key == "passes":
