@@ -232,8 +232,8 @@ func align(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, valu
 }
 
 // curvesAmong returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to every
-// step; a script that resumes may have repeated it. While an attempt runs, another value may still come, unless the first came at the start
-// and another input is well ahead.
+// step. Workers keep it one value after a resume, but the series of earlier releases, and of scripts that resume from a directory of their
+// own, repeat it. While an attempt runs, another value may still come, unless the first came at the start and another input is well ahead.
 func curvesAmong(inputs [][]sweeps.Point, running bool) (curves []int) {
 	longest := slices.MaxFunc(inputs, func(a, b []sweeps.Point) int { return len(a) - len(b) })
 	for i, series := range inputs {

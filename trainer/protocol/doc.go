@@ -126,6 +126,8 @@
 // back, its values replace the earlier ones from that point on. If it fails before it reports a value, the next attempt gets the
 // previous checkpoint.
 //
+// A metric that the script reports only once, when it starts or after its training, stays one value although each attempt reports it.
+//
 // # Printed metrics
 //
 // A script does not have to use the report file. The worker scans its standard output and standard error for the metrics that the

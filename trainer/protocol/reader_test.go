@@ -140,7 +140,7 @@ func TestReaderUnderstandsEveryForm(t *testing.T) {
 			}
 			got[0].Warning = ""
 			tc.want.Line = 1
-			if diff := cmp.Diff(tc.want, got[0], equateNaN, cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(tc.want, got[0], equateNaN, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(protocol.Record{}, "Place")); diff != "" {
 				t.Errorf("record (-want +got):\n%s", diff)
 			}
 		})

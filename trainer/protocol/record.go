@@ -21,10 +21,14 @@ type Record struct {
 	Printed bool
 	// Logged says that a logger recorded the points, and the program did not report them.
 	Logged bool
-	// Place is where the training was when the points were printed. It is set only with Printed.
+	// Place is where the training was at the points, as far as the script stated it. It is set only with Points.
 	Place Place
 	// Resumed says that an attempt resumed from the checkpoint that this line names.
 	Resumed bool
+	// Continued says that the attempt was the first of a trial which continues another one. Length is then the new trial's length
+	// in epochs or steps; 0 if it is unknown.
+	Continued bool
+	Length    int64
 	// Memory is the state of the reader of printed metrics at that checkpoint, as JSON; empty for none.
 	Memory string
 	// Progress is the fraction done, 0 to 1; nil where the line has none.
@@ -102,6 +106,9 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 	understood = understood || checkpoint
 	if checkpoint {
 		r.Resumed, r.Memory = string(fields[resumedKey]) == "true", stringIn(fields[memoryKey])
+		if raw, has := fields[continuedKey]; has {
+			r.Length, r.Continued = rawInteger(raw)
+		}
 	}
 	if !flat {
 		values = nil
@@ -114,7 +121,6 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 		}
 	} else if printed := parseWorkers(fields, "printed"); printed != nil {
 		flat, understood, r.Printed = false, true, true
-		r.Place = parsePlace(fields)
 		values, count = printed, new(counter) // reported points have a counter of their own
 	} else if logged := parseWorkers(fields, "logged"); logged != nil {
 		flat, understood, r.Logged = false, true, true
@@ -156,6 +162,13 @@ func parseRecord(line []byte, count *counter) (Record, error) {
 				Result:  !flat && string(fields["result"]) == "true",
 			})
 		}
+	}
+	switch {
+	case len(r.Points) == 0:
+	case r.Printed:
+		r.Place = parsePlace(fields)
+	default:
+		r.Place = statedPlace(fields, step, known)
 	}
 	if !understood && len(r.Points) == 0 && len(warnings) == 0 {
 		return Record{}, errNotRecord

@@ -12,6 +12,8 @@ import (
 const (
 	directoryKey = "_directory" // on the last line of a packed report: the path of the checkpoint directory
 	resumedKey   = "_resumed"   // on the last line of a restored report
+	continuedKey = "_continued" // likewise: see [Record.Continued]
+	lengthsKey   = "_lengths"   // on the last line of a packed report: see [WithLengths]
 	memoryKey    = "_memory"    // on the last line of a packed report: see [Record.Memory]
 	trainingKey  = "_training"  // on the last line of a packed report: see [WithTraining]
 	anewKey      = "_anew"      // on a line with printed points: see [Point.Anew]
@@ -44,6 +46,20 @@ func parsePlace(fields map[string]json.RawMessage) Place {
 	return Place{numbers[0], numbers[1]}
 }
 
+// statedPlace returns the place of a line that a script wrote. hasStep says that its step is no mere count.
+func statedPlace(fields map[string]json.RawMessage, step int64, hasStep bool) Place {
+	place := Nowhere
+	if hasStep {
+		place.Step = float64(step)
+	}
+	if raw, has := fields["epoch"]; has {
+		if epoch, is := rawNumber(raw); is && epoch >= 0 {
+			place.Epoch = epoch
+		}
+	}
+	return place
+}
+
 // WithPlace adds a place to the last of a report's lines, which [AppendPrinted] wrote.
 func WithPlace(lines []byte, p Place) []byte {
 	if p == Nowhere {
@@ -61,6 +77,23 @@ func WithDirectory(lines []byte, dir string) []byte {
 
 // WithResumed marks the last of a report's lines as the end of what an attempt inherits; see [Record.Resumed].
 func WithResumed(lines []byte) []byte { return withKey(lines, resumedKey, []byte("true")) }
+
+// WithContinued marks the last of a report's lines as the end of the trial that another one continues; see [Record.Continued].
+func WithContinued(lines []byte, length int64) []byte {
+	return withKey(lines, continuedKey, strconv.AppendInt(nil, length, 10))
+}
+
+// WithLengths adds the parameters that may be the training's length to the last of a report's lines.
+func WithLengths(lines []byte, params map[string]int64) []byte {
+	value, _ := json.Marshal(params) // integers cannot fail
+	return withJSON(lines, lengthsKey, value)
+}
+
+// Lengths returns the parameters that [WithLengths] added.
+func Lengths(lines []byte) (params map[string]int64) {
+	_ = json.Unmarshal([]byte(stringIn(lastField(lines, lengthsKey))), &params) // released workers added none
+	return params
+}
 
 // Directory returns the path that [WithDirectory] added to the last of a report's lines; empty for none.
 func Directory(lines []byte) string { return stringIn(lastField(lines, directoryKey)) }

@@ -117,7 +117,7 @@ func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error
 			}
 			at := t.printed[i].Position().Offset
 			for _, p := range line {
-				visit(Placed{p, t.printed[i].Place(p)}, at <= offsets[0])
+				visit(t.place(i, p), at <= offsets[0])
 			}
 		}
 	}
@@ -150,7 +150,7 @@ func CurveAt(attemptDir string, rules []sweeps.MetricRule, metric string, then M
 	}
 	err = t.eachPrinted(then, func(p Placed, sure bool) {
 		if p.Metric == metric && (sure || p.Step <= then.Step) {
-			t.splice([]protocol.Point{p.Point}, func(protocol.Point) protocol.Place { return p.Place })
+			t.splice([]protocol.Point{p.Point}, func(protocol.Point) Placed { return p })
 		}
 	})
 	return t.curves.history[metric], err

@@ -24,10 +24,16 @@ type Resumed struct {
 	// Restarted has the metrics whose whole curve was replaced, each with the number of values that it had.
 	// The number is 0 if a single value was merely repeated, as it is by a script that evaluates the model that it has loaded.
 	Restarted map[string]int `json:"restarted,omitempty"`
+	// Continued is the last line at which a trial continued another one, and Length is as in [protocol.Record].
+	Continued int64 `json:"continued,omitempty"`
+	Length    int64 `json:"length,omitempty"`
+	// Single has the metrics that the script seems to report only once; see once.go.
+	Single map[string]single `json:"single,omitempty"`
 }
 
 func (r Resumed) clone() Resumed {
-	return Resumed{r.Line, maps.Clone(r.Joined), maps.Clone(r.Restarted)}
+	r.Joined, r.Restarted, r.Single = maps.Clone(r.Joined), maps.Clone(r.Restarted), maps.Clone(r.Single)
+	return r
 }
 
 // StartedOver reports whether the script trained from the beginning although it had a checkpoint. A single value of another metric than
@@ -49,7 +55,15 @@ func (r Resumed) ProvesRestart(objective string) bool {
 // Placed is a point, and where the training was when the script printed it.
 type Placed struct {
 	protocol.Point
-	Place protocol.Place
+	Place  protocol.Place
+	stated protocol.Place // like Place, but a reported value has its epoch, and no step that only counts values
+	origin
+}
+
+// place returns a point that the reader of a stream has just found.
+func (t *Tail) place(stream int, p protocol.Point) Placed {
+	at := t.printed[stream].Place(p)
+	return Placed{Point: p, Place: at, stated: at}
 }
 
 // curves is the state with which a Tail joins new values to inherited curves.
@@ -66,37 +80,52 @@ type curves struct {
 // spliceRecord is splice for the points of a line of the report.
 func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []protocol.Point {
 	if t.curves.Line > 0 || t.curves.history != nil {
-		points = t.splice(points, func(p protocol.Point) protocol.Place {
+		from := origin{t.curves.Line, rec.Line, source{rec.Printed, rec.Logged}}
+		points = t.splice(points, func(p protocol.Point) Placed {
 			if rec.Printed {
-				return rec.Place
+				return Placed{p, rec.Place, rec.Place, from}
 			}
-			return protocol.Place{Epoch: -1, Step: float64(p.Step)}
+			return Placed{p, protocol.Place{Epoch: -1, Step: float64(p.Step)}, rec.Place, from}
 		})
 	}
 	if rec.Resumed {
-		t.curves.Resumed = Resumed{Line: rec.Line}
+		t.curves.Line, t.curves.Joined, t.curves.Restarted = rec.Line, nil, nil
+	}
+	if rec.Continued {
+		t.curves.Continued, t.curves.Length = rec.Line, rec.Length
 	}
 	return points
 }
 
 // splice returns the points to record for the values of a line. Where a value cuts an inherited curve, the rest of the curve is sent again.
-func (t *Tail) splice(points []protocol.Point, placeOf func(protocol.Point) protocol.Place) []protocol.Point {
-	if t.curves.Line == 0 && t.curves.history == nil {
+func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed) []protocol.Point {
+	c := &t.curves
+	if c.Line == 0 && c.history == nil {
 		return points
 	}
 	var spliced []protocol.Point
 	for _, p := range points {
-		own := Placed{p, placeOf(p)}
-		kept, cut := t.join(&own)
-		for i, next := range append(slices.Clip(kept), own) {
-			next.Anew = cut && i == 0 || !cut && p.Anew
-			spliced = append(spliced, next.Point)
-			if history := t.curves.history; history != nil {
-				if next.Anew {
-					history[p.Metric] = nil
-				}
-				history[p.Metric] = append(history[p.Metric], next)
+		own, isFirst := place(p), c.Line > 0 && !c.Joined[p.Metric] && !p.Anew
+		earlier, cut := t.join(&own)
+		var recorded []Placed
+		var replace bool
+		if isFirst {
+			if !cut {
+				earlier = c.inherited()[p.Metric]
 			}
+			recorded, replace = c.fold(earlier, own, cut)
+		} else {
+			recorded, replace = c.unfold(own)
+		}
+		for i, next := range recorded {
+			next.Anew = replace && i == 0
+			spliced = append(spliced, next.Point)
+		}
+		if c.history != nil {
+			if cut || p.Anew {
+				c.history[p.Metric] = slices.Clip(earlier)
+			}
+			c.history[p.Metric] = append(c.history[p.Metric], own)
 		}
 	}
 	return spliced

@@ -10,8 +10,8 @@ import (
 	"swath/trainer/protocol"
 )
 
-// resumeChain runs attempts that print or report the given lines, each resuming from the end of the one before. It returns the last
-// attempt's curve as step:value, and whether that attempt started over.
+// resumeChain runs attempts that print or report the given lines, each resuming from the end of the one before. The line "length N"
+// makes an attempt the first of a longer trial. It returns the last attempt's curve as step:value, and whether that attempt started over.
 func resumeChain(t *testing.T, attempts []string) (curve string, startedOver bool) {
 	t.Helper()
 	check := func(err error) {
@@ -21,14 +21,17 @@ func resumeChain(t *testing.T, attempts []string) (curve string, startedOver boo
 		}
 	}
 	const announcement = `{"checkpoint":"."}` + "\n"
-	rules := []sweeps.MetricRule{{Name: "loss"}}
+	rules := []sweeps.MetricRule{{Name: "loss"}, {Name: "train"}}
 	var report []byte
 	var dir string
 	for _, lines := range attempts {
 		dir = t.TempDir()
 		var stdout string
 		for line := range strings.SplitSeq(lines, ";") {
-			if strings.HasPrefix(line, `{"`) {
+			var length int64
+			if _, err := fmt.Sscanf(line, "length %d", &length); err == nil {
+				report = protocol.WithContinued(report, length)
+			} else if strings.HasPrefix(line, `{"`) {
 				report = append(report, line+"\n"...)
 			} else {
 				stdout += line + "\n"
@@ -53,6 +56,9 @@ func resumeChain(t *testing.T, attempts []string) (curve string, startedOver boo
 			return strings.Join(points, " "), at.Resumed.StartedOver("loss")
 		}
 		for _, p := range b.Points {
+			if p.Metric != "loss" {
+				continue
+			}
 			if p.Anew {
 				points = nil
 			}

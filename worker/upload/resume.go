@@ -52,7 +52,7 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 		}
 	}
 	if !r.Inherited || at.Task.Trainer == "" { // a built-in trainer that continues another trial may count its steps from the beginning
-		lines = protocol.WithResumed(lines)
+		lines = at.withContinued(protocol.WithResumed(lines), r.Inherited)
 		if err := os.WriteFile(report, lines, 0o644); err != nil {
 			return err
 		}

@@ -131,6 +131,7 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 	if s.lines, err = at.withTraining(protocol.WithDirectory(s.lines, at.CheckpointDir), last.At, objective.Place); err != nil {
 		return nil, err
 	}
+	s.lines = at.withLengths(s.lines)
 	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.lines, at.isLog); err != nil {
 		return nil, err
 	}

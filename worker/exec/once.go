@@ -1,0 +1,123 @@
+package exec
+
+import (
+	"math"
+	"slices"
+
+	"swath/trainer/protocol"
+)
+
+// Scripts report some metrics only once: a model's size when they start, or a score after the training. Every attempt reports them
+// again, but a plain run has one value, and rankings, derived metrics and pruners treat two values as a curve. So such a series stays one
+// value. A curve may also have had only one value so far. Its second value in the same attempt proves that, and brings the others back.
+// The report and the history keep all values, so that each attempt can decide again.
+
+// single describes a series that is recorded as one value, although several attempts have reported one.
+type single struct {
+	Earlier int            `json:"earlier"` // how many values precede Point in the history
+	Point   protocol.Point `json:"point"`   // the latest one, without its value
+	Bits    uint64         `json:"bits"`    // of the value, because JSON has no NaN
+}
+
+// origin is the line that a value came from. It is zero for the attempt's own printed values, which no later value is compared with.
+type origin struct {
+	attempt, line int64 // attempt is the line at which the attempt resumed
+	source        source
+}
+
+// source tells values apart whose order in the report is not that in which the script produced them.
+type source struct{ printed, logged bool }
+
+// fold returns the points to record for an attempt's first value of a metric, and whether they replace the series. earlier is the part
+// of the inherited series that the value follows, and cut says that there was more.
+func (c *curves) fold(earlier []Placed, own Placed, cut bool) (points []Placed, replace bool) {
+	_, wasSingle := c.Single[own.Metric]
+	delete(c.Single, own.Metric)
+	oneEach := len(earlier) > 0 && len(slices.CompactFunc(slices.Clone(earlier), inOneAttempt)) == len(earlier)
+	startup := oneEach && c.isStartupValue(earlier, own)
+	if !startup && (!oneEach || !c.isFinalValue(earlier, own)) {
+		if cut || wasSingle {
+			return append(slices.Clip(earlier), own), true
+		}
+		return []Placed{own}, false
+	}
+	if c.Single == nil {
+		c.Single = map[string]single{}
+	}
+	withheld := single{len(earlier), own.Point, math.Float64bits(own.Value)}
+	withheld.Point.Value = 0
+	c.Single[own.Metric] = withheld
+	last := earlier[len(earlier)-1]
+	// A plain run has the first attempt's value, unless the trial continues one with other parameters.
+	if startup && !cut && (wasSingle || len(earlier) == 1) && (last.line > c.Continued || last.Value == own.Value) {
+		return nil, false
+	}
+	if startup || own.stated.Step != float64(own.Step) { // the step only counts values
+		own.Step = earlier[0].Step
+	}
+	own.Rewound = false
+	return []Placed{own}, true
+}
+
+// unfold is fold for an attempt's later values.
+func (c *curves) unfold(own Placed) (points []Placed, replace bool) {
+	first, is := c.Single[own.Metric]
+	if delete(c.Single, own.Metric); !is || own.Anew {
+		return []Placed{own}, own.Anew
+	}
+	first.Point.Value = math.Float64frombits(first.Bits)
+	earlier := c.inherited()[own.Metric]
+	return append(slices.Clip(earlier[:min(first.Earlier, len(earlier))]), Placed{Point: first.Point}, own), true
+}
+
+func inOneAttempt(a, b Placed) bool { return a.attempt == b.attempt }
+
+// isStartupValue reports whether a value repeats what the script reports when it starts. The signs are an unchanged value, or a first
+// value that preceded another metric's curve and a new one that is not ahead of that curve.
+func (c *curves) isStartupValue(earlier []Placed, own Placed) bool {
+	if isNextEpoch(earlier, own) && earlier[0].epoch() > 0 {
+		return false
+	}
+	if !isNextEpoch(earlier, own) && own.Value == earlier[len(earlier)-1].Value {
+		return true
+	}
+	first := earlier[0]
+	for metric, curve := range c.inherited() {
+		if metric == own.Metric || len(curve) == 0 {
+			continue
+		}
+		begin, end := curve[0], curve[len(curve)-1]
+		if first.stated == protocol.Nowhere && own.stated == protocol.Nowhere {
+			ordered, isCurve := first.source == begin.source, len(curve) > 1 && inOneAttempt(begin, curve[1])
+			if ordered && first.line < begin.line && (isCurve || begin.stated != protocol.Nowhere) || !ordered && isCurve {
+				return true
+			}
+			continue
+		}
+		before, known := first.stated.Compare(begin.stated)
+		if ahead, _ := own.stated.Compare(end.stated); known && before < 0 && ahead <= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// isFinalValue reports whether a value replaces the evaluation with which a shorter trial ended. If each trial added a single epoch,
+// nothing tells that evaluation from a curve, and the series stays a curve.
+func (c *curves) isFinalValue(earlier []Placed, own Placed) bool {
+	return earlier[len(earlier)-1].line < c.Continued && !isNextEpoch(earlier, own) && (c.Length == 0 || c.Length > int64(len(earlier))+1)
+}
+
+// isNextEpoch reports whether a series has a value for every epoch if it continues with p.
+func isNextEpoch(earlier []Placed, p Placed) bool {
+	last := earlier[len(earlier)-1].epoch()
+	return last >= 0 && p.epoch() == last+1 && p.epoch() <= float64(len(earlier)+1)
+}
+
+// epoch returns the epoch that the script stated, or else the step; -1 for neither.
+func (p Placed) epoch() float64 {
+	if p.stated.Epoch >= 0 {
+		return p.stated.Epoch
+	}
+	return p.stated.Step
+}
