@@ -540,7 +540,7 @@ func TestChangeOfASweepThatJustEnded(t *testing.T) {
 	for what, change := range map[string]func(w *world) error{
 		"rerun": func(w *world) error { _, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Failed: true}); return err },
 		"extend": func(w *world) error {
-			_, _, err := w.Extend(w.Context(), "s", []coordinator.Extension{{Index: 0, Changes: []string{"x=5"}}}, nil)
+			_, _, err := w.Extend(w.Context(), "s", []coordinator.Extension{{Index: 0, Changes: []string{"x=5"}}}, nil, sweeps.ContinueByDefault)
 			return err
 		},
 		"discard": func(w *world) error { _, _, err := w.Discard(w.Context(), "s", []int64{0}, false); return err },

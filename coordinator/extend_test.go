@@ -29,12 +29,12 @@ func TestExtendedTrialStartsFromItsParentsCheckpoint(t *testing.T) {
 				must(w.T, err)
 				synctest.Wait()
 				extension := []coordinator.Extension{{Changes: []string{c.change}}}
-				if _, _, err := w.Extend(w.Context(), "s", extension, nil); !errors.Is(err, sweeps.ErrConflict) {
+				if _, _, err := w.Extend(w.Context(), "s", extension, nil, sweeps.ContinueByDefault); !errors.Is(err, sweeps.ErrConflict) {
 					w.Errorf("extending a running trial: %v", err)
 				}
 				m.train(0, 3)
 				m.said()
-				_, _, err = w.Extend(w.Context(), "s", extension, nil)
+				_, _, err = w.Extend(w.Context(), "s", extension, nil, sweeps.ContinueByDefault)
 				must(w.T, err)
 				if said := m.said(); strings.Contains(said, "from step 1") != c.inherits {
 					w.Errorf("the worker is told %q", said)

@@ -26,6 +26,7 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), c.earlierWarnings(sw, l),
 			objectiveWarnings(st, l.spec), c.missingModelWarnings(st, l.spec, files))
 		list = slices.Concat(list, c.derivedWarnings(sw, l.spec), c.checks.AmbiguousInputs(sw, l.spec))
+		list = withRerunHints(sw, l.spec, slices.Concat(list, c.continuedWarnings(sw, l.spec)))
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
 			list = slices.Concat(list, c.sharedWarnings())

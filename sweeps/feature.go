@@ -30,6 +30,10 @@ const (
 	FeatureDerived Feature = "derived-metrics"
 	// FeatureIfResume replaces the macro of that name.
 	FeatureIfResume Feature = "${if_resume:WORD}"
+	// FeatureNestedIfResume replaces that macro even if its word contains another one.
+	FeatureNestedIfResume Feature = "${if_resume:${NAME}}"
+	// FeatureExtendFresh extends trials without their checkpoints on request.
+	FeatureExtendFresh Feature = "extend --fresh"
 	// FeatureSearch2 selects the current rules of adaptive searches: a small one has fewer initial points, a parallel one uses TPE no
 	// sooner than a sequential one, and added trials displace no seeds. A sweep that was started without it keeps its proposals.
 	FeatureSearch2 Feature = "search-2"
@@ -66,7 +70,8 @@ var history = []struct {
 
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
-	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2)
+	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
+		FeatureNestedIfResume, FeatureExtendFresh)
 }
 
 // Releases returns the releases that do not list their features, newest first.

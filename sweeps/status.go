@@ -22,7 +22,7 @@ type Rerun struct {
 	Finished bool
 	// Unbegun includes the points that had not begun when the sweep was cancelled.
 	Unbegun bool
-	// Fresh discards the trials' checkpoints, so that they start over.
+	// Fresh discards the trials' checkpoints, including inherited ones, so that they start over.
 	Fresh bool
 }
 

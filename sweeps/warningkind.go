@@ -40,6 +40,7 @@ const (
 
 	WarnSharedStorage WarningKind = "shared-storage"
 
+	WarnContinued     WarningKind = "continued"
 	WarnNotContinued  WarningKind = "not-continued"
 	WarnDiscontinuous WarningKind = "discontinuous"
 	WarnFromScratch   WarningKind = "from-scratch"
@@ -123,7 +124,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnSnapshot:    {LevelResults, ByRerun, "Python imports some of the project's code from outside its snapshot", false, false},
 	WarnNotPrivate:  {LevelResults, ByRerun, "a path of `outputs` changed in the project itself, or a finished trial wrote none of them", false, false},
 
-	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint", true, false},
+	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint, or counted its remaining epochs from the beginning", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},
 	WarnFallback:    {LevelWarning, ByRerun, "the script failed to load its checkpoint", true, false},
 	WarnMissing:     {LevelWarning, ByRerun, "the stored checkpoint is missing or corrupt", true, false},
@@ -138,8 +139,9 @@ var warningKinds = map[WarningKind]KindInfo{
 
 	WarnSharedStorage: {LevelWarning, 0, "a worker cannot use the directory of `--shared-checkpoints`", false, false},
 
+	WarnContinued:     {LevelResults, 0, "a promoted or extended trial continued a checkpoint, and nobody stated that the script allows that", true, false},
 	WarnNotContinued:  {LevelResults, ByRerun, "a trial that should continue another one counted its steps from the beginning", true, false},
-	WarnDiscontinuous: {LevelResults, ByRerun, "a trial that resumed or continued another one may not equal a plain run with its parameters", true, false},
+	WarnDiscontinuous: {LevelResults, ByRerun, "a trial that resumed or continued another one may have trained for another length than a plain run", true, false},
 	WarnFromScratch:   {LevelWarning, ByRerun, "promoted trials run from the beginning, because the script did not resume", true, false},
 
 	WarnFewValues:   {LevelWarning, 0, "trials report too few values for early stopping", true, false},

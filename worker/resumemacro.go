@@ -11,7 +11,19 @@ import (
 
 	"swath/sweeps/command"
 	"swath/trainer/protocol"
+	"swath/worker/exec"
 )
+
+// findCheckpoint returns the attempt's lookup for ${resume}. It records what the script is told, because a script that was given its
+// checkpoint has probably loaded it.
+func (at *attempt) findCheckpoint() func(pattern string) string {
+	find := checkpointFinder(at.names()["checkpoints"], exec.ReportFile(at.dir))
+	return func(pattern string) string {
+		found := find(pattern)
+		at.uploads.NoteResumeMacro(found != "")
+		return found
+	}
+}
 
 // checkpointFinder returns the lookup for ${resume} in a restored checkpoint directory. The entry that the program named in its report takes
 // precedence over a guess from file names.
@@ -24,10 +36,14 @@ func checkpointFinder(dir, report string) func(pattern string) string {
 		return nil
 	})
 	named := filepath.ToSlash(filepath.Clean(namedCheckpoint(report)))
+	hasNamed := slices.ContainsFunc(entries, func(e command.Entry) bool { return e.Path == named })
 	return func(pattern string) string {
-		found := named
-		if pattern != "" || !slices.ContainsFunc(entries, func(e command.Entry) bool { return e.Path == named }) {
-			found = command.NewestCheckpoint(entries, pattern)
+		found := command.NewestCheckpoint(entries, pattern)
+		switch {
+		case hasNamed && pattern == "":
+			found = named
+		case hasNamed && pattern == command.WholeDirectory:
+			found = pattern
 		}
 		if found == "" {
 			return ""

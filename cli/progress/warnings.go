@@ -16,7 +16,7 @@ import (
 func Warnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	list := st.AllWarnings.AtLeast(sweeps.LevelWarning).Without(sweeps.WarnAmbiguous)
 	if st.State == sweeps.SweepRunning { // the next trial may be better
-		return list.Without(sweeps.WarnBetterEarlier)
+		return list.Without(sweeps.WarnBetterEarlier).Without(sweeps.WarnContinued)
 	}
 	return list
 }

@@ -30,6 +30,18 @@ type extendOptions struct {
 	settle   bool
 	within   float64
 	maxSeeds int
+	fresh    bool
+	resume   bool
+}
+
+func (opt extendOptions) continuation() sweeps.Continuation {
+	switch {
+	case opt.fresh:
+		return sweeps.ContinueFresh
+	case opt.resume:
+		return sweeps.ContinueResume
+	}
+	return sweeps.ContinueByDefault
 }
 
 func (a *commands) extendCommand() *cobra.Command {
@@ -42,6 +54,9 @@ func (a *commands) extendCommand() *cobra.Command {
 new trial, which resumes from its last checkpoint, or starts from the beginning if none was kept. By default, the
 winner and its contenders keep one. To keep more, set checkpoints: {keep_best: 3} before the sweep runs.
 
+A resumed trial differs from a plain run if the script's learning rate schedule depends on the total length, so the
+results have a warning. --fresh trains from the beginning instead, and --resume states that resuming is intended.
+
 --best N selects the N best configurations, with all of their seeds and folds. Of several objectives, the first decides.
 
 --seeds N repeats the selected configurations with other seeds, until each has N. Each seed runs with every
@@ -52,8 +67,8 @@ fold, and is never stopped early.
 
 If no coordinator is running, this process runs the new trials, as swath run does. The flags for slots,
 resources, disk and dashboard apply only then.`,
-		Example: `  swath extend vit-heads --best 3 epochs=100
-  swath extend vit-heads/4 vit-heads/9 epochs=100 lr=1e-4
+		Example: `  swath extend vit-heads --best 3 epochs=100 --fresh
+  swath extend vit-heads/4 vit-heads/9 epochs=100 lr=1e-4 --resume
   swath extend vit-heads --best 3 --seeds 5
   swath extend vit-heads --settle --within 0.005`,
 		Args: app.SomeArgs("a sweep or trials"),
@@ -66,6 +81,10 @@ resources, disk and dashboard apply only then.`,
 				return fmt.Errorf("--within must be greater than 0, not %v", opt.within)
 			case changed("max-seeds") && opt.maxSeeds < spec.MinSeeds:
 				return fmt.Errorf("--max-seeds must be at least %d, not %d", spec.MinSeeds, opt.maxSeeds)
+			case opt.fresh && opt.resume:
+				return errors.New("--fresh and --resume exclude each other")
+			case opt.resume && (opt.settle || opt.seeds > 0):
+				return errors.New("--resume needs NAME=VALUE, because added seeds train from the beginning")
 			case opt.settle:
 				return a.settle(cmd.Context(), args, opt)
 			}
@@ -75,6 +94,8 @@ resources, disk and dashboard apply only then.`,
 	cmd.Flags().IntVar(&opt.best, "best", 0, "select the N best configurations")
 	cmd.Flags().IntVar(&opt.seeds, "seeds", 0, "repeat the selected configurations with other seeds, until each has N")
 	cmd.Flags().StringVar(&opt.where, "where", "", "with --best: consider only the trials that match this expression (as for swath results)")
+	cmd.Flags().BoolVar(&opt.fresh, "fresh", false, "train the new trials from the beginning, like plain runs")
+	cmd.Flags().BoolVar(&opt.resume, "resume", false, "resume from the checkpoints, without a warning in the results")
 	cmd.Flags().BoolVar(&opt.settle, "settle", false, "add seeds until the best configuration is settled")
 	cmd.Flags().Float64Var(&opt.within, "within", 0, "with --settle: the difference that does not matter (default: the standard deviation between seeds)")
 	cmd.Flags().IntVar(&opt.maxSeeds, "max-seeds", 0, "with --settle: the maximum number of seeds of one configuration (default 40)")
@@ -191,7 +212,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 				options = append(options, name)
 			}
 		}
-		st, effects, err := cl.Extend(ctx, string(before.ID), indices, changes, options)
+		st, effects, err := cl.Extend(ctx, string(before.ID), indices, changes, options, opt.continuation())
 		if err != nil {
 			return nil, err
 		}

@@ -145,6 +145,17 @@ func (f *File) resumeMistakes() []mistake {
 	}}
 }
 
+// budgetMistakes recommends stating whether promoted trials resume, because only the user knows the script's schedule.
+func (f *File) budgetMistakes() []mistake {
+	if b := f.Spec.Budget; b == nil || b.ResumeStated || f.Spec.Continuable() {
+		return nil
+	}
+	return []mistake{{
+		FileError: f.Spec.ErrorAt("budget", "promoted trials resume from the checkpoints of shorter ones, so they may differ from plain runs"),
+		hint:      "set `resume: false` under `budget`, or `resume: true` if nothing in the script, such as a learning rate schedule, depends on " + f.Spec.Budget.Parameter,
+	}}
+}
+
 // varies reports whether the sweep varies one of the parameters.
 func (f *File) varies(names []string) bool {
 	varied := results.Varying(f.Spec)

@@ -173,7 +173,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	f.chooseWorkDir()
 	var grave spec.FileErrors
-	for _, m := range slices.Concat(f.mistakes(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes()) {
+	for _, m := range slices.Concat(f.mistakes(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes(), f.budgetMistakes()) {
 		if opt.strict && m.grave {
 			if m.hint != "" {
 				m.Message += ": " + m.hint

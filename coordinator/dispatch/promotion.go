@@ -34,7 +34,7 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	case r.Warnings.Has(sweeps.WarnNotContinued) && (out.OK() || out.Class.Retryable()):
 		verdict, problem = sweeps.ResumeIgnored, "counted its steps from the beginning instead of continuing the trial that was promoted"
 		resumption := *r
-		resumption.Warnings = r.Warnings.Without(sweeps.WarnNotContinued).Without(sweeps.WarnMoved)
+		resumption.Warnings = r.Warnings.Without(sweeps.WarnNotContinued).Without(sweeps.WarnRestarted).Without(sweeps.WarnMoved)
 		if out.Resumption = &resumption; out.OK() {
 			out.Class, out.Message = sweeps.ClassExit, problem
 		}
@@ -61,7 +61,7 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	s.warn(sw, t, sweeps.Warning{
 		Kind:    sweeps.WarnFromScratch,
 		Problem: problem,
-		Fix:     "to save that time, make the script resume, for example with `${resume}` or `${if_resume:WORD}`\notherwise, set `resume: false` under `budget`",
+		Fix:     "to save that time, make the script load its checkpoint and continue counting from its step\notherwise, set `resume: false` under `budget`",
 	})
 	return out, true
 }

@@ -104,7 +104,7 @@ func (s *State) checkCode(sw *sweep, t *sweeps.Trial) {
 
 // startOver discards what the earlier attempts of an ended trial have left.
 func (s *State) startOver(sw *sweep, t *sweeps.Trial) {
-	dropOwnCheckpoints(t)
+	dropCheckpoints(t)
 	t.Trained = 0
 	sw.Best = slices.DeleteFunc(slices.Clone(sw.Best), func(k sweeps.KeptCheckpoint) bool { return k.Index == t.Index })
 	s.clearWarnings(sw, t, sweeps.ByRerun)

@@ -51,7 +51,7 @@ func (s *State) onRound(now time.Time, e Round) {
 		s.endIfDone(now, sw)
 	case len(e.Trials) > 0:
 		sw.round = 0
-		sw.extend(s, e.Trials)
+		sw.extend(s, e.Trials, sweeps.ContinueFresh)
 	default:
 		if e.Reason != "" {
 			sw.Reason = e.Reason

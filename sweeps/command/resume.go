@@ -15,15 +15,25 @@ import (
 )
 
 // This file implements ${resume} and ${resume:PATTERN}, the path of the checkpoint that an attempt resumes from. It also
-// implements ${if_resume:WORD}, which is the word if ${resume} has a value.
+// implements ${if_resume:WORD}, which is the word if a checkpoint was restored.
+//
+// ${resume} does not fall back to the directory, because a script that expects a file would fail instead of starting over.
 
-// resumeMacro matches all forms, and their escaped forms. ${resume:+word} tests a parameter, and is not matched.
-var resumeMacro = lazyregexp.New(`\$?\$\{(?:resume(?::([^+{}][^{}]*))?|if_resume:([^{}]+))\}`)
+// WholeDirectory is the pattern that matches the checkpoint directory itself, if it holds a checkpoint.
+const WholeDirectory = "."
+
+// resumeMacro matches all forms, and their escaped forms. ${resume:+word} tests a parameter, and is not matched. The word of
+// if_resume may contain other macros.
+var resumeMacro = lazyregexp.New(`\$?\$\{(?:resume(?::([^+{}][^{}]*))?|if_resume:((?:\$\{[^{}]*\}|[^{}])+))\}`)
 
 // Resumes reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
 func Resumes(task *sweeps.Task, p sweeps.Params) bool {
-	return slices.ContainsFunc(task.Command, hasResume) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), hasResume) ||
-		anyString(map[string]any(p), hasResume)
+	return anyText(task, p, hasResume)
+}
+
+// anyText reports whether a word of a task's command, a variable or a parameter's value satisfies is.
+func anyText(task *sweeps.Task, p sweeps.Params, is func(string) bool) bool {
+	return slices.ContainsFunc(task.Command, is) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), is) || anyString(map[string]any(p), is)
 }
 
 func hasResume(text string) bool {
@@ -61,6 +71,10 @@ func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern str
 	// Hydra rejects an unquoted value with an equals sign, and Lightning names its checkpoints epoch=3-step=400.ckpt.
 	hydra := v.program().style == override || slices.ContainsFunc(task.Command, hydras)
 	r := resumption{find: find, quotesParams: hydra && slices.Contains(task.Command, "${args_no_hyphens}")}
+	// A switch must not be passed without the path that goes with it.
+	if !anyText(task, p, func(text string) bool { return strings.Contains(text, "${resume}") }) {
+		r.switchPattern = WholeDirectory
+	}
 	params := r.group("", p)
 	resolved := *task
 	resolved.Command, resolved.Env = nil, map[string]string{}
@@ -103,9 +117,10 @@ func isValueOf(option, word string) bool {
 
 // resumption replaces the macro for one attempt.
 type resumption struct {
-	find         func(pattern string) string
-	quotesParams bool
-	removed      []string // the dotted names of the parameters that have no value
+	find          func(pattern string) string
+	switchPattern string // what must be found for ${if_resume:WORD}
+	quotesParams  bool
+	removed       []string // the dotted names of the parameters that have no value
 }
 
 // replace replaces the macros in a text, except for the one that is spelled like skip. found is false if one of them has no checkpoint.
@@ -119,9 +134,14 @@ func (r *resumption) replace(text, skip string) (replaced string, found bool) {
 			return m[1:]
 		}
 		parts := resumeMacro().FindStringSubmatch(m)
+		if parts[2] != "" {
+			word, complete := r.replace(parts[2], skip)
+			found = found && complete && r.find(r.switchPattern) != ""
+			return word
+		}
 		at := r.find(parts[1])
 		found = found && at != ""
-		return cmp.Or(parts[2], at)
+		return at
 	})
 	return replaced, found
 }
@@ -183,6 +203,8 @@ var (
 	stateFile   = lazyregexp.New(`\.(?:pt|pth|pth\.tar|pkl|pickle|npz|msgpack|keras|h5|safetensors)$`)
 	progress    = []func() *regexp.Regexp{lazyregexp.New(`(?:step|iter)[-_=]?(\d+)`), lazyregexp.New(`epoch[-_=]?(\d+)`)}
 	digitRun    = lazyregexp.New(`\d+`)
+	// notState matches the logs and config files that scripts write before their first checkpoint.
+	notState = lazyregexp.New(`(?i)(?:^|/)(?:\.|wandb/)|\.tfevents\.|(?:^|[/_.-])(?:logs?|config|args|hparams|settings|metrics)(?:\.\w+)?$`)
 )
 
 // NewestCheckpoint returns the path of the newest entry that matches a pattern; empty if none does. A pattern matches the end of a path, so
@@ -190,6 +212,12 @@ var (
 //
 // Age is inferred from names, because a checkpoint that was copied from another machine has lost its modification times.
 func NewestCheckpoint(entries []Entry, pattern string) string {
+	if pattern != "" && path.Clean(pattern) == WholeDirectory {
+		if NewestCheckpoint(entries, "") == "" && !slices.ContainsFunc(entries, func(e Entry) bool { return !e.Dir && !notState().MatchString(e.Path) }) {
+			return ""
+		}
+		return WholeDirectory
+	}
 	var matches []string
 	if pattern != "" {
 		pattern = path.Clean(pattern)

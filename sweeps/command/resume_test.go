@@ -29,6 +29,8 @@ func TestResumeMacro(t *testing.T) {
 		{"t -v ${if_resume:--init_from=resume}", nil, nil, "t -v", "t -v --init_from=resume"},
 		{"t --init_from ${if_resume:resume}", nil, nil, "t", "t --init_from resume"},
 		{"t ${args}", sweeps.Params{"init_from": "${if_resume:resume}"}, nil, "t", "t --init_from=resume"},
+		{"t -v ${if_resume:--from=${resume}}", nil, nil, "t -v", "t -v --from=" + at},
+		{"t --lr ${if_resume:${lr}}", sweeps.Params{"lr": int64(1)}, nil, "t", "t --lr 1"},
 		{"t $${if_resume:x}", nil, nil, "t ${if_resume:x}", "t ${if_resume:x}"},
 		{"t $${resume}", nil, nil, "t ${resume}", "t ${resume}"},
 		{"sh -c ${resume}", nil, nil, "sh -c ${resume}", "sh -c ${resume}"},
@@ -74,6 +76,26 @@ func TestNewestCheckpoint(t *testing.T) {
 	for text, bad := range map[string]bool{"${resume}": false, "${resume:a/*}": false, "${resume:[}": true, "${resume:../x}": true, "${resume:/x}": true} {
 		if got := BadResumePattern(text); (got != "") != bad {
 			t.Errorf("BadResumePattern(%q) = %q", text, got)
+		}
+	}
+}
+
+func TestIfResumeMeansThatACheckpointWasRestored(t *testing.T) {
+	for _, c := range []struct{ command, files, want string }{
+		{"t ${if_resume:-r}", "checkpoint config.json", "t -r"},
+		{"t ${if_resume:-r}", "run/state.json", "t -r"},
+		{"t ${if_resume:-r}", "config.json train.log log.txt .hydra/overrides.yaml runs/events.out.tfevents.1 v0/hparams.yaml", "t"},
+		{"t --from ${resume:.}", "checkpoint", "t --from ."},
+		{"t ${if_resume:-r} --from=${resume}", "state.json", "t"},
+		{"t ${if_resume:-r} --from=${resume}", "last.pt", "t -r --from=last.pt"},
+	} {
+		var entries []Entry
+		for name := range strings.FieldsSeq(c.files) {
+			entries = append(entries, Entry{Path: name})
+		}
+		task, _ := Values{}.Resume(&sweeps.Task{Command: strings.Fields(c.command)}, nil, func(pattern string) string { return NewestCheckpoint(entries, pattern) })
+		if got := strings.Join(task.Command, " "); got != c.want {
+			t.Errorf("%s with %s: got %q, want %q", c.command, c.files, got, c.want)
 		}
 	}
 }

@@ -53,6 +53,12 @@ func promoting() (names []string) {
 // GoesOn reports whether trials may resume from the checkpoints of other trials that have finished.
 func (s *Spec) GoesOn() bool { return s.Continue != "" || s.Budget != nil && s.Budget.Resume }
 
+// Continuable reports whether a trial that continues another one counts as a plain run: the file states that, the method changes
+// parameters during training anyway, or the trainer is built in, and refuses a checkpoint that had another schedule.
+func (s *Spec) Continuable() bool {
+	return s.Trainer != "" || s.Adjusts() || s.Continue != "" || s.Budget != nil && s.Budget.Resume && s.Budget.ResumeStated
+}
+
 // Adjusts reports whether parameters may change in the middle of a training.
 func (s *Spec) Adjusts() bool { return s.Method == PBT }
 
@@ -118,6 +124,13 @@ func (b *Budget) rung(params sweeps.Params) (int, bool) {
 	v, _ := params.Get(b.Parameter)
 	i := slices.IndexFunc(b.Rungs, func(r any) bool { return asNumber(r) == asNumber(v) })
 	return i, i >= 0
+}
+
+// Same reports whether two trials have the same budget.
+func (b *Budget) Same(x, y *sweeps.Trial) bool {
+	v, _ := x.Params.Get(b.Parameter)
+	w, _ := y.Params.Get(b.Parameter)
+	return asNumber(v) == asNumber(w)
 }
 
 // budgetKeys are the keys of a budget, by method.

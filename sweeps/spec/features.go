@@ -30,6 +30,7 @@ var macroFeatures = []struct {
 	{"${args_rest}", lazyregexp.New(`^\$\{args_rest\}$`)},
 	{"${resume}", lazyregexp.New(`\$\{resume(:[^+{}][^{}]*)?\}`)},
 	{sweeps.FeatureIfResume, lazyregexp.New(`\$\{if_resume:[^{}]+\}`)},
+	{sweeps.FeatureNestedIfResume, lazyregexp.New(`\$\{if_resume:[^{}]*\$\{[^{}]*\}`)},
 }
 
 // needs are the features that a sweep file needs.

@@ -21,6 +21,7 @@ func TestFeaturesOfFile(t *testing.T) {
 		{x + "command: [sh, '${resume}']", "${resume}", "${resume}"},
 		{x + "command: [sh, '--from=${resume:*.pt}']", "", "${resume}"},
 		{x + "command: [sh, '${if_resume:-r}']", "${if_resume:WORD}", "${if_resume:WORD}"},
+		{x + "env: {INIT: '${if_resume:${checkpoints}}'}", "", "${checkpoints}, ${if_resume:${NAME}}"},
 		{x + "env: {INIT: '${if_resume:resume}'}", "", "${if_resume:WORD}"},
 		{x + "env: {FROM: '${resume}'}", "", "${resume}"},
 		{"parameters: {g: {parameters: {from: {value: '${resume}'}}}}", "", "${resume}"},

@@ -10,12 +10,12 @@ import (
 )
 
 // continuedScript trains x up to epochs. The loss of an epoch is 1000 - 100*epoch + x. load decides what it does with a checkpoint.
-func continuedScript(load, rate string) string {
+func continuedScript(load string) string {
 	return `dir=$SWATH_CHECKPOINT_DIR epoch=0 end=$epochs
 if [ -e $dir/last.pt ]; then ` + load + `; fi
 while [ $epoch -lt $end ]; do
   epoch=$((epoch + 1))
-  echo "epoch=$epoch lr=$((` + rate + `))e-4 loss=$((1000 - 100 * epoch + x))"
+  echo "epoch=$epoch loss=$((1000 - 100 * epoch + x))"
   echo $epoch $dir > $dir/last.pt
 done`
 }
@@ -26,27 +26,26 @@ func TestPromotedTrialEqualsAPlainRun(t *testing.T) {
 		resumes = "read epoch saved < $dir/last.pt"
 		plain   = "901 801 701 601 501 401 301 201"
 	)
-	for name, c := range map[string]struct{ load, rate, curve, attempts, warning, why string }{
-		"resumes in its parent's path": {resumes + "; [ $saved = $dir ] || exit 1", "10", plain, "1 1", "", "it resumes from the checkpoint of step 4"},
-		"starts over":                  {":", "10", plain, "2 1", "later promotions run from the beginning", "trial 2 could not continue"},
-		"refuses to resume":            {"exit 1", "10", plain, "2 1", "failed to continue", "trial 2 could not continue"},
-		"restarts its schedule":        {resumes, "100 - 100 * epoch / (epochs + 1)", plain, "1 1", "learning rate jumped from 0.0034 to 0.004", "it resumes"},
-		"adds the length":              {resumes + "; end=$((epoch + epochs))", "10", "", "1 1", "trained for about 6 instead of 4", "it resumes"},
-		"trains no further":            {"exit 0", "10", "901 801", "1 1", "reported no new loss", "it resumes"},
+	for name, c := range map[string]struct{ load, curve, attempts, warning, why string }{
+		"resumes in its parent's path": {resumes + "; [ $saved = $dir ] || exit 1", plain, "1 1", "", "it resumes from the checkpoint of step 4"},
+		"starts over":                  {":", plain, "2 1", "later promotions run from the beginning", "trial 2 could not continue"},
+		"refuses to resume":            {"exit 1", plain, "2 1", "failed to continue", "trial 2 could not continue"},
+		"adds the length":              {resumes + "; end=$((epoch + epochs))", "", "1 1", "it counted up to 6, although epochs=4", "it resumes"},
+		"trains no further":            {"exit 0", "901 801", "1 1", "reported no new loss", "it resumes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			home := t.TempDir()
 			file := harness.Write(t, "s.yaml", `name: s
 method: asha
-budget: {parameter: epochs, eta: 2}
+budget: {parameter: epochs, eta: 2, resume: true}
 metric: {name: loss, goal: minimize}
 parameters: {x: {values: [1, 2]}, epochs: {values: [2, 4, 8]}}
 command:
   - sh
   - -c
   - |
-    `+strings.ReplaceAll(continuedScript(c.load, c.rate), "\n", "\n    ")+"\n")
+    `+strings.ReplaceAll(continuedScript(c.load), "\n", "\n    ")+"\n")
 			o := harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Stderr(t, c.warning)
 			if c.warning == "" && strings.Contains(o.Err, "warning:") {
 				t.Errorf("a script that resumes causes a warning:\n%s", o.Transcript())
@@ -83,13 +82,13 @@ command:
   - -c
   - |
     [ "$1" != --resume ] || [ -e $SWATH_CHECKPOINT_DIR/last.pt ] || exit 1
-    `+strings.ReplaceAll(continuedScript(`[ "$1" = --resume ] && read epoch saved < $dir/last.pt`, "10"), "\n", "\n    ")+`
+    `+strings.ReplaceAll(continuedScript(`[ "$1" = --resume ] && read epoch saved < $dir/last.pt`), "\n", "\n    ")+`
   - train
   - "`+switched+"\"\n")
-		harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+		run := harness.Swath(t, "run", file, "--home", home).Want(t, 0)
 		o := harness.Swath(t, "results", "s", "--home", home, "--format", "csv", "--columns", "attempts,loss.last_step", "--sort", "index").Stdout(t, "1,2\n1,3\n")
-		if strings.Contains(o.Err, "trial 1 counted its steps from the beginning") != warning {
-			t.Errorf("with %s, want the warning: %t\n%s", switched, warning, o.Transcript())
+		if strings.Contains(run.Err, "trial 1 did not resume") != warning || strings.Contains(o.Err, "warning:") {
+			t.Errorf("with %s, want a warning, but not with the results: %t\n%s%s", switched, warning, run.Transcript(), o.Transcript())
 		}
 	}
 }

@@ -129,6 +129,10 @@ var hintScenarios = map[string]string{
 		echo 'echo 1 > "$SWATH_CHECKPOINT_DIR/m"; echo "{\"checkpoint\": \"m\", \"step\": 1}" >> "$SWATH_REPORT"; . ./rest.sh' > train.sh
 		touch fail; swath run sweep.yaml; rm fail; echo '# edited' >> train.sh
 		! swath rerun s --failed`,
+	"continued trial": `
+		echo 'm=$SWATH_CHECKPOINT_DIR/m; echo >> "$m"; echo "step=$(wc -l < "$m") loss=0.$SWATH_INDEX"' > train.sh
+		swath run sweep.yaml
+		! swath extend s/0 x=3 2>&1 | grep -e --fresh`,
 	"objective that is never finite": `
 		sed -i.old 's/loss=0.$x/loss=inf/' train.sh
 		! swath run sweep.yaml 2>&1 | grep hint:`,

@@ -39,7 +39,7 @@ func TestPromotionsDoNotChangeTheResult(t *testing.T) {
 				harness.Swath(t, "checkpoints", "get", trial, "--out", model, "--home", home).Want(t, 0)
 				return curveOf(t, trial, f.objective, "--home", home), model
 			}
-			got, gotModel := run("asha", fmt.Sprintf("method: asha\nbudget: {parameter: %s, eta: 2}\nrun_cap: 4\n", f.length)+f.parameters("[1e-3, 1e-7]", "[1, 2, 4]"))
+			got, gotModel := run("asha", fmt.Sprintf("method: asha\nbudget: {parameter: %s, eta: 2, resume: true}\nrun_cap: 4\n", f.length)+f.parameters("[1e-3, 1e-7]", "[1, 2, 4]"))
 			if n := j.timesWritten(last, f.first(2)); n > 0 {
 				t.Errorf("the last promotion trained epoch 2 again")
 			}

@@ -125,6 +125,7 @@ var sweepKinds = []sweepKind{
 var sequenceChanges = []string{
 	"pause s", "pause s --now", "resume s", "resume s", "resume s", "cancel s", "stop s/INDEX", "rerun s --failed", "rerun s/INDEX",
 	"extend s --best 2 --seeds 3", "extend s/INDEX epochs=6", "extend s --best 1 epochs=6", "extend s/INDEX epochs=2",
+	"extend s/INDEX epochs=5 --fresh", "extend s --best 1 epochs=7 --resume", "rerun s/INDEX --fresh",
 	"extend s --settle", "extend s --settle --within 0.01 --max-seeds 4", `POST /api/sweeps/s/settle {"max_seeds":3}`,
 	"discard s/INDEX", "discard s/INDEX --undo", "tag s/INDEX keep", "reread s --metrics size=size=([0-9.]+)", "drain w", "drain w --undo",
 	"import DIR/runs.csv --name imported", "clean s --checkpoints --artifacts",

@@ -101,7 +101,7 @@ func Directory(lines []byte) string { return stringIn(lastField(lines, directory
 // WithMemory adds a JSON value to the last of a report's lines; see [Record.Memory].
 func WithMemory(lines, value []byte) []byte { return withJSON(lines, memoryKey, value) }
 
-// WithTraining adds a JSON value to the last of a report's lines. It describes the training for a trial that continues it.
+// WithTraining adds a JSON value to the last of a report's lines. It describes the training for an attempt that resumes it.
 func WithTraining(lines, value []byte) []byte { return withJSON(lines, trainingKey, value) }
 
 // Training returns the value that [WithTraining] added; empty for none.

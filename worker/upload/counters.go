@@ -2,6 +2,7 @@ package upload
 
 import (
 	"bytes"
+	"encoding/json"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/proto/wire"
+	"swath/trainer/protocol"
 	"swath/worker/exec"
 )
 
@@ -42,6 +44,27 @@ var (
 	// partName matches the parameters that give the length of a part of the training.
 	partName = lazyregexp.New(`(^|[._-])(per|val)[._-]|warm|every|interval|freq|eval|valid|test|save|log|decay|accum|size`)
 )
+
+// training is what a checkpoint records about the training that led to it.
+type training struct {
+	Counters counters `json:"counters,omitempty"`
+}
+
+// withCounters adds the counters to a checkpoint's report.
+func (at *Attempt) withCounters(lines []byte, then exec.Moment) ([]byte, error) {
+	if at.Task.Trainer != "" {
+		return lines, nil
+	}
+	value, err := json.Marshal(training{at.countersAt(then, at.restored().Counters)})
+	return protocol.WithTraining(lines, value), err
+}
+
+// savedCounters returns the counters in a checkpoint's report.
+func savedCounters(lines []byte) counters {
+	var t training
+	_ = json.Unmarshal(protocol.Training(lines), &t) // early releases saved none
+	return t.Counters
+}
 
 // printedLines returns the complete lines at both ends of what the attempt printed before a moment, in lower case.
 func (at *Attempt) printedLines(then exec.Moment) (lines []string) {
@@ -105,6 +128,14 @@ func (at *Attempt) countersAt(then exec.Moment, earlier counters) counters {
 		return found
 	}
 	return earlier
+}
+
+// recount is [recounted] for an attempt that has ended.
+func (at *Attempt) recount(r restored, params map[string]float64) (name, length string) {
+	if len(r.Counters) == 0 {
+		return "", ""
+	}
+	return recounted(r.Counters, countersIn(at.printedLines(at.moment())), params)
 }
 
 // recounted returns a counter that began again after a resume and still reached the length of the whole training, and the parameter

@@ -27,7 +27,8 @@ type restored struct {
 	Signature uint64    `json:"signature,omitempty"`  // see listing
 	Local     string    `json:"local,omitempty"`      // the unsent directory that it came from, if any
 	Inherited bool      `json:"inherited,omitempty"`  // the checkpoint is that of the trial which this one continues
-	Parent    *training `json:"parent,omitempty"`     // nil if the trial continues no other, or that one is not described
+	Asked     bool      `json:"asked,omitempty"`      // the command has a macro for the checkpoint, such as ${resume}
+	Passed    bool      `json:"passed,omitempty"`     // such a macro had a value
 	Counters  counters  `json:"counters,omitempty"`   // those that were printed before the checkpoint
 }
 
@@ -40,7 +41,7 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 	}
 	r := restored{Local: local, Inherited: from.Attempt == 0}
 	if at.Task.Trainer == "" && !at.Stays {
-		r.Parent, r.Counters = trainingIn(lines, r.Inherited)
+		r.Counters = savedCounters(lines)
 		before := protocol.Directory(lines)
 		if before != "" && before != at.CheckpointDir && at.Relocate != nil {
 			if err := at.Relocate(before); err != nil {
@@ -72,6 +73,18 @@ func (at *Attempt) noteRestored(from sweeps.Checkpoint, local string) error {
 func (at *Attempt) restored() (r restored) {
 	_ = fileio.ReadJSON(filepath.Join(at.Dir, restoredFile), &r) // most attempts do not resume
 	return r
+}
+
+// NoteResumeMacro records that the attempt's command has a macro for the restored checkpoint, and whether the macro had a value.
+func (at *Attempt) NoteResumeMacro(found bool) {
+	r := at.restored()
+	if r.Report == 0 {
+		return
+	}
+	r.Asked, r.Passed = true, r.Passed || found
+	if err := fileio.ReplaceJSON(filepath.Join(at.Dir, restoredFile), r); err != nil {
+		at.Log.Warn("cannot record that the checkpoint was passed", "err", err)
+	}
 }
 
 // advanced reports whether the checkpoint directory may hold more than the checkpoint that the attempt resumed from. Scripts write
@@ -129,15 +142,9 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 
 // checkResumed warns about the ways in which an attempt did not continue from its checkpoint.
 func (at *Attempt) checkResumed(r restored, out sweeps.Outcome, read exec.Position) {
-	const passCheckpoint = "pass the checkpoint to the script, as in `resume_from_checkpoint: {value: \"${resume}\"}`"
 	switch {
-	case r.Inherited && read.Resumed.ProvesRestart(at.Task.Objective):
-		at.warn(sweeps.WarnNotContinued,
-			"counted its steps from the beginning instead of continuing another trial: the script ignored the checkpoint, or trained for the full length again",
-			passCheckpoint+", and make the script count from the checkpoint's step")
-		return
-	case !r.Inherited && read.Resumed.StartedOver(at.Task.Objective):
-		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: it trained from the beginning, and its earlier values were replaced", passCheckpoint)
+	case r.Inherited && read.Resumed.ProvesRestart(at.Task.Objective), !r.Inherited && read.Resumed.StartedOver(at.Task.Objective):
+		at.checkRestart(r, out, read)
 		return
 	case r.From != "" && !(r.Inherited && at.Task.Adjusted): // the members of a population copy each other's checkpoints all the time
 		fix := "scripts that store this path, such as Lightning's, forget their best model, so check which step it is from; " +
@@ -147,7 +154,7 @@ func (at *Attempt) checkResumed(r restored, out sweeps.Outcome, read exec.Positi
 		}
 		at.warn(sweeps.WarnMoved, fmt.Sprintf("resumed in %s, but its checkpoint was saved in %s", at.CheckpointDir, r.From), fix)
 	}
-	if r.Report > 0 && at.Task.Trainer == "" {
-		at.checkContinued(r, out, read)
+	if r.Report > 0 && at.Task.Trainer == "" && out.OK() && at.Task.Objective != "" {
+		at.checkLength(r, read)
 	}
 }

@@ -128,7 +128,7 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 		}
 		s.lines = at.withLateLogs(s.lines, last.At)
 	}
-	if s.lines, err = at.withTraining(protocol.WithDirectory(s.lines, at.CheckpointDir), last.At, objective.Place); err != nil {
+	if s.lines, err = at.withCounters(protocol.WithDirectory(s.lines, at.CheckpointDir), last.At); err != nil {
 		return nil, err
 	}
 	s.lines = at.withLengths(s.lines)
