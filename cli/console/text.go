@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"swath/internal/bytesize"
-	"swath/internal/lazyregexp"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
@@ -42,9 +41,6 @@ func Sanitize(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// verbatim matches the lines that users copy, or that quote a file: an indented command, and the gutter of a source line.
-var verbatim = lazyregexp.New(`^ +(swath|ssh|command:) |^ *\d* \| `)
-
 // Wrap breaks the lines of s between words, as [tabular.Wrap] does. A width of 0 means no limit.
 func Wrap(s string, width int) string {
 	if width <= 0 {
@@ -52,11 +48,7 @@ func Wrap(s string, width int) string {
 	}
 	var lines []string
 	for line := range strings.SplitSeq(s, "\n") {
-		if verbatim().MatchString(line) {
-			lines = append(lines, line)
-		} else {
-			lines = append(lines, tabular.Wrap(line, width)...)
-		}
+		lines = append(lines, tabular.Wrap(line, width)...)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -1,11 +1,22 @@
 package tabular
 
-import "strings"
+import (
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// verbatim matches the lines that users paste or search for, or that quote a file.
+var verbatim = lazyregexp.New(`^ +(swath|ssh|command:|@reboot) ` + // an indented command
+	`|^ *\d* \| ` + // the gutter of a source line
+	`|file: [\w.-]+: |: [\w.-]+: [\[{]` + // an entry for the sweep file, after its introduction
+	`|\b(exit code \d+|killed by SIG\w+): |^ *trial \d+ failed\b|^ +trial \d+( and \d+ more)?(,.* on worker \S+)?: `) // a script's error
 
 // Wrap breaks a line of prose between words, and indents the lines after the first. What users copy stays in one line, even if that is
 // too wide: text in backquotes, quotes, braces or brackets, and everything after two spaces, such as the columns of a table.
+// A line with an entry for the sweep file or with a script's error is not broken at all.
 func Wrap(line string, width int) []string {
-	if width <= 0 || Width(line) <= width {
+	if width <= 0 || Width(line) <= width || verbatim().MatchString(line) {
 		return []string{line}
 	}
 	rest := strings.TrimLeft(line, " ")
@@ -56,6 +67,10 @@ func enclosed(text string) int {
 			}
 		case text[0]:
 			depth++
+		case '\'', '"': // a bracket in a string closes nothing
+			if end != text[0] && strings.IndexByte(" [{", text[i-1]) >= 0 {
+				i += 1 + strings.IndexByte(text[i+1:], text[i])
+			}
 		}
 	}
 	return 0

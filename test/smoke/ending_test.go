@@ -65,7 +65,7 @@ func TestEndingsAreShort(t *testing.T) {
 			accuracy + "method: grid", "lr: {values: [0.02, 0.1]}, width: {values: [4, 8, 16, 32, 64, 128], role: separate}",
 			nil, 0, 5, 0, "\n... and 1 more:",
 		},
-		"failures": {accuracy + "method: grid", listed + ", width: {values: [64, 128, 0]}", nil, 1, 5, 1, "and 2 more: exit code 1: ValueError"},
+		"failures": {accuracy + "method: grid", listed + ", width: {values: [64, 128, 0]}", nil, 1, 5, 1, "and 2 more: exit code 1: ValueError: the width of a hidden layer must be a positive integer, but it is 0\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,7 +106,8 @@ func checkEnding(t *testing.T, kind, ending string, rows, winners int) {
 	height, seen := 0, map[string]bool{}
 	for line := range strings.SplitSeq(strings.TrimSpace(ending), "\n") {
 		height += max(1, (tabular.Width(line)+79)/80)
-		if tabular.Width(line) > 80 && (kind != "pipe" || !strings.HasPrefix(line, "best trial")) {
+		isError := strings.HasPrefix(line, "  trial ") // users search for it
+		if tabular.Width(line) > 80 && !isError && (kind != "pipe" || !strings.HasPrefix(line, "best trial")) {
 			t.Errorf("the %s would break a word of %q", kind, line)
 		}
 		if len(line) > 30 && seen[line] {
