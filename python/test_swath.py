@@ -243,6 +243,8 @@ class Run(InDirectory):
         s = swath.run("train.py", {"lr": [1, 2], "epochs": 1}, metric="loss", home=self.home, command=COMMAND)
         self.assertEqual([1, 2], [row["loss"] for row in s.results()])
         self.assertEqual(0.5, s.extend(epochs=2).best["loss"])
+        self.assertEqual(0.25, s.extend(epochs=4, fresh=True).best["loss"])
+        self.assertEqual(0.125, s.extend(epochs=8, fresh=False).best["loss"])
 
     def test_coordinator(self):
         program = Path(sys.executable).parent / "swath"

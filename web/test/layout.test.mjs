@@ -17,7 +17,7 @@ const sweeps = {
   grid: 'method: grid\nrepeat: 2\nparameters: {rate: {values: [0.0001, 0.001, 0.01]}, optimizer: {values: [adamw, sgd]}, epochs: {value: 9}}',
   search: `method: random\nrun_cap: 12\nbaseline: {rate: 0.01, optimizer: adamw}\nearly_terminate: {type: threshold, value: 0.2, min_iter: 2}
 parameters: {${range}, optimizer: {values: [adamw, sgd, stuck]}, epochs: {value: 9}}`,
-  asha: `method: asha\nrun_cap: 13\nbudget: epochs\nparameters: {epochs: {values: [1, 3, 9]}, ${range}, optimizer: {values: [adamw, sgd]}}`,
+  asha: `method: asha\nrun_cap: 13\nbudget: {parameter: epochs, resume: true}\nparameters: {epochs: {values: [1, 3, 9]}, ${range}, optimizer: {values: [adamw, sgd]}}`,
 }
 
 const dir = folder()
