@@ -123,6 +123,8 @@ func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 		value := "-"
 		if !math.IsNaN(k.Value) {
 			value = fmt.Sprintf("%.6g", k.Value)
+		} else if k.Unclear {
+			value = "unclear"
 		}
 		kept := keptAs(k)
 		if k.Missing {
@@ -152,6 +154,7 @@ type jsonCheckpoint struct {
 	Attempt   int       `json:"attempt"`
 	Step      int64     `json:"step"`
 	Objective *float64  `json:"objective,omitempty"`
+	Unclear   bool      `json:"unclear,omitempty"` // it is unclear which value of the objective belongs to it
 	Bytes     int64     `json:"bytes"`
 	SHA256    string    `json:"sha256"`
 	Saved     time.Time `json:"saved"`
@@ -164,7 +167,7 @@ type jsonCheckpoint struct {
 func checkpointJSON(k wire.ListedCheckpoint) jsonCheckpoint {
 	j := jsonCheckpoint{
 		Index: k.Index, Trial: string(k.Trial), Attempt: k.Attempt, Step: k.Step, Bytes: k.Size, SHA256: k.Digest,
-		Saved: k.Saved.UTC(), Last: k.Last, Best: k.Best, Shared: k.Copy != nil, Missing: k.Missing,
+		Saved: k.Saved.UTC(), Last: k.Last, Best: k.Best, Shared: k.Copy != nil, Missing: k.Missing, Unclear: k.Unclear,
 	}
 	if v := k.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
 		j.Objective = &v

@@ -125,6 +125,10 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
 		a.Warn("each value of a separate parameter has its own winner, and this is the one with the best value\nhint: choose one with %s/best:NAME=VALUE", st.Name)
 	}
+	if found == nil && len(list) > 0 && file.Retention.Best > 0 && list[0].Unclear {
+		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: no checkpoint of trial %s is known to be its best, because %s\n"+
+			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScore(file), unclearScoreHint)}
+	}
 	if found == nil && len(list) > 0 && file.Retention.Best > 0 {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
 	}
@@ -139,13 +143,16 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		score = ", with " + score + ","
 	}
 	step := fmt.Sprintf(" of step %d", found.Step)
-	if found.Step == 0 && score == "" { // the step is that of the objective, so it is unknown without one
+	if found.Unclear || found.Step == 0 && score == "" { // the step is that of the objective, so it is unknown without one
 		step = ""
 	}
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
 	switch {
 	case opt.best:
 		if warning := missedBestStep(file.Objective, t, found.Checkpoint); warning != "" {
+			if list[0].Unclear {
+				warning += "\nhint: " + unclearScoreHint
+			}
 			a.Warn("%s", warning)
 		}
 	case newer >= 0:
@@ -154,6 +161,8 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
+	case found.Unclear:
+		a.Note("its score is unknown, because %s\nhint: %s", unclearScore(file), unclearScoreHint)
 	default:
 		if note := progress.BestStepNote(file, t, *found, list, command.Quoted(trial)); note != "" {
 			a.Note("%s", note)
@@ -161,6 +170,13 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(*found), opt.out})
 }
+
+// unclearScore says why a checkpoint has no score, and unclearScoreHint how the next ones get theirs.
+func unclearScore(file *spec.Spec) string {
+	return fmt.Sprintf("it is unclear which value of %s belongs to which save", file.Objective.Name)
+}
+
+const unclearScoreHint = "let the script save right after it prints the score, or report each checkpoint with the step of its score"
 
 // chooseCheckpoint returns a trial's model, or with best the checkpoint of its best epoch; nil if it is not in the list.
 func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckpoint, best bool) *wire.ListedCheckpoint {

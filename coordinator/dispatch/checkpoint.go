@@ -21,12 +21,18 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 	c.Attempt, c.Saved, c.Failed, c.Final = e.Ref.Attempt, now, false, false
 	if i := t.ResumePoint(); i >= 0 {
 		last := t.Checkpoints[i]
-		if last.Digest == c.Digest || last.Attempt == c.Attempt && last.Step > c.Step {
+		// A script may evaluate for so long that the score follows the upload.
+		scored := last.Attempt == c.Attempt && math.IsNaN(last.Value) && (!math.IsNaN(c.Value) || c.Unclear && !last.Unclear)
+		if last.Digest == c.Digest && !scored || last.Attempt == c.Attempt && last.Step > c.Step {
 			return nil // repeated, or late, or the one that the attempt began with
 		}
 	}
 	// A record that is being written may share the slice.
-	t.Checkpoints = slices.Insert(usable(t.Checkpoints), 0, c)
+	t.Checkpoints = usable(t.Checkpoints)
+	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Digest == c.Digest {
+		t.Checkpoints = t.Checkpoints[1:]
+	}
+	t.Checkpoints = slices.Insert(t.Checkpoints, 0, c)
 	sw.trimCheckpoints(t)
 	s.dirtyTrials[t.TrialKey] = t
 	if !e.Barred && !t.Assigned.Before(sw.policy.Measured) {

@@ -42,7 +42,8 @@ func (s *State) completeRecord(sw *sweep, t *sweeps.Trial) {
 		return
 	}
 	// A script that saves its model and then reports its score leaves a checkpoint without a value.
-	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt && math.IsNaN(t.Checkpoints[0].Value) && !t.Assigned.Before(p.Measured) {
+	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt && math.IsNaN(t.Checkpoints[0].Value) && !t.Checkpoints[0].Unclear &&
+		!t.Assigned.Before(p.Measured) {
 		t.Checkpoints = slices.Clone(t.Checkpoints)
 		t.Checkpoints[0].Value = objective.Last
 		if p.Limits.Violation(t.LastValue) == 0 {

@@ -31,6 +31,19 @@ func parseCheckpoint(fields map[string]json.RawMessage) (name string, ok bool) {
 	return name, name != ""
 }
 
+// CheckpointsAfter returns how many checkpoints a report names after the line with a number.
+func CheckpointsAfter(report []byte, number int64) (n int) {
+	for line := range bytes.Lines(report) {
+		if number--; number < 0 && bytes.Contains(line, []byte(`"checkpoint"`)) {
+			fields, _ := DecodeObject(bytes.TrimSpace(line)) // a line that is no object has no keys
+			if _, is := parseCheckpoint(fields); is {
+				n++
+			}
+		}
+	}
+	return n
+}
+
 // CheckpointReader follows a report file and finds the checkpoints in it. It reads only when
 // Last is called. It is not safe for concurrent use.
 type CheckpointReader struct {

@@ -117,7 +117,10 @@
 //
 // If a script writes to the directory without naming a checkpoint, the worker names the whole directory, as `"."`. The next
 // attempt then finds all of its entries. The final checkpoint of a finished trial is the whole directory too, if the script has
-// saved anything there besides its numbered checkpoints. A checkpoint without a `step` gets the step of the objective's last value.
+// saved anything there besides its numbered checkpoints. A checkpoint without a `step` gets the step of its score, or else of the objective's last value.
+//
+// A checkpoint's score is the objective's value with the same `step`. Without one, it is the value that the script produced right before or
+// after the save. If that is unclear, the checkpoint has no score.
 //
 // Within a checkpoint, a symbolic link to a file in the checkpoint directory is stored as that file. Other links are stored as links.
 //

@@ -60,6 +60,9 @@ type Placed struct {
 	origin
 }
 
+// Line returns the point's line in the report; 0 if the attempt itself printed it.
+func (p Placed) Line() int64 { return p.line }
+
 // place returns a point that the reader of a stream has just found.
 func (t *Tail) place(stream int, p protocol.Point) Placed {
 	at := t.printed[stream].Place(p)
@@ -239,32 +242,40 @@ func (c *curves) close() error {
 	return replay.Close()
 }
 
+// PositionAt returns the position behind the points that the attempt in a directory had at a moment.
+func PositionAt(attemptDir string, rules []sweeps.MetricRule, then Moment) (Position, error) {
+	t, err := OpenTail(attemptDir, rules, Position{})
+	if err != nil {
+		return Position{}, err
+	}
+	defer func() { _ = t.Close() }() // opened for reading
+	t.report.Until(then.Report)
+	t.printed[0].Until(then.PrintedBy)
+	t.printed[1].Until(then.ErrorsBy)
+	for {
+		if b, err := t.Read(pointsBatch); err != nil || len(b.Points) == 0 {
+			return t.at, err
+		}
+	}
+}
+
+// pointsBatch is how many points are read at a time where they are not kept.
+const pointsBatch = 1000
+
 // PointsAfter reports whether the attempt in a directory has reported or printed a metric after a moment. The values of
 // loggers reach the report late, so they count only if they were logged after the given time.
 func PointsAfter(attemptDir string, rules []sweeps.MetricRule, after Moment, since time.Time) (bool, error) {
-	const batch = 1000
-	before, err := OpenTail(attemptDir, rules, Position{})
+	from, err := PositionAt(attemptDir, rules, after)
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = before.Close() }() // opened for reading
-	before.report.Until(after.Report)
-	before.printed[0].Until(after.PrintedBy)
-	before.printed[1].Until(after.ErrorsBy)
-	for more := true; more; {
-		b, err := before.Read(batch)
-		if err != nil {
-			return false, err
-		}
-		more = len(b.Points) > 0
-	}
-	rest, err := OpenTail(attemptDir, rules, before.at)
+	rest, err := OpenTail(attemptDir, rules, from)
 	if err != nil {
 		return false, err
 	}
 	defer func() { _ = rest.Close() }() // opened for reading
 	for {
-		b, err := rest.Read(batch)
+		b, err := rest.Read(pointsBatch)
 		if err != nil || len(b.Points) == 0 {
 			return false, err
 		}

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
-	"time"
 
 	"swath/internal/fileio"
 	"swath/proto/wire"
@@ -90,11 +89,11 @@ func TestCheckpointHasTheStepAndValueOfTheObjective(t *testing.T) {
 		f.task.Metrics = []sweeps.MetricRule{{Name: "loss"}}
 		at := f.attempt(0, 1)
 		at.Begin()
-		f.setAge(f.write(at.CheckpointDir, "model", "weights"), time.Minute)
 		f.write(at.Dir, wire.Stdout, c.printed)
 		for _, line := range c.report {
 			f.report(at, line)
 		}
+		f.saveWithLastOutput(at)
 		f.end(at, sweeps.ClassOK)
 		if got := f.lastCheckpoint(); got.Step != c.step || got.Value != c.value {
 			t.Errorf("%s: step %d and value %g, want %d and %g", c.name, got.Step, got.Value, c.step, c.value)
@@ -108,9 +107,9 @@ func TestCheckpointStepsNeverGoBack(t *testing.T) {
 	at := f.attempt(0, 1)
 	at.Begin()
 	for _, step := range []string{"5", "1"} { // the next fold
-		f.write(at.CheckpointDir, "model", "weights "+step)
 		f.report(at, `{"step":`+step+`,"loss":`+step+`}`)
 		f.report(at, `{"checkpoint":"model"}`)
+		f.saveWithLastOutput(at)
 		f.uploadDue(at)
 		at = f.up.Attempt(at.Info) // another agent adopts it
 		at.Begin()

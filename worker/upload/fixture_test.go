@@ -156,6 +156,12 @@ func (f *fixture) save(at *Attempt, step int, loss float64) {
 	f.report(at, fmt.Sprintf(`{"checkpoint":"model","step":%d}`, step))
 }
 
+// saveWithLastOutput saves a model at the very time of the script's last output, however slow the test is.
+func (f *fixture) saveWithLastOutput(at *Attempt) {
+	then := exec.LastWritten(at.Dir)
+	f.must(os.Chtimes(f.write(at.CheckpointDir, "model", "weights of "+then.String()), then, then))
+}
+
 // uploadDue looks at a running attempt as if the interval between uploads had passed.
 func (f *fixture) uploadDue(at *Attempt) {
 	at.saving.next, at.saving.scanner.next = time.Unix(1, 0), time.Time{}

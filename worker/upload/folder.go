@@ -30,6 +30,10 @@ func (at *Attempt) announceFolder(ended bool) error {
 		return nil
 	}
 	l, r := at.scan(ended), &at.saving.rhythm
+	if !l.written.Equal(at.saving.saves.scanned) {
+		at.saving.saves.scanned = l.written
+		at.lastSave(protocol.WholeFolder) // only a look during a save shows when it began
+	}
 	if r.at.IsZero() || time.Since(l.written) >= at.up.Every/10 {
 		r.at = time.Now()
 	}
@@ -38,7 +42,7 @@ func (at *Attempt) announceFolder(ended bool) error {
 		return nil
 	}
 	// The final checkpoint has all metrics and all files, including logs.
-	final := at.finished() && (at.saving.announced != nil || at.differsFromSnapshot(l))
+	final := at.finished() && (at.saving.announced != nil || at.differsFromSnapshot(l) || at.needsRescoring())
 	if !final && at.isCurrent(l.written) {
 		return nil
 	}

@@ -52,6 +52,7 @@ type localDir struct {
 	Name      string   `json:"name,omitempty"`
 	Step      int64    `json:"step"`
 	Value     *float64 `json:"value,omitempty"`
+	Unclear   bool     `json:"unclear,omitempty"`
 	Tentative bool     `json:"tentative,omitempty"`
 	// Packed identifies the packed copy beside the directory, if the checkpoint is there because the script has overwritten it since.
 	Packed *bundle.Info `json:"packed,omitempty"`
@@ -156,7 +157,7 @@ func (d *localDir) remove() error {
 
 // snapshot returns the checkpoint of a complete directory.
 func (d *localDir) snapshot() (s *snapshot, err error) {
-	s = &snapshot{ckpt: sweeps.Checkpoint{Attempt: d.Ref.Attempt, Step: d.Step, Value: math.NaN(), Tentative: d.Tentative, Links: d.Links}}
+	s = &snapshot{ckpt: sweeps.Checkpoint{Attempt: d.Ref.Attempt, Step: d.Step, Value: math.NaN(), Unclear: d.Unclear, Tentative: d.Tentative, Links: d.Links}}
 	if d.Value != nil {
 		s.ckpt.Value = *d.Value
 	}

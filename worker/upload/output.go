@@ -37,9 +37,6 @@ func (at *Attempt) includeFinalFiles() {
 
 // hasOtherFiles reports whether dir has files beside a checkpoint that are not just other numbered checkpoints.
 func hasOtherFiles(dir, checkpoint string) bool {
-	unnumbered := func(name string) string {
-		return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r >= '0' && r <= '9' }), "")
-	}
 	top, rest, nested := strings.Cut(filepath.ToSlash(filepath.Clean(checkpoint)), "/")
 	entries, _ := os.ReadDir(dir) // packing reports an unreadable directory
 	for _, e := range entries {
@@ -52,4 +49,9 @@ func hasOtherFiles(dir, checkpoint string) bool {
 		}
 	}
 	return nested && hasOtherFiles(filepath.Join(dir, top), rest)
+}
+
+// unnumbered returns a name without its digits.
+func unnumbered(name string) string {
+	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r >= '0' && r <= '9' }), "")
 }

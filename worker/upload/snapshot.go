@@ -31,6 +31,7 @@ type snapshot struct {
 	written                   time.Time         // see listing
 	signature, savedSignature uint64            // likewise
 	taken                     time.Time
+	overwritten               bool // see overwritten.go
 	sent                      bool // the coordinator has acknowledged it
 }
 
@@ -102,30 +103,33 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 		return nil, bundle.ErrChanged
 	}
 	s := &snapshot{announced: last, written: l.written, signature: l.signature, savedSignature: l.savedSignature, taken: time.Now()}
-	overwritten := named && !at.finished() && at.overwritten(l.written)
+	s.overwritten = named && !at.finished() && at.overwritten(l.written)
 	var err error
 	if s.lines, err = at.linesUpTo(last.At); err != nil {
 		return nil, err
 	}
-	objective, has, err := at.objectiveAt(last.At, l.written)
+	stated, err := at.objectiveAt(last.At, l.written)
 	if err != nil {
 		return nil, err
 	}
+	own := score{value: math.NaN()}
+	if !s.overwritten { // otherwise its value belongs to weights that are gone
+		own = at.scoreOf(last, stated)
+	}
 	if last.At.Step == unstepped {
-		if has {
-			last.Step = objective.Step
+		if own.isKnown() {
+			last.Step = own.step
+		} else if stated != nil {
+			last.Step = stated.Step
 		}
 		last.Step = at.monotonic(last.Step)
 	}
-	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: math.NaN()}
-	if overwritten { // its value belongs to weights that are gone
+	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, Unclear: own.unclear}
+	if s.overwritten {
 		if s.lines, err = at.linesUntilNow(last); err != nil {
 			return nil, err
 		}
 	} else {
-		if has {
-			s.ckpt.Value = objective.Value
-		}
 		s.lines = at.withLateLogs(s.lines, last.At)
 	}
 	if s.lines, err = at.withCounters(protocol.WithDirectory(s.lines, at.CheckpointDir), last.At); err != nil {
@@ -136,20 +140,20 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 		return nil, err
 	}
 	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
-	s.ckpt.Tentative = overwritten || !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
+	s.ckpt.Tentative = s.overwritten || !named && !at.finished() && !at.pointsAfter(last.At, announcedFile)
 	return s, nil
 }
 
-// objectiveAt returns the last value of the objective at a checkpoint, whose newest file was written at a time.
-func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (last exec.Placed, has bool, err error) {
-	if last.Place = protocol.Nowhere; at.Task.Objective == "" {
-		return last, false, nil
+// objectiveAt returns the last value of the objective at a checkpoint, whose newest file was written at a time; nil for none.
+func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (*exec.Placed, error) {
+	if at.Task.Objective == "" {
+		return nil, nil
 	}
 	curve, err := exec.CurveAt(at.Dir, at.Task.Metrics, at.Task.Objective, then, written)
 	if len(curve) == 0 {
-		return last, false, err
+		return nil, err
 	}
-	return curve[len(curve)-1], true, err
+	return &curve[len(curve)-1], err
 }
 
 // monotonic returns the step for a checkpoint that was announced without one. Coordinators ignore a checkpoint with a lower step than
