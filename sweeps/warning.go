@@ -99,6 +99,36 @@ func (w Warning) concerns(trial int64) bool {
 	return w.Trial == trial || slices.Contains(w.Others, trial)
 }
 
+// Doubt reports whether a warning that affects results may be about a trial, even if it does not name it.
+func (l Warnings) Doubt(trial int64) bool {
+	return slices.ContainsFunc(l, func(w Warning) bool {
+		return w.Kind.Level() == LevelResults && (w.concerns(trial) || w.Trial == WholeSweep || w.Truncated || w.Kind.Info().sampled)
+	})
+}
+
+// Renumbered returns the warnings for a copy of some trials. index returns a trial's index in the copy, or false if it is not copied.
+func (l Warnings) Renumbered(index func(int64) (int64, bool)) (list Warnings) {
+	for _, w := range l {
+		var trials []int64
+		for _, old := range append([]int64{w.Trial}, w.Others...) {
+			if now, copied := index(old); copied {
+				trials = append(trials, now)
+			}
+		}
+		switch {
+		case w.Trial == WholeSweep:
+		case len(trials) > 0:
+			w.Trial, w.Others = trials[0], trials[1:]
+		case w.Truncated || w.Kind.Info().sampled: // it may be about trials that it does not name
+			w = Warning{Kind: w.Kind, Trial: WholeSweep, Problem: "in the original sweep, " + w.Message(), Fix: w.Fix}
+		default:
+			continue
+		}
+		list = append(list, w)
+	}
+	return list
+}
+
 // Remove withdraws a trial's warnings of some kinds, and reports whether the list has changed. A warning stays as long as it
 // concerns other trials.
 func (l *Warnings) Remove(trial int64, which func(WarningKind) bool) (changed bool) {

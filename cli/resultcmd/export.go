@@ -142,6 +142,9 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 		points = fmt.Sprintf(" and %s metric values", console.Thousands(n.Points))
 	}
 	a.Note("%s: %s%s written", source.Name, console.TrialCount(n.Trials), points)
+	if len(source.ResultWarnings()) > 0 && !export.KeepsWarnings(opt.format, opt.out) {
+		a.Warn("the export does not include the warnings above\nhint: to keep them with the results, export Parquet or CSV to a directory")
+	}
 	if a.JSON {
 		return a.PrintJSON(struct {
 			Sweep  string `json:"sweep"`

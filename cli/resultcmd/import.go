@@ -78,6 +78,9 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 	for _, note := range found.Notes {
 		a.Warn("%s: %s", path, note)
 	}
+	for _, w := range found.Warnings {
+		a.Warning("", w)
+	}
 	if opt.dryRun {
 		a.Note("%s", recorded(found))
 		return a.printIfJSON(newImportResult(found.Name, found))

@@ -29,7 +29,7 @@ func (s *importService) ImportSweep(stream grpc.ClientStreamingServer[pb.ImportS
 			return err
 		}
 		if first {
-			in = sweeps.Imported{ID: sweeps.SweepID(m.GetId()), Name: m.GetName(), Source: m.GetSource(), File: m.GetFile()}
+			in = wire.ImportFromProto(m)
 		}
 		if n := len(in.Trials); n > 0 {
 			in.Trials[n-1].Points = append(in.Trials[n-1].Points, wire.Each(m.GetPoints(), wire.PointFromProto)...)

@@ -46,6 +46,7 @@ func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepS
 func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 	return func(yield func(*pb.ImportSweepRequest) bool) {
 		m, points, size := &pb.ImportSweepRequest{Id: string(in.ID), Name: in.Name, Source: in.Source, File: in.File, TrialCount: int64(len(in.Trials))}, 0, 0
+		m.Warnings = Each(in.Warnings, warningToProto)
 		next := func() bool {
 			full := m
 			m, points, size = &pb.ImportSweepRequest{}, 0, 0
@@ -72,6 +73,13 @@ func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 			}
 		}
 		next()
+	}
+}
+
+// ImportFromProto converts the first message of an import, without its trials.
+func ImportFromProto(m *pb.ImportSweepRequest) sweeps.Imported {
+	return sweeps.Imported{
+		ID: sweeps.SweepID(m.GetId()), Name: m.GetName(), Source: m.GetSource(), File: m.GetFile(), Warnings: Each(m.GetWarnings(), warningFromProto),
 	}
 }
 

@@ -24,6 +24,11 @@ type Source struct {
 	Series func(fn func(index int64, points []sweeps.Point) bool) error
 }
 
+// ResultWarnings returns the warnings that affect the exported results. That another sweep has a better result does not.
+func (s *Source) ResultWarnings() sweeps.Warnings {
+	return s.AllWarnings.AtLeast(sweeps.LevelResults).Without(sweeps.WarnBetterEarlier)
+}
+
 // rows visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.
 func (s *Source) rows(fn func(t *sweeps.Trial, at results.Cursor) error) error {
 	return s.Trials.Batches(func(b *columns.Batch, records []*sweeps.Trial) (err error) {

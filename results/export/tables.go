@@ -27,6 +27,14 @@ func CSV(s *Source, path string) (Count, error) {
 	})
 }
 
+// KeepsWarnings reports whether an export in a format, to a path, has the warnings about the results. Only directories of tables do.
+func KeepsWarnings(format, path string) bool {
+	return (format == "csv" || format == "parquet") && !isTable(format, path)
+}
+
+// isTable reports whether a path names a single table, and no directory.
+func isTable(ending, path string) bool { return strings.EqualFold(filepath.Ext(path), "."+ending) }
+
 // writer takes the rows of a table.
 type writer[T any] interface {
 	Write(row T) error
@@ -41,7 +49,7 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	if err != nil {
 		return n, err
 	}
-	dir, alone := path, strings.EqualFold(filepath.Ext(path), "."+ending)
+	dir, alone := path, isTable(ending, path)
 	if alone {
 		dir = filepath.Dir(path)
 	} else {
@@ -51,7 +59,7 @@ func tables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		return n, fmt.Errorf("cannot create the export directory: %w", err)
 	}
 	rules := s.Spec.RankingRules()
-	rules.Origins = map[int64]sweeps.OriginKind{}
+	rules.Origins, rules.Warnings = map[int64]sweeps.OriginKind{}, s.ResultWarnings()
 	err = write(path, func(w io.Writer) error {
 		out, err := trials(w, results.ExportColumns(fields))
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,6 +29,41 @@ func readRules(dir string) (*spec.RankingRules, error) {
 		return nil, fmt.Errorf("%s: %w", spec.RankingRulesFile, err)
 	}
 	return rules, nil
+}
+
+// warningsBeside returns the warnings of an exported directory if a path is its table of trials.
+func warningsBeside(path string) sweeps.Warnings {
+	if name := filepath.Base(path); name != "trials.csv" && name != "trials.parquet" {
+		return nil
+	}
+	rules, _ := readRules(filepath.Dir(path)) // the file may be another tool's
+	if rules == nil {
+		return nil
+	}
+	return rules.Warnings
+}
+
+// importedWarnings returns the warnings of an export for the imported trials. positions are as [table.indices] returns them.
+func importedWarnings(exported sweeps.Warnings, positions map[float64]int) sweeps.Warnings {
+	order := slices.Sorted(maps.Keys(positions))
+	list := exported.Renumbered(func(index int64) (int64, bool) {
+		i, imported := slices.BinarySearch(order, float64(index))
+		return int64(i), imported
+	})
+	if positions == nil { // nothing tells which trials are meant
+		list = nil
+		for _, w := range exported {
+			list = append(list, sweeps.Warning{Kind: w.Kind, Trial: sweeps.WholeSweep, Problem: "in the original sweep, " + w.Message()})
+		}
+	}
+	for i := range list {
+		// The original remedies name a sweep that can run its trials again.
+		list[i].Fix = "the warning was imported with the results; correct the original sweep, and export it again"
+		if list[i].Kind == sweeps.WarnAmbiguous { // outputs show that kind as its candidates, which are not exported
+			list[i].Kind = sweeps.WarnDoubt
+		}
+	}
+	return list
 }
 
 // rankingRules returns the rules that apply to the imported metrics.

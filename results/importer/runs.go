@@ -43,6 +43,7 @@ func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
 	t, err := read(path, stdin, o.Metrics...)
 	var f *Found
 	if err == nil {
+		t.doubts = warningsBeside(path)
 		f, err = o.runs(t)
 	}
 	if err != nil {
@@ -94,7 +95,9 @@ func (o Options) runs(t *table) (*Found, error) {
 		for index, position := range positions {
 			f.Trials[position].Origin = t.rules.Origins[int64(index)]
 		}
+		t.doubts = t.rules.Warnings
 	}
+	f.Warnings = importedWarnings(t.doubts, positions)
 	f.Trials = ordered(f.Trials, positions)
 	if open > 0 {
 		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))

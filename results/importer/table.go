@@ -25,6 +25,7 @@ type table struct {
 	curves   []map[string][]sweeps.Point
 	exported bool               // by swath, with curves
 	rules    *spec.RankingRules // of an export; nil if the file does not have them
+	doubts   sweeps.Warnings    // the warnings of the sweep that the table was exported from
 	warnings []string
 }
 

@@ -18,6 +18,8 @@ type RankingRules struct {
 	Settle      *RankingSettle      `json:"settle,omitempty"`
 	// Origins has the trials that a user or settling added, by index.
 	Origins map[int64]sweeps.OriginKind `json:"origins,omitempty"`
+	// Warnings are those that affect the results.
+	Warnings sweeps.Warnings `json:"warnings,omitempty"`
 }
 
 // RankingSettle says how a sweep was settled; see [Settle].

@@ -34,6 +34,7 @@ type ImportSweepRequest struct {
 	Points        []*Point               `protobuf:"bytes,6,rep,name=points,proto3" json:"points,omitempty"`                            // more of the last trial of the message before
 	Trials        []*ImportedTrial       `protobuf:"bytes,5,rep,name=trials,proto3" json:"trials,omitempty"`                            // in order
 	TrialCount    int64                  `protobuf:"varint,7,opt,name=trial_count,json=trialCount,proto3" json:"trial_count,omitempty"` // of all messages; only in the first
+	Warnings      []*Warning             `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`                        // about the results, with the indices of the imported trials; only in the first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -115,6 +116,13 @@ func (x *ImportSweepRequest) GetTrialCount() int64 {
 		return x.TrialCount
 	}
 	return 0
+}
+
+func (x *ImportSweepRequest) GetWarnings() []*Warning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // ImportedTrial is a trial that another tool ran.
@@ -275,7 +283,7 @@ var File_swath_v1_import_proto protoreflect.FileDescriptor
 
 const file_swath_v1_import_proto_rawDesc = "" +
 	"\n" +
-	"\x15swath/v1/import.proto\x12\bswath.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14swath/v1/sweep.proto\x1a\x14swath/v1/types.proto\"\xdf\x01\n" +
+	"\x15swath/v1/import.proto\x12\bswath.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14swath/v1/sweep.proto\x1a\x14swath/v1/types.proto\"\x8e\x02\n" +
 	"\x12ImportSweepRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -284,7 +292,8 @@ const file_swath_v1_import_proto_rawDesc = "" +
 	"\x06points\x18\x06 \x03(\v2\x0f.swath.v1.PointR\x06points\x12/\n" +
 	"\x06trials\x18\x05 \x03(\v2\x17.swath.v1.ImportedTrialR\x06trials\x12\x1f\n" +
 	"\vtrial_count\x18\a \x01(\x03R\n" +
-	"trialCount\"\xbb\x02\n" +
+	"trialCount\x12-\n" +
+	"\bwarnings\x18\b \x03(\v2\x11.swath.v1.WarningR\bwarnings\"\xbb\x02\n" +
 	"\rImportedTrial\x12\x1f\n" +
 	"\vparams_json\x18\x01 \x01(\fR\n" +
 	"paramsJson\x12\x14\n" +
@@ -319,23 +328,25 @@ var file_swath_v1_import_proto_goTypes = []any{
 	(*ImportedTrial)(nil),         // 1: swath.v1.ImportedTrial
 	(*ImportSweepResponse)(nil),   // 2: swath.v1.ImportSweepResponse
 	(*Point)(nil),                 // 3: swath.v1.Point
-	(*timestamppb.Timestamp)(nil), // 4: google.protobuf.Timestamp
-	(*Sweep)(nil),                 // 5: swath.v1.Sweep
+	(*Warning)(nil),               // 4: swath.v1.Warning
+	(*timestamppb.Timestamp)(nil), // 5: google.protobuf.Timestamp
+	(*Sweep)(nil),                 // 6: swath.v1.Sweep
 }
 var file_swath_v1_import_proto_depIdxs = []int32{
 	3, // 0: swath.v1.ImportSweepRequest.points:type_name -> swath.v1.Point
 	1, // 1: swath.v1.ImportSweepRequest.trials:type_name -> swath.v1.ImportedTrial
-	4, // 2: swath.v1.ImportedTrial.started:type_name -> google.protobuf.Timestamp
-	4, // 3: swath.v1.ImportedTrial.ended:type_name -> google.protobuf.Timestamp
-	3, // 4: swath.v1.ImportedTrial.points:type_name -> swath.v1.Point
-	5, // 5: swath.v1.ImportSweepResponse.sweep:type_name -> swath.v1.Sweep
-	0, // 6: swath.v1.ImportService.ImportSweep:input_type -> swath.v1.ImportSweepRequest
-	2, // 7: swath.v1.ImportService.ImportSweep:output_type -> swath.v1.ImportSweepResponse
-	7, // [7:8] is the sub-list for method output_type
-	6, // [6:7] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	4, // 2: swath.v1.ImportSweepRequest.warnings:type_name -> swath.v1.Warning
+	5, // 3: swath.v1.ImportedTrial.started:type_name -> google.protobuf.Timestamp
+	5, // 4: swath.v1.ImportedTrial.ended:type_name -> google.protobuf.Timestamp
+	3, // 5: swath.v1.ImportedTrial.points:type_name -> swath.v1.Point
+	6, // 6: swath.v1.ImportSweepResponse.sweep:type_name -> swath.v1.Sweep
+	0, // 7: swath.v1.ImportService.ImportSweep:input_type -> swath.v1.ImportSweepRequest
+	2, // 8: swath.v1.ImportService.ImportSweep:output_type -> swath.v1.ImportSweepResponse
+	8, // [8:9] is the sub-list for method output_type
+	7, // [7:8] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_import_proto_init() }
