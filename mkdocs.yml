@@ -54,6 +54,7 @@ nav:
       - guides/evaluation.md
       - guides/refine.md
       - guides/best-model.md
+      - guides/output-paths.md
       - guides/resume.md
       - guides/disk-space.md
   - Scaling:

@@ -57,6 +57,7 @@ func (ps *parsedSpec) policy() dispatch.Policy {
 		StartParams:   ps.spec.StartParams,
 		ProposesAhead: ps.spec.Method == spec.Bayes, DefineByRun: ps.spec.DefineByRun, Declared: ps.spec.Declared(), Objective: ps.spec.Objective.Name, Limits: ps.spec.Limits,
 		KeepsOutput: !ps.spec.DiscardOutput, Settles: ps.spec.Settle != nil && ps.spec.Trainer != spec.Imported, RetryDelay: ps.spec.RetryDelay,
+		StartsOver: ps.spec.StartsOver,
 	}
 }
 

@@ -40,6 +40,7 @@
 //	                  unsent/<sweep>-<index>-<attempt>/    checkpoints that the coordinator does not have; see package upload
 //	                  cached/<sweep>-<index>-<attempt>/    checkpoints that were uploaded lately
 //	<home>/worker/trials/<sweep>-<index>/      the checkpoint directory of the trial's current attempt; see trialdir.go
+//	<home>/worker/views/<sweep>-<index>/       its view of the project, if the sweep has outputs; see outputs.go
 //	<home>/code/                               copies of programs' directories and of data; see cache.go and data.go
 //	<home>/artifacts/<sweep name>/<index>/     what trials left in their artifact directory
 //
@@ -82,7 +83,7 @@
 //     coordinator says which GPUs an attempt gets. An attempt that cannot be started is
 //     reported as ended, with the reason.
 //   - A slot is free as soon as its process has ended, before the end is reported. While short
-//     trials follow each other, their ends are reported together.
+//     trials follow each other, their ends are reported together. An attempt with a view first moves its new files to the project.
 //   - Waiting attempts are given back when the coordinator recalls them, and die with the agent.
 //     The next agent does not list them; the coordinator never heard that they started, and
 //     sends them again if they are still wanted.

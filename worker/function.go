@@ -1,10 +1,7 @@
 package worker
 
 import (
-	"fmt"
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"swath/internal/fileio"
@@ -14,8 +11,6 @@ import (
 // functionSummary is what the trial of a saved Python function leaves in its attempt's directory: see python/swath/_inputs.py. Other
 // trials leave none, and neither does one that is killed.
 type functionSummary struct {
-	Dir string `json:"dir"` // the working directory, which is the caller's if this machine has it
-	How string `json:"how"` // the file with the function's sources
 	// Reread were written during the trial and then read. Resumed were read and then written. Changed differ from what earlier trials read.
 	Reread  []string `json:"reread"`
 	Resumed []string `json:"resumed"`
@@ -57,39 +52,4 @@ func firstFew(list []string) string {
 		return strings.Join(list[:few], ", ") + " and more"
 	}
 	return strings.Join(list, ", ")
-}
-
-// source returns the text in which to look for file names. A file that the trial read back counts as named once more, because its name
-// may be in a variable.
-func (f *functionSummary) source() string {
-	var how struct {
-		Sources map[string]string `json:"sources"`
-	}
-	_ = fileio.ReadJSON(f.How, &how) // without it, models that were read back are still found
-	return strings.Join(slices.Concat(slices.Collect(maps.Values(how.Sources)), f.Reread, f.Resumed), "\n")
-}
-
-// sharedByFunction is sharedModel for a function. As in Optuna, trials that run one after another may use the same scratch file.
-func (at *attempt) sharedByFunction(f *functionSummary) (hint sweeps.Hint) {
-	_, began, ended := at.span()
-	dir, source := filepath.Clean(f.Dir), f.source()
-	roots := []string{dir}
-	for _, path := range slices.Concat(f.Reread, f.Resumed) {
-		if !strings.HasPrefix(path, f.Dir) && !slices.Contains(roots, path) {
-			roots = append(roots, path)
-		}
-	}
-	for _, root := range roots {
-		from := dir
-		if root != dir {
-			from = filepath.Dir(root)
-		}
-		s := at.agent.shared.lookBelow(from, root, began, ended, at.start.Params, func() string { return source })
-		path := filepath.Join(from, s.file)
-		if s.loaded = s.loaded || !s.together && slices.Contains(f.Resumed, path); s.file != "" && (s.together || s.loaded) {
-			s.file = strings.TrimPrefix(path, f.Dir)
-			hint = s.hint(fmt.Sprintf("save it as swath.path(%q), which is separate for each trial", filepath.Base(path)))
-		}
-	}
-	return hint
 }

@@ -14,6 +14,9 @@ func (at *attempt) watchLoggers(dir string) {
 	if at.task.Trainer != "" {
 		return // it reports everything
 	}
+	if run := at.runInfo(); dir == "" && at.view != nil && run != nil {
+		dir = run.Dir // the process is in the view
+	}
 	t := at.loggersTrial(at.proc.Started())
 	t.PID, t.WorkDir, t.Others = at.proc.Pid(), dir, at.agent.home.root
 	at.agent.loggers.Begin(t)
@@ -26,10 +29,14 @@ func (at *attempt) loggersTrial(began time.Time) loggers.Trial {
 		dir = at.dir
 	}
 	key := at.key() + at.secret
-	return loggers.Trial{
+	t := loggers.Trial{
 		Key: at.key(), Began: began, Dir: dir, CheckpointDir: at.uploads.CheckpointDir,
 		WandbKey: key, WandbDir: at.agent.wandb.UserDir(key),
 	}
+	if at.view != nil {
+		t.View = at.view
+	}
+	return t
 }
 
 // endLoggers reads the rest of what the program has given to loggers, and reports whether the report has metrics

@@ -80,6 +80,7 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	if private := exec.PrivateCheckpointDir(dir); was.CheckpointDir == "" || isDir(private) { // it may have released the trial's directory
 		at.uploads.CheckpointDir = private
 	}
+	at.adoptView()
 	if recorded {
 		at.saved.Do(func() {}) // it is written
 	}
@@ -128,10 +129,10 @@ func (at *attempt) giveUp() sweeps.Outcome {
 // salvageAttempt removes the directory of an attempt without a record, but keeps what its script may have saved.
 func (a *Agent) salvageAttempt(dir string) error {
 	name := filepath.Base(dir)
-	err := a.uploads.Salvage(exec.PrivateCheckpointDir(dir), name)
+	err := a.salvage(exec.PrivateCheckpointDir(dir), name)
 	for _, trial := range []string{borrowed(dir), name[:max(0, strings.LastIndexByte(name, '-'))]} {
 		if trial != "" && len(a.home.attemptsOf(trial)) == 1 {
-			err = errors.Join(err, a.uploads.Salvage(filepath.Join(a.home.trials(), trial), name))
+			err = errors.Join(err, a.salvage(filepath.Join(a.home.trials(), trial), name))
 		}
 	}
 	if ref, ok := upload.ParseAttemptName(name); ok && err == nil {

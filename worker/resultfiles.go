@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -70,10 +69,15 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		_, lines, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(text), strings.NewReader(""))
 		return err == nil && lines[objective] != ""
 	}
-	artifacts := &resultFolder{files: map[string]seenFile{}, file: folder.file}
-	file, text, _ := artifacts.find(exec.ArtifactDir(at.dir), began, ended, at.written(), nil, hasResult)
-	own := true // nobody else writes there
-	if folder.file = artifacts.file; file == "" {
+	file, text, own := "", "", true
+	for _, dir := range at.ownDirs() {
+		if file == "" {
+			private := &resultFolder{files: map[string]seenFile{}, file: folder.file}
+			file, text, _ = private.find(dir, began, ended, at.written(), nil, hasResult)
+			folder.file = private.file
+		}
+	}
+	if file == "" {
 		file, text, own = folder.find(run.Dir, began, ended, at.written(), others, hasResult)
 	}
 	if file == "" && beside && folder.contestedSweep == at.start.Ref.Sweep {
@@ -85,8 +89,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	case beside && !own:
 		folder.contested, folder.contestedSweep = file, at.start.Ref.Sweep
 		return false, sweeps.Hintf(sweeps.WarnShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
-			"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial write to its own directory, such as ${artifacts}%s",
-			objective, file, isolatedCommand(at.task.Command, file))
+			"hint: %s", objective, file, at.ownCopy(run.Dir, []string{filepath.Join(run.Dir, file)}))
 	}
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {
@@ -99,21 +102,12 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	return err == nil, hint
 }
 
-// isolatedCommand suggests a command that runs the script in the trial's artifact directory, with links to the project's files except the
-// result file. That separates the trials without a change to the script. It is empty if the command has a shell script, or if the file is
-// in a subdirectory, which may contain inputs.
-func isolatedCommand(items []string, file string) string {
-	if command.Quoted(file) != file || filepath.Base(file) != file {
-		return ""
+// ownDirs returns the directories in which no other trial writes. The checkpoint directory has the outputs of a view.
+func (at *attempt) ownDirs() []string {
+	if at.view == nil {
+		return []string{exec.ArtifactDir(at.dir)}
 	}
-	words := []string{"sh", "-c", `'ln -s "$PWD"/* "$SWATH_ARTIFACT_DIR"; cd "$SWATH_ARTIFACT_DIR" && rm -f ./` + file + ` && exec "$@"'`, "sh"}
-	for i, item := range items {
-		if command.IsScript(items, i) {
-			return ""
-		}
-		words = append(words, strconv.Quote(item))
-	}
-	return ", with this line in the sweep file: command: [" + strings.Join(words, ", ") + "]"
+	return []string{exec.ArtifactDir(at.dir), at.uploads.CheckpointDir, at.view.Dir()}
 }
 
 // written returns the parameters as paths may have them: with the trial's id in place of ${trial}.

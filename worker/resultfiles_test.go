@@ -64,3 +64,24 @@ func TestTrialDoesNotInheritAnEarlierTrialsResult(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesInAHomeAreNoResult(t *testing.T) {
+	t.Parallel()
+	for _, home := range []string{"runs", "."} {
+		dir := t.TempDir()
+		for _, name := range []string{"worker/0/attempts/spare/checkpoint/model.pt", "artifacts/model.pt"} {
+			path := filepath.Join(dir, home, name)
+			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(path, []byte("loss=1"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		began, ended := time.Now().Add(-time.Minute), time.Now().Add(time.Minute)
+		results := resultFolder{files: map[string]seenFile{}}
+		if file, _, _ := results.find(dir, began, ended, nil, nil, func(string) bool { return true }); file != "" {
+			t.Errorf("home %s: %s counts as a result", home, file)
+		}
+	}
+}

@@ -64,7 +64,7 @@ func (a *Agent) salvageAbandonedTrials() {
 
 // salvageTrialDir frees the path of an abandoned checkpoint directory, whose attempt is not known.
 func (a *Agent) salvageTrialDir(dir string) error {
-	return a.uploads.Salvage(dir, filepath.Base(dir)+"-0")
+	return a.salvage(dir, filepath.Base(dir)+"-0")
 }
 
 // claimCheckpointDir gives the attempt an empty checkpoint directory: the trial's, unless another attempt still has it. That attempt

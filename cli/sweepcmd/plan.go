@@ -113,6 +113,9 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		for _, d := range data {
 			a.Note("%s", d.Summary())
 		}
+		if note := f.OutputsNote(); note != "" {
+			a.Note("%s", note)
+		}
 	}
 	if f.Spec.Resources.Machines > 1 && !opt.asJSON {
 		if err := a.planMachines(ctx, f); err != nil {

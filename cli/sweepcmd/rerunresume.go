@@ -13,7 +13,7 @@ import (
 
 // resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
 func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) ([]*sweeps.Trial, error) {
-	if which.Fresh {
+	if f, err := sweepfile.ParseRecorded(st); which.Fresh || err == nil && f.Spec.StartsOver {
 		return nil, nil
 	}
 	kept, err := cl.Checkpoints(ctx, string(st.ID), "")

@@ -109,7 +109,7 @@ func (f *File) mistakes() (all []mistake) {
 // resumeMistakes warns if a program saves into its checkpoint directory, but does not get the option without which it starts over.
 func (f *File) resumeMistakes() []mistake {
 	task := f.Spec.Task()
-	if task.Trainer != "" {
+	if task.Trainer != "" || task.StartsOver {
 		return nil
 	}
 	first, err := f.first()

@@ -172,8 +172,11 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		f.withoutGoal = written
 	}
 	f.chooseWorkDir()
+	if err := f.checkOutputs(); err != nil {
+		return nil, err
+	}
 	var grave spec.FileErrors
-	for _, m := range slices.Concat(f.mistakes(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes(), f.budgetMistakes()) {
+	for _, m := range slices.Concat(f.mistakes(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
 		if opt.strict && m.grave {
 			if m.hint != "" {
 				m.Message += ": " + m.hint
@@ -188,6 +191,9 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	if grave != nil {
 		return nil, grave
+	}
+	if note := f.hiddenNote(); note != "" {
+		a.Note("%s", note)
 	}
 	return f, nil
 }

@@ -30,6 +30,9 @@ func (f *File) sharedOutputs() (all []mistake) {
 	}
 	read := func(file string) ([]byte, error) { return os.ReadFile(inProject(file)) }
 	for _, o := range command.SharedOutputs(task, code.Values(f.WorkDir, task).Program, trials, read) {
+		if f.Spec.Outputs.Covers(filepath.ToSlash(filepath.Clean(o.Path))) {
+			continue
+		}
 		if entries, _ := os.ReadDir(inProject(o.Path)); o.MayBeInput && len(entries) > 0 {
 			continue // probably a pretrained model; the worker warns if trials write there
 		}

@@ -22,6 +22,22 @@ func usable(list []sweeps.Checkpoint) []sweeps.Checkpoint {
 	return slices.DeleteFunc(slices.Clone(list), func(c sweeps.Checkpoint) bool { return c.Failed })
 }
 
+// withholdCheckpoints makes a trial's next attempt start over, if the sweep restores nothing. The files stay until that attempt has saved.
+func (p *Policy) withholdCheckpoints(t *sweeps.Trial) {
+	if p.StartsOver {
+		skipOwnCheckpoints(t)
+		t.Trained = 0
+	}
+}
+
+// skipOwnCheckpoints makes later attempts skip all checkpoints but the one that the trial inherited.
+func skipOwnCheckpoints(t *sweeps.Trial) {
+	t.Checkpoints = slices.Clone(t.Checkpoints) // a record that is being written may share the slice
+	for i, c := range t.Checkpoints {
+		t.Checkpoints[i].Failed = c.Attempt > 0
+	}
+}
+
 // noteResumption applies what the worker observed about the checkpoints of an attempt that has ended. It reports whether the next
 // attempt falls back to an earlier checkpoint, or to the beginning.
 func (s *State) noteResumption(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (fallsBack bool) {

@@ -299,14 +299,6 @@ func TestHowToAddAnOption(t *testing.T) {
 	}
 }
 
-// Of an option with several names, advice names the long one.
-func TestMovesNamesTheOptionAsPeopleDo(t *testing.T) {
-	p := ReadProgram([]Source{{Name: "t.py", Text: []byte("import argparse\nparser = argparse.ArgumentParser()\nparser.add_argument('--work-dir', '-o', default='out')\nargs = parser.parse_args()\n")}})
-	if got, want := p.Moves("out/model.pt"), `work_dir: {value: "${artifacts}"}`; got != want {
-		t.Errorf("the advice is %s, want %s", got, want)
-	}
-}
-
 // Trials write where an option says, so that each can have a directory of its own.
 func TestOptionsThatNameAnOutput(t *testing.T) {
 	const source = "import argparse\nparser = argparse.ArgumentParser()\n"

@@ -55,7 +55,6 @@ var (
 		"time_total_s":    "train_time",
 		"checkpoint":      "checkpoints",
 		"continues":       "continue",
-		"resume":          "continue",
 	}
 	// foreignParameterKeys maps other programs' words to the keys that a parameter has here.
 	foreignParameterKeys = map[string]string{

@@ -33,6 +33,9 @@ var (
 	runnable = []string{"trainer", "program", "command"}
 )
 
+// lenientKeys are newer than some files that have a similar key, and these files must keep running.
+var lenientKeys = []string{"labels", "outputs", "resume"}
+
 // runsInWandb reports whether W&B runs the file, as far as its keys tell.
 func runsInWandb(entries []entry) bool {
 	has := func(key string) bool { return valueOf(entries, key) != nil }
@@ -49,6 +52,8 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 	switch {
 	case e.key == "data" && forWandb && e.value.Kind == yaml.MappingNode: // the settings of another program
 		d.idle = append(d.idle, e)
+	case e.key == "resume" && !has("outputs"):
+		d.strayf(e, "resume has no effect without outputs; hint: for promoted trials, set resume under budget; to chain trials, use continue")
 	case slices.Contains(keyNames, e.key):
 		return !forWandb || d.ours(e)
 	case slices.Contains(ignoredKeys, e.key), shared(e):
@@ -97,7 +102,7 @@ func (d *decoder) unknown(e entry, has func(string) bool, forWandb bool) {
 	case meant == "", forWandb && has(meant) && meant != "parameters":
 		d.idle = append(d.idle, e)
 		return
-	case forWandb, meant == "labels", foreign != "" && (has(meant) || !slices.Contains(decisive, meant)):
+	case forWandb, slices.Contains(lenientKeys, meant), foreign != "" && (has(meant) || !slices.Contains(decisive, meant)):
 		d.strayf(e, "%s", problem)
 		return
 	default:

@@ -99,16 +99,17 @@ func TestResultsInFiles(t *testing.T) {
 		return fmt.Sprintf("touch %[1]s/%[2]s; until test -e %[1]s/1 -a -e %[1]s/2; do sleep 0.02; done", t.TempDir(), x)
 	}
 
-	// The suggested command keeps the trials apart, and the script still finds its inputs.
+	// The suggested line keeps the trials apart, and the script still finds its inputs.
 	script := harness.Write(t, "fit.sh", `test -e input || exit 1; echo "{\"score\": $1}" > fit.json; `+meet("$1"))
 	if err := os.WriteFile("input", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	head := "name: fit\nmethod: grid\nmetric: {name: score}\nparameters: {x: {values: [1, 2]}}\n"
-	file = harness.Write(t, "fit.yaml", head+"command: [sh, "+script+", '${x}']\n")
+	head += "command: [sh, " + script + ", '${x}']\n"
+	file = harness.Write(t, "fit.yaml", head)
 	advice := harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "2").Want(t, 0).
-		Stderr(t, "concurrent trials overwrite this file", "max_concurrent_trials: 1", "command: [").Err
-	line := regexp.MustCompile(`command: \[.*\]`).FindString(advice)
+		Stderr(t, "concurrent trials overwrite this file", "outputs: [").Err
+	line := regexp.MustCompile(`outputs: \[.*\]`).FindString(advice)
 	harness.Swath(t, "run", harness.Write(t, "fit.yaml", head+line+"\n"), "--home", home, "--slots", "2").Want(t, 0)
 	harness.Swath(t, "results", "fit", "--home", home, "--columns", "x,score", "--sort", "x", "--format", "csv").Want(t, 0).Stdout(t, "x,score\n1,1\n2,2\n")
 

@@ -29,6 +29,16 @@ type Trial struct {
 	WandbKey, WandbDir string
 	// NoEventFiles says that the attempt has ended without writing any, so that the search for them is skipped.
 	NoEventFiles bool
+	// View is the private view of WorkDir in which the attempt runs; nil for none.
+	View View
+}
+
+// View tells which files an attempt has written in its private view of the working directory.
+type View interface {
+	// Written returns their paths.
+	Written() []string
+	// IsStored reports whether a file in the checkpoint directory is a duplicate of one of them.
+	IsStored(path string) bool
 }
 
 // Watcher follows what the loggers of the running attempts of a worker write. The zero value is ready for use.

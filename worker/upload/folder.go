@@ -111,7 +111,7 @@ func (at *Attempt) differsFromSnapshot(l listing) bool {
 // time of the last write to the directory.
 func (at *Attempt) isComplete(final bool, written time.Time) bool {
 	s := &at.saving
-	if s.announced == nil || s.reader.Named || at.finished() {
+	if s.announced == nil || s.reader.Named || at.finished() || final && at.Task.StartsOver { // nothing resumes from the last kind
 		return true
 	}
 	if s.scanner.truncated {

@@ -91,6 +91,11 @@ func (at *Attempt) scan(now bool) listing {
 			g.appends = logAppends
 		}
 	}
+	if at.Refresh != nil {
+		if err := at.Refresh(); err != nil {
+			at.noteFailure(err.Error())
+		}
+	}
 	sizes := make(map[string]fileState, len(s.sizes))
 	s.truncated = false
 	s.last = at.list(at.CheckpointDir, func(path string, info fs.FileInfo) {

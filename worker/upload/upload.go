@@ -125,11 +125,13 @@ type Info struct {
 	CheckpointDir string
 	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
 	Relocate func(saved string) error
-	Grace    time.Duration // between SIGTERM and SIGKILL
-	Task     *sweeps.Task
-	Log      *slog.Logger
-	Changed  chan struct{} // nudged when the end may have become reportable
-	Stays    bool          // nothing of it is uploaded
+	// Refresh brings CheckpointDir up to date with what the script has saved elsewhere. It may be nil, and must be set before Begin is called.
+	Refresh func() error
+	Grace   time.Duration // between SIGTERM and SIGKILL
+	Task    *sweeps.Task
+	Log     *slog.Logger
+	Changed chan struct{} // nudged when the end may have become reportable
+	Stays   bool          // nothing of it is uploaded
 }
 
 // Attempt is what the uploader knows of an attempt.

@@ -1116,14 +1116,17 @@ type Task struct {
 	Goal      string               `protobuf:"bytes,24,opt,name=goal,proto3" json:"goal,omitempty"`           // what is better for the objective
 	// keep_last and keep_best say which checkpoints of finished trials the coordinator keeps: how many
 	// of each trial, and of how many trials the best one.
-	KeepLast      int32                `protobuf:"varint,17,opt,name=keep_last,json=keepLast,proto3" json:"keep_last,omitempty"`
-	KeepBest      int32                `protobuf:"varint,18,opt,name=keep_best,json=keepBest,proto3" json:"keep_best,omitempty"`
-	Continued     bool                 `protobuf:"varint,19,opt,name=continued,proto3" json:"continued,omitempty"` // trials may resume from the checkpoint of another trial that has finished
-	Adjusted      bool                 `protobuf:"varint,20,opt,name=adjusted,proto3" json:"adjusted,omitempty"`   // parameters may change in the middle of a training
-	Silence       *durationpb.Duration `protobuf:"bytes,21,opt,name=silence,proto3" json:"silence,omitempty"`      // how long an attempt may print and report nothing; 0 is for ever
-	Data          []*Data              `protobuf:"bytes,22,rep,name=data,proto3" json:"data,omitempty"`            // what trials find in their working directory; only for workers that say data in Hello
-	Warm          bool                 `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`           // trials are forked from a process that has done the program's imports, where that is safe
-	Grace         *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
+	KeepLast  int32                `protobuf:"varint,17,opt,name=keep_last,json=keepLast,proto3" json:"keep_last,omitempty"`
+	KeepBest  int32                `protobuf:"varint,18,opt,name=keep_best,json=keepBest,proto3" json:"keep_best,omitempty"`
+	Continued bool                 `protobuf:"varint,19,opt,name=continued,proto3" json:"continued,omitempty"` // trials may resume from the checkpoint of another trial that has finished
+	Adjusted  bool                 `protobuf:"varint,20,opt,name=adjusted,proto3" json:"adjusted,omitempty"`   // parameters may change in the middle of a training
+	Silence   *durationpb.Duration `protobuf:"bytes,21,opt,name=silence,proto3" json:"silence,omitempty"`      // how long an attempt may print and report nothing; 0 is for ever
+	Data      []*Data              `protobuf:"bytes,22,rep,name=data,proto3" json:"data,omitempty"`            // what trials find in their working directory; only for workers that say data in Hello
+	Warm      bool                 `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`           // trials are forked from a process that has done the program's imports, where that is safe
+	Grace     *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
+	// outputs are glob patterns of the paths that are private to each trial; only for workers with the feature outputs.
+	Outputs       []string `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	StartsOver    bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"` // an interrupted trial does not resume, so its checkpoint need not be complete
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1338,6 +1341,20 @@ func (x *Task) GetGrace() *durationpb.Duration {
 		return x.Grace
 	}
 	return nil
+}
+
+func (x *Task) GetOutputs() []string {
+	if x != nil {
+		return x.Outputs
+	}
+	return nil
+}
+
+func (x *Task) GetStartsOver() bool {
+	if x != nil {
+		return x.StartsOver
+	}
+	return false
 }
 
 // Start tells the worker to run an attempt. The worker writes the attempt and its task to disk, or
@@ -2730,7 +2747,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xfe\x06\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xb9\a\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2760,7 +2777,10 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\asilence\x18\x15 \x01(\v2\x19.google.protobuf.DurationR\asilence\x12\"\n" +
 	"\x04data\x18\x16 \x03(\v2\x0e.swath.v1.DataR\x04data\x12\x12\n" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12/\n" +
-	"\x05grace\x18\x1e \x01(\v2\x19.google.protobuf.DurationR\x05grace\x1a6\n" +
+	"\x05grace\x18\x1e \x01(\v2\x19.google.protobuf.DurationR\x05grace\x12\x18\n" +
+	"\aoutputs\x18) \x03(\tR\aoutputs\x12\x1f\n" +
+	"\vstarts_over\x18* \x01(\bR\n" +
+	"startsOver\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x85\x05\n" +

@@ -1,0 +1,71 @@
+package sweepfile
+
+import (
+	"fmt"
+	"strings"
+
+	"swath/internal/plural"
+	"swath/sweeps/command"
+	"swath/worker/view"
+)
+
+// checkOutputs returns an error if the file lists outputs that cannot be private.
+func (f *File) checkOutputs() error {
+	if len(f.Spec.Outputs) == 0 || f.function() == "" {
+		return nil
+	}
+	return f.Spec.ErrorAt("outputs", "outputs does not apply to a Python function, which runs in its caller's directory\n"+
+		"hint: save files under swath.path(NAME), which is separate for each trial")
+}
+
+// unrestoredOutputs warns if the file passes a checkpoint to its script, but no checkpoint is ever restored.
+func (f *File) unrestoredOutputs() []mistake {
+	if first, err := f.first(); err != nil || !f.Spec.StartsOver || !command.Resumes(f.Spec.Task(), first.Params) {
+		return nil
+	}
+	return []mistake{{
+		FileError: f.Spec.ErrorAt("outputs", "the file passes a checkpoint to the script, but with outputs, an interrupted trial starts over"),
+		hint:      "to restore its checkpoint and outputs, add `resume: true`",
+	}}
+}
+
+// hiddenNote names the user's files that trials do not see because of outputs; empty if there are none.
+func (f *File) hiddenNote() string {
+	const named = 3
+	if len(f.Spec.Outputs) == 0 {
+		return ""
+	}
+	files, more := view.Hidden(f.WorkDir, f.Spec.Outputs)
+	list := strings.Join(files[:min(len(files), named)], ", ")
+	switch {
+	case len(files) == 0:
+		return ""
+	case more:
+		list += " and many more"
+	case len(files) > named:
+		list += " and " + plural.Count(len(files)-named, "other file")
+	}
+	return "outputs: these files of yours are hidden from the trials, and stay untouched: " + list
+}
+
+// OutputsNote says what becomes of the trials' outputs; empty if the file lists none.
+func (f *File) OutputsNote() string {
+	s := f.Spec
+	if len(s.Outputs) == 0 {
+		return ""
+	}
+	interrupted := "an interrupted trial gets them back"
+	if s.StartsOver {
+		interrupted = "an interrupted trial starts over"
+	}
+	note := fmt.Sprintf("outputs: each trial has its own %s, stored as its checkpoint; %s", strings.Join(s.Outputs, ", "), interrupted)
+	switch {
+	case s.Retention.Last > 0:
+		return note
+	case s.DiscardOutput:
+		note += "\nno finished trial keeps its outputs"
+	default:
+		note += "\nonly the winner and its contenders keep their outputs"
+	}
+	return note + "\nhint: to keep those of all trials, set `checkpoints: {keep_last: 1}`"
+}

@@ -1,0 +1,72 @@
+package spec
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/internal/lazyregexp"
+)
+
+// outputs decodes the paths that are private to each trial, and whether they are restored. It needs the keys budget and continue.
+func (d *decoder) outputs(s *Spec, given func(string) (*yaml.Node, bool)) {
+	list, ok := given("outputs")
+	if !ok {
+		return
+	}
+	if s.Trainer != "" {
+		d.warnf(list, "outputs has no effect with a built-in trainer, whose files are always separate for each trial")
+		return
+	}
+	for _, item := range itemsOf(list) {
+		if pattern, ok := d.outputPath(item); ok && !slices.Contains(s.Outputs, pattern) {
+			s.Outputs = append(s.Outputs, pattern)
+		}
+	}
+	if len(s.Outputs) == 0 {
+		return
+	}
+	if n, _ := given("warm"); s.Warm {
+		d.warnf(n, "warm has no effect with outputs, because each trial imports its own copy of the source files")
+		s.Warm = false
+	}
+	continues := s.Continue != "" || s.Adjusts() || s.Budget != nil && s.Budget.ResumeStated && s.Budget.Resume
+	s.StartsOver = !continues
+	if n, ok := given("resume"); ok {
+		if s.StartsOver = !d.boolean(n, "resume"); s.StartsOver && continues {
+			d.errorf(n, "resume is false, but the trials of this sweep continue each other; hint: remove the key")
+		}
+	}
+	if s.StartsOver && s.Budget != nil {
+		s.Budget.Resume = false
+	}
+}
+
+var absolutePath = lazyregexp.New(`^(/|~|[A-Za-z]:/)`)
+
+// outputPath decodes an item of outputs, and returns it as a clean pattern with slashes.
+func (d *decoder) outputPath(n *yaml.Node) (string, bool) {
+	text, ok := d.word(n, "a path of outputs")
+	if !ok {
+		return "", false
+	}
+	pattern := path.Clean(strings.ReplaceAll(text, `\`, "/"))
+	_, malformed := path.Match(pattern, "")
+	switch name := path.Base(pattern); {
+	case absolutePath().MatchString(pattern):
+		d.errorf(n, "outputs: the absolute path %q cannot be made private; hint: list a path that is relative to the working directory, or pass ${checkpoints} to the script instead", shorten(text))
+	case name == "." || name == "..":
+		d.errorf(n, "outputs: %q would hide the script's inputs; hint: list the files or directories that the script writes", shorten(text))
+	case strings.Contains(pattern, "${"):
+		d.errorf(n, "outputs: macros are not replaced in %q; hint: write * for the part that varies", shorten(text))
+	case strings.Contains(pattern, "**"):
+		d.errorf(n, "outputs: ** is not supported in %q; hint: list the directory, which includes everything below it", shorten(text))
+	case malformed != nil:
+		d.errorf(n, "outputs: %q is not a valid glob pattern; hint: write [[] for a literal [", shorten(text))
+	default:
+		return pattern, true
+	}
+	return "", false
+}

@@ -1,0 +1,123 @@
+package worker
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/internal/environ"
+	"swath/sweeps"
+	"swath/worker/code"
+	"swath/worker/exec"
+	"swath/worker/view"
+)
+
+// An attempt of a sweep with outputs runs in a view of its project. The view belongs to the attempt's checkpoint directory: it is created
+// after that directory is claimed, and removed before it is released or salvaged. So its path, which frameworks store in checkpoints, is
+// as stable as that of the checkpoint directory.
+
+// viewOf returns the directory for the view that belongs to a checkpoint directory.
+func (h *home) viewOf(checkpointDir string) string {
+	name, parent := filepath.Base(checkpointDir), filepath.Dir(checkpointDir)
+	if checkpointDir == exec.PrivateCheckpointDir(parent) {
+		name = filepath.Base(parent) + "." + filepath.Base(h.dir)
+	}
+	return filepath.Join(h.root, "worker", "views", name)
+}
+
+// refugeIn returns the directory for the new files of a view that its project cannot take. They become artifacts.
+func refugeIn(attemptDir string) string {
+	return filepath.Join(exec.ArtifactDir(attemptDir), "project")
+}
+
+// enterView creates the attempt's view, if it needs one, and returns the command as it runs there.
+func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
+	if len(at.task.Outputs) == 0 {
+		return cmd, nil
+	}
+	at.pooled = nil // the view may leave files anywhere in the attempt's directories
+	store := at.uploads.CheckpointDir
+	project := view.Project{Dir: cmd.Dir, Root: at.projectRoot(cmd.Dir), Files: at.agent.runs.in(at, cmd.Dir).Files(), Outputs: at.task.Outputs}
+	v, err := view.Create(at.agent.home.viewOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
+	if errors.Is(err, sweeps.ErrInvalid) {
+		return cmd, fmt.Errorf("%w: %w", exec.ErrSpec, err)
+	}
+	if err != nil {
+		return cmd, fmt.Errorf("create the trial's view of %s for outputs: %w", cmd.Dir, err)
+	}
+	at.useView(v)
+	cmd.Path, cmd.Dir, cmd.Argv = v.Source(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
+	for i, word := range cmd.Argv {
+		cmd.Argv[i] = v.Source(word)
+	}
+	cmd.Env = append(slices.Clip(cmd.Env), "PWD="+v.Dir())
+	if list, set := environ.Lookup(append(os.Environ(), cmd.Env...), "PYTHONPATH"); set {
+		cmd.Env = append(cmd.Env, "PYTHONPATH="+v.SearchPath(list))
+	}
+	return cmd, nil
+}
+
+// projectRoot returns the snapshot or the repository that has a working directory.
+func (at *attempt) projectRoot(dir string) string {
+	if !at.agent.cache.contains(dir) {
+		return code.RepositoryOf(dir)
+	}
+	if root := originalOf(dir, at.task.Code); root != "" {
+		return root
+	}
+	return dir
+}
+
+// adoptView finds the view of an attempt that an earlier agent started.
+func (at *attempt) adoptView() {
+	if len(at.task.Outputs) == 0 {
+		return
+	}
+	if v, err := view.Open(at.agent.home.viewOf(at.uploads.CheckpointDir)); err != nil {
+		at.log.Warn("cannot read the attempt's view of the project, so its outputs are not stored", "err", err)
+	} else if v != nil {
+		at.useView(v)
+	}
+}
+
+func (at *attempt) useView(v *view.View) {
+	at.view = v
+	if !at.task.StartsOver || at.task.Retention.Best > 0 { // otherwise, only the final outputs are of use
+		at.uploads.Refresh = v.Sync
+	}
+}
+
+// closeView stores the outputs of an attempt whose script has ended, and warns if they were not private.
+func (at *attempt) closeView(out sweeps.Outcome) {
+	if at.view == nil {
+		return
+	}
+	listed := strings.Join(at.task.Outputs, ", ")
+	switch err := at.view.Close(refugeIn(at.dir)); {
+	case err != nil:
+		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
+			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewOf(at.uploads.CheckpointDir)), err)
+	case at.view.Leaked():
+		at.program.warn(sweeps.WarnNotPrivate, "a path of outputs (%s) changed in the project itself while the trial ran, so trials may share it; "+
+			"hint: make the script use a relative path, or pass it ${checkpoints}", listed)
+	case out.OK() && !at.view.HasOutputs():
+		at.program.warn(sweeps.WarnNotPrivate, "the script finished without writing to a path of outputs (%s), so its files may be shared or lost; "+
+			"hint: list the paths that it writes, relative to its working directory", listed)
+	}
+}
+
+// removeView removes the view that belongs to a checkpoint directory, after the directory has got its outputs.
+func (a *Agent) removeView(checkpointDir, refuge string) {
+	if err := view.Remove(a.home.viewOf(checkpointDir), refuge); err != nil {
+		a.log.Error("cannot remove a trial's view of the project", "err", err)
+	}
+}
+
+// salvage frees the path of a checkpoint directory whose attempt cannot be taken over, and keeps what its script may have saved.
+func (a *Agent) salvage(checkpointDir, attemptName string) error {
+	a.removeView(checkpointDir, refugeIn(checkpointDir))
+	return a.uploads.Salvage(checkpointDir, attemptName)
+}

@@ -1,0 +1,172 @@
+package sharedfiles
+
+import (
+	"maps"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// Collision describes the files that trials share.
+type Collision struct {
+	Files      []string // absolute; the largest first, which is probably the model
+	Concurrent bool     // the trials that wrote them ran at the same time
+	Read       bool     // a trial only read the file of another
+}
+
+// Collision returns the files that the trial, which has ended, and others have shared; nil for none. completed says that the script ran
+// to its end.
+func (t *Trial) Collision(completed bool) *Collision {
+	if t == nil {
+		return nil
+	}
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if t.completed = completed; w.found != nil {
+		return w.found
+	}
+	var c Collision
+	for _, kin := range w.families() {
+		for _, path := range kin {
+			if f := w.files[path]; f.replaced && w.isShared(f, kin) {
+				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || len(f.all) > 1
+			}
+		}
+	}
+	if len(c.Files) == 0 {
+		c.Files, c.Read = slices.DeleteFunc(slices.Clone(t.read), func(path string) bool { return !t.dependsOn(path) }), true
+	}
+	if len(c.Files) == 0 {
+		return nil
+	}
+	slices.Sort(c.Files)
+	slices.SortStableFunc(c.Files, func(a, b string) int { return int(w.files[b].size - w.files[a].size) })
+	w.found = &c
+	return w.found
+}
+
+// dependsOn reports whether a file that the trial read is another trial's work, and no cache: that trial kept replacing it, or had exactly
+// the same result with other parameters, as if the script had found a model and skipped its training.
+func (t *Trial) dependsOn(path string) bool {
+	f := t.watcher.files[path]
+	for key := range f.all {
+		if writer := t.watcher.trials[key]; writer != nil && len(f.all) == 1 {
+			return f.replaced && f.writes > 2 || writer.result == t.result && !reflect.DeepEqual(writer.params, t.params) && !isCacheName(path)
+		}
+	}
+	return false
+}
+
+var cacheName = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
+
+// isCacheName keeps a tie between two trials from casting doubt on an obvious cache.
+func isCacheName(path string) bool {
+	return cacheName().MatchString(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
+}
+
+// isShared reports whether two trials must have written a file whose content was replaced. kin are the files of its family.
+func (w *Watcher) isShared(f *file, kin []string) bool {
+	for key := range f.all {
+		if w.trials[key] == nil {
+			return false // a trial that is not watched may have written it alone
+		}
+	}
+	hasSeveralWriters := len(f.all) == 0
+	if hasSeveralWriters && len(kin) == 1 {
+		return true
+	}
+	// The file may belong to one trial, perhaps one of another worker. Then each completed trial has created its own in the family.
+	completed, created := 0, trialSet{}
+	for _, path := range kin {
+		maps.Copy(created, w.files[path].first)
+	}
+	for key := range f.any {
+		if t := w.trials[key]; t != nil && t.completed {
+			if completed++; !created[key] {
+				return true
+			}
+		}
+	}
+	return completed > 1 && (len(kin) < completed || w.isSeries(kin))
+}
+
+// isSeries reports whether a family has the files of epochs, which each trial writes once, instead of those of trials.
+func (w *Watcher) isSeries(kin []string) bool {
+	first := counter().ReplaceAllString(kin[0], "#")
+	return len(kin) > len(w.trials) && !slices.ContainsFunc(kin, func(path string) bool {
+		f := w.files[path]
+		return counter().ReplaceAllString(path, "#") != first || f.writes > len(f.any)
+	})
+}
+
+// families groups the written files by their paths without the parts that may differ between trials.
+func (w *Watcher) families() map[string][]string {
+	values := w.varyingValues()
+	families := map[string][]string{}
+	for path, f := range w.files {
+		if name := w.relative(path); f.writes > 0 && !w.Outputs.Covers(name) {
+			family := familyOf(name, values)
+			families[family] = append(families[family], path)
+		}
+	}
+	return families
+}
+
+var (
+	// counter matches a small integer that is not part of a longer number.
+	counter = lazyregexp.New(`(?:^|[^\d.])\d{1,3}(?:$|\D)`)
+	// numbered matches a word with a digit, such as 0.001, 1e-05, a time or a hash.
+	numbered = lazyregexp.New(`[[:alnum:]]*\d[[:alnum:]]*(?:[._:+-][[:alnum:]]*\d[[:alnum:]]*)*`)
+)
+
+// familyOf replaces numbers and the values of parameters in a path. A directory with either is replaced as a whole, because the name of a
+// run may also have random words.
+func familyOf(name string, values *strings.Replacer) string {
+	parts := strings.Split(name, "/")
+	for i, part := range parts {
+		isFile, extension := i == len(parts)-1, ""
+		if ext := filepath.Ext(part); isFile && strings.ContainsAny(strings.ToLower(ext[min(1, len(ext)):min(2, len(ext))]), letters) {
+			part, extension = strings.TrimSuffix(part, ext), ext
+		}
+		masked := numbered().ReplaceAllString(values.Replace(part), "#")
+		if !isFile && masked != part {
+			masked = "#"
+		}
+		parts[i] = masked + extension
+	}
+	return strings.Join(parts, "/")
+}
+
+const letters = "abcdefghijklmnopqrstuvwxyz"
+
+// varyingValues replaces the texts that differ between the parameters of the trials, as scripts write them into names, with a digit.
+func (w *Watcher) varyingValues() *strings.Replacer {
+	byName := map[string]map[string]bool{}
+	for _, t := range w.trials {
+		for _, leaf := range t.params.Leaves() {
+			if byName[leaf.Path] == nil {
+				byName[leaf.Path] = map[string]bool{}
+			}
+			byName[leaf.Path][sweeps.FormatValue(leaf.Value)] = true
+		}
+	}
+	var texts []string
+	for _, values := range byName {
+		for value := range values {
+			if value = filepath.Base(value); len(values) > 1 && !numbered().MatchString(value) && value != "." {
+				texts = append(texts, value, strings.ToLower(value), strings.ToUpper(value), strings.ToUpper(value[:1])+value[1:])
+			}
+		}
+	}
+	slices.SortFunc(texts, func(a, b string) int { return len(b) - len(a) }) // adamw before adam
+	var pairs []string
+	for _, text := range texts {
+		pairs = append(pairs, text, "0")
+	}
+	return strings.NewReplacer(pairs...)
+}

@@ -1,0 +1,140 @@
+package sharedfiles
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+// Remedy returns the line for the sweep file that gives each trial its own copy of some files, with an introduction. It moves them with
+// the script's options if these cover all files, and else lists them as outputs. options has the value of each option, by parameter.
+func (w *Watcher) Remedy(files []string, options map[string]string) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	families := map[string][]string{}
+	for _, kin := range w.families() {
+		for _, file := range kin {
+			families[file] = kin
+		}
+	}
+	r := remedy{w, families}
+	var moved, patterns []string
+	allMoved := true
+	for _, file := range files {
+		entry := r.option(file, options)
+		allMoved = allMoved && entry != ""
+		if contains(w.Root, file) {
+			patterns = append(patterns, r.pattern(file))
+		} else if entry == "" {
+			return "make the script save it in `$SWATH_ARTIFACT_DIR`, which is separate for each trial"
+		}
+		moved = append(moved, entry)
+	}
+	if allMoved || len(patterns) == 0 {
+		slices.Sort(moved)
+		return "to give each trial its own copy, add to `parameters` in the sweep file: " + strings.Join(slices.Compact(moved), "; hint: and: ")
+	}
+	slices.Sort(patterns)
+	verb := "add to the sweep file"
+	if len(w.Outputs) > 0 {
+		verb = "change the sweep file to"
+	}
+	var quoted []string
+	for _, pattern := range slices.Concat(w.Outputs, slices.Compact(patterns)) {
+		quoted = append(quoted, strconv.Quote(pattern))
+	}
+	return fmt.Sprintf("to give each trial its own copy, %s: outputs: [%s]", verb, strings.Join(quoted, ", "))
+}
+
+type remedy struct {
+	*Watcher
+	kin map[string][]string // the family of each written file
+}
+
+// option returns the entry of parameters that moves a file into the trial's own directory; empty if no option does.
+func (r remedy) option(file string, options map[string]string) (entry string) {
+	longest := 0
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		at, own := r.absolute(options[name]), "${artifacts}"
+		switch {
+		case len(at) <= longest, contains(at, r.Dir), !contains(at, file):
+			continue
+		case at == file:
+			own += "/" + filepath.Base(file)
+		case contains(r.Root, at) && !r.hasOnlyOutputs(at):
+			continue
+		case strings.HasSuffix(options[name], "/"): // the script may append a name to it
+			own += "/"
+		}
+		longest, entry = len(at), fmt.Sprintf("%s: {value: %q}", name, own)
+	}
+	return entry
+}
+
+// pattern returns the entry of outputs for a file: the highest directory that has no input, or else the file itself.
+func (r remedy) pattern(file string) string {
+	highest := file
+	for dir := filepath.Dir(file); !contains(dir, r.Dir) && r.hasOnlyOutputs(dir) && !r.hadSubdirectory(dir); dir = filepath.Dir(dir) {
+		highest = dir
+	}
+	parts := strings.Split(r.relative(highest), "/")
+	for i, part := range parts {
+		parts[i] = sweeps.LiteralPattern(part)
+		if r.varies(file, i) || longNumber().MatchString(part) {
+			parts[i] = number().ReplaceAllString(parts[i], "[0-9]*")
+		}
+	}
+	return path.Join(parts...)
+}
+
+var (
+	number = lazyregexp.New(`\d(?:[\d._:e-]*\d)?`)
+	// longNumber matches a date or a time, which the next trials do not have.
+	longNumber = lazyregexp.New(`\d{6}|\d\d[:_-]\d\d[:_-]\d\d`)
+)
+
+// varies reports whether an element of a file's relative path is different in another file of its family.
+func (r remedy) varies(file string, element int) bool {
+	part := func(file string) string { return strings.Split(r.relative(file), "/")[element] }
+	return slices.ContainsFunc(r.kin[file], func(other string) bool { return part(other) != part(file) })
+}
+
+// hasOnlyOutputs reports whether the trials wrote all files below a directory. A file that was written once may be a cache or a download,
+// unless other trials have their own.
+func (r remedy) hasOnlyOutputs(dir string) bool {
+	for name, d := range r.dirs {
+		if contains(dir, name) && !d.complete {
+			return false
+		}
+	}
+	for name, f := range r.files {
+		if contains(dir, name) && f.writes < 2 && len(r.kin[name]) < 2 && !slices.Contains(r.foundFiles(), name) {
+			return false
+		}
+	}
+	return r.dirs[dir] != nil
+}
+
+func (r remedy) foundFiles() []string {
+	if r.found == nil {
+		return nil
+	}
+	return r.found.Files
+}
+
+// hadSubdirectory reports whether a directory had another one before the first trial. The script may rely on it, and a view would hide it.
+func (r remedy) hadSubdirectory(dir string) bool {
+	for name, d := range r.dirs {
+		if name != dir && contains(dir, name) && d.existed {
+			return true
+		}
+	}
+	return false
+}

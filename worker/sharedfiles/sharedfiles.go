@@ -1,0 +1,338 @@
+// Package sharedfiles finds the files that several trials of a sweep write. One trial may then read what another has written, and only
+// the last trial's file remains.
+//
+// Without privileges, the system does not tell which process wrote a file. So a [Watcher] records which trials were running at each write,
+// and concludes that two of them wrote a path if both hold:
+//
+//   - The file's content was replaced. A cache that is written once or always alike is not, and neither is a log that is appended to.
+//   - The trials cannot each have had their own file of that kind, such as model-1.pt and model-2.pt; see collision.go.
+//
+// Directories are scanned when a watched trial begins and ends. In between, Linux reports each write, and other systems are polled.
+package sharedfiles
+
+import (
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/worker/code"
+)
+
+// Config says what a Watcher watches.
+type Config struct {
+	Dir  string // the working directory; absolute
+	Root string // the repository that has it
+	// Outputs are the paths that the sweep has made private already.
+	Outputs sweeps.Outputs
+	// Running returns the trials of all sweeps that run in Dir now, including those that are not watched.
+	Running func() []sweeps.TrialKey
+}
+
+// Watcher follows the files that the trials of one sweep write in one directory. Its methods may be called by any goroutine.
+type Watcher struct {
+	Config
+	began time.Time
+
+	mu      sync.Mutex
+	trials  map[sweeps.TrialKey]*Trial // the latest attempt of each
+	outside []string                   // the paths outside Root that parameters name
+	files   map[string]*file           // by absolute path
+	dirs    map[string]*directory      // likewise
+	events  *notifier                  // nil while no watched trial runs
+	found   *Collision                 // the first one; all trials report it, so that there is one warning
+}
+
+// Trial is an attempt that is watched. The methods of a nil Trial do nothing.
+type Trial struct {
+	watcher *Watcher
+	key     sweeps.TrialKey
+	params  sweeps.Params
+
+	// The watcher's mu guards these fields.
+
+	running   bool
+	completed bool     // the script ran to its end, so it has written all its files
+	result    float64  // the last value of the objective; NaN for none
+	read      []string // the files of earlier trials that were read, and not written, while it ran
+}
+
+// file is what is known of a regular file.
+type file struct {
+	size     int64
+	modified time.Time
+	content  sample // after the last write; empty if there was none
+	writes   int
+	replaced bool // a write changed the content, instead of adding to it
+	unread   bool // its access time was set back after the last write
+	// These trials were running at the first write, at any write, and at all writes.
+	first, any, all trialSet
+}
+
+type trialSet map[sweeps.TrialKey]bool
+
+type directory struct {
+	existed  bool // before the first trial
+	complete bool // files has all its files
+}
+
+const (
+	// maxFiles bounds the memory of a watcher.
+	maxFiles = 50_000
+	// clockTolerance is how far the clock of a file server may be behind.
+	clockTolerance = time.Minute
+)
+
+// New returns a watcher that has seen no trial.
+func New(cfg Config) *Watcher {
+	return &Watcher{Config: cfg, began: time.Now(), trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}}
+}
+
+// Begin watches an attempt. Call it before the script starts.
+func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.events == nil {
+		w.events = newNotifier(w.changed, w.rescan)
+	}
+	w.scan(w.roots())
+	for _, leaf := range params.Leaves() {
+		if path := w.outsidePath(leaf.Path, leaf.Value); path != "" && !slices.Contains(w.outside, path) {
+			w.outside = append(w.outside, path)
+			w.addOutside(path)
+		}
+	}
+	t := &Trial{watcher: w, key: key, params: params, running: true, result: math.NaN()}
+	w.trials[key] = t
+	return t
+}
+
+// End says that the script has ended. Call it before the next trial takes the slot. Only the first call counts.
+func (t *Trial) End() {
+	if t == nil {
+		return
+	}
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !t.running {
+		return
+	}
+	w.scan(w.roots())
+	t.noteReads()
+	if t.running = false; len(w.running()) == 0 {
+		w.events.close()
+		w.events = nil
+	}
+}
+
+// Reported records the latest value of the trial's objective.
+func (t *Trial) Reported(value float64) {
+	if t != nil {
+		t.watcher.mu.Lock()
+		defer t.watcher.mu.Unlock()
+		t.result = value
+	}
+}
+
+// Wrote records files that the trial has certainly written, wherever they are.
+func (t *Trial) Wrote(paths []string) {
+	if t == nil {
+		return
+	}
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, path := range paths {
+		if w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outside, path) {
+			continue // the writes themselves were seen
+		}
+		if w.files[path] == nil {
+			w.files[path] = &file{}
+		}
+		f := w.files[path]
+		f.replaced = f.replaced || f.writes > 0 && !f.any[t.key]
+		f.noteWrite(trialSet{t.key: true})
+	}
+}
+
+// outsidePath returns the path outside the repository that a parameter names; empty for none. Caches and datasets are meant to be shared,
+// and a parent of the project has many other files.
+func (w *Watcher) outsidePath(name string, value any) string {
+	path, _ := value.(string)
+	if name = strings.ToLower(name); strings.Contains(name, "cache") || strings.Contains(name, "data") || strings.Contains(path, "${") {
+		return ""
+	}
+	if path = w.absolute(path); contains(w.Root, path) || contains(path, w.Root) {
+		return ""
+	}
+	return path
+}
+
+// addOutside records what a path has before the first trial that names it starts.
+func (w *Watcher) addOutside(path string) {
+	trials := w.trials
+	w.trials = nil // no trial has written these files
+	w.scan([]string{path})
+	w.trials = trials
+}
+
+func (w *Watcher) roots() []string { return append([]string{w.Dir, w.Root}, w.outside...) }
+
+func (w *Watcher) running() trialSet {
+	running := trialSet{}
+	for key, t := range w.trials {
+		if t.running {
+			running[key] = true
+		}
+	}
+	return running
+}
+
+// scan records the changes of all files at or below some paths, and asks for notifications of later ones.
+func (w *Watcher) scan(roots []string) {
+	var dirs []string
+	for _, root := range roots {
+		if info, err := os.Stat(root); err == nil && info.IsDir() {
+			dirs = append(dirs, root)
+			continue
+		}
+		w.events.watch(filepath.Dir(root)) // it is a file, or a trial will create it
+		w.update(root)
+	}
+	code.Walk(dirs, true, func(dir string, entries []fs.DirEntry, complete bool) {
+		if w.events.watch(dir) { // a file may have been written since the listing
+			entries, complete = code.List(dir)
+		}
+		if w.dirs[dir] == nil {
+			w.dirs[dir] = &directory{existed: len(w.trials) == 0}
+		}
+		w.dirs[dir].complete = complete
+		for _, e := range entries {
+			if !e.IsDir() {
+				w.update(filepath.Join(dir, e.Name()))
+			}
+		}
+	})
+}
+
+// rescan is called if writes may have been missed.
+func (w *Watcher) rescan() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.events != nil {
+		w.scan(w.roots())
+	}
+}
+
+// changed is called when a file has been written, or a directory created.
+func (w *Watcher) changed(path string, isDir bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch isWatched := w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outside, path); {
+	case w.events == nil || !isWatched:
+	case !isDir:
+		w.update(path)
+	case !code.IsGenerated(path):
+		w.scan([]string{path})
+	}
+}
+
+// update records a write to a file, if there was one since the last call.
+func (w *Watcher) update(path string) {
+	if isIgnored(path) {
+		return
+	}
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 { // an empty file is about to be written, or is a lock
+		return
+	}
+	f := w.files[path]
+	if f == nil {
+		if len(w.files) >= maxFiles {
+			return
+		}
+		f = &file{}
+		w.files[path] = f
+	}
+	if info.Size() == f.size && info.ModTime().Equal(f.modified) {
+		return
+	}
+	isOld := f.size == 0 && info.ModTime().Before(w.began.Add(-clockTolerance)) // an earlier scan did not reach it
+	f.size, f.modified = info.Size(), info.ModTime()
+	during := w.running()
+	if len(during) == 0 || isOld {
+		return
+	}
+	for _, key := range w.Running() {
+		if w.trials[key] == nil {
+			during[key] = true
+		}
+	}
+	content, differs := readSample(path, f.content)
+	f.content, f.replaced, f.unread = content, f.replaced || differs, false
+	f.noteWrite(during)
+}
+
+func (f *file) noteWrite(during trialSet) {
+	if f.writes++; f.writes == 1 {
+		f.first, f.any, f.all = during, trialSet{}, maps.Clone(during)
+	}
+	maps.Copy(f.any, during)
+	maps.DeleteFunc(f.all, func(key sweeps.TrialKey, _ bool) bool { return !during[key] })
+}
+
+// isIgnored reports whether a file is hidden, is the journal of a database, or is of a kind that users edit while a sweep runs.
+func isIgnored(path string) bool {
+	name := strings.ToLower(filepath.Base(path))
+	hasSuffix := func(suffix string) bool { return strings.HasSuffix(name, suffix) }
+	return strings.HasPrefix(name, ".") || code.IsScript(name) ||
+		slices.ContainsFunc([]string{"-journal", "-wal", "-shm", ".lock", "~", ".ipynb", ".md", ".tex", ".html"}, hasSuffix)
+}
+
+// noteReads records which files of earlier trials were read while the trial ran, if the file system keeps access times.
+func (t *Trial) noteReads() {
+	for path, f := range t.watcher.files {
+		if f.writes == 0 {
+			continue
+		}
+		info, err := os.Stat(path)
+		if err != nil || f.unread && fileio.ReadAt(info).Before(info.ModTime()) {
+			continue
+		}
+		if f.unread && !f.any[t.key] {
+			t.read = append(t.read, path)
+		}
+		// Most systems record only the first read after a write.
+		f.unread = os.Chtimes(path, info.ModTime().Add(-time.Second), time.Time{}) == nil
+	}
+}
+
+func (w *Watcher) absolute(path string) string {
+	if filepath.IsAbs(path) {
+		return filepath.Clean(path)
+	}
+	return filepath.Join(w.Dir, path)
+}
+
+// relative returns a path relative to the working directory, with slashes.
+func (w *Watcher) relative(path string) string {
+	name, err := filepath.Rel(w.Dir, path)
+	if err != nil {
+		return path
+	}
+	return filepath.ToSlash(name)
+}
+
+// contains reports whether a path is a directory, or is below it.
+func contains(dir, path string) bool {
+	name, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(name)
+}

@@ -1,0 +1,144 @@
+package view
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+)
+
+// parentName stands for .. in the checkpoint directory, so that ../out/model.pt is stored as _up/out/model.pt.
+const parentName = "_up"
+
+// Sync updates the checkpoint directory with the outputs of a running script.
+func (v *View) Sync() error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.Closed {
+		return nil
+	}
+	return v.store()
+}
+
+// HasOutputs reports whether the checkpoint directory has an output.
+func (v *View) HasOutputs() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return len(v.Stored) > 0
+}
+
+// IsStored reports whether a path is that of an output in the checkpoint directory.
+func (v *View) IsStored(file string) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	inStore := nameIn(v.Store, file)
+	return v.Stored[v.nameOfStored(inStore)] == inStore
+}
+
+// store makes the checkpoint directory have exactly the current outputs. The script's other files there stay as they are.
+func (v *View) store() error {
+	now, changed := map[string]fs.FileInfo{}, false
+	leadsToOutput := func(dir string) bool { return v.Outputs.Covers(dir) || v.Outputs.Below(dir) }
+	err := v.walk(".", leadsToOutput, func(name string, info fs.FileInfo) error {
+		if v.Outputs.Covers(name) {
+			now[name] = info
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for name, inStore := range v.Stored {
+		if now[name] == nil {
+			err = errors.Join(err, v.unstore(inStore))
+			delete(v.Stored, name)
+			changed = true
+		}
+	}
+	for name, info := range now {
+		if v.Stored[name] == "" {
+			inStore := strings.ReplaceAll("/"+nameIn(v.Dir(), v.inView(name)), "/..", "/"+parentName)
+			v.Stored[name], changed = nameIn(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore)))), true
+		}
+		err = errors.Join(err, v.mirror(name, info))
+	}
+	if changed {
+		err = errors.Join(err, v.save())
+	}
+	return err
+}
+
+// mirror makes the stored file of an output equal to the output.
+func (v *View) mirror(name string, info fs.FileInfo) error {
+	from, to := v.inView(name), filepath.Join(v.Store, filepath.FromSlash(v.Stored[name]))
+	stored, err := os.Lstat(to)
+	switch {
+	case err != nil:
+		err = os.MkdirAll(filepath.Dir(to), 0o755)
+	case info.Mode().IsRegular() && v.isMirror(info, stored):
+		return nil
+	case !info.Mode().IsRegular() && linkTarget(to) == v.portableTarget(from):
+		return nil
+	default:
+		err = os.Remove(to)
+	}
+	if err == nil {
+		err = v.duplicate(from, to, info, true)
+	}
+	if errors.Is(err, fs.ErrNotExist) { // the script has just removed it
+		return nil
+	}
+	return err
+}
+
+// isMirror reports whether a stored file is the output itself or, on a file system without hard links, a current copy.
+func (v *View) isMirror(output, stored fs.FileInfo) bool {
+	return os.SameFile(output, stored) || v.copies && stampOf(output) == stampOf(stored)
+}
+
+// unstore removes a stored output, and the directories that this leaves empty.
+func (v *View) unstore(inStore string) error {
+	if err := os.Remove(filepath.Join(v.Store, filepath.FromSlash(inStore))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	dir := path.Dir(inStore)
+	for dir != "." && os.Remove(filepath.Join(v.Store, filepath.FromSlash(dir))) == nil {
+		dir = path.Dir(dir)
+	}
+	return nil
+}
+
+// nameOfStored returns the name in the view of a path in the checkpoint directory.
+func (v *View) nameOfStored(inStore string) string {
+	dir := v.Work
+	for rest, up := strings.CutPrefix(inStore, parentName+"/"); up; rest, up = strings.CutPrefix(inStore, parentName+"/") {
+		dir, inStore = path.Dir(dir), rest
+	}
+	return path.Join(dir, inStore)
+}
+
+// restore puts the outputs of a restored checkpoint into the view.
+func (v *View) restore() error {
+	return filepath.WalkDir(v.Store, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		inStore := nameIn(v.Store, file)
+		name := v.nameOfStored(inStore)
+		if !v.Outputs.Covers(name) {
+			return nil
+		}
+		info, err := d.Info()
+		if err != nil {
+			return err
+		}
+		_ = os.Remove(v.inView(name)) // the script may have replaced a source file
+		if err := os.MkdirAll(filepath.Dir(v.inView(name)), 0o755); err != nil {
+			return err
+		}
+		v.Stored[name] = inStore
+		return v.duplicate(file, v.inView(name), info, true)
+	})
+}

@@ -1,0 +1,343 @@
+// Package view gives an attempt its own view of the project, in which the paths of the sweep file's key outputs are private.
+//
+// A view is a directory tree that mirrors the project and the directories around it, so it needs no privileges:
+//
+//   - Source files are copies, because scripts resolve their own location and write beside it.
+//   - Outputs start absent. The script creates them as real files, because it may rename, remove or recreate them. A directory that is
+//     listed by name and exists in the project starts with only its source files.
+//   - Everything else is a symbolic link, so datasets stay shared.
+//
+// Outputs reach the trial's checkpoint directory as hard links (store.go), so package upload treats them like any checkpoint. Other new
+// files go to the project when the attempt ends (publish.go). A view's state is on disk, and the next agent can finish both steps.
+package view
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/worker/code"
+)
+
+// Project is what a view shows.
+type Project struct {
+	Dir     string   // the working directory
+	Root    string   // the repository or snapshot that has Dir
+	Files   []string // the program's own files, which are copied even if a walk of the project does not reach them
+	Outputs sweeps.Outputs
+}
+
+// View is an attempt's view of its project. Its methods may be called by any goroutine.
+type View struct {
+	dir string // has the tree and stateFile
+
+	mu sync.Mutex
+	state
+	copies bool // a hard link has failed, so stored outputs may be copies
+}
+
+// stateFile exists from the moment that a script may run in the view.
+const stateFile = "view.json"
+
+// state is the content of stateFile. Names are paths with slashes, relative to Top.
+type state struct {
+	Top     string           `json:"top"`  // the directory that the tree mirrors
+	Root    string           `json:"root"` // the name of the repository
+	Work    string           `json:"work"` // the name of the working directory
+	Outputs sweeps.Outputs   `json:"outputs"`
+	Copies  map[string]stamp `json:"copies"` // the source files, by name
+	Hidden  uint64           `json:"hidden"` // the signature of the project's own files at the output paths
+	Store   string           `json:"store"`  // the checkpoint directory
+	// Stored has the path in Store of each output, by name.
+	Stored map[string]string `json:"stored"`
+	// Label distinguishes the attempt's files from those of other trials in the project.
+	Label  string `json:"label"`
+	Closed bool   `json:"closed"`
+}
+
+// stamp tells whether a file has been written to.
+type stamp struct {
+	Size     int64 `json:"size"`
+	Modified int64 `json:"modified"`
+}
+
+func stampOf(info fs.FileInfo) stamp { return stamp{info.Size(), info.ModTime().UnixNano()} }
+
+// Create builds a view in dir, which must not exist. The outputs that the checkpoint directory store already has are restored.
+func Create(dir string, p Project, store, label string) (*View, error) {
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return nil, err
+	}
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return nil, err
+	}
+	v := &View{state: state{Copies: map[string]stamp{}, Stored: map[string]string{}, Store: store, Label: label}}
+	if err := v.create(dir, p); err != nil {
+		return nil, errors.Join(err, fileio.RemoveTree(dir)) // no script has run there
+	}
+	return v, nil
+}
+
+func (v *View) create(dir string, p Project) (err error) {
+	if v.dir, err = resolve(dir); err != nil {
+		return err
+	}
+	if err := v.place(p); err != nil {
+		return err
+	}
+	b := builder{View: v, sources: map[string]bool{}, real: map[string]bool{}}
+	b.keepReal(v.Work)
+	b.findSources(p.Files)
+	if err := errors.Join(b.build("."), os.MkdirAll(v.Dir(), 0o755)); err != nil { // a parent may not be readable
+		return err
+	}
+	v.Hidden = v.hiddenSignature()
+	if err := v.restore(); err != nil {
+		return err
+	}
+	return v.save()
+}
+
+// place chooses the directory that the tree mirrors. It is two levels above the repository, so that a path such as ../../data works, or
+// higher if an output is. A parent such as /home or /tmp may be too large to link for each trial, so only the first one is unconditional.
+func (s *state) place(p Project) error {
+	work, err := resolve(p.Dir)
+	if err != nil {
+		return err
+	}
+	root, err := resolve(p.Root)
+	if err != nil || !contains(root, work) {
+		root = work
+	}
+	s.Top = filepath.Dir(root)
+	if _, small := code.List(filepath.Dir(s.Top)); small {
+		s.Top = filepath.Dir(s.Top)
+	}
+	for _, pattern := range p.Outputs {
+		for !contains(s.Top, filepath.Join(work, filepath.FromSlash(pattern))) {
+			s.Top = filepath.Dir(s.Top)
+		}
+	}
+	s.Root, s.Work = nameIn(s.Top, root), nameIn(s.Top, work)
+	for _, pattern := range p.Outputs {
+		inTop := path.Join(sweeps.LiteralPattern(s.Work), pattern)
+		if !filepath.IsLocal(filepath.FromSlash(inTop)) || (sweeps.Outputs{inTop}).Covers(s.Work) {
+			return fmt.Errorf("%w: the output %s is not a path beside or below the working directory %s", sweeps.ErrInvalid, pattern, work)
+		}
+		s.Outputs = append(s.Outputs, inTop)
+	}
+	return nil
+}
+
+// Open returns the view in a directory; nil if there is none in which a script may have run.
+func Open(dir string) (*View, error) {
+	v := &View{}
+	err := fileio.ReadJSON(filepath.Join(dir, stateFile), &v.state)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	v.dir, err = resolve(dir)
+	return v, err
+}
+
+func (v *View) save() error { return fileio.ReplaceJSON(filepath.Join(v.dir, stateFile), &v.state) }
+
+func (v *View) tree() string { return filepath.Join(v.dir, "tree") }
+
+// inView and inProject return the two paths of a name.
+func (v *View) inView(name string) string     { return filepath.Join(v.tree(), filepath.FromSlash(name)) }
+func (s *state) inProject(name string) string { return filepath.Join(s.Top, filepath.FromSlash(name)) }
+
+// Dir returns the working directory in the view.
+func (v *View) Dir() string { return v.inView(v.Work) }
+
+// Source returns the copy of the source file at an absolute path; any other text is returned as it is.
+func (v *View) Source(text string) string {
+	if !filepath.IsAbs(text) {
+		return text
+	}
+	if name, in := v.nameOf(text); in && v.Copies[name] != (stamp{}) {
+		return v.inView(name)
+	}
+	return text
+}
+
+// SearchPath returns a list such as PYTHONPATH, in which the repository's directories are those of the view.
+func (v *View) SearchPath(list string) string {
+	dirs := filepath.SplitList(list)
+	for i, dir := range dirs {
+		if name, in := v.nameOf(dir); filepath.IsAbs(dir) && in && isDir(v.inView(name)) {
+			dirs[i] = v.inView(name)
+		}
+	}
+	return strings.Join(dirs, string(filepath.ListSeparator))
+}
+
+// nameOf returns the name of a path, and whether it is in the repository.
+func (s *state) nameOf(file string) (name string, inRepository bool) {
+	resolved, err := resolve(file)
+	if err != nil || !contains(s.inProject(s.Root), resolved) {
+		return "", false
+	}
+	return nameIn(s.Top, resolved), true
+}
+
+// Written returns the paths of the files that the script has created in the view, including restored outputs.
+func (v *View) Written() (files []string) {
+	_ = v.walk(".", func(string) bool { return true }, func(name string, _ fs.FileInfo) error { // the script may be removing files
+		files = append(files, v.inView(name))
+		return nil
+	})
+	return files
+}
+
+// walk visits the files and links below a name that are the script's own. enter selects the directories.
+func (v *View) walk(root string, enter func(dir string) bool, visit func(name string, info fs.FileInfo) error) error {
+	return filepath.WalkDir(v.inView(root), func(file string, d fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil {
+			info, err = d.Info()
+		}
+		name := nameIn(v.tree(), file)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil:
+			return err
+		case d.IsDir() && (d.Name() == "__pycache__" || name != root && !enter(name)):
+			return fs.SkipDir
+		case d.IsDir() || !v.isOwn(name, info):
+			return nil
+		}
+		return visit(name, info)
+	})
+}
+
+// isOwn reports whether the script made an entry that is no directory. Sockets and pipes have no content, and do not count.
+func (v *View) isOwn(name string, info fs.FileInfo) bool {
+	if info.Mode()&fs.ModeSymlink != 0 {
+		target, _ := os.Readlink(v.inView(name)) // a link that is gone is not the view's either
+		return target != v.inProject(name)
+	}
+	original, isCopy := v.Copies[name]
+	return info.Mode().IsRegular() && (!isCopy || original != stampOf(info))
+}
+
+// Close ends the view's use, after the script has ended: the checkpoint directory gets the final outputs, and the project gets the other
+// new files. What the project cannot take goes to the directory refuge. The view keeps its files until Remove. Close may be repeated.
+func (v *View) Close(refuge string) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.Closed {
+		return nil
+	}
+	if err := errors.Join(v.store(), v.publish(".", refuge)); err != nil {
+		return err
+	}
+	v.Closed = true
+	return v.save()
+}
+
+// Remove frees a directory that may have a view. It closes the view first. If that fails, the files may have no other copy, so they are
+// moved aside, and the error says where to.
+func Remove(dir, refuge string) error {
+	v, err := Open(dir)
+	if v != nil && err == nil {
+		err = v.Close(refuge)
+	}
+	if err == nil {
+		return fileio.RemoveTree(dir)
+	}
+	aside := filepath.Join(filepath.Dir(dir), ".kept", filepath.Base(dir))
+	if failed := errors.Join(os.MkdirAll(filepath.Dir(aside), 0o755), os.Rename(dir, unusedPath(aside))); failed != nil {
+		return errors.Join(err, failed)
+	}
+	return fmt.Errorf("the files that the script wrote are kept in %s: %w", filepath.Dir(aside), err)
+}
+
+// builder creates the tree of a view.
+type builder struct {
+	*View
+	sources map[string]bool // the names of the files that are copied
+	real    map[string]bool // the names of the directories that lead to them, or to the working directory
+}
+
+func (b *builder) keepReal(dir string) {
+	for ; dir != "." && !b.real[dir]; dir = path.Dir(dir) {
+		b.real[dir] = true
+	}
+}
+
+func (b *builder) findSources(programFiles []string) {
+	add := func(name string) {
+		b.sources[name] = true
+		b.keepReal(path.Dir(name))
+	}
+	for _, file := range programFiles {
+		if name, in := b.nameOf(file); in && !isData(file) {
+			add(name)
+		}
+	}
+	code.Walk([]string{b.inProject(b.Work), b.inProject(b.Root)}, false, func(dir string, entries []fs.DirEntry, complete bool) {
+		for _, e := range entries {
+			if complete && e.Type().IsRegular() && code.IsScript(e.Name()) {
+				add(nameIn(b.Top, filepath.Join(dir, e.Name())))
+			}
+		}
+	})
+}
+
+// isData reports whether a file that the command names is neither a script nor a program, such as a dataset or a model.
+func isData(file string) bool {
+	info, err := os.Stat(file)
+	return err != nil || !code.IsScript(file) && (info.Mode()&0o111 == 0 || filepath.Ext(file) != "")
+}
+
+// build creates a directory of the view with its entries.
+func (b *builder) build(dir string) error {
+	if err := os.Mkdir(b.inView(dir), 0o755); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(b.inProject(dir))
+	if err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, e := range entries {
+		if err := b.add(path.Join(dir, e.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b *builder) add(name string) error {
+	from, to := b.inProject(name), b.inView(name)
+	isListedByName := slices.Contains(b.Outputs, sweeps.LiteralPattern(name))
+	switch {
+	case b.sources[name]:
+		info, err := copyFile(from, to)
+		if err == nil {
+			b.Copies[name] = stampOf(info)
+			return nil
+		}
+		if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) { // the script would get these errors, too
+			return err
+		}
+	case (b.real[name] || isListedByName || b.Outputs.Below(name)) && isDir(from):
+		return b.build(name)
+	case b.Outputs.Covers(name), path.Base(name) == "__pycache__":
+		return nil
+	}
+	return os.Symlink(from, to)
+}
