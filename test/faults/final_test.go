@@ -203,7 +203,7 @@ func (r *run) checkBestModel(trials map[int]trial) {
 		o := r.remote(fmt.Sprintf("checkpoints get s/%d --out %s", want.index, out))
 		got := copiesBelow(out)
 		if r.sweep.style == "link" {
-			content, _ := os.ReadFile(filepath.Join(out, "last", "state")) // a missing link yields no checkpoint
+			content, _ := os.ReadFile(filepath.Join(out, r.sweep.outputDir(), "last", "state")) // a missing link yields no checkpoint
 			got = inFile("state", content)
 		}
 		problem = fmt.Sprintf("got %v, want %s\n%s", got, want, o.Transcript())
@@ -256,7 +256,7 @@ func (r *run) checkRemoval() {
 	stored := filepath.Join(r.coordinator.home, "checkpoints", strings.Repeat("[0-9a-f]", 64))
 	// Workers delete their files in the background, so they must keep running until then.
 	if !r.poll(func() bool {
-		return len(r.copies())+len(r.glob(stored))+len(r.ownSharedFiles())+len(r.workerFiles("trials/*", "*/unsent/*", "*/cached/*")) == 0
+		return len(r.copies())+len(r.glob(stored))+len(r.ownSharedFiles())+len(r.workerFiles("trials/*", "views/*", "*/unsent/*", "*/cached/*")) == 0
 	}) {
 		r.t.Errorf("checkpoints remain after rm: %v %v", r.copies(), r.ownSharedFiles())
 	}
@@ -267,7 +267,7 @@ func (r *run) checkRemoval() {
 		r.until("the processes on the machine of "+n.name+" to exit", func() bool { return len(harness.ProcessesOf(r.t, marker(n.machine))) == 0 })
 	}
 	left := slices.Concat(r.glob(stored), r.glob(r.path("tmp", "*")),
-		r.workerFiles("trials/*", "*/unsent/*", "*/cached/*", "*/attempts/*", "*/checkpoints/*"))
+		r.workerFiles("trials/*", "views/*", "*/unsent/*", "*/cached/*", "*/attempts/*", "*/checkpoints/*"))
 	if len(left) > 0 {
 		r.t.Errorf("files remain: %v", left)
 	}

@@ -85,7 +85,7 @@ func play(t *testing.T, seed uint64) {
 		upgrade, flags = drawRollout(seed, *faultReleased), " -fault.released "+*faultReleased
 		t.Logf("starts with the released binary: %v", upgrade.starts)
 	}
-	t.Logf("kind %s, style %s, %+v", sw.kind, sw.style, layout)
+	t.Logf("kind %s, style %s, private %t, %+v", sw.kind, sw.style, sw.private, layout)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("repeat with: go test -tags system ./test/faults -fault.first %d -fault.count 1 -fault.steps %d%s", seed, *faultSteps, flags)

@@ -42,6 +42,7 @@ var kinds = []sweep{
 
 type sweep struct {
 	kind, style string
+	private     bool // the script saves to a hard-coded directory, which the file lists as an output
 	keys        string
 	grid        []int
 	runCap      int
@@ -51,9 +52,19 @@ type sweep struct {
 func drawSweep(seed uint64, rng *rand.Rand) *sweep {
 	s := kinds[seed%uint64(len(kinds))]
 	s.style = styles[seed%uint64(len(styles))]
+	namesCheckpoints := s.style == "report" || s.style == "printed"
+	s.private = seed/uint64(len(styles))%2 == 1 && !namesCheckpoints && *faultReleased == ""
 	s.grid = slices.Clone(s.grid)
 	rng.Shuffle(len(s.grid), func(i, j int) { s.grid[i], s.grid[j] = s.grid[j], s.grid[i] })
 	return &s
+}
+
+// outputDir returns the script's hard-coded directory; empty if it uses the checkpoint directory.
+func (s *sweep) outputDir() string {
+	if s.private {
+		return "out"
+	}
+	return ""
 }
 
 // grow adds trials to the sweep.
@@ -77,8 +88,12 @@ func (r *run) writeSweep() {
 	if s.runCap > 0 {
 		keys += fmt.Sprintf(`, "run_cap": %d`, s.runCap)
 	}
+	if s.private {
+		keys += `, "outputs": ["out"], "resume": true`
+	}
 	text := fmt.Sprintf(`{"name": "s", "program": "train.sh", "command": ["sh", "${program}", "${args}"],
-		"metric": {"name": "loss", "goal": "minimize"}, "env": {"KIND": %q, "STYLE": %q, "LEDGER": %q}, %s}`, s.kind, s.style, r.path("ledger"), keys)
+		"metric": {"name": "loss", "goal": "minimize"}, "env": {"KIND": %q, "STYLE": %q, "LEDGER": %q, "OUT": %q}, %s}`,
+		s.kind, s.style, r.path("ledger"), s.outputDir(), keys)
 	r.check(os.WriteFile(r.path("project", "s.json"), []byte(strings.ReplaceAll(text, "\t", " ")), 0o644))
 	if _, err := os.Stat(r.path("project", "train.sh")); err != nil { // running trials may be reading it
 		r.check(os.WriteFile(r.path("project", "train.sh"), script, 0o644))

@@ -40,7 +40,7 @@ func TestAHardCodedOutputPath(t *testing.T) {
 			run := laptop.start("swath run sweep.yaml --slots 1 --checkpoint-every 200ms")
 			laptop.await("grep -q 'lr-search 1 2' ~/epochs")
 			if c.more != "" {
-				laptop.await(`swath checkpoints lr-search/1 --json | grep -q '"step":2'`)
+				laptop.await(`swath checkpoints lr-search --json | grep -q '"index":1,.*"step":2,'`)
 			}
 			laptop.pressCtrlC(run).Want(t, 130).Stderr(t, "hidden from the trials")
 

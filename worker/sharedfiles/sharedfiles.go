@@ -46,7 +46,8 @@ type Watcher struct {
 	outside []string                   // the paths outside Root that parameters name
 	files   map[string]*file           // by absolute path
 	dirs    map[string]*directory      // likewise
-	events  *notifier                  // nil while no watched trial runs
+	active  int                        // how many attempts run; a superseded one may still run beside its trial's next
+	events  *notifier                  // nil while none runs
 	found   *Collision                 // the first one; all trials report it, so that there is one warning
 }
 
@@ -99,7 +100,7 @@ func New(cfg Config) *Watcher {
 func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.events == nil {
+	if w.active++; w.active == 1 {
 		w.events = newNotifier(w.changed, w.rescan)
 	}
 	w.scan(w.roots())
@@ -127,7 +128,8 @@ func (t *Trial) End() {
 	}
 	w.scan(w.roots())
 	t.noteReads()
-	if t.running = false; len(w.running()) == 0 {
+	t.running = false
+	if w.active--; w.active == 0 {
 		w.events.close()
 		w.events = nil
 	}

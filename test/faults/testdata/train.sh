@@ -8,7 +8,7 @@ for arg; do
 	--epochs=*) epochs=${arg#*=} ;;
 	esac
 done
-dir=$SWATH_CHECKPOINT_DIR
+dir=${OUT:-$SWATH_CHECKPOINT_DIR}
 
 full() {
 	echo "No space left on device" >&2
@@ -59,6 +59,7 @@ if [ "$KIND" = define ]; then
 	report "{\"suggest\": {\"name\": \"x\", \"value\": $x, \"min\": 0, \"max\": 39, \"integer\": true}}"
 fi
 
+mkdir -p "$dir" || full
 epoch=0 hash=1 state=
 for file in "$dir"/state*; do
 	[ ! -f "$file" ] || load "$file"
