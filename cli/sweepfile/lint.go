@@ -147,7 +147,7 @@ func (f *File) resumeMistakes() []mistake {
 
 // budgetMistakes recommends stating whether promoted trials resume, because only the user knows the script's schedule.
 func (f *File) budgetMistakes() []mistake {
-	if b := f.Spec.Budget; b == nil || b.ResumeStated || f.Spec.Continuable() {
+	if b := f.Spec.Budget; b == nil || !b.Resume || f.Spec.Continuable() {
 		return nil
 	}
 	return []mistake{{

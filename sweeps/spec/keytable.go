@@ -62,7 +62,7 @@ var fileKeys = []fileKey{
 	{"warm", editable, false, anyVersion, anyVersion}, // a worker without it is only slower
 	{"data", fixed, false, sweeps.FeatureData, sweeps.FeatureData},
 	{"outputs", fixed, true, sweeps.FeatureOutputs, sweeps.FeatureOutputs},
-	{"resume", editable, false, anyVersion, anyVersion}, // it applies only with outputs
+	{"resume", editable, false, sweeps.FeatureOutputs, anyVersion}, // it applies only with outputs
 	{"env", fixed, true, anyVersion, anyVersion},
 	{"resources", editable, false, anyVersion, anyVersion},
 	{"requires", editable, false, anyVersion, anyVersion},
