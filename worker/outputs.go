@@ -48,7 +48,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	if err != nil {
 		return cmd, fmt.Errorf("create the trial's view of %s for outputs: %w", cmd.Dir, err)
 	}
-	at.useView(v)
+	at.view, at.uploads.Refresh = v, v.Sync
 	cmd.Path, cmd.Dir, cmd.Argv = v.Source(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
 	for i, word := range cmd.Argv {
 		cmd.Argv[i] = v.Source(word)
@@ -79,14 +79,7 @@ func (at *attempt) adoptView() {
 	if v, err := view.Open(at.agent.home.viewOf(at.uploads.CheckpointDir)); err != nil {
 		at.log.Warn("cannot read the attempt's view of the project, so its outputs are not stored", "err", err)
 	} else if v != nil {
-		at.useView(v)
-	}
-}
-
-func (at *attempt) useView(v *view.View) {
-	at.view = v
-	if !at.task.StartsOver || at.task.Retention.Best > 0 { // otherwise, only the final outputs are of use
-		at.uploads.Refresh = v.Sync
+		at.view, at.uploads.Refresh = v, v.Sync
 	}
 }
 

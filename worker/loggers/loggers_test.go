@@ -332,3 +332,27 @@ func TestEmptyDirectoriesOfLoggersAreNotArtifacts(t *testing.T) {
 		t.Errorf("the artifacts have the runs %v (%v), want only the one with a file", kept, err)
 	}
 }
+
+// privateView has one event file, and its duplicate in the checkpoint directory.
+type privateView struct{ file, stored string }
+
+func (v privateView) Written() []string         { return []string{v.file} }
+func (v privateView) IsStored(path string) bool { return path == v.stored }
+
+// The name of a file of tensorboardX does not identify its trial, but its place in a view does.
+func TestFilesInAViewAreReadOnce(t *testing.T) {
+	w, a, b := newWatcher(t), newTrial(t, "a"), newTrial(t, "b")
+	name := fmt.Sprintf("events.out.tfevents.%d.%s", time.Now().Unix(), host())
+	v := privateView{filepath.Join(t.TempDir(), "runs", name), filepath.Join(a.CheckpointDir, "runs", name)}
+	writeFile(t, v.file, events(0.5, 1, 2))
+	writeFile(t, v.stored, events(0.5, 1, 2))
+	a.View, b.WorkDir = v, a.WorkDir
+	w.Begin(a)
+	w.Begin(b)
+	if _, doubt := w.End(a, false); doubt != "" {
+		t.Error(doubt)
+	}
+	if got, want := reported(t, a), []string{"acc 1 0.5", "acc 2 0.5"}; !slices.Equal(got, want) {
+		t.Errorf("the report has %q, want %q", got, want)
+	}
+}

@@ -216,13 +216,29 @@ func (w *Watcher) scan(roots []string) {
 		if w.dirs[dir] == nil {
 			w.dirs[dir] = &directory{existed: len(w.trials) == 0}
 		}
-		w.dirs[dir].complete = complete
+		isDataset := w.isDataset(dir, entries)
+		w.dirs[dir].complete = complete && !isDataset
 		for _, e := range entries {
-			if !e.IsDir() {
-				w.update(filepath.Join(dir, e.Name()))
+			if path := filepath.Join(dir, e.Name()); !e.IsDir() && (!isDataset || w.files[path] != nil) {
+				w.update(path)
 			}
 		}
 	})
+}
+
+// isDataset reports whether a directory has many entries, and no new one. On a network file system, a look at each would delay the trial.
+func (w *Watcher) isDataset(dir string, entries []fs.DirEntry) bool {
+	const many = 100
+	if len(entries) <= many || dir == w.Dir {
+		return false
+	}
+	info, err := os.Stat(dir)
+	return err == nil && w.isOld(info)
+}
+
+// isOld reports whether an entry was last changed before the sweep's first trial here.
+func (w *Watcher) isOld(info fs.FileInfo) bool {
+	return info.ModTime().Before(w.began.Add(-clockTolerance))
 }
 
 // rescan is called if writes may have been missed.
@@ -267,7 +283,7 @@ func (w *Watcher) update(path string) {
 	if info.Size() == f.size && info.ModTime().Equal(f.modified) {
 		return
 	}
-	isOld := f.size == 0 && info.ModTime().Before(w.began.Add(-clockTolerance)) // an earlier scan did not reach it
+	isOld := f.size == 0 && w.isOld(info) // an earlier scan did not reach it
 	f.size, f.modified = info.Size(), info.ModTime()
 	during := w.running()
 	if len(during) == 0 || isOld {

@@ -73,7 +73,7 @@ func (u *Uploader) unprotected() (list []sweeps.Unsent) {
 	defer u.mu.Unlock()
 	for at := range u.attempts {
 		e := &at.exposure
-		if at.checkpoint != latest || e.since.IsZero() || time.Since(e.since) < u.staleAfter()+e.pause {
+		if at.checkpoint != latest || at.Task.StartsOver || e.since.IsZero() || time.Since(e.since) < u.staleAfter()+e.pause {
 			continue
 		}
 		switch {
