@@ -80,7 +80,7 @@ func (c *Coordinator) purge(id sweeps.SweepID) error {
 // free frees the space of a removed sweep. The sweep's records go last, because they are the note that there is still
 // space to free. The caller holds purges.
 func (c *Coordinator) free(id sweeps.SweepID) error {
-	err := errors.Join(c.metrics.Remove(id), c.metrics.Remove(usageSweep(id)), c.logs.Remove(id))
+	err := errors.Join(c.metrics.Remove(id), c.metrics.Remove(usageSweep(id)), c.metrics.Remove(unlistedSweep(id)), c.logs.Remove(id))
 	if c.artifacts != nil {
 		err = errors.Join(err, c.artifacts.Remove(id))
 	}

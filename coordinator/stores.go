@@ -110,6 +110,10 @@ type MetricStore interface {
 // line of each metric's first point. doubts has a warning for each metric whose name matches several values.
 type ReadOutput func(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, lines map[string]string, doubts map[string]sweeps.Hint, err error)
 
+// SurveyOutput finds all metrics in the output of an attempt, likely settings last. It thins long curves, but keeps their values at a step.
+// units has the units in which to return metrics.
+type SurveyOutput func(rules []sweeps.MetricRule, open func(stream string) io.Reader, step int64, units map[string]string) ([]sweeps.PrintedCurve, error)
+
 // RecordedUnits compares the output of an attempt with the recorded values of some metrics, and returns the units that these values have.
 // It leaves out the metrics whose values do not come from the output.
 type RecordedUnits func(rules []sweeps.MetricRule, stdout, stderr io.Reader, recorded map[string][]float64) (map[string]string, error)

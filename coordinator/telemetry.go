@@ -37,16 +37,22 @@ func (c *Coordinator) UsageOf(t *sweeps.Trial) (map[string]sweeps.Summary, error
 	return m, nil
 }
 
-// readPoints calls fn with a trial's points of a metric, or of a series in [sweeps.Usage]. A metric of the trial that has
-// the name of such a series comes first.
+// readPoints calls fn with a trial's points of a listed or unlisted metric, of a series in [sweeps.Usage], or of
+// [sweeps.AtSelectedStep]. A listed metric that has the name of such a series comes first.
 func (v metricView) readPoints(t *sweeps.Trial, metric string, fn func(sweeps.Point) bool) error {
+	if metric == sweeps.AtSelectedStep {
+		return v.readSelected(t, fn)
+	}
 	ref, found := t.Latest(), false
 	err := v.Read(ref, metric, func(p sweeps.Point) bool {
 		found = true
 		return fn(p)
 	})
-	if err != nil || found || !sweeps.IsUsage(metric) {
+	if err != nil || found {
 		return err
+	}
+	if !sweeps.IsUsage(metric) {
+		return v.readUnlisted(t, metric, fn)
 	}
 	if metric == sweeps.UsagePrefix {
 		metric = "" // all of them

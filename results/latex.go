@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"swath/results/tabular"
 )
@@ -48,12 +49,29 @@ func rowCount(columns []tabular.Column) int {
 }
 
 var latexSigns = strings.NewReplacer(`\`, `\textbackslash{}`, `{`, `\{`, `}`, `\}`, `$`, `\$`, `&`, `\&`, `%`, `\%`, `#`, `\#`, `_`, `\_`,
-	`~`, `\textasciitilde{}`, `^`, `\textasciicircum{}`, `<`, `\textless{}`, `>`, `\textgreater{}`)
+	`~`, `\textasciitilde{}`, `^`, `\textasciicircum{}`, `<`, `\textless{}`, `>`, `\textgreater{}`, `|`, `\textbar{}`)
+
+// latexSymbols replaces the characters in names that pdflatex has only as mathematical symbols.
+var latexSymbols = func() *strings.Replacer {
+	const symbols = `α\alpha β\beta γ\gamma δ\delta ε\varepsilon ϵ\epsilon ζ\zeta η\eta θ\theta ι\iota κ\kappa λ\lambda μ\mu ν\nu ξ\xi οo π\pi
+		ρ\rho σ\sigma ς\varsigma τ\tau υ\upsilon φ\varphi ϕ\phi χ\chi ψ\psi ω\omega Γ\Gamma Δ\Delta Θ\Theta Λ\Lambda Ξ\Xi Π\Pi Σ\Sigma Υ\Upsilon
+		Φ\Phi Ψ\Psi Ω\Omega ≤\leq ≥\geq ≠\neq ≈\approx ∞\infty ∇\nabla ℓ\ell √\surd −- ₀{}_0 ₁{}_1 ₂{}_2 ₃{}_3 ₄{}_4 ₅{}_5 ₆{}_6 ₇{}_7 ₈{}_8 ₉{}_9`
+	var pairs []string
+	for entry := range strings.FieldsSeq(symbols) {
+		_, size := utf8.DecodeRuneInString(entry)
+		pairs = append(pairs, entry[:size], `\ensuremath{`+entry[size:]+"}")
+	}
+	return strings.NewReplacer(pairs...)
+}()
 
 // plainLatex escapes s so that LaTeX prints it literally.
 func plainLatex(s string) string {
 	if s == nothing {
 		return "--"
 	}
-	return latexSigns.Replace(s)
+	s = latexSymbols.Replace(latexSigns.Replace(s))
+	if rest := strings.TrimLeft(s, " "); strings.HasPrefix(rest, "[") || strings.HasPrefix(rest, "*") {
+		return "{}" + s // the command that ends the previous row would take it for an argument
+	}
+	return s
 }

@@ -227,7 +227,9 @@ func (v *pointsView) read(c Cursor) value {
 		if best := steadyField(v.best).get(c); best.kind == missing || math.IsNaN(best.float()) {
 			return value{} // it diverged, and is no result
 		}
-		step = c.value(columns.Key{Space: bestStepSpace, Name: v.best}).float()
+		if step = c.value(columns.Key{Space: bestStepSpace, Name: v.best}).float(); c.reportedOnce(v.metric) {
+			return c.value(columns.Key{Space: columns.Last, Name: v.metric})
+		}
 	case v.by != "":
 		reached := false
 		step = math.NaN()
@@ -240,6 +242,8 @@ func (v *pointsView) read(c Cursor) value {
 			return value{}
 		}
 	case last.kind == missing: // the last step of what a machine did is in no column
+	case c.reportedOnce(v.metric) && c.hasCurveUpTo(step):
+		return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 	case last.float() < step:
 		return value{} // the trial has not reached this step
 	case last.float() == step:
@@ -252,6 +256,21 @@ func (v *pointsView) read(c Cursor) value {
 		}
 	})
 	return found
+}
+
+// reportedOnce reports whether a metric has a single value, such as a final test score, which applies to every step.
+func (c Cursor) reportedOnce(metric string) bool {
+	return c.value(columns.Key{Space: columns.Count, Name: metric}).floatOrNaN() == 1
+}
+
+// hasCurveUpTo reports whether an objective is a curve that reaches a step.
+func (c Cursor) hasCurveUpTo(step float64) bool {
+	for name := range c.objectives.Goals {
+		if !c.reportedOnce(name) && c.value(columns.Key{Space: columns.LastStep, Name: name}).floatOrNaN() >= step {
+			return true
+		}
+	}
+	return false
 }
 
 // folded returns one number for all points: their mean without those that are NaN, or an extreme, or the last. Without points it is missing.

@@ -170,7 +170,7 @@ func (s *Scanner) newName(words string) string {
 	if !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
 		return "" // it is no text
 	}
-	if name == "" || len(s.rest.state.Names) >= maxDiscovered || len(name) > protocol.MaxName/4 || isStep(name) || s.rest.knows(name) || s.knows(name) {
+	if name == "" || len(s.rest.state.Names) >= s.room || len(name) > protocol.MaxName/4 || isStep(name) || s.rest.knows(name) || s.knows(name) {
 		return ""
 	}
 	return name
@@ -180,6 +180,9 @@ func (s *Scanner) newName(words string) string {
 func (s *Scanner) find(name string) {
 	if name == "" {
 		return
+	}
+	if rest := &s.rest.state; len(rest.Names) == 0 { // without a name, it has not followed the epochs
+		rest.Epoch, rest.Fractions, rest.Reached = s.state.Epoch, s.state.Fractions, s.state.Reached
 	}
 	s.rest.state.Names = append(slices.Clip(s.rest.state.Names), name) // positions share the list
 	s.rest.addName(name)

@@ -24,6 +24,8 @@
 //
 // An attempt that resumes inherits the points and the readers' [Memory], but not the value of a final evaluation (closing.go).
 //
+// [Survey] finds the metrics that have no rule in a whole output, from a sample of its lines.
+//
 // # Supporting more output
 //
 // A new kind of output needs code that turns each number into a Value, and a Kind that ranks these values against others.

@@ -43,6 +43,8 @@ type Scanner struct {
 	mean      []string  // those of which the mean counts
 	rest      *Scanner  // finds the metrics that have no rule; nil if nobody wants them
 	discovers bool      // it is such a scanner
+	room      int       // how many names rest may get
+	familiar  bool      // the line is like earlier ones, so it has no new names
 	ended     bool      // the whole output is there, so that later numbers can make earlier ones clear
 	unclear   []unclear // numbers that wait for that
 }
@@ -91,7 +93,7 @@ type page struct {
 // NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that
 // cannot work, and why.
 func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
-	s := &Scanner{out: stream}
+	s := &Scanner{out: stream, room: maxDiscovered}
 	named := map[string]bool{}
 	for _, r := range rules {
 		if r.Last {
@@ -132,7 +134,9 @@ func (s *Scanner) Idle() bool { return len(s.names) == 0 && len(s.patterns) == 0
 func (s *Scanner) read(line []byte) []Value {
 	found := s.byRules(line)
 	if s.rest != nil {
-		s.discover(line)
+		if !s.familiar {
+			s.discover(line)
+		}
 		found = append(found, s.rest.byRules(line)...)
 		s.found, s.whole = found, s.whole || s.rest.whole
 	}

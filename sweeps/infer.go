@@ -43,7 +43,7 @@ func InferGoal(metric string) (goal Goal) {
 
 // ofData has the words in the names of metrics that say on which data a metric was measured, and what the metric is worth there as an
 // objective.
-var ofData = map[string]int{"val": 8, "valid": 8, "validation": 8, "dev": 8, "eval": 8, "test": 6, "train": 0, "training": 0}
+var ofData = map[string]int{"val": 8, "vali": 8, "va": 8, "validating": 8, "evaluation": 8, "evaluating": 8, "valid": 8, "validation": 8, "dev": 8, "eval": 8, "test": 6, "train": 0, "training": 0}
 
 // Family returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:
 // train_loss and test_loss, or d_x and d_g_z.

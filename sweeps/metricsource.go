@@ -7,7 +7,7 @@ type MetricSource struct {
 	Trial  int64  `json:"trial,omitempty"`  // the trial's index
 	Line   string `json:"line,omitempty"`   // the printed line of the first value; empty if the program reported or logged the values
 	Values int64  `json:"values,omitempty"` // how many values the trial has so far
-	// Others are metrics that the trial prints as well, and that are not recorded. The slice is immutable.
+	// Others are the unlisted metrics that the trial prints. The slice is immutable.
 	Others []string `json:"others,omitempty"`
 	// Logger is what brought the values if the program does not print them: TensorBoard, MLflow, trackio, W&B or the report file.
 	Logger string `json:"logger,omitempty"`

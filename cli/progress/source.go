@@ -7,7 +7,6 @@ import (
 
 	"swath/cli/console"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // announce prints where the objective is read from, and the sweep's warnings, when they are new.
@@ -21,24 +20,13 @@ func (r *reporter) announce(p *sweeps.Progress) {
 // announceSource lets the user notice after the first value that swath reads the wrong number.
 func (r *reporter) announceSource(s *sweeps.MetricSource) {
 	same := r.source != nil && r.source.Metric == s.Metric
-	others := ""
-	if len(s.Others) > 0 && !r.listedOthers {
-		r.listedOthers = true
-		others = fmt.Sprintf("to record %s too, set `metrics: all`", console.TruncateList(s.Others))
-	}
 	if same && withoutDigits(r.source.Line) == withoutDigits(s.Line) {
-		if others != "" {
-			r.a.Note("hint: %s", others)
-		}
 		return
 	}
 	r.source = s
 	text := fmt.Sprintf("reading %s from %s", s.Metric, origin(s))
 	if same { // a better line was found
 		text = "now " + text
-	}
-	if others != "" {
-		text += " (" + others + ")"
 	}
 	r.a.Note("%s", text)
 }
@@ -70,12 +58,4 @@ func MetricSourceNote(s *sweeps.MetricSource) string {
 		values = console.Thousands(s.Values) + " values"
 	}
 	return fmt.Sprintf("%s is read from %s (%s in trial %d)", s.Metric, origin(s), values, s.Trial)
-}
-
-// UnrecordedMetricsNote lists the metrics that the program prints but that are not recorded, and explains how to record them.
-func UnrecordedMetricsNote(sweep string, s *sweeps.MetricSource) string {
-	if len(s.Others) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("the program also prints %s. To record them, run `swath reread %s --metrics all`", console.TruncateList(s.Others), command.Quoted(sweep))
 }

@@ -62,10 +62,9 @@ type reporter struct {
 	refreshBest func()
 
 	// What has been printed, so that nothing is printed twice.
-	warned       map[string]bool // by warningKey
-	source       *sweeps.MetricSource
-	listedOthers bool
-	waiting      string
+	warned  map[string]bool // by warningKey
+	source  *sweeps.MetricSource
+	waiting string
 }
 
 func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID) {

@@ -2,8 +2,10 @@ package query
 
 import (
 	"context"
+	"errors"
 
 	"swath/cli/home"
+	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -37,5 +39,22 @@ func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		}
 		answer.Compare(values)
 	}
+	_ = answer.AddOthers(SelectedValues(ctx, cl, st.ID)) // they are optional too
 	return answer
+}
+
+// SelectedValues returns the reader that [analysis.Conclusion.AddOthers] needs.
+func SelectedValues(ctx context.Context, cl *home.Client, id sweeps.SweepID) func([]int64, func(int64, sweeps.Point)) error {
+	return func(trials []int64, visit func(int64, sweeps.Point)) error {
+		err := cl.Curves(ctx, string(id), sweeps.AtSelectedStep, trials, 0, func(piece wire.SeriesPiece) bool {
+			for _, p := range piece.Points {
+				visit(piece.Index, p)
+			}
+			return true
+		})
+		if errors.Is(err, sweeps.ErrNotFound) { // the coordinator is of an earlier version
+			return nil
+		}
+		return err
+	}
 }

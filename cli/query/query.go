@@ -223,3 +223,18 @@ func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q resul
 	found.Fields, found.Hints = results.FieldsTold(names, aims), hints
 	return st, found, err
 }
+
+// AskAbout is like [Runner.Ask] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
+// An unknown metric is no error; it is missing from the answer's fields.
+func (a *Runner) AskAbout(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
+	if results.IsView(metric) {
+		return a.Ask(ctx, cl, sweep, q, x, metric)
+	}
+	st, found, err := a.Ask(ctx, cl, sweep, q, x, "")
+	if err == nil && metric != "" && !sweeps.IsUsage(metric) && !slices.Contains(found.Fields.Metrics(), metric) {
+		if st, more, err := a.Ask(ctx, cl, sweep, q, x, metric); err == nil {
+			return st, more, nil
+		}
+	}
+	return st, found, err
+}

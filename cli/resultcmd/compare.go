@@ -33,10 +33,14 @@ For sweeps, show the parameter values, the code versions and the metrics that ha
 objective between trials with the same parameters, which isolates the effect of a code change.
 
 For one sweep, show the best configuration for each value of its parameters with role: compare or separate, and the
-differences between the compared values. With both roles, methods are rows and datasets are columns.`,
+differences between the compared values. With both roles, methods are rows and datasets are columns.
+
+With --metric, the objective still selects each winner and its step, and the table shows the named metric. Several sweeps
+get a row each, and accept --format and --where.`,
 		Example: `  swath compare quickstart/3 quickstart/7
   swath compare vit-before vit-after
-  swath compare optimizers --format latex`,
+  swath compare optimizers --format latex
+  swath compare optimizers --metric test_acc --format latex`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || len(args) == 1 && strings.Contains(args[0], "/") {
 				return fmt.Errorf("%s needs a sweep, or at least two trials or two sweeps\nhint: see `%s --help`", cmd.CommandPath(), cmd.CommandPath())
@@ -44,6 +48,12 @@ differences between the compared values. With both roles, methods are rows and d
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if opt.metric != "" {
+				if slices.ContainsFunc(args, func(name string) bool { return strings.Contains(name, "/") }) {
+					return errors.New("--metric applies only to sweeps\nhint: remove it; a comparison of trials shows all listed metrics")
+				}
+				return a.compareByMetric(cmd.Context(), args, opt)
+			}
 			if len(args) == 1 {
 				return a.compareMethods(cmd.Context(), args[0], opt)
 			}
@@ -56,6 +66,7 @@ differences between the compared values. With both roles, methods are rows and d
 	cmd.Flags().StringVar(&opt.format, "format", string(results.Table), "output `format` for one sweep: table, csv, json, jsonl, markdown or latex")
 	cmd.Flags().BoolVar(&opt.long, "long", false, "for one sweep, print a row for each method and dataset, with its difference and configuration")
 	cmd.Flags().StringVar(&opt.where, "where", "", "for one sweep, use only the trials that match this `filter`")
+	cmd.Flags().StringVar(&opt.metric, "metric", "", "show this `metric` of each winner at its selected step, such as a test score")
 	a.AddJSONFlag(cmd.Flags(), "print a JSON object")
 	return cmd
 }

@@ -66,7 +66,7 @@ func (a *commands) importance(ctx context.Context, sweep string, opt importanceO
 		return err
 	}
 	defer cl.Close()
-	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", "")
+	st, found, err := a.query.AskAbout(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", opt.metric)
 	if err != nil {
 		return err
 	}

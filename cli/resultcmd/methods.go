@@ -19,8 +19,8 @@ import (
 
 // methodsOptions are the flags of `swath compare` for one sweep.
 type methodsOptions struct {
-	format, where string
-	long          bool
+	format, where, metric string
+	long                  bool
 }
 
 // methodsJSON is the output of `swath compare SWEEP --json`.
@@ -34,12 +34,9 @@ type methodsJSON struct {
 
 // compareMethods prints the table of a sweep's parts.
 func (a *commands) compareMethods(ctx context.Context, sweep string, opt methodsOptions) error {
-	format, err := results.ParseFormat(opt.format)
+	format, err := a.tableFormat(opt.format)
 	if err != nil {
 		return err
-	}
-	if a.JSON && format != results.Table {
-		return errors.New("--json cannot be combined with --format\nhint: remove one of them")
 	}
 	cl, err := a.Config.Connect(ctx, home.ToRead, sweep)
 	if err != nil {
@@ -76,6 +73,15 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 		a.Note("%s", tabular.Clean(text))
 	}
 	return nil
+}
+
+// tableFormat parses the --format of a comparison.
+func (a *commands) tableFormat(name string) (results.Format, error) {
+	format, err := results.ParseFormat(name)
+	if err == nil && a.JSON && format != results.Table {
+		err = errors.New("--json cannot be combined with --format\nhint: remove one of them")
+	}
+	return format, err
 }
 
 // whyNoTable returns an error if a sweep has nothing to compare.

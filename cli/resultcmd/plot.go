@@ -141,11 +141,7 @@ func (a *commands) draw(ctx context.Context, cl *home.Client, sweep string, opt 
 // drawable returns the trials that a question finds, for figures.
 func (a *commands) drawable(ctx context.Context, cl *home.Client, sweep string, q results.Question, opt plotOptions, drawn style) (*sweeps.SweepStatus, figures.Data, error) {
 	d := figures.Data{Spread: drawn.spread, Page: drawn.page}
-	view := ""
-	if results.IsView(opt.metric) {
-		view = opt.metric
-	}
-	st, found, err := a.query.Ask(ctx, cl, sweep, q, opt.x, view)
+	st, found, err := a.query.AskAbout(ctx, cl, sweep, q, opt.x, opt.metric)
 	if err != nil {
 		if wrong, is := strings.CutPrefix(err.Error(), "--columns: "); is {
 			flag := "--x"

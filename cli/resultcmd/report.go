@@ -15,6 +15,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/query"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/claims"
@@ -132,7 +133,7 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 	if s.Files, err = pictures(ctx, cl, st, found.Rows, images); err != nil {
 		return s, err
 	}
-	s.Records = recordsOf(ctx, cl, st)
+	s.Records, s.Selected = recordsOf(ctx, cl, st), query.SelectedValues(ctx, cl, st.ID)
 	s.Used = func(trials []int64) ([]sweeps.ResourceUsage, error) {
 		points := map[int64][]sweeps.Point{}
 		err := cl.Curves(ctx, string(st.ID), sweeps.UsagePrefix, trials, 0, func(p wire.SeriesPiece) bool {

@@ -243,6 +243,9 @@ func (a *commands) printStatus(
 				}
 			}
 		}
+		for _, line := range answer.OtherLines() {
+			row("", "%s", line)
+		}
 		for _, effect := range answer.MainEffects() {
 			row("", "%s", effect)
 		}
@@ -252,8 +255,8 @@ func (a *commands) printStatus(
 	}
 	if st.ReadFrom != nil {
 		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom))
-		if others := progress.UnrecordedMetricsNote(st.Name, st.ReadFrom); others != "" {
-			row("others", "%s", others)
+		if others := st.ReadFrom.Others; len(others) > 0 {
+			row("others", "the script also prints %s", console.TruncateList(others))
 		}
 	}
 	slots := 0

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -35,12 +36,23 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	if len(ids) > 1 && !q.Grouped() && !byColumn {
 		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)
 	}
-	if len(sources) == 1 {
-		if q, err = analysis.WithFront(q, results.NewDataset(sources[0], time.Now())); err != nil {
-			return err
+	answer, err := ask(q, sources)
+	// Unlisted metrics are slower to read, so they are added only if a name is unknown, or may be known in only some of the sweeps.
+	if err != nil || len(sources) > 1 || byColumn && !knowsColumns(answer, r.GetShow()) {
+		named, added := strings.Join([]string{q.Where, q.Sort, q.GroupBy, q.Agg, q.Pareto, r.GetShow()}, " "), false
+		for i, id := range ids {
+			batches, err := s.c.ColumnsNamedIn(id, named)
+			if err != nil {
+				return err
+			}
+			if batches != nil {
+				sources[i].Batches, added = batches, true
+			}
+		}
+		if added {
+			answer, err = ask(q, sources)
 		}
 	}
-	answer, err := q.SelectFrom(sources, time.Now())
 	if err != nil {
 		return err
 	}
@@ -53,6 +65,20 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	default:
 		return s.sendRecords(first, answer, ids[0], stream)
 	}
+}
+
+func ask(q results.Question, sources []results.Source) (answer *results.Selection, err error) {
+	if len(sources) == 1 {
+		if q, err = analysis.WithFront(q, results.NewDataset(sources[0], time.Now())); err != nil {
+			return nil, err
+		}
+	}
+	return q.SelectFrom(sources, time.Now())
+}
+
+func knowsColumns(answer *results.Selection, show string) bool {
+	_, err := results.ParseColumns(show, answer.Fields)
+	return show == "" || err == nil
 }
 
 // sources returns the sweeps that a question is about, and their ids.

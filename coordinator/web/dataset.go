@@ -119,7 +119,7 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 		return nil, err
 	}
 	w := begin()
-	batches, err := c.Columns(string(sw.ID))
+	batches, err := c.AllColumns(sw)
 	if err != nil {
 		return nil, err
 	}

@@ -37,6 +37,8 @@ type Conclusion struct {
 	Misleading string  `json:"misleading,omitempty"`
 	// Baseline is nil if no trial has run one. With separate parameters, each part has its own.
 	Baseline *Baseline `json:"baseline,omitempty"`
+	// Others are the winner's other metrics, the most relevant first; see [Conclusion.AddOthers]. With parts, each has its own.
+	Others []OtherMetric `json:"others,omitempty"`
 	// Short is true if all trials with a result were stopped early. Only then do their values count.
 	Short bool `json:"short,omitempty"`
 	// Adaptive is true if a search chose the configurations from earlier results.
@@ -70,6 +72,7 @@ type Conclusion struct {
 	overtaken    bool              // a later extension has beaten the winner of the race
 	ignoredSeeds bool              // added seeds only copied the results of folds
 	tuned        tuned             // of a part
+	reported     reported          // of a part
 	lead         string            // the first sentence
 	remarks      []string          // the sentences between the first and the notes
 	ahead        int               // stopped trials that count, because they had already beaten the complete ones
@@ -107,9 +110,20 @@ func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
 		return nil, err
 	}
 	c := Conclude(d.Source().File, rows)
-	early := c.Early()
-	if early == "" || !d.HasCurves() {
+	if !d.HasCurves() {
 		return c, nil
+	}
+	err = c.AddOthers(func(trials []int64, visit func(int64, sweeps.Point)) error {
+		for _, index := range trials {
+			if err := d.Source().Points(index, sweeps.AtSelectedStep, func(p sweeps.Point) bool { visit(index, p); return true }); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	early := c.Early()
+	if err != nil || early == "" {
+		return c, err
 	}
 	values, err := s.NumbersByIndex(results.ViewName(early))
 	if err != nil {

@@ -13,6 +13,7 @@
 //     training could change the ranking.
 //   - [ImportancesOf] divides the objective's variance among parameters and their pairs, with intervals.
 //   - [PartsTable] has the winner of each dataset or method, and the differences between methods that were tuned separately.
+//   - [Conclusion.AddOthers] adds the winners' other metrics, and [TableOf] compares the winners by one of them.
 //   - [CompareTrials] lists the differences between trials. [PairsOf] compares two sweeps on the configurations that they share.
 //   - [ReplayStops] shows what an early-stopping rule would have done to recorded curves.
 //   - [Report] prints the summary at the end of a sweep, and [Brief] is its short form for notifications.

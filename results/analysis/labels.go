@@ -61,6 +61,7 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 		e.Sentence = out.told(&e)
 		out.Effects[i] = e
 	}
+	out.listOthers()
 	out.say()
 	return &out
 }

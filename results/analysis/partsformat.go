@@ -74,7 +74,11 @@ func (t *PartsTable) layout(bold, matrix bool) []results.TextColumn {
 	}
 	add(tabular.Column{Head: t.called(t.Separate)}, func(_ int, r *PartRow) string { return r.Problem })
 	add(tabular.Column{Head: t.called(t.Compared)}, func(_ int, r *PartRow) string { return r.Method })
-	add(tabular.Column{Head: "tuned " + t.metric, Right: true, Whole: true}, func(i int, _ *PartRow) string { return means[i] })
+	head := "tuned " + t.metric
+	if t.other {
+		head = t.metric
+	}
+	add(tabular.Column{Head: head, Right: true, Whole: true}, func(i int, _ *PartRow) string { return means[i] })
 	for _, r := range t.Rows {
 		last := &columns[len(columns)-1]
 		last.Bold = append(last.Bold, r.leads())
@@ -122,7 +126,7 @@ func (t *PartsTable) matrix(bold bool) []results.TextColumn {
 		for _, method := range methods {
 			cell, marks, leads := emptyCell, "", false
 			at := slices.IndexFunc(rows, func(r PartRow) bool { return key(r) == key(method[0]) })
-			if at >= 0 && rows[at].Verdict != "" && rows[at].Verdict != PartInfeasible {
+			if at >= 0 && isFinite(float64(rows[at].Mean)) && rows[at].Verdict != PartInfeasible {
 				cell, marks, leads = means[at], rows[at].marks(bold), rows[at].leads()
 			}
 			column.Cells, column.Marks, column.Bold = append(column.Cells, cell), append(column.Marks, marks), append(column.Bold, leads)

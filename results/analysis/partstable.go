@@ -22,6 +22,7 @@ type PartsTable struct {
 	Caption string    `json:"caption"` // says what the numbers are
 
 	metric, unit string
+	other        bool // the metric is not the one by which the winners were selected
 	labels       spec.Labels
 }
 
@@ -58,7 +59,8 @@ type PartRow struct {
 	BestTrial      *int64        `json:"best_trial,omitempty"`
 	Configurations int           `json:"configurations"` // how many have a valid, feasible result
 	Caveats        []Caveat      `json:"caveats,omitempty"`
-	Notes          []string      `json:"notes,omitempty"` // short remarks on the ranking within the part
+	Notes          []string      `json:"notes,omitempty"`  // short remarks on the ranking within the part
+	Others         []OtherMetric `json:"others,omitempty"` // as in the part
 
 	tuned []string // the parameters in Configuration
 }
@@ -91,7 +93,7 @@ func (c *Conclusion) tabulate() *PartsTable {
 			For: part.For, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
 			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.half), Fresh: found.fresh != nil,
 			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalf), Verdict: found.verdict,
-			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(),
+			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), Others: part.Others,
 		}
 		if s := found.setting; s != nil {
 			row.Configuration, row.Params, row.BestTrial, row.tuned = part.name(s), s.Params, s.BestTrial, part.Names

@@ -227,6 +227,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
 	if c.Table == nil {
 		if reportBest(b, names, d.Objective, summary, c, "") {
+			c.reportOthers(b)
 			c.reportCaveats(b, c.remarks)
 		}
 		return
@@ -240,7 +241,14 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			reportBest(b, names, d.Objective, part.winner().summary(own, c.file), part, c.describe(part.rows[0].Params, separate))
 		}
 	}
+	c.reportOthers(b)
 	c.reportCaveats(b, c.remarks)
+}
+
+func (c *Conclusion) reportOthers(b *bytes.Buffer) {
+	for _, line := range c.OtherLines() {
+		fmt.Fprintln(b, line)
+	}
 }
 
 // reportCaveats prints some remarks in one paragraph, and then each note.

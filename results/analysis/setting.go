@@ -49,6 +49,7 @@ type Setting struct {
 	Time  time.Duration        `json:"-"` // the mean duration of the trials in the mean
 
 	values    []float64            // of the trials in the mean
+	inMean    []int64              // their indices
 	seeds     []int                // for each value, the index of its combination of averaged parameters
 	last      float64              // the mean of the trials' last values
 	goals     map[string][]float64 // the values of each metric in Goals
@@ -188,6 +189,7 @@ func (c *Conclusion) include(s *Setting, r *results.Row, seeds map[string]int) {
 		seeds[seed] = len(seeds)
 	}
 	s.values, s.seeds, s.Count = append(s.values, v), append(s.seeds, seeds[seed]), s.Count+1
+	s.inMean = append(s.inMean, r.Index)
 	last := c.lastValue(r, v)
 	c.peaks, s.last = c.peaks || last != v, s.last+last
 	s.ranked = append(s.ranked, rankedTrial{r.Index, c.Goal.Cost(v), c.Goal.Cost(last)})

@@ -51,6 +51,11 @@ func (s *Sweep) best() string {
 // conclude computes the summary, and reads the curves that decide it.
 func (s *Sweep) conclude() error {
 	s.found = analysis.Conclude(s.File, s.Rows)
+	if s.Selected != nil {
+		if err := s.found.AddOthers(s.Selected); err != nil {
+			return err
+		}
+	}
 	deciding := map[int64]bool{}
 	for _, setting := range s.found.Deciding() {
 		for _, index := range setting.Trials {

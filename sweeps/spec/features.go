@@ -79,7 +79,7 @@ func (s *Spec) findNeeds(given func(key string) (*yaml.Node, bool)) (n needs) {
 		}
 	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
-	if s.Method == Bayes && s.searchesFront || slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return m.Last || m.Mean }) ||
+	if s.Method == Bayes && s.searchesFront || slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Counting().Best() }) ||
 		slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" }) {
 		addFeature(&n.worker, sweeps.FeatureTasks)
 	}

@@ -64,22 +64,22 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 			if !searches {
 				d.downgrade(mistakes, "the sweep has no target: ")
 			}
-		case "pattern", "expr", "last", "mean":
-			entry := map[string]string{"pattern": "pattern: …", "expr": "expr: …", "last": "last: true", "mean": "mean: true"}[e.key]
-			d.errorf(e.at, "%s belongs in metrics, not in metric; hint: write metrics: [{name: %s, %s}]", e.key, cmp.Or(o.Name, "loss"), entry)
+		case "expr", "last", "mean": // see objectiveRule
+		case "pattern":
+			d.errorf(e.at, "pattern belongs in metrics, not in metric; hint: write metrics: [{name: %s, pattern: …}]", cmp.Or(o.Name, "loss"))
 		default:
 			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
 				name := cmp.Or(valueOf(entries, "name"), nodeOf("NAME"))
 				d.warnf(e.at, "metric.%s has no effect; hint: write metric: {name: %s, goal: %s}", e.key, inLine(name), goalIn(e))
 				continue
 			}
-			near := suggest.Closest(e.key, []string{"name", "goal", "target"})
+			near := suggest.Closest(e.key, metricKeys)
 			named = named || near == "name"
 			if near == "" {
-				d.warnf(e.at, "metric.%s has no effect; hint: the keys of metric are name, goal and target", e.key)
+				d.warnf(e.at, "metric.%s has no effect; hint: the keys of metric are name, goal, target, last, mean and expr", e.key)
 				continue
 			}
-			d.unknownKey(e, "metric", []string{"name", "goal", "target"})
+			d.unknownKey(e, "metric", metricKeys)
 			if !searches {
 				d.downgrade(mistakes, "")
 			}
@@ -91,6 +91,36 @@ func (d *decoder) metric(n *yaml.Node, searches bool) (o sweeps.Objective, goal 
 		d.errorf(n, "metric has no name; hint: specify the metric to optimize, as in metric: {name: loss, goal: minimize}")
 	}
 	return o, goal, at
+}
+
+var (
+	objectiveRuleKeys = []string{"last", "mean", "expr"}
+	metricKeys        = append([]string{"name", "goal", "target"}, objectiveRuleKeys...)
+)
+
+// objectiveRule adds the keys under metric that say which value counts to the file's metrics, as if they were an entry there.
+func (d *decoder) objectiveRule(s *Spec, n *yaml.Node) {
+	if n.Kind != yaml.MappingNode || s.Objective.Name == "" {
+		return
+	}
+	mistakes, warnings := len(d.errs), len(d.warned)
+	entries, _ := d.entries(n, "metric")
+	d.errs, d.warned = d.errs[:mistakes], d.warned[:warnings] // metric has reported them
+	entries = slices.DeleteFunc(entries, func(e entry) bool { return e.key != "name" && !slices.Contains(objectiveRuleKeys, e.key) })
+	if len(entries) < 2 {
+		return
+	}
+	rule := d.ruleOf(n, entries)
+	i := slices.IndexFunc(s.Metrics, func(r sweeps.MetricRule) bool { return r.Name == rule.Name })
+	switch {
+	case i < 0:
+		s.Metrics = append(slices.Clip(s.Metrics), rule)
+	case !s.Metrics[i].Counting().Best() && !rule.Counting().Best(),
+		valueOf(entries, "expr") != nil && (s.Metrics[i].Pattern != "" || slices.ContainsFunc(d.derived[:max(len(d.derived)-1, 0)], func(m *derivedMetric) bool { return m.name == rule.Name })):
+		d.errorf(n, "metric %q has a rule under both metric and metrics; hint: keep one", rule.Name)
+	case !rule.Counting().Best():
+		s.Metrics[i].Last, s.Metrics[i].Mean, s.Metrics[i].Window = rule.Last, rule.Mean, rule.Window
+	}
 }
 
 // usualGoal returns the goal to write for a metric whose goal is missing.
@@ -126,7 +156,9 @@ func (d *decoder) metrics(n *yaml.Node) []sweeps.MetricRule {
 		item = resolve(item)
 		rule := sweeps.MetricRule{}
 		if item.Kind == yaml.ScalarNode {
-			rule.Name, _ = d.word(item, "a metric's name")
+			if rule.Name, _ = d.word(item, "a metric's name"); rule.Name == "all" {
+				rule.Name = sweeps.EveryMetric
+			}
 		} else {
 			rule = d.metricRule(item)
 		}
@@ -145,6 +177,11 @@ func (d *decoder) metricRule(n *yaml.Node) (rule sweeps.MetricRule) {
 	if !ok {
 		return rule
 	}
+	return d.ruleOf(n, entries)
+}
+
+// ruleOf decodes the entries of the mapping n.
+func (d *decoder) ruleOf(n *yaml.Node, entries []entry) (rule sweeps.MetricRule) {
 	named := false
 	var formula *yaml.Node
 	for _, e := range entries {

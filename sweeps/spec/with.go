@@ -2,6 +2,7 @@ package spec
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -23,7 +24,8 @@ func WithRunCap(source []byte, trials uint64) []byte {
 	return withKey(source, "run_cap", strconv.FormatUint(trials, 10))
 }
 
-// WithObjective returns a sweep file with another objective. What else the file says of its metric stays.
+// WithObjective returns a sweep file with another objective. What else the file says under metric stays, except
+// the rules of another metric.
 func WithObjective(source []byte, o sweeps.Objective) []byte {
 	if LeavesObjective(source) && topLevel(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
 		source = withKey(source, "metrics", "all")
@@ -31,6 +33,13 @@ func WithObjective(source []byte, o sweeps.Objective) []byte {
 	metric := inFlow(topLevel(source)["metric"])
 	if metric.Kind != yaml.MappingNode { // only the name
 		metric = inFlow(nil)
+	}
+	if !slices.ContainsFunc(metric.Content, func(n *yaml.Node) bool { return n.Value == o.Name }) { // the rules describe the previous objective
+		for i := len(metric.Content) - 2; i >= 0; i -= 2 {
+			if slices.Contains(objectiveRuleKeys, metric.Content[i].Value) {
+				metric.Content = slices.Delete(metric.Content, i, i+2)
+			}
+		}
 	}
 	setEntry(metric, "name", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: o.Name})
 	setEntry(metric, "goal", &yaml.Node{Kind: yaml.ScalarNode, Value: string(o.Goal)})

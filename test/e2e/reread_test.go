@@ -119,7 +119,7 @@ func TestAMetricThatIsNamedLater(t *testing.T) {
 	}
 }
 
-// The metrics that the program prints beside the objective are named, and recorded on demand.
+// The metrics that the program prints beside the objective are named, and become listed metrics on demand.
 func TestEveryMetric(t *testing.T) {
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
@@ -129,9 +129,8 @@ func TestEveryMetric(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := []string{"--home", home}
-	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).
-		Stderr(t, "to record train_loss too, set `metrics: all`")
-	harness.Swath(t, append(at, "status", "later")...).Want(t, 0).Stdout(t, "the program also prints train_loss. To record them", "swath reread later", "--metrics all")
+	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).Stdout(t, "at the selected step: train_loss 0.1")
+	harness.Swath(t, append(at, "status", "later")...).Want(t, 0).Stdout(t, "the script also prints train_loss")
 	harness.Swath(t, append(at, "status", "later", "--json")...).Want(t, 0).Stdout(t, `"others":["train_loss"]`)
 	harness.Swath(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).Stdout(t, "train_loss: the values changed in 2 trials")
 	if err := os.WriteFile(file, []byte(text+"metrics: all\n"), 0o644); err != nil {

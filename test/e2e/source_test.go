@@ -79,7 +79,7 @@ command: [sh, -c, 'echo "{\"metrics\":{\"loss\":$1}}" >> $SWATH_REPORT; echo "ac
 parameters: {x: {values: [1, 2]}}
 `)
 	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).
-		Stderr(t, "reading loss from the report file, not from printed output", "to record accuracy too")
+		Stderr(t, "reading loss from the report file, not from printed output")
 	harness.Swath(t, "status", "reports", "--home", home, "--json").Want(t, 0).
 		Stdout(t, `"read_from":{"metric":"loss","index":0,"line":"","values":1,"others":["accuracy"],"logger":"the report file"}`)
 }

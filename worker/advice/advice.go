@@ -50,7 +50,7 @@ func (t *Trial) aimless() (hint sweeps.Hint) {
 	if len(t.Read.Report.Steps)+len(t.Read.Sources) > 0 || t.Index >= FirstTrials || t.Task.Trainer != "" {
 		return hint
 	}
-	o := sweeps.LikelyObjective(exec.Unrecorded(t.Dir, "", t.Task.Metrics, t.Params, t.Read))
+	o := sweeps.LikelyObjective(exec.Unlisted(t.Dir, t.Task.Metrics, t.Params, t.Read))
 	if o.Name == "" {
 		return hint
 	}

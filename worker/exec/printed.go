@@ -206,40 +206,54 @@ func RecordedUnits(rules []sweeps.MetricRule, stdout, stderr io.Reader, recorded
 	return units, err
 }
 
-// Unrecorded returns the metrics that the attempt in a directory printed and that are not recorded, without its parameters. Names that the
-// program printed once, and before the metric, come last, the latest first: they may be its settings.
-func Unrecorded(attemptDir, metric string, rules []sweeps.MetricRule, params sweeps.Params, read Position) (names []string) {
+// SurveyOutput finds all metrics in the output of an attempt, as [scrape.Survey] does, except those with an ambiguous name. Names that
+// the script printed once, and before any metric with a rule, come last, the latest first: they may be its settings.
+func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader, step int64, units map[string]string) ([]sweeps.PrintedCurve, error) {
+	found, err := scrape.Survey(scanRules(rules), func(stderr bool) io.Reader {
+		if stderr {
+			return open(string(Stderr))
+		}
+		return open(string(Stdout))
+	}, step, units)
+	var curves, settings []sweeps.PrintedCurve
+	for _, c := range found {
+		points := make([]sweeps.Point, len(c.Points))
+		for i, p := range c.Points {
+			points[i] = sweeps.Point(p)
+		}
+		switch curve := (sweeps.PrintedCurve{Metric: c.Metric, Unit: c.Source.Unit, Points: sweeps.ThinEvenly(points, step)}); {
+		case len(c.Source.Names(c.Metric)) > 1:
+		case c.Startup:
+			settings = append(settings, curve)
+		default:
+			curves = append(curves, curve)
+		}
+	}
+	slices.Reverse(settings)
+	return append(curves, settings...), err
+}
+
+// Unlisted returns the metrics that the attempt in a directory printed and that no rule reads, without its parameters.
+func Unlisted(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params, read Position) (names []string) {
 	const most = 8 << 20
-	var streams [2]io.Reader
-	for i, name := range []Stream{Stdout, Stderr} {
+	files := map[string]*os.File{}
+	for _, name := range []Stream{Stdout, Stderr} {
 		f, err := os.Open(logFile(attemptDir, name))
 		if err != nil {
 			return nil
 		}
 		defer func() { _ = f.Close() }() // opened for reading
-		streams[i] = io.LimitReader(f, most)
+		files[string(name)] = f
 	}
-	points, _, _, err := ReadOutput(append(slices.Clip(rules), sweeps.MetricRule{Name: sweeps.EveryMetric}), streams[0], streams[1])
+	curves, err := SurveyOutput(rules, func(stream string) io.Reader { return io.NewSectionReader(files[stream], 0, most) }, 0, nil)
 	if err != nil {
-		return nil // the metric itself was read
-	}
-	times := map[string]int{}
-	for _, p := range points {
-		times[p.Metric]++
+		return nil // the metrics with a rule were read
 	}
 	recorded := read.choice()
-	var settings []string
-	begun := false
-	for _, p := range points {
-		begun = begun || p.Metric == metric
-		_, param := params.Get(p.Metric)
-		switch {
-		case recorded.Has(p.Metric), param, slices.Contains(names, p.Metric), slices.Contains(settings, p.Metric):
-		case times[p.Metric] == 1 && !begun:
-			settings = slices.Insert(settings, 0, p.Metric)
-		default:
-			names = append(names, p.Metric)
+	for _, c := range curves {
+		if _, param := params.Get(c.Metric); !param && !recorded.Has(c.Metric) && len(names) < sweeps.MaxUnlisted {
+			names = append(names, c.Metric)
 		}
 	}
-	return append(names, settings...)
+	return names
 }

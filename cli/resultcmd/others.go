@@ -1,0 +1,92 @@
+package resultcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"swath/cli/console"
+	"swath/cli/home"
+	"swath/cli/query"
+	"swath/results"
+	"swath/results/analysis"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// compareByMetric prints a metric of the winners: those of one sweep's parts, or that of each of several sweeps.
+func (a *commands) compareByMetric(ctx context.Context, names []string, opt methodsOptions) error {
+	format, err := a.tableFormat(opt.format)
+	if err != nil {
+		return err
+	}
+	cl, err := a.Config.Connect(ctx, home.ToRead, names[0])
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	var summaries []*analysis.Conclusion
+	var sweepNames, notes []string
+	goal := sweeps.InferGoal(opt.metric)
+	for _, name := range names {
+		st, found, err := a.query.Ask(ctx, cl, name, results.Question{Where: opt.where, Sort: "index"}, "", "")
+		if err != nil {
+			return err
+		}
+		file, err := spec.Parse(st.Source, st.File)
+		if err != nil {
+			return err
+		}
+		prefix := ""
+		if len(names) > 1 {
+			prefix = st.Name + ": "
+		}
+		a.warnAbout(st, prefix)
+		summary := analysis.Conclude(file, found.Rows)
+		switch {
+		case len(st.MayBe) > 0 || len(file.Objectives()) != 1 || summary.Parts != nil && summary.Table == nil:
+			return whyNoTable(st, file, summary)
+		case summary.Parts != nil && len(names) > 1:
+			return fmt.Errorf("%w: sweep %q has several winners\nhint: name only this sweep, or select one winner with --where", sweeps.ErrInvalid, st.Name)
+		case !st.State.Terminal():
+			a.Warn("sweep %s has not ended, so the comparison may change", st.Name)
+		}
+		if err := summary.AddOthers(query.SelectedValues(ctx, cl, st.ID)); err != nil {
+			return err
+		}
+		if !a.JSON && (format == results.Markdown || format == results.LaTeX) {
+			summary = summary.Labelled(file.Labels)
+		}
+		for _, note := range summary.Notes {
+			notes = append(notes, prefix+note)
+		}
+		summaries, sweepNames, goal = append(summaries, summary), append(sweepNames, st.Name), cmp.Or(results.GoalsOf(file)[opt.metric], goal)
+	}
+	table := analysis.TableOf(opt.metric, goal, sweepNames, summaries)
+	if first := summaries[0]; first.Table != nil && first.Metric == opt.metric { // its intervals allow for the selection
+		table = first.Table
+	}
+	if table == nil {
+		return noValueError(opt.metric, summaries[0])
+	}
+	if a.JSON {
+		return a.PrintJSON(methodsJSON{sweepNames[0], opt.metric, table.Caption, append([]string{}, notes...), table})
+	}
+	width, out := console.SanitizingWriter(a.Stdout)
+	if err := table.Write(out, format, opt.long, width); err != nil {
+		return err
+	}
+	for _, text := range notes {
+		a.Note("%s", tabular.Clean(text))
+	}
+	return nil
+}
+
+func noValueError(metric string, summary *analysis.Conclusion) error {
+	hint := "the script must report it once, or at the same steps as the objective"
+	if known := summary.OtherNames(); len(known) > 0 {
+		hint = "use one of " + tabular.Clean(console.TruncateList(known)) + "; a curve must have the same steps as the objective"
+	}
+	return fmt.Errorf("%w: no winner has a value of %q at the selected step\nhint: %s", sweeps.ErrNotFound, metric, hint)
+}

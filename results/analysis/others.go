@@ -1,0 +1,297 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"swath/results/tabular"
+	"swath/sweeps"
+)
+
+// A paper selects by a validation metric and reports a test metric. The other metrics are read only after the winners are known, so they
+// cannot take part in the selection, and their intervals need no correction for it.
+
+// OtherMetric is a winner's mean of a metric other than the objective, at the steps at which its trials have their results.
+type OtherMetric struct {
+	Metric string    `json:"metric"`
+	Label  string    `json:"label"`
+	Mean   NullFloat `json:"mean"`
+	CI     NullFloat `json:"ci"`    // half of the 95% confidence interval; unknown if seeds diverged or were stopped early
+	Count  int       `json:"count"` // the trials that have a finite value
+	Of     int       `json:"of"`    // the trials behind the winner's result
+	Text   string    `json:"text"`  // the mean and its interval
+}
+
+// reported has the metrics of a winner's trials.
+type reported struct {
+	trials    []map[string]float64
+	survivors bool
+}
+
+// mostOthers limits the other metrics in a line or a table.
+const mostOthers = 5
+
+// AddOthers gives each winner its other metrics. read visits the points of [sweeps.AtSelectedStep] of some trials.
+func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64, p sweeps.Point)) error) error {
+	if !c.tabulates() {
+		return nil
+	}
+	values := map[int64]map[string]float64{}
+	for _, part := range c.Each() {
+		var trials []int64
+		trials, part.reported.survivors = part.resultTrials()
+		part.reported.trials = nil
+		for _, index := range trials {
+			values[index] = map[string]float64{}
+			part.reported.trials = append(part.reported.trials, values[index])
+		}
+	}
+	if len(values) > maxCurves {
+		return nil
+	}
+	err := read(slices.Sorted(maps.Keys(values)), func(trial int64, p sweeps.Point) {
+		if own := values[trial]; own != nil && p.Metric != "" && isFinite(p.Value) {
+			own[p.Metric] = p.Value
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for i, part := range c.Each() {
+		if part.listOthers(); c.Table != nil {
+			c.Table.Rows[i].Others = part.Others
+		}
+	}
+	return nil
+}
+
+// resultTrials returns the trials behind the stated result of a part's winner, and whether seeds that did badly are missing.
+func (c *Conclusion) resultTrials() (trials []int64, survivors bool) {
+	if len(c.Settings) == 0 || c.Settings[0].Over > 0 {
+		return nil, false
+	}
+	runs := c.freshRuns()
+	if runs == nil {
+		return c.Settings[0].inMean, c.Settings[0].survivors
+	}
+	for _, run := range runs {
+		if survivors = survivors || run.diverged; !math.IsNaN(run.mean) {
+			for _, row := range run.rows {
+				trials = append(trials, row.Index)
+			}
+		}
+	}
+	return trials, survivors
+}
+
+// estimateOf returns the mean of a metric over a winner's trials, in the unit of the metric's label.
+func (c *Conclusion) estimateOf(metric string) Estimate {
+	_, factor := c.labels.Of(metric)
+	var sample []float64
+	for _, values := range c.reported.trials {
+		if v, has := values[metric]; has {
+			sample = append(sample, factor*v)
+		}
+	}
+	e := MeanOf(sample, "trial")
+	if c.reported.survivors {
+		e.freedom = 0
+	}
+	return e
+}
+
+// listOthers sets Others, the most relevant first.
+func (c *Conclusion) listOthers() {
+	relevance := map[string]int{}
+	for _, values := range c.reported.trials {
+		for name := range values {
+			if _, known := relevance[name]; !known && name != c.Metric {
+				relevance[name] = sweeps.Relevance(name)
+			}
+		}
+	}
+	c.Others = nil
+	for _, name := range byRelevance(relevance) {
+		e := c.estimateOf(name)
+		o := OtherMetric{Metric: name, Label: c.called(name), Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Count: e.N, Of: len(c.reported.trials)}
+		if o.Text = MeanText(e.Value, e.Half(1)); o.Count < o.Of {
+			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.Of)
+		}
+		c.Others = append(c.Others, o)
+	}
+}
+
+func byRelevance(relevance map[string]int) []string {
+	return slices.SortedFunc(maps.Keys(relevance), func(a, b string) int { return cmp.Or(cmp.Compare(relevance[b], relevance[a]), strings.Compare(a, b)) })
+}
+
+// OtherNames returns the other metrics that a winner has, the most relevant first.
+func (c *Conclusion) OtherNames() []string {
+	relevance := map[string]int{}
+	for _, part := range c.Each() {
+		for _, o := range part.Others {
+			relevance[o.Metric] = sweeps.Relevance(o.Metric)
+		}
+	}
+	return byRelevance(relevance)
+}
+
+// OtherLines returns a line with the most relevant other metrics for each of the first winners.
+func (c *Conclusion) OtherLines() (lines []string) {
+	for _, part := range c.Each()[:min(len(c.Each()), mostRows)] {
+		var each []string
+		for _, o := range part.Others[:min(len(part.Others), mostOthers)] {
+			each = append(each, o.Label+" "+o.Text)
+		}
+		if more := len(part.Others) - mostOthers; more > 0 {
+			each = append(each, fmt.Sprintf("and %d more", more))
+		}
+		head := "at the selected step"
+		if part.Label != "" {
+			head = part.Label + ", " + head
+		}
+		if len(part.reported.trials) > 1 {
+			head += ", mean over " + part.over()
+		}
+		if each != nil {
+			lines = append(lines, tabular.Clean(head+": "+strings.Join(each, ", ")))
+		}
+	}
+	return lines
+}
+
+// OtherCells returns a table with a row for each winner and a column for each of the most relevant other metrics, and its caption. It has
+// no rows if there are no other metrics.
+func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption string) {
+	names := c.OtherNames()
+	if names = names[:min(len(names), 2*mostOthers)]; len(names) == 0 {
+		return nil, nil, ""
+	}
+	head = []string{"winner"}
+	for _, name := range names {
+		head = append(head, c.called(name))
+	}
+	for _, part := range c.Each() {
+		if len(part.Others) == 0 {
+			continue
+		}
+		row := []string{cmp.Or(part.Label, part.name(part.Settings[0]))}
+		for _, name := range names {
+			cell := emptyCell
+			if i := slices.IndexFunc(part.Others, func(o OtherMetric) bool { return o.Metric == name }); i >= 0 {
+				cell = part.Others[i].Text
+			}
+			row = append(row, cell)
+		}
+		rows = append(rows, row)
+	}
+	return head, rows, othersCaption(c.Each(), "other metrics")
+}
+
+// othersCaption says what the other metrics of some winners are.
+func othersCaption(winners []*Conclusion, what string) string {
+	var objectives []string
+	for _, w := range winners {
+		objectives = append(objectives, w.called(w.Metric))
+	}
+	by := strings.Join(slices.Compact(slices.Sorted(slices.Values(objectives))), " or ")
+	text := fmt.Sprintf("Configurations and steps are selected by %s. Single values of %s.", by, what)
+	if slices.ContainsFunc(winners, func(w *Conclusion) bool { return len(w.reported.trials) > 1 }) {
+		text = fmt.Sprintf("Configurations and steps are selected by %s. Means of %s, with 95%% confidence intervals.", by, what)
+	}
+	if slices.Contains(objectives, what) {
+		text += " The selection makes them optimistic."
+	}
+	return text
+}
+
+// TableOf returns a table like that of the parts, with the winners' values of a metric. goal is empty if the metric has none. The
+// summaries must have their other metrics. If there is one summary with parts, the rows are its parts. Otherwise each summary is a row, which
+// has the name of its sweep. It returns nil if no winner has a value.
+func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Conclusion) *PartsTable {
+	first, winners := summaries[0], summaries
+	t := PartsTable{Compared: []string{"sweep"}, Separate: []string{}, labels: first.labels}
+	if first.Table != nil {
+		t, winners = *first.Table, first.Parts
+		t.Rows = slices.Clone(t.Rows)
+	} else {
+		for i, c := range summaries {
+			row := PartRow{For: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, Others: c.Others}
+			if len(c.reported.trials) > 0 {
+				s := c.Settings[0]
+				row.Configuration, row.Params, row.BestTrial, row.tuned, row.Fresh = c.name(s), s.Params, s.BestTrial, c.Names, c.freshRuns() != nil
+				row.Configurations = count(c.Tried(), func(tried Tried) bool { return tried.feasible })
+			}
+			t.Rows = append(t.Rows, row)
+		}
+	}
+	t.metric, t.unit, t.other, t.Caption = first.called(metric), first.labels[metric].Unit, true, othersCaption(winners, first.called(metric))
+	var measured []measuredRow
+	for i, w := range winners {
+		r, e, unknown := &t.Rows[i], w.estimateOf(metric), NullFloat(math.NaN())
+		r.Mean, r.CI, r.Difference, r.DifferenceCI, r.Notes = unknown, unknown, unknown, unknown, nil
+		switch of := len(w.reported.trials); {
+		case r.Verdict == PartInfeasible:
+			r.Notes = []string{"violates a constraint"}
+			continue
+		case e.N == 0:
+			r.Verdict, r.Notes = "", []string{"no value"}
+			continue
+		case e.N < of:
+			r.Notes = []string{fmt.Sprintf("only %d of %d trials", e.N, of)}
+		}
+		if lost := w.Settings[0].Lost(); lost != "" {
+			r.Notes = append(r.Notes, lost)
+		}
+		r.Mean, r.CI, r.Verdict = NullFloat(e.Value), NullFloat(e.Half(1)), ""
+		measured = append(measured, measuredRow{r, e})
+	}
+	if measured == nil {
+		return nil
+	}
+	if len(t.Compared) > 0 {
+		for _, rows := range groupBy(measured, func(r measuredRow) string { return pointKey(r.Values, t.Separate...) }) {
+			compareRows(rows, goal)
+		}
+	}
+	return &t
+}
+
+// measuredRow is a row of a table with the estimate behind its mean.
+type measuredRow struct {
+	*PartRow
+	estimate Estimate
+}
+
+// compareRows sets the differences from the best row of a problem. Without a goal, they are from the first row, and there are no verdicts.
+func compareRows(rows []measuredRow, goal sweeps.Goal) {
+	best := rows[0]
+	if goal != "" {
+		best = slices.MinFunc(rows, func(a, b measuredRow) int {
+			return cmp.Compare(goal.Cost(a.estimate.Value), goal.Cost(b.estimate.Value))
+		})
+		best.Verdict = PartBest
+	}
+	minus := best.estimate
+	minus.Value = -minus.Value
+	for _, r := range rows {
+		if r.PartRow == best.PartRow {
+			continue
+		}
+		e := r.estimate.plus(minus)
+		r.Difference, r.DifferenceCI = NullFloat(e.Value), NullFloat(e.Half(TunedComparisons(len(rows))))
+		switch {
+		case goal == "":
+		case e.Value == 0:
+			r.Verdict = PartBest
+		case e.significant(TunedComparisons(len(rows))):
+			r.Verdict = PartWorse
+		default:
+			r.Verdict = PartUndecided
+		}
+	}
+}

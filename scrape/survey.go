@@ -1,0 +1,231 @@
+package scrape
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"slices"
+
+	"swath/trainer/protocol"
+)
+
+// Searching a line for unknown names costs many times as much as looking for the objective, and a long output repeats a few lines with
+// other numbers. So a survey first counts the lines of each shape, and then parses only a sample of the frequent ones. Before each of these
+// lines, the scanner sees the latest skipped line of every other shape, so that it has the context, such as the epoch printed above.
+
+const (
+	// sampledLines is about how many lines of a frequent shape are parsed.
+	sampledLines = 1000
+	// surveyNames bounds the names that are found. Scripts may print hundreds of settings before their first metric.
+	surveyNames = 300
+	// firstLines is how many lines of each shape are parsed without a gap, and searched for new names.
+	firstLines = 20
+	// maxShapes bounds the shapes that are told apart by all their letters. As many again are told apart by the words before numbers.
+	maxShapes = 1024
+)
+
+// Curve is a metric that a survey has found.
+type Curve struct {
+	Metric string
+	Points []protocol.Point
+	Source Source
+	// Startup says that the metric was printed once, and before any metric with a rule, so that it may be a setting.
+	Startup bool
+}
+
+// Survey finds all metrics in an output, with and without a rule, in the order in which they first appear. A long curve is a sample, which
+// has its first and last points, and its value at a step. open is called twice for each stream. units has the unit in which to
+// return a metric, and may be nil.
+func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units map[string]string) ([]Curve, error) {
+	s := &survey{step: step, choice: &Choice{units: units}, rules: rules, places: map[string]int{}}
+	for _, stream := range []Form{OnStdout, 0} {
+		if err := s.read(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
+			return nil, err
+		}
+	}
+	for i := range s.curves {
+		c := &s.curves[i]
+		c.Source, c.Startup = *s.choice.source(c.Metric), c.Startup && len(c.Points) == 1
+	}
+	return s.curves, nil
+}
+
+type survey struct {
+	rules  []Rule
+	step   int64
+	choice *Choice
+	curves []Curve
+	places map[string]int // in curves
+	begun  bool           // a metric with a rule has a value
+
+	// Of the current stream:
+	scanner *Scanner
+	shapes  map[uint64]*shape
+	waiting []*shape // those with skipped lines
+	holder  *shape   // of the previous parsed line, whose values the scanner may hold back
+}
+
+// shape is a class of lines that differ only in their numbers.
+type shape struct {
+	total, seen int
+	skipped     int    // lines since the last one that the scanner saw
+	latest      []byte // of them
+	number      int    // of that line in the stream
+
+	metrics  []string // that the last parsed line had points of
+	lastStep int64    // of the first of them
+	lastSeen int
+	near     bool // the step to keep may come before the next sample
+}
+
+func (sh *shape) stride() int { return (sh.total + sampledLines - 1) / sampledLines }
+
+// isDue reports whether the latest line is in the sample.
+func (sh *shape) isDue() bool {
+	return sh.seen <= firstLines || sh.seen >= sh.total || sh.near || sh.seen%sh.stride() == 0
+}
+
+func (s *survey) read(stream Form, open func() io.Reader) (err error) {
+	if s.scanner, err = NewScanner(append(slices.Clip(s.rules), Rule{Name: Everything}), stream); err != nil {
+		return err
+	}
+	s.scanner.room, s.shapes, s.holder = surveyNames, map[uint64]*shape{}, &shape{}
+	if err := eachLine(open(), func(line []byte) { s.shapeOf(line).total++ }); err != nil || len(s.shapes) == 0 {
+		return err
+	}
+	number := 0
+	err = eachLine(open(), func(line []byte) {
+		sh := s.shapeOf(line)
+		number++
+		if sh.seen++; sh.isDue() {
+			s.catchUp(sh)
+			s.parse(sh, line)
+			return
+		}
+		if sh.skipped == 0 {
+			s.waiting = append(s.waiting, sh)
+		}
+		sh.latest, sh.number, sh.skipped = append(sh.latest[:0], line...), number, sh.skipped+1
+	})
+	s.take(s.holder, s.scanner.held)
+	return err
+}
+
+func eachLine(r io.Reader, visit func(line []byte)) error {
+	for lines := protocol.StreamedLines(r); ; {
+		line, _, err := lines.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		visit(line)
+	}
+}
+
+// shapeOf returns the shape of a line, and adds it if there is room.
+func (s *survey) shapeOf(line []byte) *shape {
+	key := hashLetters(line)
+	if s.shapes[key] == nil && len(s.shapes) >= maxShapes { // the script prints free text
+		if key = hashLabels(line); s.shapes[key] == nil && len(s.shapes) >= 2*maxShapes {
+			key = 0
+		}
+	}
+	sh := s.shapes[key]
+	if sh == nil {
+		sh = &shape{}
+		s.shapes[key] = sh
+	}
+	return sh
+}
+
+const hashPrime = 1099511628211 // of FNV
+
+// hashLetters hashes the letters and brackets of a line, and whether it has a full progress bar.
+func hashLetters(line []byte) uint64 {
+	h := uint64(1)
+	for _, c := range line {
+		if 'A' <= c && c <= '}' {
+			h = (h ^ uint64(c)) * hashPrime
+		}
+	}
+	if bytes.Contains(line, []byte("100%")) {
+		h++
+	}
+	return h
+}
+
+// hashLabels hashes the words of a line that a number follows.
+func hashLabels(line []byte) uint64 {
+	h, word, inWord := uint64(3), uint64(0), false
+	for _, c := range line {
+		switch {
+		case isLetter(c) || c == '_':
+			if !inWord {
+				word = 0
+			}
+			word, inWord = (word^uint64(c))*hashPrime, true
+		case !isDigit(c):
+			inWord = false
+		case !inWord && word != 0:
+			h, word = (h^word)*hashPrime, 0
+		}
+	}
+	return h
+}
+
+// catchUp accounts for the skipped lines before a line of a shape.
+func (s *survey) catchUp(next *shape) {
+	slices.SortFunc(s.waiting, func(a, b *shape) int { return cmp.Compare(a.number, b.number) })
+	for _, sh := range s.waiting {
+		for _, metric := range sh.metrics { // steps that count values must count the skipped ones
+			if _, has := s.choice.steps[metric]; has {
+				s.choice.steps[metric] += int64(sh.skipped)
+			}
+		}
+		if sh.skipped = 0; sh != next {
+			s.scanner.familiar = true
+			s.scanner.read(sh.latest) // its values lack their own context
+		}
+	}
+	s.waiting = s.waiting[:0]
+}
+
+func (s *survey) parse(sh *shape, line []byte) {
+	s.scanner.familiar = sh.stride() > 1 && sh.seen > firstLines && sh.seen < sh.total
+	earlier, now := s.scanner.settle(line, s.scanner.read(line))
+	s.take(s.holder, earlier)
+	sh.metrics, sh.near, s.holder = sh.metrics[:0], false, sh
+	s.take(sh, now)
+}
+
+// take records the values of a line of a shape.
+func (s *survey) take(sh *shape, values []Value) {
+	if len(values) == 0 {
+		return
+	}
+	points := s.choice.Take(values)
+	for _, p := range points {
+		s.begun = s.begun || slices.ContainsFunc(s.rules, func(r Rule) bool { return r.Name == p.Metric })
+	}
+	for _, p := range points {
+		at, known := s.places[p.Metric]
+		if !known {
+			at, s.curves = len(s.curves), append(s.curves, Curve{Metric: p.Metric, Startup: !s.begun})
+			s.places[p.Metric] = at
+		}
+		c := &s.curves[at]
+		if p.Anew {
+			c.Points, p.Anew = c.Points[:0], false
+		}
+		c.Points, sh.metrics = append(c.Points, p), append(sh.metrics, p.Metric)
+	}
+	if len(points) > 0 && sh.seen > sh.lastSeen {
+		step := points[0].Step
+		perLine := float64(step-sh.lastStep) / float64(sh.seen-sh.lastSeen)
+		sh.near = step < s.step && float64(s.step-step) <= 3*perLine*float64(sh.stride())
+		sh.lastStep, sh.lastSeen = step, sh.seen
+	}
+}

@@ -1,0 +1,88 @@
+package sweeps
+
+import (
+	"iter"
+	"slices"
+)
+
+// The limits on the metrics of a trial that are recorded although the sweep file does not name them.
+const (
+	MaxUnlisted       = 50
+	MaxUnlistedPoints = 1000 // of each
+)
+
+// AtSelectedStep stands for a metric in a request for series. The answer has one point for each metric of a trial, including the
+// unlisted ones: its value for the model that the trial is ranked by.
+const AtSelectedStep = "*.at(best)"
+
+// PrintedCurve is a metric in the output of an attempt.
+type PrintedCurve struct {
+	Metric string
+	Unit   string // that the values have
+	Points []Point
+}
+
+// ThinEvenly returns at most [MaxUnlistedPoints] points of a curve, including the first, the last, and the latest one up to a step.
+func ThinEvenly(points []Point, step int64) (kept []Point) {
+	n := len(points)
+	if n <= MaxUnlistedPoints {
+		return points
+	}
+	selected := n - 1
+	for selected > 0 && points[selected].Step > step {
+		selected--
+	}
+	const parts = MaxUnlistedPoints - 2
+	for i, p := range points {
+		if i == 0 || i == selected || i == n-1 || i*parts/n != (i-1)*parts/n {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+// Relevance orders metrics by how much a reader of results cares about them: test metrics first, then validation metrics, then others
+// whose name tells a goal.
+func Relevance(metric string) (rank int) {
+	words := wordsOf(metric)
+	switch {
+	case slices.Contains(words, "test"), slices.Contains(words, "testing"):
+		rank = 4
+	case slices.ContainsFunc(words, func(word string) bool { return ofData[word] > 0 }):
+		rank = 2
+	}
+	if InferGoal(metric) != "" {
+		rank++
+	}
+	return rank
+}
+
+// Span says where the points of a curve lie.
+type Span struct{ First, Last, Count int64 }
+
+// gap returns the mean distance between the steps of a curve with several points.
+func (s Span) gap() float64 { return float64(s.Last-s.First) / float64(s.Count-1) }
+
+// ValueAt returns a metric's point for one of the objective's steps. A metric that is reported once applies to every step, and an objective
+// that is reported once describes the end of the training. ok is false if the two curves count different things, such as batches and epochs.
+func ValueAt(curve iter.Seq[Point], objective Span, step int64) (at Point, ok bool) {
+	var own Span
+	var last Point
+	for p := range curve {
+		if own.Count++; own.Count == 1 {
+			own.First = p.Step
+		}
+		if own.Last, last = p.Step, p; p.Step <= step {
+			at, ok = p, true
+		}
+	}
+	switch {
+	case own.Count <= 1 || objective.Count <= 1:
+		return last, own.Count > 0
+	case float64(own.Last-objective.Last) > objective.gap():
+		return at, false
+	case float64(objective.Last-own.Last) > own.gap():
+		return at, own.Last == step // the script evaluates only when the objective improves
+	}
+	return at, ok && float64(step-at.Step) <= 2*own.gap()
+}

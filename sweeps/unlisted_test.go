@@ -1,0 +1,59 @@
+package sweeps_test
+
+import (
+	"slices"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func curveAt(steps ...int64) (points []sweeps.Point) {
+	for _, step := range steps {
+		points = append(points, sweeps.Point{Step: step, Value: float64(step)})
+	}
+	return points
+}
+
+func TestValueAt(t *testing.T) {
+	epochs := sweeps.Span{First: 1, Last: 6, Count: 6}
+	for name, c := range map[string]struct {
+		curve     []sweeps.Point
+		objective sweeps.Span
+		want      float64 // 0 for none
+	}{
+		"same steps":        {curveAt(1, 2, 3, 4, 5, 6), epochs, 3},
+		"once":              {curveAt(6), epochs, 6},
+		"every other epoch": {curveAt(2, 4, 6), epochs, 2},
+		"later epochs":      {curveAt(4, 5, 6), epochs, 0},
+		"on improvement":    {curveAt(2, 3), epochs, 3},
+		"batches":           {curveAt(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12), epochs, 0},
+		"fewer steps":       {curveAt(1, 2), epochs, 0},
+		"final objective":   {curveAt(1, 2, 3, 4), sweeps.Span{First: 3, Last: 3, Count: 1}, 4},
+		"no values":         {nil, epochs, 0},
+	} {
+		if p, ok := sweeps.ValueAt(slices.Values(c.curve), c.objective, 3); ok != (c.want != 0) || ok && p.Value != c.want {
+			t.Errorf("%s: got %v, %t; want %v", name, p.Value, ok, c.want)
+		}
+	}
+}
+
+func TestThinEvenly(t *testing.T) {
+	for _, n := range []int64{1001, 1999, 54321} {
+		var points []sweeps.Point
+		for step := range n {
+			points = append(points, sweeps.Point{Step: step})
+		}
+		kept := sweeps.ThinEvenly(points, 777)
+		if len(kept) > sweeps.MaxUnlistedPoints || len(kept) < 990 || kept[0].Step != 0 || kept[len(kept)-1].Step != n-1 || !slices.Contains(kept, points[777]) {
+			t.Errorf("%d points are thinned to %d, or lose an end or the step", n, len(kept))
+		}
+	}
+}
+
+func TestValidationPrecedesTest(t *testing.T) {
+	for _, name := range []string{"vali_loss", "va_loss", "evaluation_loss", "Validating/loss"} {
+		if o := sweeps.LikelyObjective([]string{"train_loss", "test_acc", "test_loss", name}); o.Name != name {
+			t.Errorf("the objective is %s, want %s", o.Name, name)
+		}
+	}
+}
