@@ -24,7 +24,7 @@ var (
 			"remote-home", "workdir", "checkpoint-every", "checkpoint-quota", "artifact-quota", "log-quota", "data-quota", "disk-reserve", "disk-wait",
 			"shared-checkpoints", "backup-to", "backup-every", "restore",
 		}},
-		{"Network flags", []string{"advertise", "http", "insecure", "hide-tokens", "address", "lease", "channel", "port", "identity", "ssh-option", "forward"}},
+		{"Network flags", []string{"advertise", "http", "http-url", "insecure", "hide-tokens", "address", "lease", "channel", "port", "identity", "ssh-option", "forward"}},
 	}
 )
 

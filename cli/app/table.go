@@ -9,7 +9,7 @@ import (
 )
 
 // cheap are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
-var cheap = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
+var cheap = []string{"VARIED", "CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
 
 // PrintTable prints a table that fits the terminal, and omits empty columns.
 func (a *App) PrintTable(heads []string, rows [][]string) error {

@@ -55,7 +55,8 @@ type Config struct {
 	Doubts           []string                // about settings that are probably not meant as they are
 	SharedPriorities bool                    // of a coordinator: see dispatch.Config
 
-	HTTP string // HOST:PORT of the dashboard, or off; empty for the default
+	HTTP    string // HOST:PORT of the dashboard, or off; empty for the default
+	HTTPURL string // the dashboard's address at a reverse proxy; empty for none
 
 	TimeLeft time.Duration // until a worker's machine is taken away; 0 if that is not known
 	Address  string        // by which other machines reach this worker's trials; empty to find it out
@@ -77,7 +78,7 @@ type Config struct {
 var Keys = []string{
 	"home", "data", "coordinator", "proxy", "join", "listen", "slots", "cpus", "memory", "gpus", "label", "name",
 	"address", "workdir", "lease", "grace", "verbose", "checkpoint-every", "checkpoint-quota", "artifact-quota",
-	"log-quota", "data-quota", "disk-reserve", "disk-wait", "idle-exit", "time-left", "http", "channel", "quota",
+	"log-quota", "data-quota", "disk-reserve", "disk-wait", "idle-exit", "time-left", "http", "http-url", "channel", "quota",
 	"shared-priorities", "backup-to", "backup-every", "advertise", "shared-checkpoints",
 }
 
@@ -182,7 +183,7 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 		BackupTo: r.text("backup-to"), BackupEvery: r.duration("backup-every"),
 		ArtifactQuota: -1, LogQuota: r.bytes("log-quota"),
 		DiskReserve: defaultReserve, DiskWait: r.duration("disk-wait"), IdleExit: r.duration("idle-exit"), Address: r.text("address"),
-		TimeLeft: r.duration("time-left"), HTTP: r.text("http"),
+		TimeLeft: r.duration("time-left"), HTTP: r.text("http"), HTTPURL: r.text("http-url"),
 		Channels: r.channels(), Quotas: r.quotas(), SharedPriorities: r.yes("shared-priorities"),
 	}
 	if r.text("artifact-quota") != "" {

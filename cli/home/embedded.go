@@ -40,20 +40,9 @@ func alone(dir string, write bool, end []string) (*Client, error) {
 			return !slices.Contains(end, sw.Name) && !slices.Contains(end, string(sw.ID))
 		},
 	})
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
 	stop := func() {}
 	if write {
-		go func() { ended <- c.Run(ctx) }()
-		select {
-		case <-c.Ready():
-			stop = func() {
-				if err := <-ended; err != nil {
-					log.Error("the embedded coordinator stopped", "err", err)
-				}
-			}
-		case err := <-ended:
-			cancel()
+		if stop, err = runEmbedded(c); err != nil {
 			return nil, errors.Join(err, stores.Close())
 		}
 	}
@@ -69,14 +58,27 @@ func alone(dir string, write bool, end []string) (*Client, error) {
 	}))
 	if err != nil {
 		server.Stop()
-		cancel()
 		stop()
 		return nil, errors.Join(err, stores.Close())
 	}
 	return &Client{Client: cl, Offline: true, embedded: listener, closers: []func(){
 		func() { _ = stores.Close() },
-		func() { cancel(); stop() },
+		stop,
 		func() { server.Stop(); <-served },
 		func() { _ = cl.Close() },
 	}}, nil
+}
+
+// runEmbedded runs a coordinator that no other process can reach, until stop is called.
+func runEmbedded(c *coordinator.Coordinator) (stop func(), err error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- c.Run(ctx) }()
+	select {
+	case <-c.Ready():
+		return func() { cancel(); <-ended }, nil // each request has reported its own error
+	case err := <-ended:
+		cancel()
+		return nil, err
+	}
 }

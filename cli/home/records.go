@@ -2,17 +2,21 @@ package home
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"os"
 	"sync"
 	"time"
 
 	"swath/coordinator"
+	"swath/sweeps"
 )
 
 // Records gives a dashboard the records of a home without a coordinator. The files are open only during requests and
 // for a moment after, so that a coordinator can start at any time.
 type Records struct {
 	dir    string
+	turn   sync.RWMutex // a change needs the files alone
 	mu     sync.Mutex
 	c      *coordinator.Coordinator
 	stores *stores
@@ -34,11 +38,13 @@ const moment = 100 * time.Millisecond
 
 // Open returns a coordinator that only reads. Call release after the request.
 func (r *Records) Open(context.Context) (c *coordinator.Coordinator, release func(), err error) {
+	r.turn.RLock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.c == nil {
 		stores, err := open(r.dir, opening{readOnly: true})
 		if err != nil {
+			r.turn.RUnlock()
 			return nil, nil, err
 		}
 		r.stores = stores
@@ -48,7 +54,33 @@ func (r *Records) Open(context.Context) (c *coordinator.Coordinator, release fun
 	return r.c, r.release, nil
 }
 
+// OpenToChange returns a coordinator that records changes, and starts no trials. Call release after the request.
+func (r *Records) OpenToChange(context.Context) (c *coordinator.Coordinator, release func(), err error) {
+	r.turn.Lock()
+	r.Close()
+	stores, err := open(r.dir, opening{})
+	if err != nil {
+		r.turn.Unlock()
+		return nil, nil, err
+	}
+	c = newCoordinator(stores, "", coordinator.Config{
+		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: stores.Identity, SharedMount: readLine(sharedFile(r.dir)),
+		Dormant: func(*sweeps.Sweep) bool { return true },
+	})
+	stop, err := runEmbedded(c)
+	if err != nil {
+		defer r.turn.Unlock()
+		return nil, nil, errors.Join(err, stores.Close())
+	}
+	return c, func() {
+		defer r.turn.Unlock()
+		stop()
+		_ = stores.Close() // the change is committed
+	}, nil
+}
+
 func (r *Records) release() {
+	defer r.turn.RUnlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.users--; r.users > 0 {

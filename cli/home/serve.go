@@ -56,7 +56,7 @@ type Options struct {
 type Dashboard interface {
 	// Listen opens the port.
 	Listen() error
-	// HasMembers reports whether the dashboard answers members only.
+	// HasMembers reports whether browsers may need a key.
 	HasMembers() bool
 	// Serve serves the pages of a coordinator, and returns their address. members is nil if there are none.
 	Serve(c *coordinator.Coordinator, members *access.Authority) (url string)
@@ -271,8 +271,8 @@ func (s *Server) Leave() {
 	removeLine(addressFile(s.dir), s.Addr)
 	removeLine(runFile(s.dir), s.Addr)
 	if s.dashboard != nil {
+		s.dashboard.Close() // first, because pages that `swath ui` forwards still load the final state
 		removeLine(pageFile(s.dir), s.page)
-		s.dashboard.Close()
 	}
 	select {
 	case <-s.Lost(): // the next coordinator has made its own

@@ -20,7 +20,8 @@ import (
 
 // uiOptions are the flags of `swath ui`.
 type uiOptions struct {
-	noBrowser bool
+	noBrowser  bool
+	configFile string
 }
 
 func (a *commands) uiCommand() *cobra.Command {
@@ -29,7 +30,8 @@ func (a *commands) uiCommand() *cobra.Command {
 		Use:   "ui [SWEEP]",
 		Short: "Open the dashboard",
 		Long: `Open the dashboard in a browser, and print its address. If no coordinator is running, this command serves the dashboard for
-the recorded sweeps until you stop it. If a coordinator starts later, the same page shows its sweeps.
+the recorded sweeps until you stop it. You can tag, annotate and remove sweeps there. If you add seeds, or rerun or resume
+trials, it runs that sweep as swath resume does. Other commands can use the home meanwhile, and the page shows their sweeps.
 
 After swath up --on or swath login ssh://HOST, it serves that server's dashboard on a local port until you stop it. The printed
 address ends in a secret, without which other users of this machine cannot open it.`,
@@ -47,6 +49,7 @@ address ends in a secret, without which other users of this machine cannot open 
 			if len(args) == 1 {
 				path = "/sweep/" + url.PathEscape(args[0])
 			}
+			opt.configFile, _ = cmd.Flags().GetString("config") // every command has the flag
 			return a.ui(cmd.Context(), path, opt)
 		},
 	}
@@ -87,6 +90,9 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 		if base == "" {
 			return fmt.Errorf("%w: the swath process that uses %s serves no dashboard\nhint: restart it without --http off", sweeps.ErrUnavailable, a.Config.Home)
 		}
+		if a.Config.HTTPURL != "" {
+			base = strings.TrimSuffix(a.Config.HTTPURL, "/")
+		}
 		key, err := a.pageToken(ctx, base)
 		if err == nil {
 			show(base, key)
@@ -99,7 +105,7 @@ func (a *commands) ui(ctx context.Context, path string, opt uiOptions) error {
 	if a.Config.HTTP == server.NoDashboard {
 		return errNoDashboard
 	}
-	return a.host.ServeRecords(ctx, show)
+	return a.host.ServeRecords(ctx, opt.configFile, show)
 }
 
 var errNoDashboard = errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
@@ -125,7 +131,7 @@ func (a *commands) remoteDashboard(ctx context.Context) (*home.Remote, error) {
 
 // pageToken returns a token for the user's browser, unless the dashboard at the address knows the user by the account.
 func (a *commands) pageToken(ctx context.Context, base string) (string, error) {
-	if at, ok := strings.CutPrefix(base, "http://"); ok && access.Listening(at).Known {
+	if at, ok := strings.CutPrefix(base, "http://"); ok && a.Config.HTTPURL == "" && access.Listening(at).Known {
 		return "", nil
 	}
 	cl, err := a.Config.Only(false).Connect(ctx, home.ToChange)

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 
@@ -27,9 +28,10 @@ const DefaultDashboardAddress = "127.0.0.1:7421"
 // NoDashboard is the value of --http that disables the dashboard.
 const NoDashboard = "off"
 
-// AddDashboardFlag adds --http, the address of the dashboard.
+// AddDashboardFlag adds --http and --http-url, the addresses of the dashboard.
 func AddDashboardFlag(f *pflag.FlagSet) {
 	f.String("http", "", "serve the dashboard at `HOST:PORT`, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
+	f.String("http-url", "", "the `URL` at which a reverse proxy shows the dashboard; browsers need a key there (SWATH_HTTP_URL)")
 }
 
 // AddInsecureFlag adds --insecure, which disables TLS and authentication.
@@ -42,6 +44,8 @@ type Dashboard struct {
 	*Host
 	log      *slog.Logger
 	listener net.Listener      // since Listen
+	public   *url.URL          // since Listen; nil without a reverse proxy
+	idle     web.Idle          // nil if a coordinator runs in this process
 	url      string            // since build, like the fields below
 	members  *access.Authority // nil if there are none
 	server   *web.Server
@@ -61,6 +65,9 @@ func (p *Dashboard) Listen() error {
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 		return fmt.Errorf("--http %s: the port must be a number up to 65535", wanted)
 	}
+	if err := p.readPublic(host); err != nil {
+		return err
+	}
 	if p.listener, err = net.Listen("tcp", wanted); err == nil {
 		return nil
 	}
@@ -78,11 +85,28 @@ func (p *Dashboard) Listen() error {
 	return nil
 }
 
-// HasMembers reports whether other machines can reach the dashboard, in which case it uses TLS and requires
-// authentication.
-func (p *Dashboard) HasMembers() bool {
+// readPublic checks --http-url. host is that of --http.
+func (p *Dashboard) readPublic(host string) error {
+	if p.Config.HTTPURL == "" {
+		return nil
+	}
+	u, err := url.Parse(strings.TrimSuffix(p.Config.HTTPURL, "/"))
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery+u.Fragment != "" {
+		return fmt.Errorf("--http-url %s: expected an address such as https://hub.example/user/anna/proxy/7421", p.Config.HTTPURL)
+	}
+	if p.public = u; !isLoopback(host) {
+		p.Note("note: the connection between the reverse proxy and the dashboard is not encrypted")
+	}
+	return nil
+}
+
+// HasMembers reports whether other machines can reach the dashboard, directly or through a reverse proxy. Their browsers need a key.
+func (p *Dashboard) HasMembers() bool { return p.encrypts() || p.Config.HTTPURL != "" && !p.Insecure }
+
+// encrypts reports whether the dashboard uses TLS. It leaves that to a reverse proxy, because proxies would not trust its certificate.
+func (p *Dashboard) encrypts() bool {
 	host, _, _ := net.SplitHostPort(cmp.Or(p.Config.HTTP, DefaultDashboardAddress)) // Listen reports a malformed address
-	return !isLoopback(host) && !p.Insecure
+	return !isLoopback(host) && !p.Insecure && p.Config.HTTPURL == ""
 }
 
 // Serve serves the dashboard of a coordinator in this process, and returns its address.
@@ -102,11 +126,11 @@ func (p *Dashboard) build(members *access.Authority, open func(context.Context) 
 	}
 	p.members, p.url = members, "http://"+at
 	p.server = web.New(web.Options{
-		Open: open, Prepare: prepare, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
-		OwnAccount: !p.HasMembers() && !p.Insecure,
+		Open: open, Idle: p.idle, Public: p.public, Prepare: prepare, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
+		OwnAccount: !p.encrypts() && !p.Insecure,
 	})
 	p.http = p.server.HTTP()
-	if p.HasMembers() {
+	if p.encrypts() {
 		at = ReachableAddress(at)
 		p.url = "https://" + at
 		name, _, _ := net.SplitHostPort(at)
@@ -116,8 +140,9 @@ func (p *Dashboard) build(members *access.Authority, open func(context.Context) 
 
 // start answers requests, encrypted if other machines can send them.
 func (p *Dashboard) start() {
+	p.http.Handler = web.UnderPrefix(p.public, p.http.Handler)
 	serve := p.http.Serve
-	if p.HasMembers() {
+	if p.encrypts() {
 		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
 	}
 	go func() {
@@ -147,7 +172,15 @@ func (p *Dashboard) Address(path string) string {
 	if strings.HasPrefix(key, TokenFragment) {
 		path = cmp.Or(path, "/")
 	}
-	return p.url + path + key
+	return p.base() + path + key
+}
+
+// base is the address at which the user's browser reaches the dashboard.
+func (p *Dashboard) base() string {
+	if p.public != nil {
+		return p.public.String()
+	}
+	return p.url
 }
 
 // key returns the end of the dashboard's address: a token, with which a browser joins. It is empty if the dashboard knows its owner by
@@ -167,12 +200,13 @@ func (p *Dashboard) key() (string, error) {
 // the token.
 const TokenFragment = "#key="
 
-// Close stops the dashboard. Open pages retry, and connect to the next dashboard at the same address.
+// Close stops the dashboard, once the open pages have the final state. They retry, and connect to the next dashboard at the same address.
 func (p *Dashboard) Close() {
 	if p.http == nil {
 		_ = p.listener.Close() // nobody was served
 		return
 	}
+	p.server.Finish()
 	p.server.Close()
 	_ = p.http.Close() // nothing is lost with an answer that was not read
 }

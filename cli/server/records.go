@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httputil"
 	"net/url"
 	"strings"
 
@@ -16,10 +17,10 @@ import (
 )
 
 // ServeRecords serves the dashboard of a home directory without a coordinator until ctx is done. It calls show with the
-// address and the token.
-func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) error {
+// address and the token. configFile is the value of --config.
+func (a *Host) ServeRecords(ctx context.Context, configFile string, show func(url, key string)) error {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
-	if p.HasMembers() {
+	if p.encrypts() {
 		return fmt.Errorf("--http %s: swath ui serves only this machine\nhint: "+
 			"for other machines, `swath coordinator --http %s` serves a dashboard with authentication", a.Config.HTTP, a.Config.HTTP)
 	}
@@ -30,12 +31,17 @@ func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) err
 	}
 	defer p.Close()
 	var members *access.Authority
-	if !access.KnowsAccounts(p.listener) {
+	if p.HasMembers() || !access.KnowsAccounts(p.listener) {
 		var err error
 		if members, err = home.Members(a.Config.Home); err != nil {
 			return err
 		}
 	}
+	ctx, stop := context.WithCancel(ctx)
+	idle := &idleHome{Records: records, host: a, configFile: configFile, ctx: ctx}
+	defer idle.runs.Wait()
+	defer stop()
+	p.idle = idle
 	p.build(members, records.Open)
 	key, err := p.key()
 	if err != nil {
@@ -44,7 +50,7 @@ func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) err
 	p.http.Handler = orRunning(a.Config.Home, p.server)
 	p.start()
 	a.Note("no coordinator is running on the home %s; the dashboard shows its stored sweeps until you press Ctrl-C", a.Config.Home)
-	show(p.url, key)
+	show(p.base(), key)
 	<-ctx.Done()
 	return nil
 }
@@ -54,7 +60,7 @@ func (a *Host) ServeRecords(ctx context.Context, show func(url, key string)) err
 func orRunning(dir string, records *web.Server) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		base := home.PageAddress(dir)
-		if base == "" || !records.Admits(r) {
+		if base == "" || !records.Trusts(r) {
 			records.ServeHTTP(w, r)
 			return
 		}
@@ -68,6 +74,12 @@ func orRunning(dir string, records *web.Server) http.Handler {
 			return
 		}
 		proxy := forward(to, http.DefaultTransport)
+		proxy.Rewrite = func(p *httputil.ProxyRequest) {
+			p.SetURL(to) // with its Host, because the coordinator may not know that of a reverse proxy
+			if p.In.Header.Get("Origin") == "http://"+p.In.Host {
+				p.Out.Header.Set("Origin", base)
+			}
+		}
 		proxy.ErrorHandler = func(w http.ResponseWriter, r *http.Request, err error) {
 			var op *net.OpError
 			if errors.As(err, &op) && op.Op == "dial" { // the coordinator was killed, and left its address behind

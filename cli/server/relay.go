@@ -77,6 +77,7 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 	server.Protocols, server.ConnContext = plainHTTP2(), nil // ssh has authenticated the caller
 	server.ReadHeaderTimeout = 0                             // the user may open the address much later
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set(web.AtRootHeader, "true")
 		if !home.InUse(dir) {
 			stored.ServeHTTP(w, r)
 			return
@@ -129,6 +130,9 @@ func forward(to *url.URL, transport http.RoundTripper) *httputil.ReverseProxy {
 // address and the secret. Without a secret, every account of this machine would have the user's rights on the server.
 func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, key string)) error {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
+	if a.Config.HTTPURL != "" {
+		return fmt.Errorf("%w: --http-url does not apply to the dashboard of an SSH login\nhint: start the coordinator with it instead", sweeps.ErrInvalid)
+	}
 	if p.HasMembers() {
 		return fmt.Errorf("%w: --http %s: swath ui serves only this machine\nhint: use a loopback address, such as %s",
 			sweeps.ErrInvalid, a.Config.HTTP, DefaultDashboardAddress)

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,9 +34,11 @@ func (a *commands) lsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls [SWEEP...]",
 		Short: "List sweeps",
-		Long:  "List sweeps. BEST is the result of the winning configuration: its mean over seeds and folds, as in the summary.",
+		Long: `List sweeps. BEST is the result of the winning configuration: its mean over seeds and folds, as in the summary.
+PROJECT is the end of the sweep's working directory, and VARIED lists its hyperparameters.`,
 		Example: `  swath ls
-  swath ls 'vit-*' --state running`,
+  swath ls 'vit-*' --state running
+  swath ls --project .`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.filter.names = args
 			return a.ls(cmd.Context(), opt)
@@ -41,6 +46,7 @@ func (a *commands) lsCommand() *cobra.Command {
 	}
 	cmd.Flags().StringSliceVar(&opt.filter.states, "state", nil, "list only sweeps in these states, such as running,paused")
 	cmd.Flags().StringVar(&opt.filter.by, "by", "", "list only the sweeps of this `user`")
+	cmd.Flags().StringVar(&opt.filter.project, "project", "", "list only the sweeps in or below this `directory`, or of the project with this name")
 	a.AddJSONFlag(cmd.Flags(), "print each sweep as a line of JSON")
 	return cmd
 }
@@ -48,7 +54,7 @@ func (a *commands) lsCommand() *cobra.Command {
 // sweepFilter says which sweeps are listed. What is empty selects all.
 type sweepFilter struct {
 	names, states []string // the names may be patterns
-	by            string
+	by, project   string
 }
 
 func (f sweepFilter) selects(st *sweeps.SweepStatus) bool {
@@ -57,7 +63,28 @@ func (f sweepFilter) selects(st *sweeps.SweepStatus) bool {
 		return match || name == st.Name || name == string(st.ID)
 	}
 	return (len(f.names) == 0 || slices.ContainsFunc(f.names, named)) &&
-		(len(f.states) == 0 || slices.Contains(f.states, string(st.State))) && (f.by == "" || f.by == st.By)
+		(len(f.states) == 0 || slices.Contains(f.states, string(st.State))) && (f.by == "" || f.by == st.By) &&
+		(f.project == "" || inProject(st.WorkDir, f.project))
+}
+
+// inProject reports whether a working directory is in or below a directory, or ends with a project's name.
+func inProject(dir, project string) bool {
+	const slash = string(filepath.Separator)
+	if abs, err := filepath.Abs(project); err == nil && strings.HasPrefix(dir+slash, strings.TrimSuffix(abs, slash)+slash) {
+		return true
+	}
+	return strings.HasSuffix(dir, slash+filepath.Clean(project))
+}
+
+// projectName returns the shortest end of a sweep's working directory that no other directory in the list has.
+func projectName(dir string, list []*sweeps.SweepStatus) string {
+	for i := len(dir) - 2; i > 0; i-- {
+		shared := func(s *sweeps.SweepStatus) bool { return s.WorkDir != dir && strings.HasSuffix(s.WorkDir, dir[i:]) }
+		if dir[i] == filepath.Separator && !slices.ContainsFunc(list, shared) {
+			return dir[i+1:]
+		}
+	}
+	return cmp.Or(dir, "-")
 }
 
 func (a *commands) ls(ctx context.Context, opt lsOptions) error {
@@ -79,13 +106,13 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 	if err != nil {
 		return err
 	}
-	all := len(list)
+	all := slices.Clone(list)
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.selects(st) })
 	if a.JSON {
 		return app.PrintJSONLines(a.App, list, apijson.FromSweep)
 	}
-	if all > 0 && len(list) == 0 {
-		a.Note("none of the %d sweeps matches", all)
+	if len(all) > 0 && len(list) == 0 {
+		a.Note("none of the %d sweeps matches", len(all))
 		return nil
 	}
 	if len(list) == 0 {
@@ -96,15 +123,13 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 		tellInterrupted(cl, st)
 	}
 	heads, rows := sweepTable(list, cl.User())
-	if heads = slices.Insert(heads, bestColumn, "BEST"); len(list) > mostValued {
-		list = list[:mostValued]
-	}
-	for i := range rows {
-		rows[i] = slices.Insert(rows[i], bestColumn, "-")
-	}
+	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED")
 	var asked sync.WaitGroup
 	for i, st := range list {
-		asked.Go(func() { rows[i][bestColumn] = a.bestValue(ctx, cl, st) })
+		row := append(slices.Insert(rows[i], bestColumn, "-"), projectName(st.WorkDir, all), "-")
+		if rows[i] = row; i < mostValued {
+			asked.Go(func() { row[bestColumn], row[len(row)-1] = a.bestValue(ctx, cl, st), variedBy(ctx, cl, st.ID) })
+		}
 	}
 	asked.Wait()
 	return a.PrintTable(heads, rows)
@@ -112,8 +137,26 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 
 const (
 	bestColumn = 4
-	mostValued = 30 // sweeps have their best value in the list: each takes two requests
+	mostValued = 30 // sweeps have their best value and hyperparameters in the list: each takes three requests
 )
+
+// variedBy returns the first few hyperparameters of a sweep.
+func variedBy(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
+	const most = 4
+	st, err := cl.Sweep(ctx, string(id)) // with its file
+	if err != nil {
+		return "-"
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return "-"
+	}
+	names := file.Varied()
+	if len(names) > most {
+		names = append(names[:most-1], fmt.Sprintf("%d more", len(names)-most+1))
+	}
+	return cmp.Or(strings.Join(names, ", "), "-")
+}
 
 // bestValue returns the objective's name and the result of the sweep's winner, as its summary states it.
 func (a *commands) bestValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) string {

@@ -90,6 +90,12 @@ func (d *datasets) slot(id sweeps.SweepID) *slot {
 	return p
 }
 
+func (d *datasets) forget() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	clear(d.bySID)
+}
+
 // freshFor is the age up to which the trials of a running sweep are always reused. A page that lacks some trials asks
 // again.
 const freshFor = time.Second

@@ -6,7 +6,8 @@
 //
 // Anybody who can reach the port may submit programs. So a request must name this machine as its host, and must not
 // come from the page of another site, on loopback, too. Otherwise any web page that a user opens could submit programs.
-// On an address that other machines can reach, only members of the coordinator are answered.
+// On an address that other machines can reach, only members of the coordinator are answered. The same holds for the host of a
+// reverse proxy.
 //
 // # Data in the browser
 //

@@ -20,7 +20,7 @@ import (
 )
 
 // A browser allows six connections to a server, and all its tabs share them. So a tab uses one stream of events for
-// everything that it shows. It closes the stream while the tab is hidden.
+// everything that it shows. While the tab is hidden, it has at most a quiet stream, which only announces the server's end.
 
 // stream sends server-sent events to a tab.
 type stream struct {
@@ -46,9 +46,11 @@ const keepAliveInterval = 15 * time.Second
 func (s *Server) events(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	var feed <-chan []byte
 	event, name := "home", r.FormValue("sweep")
-	if name == "" {
+	switch {
+	case r.FormValue("quiet") == "true":
+	case name == "":
 		feed = s.feeds.join(r.Context(), "", func(ctx context.Context, tell func([]byte)) { s.followHome(ctx, c, tell) })
-	} else {
+	default:
 		sw, err := c.Record(sweeps.SweepID(name))
 		if err != nil {
 			return err
@@ -61,9 +63,18 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, c *coordinator.C
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // or nginx would keep events until it has some KB
 	out := &stream{w: w, rc: http.NewResponseController(w)}
-	hello, err := json.Marshal(alive{c.Running(), s.opt.Version})
+	state, err := s.aliveOf(c)
 	if err != nil {
 		return err
+	}
+	hello, err := json.Marshal(state)
+	if err != nil {
+		return err
+	}
+	isPage := r.FormValue("final") == "true"
+	if isPage {
+		s.end.count(1)
+		defer s.end.count(-1)
 	}
 	if out.send("hello", hello) != nil {
 		return nil // the tab has gone
@@ -85,6 +96,11 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, c *coordinator.C
 	for {
 		select {
 		case <-r.Context().Done():
+			return nil
+		case <-s.end.begun:
+			if isPage && out.send("end", []byte(`{}`)) == nil {
+				wait(r.Context(), farewellTimeout)
+			}
 			return nil
 		case data, more := <-feed:
 			if !more || out.send(event, data) != nil {

@@ -3,6 +3,7 @@ package web
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -35,7 +36,7 @@ type accountKey struct{}
 // every caller.
 func (s *Server) caller(r *http.Request) (sweeps.Member, error) {
 	var account access.Account
-	if look, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && (s.opt.OwnAccount || s.opt.Access == nil) {
+	if look, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && (s.opt.OwnAccount && s.direct(r) || s.opt.Access == nil) {
 		account = look()
 	}
 	switch {
@@ -53,10 +54,15 @@ func (s *Server) caller(r *http.Request) (sweeps.Member, error) {
 	return s.opt.Access.Visitor(shown)
 }
 
-// Admits reports whether the caller of a request may see the dashboard.
-func (s *Server) Admits(r *http.Request) bool {
-	_, err := s.caller(r)
-	return err == nil
+// direct reports whether a request comes from this machine, and not through the reverse proxy. The proxy's account says nothing about its user.
+func (s *Server) direct(r *http.Request) bool {
+	return s.opt.Public == nil || !s.publicHost(r.Host) && net.ParseIP(hostName(r.RemoteAddr)).IsLoopback()
+}
+
+// Trusts reports whether a request may be passed on with the rights of this process's account.
+func (s *Server) Trusts(r *http.Request) bool {
+	m, err := s.caller(r)
+	return err == nil && s.acceptsHost(r.Host) && slices.Index(ranks, m.Role) >= slices.Index(ranks, sweeps.RoleAdmin)
 }
 
 type callerKey struct{}
@@ -80,7 +86,7 @@ func (a *asked) Close() error {
 func (s *Server) members(least sweeps.Role, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		m, err := s.caller(r)
-		if least == anyAccount && s.opt.OwnAccount {
+		if least == anyAccount && s.opt.OwnAccount && s.direct(r) {
 			err = nil
 		}
 		if err == nil && slices.Index(ranks, m.Role) < slices.Index(ranks, least) {
@@ -116,6 +122,12 @@ type member struct {
 // cookieLife is how long a browser keeps the cookie. The member's access may end earlier.
 const cookieLife = 90 * 24 * time.Hour
 
+// cookieWith returns the cookie of a member. Its path keeps it from the servers of other users behind the same reverse proxy.
+func (s *Server) cookieWith(secret string, maxAge int) *http.Cookie {
+	secure := !s.opt.OwnAccount || s.opt.Public != nil && s.opt.Public.Scheme == "https"
+	return &http.Cookie{Name: s.cookie, Value: secret, Path: prefixOf(s.opt.Public) + "/", MaxAge: maxAge, Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
+}
+
 func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 1<<16)
 	var in login
@@ -135,7 +147,7 @@ func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 		fail(w, statusOf(err), plain(err))
 		return
 	}
-	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: secret, Path: "/", MaxAge: int(cookieLife.Seconds()), Secure: !s.opt.OwnAccount, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w, s.cookieWith(secret, int(cookieLife.Seconds())))
 	_ = answer(w, member{m.Name, m.Role}) // a struct of texts always encodes
 }
 
@@ -147,6 +159,6 @@ func (s *Server) logout(w http.ResponseWriter, r *http.Request, _ *coordinator.C
 			return err
 		}
 	}
-	http.SetCookie(w, &http.Cookie{Name: s.cookie, Path: "/", MaxAge: -1, Secure: !s.opt.OwnAccount, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w, s.cookieWith("", -1))
 	return answer(w, member{m.Name, m.Role})
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -28,6 +29,8 @@ var static embed.FS
 type Options struct {
 	// Open returns the coordinator to ask, and a function that releases it.
 	Open func(context.Context) (*coordinator.Coordinator, func(), error)
+	// Idle is nil, unless Open returns a coordinator that only reads, and the dashboard may change the home.
+	Idle Idle
 	// Prepare checks and completes a submission, as `swath submit` does before it sends one. It returns notes for the
 	// submitter.
 	Prepare func(*sweeps.Submission) (notes []string, err error)
@@ -35,6 +38,8 @@ type Options struct {
 	WorkDir string // the directory of programs, unless a submission names another
 	Version string
 	Hosts   []string // names of this machine that a request may use, beside its addresses and localhost
+	// Public is the address at which browsers reach the dashboard through a reverse proxy; nil for none. Requests for its host need a key.
+	Public *url.URL
 	// Access decides who may send which requests. Nil answers everybody: then only this machine may be able to reach
 	// the server.
 	Access *access.Authority
@@ -51,6 +56,7 @@ type Server struct {
 	data    datasets
 	feeds   feeds
 	budget  budget
+	end     farewell
 }
 
 // New returns a server.
@@ -58,7 +64,7 @@ func New(opt Options) *Server {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{opt: opt}
+	s := &Server{opt: opt, end: farewell{begun: make(chan struct{})}}
 	mux := http.NewServeMux()
 	const viewer, user, admin = sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin
 	for _, x := range []struct {
@@ -72,10 +78,10 @@ func New(opt Options) *Server {
 		{"POST /api/sweeps", user, s.submit},
 		{planRoute, user, s.plan},
 		{"GET /api/sweeps/{sweep}", viewer, s.sweep},
-		{"DELETE /api/sweeps/{sweep}", user, s.remove},
+		{removeRoute, user, s.remove},
 		{"POST /api/sweeps/{sweep}/{action}", user, s.act},
 		{"POST /api/sweeps/{sweep}/edit", user, s.edit},
-		{"POST /api/sweeps/{sweep}/tag", user, s.tag},
+		{tagRoute, user, s.tag},
 		{"GET /api/sweeps/{sweep}/trials", viewer, s.trials},
 		{"GET /api/sweeps/{sweep}/trials/{index}", viewer, s.trial},
 		{"GET /api/sweeps/{sweep}/columns", viewer, s.columns},
@@ -147,7 +153,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// guard refuses requests that name another host. Otherwise the page of another site could reach this port by DNS
+// guard refuses requests that name an unknown host. Otherwise the page of another site could reach this port by DNS
 // rebinding: the site's name server returns the address of this machine.
 func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -156,37 +162,37 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
-		if (s.opt.Access == nil || s.opt.OwnAccount) && !s.knownHost(r.Host) { // members have a cookie, which the page of another site does not get
-			fail(w, http.StatusMisdirectedRequest, "this server is not "+r.Host+": open its page by the address that swath printed")
+		if !s.acceptsHost(r.Host) {
+			fail(w, http.StatusMisdirectedRequest, "this server is not "+r.Host+": open its page by the address that swath printed; hint: behind a reverse proxy, pass its address to --http-url")
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
+// acceptsHost reports whether a request with this Host header is answered.
+func (s *Server) acceptsHost(host string) bool {
+	onlyMembers := s.opt.Access != nil && !s.opt.OwnAccount // they have a cookie, which the page of another site does not get
+	return onlyMembers || s.knownHost(host) || s.publicHost(host)
+}
+
 // knownHost reports whether a Host header names this machine.
 func (s *Server) knownHost(host string) bool {
+	name := hostName(host)
+	return net.ParseIP(name) != nil || name == "localhost" || strings.HasSuffix(name, ".localhost") || slices.Contains(s.opt.Hosts, name)
+}
+
+// publicHost reports whether a Host header names the reverse proxy.
+func (s *Server) publicHost(host string) bool {
+	return s.opt.Public != nil && hostName(host) == hostName(s.opt.Public.Host)
+}
+
+func hostName(host string) string {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
 		name = host
 	}
-	name = strings.ToLower(strings.Trim(name, "[]"))
-	return net.ParseIP(name) != nil || name == "localhost" || strings.HasSuffix(name, ".localhost") || slices.Contains(s.opt.Hosts, name)
-}
-
-// pages serves the files of the dashboard. Addresses such as /sweep/NAME have no file: they get index.html, whose
-// script reads the address.
-func pages(files fs.FS) http.Handler {
-	server := http.FileServerFS(files)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Cache-Control", "no-cache")
-		name := strings.TrimPrefix(r.URL.Path, "/")
-		if _, err := fs.Stat(files, name); name == "" || errors.Is(err, fs.ErrNotExist) || err != nil {
-			http.ServeFileFS(w, r, files, "index.html")
-			return
-		}
-		server.ServeHTTP(w, r)
-	})
+	return strings.ToLower(strings.Trim(name, "[]"))
 }
 
 // handler answers a request with the coordinator's help.
@@ -200,9 +206,9 @@ func (s *Server) with(h handler) http.Handler {
 		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
 		w.Header().Set("Cache-Control", "no-store")
 		w = &timed{ResponseWriter: w, work: begin(), pay: s.budget.spend}
-		c, release, err := s.opt.Open(r.Context())
+		c, release, err := s.open(r)
 		if err == nil {
-			defer release()
+			defer func() { release(err == nil) }()
 			defer panics.Fatal() // release may wait for the coordinator
 			if readOnly(r) {
 				err = panics.Query(s.opt.Log, r.Pattern, func() error { return h(w, r, c) })

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
 	"swath/coordinator"
@@ -24,11 +25,13 @@ type home struct {
 // summary is a sweep in a list.
 type summary struct {
 	apijson.Sweep
-	Waiting int64  `json:"waiting"`       // trials that wait for another attempt
-	Why     string `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
-	Metric  string `json:"metric,omitempty"`
-	Goal    string `json:"goal,omitempty"`
-	Labels  labels `json:"labels,omitempty"`
+	Waiting int64    `json:"waiting"`       // trials that wait for another attempt
+	Why     string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
+	Metric  string   `json:"metric,omitempty"`
+	Goal    string   `json:"goal,omitempty"`
+	Labels  labels   `json:"labels,omitempty"`
+	WorkDir string   `json:"work_dir"`         // the project
+	Varied  []string `json:"varied,omitempty"` // the hyperparameters
 	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
 	OutOfTime bool `json:"out_of_time,omitempty"`
 }
@@ -51,10 +54,10 @@ func labelsOf(file *spec.Spec) labels {
 }
 
 func summaryOf(st *sweeps.SweepStatus) summary {
-	s := summary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending()}
+	s := summary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending(), WorkDir: st.WorkDir}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric, s.Goal, s.Labels = file.Objective.Name, string(file.Objective.Goal), labelsOf(file)
-		s.OutOfTime = file.OutOfTime(st.Sweep)
+		s.OutOfTime, s.Varied = file.OutOfTime(st.Sweep), file.Varied()
 	}
 	return s
 }
@@ -97,12 +100,29 @@ func (s *Server) home(w http.ResponseWriter, r *http.Request, c *coordinator.Coo
 
 // alive is a small answer that is cheap to poll.
 type alive struct {
-	Running bool   `json:"running"` // whether a coordinator runs
-	Version string `json:"version"`
+	Running  bool   `json:"running"` // whether a coordinator runs
+	Version  string `json:"version"`
+	Editable bool   `json:"editable,omitempty"` // whether sweeps can be tagged, removed and extended, although none runs
+	Revision string `json:"revision,omitempty"` // if none runs: see revisionOf
+}
+
+func (s *Server) aliveOf(c *coordinator.Coordinator) (a alive, err error) {
+	a = alive{Running: c.Running(), Version: s.opt.Version, Editable: s.opt.Idle != nil}
+	if !a.Running {
+		a.Revision, err = revisionOf(c)
+	}
+	return a, err
 }
 
 func (s *Server) alive(w http.ResponseWriter, _ *http.Request, c *coordinator.Coordinator) error {
-	return answer(w, alive{c.Running(), s.opt.Version})
+	if s.end.hasBegun() {
+		return fmt.Errorf("%w: the coordinator is exiting", sweeps.ErrUnavailable)
+	}
+	a, err := s.aliveOf(c)
+	if err != nil {
+		return err
+	}
+	return answer(w, a)
 }
 
 func (s *Server) sweeps(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
@@ -129,7 +149,6 @@ type details struct {
 	File        string                 `json:"file"`
 	Source      string                 `json:"source"`  // the sweep file, without keys in env
 	Edition     int                    `json:"edition"` // the version of the file, from 1
-	WorkDir     string                 `json:"work_dir"`
 	Parameters  []parameter            `json:"parameters"`
 	Goals       map[string]sweeps.Goal `json:"goals"`    // of the metrics that have one
 	InDoubt     bool                   `json:"in_doubt"` // whether another printed number may be the objective, with another best trial
@@ -139,6 +158,7 @@ type details struct {
 	Alive       bool                   `json:"alive"` // whether a coordinator runs
 	// CanSettle says whether the action settle applies to the sweep's file.
 	CanSettle bool `json:"can_settle"`
+	Epochs    bool `json:"epochs,omitempty"` // whether the objective's steps are epochs
 }
 
 // parameter describes the values of a parameter.
@@ -186,7 +206,7 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	}
 	source, _ := spec.WithoutKeys(st.Source)
 	d := details{
-		summary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1, WorkDir: st.WorkDir,
+		summary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1,
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
 		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, InDoubt: len(st.MayBe) > 0, Next: []string{}, Alive: c.Running(),
 	}
@@ -198,6 +218,7 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		d.Description, d.Method, d.Parameters, d.Goals = file.Description, string(file.Method), parametersOf(file, tried), results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, suggestedParameters(c, st.ID, file)...)
 		d.CanSettle = file.CannotSettle() == ""
+		d.Epochs = countsEpochs(r.Context(), c, st.ID, file, st.ReadFrom)
 	}
 	if !st.State.Terminal() {
 		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {

@@ -272,6 +272,7 @@ type trialDetails struct {
 	Machine     []used                    `json:"machine"`
 	Checkpoints []checkpoint              `json:"checkpoints"`
 	Labels      labels                    `json:"labels,omitempty"`
+	Epochs      bool                      `json:"epochs,omitempty"` // whether the objective's steps are epochs
 }
 
 // used is a series of what the trial used of its machine.
@@ -322,6 +323,7 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	row := results.FromTrial(t, results.ObjectivesOf(d.file), time.Now())
 	row.Tags, row.Note = d.annotations[t.Index].Tags, d.annotations[t.Index].Note
 	out.Trial, out.Class, out.Error, out.Labels = &row, row.Class, row.Error, labelsOf(d.file)
+	out.Epochs = countsEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)
 	if out.Command, err = c.Command(t); err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import { ImportanceChart } from './importance'
 import { called, factorOf } from './labels'
 import { Link } from './link'
 import { Kind, type Model } from './model'
-import { painterOf } from './paint'
+import { OtherMetrics } from './others'
 import { useChanges, useTheme } from './parts'
 import { Parts } from './partstable'
 import { SearchProgress } from './progress'
@@ -49,13 +49,13 @@ export function Summary({ model, sweep, found, winners }: Props) {
   return <section><h2>{title(found)}</h2>{found?.answer || found?.for ? <p>{found.answer || 'No trial has a result yet.'}</p> : <SoFar model={model} winner={winners[0]} />}</section>
 }
 
-// Details has the cards below the summary: the runners-up, the progress of a search, and the effects of the parameters.
-export function Details({ model, sweep, found, winners, important, importances }: Props & { important: string[]; importances: Importances | null }) {
+// Details has the cards below the summary: the progress of a search, and the effects of the parameters.
+export function Details({ model, sweep, found, winners, importances }: Props & { importances: Importances | null }) {
   useChanges(model, ['data', 'filter'])
   useTheme()
   if (!found || sweep.in_doubt) return null
   if (found.parts) {
-    const parts = found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} important={important} importances={null} />)
+    const parts = found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} importances={null} />)
     return <><div class="answer cards"><ImportanceChart found={importances} /></div>{parts}</>
   }
   const settings = ranking(found)
@@ -69,7 +69,6 @@ export function Details({ model, sweep, found, winners, important, importances }
         {found.for && <Summary model={model} sweep={sweep} found={found} winners={winners} />}
         {found.tradeoffs && <Scatter model={model} important={[]} />}
         {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && <SearchProgress model={model} />}
-        {settings.length > 1 && <section><h2>{settings.length > 5 ? 'Top five configurations' : 'Configurations'}{settings[0]!.ci !== null && <span>shaded: not significantly worse</span>}</h2><Intervals model={model} settings={settings.slice(0, 5)} names={found.names} important={important} /></section>}
         {settings.length > 0 && <ImportanceChart found={importances} />}
         {!found.adaptive && main.map(card)}
       </div>
@@ -111,6 +110,7 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
         {best.count === 1 ? <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link> : <span class="quiet"> {fresh === null ? plural(best.count, 'trial') : 'fresh seeds'}</span>}
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name}=${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
+      <OtherMetrics list={found.others ?? []} />
       {found.baseline && others > 0 && <Baseline model={model} found={found} rivals={rivals} />}
       {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(trial))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
@@ -146,48 +146,6 @@ type Values = Map<string, unknown> // the parameters of a configuration
 
 const varying = (names: string[], of: Values[]) => names.filter((n) => new Set(of.map((k) => value(k.get(n)))).size > 1)
 const cellsOf = (name: string, of: Values[]) => apart(of.map((k) => (typeof k.get(name) === 'number' ? number(k.get(name) as number, 3) : value(k.get(name)))))
-
-// identifying returns the first few of the parameters, and as many more as are needed to tell the configurations apart.
-function identifying(names: string[], of: Values[], few: number): string[] {
-  const different = (some: string[]) => {
-    const cells = some.map((n) => cellsOf(n, of))
-    return new Set(of.map((_, i) => JSON.stringify(cells.map((c) => c[i])))).size
-  }
-  return names.reduce<string[]>((chosen, n) => (chosen.length < few || different([...chosen, n]) > different(chosen) ? [...chosen, n] : chosen), [])
-}
-
-// Intervals shows configurations with their means on one axis.
-function Intervals({ model, settings, names, important }: { model: Model; settings: Setting[]; names: string[]; important: string[] }) {
-  const known = settings.map((s) => new Map(flat(s.params)))
-  const order = [...important, ...names]
-  const shown = identifying(varying(names, known).sort((a, b) => order.indexOf(a) - order.indexOf(b)), known, innerWidth < 600 ? 2 : 3)
-  const short = shortNames(names)
-  const cells = shown.map((n) => cellsOf(n, known))
-  const ends = settings.flatMap((s) => [s.mean! - (s.ci ?? 0), s.mean! + (s.ci ?? 0)])
-  const [low, high] = [Math.min(...ends), Math.max(...ends)]
-  const x = linear(low - (high - low) * 0.04, high + (high - low) * 0.04)
-  const at = (v: number) => `${100 * Math.min(1, Math.max(0, x.at(v)))}%`
-  const rivals = settings.filter((s, i) => i === 0 || (s.rival && !s.undecided)).map((s) => s.mean!)
-  const band = settings[0]!.ci !== null && { left: at(Math.min(...rivals) - (high - low) * 0.02), right: `calc(100% - ${at(Math.max(...rivals) + (high - low) * 0.02)})` }
-  const color = painterOf(model)
-  const single = telling(settings.map((s) => s.mean!))
-  const places = settings[0]!.ci ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(settings[0]!.ci)))) : null
-  return (
-    <table class="intervals">
-      <thead><tr>{shown.map((n) => <th key={n} title={n}>{short.get(n)}</th>)}<th>mean</th><th /></tr></thead>
-      <tbody>
-        {settings.map((s, i) => (
-          <tr key={i} title={s.label}>
-            {shown.map((n, k) => <td key={n}>{cells[k]![i]}</td>)}
-            <td class="number">{places === null ? single(s.mean!) : s.mean!.toFixed(places)}{(s.unchecked || s.undecided) && <span class="quiet"> {s.unchecked ? 'unchecked' : 'undecided'}</span>}</td>
-            <td class="place">{band && <i style={band} />}{s.ci !== null && <u style={{ left: at(s.mean! - s.ci), width: `${100 * (x.at(s.mean! + s.ci) - x.at(s.mean! - s.ci))}%` }} />}<b style={{ left: at(s.mean!), background: color(model.row(s.best_trial!)) }} /></td>
-          </tr>
-        ))}
-      </tbody>
-      <tfoot><tr><td colSpan={shown.length + 1} /><td class="ticks">{x.ticks(x.ticks(3).length > 1 ? 3 : 5).map((t) => <span key={t.text} style={{ left: `${100 * t.at}%` }}>{t.text}</span>)}</td></tr></tfoot>
-    </table>
-  )
-}
 
 const strips = 2 // until the user asks for all
 

@@ -1,6 +1,8 @@
 // Types and requests of the coordinator's HTTP API. Answers are JSON, or columns of numbers. coordinator/web is the server.
 
+import { isOffline, request } from './ending'
 import { type Labels } from './labels'
+import { rooted } from './root'
 
 export interface Sweep {
   name: string
@@ -22,8 +24,10 @@ export interface Sweep {
   ended?: string | undefined
   metric?: string
   goal?: 'minimize' | 'maximize'
+  work_dir: string // the project
+  varied?: string[]
   labels?: Labels
-  read_from?: { metric: string; index: number; line: string; values: number; others?: string[]; logger?: string } // where the objective is printed
+  read_from?: { metric: string; index: number; line: string; values: number; logger?: string } // where the objective is printed
 }
 
 export interface Gpu {
@@ -80,7 +84,6 @@ export interface SweepDetails extends Sweep {
   file: string
   source: string
   edition: number
-  work_dir: string
   parameters: Parameter[]
   in_doubt: boolean // whether another printed number may be the objective, with another best trial
   goals: Record<string, 'minimize' | 'maximize'> // of the metrics that have one
@@ -88,6 +91,8 @@ export interface SweepDetails extends Sweep {
   next: string[]
   alive: boolean
   can_settle: boolean
+  epochs?: boolean // whether the objective's steps are epochs
+  editable?: boolean // set by the page: see Live
 }
 
 // Num is a number, or a string for a value that JSON has no number for: "NaN", "Infinity" or "-Infinity".
@@ -149,6 +154,7 @@ export interface TrialDetails {
   machine: { name: string; unit: string; about: string }[] // series of what the trial used
   checkpoints: { step: number; size: number; saved: string }[]
   labels?: Labels
+  epochs?: boolean
 }
 
 export interface Artifact {
@@ -216,7 +222,15 @@ export interface Effect {
   levels: { label: string; mean: number | null; best: number | null; count: number }[]
 }
 
+// OtherMetric is a winner's value of another metric, at the step that the objective selected.
+export interface OtherMetric {
+  metric: string
+  label: string
+  text: string // the mean, with its interval
+}
+
 export interface Answer {
+  others?: OtherMetric[] // the most relevant first
   answer: string // in sentences; empty before there is a result
   notes?: string[] // the caveats at its end
   own_notes?: string[] // with parts: the notes that do not come from a part
@@ -265,6 +279,7 @@ export interface PartRow {
   verdict?: 'best' | 'worse' | 'undecided' | 'infeasible'
   configuration: string
   best_trial?: number
+  others?: OtherMetric[]
   caveats?: { kind: string; text: string }[] // why the comparison may be unfair to this method
   notes?: string[]
 }
@@ -319,9 +334,9 @@ export const ownerNote = (by?: string): string => (by && person && by !== person
 async function ask(path: string, init?: RequestInit): Promise<Response> {
   let r: Response
   try {
-    r = await fetch(path, init)
+    r = await fetch(rooted(path), init)
   } catch {
-    throw new Error('The coordinator is not responding.')
+    throw new Error(isOffline() ? 'swath has exited. To make changes, run “swath ui”.' : 'The coordinator is not responding.')
   }
   role = (r.headers.get('Swath-Role') as Role | null) ?? role
   person = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || person
@@ -339,16 +354,26 @@ async function ask(path: string, init?: RequestInit): Promise<Response> {
   return r
 }
 
-export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return (await (await ask(path, signal && { signal })).json()) as T
+export const get = <T>(path: string): Promise<T> => request(async () => (await (await ask(path)).json()) as T)
+
+export interface Alive {
+  running: boolean
+  version: string
+  editable?: boolean
+  revision?: string
 }
+
+// poll asks who serves the dashboard now. Unlike get, it does not wait for a server.
+export const poll = async (signal: AbortSignal): Promise<Alive> => (await (await ask('/api/alive', { signal })).json()) as Alive
 
 const own = { 'Content-Type': 'application/json' } // pages of other sites cannot send this: see ownPages in server.go
 
 export async function post<T>(path: string, body?: unknown): Promise<T> {
   const init: RequestInit = { method: 'POST', headers: own }
   if (body !== undefined) init.body = JSON.stringify(body)
-  return (await (await ask(path, init)).json()) as T
+  const answer = (await (await ask(path, init)).json()) as T
+  dispatchEvent(new Event('changed'))
+  return answer
 }
 
 export async function remove(path: string): Promise<void> {
@@ -374,7 +399,7 @@ async function received(r: Response, tell?: (part: number) => void): Promise<Arr
 
 // numbers requests an answer that consists of a JSON header and columns of numbers.
 export async function numbers<T>(path: string, tell?: (part: number) => void): Promise<{ header: T; data: Float64Array }> {
-  const buffer = await received(await ask(path), tell)
+  const buffer = await request(async () => received(await ask(path), tell))
   const length = new DataView(buffer).getUint32(0, true)
   const header = JSON.parse(new TextDecoder().decode(new Uint8Array(buffer, 4, length))) as T
   return { header, data: new Float64Array(buffer, 4 + length) }
@@ -400,7 +425,7 @@ export function trialName(of: string, number: number): string {
 }
 
 export const artifactPath = (sweep: string, a: Artifact): string =>
-  `${sweepPath(sweep)}/artifacts/${a.index}/${a.name.split('/').map(encodeURIComponent).join('/')}?saved=${encodeURIComponent(a.saved)}`
+  rooted(`${sweepPath(sweep)}/artifacts/${a.index}/${a.name.split('/').map(encodeURIComponent).join('/')}?saved=${encodeURIComponent(a.saved)}`)
 
 export const query = (values: Record<string, string | number | undefined>): string => {
   const p = new URLSearchParams()

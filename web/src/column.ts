@@ -1,7 +1,7 @@
 // The columns of the trials, their names on the pages, and the order in which they are shown.
 
 import { apart } from './format'
-import { called } from './labels'
+import { called, stepName } from './labels'
 
 export interface Column {
   name: string // as a filter spells it
@@ -19,7 +19,7 @@ export interface Column {
 
 // nameOf is the name that pages show. The column's own name is for filters.
 export const nameOf = (c: Column): string =>
-  ({ index: 'trial', duration_s: 'time' })[c.name] ?? (c.of === 'best' ? (called(c.label) === c.label ? `best ${c.label}` : called(c.label)) : c.of === 'last_step' ? 'last step' : c.of === 'at_best' ? `${called(c.label)} at the best step` : c.name === `metrics.${c.label}` ? `last ${called(c.label)}` : (c.short ?? called(c.label))) // a parameter may have the name of a metric
+  ({ index: 'trial', duration_s: 'time' })[c.name] ?? (c.of === 'best' ? (called(c.label) === c.label ? `best ${c.label}` : called(c.label)) : c.of === 'last_step' ? `last ${stepName()}` : c.of === 'at_best' ? `${called(c.label)} at the best ${stepName()}` : c.name === `metrics.${c.label}` ? `last ${called(c.label)}` : (c.short ?? called(c.label))) // a parameter may have the name of a metric
 
 const shown = new WeakMap<string[], string[]>()
 

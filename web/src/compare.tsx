@@ -13,6 +13,7 @@ import { rest, usePaced } from './pace'
 import { Page, Problem, useTheme } from './parts'
 import { Gallery } from './pictures'
 import { State } from './table'
+import { currentPath } from './root'
 import { useView } from './view'
 
 // whereOf is the filter that finds trials by their numbers on the page.
@@ -48,7 +49,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
       const stopped = found.length > 0 ? await get<Row[]>(`${sweepPath(sweep)}/trials${query({ where: `(${whereOf(sweep, numbers)}) && class == "stopped"` })}`) : []
       const errors = await Promise.all(found.map((r) => (r.state === 'failed' ? get<TrialDetails>(`${sweepPath(r.sweep ?? sweep)}/trials/${r.index}`).then((t) => t.error ?? '') : '')))
       const all = await Promise.all(names.map((n) => get<SweepDetails>(sweepPath(n))))
-      take(Object.assign({}, ...all.map((s) => s.labels)))
+      take(Object.assign({}, ...all.map((s) => s.labels)), all.every((s) => s.epochs))
       setAbout(all[0]!)
       setRows(found.map((r, i) => ({ ...r, error: errors[i]!, stopped: r.state === 'finished' && stopped.some((s) => s.trial === r.trial), index: r.sweep ? numberOf(names.indexOf(r.sweep), r.index) : r.index })))
       setStamp((n) => n + 1)
@@ -68,7 +69,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
     },
   })
   useTheme()
-  const path: [string, string][] = [[sweep.replaceAll(',', ', '), `/sweep/${encodeURIComponent(sweep)}`], [`${numbers.length} trials`, location.pathname + location.search]]
+  const path: [string, string][] = [[sweep.replaceAll(',', ', '), `/sweep/${encodeURIComponent(sweep)}`], [`${numbers.length} trials`, currentPath() + location.search]]
   const to = Math.max(0, rows.findIndex((r) => String(r.index) === reference))
   const series = seriesOf(rows.map((r) => r.index))
   const objective = about?.metric

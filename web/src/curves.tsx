@@ -6,14 +6,14 @@ import { colors } from './colors'
 import { type Curve, type Mean, type Means, columnsOf, diverged, fewPoints, loadCurves, loadMeans, smooth, valueAt } from './curvedata'
 import { type Column, nameOf } from './column'
 import { Density, pictureOf } from './density'
-import { Check, type Drag, Figure, type Frame, Over, Select, Smoothing, axes, bubble, cut, letter, placeOn, told } from './figure'
+import { Check, type Drag, Figure, type Frame, Over, Select, Smoothing, axes, bubble, cut, letter, noteOutside, placeOn, told } from './figure'
 import { number, plural, whole } from './format'
-import { called } from './labels'
+import { called, stepNameOf } from './labels'
 import { Kind, type Model, byBest } from './model'
 import { Pace } from './pace'
-import { backToFront, baselineDash, layersOf, mark, painterOf, standsOut } from './paint'
+import { backToFront, baselineDash, layersOf, mark, matters, painterOf, standsOut } from './paint'
 import { type Pen } from './pen'
-import { type Scale, extent, linear, logarithmic } from './scale'
+import { type Scale, extent, focus, linear, logarithmic } from './scale'
 import { useView } from './view'
 
 // mostDrawn bounds the curves of the figure. Of more trials only the best are drawn, and a note says so.
@@ -40,6 +40,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
   const [middle, setMiddle] = useView('middle', 'mean')
   const [weight, setWeight] = useView('smooth', '0')
   const [log, setLog] = useView('log', '')
+  const [range, setRange] = useView('range', '')
   const [zoom, setZoom] = useState<Zoom | null>(null)
   const [points, setPoints] = useState(fewPoints) // of each curve
   const [error, setError] = useState('')
@@ -119,11 +120,14 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
     return list.sort((a, b) => shade[model.row(a.index)]! - shade[model.row(b.index)]!).slice(-mostDrawn)
   }
 
+  const lastSteps = (by ? means.current.means.map((m) => m.mean) : [...curves.current.values()]).map((c) => c.x[c.x.length - 1] ?? 0)
+  const steps = stepNameOf(metric === model.objective || axis !== 'step' ? 0 : Math.max(0, ...lastSteps), model.longest)
+
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
       const list = by ? [] : visible().map((c) => smooth(c, Number(weight)))
       const bands = by ? groupsOf(model, means.current.means, means.current.by, Number(weight), by === bySeeds) : []
-      const { x, y, beyond } = scales(list, bands, zoom, log === 'y')
+      const { x, y, beyond } = scales(list, bands, zoom, log === 'y', range === 'full' ? null : (trial) => matters(model, model.row(trial)))
       if (list.length + bands.length === 0) {
         drawn.current = null
         pen.fillStyle = colors.quiet
@@ -138,7 +142,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
           ? list.map((c) => ({ text: trialName(model.sweep, c.index), color: color(model.row(c.index)), dash: [], end: c.y }))
           : []
       const letters = Math.min(Math.max(0, ...names.map((n) => n.text.length)), Math.floor(width / (narrow() ? 3 : 4) / letter))
-      const frame = axes(pen, width - (letters ? letters * letter + sample + 8 : 0), height, x, y, axis === 'time' ? 'seconds since the start' : called(axis), called(metric))
+      const frame = axes(pen, width - (letters ? letters * letter + sample + 8 : 0), height, x, y, axis === 'time' ? 'seconds since the start' : axis === 'step' ? steps : called(axis), called(metric))
       drawn.current = { frame, x, y, curves: list, bands }
       pen.save()
       pen.beginPath()
@@ -166,14 +170,9 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
       }
       pen.restore()
       nameEnds(pen, frame, y, names, letters)
-      if (beyond > 0) {
-        pen.fillStyle = colors.quiet
-        pen.textAlign = 'right'
-        pen.textBaseline = 'top'
-        pen.fillText(`${plural(beyond, 'curve')} partly outside`, frame.x + frame.w, 4)
-      }
+      noteOutside(pen, frame, beyond)
     },
-    [model, metric, axis, by, and, middle, weight, log, zoom, version, loaded],
+    [model, metric, axis, by, and, middle, weight, log, range, steps, zoom, version, loaded],
   )
 
   const over = (pen: Pen, width: number, _: number, drag: Drag | null) => {
@@ -207,7 +206,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
     pen.arc(px, py, 3.5, 0, 7)
     pen.fill()
     bubble(pen, width, px, Math.min(Math.max(py, d.frame.y + 30), d.frame.y + d.frame.h), [
-      `${trialName(model.sweep, c.index)}: ${number(v)} at ${placeOn(axis, at)}`,
+      `${trialName(model.sweep, c.index)}: ${number(v)} at ${placeOn(axis, at, steps)}`,
       ...model.parameters.slice(0, 4).map((p) => told(nameOf(p), model.text(p, model.row(c.index)))),
     ])
   }
@@ -252,7 +251,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
     <Figure
       title="Curves"
       name={`${model.sweep}-${metric}`}
-      label={`${by ? 'mean ' : ''}${metric} over ${axis} of ${plural(Math.min(model.passing, mostDrawn), 'trial')}`}
+      label={`${by ? 'mean ' : ''}${metric} over ${axis === 'step' ? steps : axis} of ${plural(Math.min(model.passing, mostDrawn), 'trial')}`}
       height={narrow() ? 260 : 320}
       model={model}
       draw={paint}
@@ -265,7 +264,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
       controls={
         <>
           {metrics.length > 1 && <Select label="metric" value={metric} options={metrics.map((m) => [m, called(m)])} choose={setMetric} />}
-          <Over axis={axis} metrics={metrics.filter((m) => m !== metric)} choose={setAxis} />
+          <Over axis={axis} steps={steps} metrics={metrics.filter((m) => m !== metric)} choose={setAxis} />
           {varying.length > 0 && (
             <Select
               label="mean by"
@@ -278,6 +277,7 @@ export function Curves({ model, metrics }: { model: Model; metrics: string[] }) 
           {by !== '' && <Check label="median" value={middle === 'median'} choose={(v) => setMiddle(v ? 'median' : 'mean')} />}
           <Smoothing weight={weight} choose={setWeight} />
           <Check label="log" value={log === 'y'} choose={(v) => setLog(v ? 'y' : '')} />
+          <Check label="full range" value={range === 'full'} choose={(v) => setRange(v ? 'full' : '')} />
           {zoom && <button class="quiet" onClick={() => setZoom(null)}>reset zoom</button>}
         </>
       }
@@ -435,28 +435,30 @@ const sample = 24 // pixels from the figure to the end of the line beside a name
 
 const lineHeight = 15
 
-// scales returns axes that fit the curves. If a few extreme curves would squeeze the others into a flat line, the y axis leaves them
-// out, and beyond counts them.
-function scales(curves: Curve[], bands: Group[], zoom: Zoom | null, log: boolean): { x: Scale; y: Scale; beyond: number } {
+// scales returns axes that fit the curves. If bad or extreme curves would squeeze the good ones into a flat line, the y axis cuts them
+// off, and beyond counts them. Without isGood, nothing is cut off.
+function scales(curves: Curve[], bands: Group[], zoom: Zoom | null, log: boolean, isGood: ((trial: number) => boolean) | null): { x: Scale; y: Scale; beyond: number } {
   let [x0, x1] = [Infinity, -Infinity]
   const most = Math.max(curves.length, bands.length)
   let [lows, highs, n] = [new Float64Array(most), new Float64Array(most), 0]
-  const see = (xs: Float64Array, low: number, high: number) => {
+  const good: [number, number][] = []
+  const see = (trial: number, xs: Float64Array, low: number, high: number) => {
     if (xs.length === 0 || low > high) return
+    if (isGood?.(trial)) good.push([low, high])
     x0 = Math.min(x0, xs[0]!)
     x1 = Math.max(x1, xs[xs.length - 1]!)
     lows[n] = low
     highs[n++] = high
   }
-  if (bands.length) for (const b of bands) see(b.mean.x, extent(log || b.behind ? b.mean.y : b.low.y)[0], extent(b.behind ? b.mean.y : b.high.y)[1])
-  else for (const c of curves) see(c.x, log ? c.positive : c.low, c.high)
+  if (bands.length) for (const b of bands) see(b.trials.find((t) => isGood?.(t)) ?? b.trials[0]!, b.mean.x, extent(log || b.behind ? b.mean.y : b.low.y)[0], extent(b.behind ? b.mean.y : b.high.y)[1])
+  else for (const c of curves) see(c.index, c.x, log ? c.positive : c.low, c.high)
   const scale = log ? logarithmic : linear
   if (n === 0) return { x: linear(0, 1), y: linear(0, 1), beyond: 0 }
   if (zoom) return { x: linear(...zoom.x), y: scale(...zoom.y), beyond: 0 }
   lows = lows.subarray(0, n).sort()
   highs = highs.subarray(0, n).sort()
   let [low, high] = [lows[0]!, highs[n - 1]!]
-  for (const part of n >= 20 && !log ? [0.03, 0.1, 0.2] : []) {
+  for (const part of n >= 20 && !log && isGood ? [0.03, 0.1, 0.2] : []) {
     const [a, b] = [lows[Math.floor(n * part)]!, highs[Math.ceil(n * (1 - part)) - 1]!]
     if (high - low <= 4 * (b - a)) continue
     const near = (b - a) / 2
@@ -464,6 +466,7 @@ function scales(curves: Curve[], bands: Group[], zoom: Zoom | null, log: boolean
     if (a - low > b - a) low = lows.find((v) => v >= a - near)!
     break
   }
+  if (!log && n >= 8) [low, high] = focus([low, high], good)
   const beyond = highs.filter((v) => v > high).length + lows.filter((v) => v < low).length
   const room = log ? 0 : (high - low) * 0.03
   return { x: x1 > x0 ? linear(x0, x1) : linear(x0 - 1, x0 + 1), y: scale(low - room, high + room), beyond }

@@ -4,8 +4,8 @@
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { colors, onPaper } from './colors'
-import { duration, number, whole } from './format'
-import { called } from './labels'
+import { duration, number, plural, whole } from './format'
+import { called, stepName } from './labels'
 import { type Change, type Model } from './model'
 import { type Pen, SvgPen } from './pen'
 import { type Scale } from './scale'
@@ -247,13 +247,14 @@ export function Select(p: { label: string; value: string; options: (string | [st
 }
 
 // Over chooses what a curve is drawn over: the steps, the time, or any other metric, such as the number of tokens.
-export function Over(p: { axis: string; metrics: string[]; choose(v: string): void }) {
+export function Over(p: { axis: string; metrics: string[]; steps?: string; choose(v: string): void }) {
+  const steps = p.steps ?? stepName()
   const others = p.metrics.filter((m) => !['step', 'time', 'epoch'].includes(m))
-  return <Select label="over" value={p.axis} options={['step', ...(p.metrics.includes('epoch') ? ['epoch'] : []), 'time', ...others.map((m): [string, string] => [m, called(m)])]} choose={p.choose} />
+  return <Select label="over" value={p.axis} options={[['step', steps], ...(p.metrics.includes('epoch') && (steps !== 'epoch' || p.axis === 'epoch') ? ['epoch'] : []), 'time', ...others.map((m): [string, string] => [m, called(m)])]} choose={p.choose} />
 }
 
 // placeOn tells a place on such an axis.
-export const placeOn = (axis: string, at: number): string => (axis === 'time' ? duration(at) : axis === 'step' ? `step ${whole(Math.round(at))}` : `${called(axis)} ${number(at)}`)
+export const placeOn = (axis: string, at: number, steps: string): string => (axis === 'time' ? duration(at) : axis === 'step' ? `${steps} ${whole(Math.round(at))}` : `${called(axis)} ${number(at)}`)
 
 export function Smoothing(p: { weight: string; choose(v: string): void }) {
   return (
@@ -326,6 +327,15 @@ export function axes(pen: Pen, width: number, height: number, x: Scale, y: Scale
   pen.textAlign = 'right'
   pen.fillText(cutName(xName, Math.floor(width / 7.5)), f.x + f.w, height - 14)
   return f
+}
+
+// noteOutside says above a frame how many curves leave it.
+export function noteOutside(pen: Pen, f: Frame, curves: number): void {
+  if (curves === 0) return
+  pen.fillStyle = colors.quiet
+  pen.textAlign = 'right'
+  pen.textBaseline = 'top'
+  pen.fillText(`${plural(curves, 'curve')} cut off`, f.x + f.w, 4)
 }
 
 // fitting leaves out numbers on an axis that would touch each other: a number is never cut.

@@ -8,6 +8,7 @@ import { meant } from './comparisons'
 import { Select, cut } from './figure'
 import { plural, telling, whole } from './format'
 import { highlighted } from './highlight'
+import { stepName } from './labels'
 import { Kind, type Model, byBest, byRank } from './model'
 import { Pace, usePaced } from './pace'
 import { useChanges, useTheme } from './parts'
@@ -202,7 +203,7 @@ function Marks({ model }: { model: Model }) {
   return (
     <span class="kinds">
       {names.map((name, kind) => counts[kind]! > 0 && <span key={name} class={`state ${kind === Kind.short ? 'stopped' : name}`}>{name}</span>)}
-      {(counts[Kind.stopped]! > 0 || early === 'same') && <Select label="stopped early" value={early} options={[['rings', 'shown'], 'hidden', ...(isJoint(model.sweep) || counts[Kind.running] ? [] : [['same', 'at the same step'] as [string, string]])]} choose={setEarly} />}
+      {(counts[Kind.stopped]! > 0 || early === 'same') && <Select label="stopped early" value={early} options={[['rings', 'shown'], 'hidden', ...(isJoint(model.sweep) || counts[Kind.running] ? [] : [['same', `at the same ${stepName()}`] as [string, string]])]} choose={setEarly} />}
     </span>
   )
 }

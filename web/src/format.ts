@@ -148,3 +148,9 @@ export function flat(params: Record<string, unknown>, prefix = ''): [string, unk
       : [[prefix + k, v]],
   )
 }
+
+// projectName is the shortest end of a directory that none of the others has.
+export function projectName(dir: string, all: string[]): string {
+  for (let i = dir.length - 2; i > 0; i--) if (dir[i] === '/' && !all.some((d) => d !== dir && d.endsWith(dir.slice(i)))) return dir.slice(i + 1)
+  return dir
+}

@@ -140,6 +140,7 @@ export function HeatMap({ model, important, wide }: { model: Model; important: s
 
   if (!x || !y) return null
   const early = model.levelled ? 0 : model.shown.reduce((n, r) => n + Number(partial(model, r)), 0)
+  const { beyond, from: palest } = model.rampOf()
   const names = model.parameters.map((p): [string, string] => [p.name, nameOf(p)])
   return (
     <Figure
@@ -182,7 +183,7 @@ export function HeatMap({ model, important, wide }: { model: Model; important: s
           <Select label="show" value={show} options={['best', 'mean', 'trials']} choose={setShow} />
         </>
       }
-      note={`Click a cell to filter.${early > 0 ? ` Excluded: ${plural(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}`}
+      note={`Click a cell to filter.${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${plural(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}`}
     />
   )
 }

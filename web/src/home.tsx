@@ -2,7 +2,8 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import { type Home, type Sweep, type Worker, get, mayAdmit, mayChange, post } from './api'
-import { bytes, number, plural, when, whole } from './format'
+import { Select } from './figure'
+import { bytes, number, plural, projectName, when, whole } from './format'
 import { called, factorOf } from './labels'
 import { Link } from './link'
 import { useLive } from './live'
@@ -17,15 +18,16 @@ export function HomePage() {
   useEffect(() => void load(), [])
   const live = useLive('/api/events', { home: (h) => setHome(h as Home), again: () => void load() })
   useClock()
+  const running = home?.running === true && live.link !== 'ended'
   if (!home) return <Page path={[]} live={live}>{error ? <Problem error={error} /> : <p class="empty">Loading…</p>}</Page>
   return (
-    <Page path={[]} live={live} actions={home.running && live.link !== 'gone' && mayChange() && <Link to="/new" class="button main">New sweep</Link>}>
+    <Page path={[]} live={live} actions={running && live.link !== 'gone' && mayChange() && <Link to="/new" class="button main">New sweep</Link>}>
       <section aria-label="Sweeps">
         <header class="head"><h1>Sweeps</h1><span class="quiet">{home.home}</span></header>
         {home.sweeps.length === 0 ? (
           <p class="empty">No sweeps yet. {home.running && mayChange() ? <><Link to="/new">Submit a sweep here</Link>, or run</> : 'Run'} <code>swath run @quickstart</code> in a terminal.</p>
         ) : (
-          <Sweeps sweeps={home.sweeps} alive={home.running} known={live.link === 'gone' ? live.since : undefined} />
+          <Sweeps sweeps={home.sweeps} alive={running} known={live.link === 'gone' ? live.since : undefined} />
         )}
       </section>
       <section aria-label="Workers">
@@ -54,11 +56,13 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
   const [find, setFind] = useView('find', '')
   const [sort, setSort] = useView('sort', '-created')
   const [chosen, setChosen] = useState<string[]>([]) // names of sweeps to see together
+  const [project, setProject] = useView('project', '')
+  const projects = [...new Set(sweeps.map((s) => s.work_dir))].filter(Boolean).sort()
   const owned = new Set(sweeps.map((s) => s.by ?? '')).size > 1
   const words = find.toLowerCase().split(/\s+/)
   const shown = sweeps.filter((s) => {
-    const text = [s.name, s.by ?? '', stateOf(s, alive)].join('\n').toLowerCase()
-    return words.every((w) => text.includes(w))
+    const text = [s.name, s.by ?? '', stateOf(s, alive), ...(s.varied ?? [])].join('\n').toLowerCase()
+    return (!project || s.work_dir === project) && words.every((w) => text.includes(w))
   })
   const key = sort.replace('-', '') as Key
   const down = sort.startsWith('-')
@@ -75,9 +79,10 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
   )
   return (
     <>
-      {sweeps.length > 1 && (
+      {(sweeps.length > 1 || project) && (
         <p class="find">
-          <input type="search" aria-label="Search the sweeps" placeholder={`name, ${owned ? 'owner, ' : ''}state`} value={find} onInput={(e) => setFind(e.currentTarget.value)} />
+          <input type="search" aria-label="Search the sweeps" placeholder={`name, parameter, ${owned ? 'owner, ' : ''}state`} value={find} onInput={(e) => setFind(e.currentTarget.value)} />
+          {(projects.length > 1 || project) && <Select label="project" value={project} options={[['', 'all'], ...projects.map((p): [string, string] => [p, projectName(p, projects)])]} choose={setProject} />}
           {chosen.length > 1 && <Link class="button main" to={`/sweep/${encodeURIComponent(chosen.join())}`}>Compare {plural(chosen.length, 'sweep')}</Link>}
           {chosen.length < 2 && <span class="quiet">Select sweeps to compare their trials.</span>}
           {shown.length < sweeps.length && <span class="quiet" role="status">{whole(shown.length)} of {plural(sweeps.length, 'sweep')}</span>}
@@ -86,9 +91,9 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
       <div class="scroll">
         <table class="list sweeps">
           <thead>
-            <tr>{head('name', 'name')}{head('state', 'state')}<th>trials</th><th>best so far</th><th>time</th>{head('created', 'submitted')}{owned && head('by', 'owner')}</tr>
+            <tr>{head('name', 'name')}{head('state', 'state')}<th>trials</th><th>best so far</th><th>project</th><th>varied</th><th>time</th>{head('created', 'submitted')}{owned && head('by', 'owner')}</tr>
           </thead>
-          <tbody>{shown.map((s) => <SweepRow sweep={s} alive={alive} known={known} owned={owned} key={s.id} chosen={sweeps.length > 1 ? chosen.includes(s.name) : undefined} choose={() => setChosen(chosen.includes(s.name) ? chosen.filter((n) => n !== s.name) : [...chosen, s.name])} />)}</tbody>
+          <tbody>{shown.map((s) => <SweepRow sweep={s} project={projectName(s.work_dir, projects)} alive={alive} known={known} owned={owned} key={s.id} chosen={sweeps.length > 1 ? chosen.includes(s.name) : undefined} choose={() => setChosen(chosen.includes(s.name) ? chosen.filter((n) => n !== s.name) : [...chosen, s.name])} />)}</tbody>
         </table>
       </div>
     </>
@@ -101,7 +106,7 @@ const load_ = (workers: Worker[]): string => {
   return `${sum((w) => w.running)} of ${plural(sum((w) => w.slots), 'slot')} in use`
 }
 
-function SweepRow({ sweep: s, alive, known, owned, chosen, choose }: { sweep: Sweep; alive: boolean; known: number | undefined; owned: boolean; chosen: boolean | undefined; choose(): void }) {
+function SweepRow({ sweep: s, project, alive, known, owned, chosen, choose }: { sweep: Sweep; project: string; alive: boolean; known: number | undefined; owned: boolean; chosen: boolean | undefined; choose(): void }) {
   const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`)
   return (
     <tr>
@@ -109,6 +114,8 @@ function SweepRow({ sweep: s, alive, known, owned, chosen, choose }: { sweep: Sw
       <td><SweepState sweep={s} alive={alive} />{(s.reason || s.why) && <span class="quiet" title={s.reason || s.why}> {s.reason || s.why}</span>}</td>
       <td><Progress sweep={s} />{s.failed > 0 && <span class="bad"> {s.failed} failed</span>}</td>
       <td>{!best || best.mean === null ? '' : !best.feasible ? <span class="quiet">no configuration meets the constraints</span> : <><b>{number((best.fresh?.mean ?? best.mean) * factorOf(s.metric!, s.labels))}</b> <span class="quiet">{called(s.metric!, s.labels)}, {best.fresh ? 'mean of fresh seeds' : best.count > 1 ? `mean of ${best.count} trials` : `trial ${best.best_trial}`}{best.for && `, ${best.for}`}</span></>}</td>
+      <td class="project" title={s.work_dir}>{project}</td>
+      <td class="varied" title={s.varied?.join(', ')}>{s.varied?.join(', ')}</td>
       <td>{took(s, alive, known)}</td>
       <td>{when(s.created)}</td>
       {owned && <td>{s.by}</td>}

@@ -5,7 +5,18 @@ export type Labels = Record<string, { text: string; factor: number }>
 
 let labels: Labels = {} // of the sweep that the page shows
 
-export const take = (of: Labels = {}): void => { labels = of }
+let epochs = false // whether the steps of its objective are epochs
+
+export function take(of: Labels = {}, inEpochs = false): void {
+  labels = of
+  epochs = inEpochs
+}
+
+// stepName is what pages call the steps of the objective.
+export const stepName = (): string => (epochs ? 'epoch' : 'step')
+
+// stepNameOf is stepName for any metric, from its last step and that of the objective. A loss may be printed for each batch.
+export const stepNameOf = (last: number, ofObjective: number): string => (last <= ofObjective + 1 ? stepName() : 'step')
 
 export const called = (name: string, of = labels): string => of[name]?.text ?? name
 export const factorOf = (metric: string, of = labels): number => of[metric]?.factor ?? 1

@@ -1,16 +1,16 @@
-// A short list of the trials of the best configurations beside the curves, which is also their legend.
-// Running trials and the baseline are always listed.
+// A short list of the best configurations beside the curves, which is also their legend.
 
 import { trialName, trialPath } from './api'
 import { type Column, byImportance, nameOf } from './column'
-import { number, plural, whole } from './format'
+import { number, plural } from './format'
+import { called } from './labels'
 import { Link } from './link'
 import { Kind, type Model } from './model'
 import { painterOf } from './paint'
 import { useChanges, useTheme } from './parts'
+import { type Standing, standingsOf } from './standings'
 
 const listed = () => (innerWidth < 600 ? 8 : 13)
-const mostRunning = 5
 
 export function Leaderboard({ model, important }: { model: Model; important: string[] }) {
   useChanges(model, ['data', 'filter', 'hover', 'select'])
@@ -18,17 +18,19 @@ export function Leaderboard({ model, important }: { model: Model; important: str
   const ranked = model.ranked()
   const { kinds, best, budget, tuned, baselineResult, multiObjective } = model
   const results = multiObjective ? model.objectives : model.judged ? [best] : []
-  const parameters = byImportance(tuned, [...model.dividing.map((c) => c.label), ...important])
-  const pinned = model.counts[Kind.running] ? [...ranked.filter((r) => kinds[r] === Kind.running).subarray(0, mostRunning)] : []
-  const baseline = model.baseline.size > 0 ? ranked.find((r) => model.isBaseline(r)) : undefined
-  const rows = new Set(baseline === undefined ? pinned : [baseline, ...pinned])
-  // A multi-fidelity search trains a configuration several times. Only its best run is listed.
-  const repeats = (row: number) => budget !== undefined && [...rows].some((r) => kinds[r] !== Kind.running && tuned.every((c) => Object.is(c.values[r], c.values[row])))
-  // A lucky seed must not head the list, so the summary's ranking comes first, and the other trials follow by their values.
-  const leaders = model.leaders(listed())
-  for (const list of [leaders, ranked]) for (let i = 0; i < list.length && rows.size < listed(); i++) if (!repeats(list[i]!)) rows.add(list[i]!)
-  const rankOf = (row: number) => (leaders.includes(row) ? leaders.indexOf(row) : leaders.length + ranked.indexOf(row))
-  const unlisted = model.fronts.flat().filter((s) => model.mask[model.row(s.best_trial!)] && !rows.has(model.row(s.best_trial!))).length
+  const parameters = byImportance(tuned.filter((c) => model.configuring.includes(c)), [...model.dividing.map((c) => c.label), ...important])
+  const list = standingsOf(model, listed())
+  const unlisted = model.fronts.flat().filter((s) => model.mask[model.row(s.best_trial!)] && !list.some((x) => x.setting === s)).length
+  const means = list.some((s) => s.count > 1)
+  const meanOf = (s: Standing) => s.setting?.mean ?? s.mean * (best.factor ?? 1) // the summary has applied the factor
+  const ci = list[0]?.setting?.ci
+  const places = ci ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(ci)))) : null
+  const valueOf = (s: Standing, c: Column) => {
+    const mean = multiObjective ? s.setting?.goals?.[c.label] : meanOf(s)
+    if (mean === undefined || !Number.isFinite(mean)) return model.text(c, s.row)
+    return places === null || multiObjective ? model.format(c, mean / (c.factor ?? 1)) : mean.toFixed(places)
+  }
+  const tied = (s: Standing) => !multiObjective && s.setting?.rival && !s.setting.undecided && s.setting.ci !== null
   const color = painterOf(model)
   const status = (row: number) => {
     if (kinds[row] === Kind.stopped) return 'stopped'
@@ -40,28 +42,30 @@ export function Leaderboard({ model, important }: { model: Model; important: str
     const text = (c: Column) => (c.texts || c.choices ? model.text(c, row) : number(c.values[row]!, 3))
     return parameters.filter((c) => text(c) !== '–').map((c) => <span key={c.name}>{nameOf(c)}={text(c)}</span>)
   }
-  const gain = (row: number) => (model.isBaseline(row) || model.levelled ? NaN : best.values[row]! - baselineResult)
+  const gain = (s: Standing) => (model.isBaseline(s.row) || model.levelled ? NaN : meanOf(s) / (best.factor ?? 1) - baselineResult)
   return (
     <section class="figure leaderboard" aria-label="Leaderboard">
-      <header><h2>Leaderboard</h2>{results.length > 0 && <small class="quiet">{results.map(nameOf).join(', ')}{Number.isFinite(baselineResult) && ', vs. baseline'}</small>}</header>
+      <header><h2>Leaderboard</h2>{results.length > 0 && <small class="quiet">{results.map((c) => (means ? `mean ${called(c.label)}` : nameOf(c))).join(', ')}{Number.isFinite(baselineResult) && ', vs. baseline'}</small>}</header>
       <ol onPointerLeave={() => model.setHover(-1)}>
-        {[...rows].map((row) => ({ row, rank: rankOf(row) })).sort((a, b) => a.rank - b.rank).map(({ row }) => (
+        {list.map((s) => (
           <li
-            key={row}
-            class={(row === model.hover ? 'hover ' : '') + (model.selected.has(model.index(row)) ? 'selected' : '')}
-            title={model.parameters.map((p) => `${nameOf(p)} ${model.text(p, row)}`).join('\n')}
-            onPointerEnter={() => model.setHover(row)}
+            key={s.row}
+            class={[s.row === model.hover && 'hover', model.selected.has(model.index(s.row)) && 'selected', tied(s) && 'tied'].filter(Boolean).join(' ')}
+            title={parameters.map((p) => `${nameOf(p)} ${model.text(p, s.row)}`).join('\n')}
+            onPointerEnter={() => model.setHover(s.row)}
           >
-            <i class={model.isBaseline(row) ? 'line dashed' : 'line'} style={{ color: color(row) }} />
-            <Link to={trialPath(model.sweep, model.index(row))}>{trialName(model.sweep, model.index(row))}</Link>
-            <small>{status(row)}</small>
-            {results.map((c) => <span key={c.name} class="number">{model.text(c, row)}</span>)}
-            {Number.isFinite(baselineResult) && <small class="number gain">{Number.isFinite(gain(row)) && (gain(row) > 0 ? '+' : '') + model.format(best, gain(row))}</small>}
+            <i class={model.isBaseline(s.row) ? 'line dashed' : 'line'} style={{ color: color(s.row) }} />
+            <Link to={trialPath(model.sweep, model.index(s.row))} {...(s.count > 1 && { title: `Open the best one, ${trialName(model.sweep, model.index(s.row))}` })}>{s.count > 1 ? plural(s.count, 'trial') : trialName(model.sweep, model.index(s.row))}</Link>
+            <small>{(s.setting?.unchecked || s.setting?.undecided) && <span><em>{s.setting.unchecked ? 'unchecked' : 'undecided'}</em></span>}{status(s.row)}</small>
+            {results.map((c) => <span key={c.name} class="number">{valueOf(s, c)}</span>)}
+            {places !== null && !multiObjective && <small class="interval">{s.setting?.ci ? `± ${s.setting.ci.toFixed(places)}` : ''}</small>}
+            {Number.isFinite(baselineResult) && <small class="number gain">{Number.isFinite(gain(s)) && (gain(s) > 0 ? '+' : '') + model.format(best, gain(s))}</small>}
           </li>
         ))}
       </ol>
+      {list.some(tied) && <p class="note">Shaded: not significantly worse than the best.</p>}
       {unlisted > 0 && <p class="quiet">{plural(unlisted, 'more configuration')} on the Pareto front</p>}
-      {ranked.length > rows.size && <button class="quiet" onClick={() => document.getElementById('trials')?.scrollIntoView({ block: 'center' })}>Show all {whole(ranked.length)}</button>}
+      {ranked.length > list.length && <button class="quiet" onClick={() => document.getElementById('trials')?.scrollIntoView({ block: 'center' })}>Show all {plural(ranked.length, 'trial')}</button>}
     </section>
   )
 }

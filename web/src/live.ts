@@ -1,21 +1,25 @@
 // The stream of events of a tab. It reconnects by itself, for example after a night, on another network, or after a restart of the
 // coordinator.
 //
-// A browser allows six connections to a server for all its tabs together. So the stream of a hidden tab is closed. Of many visible
-// tabs, a few keep their streams. The others take turns: each opens its stream for a moment, again and again.
+// A browser allows six connections to a server for all its tabs together. So of many visible tabs, a few keep their streams. The others
+// take turns: each opens its stream for a moment, again and again. A few hidden tabs have a quiet stream, to get the final state of a run.
 
 import { useEffect, useState } from 'preact/hooks'
-import { get } from './api'
+import { type Alive, poll } from './api'
+import { isOffline, loadFinalState, setOffline } from './ending'
+import { rooted } from './root'
 
-export type Link = 'connecting' | 'live' | 'records' | 'gone' // records: no coordinator is running, so the data does not change
+// records: no coordinator is running, so the data does not change. ended: swath has exited, and the page has its final state.
+export type Link = 'connecting' | 'live' | 'records' | 'ended' | 'gone'
 
 export interface Live {
   link: Link
   since: number // when the coordinator last sent something
+  editable: boolean // whether sweeps can be tagged, removed and given more trials
 }
 
 // Handlers has a function for each kind of event. The coordinator does not send the event `again`: it means that the stream has
-// reconnected, and that the page has missed the events in between.
+// reconnected, and that the page has missed the events in between. `end` takes its place when swath is about to exit.
 type Handlers = Record<string, (data: unknown) => void>
 
 // Milliseconds.
@@ -24,7 +28,7 @@ const silence = 40_000 // timeout between events: the coordinator sends an event
 const first = 1500 // back-off before the second attempt; it doubles with each attempt
 const longest = 10_000 // the longest back-off
 
-const kept = 3 // streams that stay open
+const kept = 2 // streams of visible tabs that stay open, and of hidden ones
 const turn = 400 // how long a tab listens in its turn
 const between = 1000 // and how long it then lets the others listen
 
@@ -43,7 +47,7 @@ const leave = () => {
 
 // seat returns a seat, or null if all are taken. If wait is set, it waits for a turn instead. Over HTTP/2, all tabs share one connection,
 // so there is a seat for everybody.
-async function seat(wait: boolean): Promise<Seat | null> {
+async function seat(wait: boolean, kind = 'stream'): Promise<Seat | null> {
   const [page] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
   if (!navigator.locks || page?.nextHopProtocol === 'h2') return { brief: false, leave: () => undefined }
   const take = (name: string, ifAvailable: boolean) =>
@@ -51,7 +55,7 @@ async function seat(wait: boolean): Promise<Seat | null> {
       void navigator.locks.request(name, { ifAvailable }, (lock) => (lock ? new Promise<void>((leave) => found({ brief: !ifAvailable, leave })) : found(null)))
     })
   for (let i = 0; i < kept; i++) {
-    const free = await take(`stream ${i}`, true)
+    const free = await take(`${kind} ${i}`, true)
     if (free) return free
   }
   return wait ? take('turn', false) : null
@@ -76,11 +80,31 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
   let heard = Date.now()
   let timer = 0 // for the next attempt, or for the timeout of the stream
   let pause = first
-  let link: Link = 'connecting'
+  let link: Link = isOffline() ? 'ended' : 'connecting'
+  let served: Alive | undefined // as of the latest stream
+  let quiet: (() => void) | null = null // closes the stream of the hidden tab
+  let ending = false
   let greeted = false
   let over = false
   let asked = false // for a seat
-  const say = (now: Link) => tell({ link: (link = now), since: heard })
+  const say = (now: Link) => {
+    setOffline(now === 'ended')
+    tell({ link: (link = now), since: heard, editable: now === 'live' || (now === 'records' && served?.editable === true) })
+  }
+  const lose = () => say(link === 'records' || link === 'ended' ? 'ended' : 'gone')
+  // finish loads the final state. swath waits until the stream is closed.
+  const finish = () => {
+    if (ending) return
+    ending = true
+    void loadFinalState(() => (handlers.end ?? handlers.again)?.({})).then(() => {
+      ending = false
+      if (over) return
+      close()
+      heard = Date.now()
+      say('ended')
+      wait()
+    })
+  }
   const later = (act: () => void, milliseconds: number) => {
     clearTimeout(timer)
     timer = window.setTimeout(act, milliseconds)
@@ -92,7 +116,7 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
     pause = Math.min(2 * pause, longest)
   }
   const open = () => {
-    if (source || asked || over || document.hidden) return
+    if (source || ending || asked || over || document.hidden) return
     if (mine) return listen()
     asked = true
     void seat(true).then((s) => {
@@ -103,10 +127,10 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
     })
   }
   const listen = () => {
-    const s = (source = new EventSource(path))
+    const s = (source = new EventSource(rooted(`${path}${path.includes('?') ? '&' : '?'}final=true`)))
     const lost = () => {
       close()
-      say('gone')
+      lose()
       wait()
     }
     later(lost, greeting)
@@ -117,7 +141,7 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
         handle(JSON.parse((e as MessageEvent<string>).data))
       })
     hear('hello', (data) => {
-      const { running, version } = data as { running: boolean; version: string }
+      const { running, version } = (served = data as Alive)
       pause = first
       const missed = mine?.brief ? link !== 'live' : greeted // between its turns, the page notices by the counts of trials
       say(running ? 'live' : 'records')
@@ -125,29 +149,30 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
       greeted = true
       renew(version)
       if (running && mine?.brief) window.setTimeout(() => {
-        if (source !== s) return
+        if (source !== s || ending) return
         close()
         leave()
         later(open, between)
       }, turn)
     })
-    for (const [event, handle] of Object.entries(handlers)) hear(event, handle)
+    for (const [event, handle] of Object.entries({ ...handlers, end: finish })) hear(event, handle)
     hear('alive', () => undefined)
     s.onerror = () => {
       close()
-      if (link === 'records') again(wait) // without a coordinator, the stream ends after the recorded data
+      if (link === 'records' || link === 'ended' || link === 'gone') again(wait) // without a coordinator, the stream ends after the recorded data
       else wait() // perhaps only this stream was refused, for example because its sweep does not exist
     }
   }
   // wait asks whether a coordinator is running. It does not reopen the stream for that, because a new stream sends all output again.
   const wait = () =>
-    void get<{ running: boolean }>('/api/alive', AbortSignal.timeout(greeting)).then(
-      ({ running }) => {
+    void poll(AbortSignal.timeout(greeting)).then(
+      ({ running, revision }) => {
         if (over || source || document.hidden) return
-        if (running && (link === 'records' || link === 'gone')) {
+        if (link === 'ended' || link === 'gone' || (link === 'records' && running)) {
           say('connecting')
           return open()
         }
+        if (link === 'records' && revision !== served?.revision) return open()
         if (!running) {
           say('records')
           pause = 2 * first
@@ -156,21 +181,42 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
       },
       () => {
         if (over || source || document.hidden) return
-        say('gone')
+        lose()
+        if (link === 'ended') pause = first // the next run may be short
         again(wait)
       },
     )
   const close = () => {
     source?.close()
     source = null
+    quiet?.()
+    quiet = null
     clearTimeout(timer)
   }
   // seen reconnects without a back-off when the tab is visible again, or when the network is back.
   const seen = () => {
-    if (document.hidden) return away()
+    if (ending) return
+    if (document.hidden) {
+      away()
+      return void (link === 'ended' || listenQuietly())
+    }
+    if (quiet) close()
     pause = first
     open()
   }
+  const listenQuietly = async () => {
+    const place = await seat(false, 'quiet')
+    if (!place || over || quiet || !document.hidden) return place?.leave()
+    const s = new EventSource(rooted('/api/events?quiet=true&final=true'))
+    s.addEventListener('end', finish)
+    s.onerror = close
+    quiet = () => {
+      s.close()
+      place.leave()
+    }
+  }
+  // Without a coordinator, no stream reports the effect of the user's change.
+  const changed = () => { if (link === 'records') online() }
   const away = () => {
     close()
     leave()
@@ -183,12 +229,14 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
   addEventListener('pageshow', seen)
   addEventListener('pagehide', away)
   addEventListener('online', online)
-  open()
+  addEventListener('changed', changed)
+  seen()
   return () => {
     document.removeEventListener('visibilitychange', seen)
     removeEventListener('pageshow', seen)
     removeEventListener('pagehide', away)
     removeEventListener('online', online)
+    removeEventListener('changed', changed)
     over = true
     close()
     if (mine?.brief) leave()
@@ -196,7 +244,7 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
 }
 
 export function useLive(path: string, handlers: Handlers): Live {
-  const [live, set] = useState<Live>({ link: 'connecting', since: Date.now() })
-  useEffect(() => follow(path, handlers, (l) => set((old) => (old.link === l.link && l.link !== 'gone' ? old : l))), [path])
+  const [live, set] = useState<Live>({ link: isOffline() ? 'ended' : 'connecting', since: Date.now(), editable: false })
+  useEffect(() => follow(path, handlers, (l) => set((old) => (old.link === l.link && old.editable === l.editable && l.link !== 'gone' ? old : l))), [path])
   return live
 }

@@ -1,19 +1,19 @@
 // A small figure for each metric: of one trial, of a few trials that are compared, or of the best trials of a sweep.
 
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
 import { trialName } from './api'
 import { colors } from './colors'
 import { telling } from './column'
 import { type Curve, loadCurves, smooth, valueAt } from './curvedata'
-import { Figure, type Frame, Over, Smoothing, axes, bubble, cut, placeOn } from './figure'
+import { Figure, type Frame, Over, Smoothing, axes, bubble, cut, noteOutside, placeOn } from './figure'
 import { number, plural, whole } from './format'
-import { called } from './labels'
+import { called, stepName, stepNameOf } from './labels'
 import { type Model } from './model'
 import { usePaced } from './pace'
 import { useChanges } from './parts'
-import { painterOf, standsOut } from './paint'
+import { matters, painterOf, standsOut } from './paint'
 import { type Pen } from './pen'
-import { type Scale, extent, linear, logarithmic } from './scale'
+import { type Scale, extent, focus, linear, logarithmic } from './scale'
 import { useView } from './view'
 
 const mostCompared = 100 // trials of a sweep, the best first: more curves could not be told apart
@@ -36,6 +36,7 @@ export function Metrics({ metrics, first, objective, model, ...p }: Props & { ob
   const [weight, setWeight] = useView('smooth', '0')
   const [axis, setAxis] = useView('x', 'step')
   const [all, setAll] = useState(false)
+  const [longest, setLongest] = useState(0) // the objective's last step
   const found = telling(metrics.filter((m) => m !== 'epoch'), objective).filter((m) => m.toLowerCase().includes(part.toLowerCase()))
   const shown = all ? found : found.slice(0, first)
   if (metrics.length === 0) return null
@@ -49,7 +50,7 @@ export function Metrics({ metrics, first, objective, model, ...p }: Props & { ob
           {!model && <Smoothing weight={weight} choose={setWeight} />}
         </div>
       </header>
-      <div class="views small">{shown.map((m) => <SmallCurve key={m} {...p} metric={m} axis={axis === m ? 'step' : axis} weight={Number(weight)} model={model} />)}</div>
+      <div class="views small">{shown.map((m) => <SmallCurve key={m} {...p} metric={m} axis={axis === m ? 'step' : axis} weight={Number(weight)} model={model} longest={model?.longest ?? longest} {...(m === objective && { tell: setLongest })} />)}</div>
       <p class="note">
         {found.length === 0 && 'No metric name contains this text. '}
         {model && model.passing > mostCompared && `Only the best ${mostCompared} trials are drawn. `}
@@ -59,22 +60,11 @@ export function Metrics({ metrics, first, objective, model, ...p }: Props & { ob
   )
 }
 
-// SweepMetrics shows the metrics of the best trials that pass the filter. It loads them when the user scrolls near.
+// SweepMetrics shows the metrics of the best trials that pass the filter.
 export function SweepMetrics({ model, metrics }: { model: Model; metrics: string[] }) {
   useChanges(model, ['data', 'filter'])
-  const box = useRef<HTMLDivElement>(null)
-  const [seen, setSeen] = useState(false)
-  useEffect(() => {
-    const sight = new IntersectionObserver((e) => { if (e.some((x) => x.isIntersecting)) setSeen(true) }, { rootMargin: '400px' })
-    sight.observe(box.current!)
-    return () => sight.disconnect()
-  }, [])
-  const indices = seen ? Array.from(model.ranked().subarray(0, mostCompared), (row) => model.index(row)) : []
-  return (
-    <div class="wide metrics" ref={box}>
-      <Metrics sweep={model.sweep} metrics={metrics.filter((m) => m !== model.objective)} indices={indices} stamp={model.dataVersion} first={3} objective={model.objective} model={model} />
-    </div>
-  )
+  const indices = Array.from(model.ranked().subarray(0, mostCompared), (row) => model.index(row))
+  return <Metrics sweep={model.sweep} metrics={metrics.filter((m) => m !== model.objective)} indices={indices} stamp={model.dataVersion} first={innerWidth < 600 ? 3 : 6} objective={model.objective} model={model} />
 }
 
 // Machine shows what a trial used of its machine, over the seconds since its start.
@@ -88,13 +78,16 @@ export function Machine({ series, ...p }: { sweep: string; indices: number[]; st
   )
 }
 
-function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, pointed }: Omit<Props, 'metrics' | 'first'> & { metric: string; axis: string; weight: number; model?: Model | undefined; used?: { unit: string; about: string } }) {
+const lastOf = (curves: Curve[]): number => Math.max(0, ...curves.map((c) => c.x[c.x.length - 1] ?? 0))
+
+function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, pointed, longest = 0, tell }: Omit<Props, 'metrics' | 'first'> & { metric: string; axis: string; weight: number; model?: Model | undefined; used?: { unit: string; about: string }; longest?: number; tell?(last: number): void }) {
   const [loaded, set] = useState<Curve[] | null>(null)
   const drawn = useRef<{ frame: Frame; x: Scale; y: Scale } | null>(null)
   const pointer = useRef(-1)
   const having = model?.having(metric, indices) ?? indices
-  usePaced(() => (having.length ? loadCurves(sweep, metric, having, used ? 'step' : axis).then(set) : Promise.resolve()), [sweep, metric, axis, having.join(), stamp], model ? 500 : 50, model ? 'all' : 'points')
+  usePaced(() => (having.length ? loadCurves(sweep, metric, having, used ? 'step' : axis).then((list) => { set(list); if (axis === 'step') tell?.(lastOf(list)) }) : Promise.resolve()), [sweep, metric, axis, having.join(), stamp], model ? 500 : 50, model ? 'all' : 'points')
   const curves = useMemo(() => (loaded ?? []).map((c) => smooth(c, weight)), [loaded, weight])
+  const steps = tell ? stepName() : stepNameOf(lastOf(curves), longest)
   const shade = (c: Curve) => (model ? model.shade[model.row(c.index)]! + 2 * Number(standsOut(model, model.row(c.index))) : 0)
   const painted = useMemo(() => model && painterOf(model), [model, model?.version, model?.color, colors])
   const color = (c: Curve) =>
@@ -116,21 +109,29 @@ function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, 
         return pen.fillText(loaded ? 'No values yet.' : 'Loading…', width / 2, height / 2)
       }
       const [xs, ys] = [curves.flatMap((c) => [c.x[0] ?? 0, c.x[c.x.length - 1] ?? 1]), curves.flatMap((c) => extent(c.y))]
-      const [low, high] = extent(used ? [0, ...ys] : ys)
+      const good = model && curves.length >= 8 ? curves.filter((c) => matters(model, model.row(c.index))) : []
+      const [low, high] = focus(extent(used ? [0, ...ys] : ys), good.map((c) => [c.low, c.high]))
       const x = linear(Math.min(...xs), Math.max(...xs))
       const y = !used && low > 0 && high / low > 100 ? logarithmic(low, high) : linear(low - (high - low) * 0.04, high + (high - low) * 0.04)
-      const d = (drawn.current = { frame: axes(pen, width, height, x, y, axis === 'time' ? 'seconds' : called(axis), used?.unit ?? ''), x, y })
+      const d = (drawn.current = { frame: axes(pen, width, height, x, y, axis === 'time' ? 'seconds' : axis === 'step' ? steps : called(axis), used?.unit ?? ''), x, y })
       const above = (c: Curve) => (c.index === pointed ? Infinity : shade(c))
+      pen.save()
+      pen.beginPath()
+      pen.rect(d.frame.x - 4, d.frame.y - 2, d.frame.w + 8, d.frame.h + 4)
+      pen.clip()
       for (const c of [...curves].sort((a, b) => above(a) - above(b))) line(pen, d, c, color(c), c.index === pointed ? 2.4 : 1.6) // the best above the others
+      pen.restore()
+      noteOutside(pen, d.frame, curves.filter((c) => c.low < low || c.high > high).length)
     },
-    [curves, painted, indices.join(), pointed],
+    [curves, painted, indices.join(), pointed, steps],
   )
+  if (model && loaded?.length && loaded.every((c) => c.all <= 1)) return null // a final score is no curve, and the table has it
   return (
     <Figure
       title={called(metric)}
       name={`${sweep}-${metric}`}
       note={used?.about}
-      label={`${metric} over ${axis === 'step' ? 'the steps' : axis}${model ? ` of ${plural(curves.length, 'trial')}` : ''}`}
+      label={`${metric} over ${axis === 'step' ? `the ${steps}s` : axis}${model ? ` of ${plural(curves.length, 'trial')}` : ''}`}
       height={model?.rows === 1 ? 260 : 170}
       {...(model && { model, changes: [] })} // no changes: after a filter, new curves are loaded, which draws the figure again
       draw={draw}
@@ -148,7 +149,7 @@ function SmallCurve({ sweep, metric, axis, indices, stamp, weight, model, used, 
         pen.lineTo(pointer.current, d.frame.y + d.frame.h)
         pen.stroke()
         const told = hovered ? [hovered] : curves.filter((c) => pointed === undefined || c.index === pointed)
-        bubble(pen, width, pointer.current, d.frame.y + 60, [placeOn(axis, step), ...told.map((c) => `${indices.length > 1 ? `${trialName(sweep, c.index)}: ` : ''}${number(valueAt(c, step))}`).slice(0, 6).map((t) => cut(t, 40))])
+        bubble(pen, width, pointer.current, d.frame.y + 60, [placeOn(axis, step, steps), ...told.map((c) => `${indices.length > 1 ? `${trialName(sweep, c.index)}: ` : ''}${number(valueAt(c, step))}`).slice(0, 6).map((t) => cut(t, 40))])
       }}
       move={(px, py) => {
         pointer.current = px

@@ -6,9 +6,9 @@ import { type Column, telling as important, textsOf } from './column'
 import { compared } from './comparisons'
 import { alike, flat, number, shortNames, telling } from './format'
 import { placesOf } from './highlight'
-import { called, factorOf, times } from './labels'
+import { called, factorOf, stepName, times } from './labels'
 import { orderOf } from './order'
-import { distinct, extent, isGeometric, once } from './scale'
+import { distinct, extent, fence, isGeometric, once } from './scale'
 
 interface Header {
   rows: number
@@ -196,19 +196,9 @@ export class Model {
     return this.level !== null
   }
 
-  // leaders returns up to about `most` rows that pass, by the rank of their configurations in the summary, each with its best trial
-  // first. Trials that the summary does not rank are missing.
-  leaders(most: number): number[] {
-    const rows: number[] = []
-    if (this.levelled) return rows // the summary compares results, not the values at one step
-    const { kinds } = this
-    const [values, sign] = [this.result.values, this.maximize ? -1 : 1]
-    for (const s of this.configurations) {
-      if (rows.length >= most) break
-      const others = s.trials.filter((t) => t !== s.best_trial).map((t) => this.row(t)).filter((r) => kinds[r] === Kind.finished && Number.isFinite(values[r]))
-      rows.push(...[this.row(s.best_trial!), ...others.sort((a, b) => sign * (values[a]! - values[b]!))].filter((r) => this.mask[r]))
-    }
-    return rows
+  // leaders returns the configurations that the summary ranks, the best first, if their best trial passes.
+  leaders(): Setting[] {
+    return this.levelled ? [] : this.configurations.filter((s) => this.mask[this.row(s.best_trial!)]) // the summary compares results, not the values at one step
   }
 
   // result has the results of the trials. Without an objective it is the first metric, which the views show, but which ranks nothing.
@@ -271,6 +261,11 @@ export class Model {
   // lastStep has the last step of the objective.
   get lastStep(): Column | undefined {
     return this.columns.find((c) => c.of === 'last_step')
+  }
+
+  // longest is the last step of the objective in any trial.
+  get longest(): number {
+    return extent(this.lastStep?.values ?? [], this.rows)[1]
   }
 
   // alike reports whether all finished trials have the same result to the last digit, though their parameters differ.
@@ -391,8 +386,8 @@ export class Model {
     return (this.bars = this.failed.map((bad, row) => bad || Number((last && last[row]! - last[row]! !== 0 && best[row]! - best[row]! === 0) || (limited && this.breaks(row) !== ''))))
   }
 
-  // rampOf is the color scale of a column, or of the objective. That of the objective begins where a twentieth of the trials is worse:
-  // otherwise a few very bad trials would make all others look alike.
+  // rampOf is the color scale of a column, or of the objective. That of the objective begins where a twentieth of the trials is worse,
+  // or at their fence: otherwise a few very bad trials would make all others look alike.
   rampOf(by?: Column): Ramp {
     const c = by ?? this.best
     const v = c.values
@@ -403,6 +398,8 @@ export class Model {
       const good = this.order().filter((r) => v[r]! - v[r]! === 0 && barred[r] === 0)
       from = v[good[Math.ceil(good.length * 0.95) - 1]!]!
       to = v[good[0]!]!
+      const limit = fence(Float64Array.from(good, (r) => v[r]!))
+      if (limit !== undefined && Math.abs(limit - to) < Math.abs(from - to)) from = limit
       beyond = from !== v[good[good.length - 1]!]
     }
     const log = from > 0 && to > 0 && (c.log ?? (Math.max(from / to, to / from) >= 10 && isGeometric(v, this.rows)))
@@ -603,7 +600,7 @@ export class Model {
     }
     if (same) {
       const { header, data } = await numbers<Header>(`${sweepPath(this.sweep)}/columns${query({ step: Math.min(...steps!) })}`)
-      const c: Column = { ...header.columns[0]!, label: `${called(this.objective)} at step ${Math.min(...steps!)}`, factor: factorOf(this.objective), values: data, goal: this.maximize ? 'maximize' : 'minimize', worst: this.maximize ? 'low' : 'high' }
+      const c: Column = { ...header.columns[0]!, label: `${called(this.objective)} at ${stepName()} ${Math.min(...steps!)}`, factor: factorOf(this.objective), values: data, goal: this.maximize ? 'maximize' : 'minimize', worst: this.maximize ? 'low' : 'high' }
       if (header.rows !== this.rows) return // the sweep goes on
       this.columns.push((this.level = c))
       this.byName.set(c.name, c)

@@ -4,6 +4,7 @@
 // While a sweep runs, the coordinator can tell all pages to rest, because the sweep has priority.
 
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { hurried } from './ending'
 
 let rested = 0 // when the rest ends that the coordinator asked for
 let rush = false // whether trials end so fast that requests for new points have to rest, too
@@ -16,6 +17,9 @@ export const rest = (milliseconds: number, ended: unknown[] | null): void => {
 }
 
 type For = 'user' | 'points' | 'all' // the purpose of a request: an action of the user, new points, or anything else
+
+const waiting = new Set<Pace>()
+addEventListener('hurry', () => [...waiting].forEach((p) => p.wish()))
 
 export class Pace {
   private busy = false
@@ -38,10 +42,11 @@ export class Pace {
     if (this.busy || this.over) return
     clearTimeout(this.timer) // the rest may have become shorter
     this.wished ||= Date.now()
+    waiting.add(this)
     const rests = this.next > 0 && (this.use === 'all' || (this.use === 'points' && rush))
     const due = rests ? Math.max(this.next, Math.min(rested, this.wished + longest)) : this.next
     const wait = due - Date.now()
-    if (wait <= 0 && this.use === 'user') void this.run()
+    if (hurried || (wait <= 0 && this.use === 'user')) void this.run()
     else this.timer = window.setTimeout(() => void this.run(), Math.max(0, wait))
   }
 
@@ -50,6 +55,7 @@ export class Pace {
     this.busy = true
     this.again = false
     this.wished = 0
+    waiting.delete(this)
     const begun = Date.now()
     await this.ask().catch(() => undefined) // ask itself shows its errors
     this.busy = false
@@ -62,6 +68,7 @@ export class Pace {
 
   end(): void {
     this.over = true
+    waiting.delete(this)
     clearTimeout(this.timer)
   }
 }

@@ -38,6 +38,9 @@ export function painterOf(model: Model): (row: number) => string {
 // standsOut reports whether a trial is drawn in front of the others: it is the baseline, or one of the few with a color.
 export const standsOut = (model: Model, row: number): boolean => model.isBaseline(row) || (model.color === byBest && model.standings[row]! >= 0)
 
+// matters reports whether the axes of curves must show all of a trial.
+export const matters = (model: Model, row: number): boolean => model.judged && (model.standings[row]! >= 0 || model.isBaseline(row) || model.kinds[row] === Kind.running)
+
 // backToFront sorts rows in the order in which they are drawn.
 export function backToFront(model: Model, rows: Iterable<number>): number[] {
   const { shade } = model

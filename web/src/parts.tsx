@@ -38,7 +38,12 @@ export function Page({ path, live, actions, children }: { path: [string, string]
           If the run has ended, <code>swath ui</code> shows its results.
         </p>
       )}
-      {live?.link === 'records' && (
+      {live?.link === 'ended' && (
+        <p class="banner calm" role="status" tabIndex={-1}>
+          swath has exited, and this page shows the final state. To open other pages, explore further or make changes, run <code>swath ui</code>. The page reconnects automatically.
+        </p>
+      )}
+      {live?.link === 'records' && !live.editable && (
         <p class="banner calm" role="status">No coordinator is running, so you can only view past sweeps. To start a coordinator, run <code>swath coordinator</code> or <code>swath run FILE</code>.</p>
       )}
       <main id="main">{children}</main>

@@ -3,8 +3,9 @@
 import { type ComponentChildren } from 'preact'
 import { type PartRow, type PartsTable, trialPath } from './api'
 import { telling, within } from './format'
-import { called } from './labels'
+import { called, stepName } from './labels'
 import { Link } from './link'
+import { fewOthers } from './others'
 
 export function Parts({ sweep, table, metric, notes = [], children }: { sweep: string; table: PartsTable; metric: string; notes: string[] | undefined; children: ComponentChildren }) {
   const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
@@ -12,6 +13,7 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
   const estimate = (value: number | null, ci: number | null) => (value === null ? '–' : ci === null ? single(value) : within(value, ci))
   const heading = (names: string[]) => names.map((n) => called(n)).join(', ')
   const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
+  const others = [...new Map(table.rows.flatMap((r) => (r.others ?? []).map((m) => [m.metric, m.label] as const)))].slice(0, fewOthers)
   const title = compared ? 'Comparison after tuning' : 'Best configurations'
   return (
     <section class="parts">
@@ -24,6 +26,7 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
               {compared && <th>{heading(table.compared)}</th>}
               <th>{called(metric)}</th>
               {compared && <><th>difference</th><th>verdict</th></>}
+              {others.map(([name, label]) => <th key={name} title={`${label} at the selected ${stepName()}`}>{label}</th>)}
               <th>trial</th>
               <th>best configuration</th>
             </tr>
@@ -35,6 +38,7 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
                 {compared && <td>{r.method}</td>}
                 <td class="number">{estimate(r.mean, r.ci)}</td>
                 {compared && <><td class="number">{r.verdict !== 'best' && estimate(r.difference, r.difference_ci)}</td><td>{r.verdict}</td></>}
+                {others.map(([name]) => <td key={name} class="number">{r.others?.find((m) => m.metric === name)?.text ?? '–'}</td>)}
                 <td>{r.best_trial !== undefined && <Link to={trialPath(sweep, r.best_trial)}>trial {r.best_trial}</Link>}</td>
                 <td class="configuration">{r.configuration}{remarks(r).map((text) => <small key={text}>{text}</small>)}</td>
               </tr>

@@ -8,6 +8,7 @@ export interface Scale {
   log: boolean
   texts?: string[] // of an axis with a place for each value
   values?: number[] // the values of these places; without them, the value of a place is its index
+  cut?: 'low' | 'high' // the end beyond which there are more values
   low: number
   high: number
   at(v: number): number // from 0 at low to 1 at high
@@ -133,18 +134,31 @@ export function isGeometric(values: ArrayLike<number>, n = values.length): boole
   return Math.abs(half - Math.sqrt(low * high)) < Math.abs(half - (low + high) / 2)
 }
 
-// withoutWorst shortens the axis of the objective if a few very bad trials would squeeze the others into a line. The bad trials
-// are then drawn at the end of the axis.
-function withoutWorst(values: ArrayLike<number>, n: number, worst: 'low' | 'high', low: number, high: number): [number, number] {
+// fence returns the value beyond which bad results would squeeze the good half of the trials into a corner of a scale; undefined if
+// there are none. sorted has the best first. Of a few trials, none is unusual.
+export function fence(sorted: ArrayLike<number>): number | undefined {
+  const n = sorted.length
+  if (n < 8) return undefined
+  const [best, median, worst] = [sorted[0]!, sorted[n >> 1]!, sorted[n - 1]!]
+  const limit = best + 3 * (median - best)
+  return median !== best && Math.abs(worst - best) > 2 * Math.abs(limit - best) ? limit : undefined
+}
+
+// fenceOf is the fence of the objective's column.
+function fenceOf(c: Column, n: number, best: number, worst: number): number | undefined {
   const some: number[] = []
   const step = Math.max(1, Math.floor(n / 2000))
-  for (let i = 0; i < n; i += step) if (values[i]! - values[i]! === 0) some.push(values[i]!)
-  if (some.length < 20) return [low, high]
-  some.sort((a, b) => a - b)
-  const usual = some[Math.floor(some.length * (worst === 'low' ? 0.05 : 0.95))]!
-  const width = worst === 'low' ? high - usual : usual - low
-  if (high - low <= 4 * width || width === 0) return [low, high]
-  return worst === 'low' ? [usual - width / 4, high] : [low, usual + width / 4]
+  for (let i = 0; i < n; i += step) if (c.values[i]! - c.values[i]! === 0) some.push(c.values[i]!)
+  some.sort((a, b) => (c.worst === 'low' ? b - a : a - b))
+  return fence([best, ...some.slice(1, -1), worst])
+}
+
+// focus returns the part of the range of some curves that resolves the good ones. The good curves stay whole.
+export function focus(all: [number, number], good: [number, number][]): [number, number] {
+  const [low, high] = extent(good.flat())
+  if (good.length === 0 || !(high > low)) return all
+  const near: [number, number] = [Math.max(all[0], low - (high - low) / 5), Math.min(all[1], high + (high - low) / 5)]
+  return all[1] - all[0] > 2 * (near[1] - near[0]) ? near : all
 }
 
 // scaleOf chooses the scale that shows a column best.
@@ -157,9 +171,11 @@ export function scaleOf(c: Column, rows: number): Scale {
   }
   const few = c.of === 'parameter' ? distinct(c, rows) : null
   if (few && few.length > 1 && few.length <= 12) return discrete(few)
-  let [low, high] = extent(c.values, rows)
-  if (c.worst) [low, high] = withoutWorst(c.values, rows, c.worst, low, high)
-  return (c.log ?? isGeometric(c.values, rows)) && low > 0 ? logarithmic(low, high) : linear(low, high)
+  const [low, high] = extent(c.values, rows)
+  const log = (c.log ?? isGeometric(c.values, rows)) && low > 0
+  const limit = c.worst === 'low' ? fenceOf(c, rows, high, low) : c.worst && !log ? fenceOf(c, rows, low, high) : undefined // a logarithm resolves small losses
+  if (limit === undefined) return log ? logarithmic(low, high) : linear(low, high)
+  return { ...(c.worst === 'low' ? linear(limit, high) : linear(low, limit)), cut: c.worst! }
 }
 
 // Placed has the place of each trial on a column's axis, from 0 to 1; NaN for trials without a value.
@@ -193,7 +209,17 @@ export const placed = once((c, rows): Placed => {
   const [from, part] = n ? [0, 1] : [0.03, 0.94]
   const scale: Scale = n
     ? inner
-    : { ...inner, at: (v) => from + part * inner.at(v), value: (at) => inner.value((at - from) / part), ticks: (most) => inner.ticks(most).map((t) => ({ ...t, at: from + part * t.at })) }
+    : { ...inner, at: (v) => from + part * inner.at(v), value: (at) => inner.value((at - from) / part), ticks }
+  // Trials beyond a cut are drawn at the end of the axis, and the tick there says so.
+  function ticks(most: number) {
+    const all = inner.ticks(most).map((t) => ({ ...t, at: from + part * t.at }))
+    if (!inner.cut) return all
+    const at = inner.cut === 'low' ? 0 : 1
+    const digits = Math.min(9, Math.max(2, 2 + Math.ceil(Math.log10(Math.abs(inner[inner.cut]) / (inner.high - inner.low)))))
+    const end = { at, text: `${at ? '≥' : '≤'}${number(inner[inner.cut], digits)}` }
+    const others = all.filter((t) => Math.abs(t.at - at) > 0.12)
+    return at ? [...others, end] : [end, ...others]
+  }
   const at = new Float32Array(rows)
   const spread = n > 1 ? 0.4 / n : 0
   for (let r = 0, lot = 0; r < rows; r++) {
@@ -201,7 +227,7 @@ export const placed = once((c, rows): Placed => {
     lot += 0.618034
     if (lot >= 1) lot -= 1
   }
-  if (c.worst) for (let r = 0; r < rows; r++) at[r] = Math.min(1, Math.max(0, at[r]!))
+  if (c.worst) for (let r = 0; r < rows; r++) at[r] = at[r]! < from - 1e-6 ? 0 : at[r]! > from + part + 1e-6 ? 1 : at[r]!
   return { scale, at }
 })
 

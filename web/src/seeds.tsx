@@ -6,7 +6,7 @@ import { Ask } from './parts'
 
 export function SeedButtons({ sweep, found }: { sweep: SweepDetails; found: Answer }) {
   const over = sweep.state === 'finished' || (sweep.state === 'cancelled' && sweep.method !== 'grid') // a canceled grid must be completed first
-  if (!over || !sweep.alive || !mayChange()) return null
+  if (!over || !sweep.editable || !mayChange()) return null
   const { check, max_settle_trials: most = 0 } = found
   const unsettled = (found.parts ?? [found]).some((part) => !part.settle || part.settle.unfinished)
   return (

@@ -31,7 +31,7 @@ import { useWinners } from './winner'
 const gone: Partial<SweepDetails> = { ended: undefined, out_of_time: undefined, reason: undefined, why: undefined }
 
 export function SweepPage({ name }: { name: string }) {
-  const [sweep, setSweep] = useState<SweepDetails | null>(null)
+  const [stored, setSweep] = useState<SweepDetails | null>(null)
   const [model, setModel] = useState<Model | null>(null)
   const [found, setFound] = useState<Answer | null>(null)
   const [come, setCome] = useState(0) // the part of the trials that has been received, from 0 to 1
@@ -41,10 +41,10 @@ export function SweepPage({ name }: { name: string }) {
 
   // news has the latest update of the stream, which is newer than the answer of any request.
   const news = useRef<Partial<SweepDetails>>({})
-  const details = () => get<SweepDetails>(sweepPath(name)).then((s) => { take(s.labels); setSweep({ ...s, ...news.current }); return s })
+  const details = () => get<SweepDetails>(sweepPath(name)).then((s) => { take(s.labels, s.epochs); setSweep({ ...s, ...news.current }); return s })
   const refused = (e: Error) => { if (e instanceof Refused) setError(e.message) } // for example, the sweep was removed
-  const shown = useRef(sweep)
-  shown.current = sweep
+  const shown = useRef(stored)
+  shown.current = stored
   const loaded = useRef<string | undefined>(undefined) // the time when the sweep ended, as of the loaded trials
   const reload = useRef<Pace | null>(null) // loads the columns again if they are incomplete
   useEffect(() => {
@@ -80,7 +80,13 @@ export function SweepPage({ name }: { name: string }) {
     // not run since, are they still complete.
     again: () => {
       if (!current.current) return again((n) => n + 1)
+      news.current = {}
       details().then((s) => { if (!s.ended || s.ended !== loaded.current) reload.current?.wish() }, refused)
+    },
+    end: () => {
+      news.current = {}
+      moved.current.clear()
+      details().then(() => reload.current?.wish(), refused)
     },
     sweep: (data) => {
       const p = data as Message
@@ -93,6 +99,7 @@ export function SweepPage({ name }: { name: string }) {
       update.current.wish()
     },
   })
+  const sweep = stored && { ...stored, alive: stored.alive && live.link !== 'ended', editable: live.editable }
   // Drawing an update of a very large sweep takes long. Then the page pauses before it draws the next update.
   const moved = useRef(new Map<number, Row>())
   const update = useRef(new Pace(async () => {
@@ -110,14 +117,14 @@ export function SweepPage({ name }: { name: string }) {
   current.current = model
   useEffect(() => { if (live.link !== 'live') news.current = {} }, [live.link])
   // Load details that the stream does not send, such as why the next trial waits.
-  usePaced(async () => { if (sweep && live.link !== 'gone') await details().catch(refused) }, [sweep?.state, sweep?.running === 0, live.link], 1000, 'user')
+  usePaced(async () => { if (sweep && live.link !== 'gone') await details().catch(refused) }, [sweep?.state, sweep?.running === 0, sweep?.finished === 0, live.link], 1000, 'user')
   useEffect(() => model?.on((what) => { if (what === 'data') redraw((n) => n + 1) }), [model])
 
   const early = model?.counts[Kind.stopped] ?? 0
   const path: [string, string][] = [[sweep?.name ?? name, `/sweep/${encodeURIComponent(name)}`]]
   if (!sweep) return <Page path={path} live={live}>{error ? <><Problem error={error} /><p><Link to="/">All sweeps</Link></p></> : <p class="empty">Loading…</p>}</Page>
   return (
-    <Page path={path} live={live} actions={sweep.alive && live.link !== 'gone' && mayChange() && <Actions sweep={sweep} />}>
+    <Page path={path} live={live} actions={sweep.editable && mayChange() && <Actions sweep={sweep} />}>
       <section class="status">
         <h1 title={sweep.name}>{sweep.name}</h1>
         <SweepState sweep={sweep} alive={sweep.alive} />
@@ -147,7 +154,6 @@ function Origin({ from, sweep }: { from: NonNullable<SweepDetails['read_from']>;
     <details class="origin" open={sweep.finished < 3 || sweep.in_doubt}>
       <summary>where {from.metric} comes from</summary>
       <p>{from.metric} {from.line ? <>is read from lines such as <code>{from.line}</code></> : from.logger ? `comes from ${from.logger}, not from the script's output` : 'is reported by the script, not read from its output'} ({plural(from.values, 'value')} in <Link to={`/sweep/${encodeURIComponent(sweep.name)}/${from.index}`}>trial {from.index}</Link>)</p>
-      {from.others && <p>The script also prints {from.others.join(', ')}. <code>metrics: all</code> in the sweep file records them. <code>swath reread {sweep.name} --metrics all</code> adds them to trials that have ended.</p>}
     </details>
   )
 }
@@ -198,9 +204,8 @@ function Views({ model, sweep, first }: { model: Model; sweep: SweepDetails; fir
   useLayoutEffect(() => model.summarize(found), [model, found])
   const warnings = sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt)) // the summary says that itself
   return (
-    <Figures model={model} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.alive && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} winners={winners} />}>
-      <Failures model={model} outOfTime={sweep.out_of_time ?? false} />
-      <Details model={model} sweep={sweep} found={found} winners={winners} important={important} importances={importances} />
+    <Figures model={model} failures={<Failures model={model} outOfTime={sweep.out_of_time ?? false} />} warnings={warnings} important={important} running={sweep.running > 0} alive={sweep.editable === true && mayChange()} scatter={!found?.tradeoffs} summary={<Summary model={model} sweep={sweep} found={found} winners={winners} />}>
+      <Details model={model} sweep={sweep} found={found} winners={winners} importances={importances} />
     </Figures>
   )
 }
@@ -216,11 +221,12 @@ interface FiguresProps {
   warnings?: Warning[]
   scatter?: boolean
   summary?: ComponentChildren // shown beside the curves
-  children?: ComponentChildren // shown below the curves
+  failures?: ComponentChildren // shown below the curves
+  children?: ComponentChildren // shown below the table
 }
 
 // Figures has the filter and all views of the trials. The curves are beside the summary, so a long summary cannot push them off the first screen.
-export function Figures({ model, important, running, alive, warnings = [], scatter = true, summary, children }: FiguresProps) {
+export function Figures({ model, important, running, alive, warnings = [], scatter = true, summary, failures, children }: FiguresProps) {
   const metrics = model.metrics.map((m) => m.label)
   const { judged, measured } = model
   const heat = judged && model.rows > 2 && (!model.budget || model.counts[Kind.finished]! > 2) && model.axes.filter((p) => p.label !== 'seed').length > 1
@@ -234,6 +240,11 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
         {(running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}
         {several && <Leaderboard model={model} important={important} />}
       </div>
+      {failures}
+      <div class="views alone first">
+        {metrics.some((m) => m !== 'epoch' && m !== model.result.label) && <SweepMetrics model={model} metrics={metrics} />}
+        <Table model={model} alive={alive} />
+      </div>
       {children}
       <div class={several ? 'views' : 'views alone'}>
         {scatter && measured && model.rows > 2 && <Scatter model={model} important={important} wide={!heat} />}
@@ -241,9 +252,7 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
         {measured && several && model.axes.length > 1 && <Parallel model={model} important={important} />}
         {measured && model.rows > 2 && model.axes.length > 1 && <Slices model={model} important={important} />}
         {several && model.columns.some((c) => c.of === 'start' && c.values.some((v) => v > 0)) && <Timeline model={model} />}
-        {metrics.filter((m) => m !== 'epoch').length > 1 && <SweepMetrics model={model} metrics={metrics} />}
         {!isJoint(model.sweep) && <SweepGallery model={model} important={important} />}
-        <Table model={model} alive={alive} />
       </div>
     </>
   )
@@ -291,9 +300,9 @@ function Actions({ sweep: s }: { sweep: SweepDetails }) {
   const rest = left > 0 ? `The remaining ${plural(left, 'trial')}` : 'The remaining trials'
   return (
     <>
-      {s.state === 'running' && <Ask by={s.by} title="Pause" action="Pause" text={`No new trials will start.${s.running ? ` The ${plural(s.running, 'running trial')} can finish.` : ''}`} run={act('pause')} />}
-      {s.state === 'paused' && <Ask by={s.by} title="Resume" action="Resume" text={`${rest} can start again.`} run={act('resume')} />}
-      {!over && <Ask by={s.by} title="Cancel" danger action="Cancel the sweep" text={`${s.running ? `This stops ${plural(s.running, 'running trial')}. ` : ''}${rest} will not start, unless you resume the sweep. Finished trials keep their results.`} run={act('cancel')} />}
+      {s.state === 'running' && s.alive && <Ask by={s.by} title="Pause" action="Pause" text={`No new trials will start.${s.running ? ` The ${plural(s.running, 'running trial')} can finish.` : ''}`} run={act('pause')} />}
+      {(s.state === 'paused' || (s.state === 'running' && !s.alive)) && <Ask by={s.by} title="Resume" action="Resume" text={`${rest} can start again.`} run={act('resume')} />}
+      {!over && s.alive && <Ask by={s.by} title="Cancel" danger action="Cancel the sweep" text={`${s.running ? `This stops ${plural(s.running, 'running trial')}. ` : ''}${rest} will not start, unless you resume the sweep. Finished trials keep their results.`} run={act('cancel')} />}
       {s.failed > 0 && <Ask by={s.by} title="Rerun failed" action="Rerun" text={`This runs ${plural(s.failed, 'failed trial')} again with the same parameters.`} run={act('rerun', { failed: true })} />}
       {/* The total of a cancelled sweep counts only the trials that started, so the number of remaining trials is unknown. */}
       {s.state === 'cancelled' && <Ask by={s.by} title="Resume" action="Resume" text={`${s.cancelled > 0 ? `This runs ${plural(s.cancelled, 'stopped trial')} again. ` : ''}Any remaining trials can start.`} run={act('resume')} />}

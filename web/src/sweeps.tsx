@@ -27,7 +27,7 @@ export function SweepsPage({ names }: { names: string }) {
       .then(async (list) => {
         const [first] = list
         const shared = list.every((s) => s.metric === first!.metric && s.goal === first!.goal) // else no trial is better than one of another sweep
-        take(Object.assign({}, ...list.map((s) => s.labels)))
+        take(Object.assign({}, ...list.map((s) => s.labels)), list.every((s) => s.epochs))
         const m = new Model(list.map((s) => s.name).join(), shared ? (first!.metric ?? '') : '', first!.goal === 'maximize', list.flatMap((s) => s.parameters))
         reload.current = new Pace(() => m.load().then(() => setError(''), (e: Error) => setError(e.message)), 1000)
         await reload.current.run()
@@ -66,14 +66,14 @@ export function SweepsPage({ names }: { names: string }) {
     <Page path={path} live={live}>
       {error && <Problem error={error} />}
       <ResultWarnings warnings={warnings} />
-      {model ? <Together model={model} sweeps={sweeps} alive={live.link === 'live'} running={running} /> : !error && <p class="empty">Loading…</p>}
+      {model ? <Together model={model} sweeps={sweeps} alive={live.link === 'live'} editable={live.editable} running={running} /> : !error && <p class="empty">Loading…</p>}
     </Page>
   )
 }
 
 const counts = (s: Sweep) => [s.running, s.finished, s.failed, s.cancelled]
 
-function Together({ model, sweeps, alive, running }: { model: Model; sweeps: Sweep[]; alive: boolean; running: boolean }) {
+function Together({ model, sweeps, alive, editable, running }: { model: Model; sweeps: Sweep[]; alive: boolean; editable: boolean; running: boolean }) {
   useChanges(model, ['data', 'filter'])
   const [best, setBest] = useState(new Map<string, Winner | undefined>()) // by the id of the sweep
   useEffect(() => {
@@ -108,7 +108,7 @@ function Together({ model, sweeps, alive, running }: { model: Model; sweeps: Swe
           </table>
         </div>
       </section>
-      <Figures model={model} important={['sweep']} running={running} alive={alive && mayChange()} />
+      <Figures model={model} important={['sweep']} running={running} alive={editable && mayChange()} />
     </>
   )
 }

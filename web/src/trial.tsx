@@ -4,13 +4,14 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Progress, type Row, type TrialDetails, get, isOver, mayChange, plainNumber, post, query, sweepPath } from './api'
 import { telling } from './column'
 import { bytes, duration, flat, number, since, value, when, whole } from './format'
-import { called, factorOf, take } from './labels'
+import { called, factorOf, stepName, take } from './labels'
 import { useLive } from './live'
 import { Marks, Star } from './marks'
 import { Machine, Metrics } from './metrics'
 import { rest, usePaced } from './pace'
 import { Ask, Page, Pairs, Problem, useClock } from './parts'
 import { Files } from './pictures'
+import { rooted } from './root'
 import { State } from './table'
 import { ModelDownload } from './winner'
 
@@ -28,7 +29,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const [attempt, setAttempt] = useState(0)
   const [output, setOutput] = useState<Piece[]>([])
   const [stamp, setStamp] = useState(0)
-  const load = () => get<TrialDetails>(`${sweepPath(sweep)}/trials/${index}`).then((t) => { take(t.labels); setTrial(t); setError('') }, (e: Error) => setError(e.message))
+  const load = () => get<TrialDetails>(`${sweepPath(sweep)}/trials/${index}`).then((t) => { take(t.labels, t.epochs); setTrial(t); setError('') }, (e: Error) => setError(e.message))
   const [moved, setMoved] = useState(0)
   const [owner, setOwner] = useState<string>()
   usePaced(() => load().then(() => setStamp((n) => n + 1)), [moved], 50, 'points')
@@ -61,14 +62,14 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const objective = Object.keys(t?.best ?? {})[0]
   const over = state && isOver(state)
   const stopped = state === 'finished' && trial.class === 'stopped'
-  const marks = live.link === 'live' && mayChange()
+  const marks = live.editable && mayChange()
   return (
     <Page
       path={path}
       live={live}
       actions={live.link === 'live' && mayChange() && state && !over ? (
         <Ask by={owner} title="Stop" action="Stop" text={state === 'running' ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.` : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`} run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)} />
-      ) : over && live.link === 'live' && mayChange() && <Ask by={owner} title="Rerun" action="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
+      ) : over && marks && <Ask by={owner} title="Rerun" action="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
     >
       <section class="status">
         <h1>Trial {index}</h1>
@@ -122,7 +123,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         )}
         <h3>History</h3>
         <ul class="plain">{trial.explained.map((s, i) => <li key={i}>{s}</li>)}</ul>
-        {trial.checkpoints.length > 0 && <p class="quiet">Checkpoints: {trial.checkpoints.map((k) => `step ${whole(k.step)} (${bytes(k.size)})`).join(', ')}</p>}
+        {trial.checkpoints.length > 0 && <p class="quiet">Checkpoints: {trial.checkpoints.map((k) => `${stepName()} ${whole(k.step)} (${bytes(k.size)})`).join(', ')}</p>}
       </section>
       {error && <Problem error={error} />}
     </Page>
@@ -174,7 +175,7 @@ function Output({ pieces, attempts, attempt, choose, href }: { pieces: Piece[]; 
               </select>
             </label>
           )}
-          <a href={href}>Download</a>
+          <a href={rooted(href)}>Download</a>
         </div>
       </header>
       {pieces.length === 0 ? (

@@ -1,6 +1,7 @@
 // The address of a page contains its filter and settings, so that a page can be shared, and the browser's history works.
 
 import { useEffect, useState } from 'preact/hooks'
+import { currentPath, rooted } from './root'
 
 let soon: string | null = null // the query part that the address will get next
 let timer = 0
@@ -51,16 +52,16 @@ export function useView(key: string, usual: string): [string, (v: string) => voi
 
 export function go(path: string): void {
   write()
-  history.pushState(null, '', path)
+  history.pushState(null, '', rooted(path))
   dispatchEvent(new Event('popstate'))
   scrollTo(0, 0)
 }
 
 // usePath returns the path of the address, and renders the component again when the path changes.
 export function usePath(): string {
-  const [path, set] = useState(location.pathname)
+  const [path, set] = useState(currentPath())
   useEffect(() => {
-    const moved = () => set(location.pathname)
+    const moved = () => set(currentPath())
     addEventListener('popstate', moved)
     return () => removeEventListener('popstate', moved)
   }, [])

@@ -1,14 +1,15 @@
 // What a user takes away from a sweep: the winning configuration as YAML, and a trial's model. The coordinator decides who wins.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { type StoredModel, type Winner, get, query, sweepPath } from './api'
 import { bytes, number } from './format'
-import { called, factorOf } from './labels'
+import { called, factorOf, stepName } from './labels'
+import { rooted } from './root'
 
 // useLoaded loads a path, and again when the stamp changes. It keeps the last answer for the path until the next one arrives.
 function useLoaded<T>(path: string, stamp: unknown): T | undefined {
   const [loaded, setLoaded] = useState<{ path: string; value: T }>()
-  useEffect(() => {
+  useLayoutEffect(() => {
     let gone = false
     if (path) get<T>(path).then((value) => { if (!gone) setLoaded({ path, value }) }, () => undefined) // the page reports a lost connection
     return () => { gone = true }
@@ -38,7 +39,7 @@ export function ModelDownload({ sweep, index, metric, stamp, anySeed }: { sweep:
   if (!m || (!m.kept && !m.note)) return null
   return (
     <p class="model">
-      {m.kept && <><a href={`${path}/${m.index}/archive`} download>Download model</a> <span class="quiet">trial {m.index}, step {m.step}{metric && m.value !== null && `, ${called(metric)} ${number(m.value * factorOf(metric))}`}, {bytes(m.size)}</span> </>}
+      {m.kept && <><a href={rooted(`${path}/${m.index}/archive`)} download>Download model</a> <span class="quiet">trial {m.index}, {stepName()} {m.step}{metric && m.value !== null && `, ${called(metric)} ${number(m.value * factorOf(metric))}`}, {bytes(m.size)}</span> </>}
       {m.index !== index && `This is another seed, because the model of trial ${index} is not kept. `}
       {m.note && `${m.note[0]!.toUpperCase()}${m.note.slice(1)}.`}
       {m.rerun && <> <code>{m.rerun}</code> trains it again.</>}

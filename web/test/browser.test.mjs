@@ -127,9 +127,9 @@ test('the page follows the sweep while it runs', async () => {
 
 test('metrics beside the objective have small figures, on the pages of the sweep and of a trial', async () => {
   await page.getByRole('region', { name: 'Metrics' }).scrollIntoViewIfNeeded()
-  await page.getByRole('img', { name: /^shade over the steps of \d+ trials$/ }).waitFor()
+  await page.getByRole('img', { name: /^shade over the epochs of \d+ trials$/ }).waitFor()
   await rows().first().getByRole('link').click()
-  await page.getByRole('img', { name: 'shade over the steps' }).waitFor()
+  await page.getByRole('img', { name: 'shade over the epochs' }).waitFor()
   await page.goBack()
   await rows().first().waitFor()
 })
@@ -217,7 +217,7 @@ test('trials are compared side by side', async () => {
   await rows().nth(1).locator('td:nth-child(2)').click()
   await page.getByRole('link', { name: 'Compare' }).click()
   await page.getByRole('heading', { name: 'Trial comparison' }).waitFor()
-  await page.getByRole('img', { name: 'loss over the steps' }).waitFor()
+  await page.getByRole('img', { name: 'loss over the epochs' }).waitFor()
   await accessible('two trials')
   // Others are added, and the differences are to the trial that is chosen.
   const heads = page.locator('.compare thead th')
@@ -374,7 +374,6 @@ test('the rows of the table stay in their places while the pointer is there', as
 
 test('the settings that decide run again with other seeds, and then have intervals', async () => {
   await page.getByText('Only one seed was run').waitFor()
-  await page.getByRole('heading', { name: 'Configurations', exact: true }).waitFor()
   assert.match(await confirm('Check the best 2 with 5 seeds', 'Run 8 trials'), /adds 8 trials/)
   await until('the new trials', async () => (await count()) === '10 trials' && (await page.locator('.status .state').innerText()) === 'finished')
   await until('the mean', async () => /^0\.9\d* ± .* acc 5 trials$/.test(await page.locator('.headline').innerText()))
@@ -468,11 +467,11 @@ parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
     await tab.getByRole('link', { name: 'lucky' }).click()
     await tab.getByText('Configuration as YAML').click()
     assert.equal((await tab.locator('details[open] pre').innerText()).trim(), 'x: 1')
-    assert.deepEqual(await tab.getByRole('region', { name: 'Leaderboard' }).locator('li .number').allInnerTexts(), ['4', '5', '1', '20'])
+    assert.match(await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(), /^2 trials\s+x=1\s+\d[^]*2 trials\s+(undecided\s+)?x=2\s+1\d[^x]*$/)
     await tab.locator('.model').filter({ hasText: /step 1, loss 4,/ }).waitFor()
     const [download] = await Promise.all([tab.waitForEvent('download'), tab.getByRole('link', { name: 'Download model' }).click()])
     assert.match(readFileSync(await download.path(), 'utf8'), /checkpoint\/model\.txt[^]*weights of 1 with seed 1/)
-    await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('link').last().click()
+    await tab.getByRole('region', { name: 'Trials' }).getByRole('link', { name: '3', exact: true }).click()
     await tab.getByText(/is not kept\. swath rerun lucky\/3 trains it again/).waitFor()
   } finally {
     await tab.close()
@@ -539,12 +538,12 @@ parameters: {algorithm: {values: [a, b], role: compare}, x: {values: [1, 2, 3]}}
   }
 })
 
-test('a page whose coordinator has gone says so, and comes back by itself with what happened meanwhile', async () => {
+test('a page whose coordinator was killed says so, and comes back by itself with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
   await until('the trials', async () => (await count()) === '24 trials')
   assert.deepEqual(complaints, [])
   const { host } = new URL(site.address)
-  await site.stop()
+  await site.stop('SIGKILL')
   site = null
   const gone = page.getByRole('alert').filter({ hasText: 'has not responded since' })
   await gone.waitFor()

@@ -46,7 +46,7 @@ async function open(t, path, width = 1440, height = 900) {
   context.setDefaultTimeout(60_000)
   const page = await context.newPage()
   await page.goto(path)
-  if (path !== '/') await page.getByRole('heading', { name: /^(Top five c|C)onfigurations|^Best result so far/ }).first().waitFor()
+  if (path !== '/') await page.getByRole('button', { name: 'Copy parameters' }).waitFor()
   return page
 }
 
@@ -85,10 +85,12 @@ for (const name of Object.keys(sweeps)) {
 
 test('a grid with seeds opens on mean curves, and the list of sweeps shows the same mean', async (t) => {
   const page = await open(t, '/sweep/grid')
-  await page.getByRole('img', { name: 'mean acc over step of 12 trials' }).waitFor()
+  await page.getByRole('img', { name: 'mean acc over epoch of 12 trials' }).waitFor()
+  assert.equal(await region(page, 'Leaderboard').getByRole('link', { name: '2 trials' }).count(), 6)
+  assert.ok((await region(page, 'Trials').boundingBox()).y < (await region(page, 'Scatter').boundingBox()).y)
   await page.getByRole('combobox', { name: 'Filter' }).fill('optimizer = adamw')
   await page.getByRole('combobox', { name: 'mean by' }).selectOption('none')
-  await page.getByRole('img', { name: 'acc over step of 6 trials', exact: true }).waitFor()
+  await page.getByRole('img', { name: 'acc over epoch of 6 trials', exact: true }).waitFor()
   await page.getByRole('link', { name: 'swath', exact: true }).click()
   await page.getByRole('row', { name: /grid.*0\.8992 acc, mean of 2 trials/ }).waitFor()
 })

@@ -10,7 +10,8 @@ import { Kind, Model, seedsOf } from '../src/model'
 import { nameOf } from '../src/column'
 import { take } from '../src/labels'
 import { orderOf } from '../src/order'
-import { between, discrete, distinct, linear, logarithmic, scaleOf } from '../src/scale'
+import { between, discrete, distinct, focus, linear, logarithmic, placed, scaleOf } from '../src/scale'
+import { standingsOf } from '../src/standings'
 import filters from './filters.json'
 
 test('a single = in a filter means ==, except within a text', () => {
@@ -236,4 +237,22 @@ test('the best result so far follows the order in which trials ended, and failed
   ])
   const { spent, records, total, since } = historyOf(m)
   assert.deepEqual([[...spent], records, total, since], [[15, 2, 5, 19, NaN], [1, 0], 19, 1])
+})
+
+test('axes and colors resolve the good trials, and say where they are cut', () => {
+  const m = modelOf('acc', true, [['acc', 'best', [0.99, 0.98, 0.975, 0.97, 0.965, 0.96, 0.95, 0.8, 0.5, 0.1]]])
+  m.best.worst = 'low'
+  const { scale, at } = placed(m, m.best)
+  assert.deepEqual([scale.ticks(5)[0], at[7], at[9]], [{ at: 0, text: '≤0.9' }, 0, 0])
+  assert.ok(at[0] - at[4] > 0.2 && m.shade[0] - m.shade[4] > 0.2 && m.rampOf().beyond)
+  const even = modelOf('acc', true, [['acc', 'best', [0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]]])
+  assert.equal(scaleOf({ ...even.best, worst: 'low' }, 9).cut, undefined)
+  assert.deepEqual(focus([0, 100], [[90, 96], [92, 100]]), [88, 100])
+  assert.deepEqual(focus([0, 100], [[20, 100]]), [0, 100])
+})
+
+test('without a summary, the leaderboard has the mean of each configuration', () => {
+  const m = modelOf('acc', true, [['acc', 'best', [9, 1, 6, 7]], ['x', 'parameter', [1, 1, 2, 2]], ['seed', 'parameter', [0, 1, 0, 1]]])
+  Object.defineProperty(m, 'kinds', { value: new Uint8Array(4).fill(Kind.finished) })
+  assert.deepEqual(standingsOf(m, 10), [{ row: 3, count: 2, mean: 6.5 }, { row: 0, count: 2, mean: 5 }])
 })

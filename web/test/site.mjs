@@ -75,11 +75,11 @@ export async function serve(home, slots, env = {}, http = '127.0.0.1:0') {
   return {
     address,
     pid: coordinator.pid,
-    async stop() {
+    async stop(signal) {
       await worker?.stop()
-      await coordinator.stop()
+      await coordinator.stop(signal)
     },
   }
 }
 
-export const launch = () => chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--disable-gpu'] })
+export const launch = (args = []) => chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--disable-gpu', ...args] })

@@ -1,0 +1,21 @@
+// The winner's other metrics, such as its test accuracy, at the step that the objective selected.
+
+import { useState } from 'preact/hooks'
+import { type OtherMetric } from './api'
+import { stepName } from './labels'
+
+export const fewOthers = 4
+
+export function OtherMetrics({ list }: { list: OtherMetric[] }) {
+  const [all, setAll] = useState(false)
+  if (list.length === 0) return null
+  return (
+    <div class="others">
+      <table>
+        <caption>Other metrics at the selected {stepName()}</caption>
+        <tbody>{(all ? list : list.slice(0, fewOthers)).map((m) => <tr key={m.metric}><th scope="row">{m.label}</th><td>{m.text}</td></tr>)}</tbody>
+      </table>
+      {list.length > fewOthers && <button class="quiet" onClick={() => setAll(!all)}>{all ? 'show fewer' : `show all ${list.length}`}</button>}
+    </div>
+  )
+}
