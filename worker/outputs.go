@@ -53,11 +53,22 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	for i, word := range cmd.Argv {
 		cmd.Argv[i] = v.Source(word)
 	}
-	cmd.Env = append(slices.Clip(cmd.Env), "PWD="+v.Dir())
-	if list, set := environ.Lookup(append(os.Environ(), cmd.Env...), "PYTHONPATH"); set {
-		cmd.Env = append(cmd.Env, "PYTHONPATH="+v.SearchPath(list))
-	}
+	cmd.Env = slices.Concat(cmd.Env, viewEnv(v, project, append(os.Environ(), cmd.Env...)))
 	return cmd, nil
+}
+
+// viewEnv returns the variables that change in a view. env has those that the script would get in the project itself.
+func viewEnv(v *view.View, p view.Project, env []string) []string {
+	changed := []string{"PWD=" + v.Dir()}
+	if list, set := environ.Lookup(env, "PYTHONPATH"); set {
+		changed = append(changed, "PYTHONPATH="+v.SearchPath(list))
+	}
+	// `uv run` would install the view's copy of the project into the user's environment, which all trials share.
+	hasProject := isFile(filepath.Join(p.Dir, "pyproject.toml")) || isFile(filepath.Join(p.Root, "pyproject.toml"))
+	if _, set := environ.Lookup(env, "UV_PROJECT"); hasProject && !set {
+		changed = append(changed, "UV_PROJECT="+p.Dir)
+	}
+	return changed
 }
 
 // projectRoot returns the snapshot or the repository that has a working directory.

@@ -97,6 +97,14 @@ func TestADatasetIsDownloadedOnce(t *testing.T) {
 	}
 }
 
+func TestUVStaysInTheProject(t *testing.T) {
+	t.Parallel()
+	p := newOutputsProject(t, `echo "$UV_PROJECT" >model; echo score=$1`, twoTrials+"outputs: model")
+	p.write("pyproject.toml", "")
+	p.run()
+	p.check("1 2", "model", p.dir)
+}
+
 func TestOutputsThatAreNotPrivate(t *testing.T) {
 	t.Parallel()
 	p := newOutputsProject(t, "", twoTrials+"outputs: [model]")
