@@ -42,7 +42,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	}
 
 	r.warn(end.warnings(file))
-	r.a.suggestWarm(ctx, cl, end.ID, r.f)
+	r.a.suggestWarm(ctx, cl, end.Progress, r.f)
 	if end.Reused > 0 {
 		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.Reused))
 	}

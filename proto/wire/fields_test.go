@@ -81,7 +81,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 			return sweeps.Sweep{}, err
 		}
 		return *got, nil
-	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "Enough", "MetricSource", "Reread", "Yielding", "Stopping"),
+	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "Enough", "MetricSource", "Reread", "Yielding", "Stopping", "ContinuedByDefault"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "Exclusions"), // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Code{}, "Pieces", "Missing", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {

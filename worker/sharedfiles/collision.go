@@ -31,9 +31,9 @@ func (t *Trial) Collision(completed bool) *Collision {
 		return w.found
 	}
 	var c Collision
-	for _, kin := range w.families() {
+	for family, kin := range w.families() {
 		for _, path := range kin {
-			if f := w.files[path]; f.replaced && w.isShared(f, kin) {
+			if f := w.files[path]; f.replaced && w.isShared(f, kin, family == w.relative(path)) {
 				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || len(f.all) > 1
 			}
 		}
@@ -70,7 +70,8 @@ func isCacheName(path string) bool {
 }
 
 // isShared reports whether two trials must have written a file whose content was replaced. kin are the files of its family.
-func (w *Watcher) isShared(f *file, kin []string) bool {
+// isFixed says that no part of its path may differ between trials.
+func (w *Watcher) isShared(f *file, kin []string, isFixed bool) bool {
 	for key := range f.all {
 		if w.trials[key] == nil {
 			return false // a trial that is not watched may have written it alone
@@ -80,19 +81,19 @@ func (w *Watcher) isShared(f *file, kin []string) bool {
 	if hasSeveralWriters && len(kin) == 1 {
 		return true
 	}
-	// The file may belong to one trial, perhaps one of another worker. Then each completed trial has created its own in the family.
-	completed, created := 0, trialSet{}
+	// The file may belong to one trial, perhaps one of another worker. Then each trial that got far enough has created its own in the family.
+	writers, created := 0, trialSet{}
 	for _, path := range kin {
 		maps.Copy(created, w.files[path].first)
 	}
 	for key := range f.any {
-		if t := w.trials[key]; t != nil && t.completed {
-			if completed++; !created[key] {
+		if t := w.trials[key]; t != nil && !t.running && (t.completed || t.values > f.firstAt || isFixed && t.values > 0) {
+			if writers++; !created[key] {
 				return true
 			}
 		}
 	}
-	return completed > 1 && (len(kin) < completed || w.isSeries(kin))
+	return writers > 1 && (len(kin) < writers || w.isSeries(kin))
 }
 
 // isSeries reports whether a family has the files of epochs, which each trial writes once, instead of those of trials.

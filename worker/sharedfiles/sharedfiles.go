@@ -61,6 +61,7 @@ type Trial struct {
 
 	running   bool
 	completed bool     // the script ran to its end, so it has written all its files
+	values    int      // how many the objective has
 	result    float64  // the last value of the objective; NaN for none
 	read      []string // the files of earlier trials that were read, and not written, while it ran
 }
@@ -71,6 +72,7 @@ type file struct {
 	modified time.Time
 	content  sample // after the last write; empty if there was none
 	writes   int
+	firstAt  int  // how many values of the objective a running trial had at most at the first write
 	replaced bool // a write changed the content, instead of adding to it
 	unread   bool // its access time was set back after the last write
 	// These trials were running at the first write, at any write, and at all writes.
@@ -140,7 +142,7 @@ func (t *Trial) Reported(value float64) {
 	if t != nil {
 		t.watcher.mu.Lock()
 		defer t.watcher.mu.Unlock()
-		t.result = value
+		t.result, t.values = value, t.values+1
 	}
 }
 
@@ -288,6 +290,11 @@ func (w *Watcher) update(path string) {
 	during := w.running()
 	if len(during) == 0 || isOld {
 		return
+	}
+	for key := range during {
+		if f.writes == 0 {
+			f.firstAt = max(f.firstAt, w.trials[key].values)
+		}
 	}
 	for _, key := range w.Running() {
 		if w.trials[key] == nil {

@@ -177,6 +177,33 @@ func TestPrunedTrialsOverwriteTheWinnersModel(t *testing.T) {
 	}
 }
 
+// A trial that was stopped beside another one counts as a writer, unless it may have stopped before it saved a file of its own.
+func TestConcurrentTrialsThatWereStopped(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		file   string
+		values int // of the stopped trial; the other one saves after its second
+		shared bool
+	}{{"model.pt", 1, true}, {"model-64.pt", 3, true}, {"model-64.pt", 2, false}} {
+		p := newProject(t)
+		completed, stopped := p.begin(0), p.begin(1)
+		completed.Reported(1)
+		for epoch := range 3 {
+			completed.Reported(1)
+			saves(c.file)(p, 0, epoch)
+			if epoch < c.values {
+				stopped.Reported(1)
+			}
+		}
+		stopped.End()
+		stopped.Collision(false)
+		completed.End()
+		if found := completed.Collision(true); (found != nil) != c.shared {
+			t.Errorf("%+v: the collision is %+v", c, found)
+		}
+	}
+}
+
 func TestAScriptThatSkipsItsTraining(t *testing.T) {
 	t.Parallel()
 	for _, sameResult := range []bool{true, false} {
