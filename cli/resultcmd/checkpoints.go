@@ -69,7 +69,7 @@ func (a *commands) checkpoints(ctx context.Context, sweep string, onlyUnsent boo
 		}
 		return app.PrintJSONLines(a.App, list, checkpointJSON)
 	case len(list)+len(unsent) == 0:
-		a.Note("no checkpoints of %s are kept\nhint: swath keeps what the best trial saves in ${checkpoints}, "+
+		a.Note("no checkpoints of %s are kept\nhint: swath keeps what the best trial saves in ${checkpoints} or at a path under outputs, "+
 			"and with `checkpoints: {keep_last: 1}` what every trial saves", sweep)
 		return nil
 	case onlyUnsent || len(list) == 0:

@@ -268,7 +268,7 @@ func missedBestStep(o sweeps.Objective, t *sweeps.Trial, k sweeps.Checkpoint) st
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
 func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent, hasLast bool) error {
 	kind := kindNoCheckpoint
-	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}; `swath artifacts get` fetches ${artifacts}"
+	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}, or at a path under outputs; `swath artifacts get` fetches ${artifacts}"
 	switch {
 	case hasLast:
 		hint = "without --best, the command fetches the trial's last checkpoint; --best needs `checkpoints: {keep_best: N}` in the sweep file"

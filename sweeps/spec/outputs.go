@@ -59,6 +59,8 @@ func (d *decoder) outputPath(n *yaml.Node) (string, bool) {
 		d.errorf(n, "outputs: the absolute path %q cannot be made private; hint: list a path that is relative to the working directory, or pass ${checkpoints} to the script instead", shorten(text))
 	case name == "." || name == "..":
 		d.errorf(n, "outputs: %q would hide the script's inputs; hint: list the files or directories that the script writes", shorten(text))
+	case strings.Contains(pattern, ", "):
+		d.errorf(n, "outputs: %q is read as one path; hint: write a list, as in outputs: [%[1]s]", shorten(text))
 	case strings.Contains(pattern, "${"):
 		d.errorf(n, "outputs: macros are not replaced in %q; hint: write * for the part that varies", shorten(text))
 	case strings.Contains(pattern, "**"):

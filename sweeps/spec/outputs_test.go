@@ -40,6 +40,7 @@ func TestBadOutputs(t *testing.T) {
 		"outputs: [a/..]":                             "hide the script's inputs",
 		"outputs: ['runs/**/m.pt']":                   "list the directory",
 		"outputs: ['m${lr}.pt']":                      "write *",
+		"outputs: out, log":                           "outputs: [out, log]",
 		"outputs: ['m[']":                             "not a valid glob",
 		"outputs: a\nresume: false\ncontinue: epochs": "continue each other",
 	} {

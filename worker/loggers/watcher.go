@@ -214,7 +214,7 @@ func (w *Watcher) End(of Trial, untouched bool) (reported bool, doubt string) {
 	w.forget(of.Key)
 	if t.doubtful != "" {
 		doubt = fmt.Sprintf("the metrics in %s are not recorded, because concurrent trials wrote there and the file does not identify its trial; "+
-			"hint: let each trial write to its own directory, such as ${artifacts}", t.doubtful)
+			"hint: let each trial write to its own directory, such as ${artifacts}, or list the log directory under outputs in the sweep file", t.doubtful)
 	}
 	return t.reported, doubt
 }
