@@ -3,10 +3,13 @@ package scrape
 import (
 	"bytes"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"swath/internal/datasplit"
 )
 
 // name is a metric that is looked for by its name.
@@ -138,15 +141,14 @@ func skip(s string, at int, word bool) int {
 func inWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
 // shortWords maps words to the short forms that programs print as well.
-var shortWords = map[string]string{
-	"accuracy": "acc", "valid": "val", "va": "val", "vali": "val", "tr": "train", "te": "test", "validation": "val", "validating": "val", "evaluation": "eval", "evaluating": "eval",
-	"training": "train", "testing": "test", "average": "avg", "adjusted": "adj", "error": "err", "precision": "prec", "perplexity": "ppl", "map": "ap",
-	"objective": "obj", "fb1": "f1",
-	// in other languages
-	"treino": "train", "treinamento": "train", "entrenamiento": "train", "entraînement": "train", "apprentissage": "train", "addestramento": "train", "обучение": "train", "训练": "train", "学習": "train", "訓練": "train",
-	"teste": "test", "prueba": "test", "тест": "test", "测试": "test", "測試": "test", "テスト": "test",
-	"validação": "val", "validación": "val", "validierung": "val", "валидация": "val", "验证": "val", "驗證": "val", "検証": "val",
-}
+var shortWords = func() map[string]string {
+	words := map[string]string{
+		"accuracy": "acc", "average": "avg", "adjusted": "adj", "error": "err", "precision": "prec", "perplexity": "ppl", "map": "ap",
+		"objective": "obj", "fb1": "f1",
+	}
+	maps.Insert(words, datasplit.Spellings())
+	return words
+}()
 
 // wordForm returns the form in which words are compared.
 func wordForm(word string) string {

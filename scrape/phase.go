@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"swath/internal/datasplit"
 )
 
 // phase is a word on a line that says of which data the values behind it are.
@@ -89,12 +91,12 @@ func phaseIn(text string) Kind {
 
 // Phase returns the kind of values that a word stands for; 0 if the word means no phase.
 func Phase(word string) Kind {
-	switch wordForm(word) {
-	case "val", "eval", "dev":
+	switch datasplit.Of(word) {
+	case datasplit.Validation:
 		return Validation
-	case "test":
+	case datasplit.Test:
 		return Test
-	case "train":
+	case datasplit.Train:
 		return Training
 	}
 	return 0

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/datasplit"
 	"swath/internal/lazyregexp"
 )
 
@@ -41,15 +42,14 @@ func InferGoal(metric string) (goal Goal) {
 	return goal
 }
 
-// ofData has the words in the names of metrics that say on which data a metric was measured, and what the metric is worth there as an
-// objective.
-var ofData = map[string]int{"val": 8, "vali": 8, "va": 8, "validating": 8, "evaluation": 8, "evaluating": 8, "valid": 8, "validation": 8, "dev": 8, "eval": 8, "test": 6, "train": 0, "training": 0}
+// worthOn says what a metric is worth as an objective, by the data on which it was measured.
+var worthOn = map[datasplit.Split]int{datasplit.Validation: 8, datasplit.Test: 6, datasplit.Train: 0}
 
 // Family returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:
 // train_loss and test_loss, or d_x and d_g_z.
 func Family(metric string) string {
 	for _, word := range wordsOf(metric) {
-		if _, data := ofData[word]; word != "" && !data {
+		if word != "" && datasplit.Of(word) == datasplit.None {
 			return word
 		}
 	}
@@ -74,7 +74,7 @@ func LikelyObjective(metrics []string) (o Objective) {
 			continue
 		}
 		for _, word := range wordsOf(name) {
-			if data, is := ofData[word]; is {
+			if data, is := worthOn[datasplit.Of(word)]; is {
 				worth = max(worth, data)
 			}
 		}

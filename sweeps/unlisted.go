@@ -3,6 +3,8 @@ package sweeps
 import (
 	"iter"
 	"slices"
+
+	"swath/internal/datasplit"
 )
 
 // The limits on the metrics of a trial that are recorded although the sweep file does not name them.
@@ -48,7 +50,7 @@ func Relevance(metric string) (rank int) {
 	switch {
 	case slices.Contains(words, "test"), slices.Contains(words, "testing"):
 		rank = 4
-	case slices.ContainsFunc(words, func(word string) bool { return ofData[word] > 0 }):
+	case slices.ContainsFunc(words, func(word string) bool { return worthOn[datasplit.Of(word)] > 0 }):
 		rank = 2
 	}
 	if InferGoal(metric) != "" {

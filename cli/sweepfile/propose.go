@@ -256,8 +256,12 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	}) // results first
 	o := sweeps.LikelyObjective(printed)
 	if o.Name == "" {
+		example := "NAME"
+		if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.EvidenceOfMetric(name) != sweeps.NamesSetting }); i >= 0 {
+			example = printed[i]
+		}
 		a.Warn("cannot tell the objective: %s prints %s\nhint: choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
-			program, console.TruncateList(printed), printed[0], f.Path, f.Path)
+			program, console.TruncateList(printed), example, f.Path, f.Path)
 		return false
 	}
 	aimed := spec.WithObjective(f.Source, o)

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-)
 
-// phases are directories for the parts of one training. Keras writes to train and to validation.
-var phases = []string{"train", "training", "val", "valid", "validation", "eval", "evaluation", "dev", "test", "testing"}
+	"swath/internal/datasplit"
+)
 
 // names gives the metrics that a logger recorded their names.
 type names struct {
@@ -37,7 +36,7 @@ func (n *names) metric(folder, tag string) string {
 	if strings.HasSuffix(filepath.ToSlash(filepath.Dir(folder)), "/"+tag) {
 		return tag + "/" + base // tensorboardX
 	}
-	if slices.Contains(phases, strings.ToLower(base)) {
+	if datasplit.Of(base) != datasplit.None { // Keras writes to train and to validation
 		if strings.HasPrefix(tag, base+"/") {
 			return tag
 		}

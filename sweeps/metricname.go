@@ -1,0 +1,67 @@
+package sweeps
+
+import (
+	"slices"
+	"strings"
+
+	"swath/internal/datasplit"
+)
+
+// NameEvidence is how strongly a name suggests a metric, and not a hyperparameter.
+type NameEvidence int
+
+// The degrees of evidence.
+const (
+	// NamesSetting has a word that hyperparameters have: loss_weight, grad_acc_steps, train_batch_size.
+	NamesSetting NameEvidence = iota - 1
+	// NamesNothing has no known word.
+	NamesNothing
+	// NamesSplit says only on which data something was measured: val_kappa, but also train_shots.
+	NamesSplit
+	// NamesQuantity is a measured quantity, which may also select or weight a loss: precision, dice_loss.
+	NamesQuantity
+	// NamesMetric leaves no doubt: val_acc, best_loss, train/grad_norm.
+	NamesMetric
+)
+
+var (
+	// settingWords occur in the names of hyperparameters.
+	settingWords = strings.Fields(`weight weights w wt lambda lam lmbda alpha beta gamma coef coeff coefficient factor mult multiplier scale scaling
+		smoothing margin threshold thresh thr tol tolerance target clip penalty decay lr size sizes batch bs steps epochs iters every interval freq
+		frequency patience split frac fraction ratio seed fn func function type mode use num n accum accumulation limit budget delta eps temperature
+		mixed dropout window dim layers length len`)
+	// measuredWords name quantities that have no usual goal.
+	measuredWords = strings.Fields("score mcc spearman spearmanr pearson pearsonr runtime time duration elapsed seconds second flos")
+	// summaryWords say that a value summarizes a run. They follow a quantity, as in reward_max, or else only the first ones apply.
+	summaryWords = strings.Fields("best final mean avg average std last max min")
+)
+
+// EvidenceOfMetric classifies the name of a column or of a printed number.
+func EvidenceOfMetric(name string) NameEvidence {
+	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return word == "" })
+	if len(words) == 0 {
+		return NamesNothing
+	}
+	has := func(list []string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
+	}
+	isSplit := func(word string) bool { return datasplit.Of(word) != datasplit.None }
+	quantity, last := InferGoal(name) != "" || has(measuredWords), words[len(words)-1]
+	onSplit, summary := slices.ContainsFunc(words, isSplit), has(summaryWords[:len(summaryWords)-2]) || last == "max" || last == "min"
+	switch section, _, isPath := strings.Cut(name, "/"); {
+	case isPath && isSplit(section), // loggers have such sections, and config files do not
+		slices.Contains(words, "per") && last == "second",
+		name == "global_step", words[0] == "best" && (last == "epoch" || last == "step"),
+		onSplit && InferGoal(last) != "" && !has([]string{"target", "lambda", "use"}): // val_batch_loss
+		return NamesMetric
+	case has(settingWords), !onSplit && (words[0] == "max" || words[0] == "min"), last == "rate" && !has([]string{"error", "err"}):
+		return NamesSetting
+	case quantity && (onSplit || summary):
+		return NamesMetric
+	case quantity:
+		return NamesQuantity
+	case onSplit:
+		return NamesSplit
+	}
+	return NamesNothing
+}
