@@ -152,3 +152,49 @@ func WithoutSanityCheck(text string) string {
 	}
 	return kept.String()
 }
+
+// logPrefix matches the level or the time with which a logger's messages begin.
+var logPrefix = regexp.MustCompile(`\b(?:DEBUG|INFO|WARNING)\b|\d\d:\d\d:\d\d`)
+
+// messageAfterBar returns where a message begins that continues the line of a tqdm bar; 0 if there is none. A bar has no line ending, so
+// whatever is printed next to the same stream follows it.
+func messageAfterBar(line []byte) int {
+	at := bytes.Index(line, []byte("%|"))
+	if at < 0 {
+		if at = bytes.Index(line, []byte("it [")); at < 1 || !isDigit(line[at-1]) {
+			return 0
+		}
+	}
+	open := bytes.Index(line[at:], []byte(" ["))
+	if at += open + len(" ["); open < 0 || at+2 >= len(line) || !isDigit(line[at]) || bytes.IndexByte(line[at:min(at+4, len(line))], ':') < 0 {
+		return 0
+	}
+	for depth := 1; depth > 0; at++ {
+		switch {
+		case at == len(line):
+			return 0
+		case line[at] == '[' && line[at-1] != '\x1b':
+			depth++
+		case line[at] == ']':
+			depth--
+		}
+	}
+	// A custom format may have values after the bracket, following a space or a comma. But tqdm also pads a shorter bar with spaces.
+	rest := PlainText(line[at:])
+	if len(rest) == 0 || strings.IndexByte(" \t,;:|)", rest[0]) >= 0 && !logPrefix.Match(rest) {
+		return 0
+	}
+	return at
+}
+
+// WithBarsEnded returns a program's output with a line break between a progress bar and a message that follows it, as a [Reader] sees it.
+func WithBarsEnded(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		if at := messageAfterBar([]byte(strings.TrimSuffix(line, "\n"))); at > 0 {
+			line = line[:at] + "\n" + line[at:]
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}

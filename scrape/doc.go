@@ -28,8 +28,6 @@
 //
 // # Supporting more output
 //
-// A new kind of output needs code that turns each number into a Value, and a Kind that ranks these values against others.
-//
-// A new program needs an example in the tests, and perhaps a word in a list. Add a regular expression only if three programs need
-// it: with one rule per program, the effect of a change becomes unpredictable. For any other program, the user selects the line.
+// The set of rules is complete: with each further rule, the effect of a change becomes less predictable. Fix a rule that misreads a number,
+// with an example in the tests, but add none. For output that no rule reads, the user selects the line with `read`.
 package scrape

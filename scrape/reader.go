@@ -45,6 +45,7 @@ func newReader(lines *protocol.Lines, rules []Rule, choice *Choice, stderr bool)
 	if err != nil {
 		return nil, err
 	}
+	lines.SplitAt(messageAfterBar)
 	return &Reader{lines: lines, scanner: s, choice: choice, limit: -1}, nil
 }
 

@@ -113,7 +113,9 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 }
 
 func eachLine(r io.Reader, visit func(line []byte)) error {
-	for lines := protocol.StreamedLines(r); ; {
+	lines := protocol.StreamedLines(r)
+	lines.SplitAt(messageAfterBar)
+	for {
 		line, _, err := lines.Next()
 		if errors.Is(err, io.EOF) {
 			return nil

@@ -248,7 +248,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	for i := range trials {
 		t := &trials[i]
 		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.Recorded
-		t.Text = scrape.WithoutSanityCheck(t.Text)
+		t.Text = scrape.WithoutSanityCheck(scrape.WithBarsEnded(t.Text))
 	}
 	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
 	if list, decided := byPath(metric, goal, trials, recorded, byValue); decided {

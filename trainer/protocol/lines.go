@@ -23,8 +23,9 @@ var errLineTooLong = fmt.Errorf("line longer than %d MiB", MaxLine>>20)
 // reads only when Next is called: it starts no goroutine and does not block.
 type Lines struct {
 	path   string
-	ends   string // the characters that end a line
-	pieces bool   // whether a long line is returned in pieces, rather than skipped if it exceeds MaxLine
+	ends   string                // the characters that end a line
+	pieces bool                  // whether a long line is returned in pieces, rather than skipped if it exceeds MaxLine
+	split  func(line []byte) int // see SplitAt; may be nil
 
 	stream io.Reader // read instead of a file at path; nil for none
 	file   *os.File  // nil until the file exists
@@ -75,7 +76,7 @@ func (l *Lines) Next() (line []byte, restarted bool, err error) {
 			return line, restarted, err
 		}
 		if i >= 0 {
-			line, err := l.take(l.seen+i, 1)
+			line, err := l.takeLine(l.seen+i, 1)
 			return line, restarted, err
 		}
 		l.seen = len(l.buf)
@@ -87,7 +88,7 @@ func (l *Lines) Next() (line []byte, restarted bool, err error) {
 		again, err := l.fill()
 		restarted = restarted || again
 		if errors.Is(err, io.EOF) && l.final && (len(l.buf) > 0 || l.skipping) {
-			line, err := l.take(len(l.buf), 0)
+			line, err := l.takeLine(len(l.buf), 0)
 			return line, restarted, err
 		}
 		if err != nil {
@@ -102,6 +103,19 @@ func pieceOf(b []byte) int {
 		return len(b)/2 + i + 1
 	}
 	return len(b)
+}
+
+// SplitAt makes Next end a line early, at the offset that split returns for the complete line, unless that is 0. The rest is the next line.
+func (l *Lines) SplitAt(split func(line []byte) int) { l.split = split }
+
+// takeLine is take for a complete line, of which it may take only a part.
+func (l *Lines) takeLine(n, end int) ([]byte, error) {
+	if l.split != nil && !l.skipping {
+		if at := l.split(l.buf[:n:n]); at > 0 {
+			return l.take(at, 0)
+		}
+	}
+	return l.take(n, end)
 }
 
 // take returns the first n bytes of buf as a line, and drops the line ending of end bytes
