@@ -1,10 +1,8 @@
 package worker
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -184,10 +182,8 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 		if numbers().ReplaceAllString(below, "#") == r.file {
 			likely = 4 // as in the trials before
 		}
-		if values := (any)(nil); json.Unmarshal([]byte(now), &values) == nil {
-			var lines strings.Builder
-			writeValues(&lines, "", values)
-			now = lines.String()
+		now, isJSON := exec.AsOutput(below, now)
+		if isJSON {
 			likely++
 		}
 		if isOwn {
@@ -215,26 +211,6 @@ func isOutput(file fs.FileInfo) bool {
 		}
 	}
 	return false
-}
-
-// writeValues writes the numbers of a JSON value as programs print them, each with its path: test/accuracy=0.9
-func writeValues(b *strings.Builder, path string, value any) {
-	switch value := value.(type) {
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			below := path + key
-			if slices.Contains([]string{"train", "test", "val", "valid", "validation", "eval", "dev"}, key) {
-				below = strings.TrimSuffix(key+"/"+path, "/") // the data comes first: {accuracy: {test: 0.9}}
-			}
-			writeValues(b, below+"/", value[key])
-		}
-	case []any:
-		for _, one := range value {
-			writeValues(b, path, one)
-		}
-	case float64:
-		fmt.Fprintf(b, "%s=%v\n", strings.TrimSuffix(path, "/"), value)
-	}
 }
 
 // namedParameters returns how many parameters have their value in a path, as block-16/result.txt has that of block.

@@ -34,7 +34,7 @@ func TestResultIsReadFromTheLikeliestFile(t *testing.T) {
 		own        bool
 	}{
 		{"the latest with a result", []string{"a", "acc=1", "b", "acc=2", "c", "done"}, nil, "b", "acc=2", false},
-		{"JSON before text", []string{"a", `{"acc": {"test": [0.9]}}`, "b", "acc=2"}, nil, "a", "test/acc=0.9\n", false},
+		{"JSON before text", []string{"a", `{"acc": 0.9}`, "b", "acc=2"}, nil, "a", "{\n\"acc\": 0.9\n}\n", false},
 		{"a path with the trial's values", []string{"lr0.1/out.txt", "acc=1", "z", "acc=2"}, []sweeps.Params{{"lr": 0.2}}, "lr0.1/out.txt", "acc=1", true},
 		{"values that another trial shares", []string{"lr0.1/out.txt", "acc=1"}, []sweeps.Params{{"lr": 0.1}}, "lr0.1/out.txt", "acc=1", false},
 		{"not in hidden or deep directories", []string{".git/a", "acc=1", "a/b/c/d/e", "acc=2"}, nil, "", "", false},

@@ -27,6 +27,8 @@ type Options struct {
 	Numeric func(name string) bool
 	// MaxRows limits the number of rows, unless it is 0.
 	MaxRows int
+	// KeepSummaries keeps rows such as totals and means.
+	KeepSummaries bool
 }
 
 // ErrNoHeader means that the file has no line of column names.
@@ -65,7 +67,9 @@ func Read(text string, opt Options) (*Table, error) {
 	if err := t.normalizeNumbers(delimiter, opt.Numeric); err != nil {
 		return nil, err
 	}
-	t.skipSummaries()
+	if !opt.KeepSummaries {
+		t.skipSummaries()
+	}
 	t.warnOfFormulaErrors()
 	return t, nil
 }
