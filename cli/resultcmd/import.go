@@ -34,12 +34,13 @@ following, or - for standard input:
   W&B      the exported runs table, runs from wandb.Api(), or a wandb directory
   MLflow   mlflow experiments csv -x ID, mlflow.search_runs().to_csv(…),
            or an mlruns/ID directory
+  Ray Tune results.get_dataframe().to_csv(…)
   Optuna   study.trials_dataframe().to_csv(…)
   swath    the output of export or results
   other    a CSV, JSON or Parquet table with one run per row
 
-swath usually infers parameters and metrics from the column names. If it cannot, as in W&B's runs table, list the metrics
-with --metric, and the other columns become parameters.`,
+swath usually infers parameters and metrics from the column names. If it cannot, as in W&B's runs table, name the objective
+with --metric. Of the other columns, those such as val_acc become metrics, and the rest become parameters.`,
 		Example: `  swath import study.csv --metric loss=value
   swath import wandb.csv --metric val_acc,val_loss --goal maximize --name last-year`,
 		Args: app.ExactArgs(1, "one file"),

@@ -40,7 +40,7 @@ var marks = []struct {
 }{
 	{"config._wandb", ignored}, {"config._swath", ignored}, {"config.wandb_version", ignored},
 	{"summary._step", stepOf}, {"summary._timestamp", ended}, {"summary._runtime", duration}, {"summary._", ignored}, {"summary.graph_", ignored},
-	{"params.", param}, {"params_", param}, {"config.", param}, {"data.params.", param},
+	{"params.", param}, {"params_", param}, {"config.", param}, {"config/", param}, {"data.params.", param},
 	{"metrics.", metric}, {"summary.", metric}, {"values_", metric}, {"data.metrics.", metric},
 	{"best.", best}, {"best_step", ignored},
 	{"tags.", ignored}, {"data.", ignored}, {"system_attrs_", ignored}, {"user_attrs_", left}, {"inputs.", ignored}, {"outputs.", ignored},
@@ -69,6 +69,8 @@ var own = []struct {
 	{[]string{"trial", "index", "state"}, map[string]role{
 		"trial": ignored, "index": index, "attempts": attempts, "worker": ignored, "class": class, "code": ignored, "reused_from": ignored, "error": failure,
 	}},
+	{[]string{"time_total_s"}, ofRayTune},
+	{[]string{"trial_id", "training_iteration"}, ofRayTune},
 	{[]string{"number", "state", "value"}, map[string]role{"value": metric}},
 	{[]string{"run_id", "source_name", "status"}, map[string]role{ // the table of MLflow's page
 		"source_name": ignored, "source_type": ignored, "user": ignored, "version": ignored, "models": ignored, "dataset": ignored,
@@ -80,6 +82,13 @@ var ofWandb = map[string]role{
 	"group": ignored, "job_type": ignored, "hostname": ignored, "host": ignored, "github": ignored, "commit": ignored, "git_commit": ignored,
 	"gpu_type": ignored, "gpu_count": ignored, "os": ignored, "python_version": ignored, "relative_time_(process)": ignored,
 	"_runtime": ignored, "_timestamp": ended, "_step": stepOf, "_wandb": ignored, "_swath": ignored,
+}
+
+var ofRayTune = map[string]role{
+	"training_iteration": stepOf, "time_total_s": duration, "timestamp": ended,
+	"trial_id": ignored, "experiment_tag": ignored, "logdir": ignored, "date": ignored, "done": ignored, "pid": ignored, "hostname": ignored, "node_ip": ignored,
+	"time_this_iter_s": ignored, "time_since_restore": ignored, "iterations_since_restore": ignored, "timesteps_since_restore": ignored, "warmup_time": ignored,
+	"timesteps_total": ignored, "episodes_total": ignored, "should_checkpoint": ignored, "checkpoint_dir_name": ignored,
 }
 
 // column is a column with its role.
@@ -161,6 +170,8 @@ func marked(name string) column {
 		case !ok:
 		case m.role != param && m.role != metric && m.role != best, m.prefix == "values_" && strings.Trim(rest, "0123456789") == "":
 			return column{name: name, role: m.role} // values_0 is the first objective of a study without names
+		case m.prefix == "config/": // Ray Tune also separates groups by slashes
+			return column{name: strings.ReplaceAll(rest, "/", "."), role: m.role}
 		default:
 			return column{name: rest, role: m.role}
 		}
@@ -215,7 +226,7 @@ func (o Options) choose(t *table, columns []column) (metrics []string, err error
 				}
 			}
 			if i < 0 {
-				return nil, fmt.Errorf("%s %s: no such column%s\nhint: the columns are %s", choice.flag, said, suggest.DidYouMean(said, t.names), strings.Join(t.names, ", "))
+				return nil, fmt.Errorf("%s %s: no such column%s\nhint: the columns are %s", choice.flag, said, suggest.DidYouMean(said, t.names), listed(t.names))
 			}
 			columns[i].role = choice.role
 			if choice.role == metric {
@@ -261,7 +272,11 @@ func find(t *table, columns []column, name string, wanted role) int {
 // settle gives a role to the columns that have none yet.
 func (o Options) settle(t *table, columns []column) error {
 	is := func(r role) func(column) bool { return func(c column) bool { return c.role == r } }
-	params, metrics := slices.ContainsFunc(columns, is(param)), slices.ContainsFunc(columns, is(metric))
+	// If --param names only columns that look like metrics, it corrects the choice, and is not the list of all parameters.
+	isListed := func(c column) bool {
+		return c.role == param && (len(o.Params) == 0 || marked(t.names[c.at]).role == param || !t.isMetric(c))
+	}
+	params, metrics := slices.ContainsFunc(columns, isListed), slices.ContainsFunc(columns, is(metric))
 	var unclear []string
 	for i := range columns {
 		if columns[i].role == unknown {
@@ -269,7 +284,12 @@ func (o Options) settle(t *table, columns []column) error {
 		}
 	}
 	if !params && !metrics && len(unclear) > 0 {
-		return fmt.Errorf("cannot tell which columns are metrics (columns: %s)\nhint: list the metrics, objective first, as in --metric %s; the other columns become parameters", strings.Join(unclear, ", "), t.example(columns))
+		return fmt.Errorf("cannot tell which columns are metrics (columns: %s)\nhint: list the metrics, objective first, as in --metric %s; swath classifies the other columns by their names", listed(unclear), t.example(columns))
+	}
+	for i := range columns {
+		if c := &columns[i]; c.role == unknown && t.isMetric(*c) {
+			c.role = metric
+		}
 	}
 	for i := range columns {
 		c := &columns[i]
@@ -287,9 +307,9 @@ func (o Options) settle(t *table, columns []column) error {
 	}
 	switch {
 	case !slices.ContainsFunc(columns, is(param)):
-		return fmt.Errorf("no column is a parameter (columns: %s)\nhint: list the parameters with --param", strings.Join(t.names, ", "))
+		return fmt.Errorf("no column is a parameter (columns: %s)\nhint: list the parameters with --param", listed(t.names))
 	case !slices.ContainsFunc(columns, is(metric)):
-		return fmt.Errorf("no column is a metric (columns: %s)\nhint: list the metrics with --metric", strings.Join(t.names, ", "))
+		return fmt.Errorf("no column is a metric (columns: %s)\nhint: list the metrics with --metric", listed(t.names))
 	}
 	return nil
 }
@@ -341,16 +361,4 @@ func apart(t *table, columns []column) {
 		}
 		first[k] = i
 	}
-}
-
-// example returns the name of a column that is probably a metric.
-func (t *table) example(columns []column) string {
-	for _, word := range []string{"loss", "acc", "error", "score", "reward", "auc", "f1", "rmse", "mae"} {
-		for i, c := range columns {
-			if c.role == unknown && strings.Contains(strings.ToLower(c.name), word) && t.any(i, isNumber) {
-				return c.name
-			}
-		}
-	}
-	return "LOSS"
 }

@@ -192,7 +192,7 @@ func TestTables(t *testing.T) {
 		{"a metric whose goal nobody knows", "lr,score\n1,2\n", Options{Metrics: []string{"score"}}, "t: minimize \nfinished {\"lr\":1} score[0]=2\nnote: there is no best trial, because the goal of \"score\" is unknown\nhint: import the file with --goal minimize or --goal maximize\n"},
 		{"a metric whose name tells its goal", "lr,val_acc\n1,2\n", Options{Metrics: []string{"val_acc"}}, "t: maximize val_acc\nfinished {\"lr\":1} val_acc[0]=2\n"},
 		{"headings of a spreadsheet", "Params Lr,Values Loss,Start Time,\r1,2,2026-03-01,\r", Options{}, "t: minimize Loss\nfinished {\"Lr\":1} Loss[0]=2\n"},
-		{"nothing tells the metrics", plain, Options{}, "invalid: t: cannot tell which columns are metrics (columns: lr, act, loss)\nhint: list the metrics, objective first, as in --metric loss; the other columns become parameters"},
+		{"nothing tells the metrics", plain, Options{}, "invalid: t: cannot tell which columns are metrics (columns: lr, act, loss)\nhint: list the metrics, objective first, as in --metric loss; swath classifies the other columns by their names"},
 		{"a slip", plain, Options{Metrics: []string{"los"}}, `invalid: t: --metric los: no such column; did you mean "loss"?` + "\nhint: the columns are lr, act, loss"},
 		{"words as a metric", plain, Options{Metrics: []string{"act"}}, `invalid: t: --metric act: the column has no numbers`},
 		{"too many objects", strings.Repeat(`{"lr":1}`, sweeps.MaxImported+1), loss, "invalid: t: the file has 100001 runs, but the limit is 100000\nhint: split the file, and import the parts as separate sweeps"},

@@ -1,0 +1,74 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// isMetric reports whether a column without a prefix has measurements. Its name decides, and its values if the name is not conclusive.
+func (t *table) isMetric(c column) bool {
+	var values []float64
+	texts := 0
+	for _, row := range t.rows {
+		if x, is := number(row[c.at]); is {
+			values = append(values, x)
+		} else if row[c.at] != nil {
+			texts++
+		}
+	}
+	if len(values) <= texts {
+		return false
+	}
+	count := len(values)
+	slices.Sort(values)
+	values = slices.Compact(values)
+	repeats := 2*len(values) <= count
+	chosen := !slices.ContainsFunc(values, func(x float64) bool { return !isRound(x) })
+	whole := !slices.ContainsFunc(values, func(x float64) bool { return x != math.Trunc(x) })
+	switch sweeps.EvidenceOfMetric(t.names[c.at]) {
+	case sweeps.NamesMetric:
+		return true
+	case sweeps.NamesQuantity: // precision may be 16 or 32, and cost 0.1, 1 or 10
+		return !chosen || !repeats && !whole
+	case sweeps.NamesSplit:
+		return !chosen && !repeats && !whole
+	}
+	// A logger counts the epoch, if another column has their number.
+	return spelled(c.name) == "epoch" && slices.ContainsFunc(t.names, func(name string) bool { return strings.HasSuffix(spelled(name), "epochs") })
+}
+
+// isRound reports whether a person would choose a number: it has one significant digit, or is a power of two.
+func isRound(x float64) bool {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'g', 1, 64), 64) // it was just printed
+	fraction, _ := math.Frexp(x)
+	return rounded == x || fraction == 0.5
+}
+
+// example returns the name of the column that is most likely the objective.
+func (t *table) example(columns []column) string {
+	var names []string
+	for _, c := range columns {
+		if c.role == unknown && t.any(c.at, isNumber) && sweeps.EvidenceOfMetric(c.name) >= sweeps.NamesQuantity {
+			names = append(names, c.name)
+		}
+	}
+	if len(names) == 0 {
+		return "LOSS"
+	}
+	return sweeps.Quoted(cmp.Or(sweeps.LikelyObjective(names).Name, names[0]))
+}
+
+// listed joins the names of columns for a message. A table may have hundreds.
+func listed(names []string) string {
+	const most = 30
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
