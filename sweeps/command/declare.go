@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -250,7 +251,8 @@ func (p *Program) add(name string, o Option, sub string) {
 		}
 	} else if known.Switch != nil { // each value may have an option
 		for value, option := range o.Switch {
-			if _, has := known.Switch[value]; !has {
+			// A value that was expressed by leaving an option out gets an explicit one, because the default may be the other value.
+			if was, has := known.Switch[value]; !has || was == "" && !slices.Contains(slices.Collect(maps.Values(known.Switch)), option) {
 				known.Switch[value] = option
 			}
 		}

@@ -206,7 +206,10 @@ func (d Declared) Output() string {
 	isOutput := strings.HasSuffix(d.Parameter, "default_root_dir") ||
 		slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
 	isPath := slices.Contains([]string{"dir", "folder", "path", "file", "outdir", "workdir"}, last) || strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)
+	ofCheckpoints := slices.Contains([]string{"checkpoint", "checkpoints", "ckpt"}, words[0]) &&
+		(len(words) == 1 && last == "checkpoints" || len(words) == 2 && (last == "dir" || last == "folder"))
 	switch {
+	case ofCheckpoints && strings.HasPrefix(file, `"`): // without a default, it may name a model to load
 	case !isOutput || !isPath:
 		return ""
 	case file == "" && (last == "dir" || last == "folder"):

@@ -24,6 +24,8 @@ func TestProgramsTakeTheirParameters(t *testing.T) {
 			sweeps.Params{"tied": true, "bias": false, "amp": false}, "--no-amp|--no-bias|--tied"},
 		{"flags left out", "t.py", argparse + "parser.add_argument('--tied', action='store_true')\nparser.add_argument('--no-bias', dest='bias', action='store_false')",
 			sweeps.Params{"tied": false, "bias": true}, ""},
+		{"a flag that is on by default", "t.py", argparse + "parser.add_argument('--use_gpu', action='store_true', default=True)\nparser.add_argument('--no_use_gpu', dest='use_gpu', action='store_false')",
+			sweeps.Params{"use_gpu": false}, "--no_use_gpu"},
 		{"a flag by its own name", "t.py", argparse + "parser.add_argument('--no-bias', dest='bias', action='store_false')", sweeps.Params{"no_bias": true}, "--no-bias"},
 		{"a flag that unsets what it is named for", "t.py", argparse + "parser.add_argument('--cuda', action='store_false')\nparser.add_argument('--distil', action='store_false')",
 			sweeps.Params{"cuda": false, "distil": true}, "--cuda"},
@@ -305,6 +307,7 @@ func TestOptionsThatNameAnOutput(t *testing.T) {
 	for _, c := range []struct{ option, want string }{
 		{"'--save', default='model.pt'", "model.pt"}, {"'--work-dir', '-o', default='out'", "out"}, {"'--output_path', default=\"runs/a\"", "runs/a"},
 		{"'--save-strategy', default='epoch'", ""}, {"'--output-format', default='.png'", ""}, {"'--save', default=''", ""}, {"'--save-path'", ""},
+		{"'--checkpoints', default='./ckpt/'", "./ckpt/"}, {"'--ckpt_dir', default='c'", "c"}, {"'--checkpoint_dir'", ""}, {"'--checkpoint', default='base.pt'", ""},
 		{"'--data-dir', default='data'", ""}, {"'--save', type=int, default=3", ""}, {"'--out-dim', default='a/b'", ""},
 	} {
 		p := ReadProgram([]Source{{Name: "t.py", Text: []byte(source + "parser.add_argument(" + c.option + ")\nargs = parser.parse_args()\n")}})
