@@ -6,6 +6,7 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 
+	"swath/sweeps"
 	"swath/sweeps/columns"
 )
 
@@ -102,7 +103,7 @@ func comparesNumber(n ast.Node) *span {
 	}
 	from, to := limit, limit    // the numbers that are near the limit; see near
 	if math.Abs(limit) < 1e14 { // beyond that, the range would have other integers
-		from, to = limit-slack*math.Abs(limit), limit+slack*math.Abs(limit)
+		from, to = limit-sweeps.RoundingError*math.Abs(limit), limit+sweeps.RoundingError*math.Abs(limit)
 	}
 	switch op {
 	case "<":

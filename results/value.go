@@ -196,17 +196,9 @@ func equal(a, b value) bool {
 	return ok && order == 0 || near(a, b)
 }
 
-// slack is how much two numbers may differ, relative to one of them, and still be the same to a filter. The steps of a distribution
-// give 0.30000000000000004, which every table shows as 0.3.
-const slack = 4e-15
-
 // near reports whether two numbers differ only by errors of rounding. Integers have none.
 func near(a, b value) bool {
-	if !a.kind.number() || !b.kind.number() {
-		return false
-	}
-	x, y := a.float(), b.float()
-	return math.Abs(x-y) <= slack*min(math.Abs(x), math.Abs(y)) && (x != math.Trunc(x) || y != math.Trunc(y))
+	return a.kind.number() && b.kind.number() && sweeps.Near(a.float(), b.float())
 }
 
 // plain formats the value with full precision and no decoration, as CSV needs it. A missing value is an empty string.

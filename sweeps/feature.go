@@ -39,6 +39,8 @@ const (
 	// FeatureSearch2 selects the current rules of adaptive searches: a small one has fewer initial points, a parallel one uses TPE no
 	// sooner than a sequential one, and added trials displace no seeds. A sweep that was started without it keeps its proposals.
 	FeatureSearch2 Feature = "search-2"
+	// FeatureRounding ignores rounding errors in constraints and conditions. A sweep that was started without it keeps its trials.
+	FeatureRounding Feature = "rounded-constraints"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -73,7 +75,7 @@ var history = []struct {
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
-		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs)
+		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding)
 }
 
 // Releases returns the releases that do not list their features, newest first.

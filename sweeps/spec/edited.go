@@ -20,7 +20,14 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 	var last *Spec
 	var before *Plan
 	for i, v := range append(slices.Clip(sw.Versions), sweeps.Version{Source: sw.Source, File: sw.File}) {
-		s, plan, err := Read(v.Source, v.File)
+		s, err := Parse(v.Source, v.File)
+		if err != nil {
+			return nil, nil, err
+		}
+		if s.Space.exact = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions(); i > 0 {
+			s.Space.exact = last.Space.exact
+		}
+		plan, err := s.Plan()
 		if err != nil {
 			return s, nil, err
 		}
@@ -41,6 +48,9 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 	p.ownSeed = before.ownSeed
 	p.spec.legacySearch = before.spec.legacySearch
+	for _, q := range append([]*Plan{p}, p.more...) {
+		q.spec.Space.exact = before.spec.Space.exact
+	}
 	switch {
 	case v.Next == 0:
 	case p.draws: // draws continue to be counted from the sweep's first trial

@@ -184,7 +184,11 @@ func (b *block) condition(n ast.Node) verdict {
 		case "in":
 			return b.member(b.number(n.Left), n.Right)
 		}
-		return compare(n.Operator, b.number(n.Left), b.number(n.Right))
+		x, y := b.number(n.Left), b.number(n.Right)
+		if !b.space.exact && !(x.whole && y.whole) {
+			x = x.widened()
+		}
+		return compare(n.Operator, x, y)
 	case *ast.ConditionalNode:
 		c, x, y := b.condition(n.Cond), b.condition(n.Exp1), b.condition(n.Exp2)
 		return verdict{c.yes && x.yes || c.no && y.yes, c.yes && x.no || c.no && y.no, c.fails || c.yes && x.fails || c.no && y.fails}

@@ -50,12 +50,16 @@ func (s *Spec) Features() []sweeps.Feature {
 	return slices.Concat(s.needs.coordinator, sweeps.Missing(s.needs.worker, s.needs.coordinator))
 }
 
-// NewSweepFeatures returns the features that a new sweep of this file records. Besides those that it needs, they select the search's rules.
+// NewSweepFeatures returns the features that a new sweep of this file records. Besides those that it needs, they select rules that have changed.
 func (s *Spec) NewSweepFeatures() []sweeps.Feature {
+	list := s.Features()
 	if s.Method.Searches() {
-		return append(s.Features(), sweeps.FeatureSearch2)
+		list = append(list, sweeps.FeatureSearch2)
 	}
-	return s.Features()
+	if s.Space.hasConditions() {
+		list = append(list, sweeps.FeatureRounding)
+	}
+	return list
 }
 
 // findNeeds returns the features that a decoded file needs. given returns the value of a key that has an effect.
@@ -201,8 +205,10 @@ func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *swee
 		pinned = sw.Clone()
 	}
 	pinned.Features = featuresOf(pinned)
-	if slices.Contains(sw.Features, sweeps.FeatureSearch2) { // no file shows it
-		pinned.Features = append(pinned.Features, sweeps.FeatureSearch2)
+	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding} { // no file shows them
+		if slices.Contains(sw.Features, f) {
+			pinned.Features = append(pinned.Features, f)
+		}
 	}
 	ignored = sweeps.Missing(written, pinned.Features)
 	return pinned, sweeps.Missing(ignored, []sweeps.Feature{sweeps.FeatureTasks}), nil // it names no key

@@ -36,6 +36,7 @@ type Space struct {
 	constraints []*expression
 	conditional []int            // the parameters that have a when, as indices into params
 	named       map[ast.Node]int // the parameters that are named by nodes of expressions, as indices into params
+	exact       bool             // rounding errors count in constraints and conditions; see rounding.go
 }
 
 // param is one parameter, at any depth of nesting.
