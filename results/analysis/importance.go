@@ -22,6 +22,11 @@ type Importances struct {
 	Unit   string // "trial", or "setting" for the mean of trials that differ only in averaged parameters
 	// Penalized counts those that diverged. They count as worse than all others.
 	Penalized int
+	// Short counts the compared trials that were stopped early or not promoted, and Complete is a filter that selects the others.
+	Short    int
+	Complete string
+	// Extreme has the indices of the trials whose results are far worse than the rest, and so have much of the variance.
+	Extreme []int64
 	// Explained is the share of the variance that the parameters explain together. The rest is noise, or due to three or more parameters.
 	Explained float64
 	// Parameters has each parameter that varies, the most important first. The share of an interaction is divided equally between its two
@@ -56,7 +61,60 @@ func (l Importances) Describe(metric string) string {
 	if l.Penalized > 0 {
 		text += fmt.Sprintf("; divergence counts as the worst result (%s)", plural.Count(l.Penalized, Noun(l.Unit)))
 	}
+	if l.Short > 0 {
+		text += fmt.Sprintf("; includes %s that stopped early, so the shares also reflect early speed (the filter `%s` selects the complete ones)",
+			plural.Count(l.Short, "trial"), l.Complete)
+	}
+	const most = 5
+	if n := len(l.Extreme); n > 0 {
+		list := strings.ReplaceAll(fmt.Sprint(l.Extreme[:min(n, most)]), " ", ", ")
+		text += fmt.Sprintf("; includes %s, which may hide other effects", plural.Count(n, "extreme result"))
+		if n <= most && l.Unit == "trial" {
+			text += fmt.Sprintf(" (the filter `index not in %s` selects the rest)", list)
+		}
+	}
 	return text
+}
+
+// shortTrials counts the finished trials with a metric that did not train to the end, and returns a filter for the others.
+func shortTrials(metric string, roles roles, rows []results.Row) (short int, complete string) {
+	rows = slices.DeleteFunc(slices.Clone(roles.latest(rows)), func(r results.Row) bool {
+		_, last := r.Metrics[metric]
+		_, best := r.Best[metric]
+		return r.State != sweeps.TrialFinished || !last && !best
+	})
+	longest := 0.0
+	for i := range rows {
+		longest = max(longest, roles.budget(&rows[i]))
+	}
+	var filters []string
+	isStopped := func(r results.Row) bool { return r.Class == sweeps.ClassStopped }
+	isShorter := func(r results.Row) bool { return roles.budget(&r) < longest }
+	if slices.ContainsFunc(rows, isStopped) {
+		filters = append(filters, `class != "stopped"`)
+	}
+	if slices.ContainsFunc(rows, isShorter) {
+		filters = append(filters, fmt.Sprintf("params[%q] == %v", roles.progress[0], longest))
+	}
+	return count(rows, func(r results.Row) bool { return isStopped(r) || isShorter(r) }), strings.Join(filters, " and ")
+}
+
+// extremes returns the indices of the trials whose cost is more than three interquartile ranges above the third quartile.
+func extremes(trials []costly) (indices []int64) {
+	const fewest = 8 // for quartiles
+	trials = slices.DeleteFunc(slices.Clone(trials), func(t costly) bool { return !isFinite(t.cost) })
+	if len(trials) < fewest {
+		return nil
+	}
+	slices.SortFunc(trials, func(a, b costly) int { return cmp.Compare(a.cost, b.cost) })
+	last := len(trials) - 1
+	first, third := trials[last/4].cost, trials[last-last/4].cost
+	for _, t := range trials {
+		if third > first && t.cost > third+3*(third-first) {
+			indices = append(indices, t.row.Index)
+		}
+	}
+	return indices
 }
 
 // ImportancesOf estimates the importance of each parameter for the objective; see anova.go for the model. It compares the trials that
@@ -80,12 +138,15 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 		trials = trials[:maxModeled]
 	}
 	// Each dataset has its own scale. Separate parameters are in the model, because the best values may depend on them, but get no share.
-	separate := rolesOf(file, rows).separate
+	roles := rolesOf(file, rows)
+	separate := roles.separate
+	out.Short, out.Complete = shortTrials(metric, roles, rows)
 	parts := groupBy(trials, func(t costly) string { return pointKey(t.row.Params, separate...) })
 	var y []float64
 	for _, part := range parts {
-		y = append(y, standardized(part)...)
+		y, out.Extreme = append(y, standardized(part)...), append(out.Extreme, extremes(part)...)
 	}
+	slices.Sort(out.Extreme)
 	trials = slices.Concat(parts...)
 	var shapes [][]shape
 	for _, name := range slices.Concat(names, separate) {

@@ -195,3 +195,15 @@ func TestSeedsOfASearchCountOnce(t *testing.T) {
 		t.Errorf("the importances are %v, want %v", got, want)
 	}
 }
+
+func TestImportanceNamesStoppedAndExtremeTrials(t *testing.T) {
+	file, rows := surface(t, 40, func(p sweeps.Params) float64 { return p["x"].(float64) })
+	if found := ImportancesOf(file, rows); found.Short != 0 || found.Extreme != nil {
+		t.Errorf("a false remark: %s", found.Describe("loss"))
+	}
+	rows[3].Best["loss"], rows[17].Best["loss"] = 30, 50
+	for i := 20; i < 26; i++ {
+		rows[i].Class = sweeps.ClassStopped
+	}
+	contains(t, ImportancesOf(file, rows).Describe("loss"), "6 trials that stopped early", "`class != \"stopped\"`", "2 extreme results", "`index not in [3, 17]`")
+}

@@ -152,6 +152,22 @@ func (c *Conclusion) rowNotes() (notes []string) {
 
 // caption says what the numbers of the table are.
 func (c *Conclusion) caption(t *PartsTable) string {
+	tried := make([]int, len(t.Rows))
+	for i, r := range t.Rows {
+		tried[i] = r.Configurations
+	}
+	if len(t.Compared) == 0 || len(tried) == 0 || slices.Max(tried) < 2 {
+		return c.basis(t)
+	}
+	number := fmt.Sprint(slices.Max(tried))
+	if slices.Min(tried) < slices.Max(tried) {
+		number = "up to " + number
+	}
+	return fmt.Sprintf("%s Each is the best of %s configurations tried.", c.basis(t), number)
+}
+
+// basis says from which trials the means of the table are.
+func (c *Conclusion) basis(t *PartsTable) string {
 	valued := count(t.Rows, func(r PartRow) bool { return r.BestTrial != nil })
 	fresh := count(t.Rows, func(r PartRow) bool { return r.Fresh })
 	repeated := slices.ContainsFunc(t.Rows, func(r PartRow) bool { return r.CI > 0 })
@@ -178,7 +194,7 @@ func (c *Conclusion) tableSentences() (said []string) {
 	for _, rows := range t.problems() {
 		switch best := rows[0]; {
 		case best.Verdict == PartBest:
-			winners = append(winners, best.Method+" for "+best.Problem)
+			winners = append(winners, strings.Join(c.leaders(rows), " or ")+" for "+best.Problem)
 		case len(t.Compared) == 0 && best.Configuration != "" && c.limits == "":
 			winners = append(winners, best.Configuration+" for "+best.Label)
 		}
@@ -190,12 +206,15 @@ func (c *Conclusion) tableSentences() (said []string) {
 		return []string{"No configuration meets the metric constraints."}
 	case len(t.Separate) == 0 && t.Rows[1].Difference == 0:
 		said = append(said, fmt.Sprintf("After tuning, %s and %s have the same %s.", best.Label, t.Rows[1].Label, t.metric))
+	case len(t.Separate) == 0 && len(c.leaders(t.Rows)) > 1:
+		said = append(said, fmt.Sprintf("After tuning, there is no clear winner. The best configuration found has %s, with %s %s.",
+			best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
 	case len(t.Separate) == 0:
-		said = append(said, fmt.Sprintf("After tuning, %s is best, with %s %s.", best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
+		said = append(said, fmt.Sprintf("After tuning, the best configuration found has %s, with %s %s.", best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
 	case list == "" || len(list) > mostSentence:
 		said = append(said, fmt.Sprintf("Each value of %s has its own best configuration.", separate))
 	case len(t.Compared) > 0:
-		said = append(said, fmt.Sprintf("After tuning, the best %s is %s.", compared, list))
+		said = append(said, fmt.Sprintf("After tuning, the best configurations found have %s %s.", compared, list))
 	default:
 		said = append(said, fmt.Sprintf("The best configuration is %s.", list))
 	}
@@ -204,6 +223,16 @@ func (c *Conclusion) tableSentences() (said []string) {
 		said = append(said, "Settling assumes similar noise in all configurations, and no rare bad runs that the seeds missed.")
 	}
 	return said
+}
+
+// leaders returns the best compared value of a problem, and those that tie with it. With one seed, only equal results are ties.
+func (c *Conclusion) leaders(rows []PartRow) (methods []string) {
+	for _, r := range rows {
+		if r.Verdict == PartBest || r.Verdict == PartUndecided && (c.repeated() || r.Difference == 0) {
+			methods = append(methods, r.Method)
+		}
+	}
+	return methods
 }
 
 // significance says which differences of the table are significant.
@@ -228,9 +257,9 @@ func (c *Conclusion) significance() (said []string) {
 	case len(undecided) > 0:
 		said = append(said, fmt.Sprintf("The difference from %s is not statistically significant.", abridged(undecided)))
 	case worse > 0 && unknown == 0 && c.Table.hasInfeasible():
-		said = append(said, "All other values that meet the metric constraints are significantly worse.")
+		said = append(said, "The best feasible configurations found for all other values are significantly worse.")
 	case worse > 0 && unknown == 0:
-		said = append(said, "All other values with a result are significantly worse.")
+		said = append(said, "The best configurations found for all other values are significantly worse.")
 	}
 	if unknown > 0 {
 		said = append(said, fmt.Sprintf("For %s, the noise is unknown, because seeds are missing, were stopped early, or have no effect.",

@@ -45,12 +45,12 @@ func TestComparedValuesAreJudgedWhenTuned(t *testing.T) {
 lion     0.9300              lr=2               5      4
 adam     0.9000    -0.03000  lr=2               1      4
 sgd      0.8700    -0.06000  lr=4              11      4  lr at upper edge
-Best single results, which are optimistic.
+Best single results, which are optimistic. Each is the best of 4 configurations tried.
 `
 	if got := written(t, c, results.Table, 0); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	contains(t, c.Answer, "After tuning, opt=lion is best, with acc 0.93.", oneSeed, "may be unfair, because a best value is at the edge of its range: opt=sgd (lr at upper edge).")
+	contains(t, c.Answer, "After tuning, the best configuration found has opt=lion, with acc 0.93.", oneSeed, "may be unfair, because a best value is at the edge of its range: opt=sgd (lr at upper edge).")
 	if v := c.Table.Rows[1].Verdict; v != PartUndecided {
 		t.Errorf("without seeds, the verdict on adam is %q", v)
 	}
@@ -72,7 +72,7 @@ Best single results, which are optimistic.
 func TestMethodsByDatasets(t *testing.T) {
 	rows := methodRows("a_1", "b")
 	c := Conclude(parsed(t, methodsFile, rows), rows)
-	contains(t, c.Answer, "After tuning, the best opt is lion for a_1; adam for b.")
+	contains(t, c.Answer, "After tuning, the best configurations found have opt lion for a_1; adam for b.")
 	contains(t, written(t, c, results.Table, 0), "adam  0.9000   0.9000*\nlion  0.9300*  0.8300\nsgd   0.8700†  0.8700†\n", "* best; † best value at the edge")
 	contains(t, written(t, c, results.Table, 15), "\nlion  0.9300*\n", "\nadam  0.9000*\n")
 	contains(t, written(t, c, results.Markdown, 0), "| lion | **0.9300** |     0.8300 |")
@@ -227,5 +227,20 @@ func TestEarlyStoppingDoesNotHideAnEdge(t *testing.T) {
 		if answer := Conclude(file, rows).Answer; strings.Contains(answer, "edge") != c.edge {
 			t.Errorf("with the role %s and the results %v, the summary is\n%s", c.role, c.acc, answer)
 		}
+	}
+}
+
+func TestATieIsNotHeadlinedAsAWin(t *testing.T) {
+	for gap, want := range map[float64]string{0.001: "After tuning, there is no clear winner.", 0.3: "After tuning, the best configuration found has opt=b"} {
+		var rows []results.Row
+		for m, opt := range []string{"a", "b"} {
+			for lr := range int64(2) {
+				for seed, noise := range [][]float64{{0.01, -0.01, 0}, {-0.01, 0, 0.01}}[m] {
+					rows = append(rows, tried(0.5+gap*float64(m)-0.2*float64(lr)+noise, "opt", opt, "lr", lr, "seed", int64(seed)))
+				}
+			}
+		}
+		file := parsed(t, "method: grid\nparameters: {opt: {values: [a, b], role: compare}, lr: {values: [0, 1]}, seed: {values: [0, 1, 2]}}\n", rows)
+		contains(t, Conclude(file, rows).Headline(), want)
 	}
 }

@@ -163,7 +163,7 @@ func CsvRows(t *testing.T, text string) []any {
 func isProse(at, key string, value any) bool {
 	switch value.(type) {
 	case string:
-		return key == "answer" || key == "sentence" || key == "text" && strings.HasSuffix(at, ".settle") ||
+		return key == "answer" || key == "summary" || key == "caption" || key == "sentence" || key == "text" && strings.HasSuffix(at, ".settle") ||
 			(key == "message" || key == "hint") && strings.Contains(at, ".warnings[")
 	case []any:
 		return key == "notes" || key == "waiting"
