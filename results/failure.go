@@ -26,43 +26,74 @@ func ErrorKind(message string) string {
 	return key
 }
 
+// Failure is an error that one or more trials have.
+type Failure struct {
+	First  *Row
+	Trials int
+	Worker string // on which all of them ran; empty if there are several
+}
+
+// FailureKey is equal for trials that have the same error.
+func FailureKey(r *Row) string { return string(r.Class) + ErrorKind(r.Error) }
+
+// Failures groups the failed trials by their error, the most frequent first.
+func Failures(rows []Row) (list []*Failure) {
+	byKind := map[string]*Failure{}
+	for i := range rows {
+		if r := &rows[i]; r.State == sweeps.TrialFailed {
+			kind := FailureKey(r)
+			f := byKind[kind]
+			if f == nil {
+				f = &Failure{First: r, Worker: r.Worker}
+				byKind[kind], list = f, append(list, f)
+			}
+			if f.Trials++; f.Worker != r.Worker {
+				f.Worker = ""
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(x, y *Failure) int { return cmp.Compare(y.Trials, x.Trials) })
+	return list
+}
+
+// FailureLines describes the most frequent failures, one per line. Workers are named only if the sweep has several.
+func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
+	const most = 5
+	for _, f := range list[:min(len(list), most)] {
+		who, all := fmt.Sprint("trial ", f.First.Index), ""
+		if f.Trials > 1 {
+			who, all = fmt.Sprintf("%s and %d more", who, f.Trials-1), "all "
+		}
+		if severalWorkers && f.Worker != "" {
+			who += fmt.Sprintf(", %son worker %s", all, f.Worker)
+		}
+		lines = append(lines, tabular.Clean(who+": "+cmp.Or(f.First.Error, string(f.First.Class))))
+	}
+	if len(list) > most {
+		lines = append(lines, fmt.Sprintf("... and %d other errors", len(list)-most))
+	}
+	return lines
+}
+
 // WriteFailures lists the errors of failed trials, each kind once, the most frequent first. If logs is not nil, it returns the command that
 // prints a trial's output.
 func WriteFailures(b *bytes.Buffer, rows []Row, logs func(trial int64) string) {
-	const most = 5
-	type failure struct {
-		first  *Row
-		trials int
-	}
-	var list []*failure
-	byKind := map[string]*failure{}
-	for i := range rows {
-		if r := &rows[i]; r.State == sweeps.TrialFailed {
-			kind := string(r.Class) + ErrorKind(r.Error)
-			if byKind[kind] == nil {
-				byKind[kind] = &failure{first: r}
-				list = append(list, byKind[kind])
-			}
-			byKind[kind].trials++
-		}
-	}
+	list := Failures(rows)
 	if len(list) == 0 {
 		return
 	}
-	slices.SortStableFunc(list, func(x, y *failure) int { return cmp.Compare(y.trials, x.trials) })
 	b.WriteString("\nfailed")
 	if logs != nil {
-		fmt.Fprintf(b, " (see %s)", tabular.Clean(logs(list[0].first.Index)))
+		fmt.Fprintf(b, " (see %s)", tabular.Clean(logs(list[0].First.Index)))
 	}
 	b.WriteString(":\n")
-	for _, f := range list[:min(len(list), most)] {
-		others := ""
-		if f.trials > 1 {
-			others = fmt.Sprintf(" and %d more", f.trials-1)
+	workers := map[string]bool{}
+	for i := range rows {
+		if rows[i].Worker != "" {
+			workers[rows[i].Worker] = true
 		}
-		fmt.Fprintf(b, "  trial %d%s: %s\n", f.first.Index, others, tabular.Clean(cmp.Or(f.first.Error, string(f.first.Class))))
 	}
-	if len(list) > most {
-		fmt.Fprintf(b, "  ... and %d other errors\n", len(list)-most)
+	for _, line := range FailureLines(list, len(workers) > 1) {
+		b.WriteString("  " + line + "\n")
 	}
 }

@@ -35,3 +35,15 @@ func TestOneErrorIsListedOnce(t *testing.T) {
 		t.Errorf("got %q, want %q", &b, want)
 	}
 }
+
+func TestAnErrorOfOneWorkerNamesIt(t *testing.T) {
+	var rows []Row
+	for i, c := range [][2]string{{"a", "no data"}, {"a", "no data"}, {"a", "bad lr"}, {"b", "bad lr"}} {
+		rows = append(rows, Row{Index: int64(i), State: sweeps.TrialFailed, Worker: c[0], Error: c[1]})
+	}
+	var b bytes.Buffer
+	WriteFailures(&b, rows, nil)
+	if want := "\nfailed:\n  trial 0 and 1 more, all on worker a: no data\n  trial 2 and 1 more: bad lr\n"; b.String() != want {
+		t.Errorf("got %q, want %q", &b, want)
+	}
+}

@@ -184,6 +184,9 @@ func (k WarningKind) Level() Level { return k.Info().Level }
 // IsPredicate reports whether the problem of such a warning continues the words "trial N". Released versions know only this form.
 func (k WarningKind) IsPredicate() bool { return k.Info().predicate }
 
+// IsSampled reports whether only the first trials of a sweep are checked for this kind, so that later ones may have the problem too.
+func (k WarningKind) IsSampled() bool { return k.Info().sampled }
+
 // Clear withdraws the warnings of a trial that a remedy clears, and reports whether the record has changed.
 func (s *Sweep) Clear(trial int64, by Remedy) bool {
 	return s.Warnings.Remove(trial, func(k WarningKind) bool {

@@ -22,6 +22,7 @@ type liveView struct {
 }
 
 func (v *liveView) update(p *sweeps.Progress) error {
+	v.announce(p)
 	v.learn(p)
 	at := console.Now()
 	width, height, _ := console.TerminalSize(v.out)
@@ -48,7 +49,6 @@ func (v *liveView) update(p *sweeps.Progress) error {
 	if more := p.Begun - int64(len(shown)); more > 0 {
 		lines = append(lines, fmt.Sprintf("  … and %d more", more))
 	}
-	v.announce(p)
 	v.out.Draw(lines)
 	return nil
 }

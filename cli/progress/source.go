@@ -9,10 +9,14 @@ import (
 	"swath/sweeps"
 )
 
-// announce prints where the objective is read from, and the sweep's warnings, when they are new.
+// announce prints where the objective is read from, the errors of trials and the sweep's warnings, when they are new. It must precede
+// learn, which consumes the ended trials.
 func (r *reporter) announce(p *sweeps.Progress) {
 	if s := p.ReadFrom; s != nil && r.f.Spec.Trainer == "" { // a built-in trainer cannot be misread
 		r.announceSource(s)
+	}
+	for _, line := range r.errors.news(p, console.Now()) {
+		r.a.Note("%s", line)
 	}
 	r.warn(Warnings(&p.SweepStatus))
 }

@@ -65,11 +65,13 @@ type reporter struct {
 	warned  map[string]bool // by warningKey
 	source  *sweeps.MetricSource
 	waiting string
+	errors  errorLog
 }
 
 func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	r.best = BestTrialOf(ctx, cl, id, r.f.Spec)
 	r.refreshBest = func() { r.best.refresh(ctx, cl, id) }
+	r.errors.query = func(where string) []results.Row { return matching(ctx, cl, id, where) }
 }
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them

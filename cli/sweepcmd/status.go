@@ -34,6 +34,7 @@ import (
 type statusJSON struct {
 	apijson.Sweep
 	Waiting  []string      `json:"waiting,omitempty"` // why no trial can start
+	Errors   []string      `json:"errors,omitempty"`  // of the failed trials, each kind once
 	Warnings []app.Message `json:"warnings,omitempty"`
 	Notes    []string      `json:"notes,omitempty"` // all remarks of the text form, such as on silent workers or backups
 }
@@ -120,6 +121,7 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 	}
 	if a.JSON {
 		status := statusJSON{Sweep: apijson.FromSweep(st), Waiting: a.withConnFlags(why), Notes: a.withConnFlags(st.AllWarnings.Notes())}
+		status.Errors = progress.FailureLines(ctx, cl, st)
 		status.Interrupted = cl.Offline && !st.State.Terminal()
 		if unreadable == nil {
 			status.Objective = file.Objective.Name
@@ -152,7 +154,7 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 		st.By = "" // the user knows
 	}
 	tellInterrupted(cl, st)
-	a.printStatus(st, workers, left, &best, answer, over, lastAct(ctx, cl, st.ID), why)
+	a.printStatus(st, workers, left, &best, answer, over, lastAct(ctx, cl, st.ID), why, progress.FailureLines(ctx, cl, st))
 	return a.printRunning(st, a.sparks(ctx, cl, st))
 }
 
@@ -176,8 +178,10 @@ func overLimits(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fi
 
 // printStatus prints the status of a sweep. left estimates the remaining time, best is the best trial, answer is the summary, and over counts the
 // trials that violate metric constraints. act is the latest audit log entry. why explains what the next trial waits for, if no trial runs.
+// failures are the errors of failed trials.
 func (a *commands) printStatus(
-	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string, why []string,
+	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, left string, best *progress.BestTrial, answer *analysis.Conclusion, over, act string,
+	why, failures []string,
 ) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	const keyWidth = 14
@@ -203,6 +207,13 @@ func (a *commands) printStatus(
 	}
 	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
 		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
+	for i, line := range failures {
+		key := ""
+		if i == 0 {
+			key = "failed"
+		}
+		fmt.Fprintf(w, "%s\t%s\n", key, line) // never wrapped
+	}
 	if st.Reused > 0 {
 		row("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.Reused))
 	}

@@ -1,0 +1,88 @@
+package spec
+
+import (
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/internal/lazyregexp"
+)
+
+// Advice is the entries for a sweep file that a warning's fix contains.
+type Advice struct {
+	keys       []entry // top-level; each is a remedy of its own
+	parameters []entry // together, they are one remedy
+}
+
+// entryStart matches what may begin an entry within a line of text.
+var entryStart = lazyregexp.New("(?:^|[ `])([\\w.-]+: )")
+
+// AdviceIn finds the entries in a fix. An entry is YAML that extends to the end of its line, or to a backquote.
+func AdviceIn(fix string) (a Advice) {
+	for line := range strings.SplitSeq(fix, "\n") {
+		for from := 0; ; {
+			at := entryStart().FindStringSubmatchIndex(line[from:])
+			if at == nil {
+				break
+			}
+			text, _, _ := strings.Cut(line[from+at[2]:], "`")
+			if from += at[3] - 1; a.add(text) {
+				break
+			}
+		}
+	}
+	return a
+}
+
+// add adds a text if it is an entry, and reports whether it is.
+func (a *Advice) add(text string) bool {
+	for key, value := range topLevel([]byte(text)) {
+		if slices.Contains(keyNames, key) {
+			a.keys = append(a.keys, entry{key: key, value: value})
+			return true
+		}
+		if isMapping(value) {
+			a.parameters = append(a.parameters, entry{key: key, value: value})
+			return true
+		}
+	}
+	return false
+}
+
+// FollowedBy reports whether a sweep file has one of the remedies, and whether that remedy is a change of parameters.
+func (a Advice) FollowedBy(source []byte) (followed, byParameters bool) {
+	if len(a.keys)+len(a.parameters) == 0 {
+		return false, false
+	}
+	file := topLevel(source)
+	if slices.ContainsFunc(a.keys, func(e entry) bool {
+		return sameNode(file[e.key], e.value) || e.key != "command" && includes(file[e.key], e.value)
+	}) {
+		return true, false
+	}
+	if len(a.parameters) == 0 || !isMapping(file["parameters"]) {
+		return false, false
+	}
+	_, parameters := members(resolve(file["parameters"]))
+	followed = !slices.ContainsFunc(a.parameters, func(e entry) bool { return !includes(parameters[e.key], e.value) })
+	return followed, followed
+}
+
+// includes reports whether a value has everything that part has.
+func includes(whole, part *yaml.Node) bool {
+	if whole == nil {
+		return false
+	}
+	switch whole, part = resolve(whole), resolve(part); {
+	case isMapping(whole) && isMapping(part):
+		names, wanted := members(part)
+		_, have := members(whole)
+		return !slices.ContainsFunc(names, func(name string) bool { return !includes(have[name], wanted[name]) })
+	case whole.Kind == yaml.SequenceNode && part.Kind == yaml.SequenceNode:
+		return !slices.ContainsFunc(part.Content, func(item *yaml.Node) bool { return !includes(whole, item) })
+	case whole.Kind == yaml.SequenceNode:
+		return slices.ContainsFunc(whole.Content, func(item *yaml.Node) bool { return includes(item, part) })
+	}
+	return sameNode(whole, part)
+}
