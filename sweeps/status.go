@@ -4,14 +4,15 @@ package sweeps
 type Submission struct {
 	ID      SweepID // drawn by the submitter, so that a repeated submission is recognised
 	Source  []byte
-	File    string // the file's name, for messages
-	Name    string // overrides the name in the file if not empty
-	WorkDir string // the directory that the program's path is relative to
-	Code    Code   // the copy of that directory
-	Data    []Data // that the sweep's trials need
-	Reuse   *bool  // overrides the file's setting if not nil
-	By      string // who submits the sweep
-	Program string // a digest of the program's content, for Spec.ReuseKey; empty if it was not read
+	File    string     // the file's name, for messages
+	Name    string     // overrides the name in the file if not empty
+	WorkDir string     // the directory that the program's path is relative to
+	Code    Code       // the copy of that directory
+	Data    []Data     // that the sweep's trials need
+	Reuse   *bool      // overrides the file's setting if not nil
+	By      string     // who submits the sweep
+	Program string     // a digest of the program's content, for Spec.ReuseKey; empty if it was not read
+	Text    SourceText // of Code.Version
 }
 
 // Rerun says which trials of a sweep run again.

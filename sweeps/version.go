@@ -58,6 +58,8 @@ type Edit struct {
 	Resumes bool
 	// Code describes the program, if that has changed since the submission. Trials that begin from now on run it.
 	Code Code
+	// Text is the source text of Code.
+	Text SourceText
 	// Data replaces the sweep's data, unless it is empty.
 	Data []Data
 }

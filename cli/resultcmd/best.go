@@ -12,6 +12,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
+	"swath/cli/sweepfile"
 	"swath/internal/lazyregexp"
 	"swath/results"
 	"swath/results/analysis"
@@ -115,7 +116,9 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnNoModel }) {
 		a.Warning("", w)
 	}
+	program := sweepfile.ProgramOf(ctx, cl, st, file)
 	for i, best := range list {
+		best.Params = program.Typed(best.Params)
 		if s := best.setting; s.Count < len(s.Trials) && s.Lost() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
 				best.Trial, s.Of(), s.Lost(), command.Quoted(st.Name))

@@ -30,7 +30,8 @@ func (a *commands) compareCommand() *cobra.Command {
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
 
 For sweeps, show the parameter values, the code versions and the metrics that have a goal. For two sweeps, also compare the
-objective between trials with the same parameters, which isolates the effect of a code change.
+objective between trials with the same parameters, which isolates the effect of a code change. The changes in the code and in
+the sweep file follow as a unified diff.
 
 For one sweep, show the best configuration for each value of its parameters with role: compare or separate, and the
 differences between the compared values. With both roles, methods are rows and datasets are columns.
@@ -89,6 +90,9 @@ func (a *commands) compare(ctx context.Context, names []string) error {
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	empty := fmt.Sprintf("no difference: %d properties are the same", c.Same)
+	if len(c.Changes) > 0 {
+		empty = "only these files differ"
+	}
 	if err := analysis.WriteComparison(out, c, a.JSON, results.Layout{MaxWidth: width, Empty: empty}); err != nil || a.JSON {
 		return err
 	}
@@ -184,6 +188,9 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	})
 	each("outcome", "finished", func(i int) any { return of.Sweeps[i].Counts.Finished })
 	each("outcome", "failed", func(i int) any { return of.Sweeps[i].Counts.Failed })
+	if c.Changes, err = a.changedFiles(ctx, cl, of); err != nil {
+		return c, err
+	}
 	err = a.compareMetrics(ctx, cl, of, shared, &c)
 	return c, err
 }

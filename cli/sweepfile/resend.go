@@ -37,6 +37,10 @@ func (a *Loader) began(cl *home.Client, st *sweeps.SweepStatus, f *File) bool {
 	if dir := f.function(); dir != "" && !SameDirectory(filepath.Dir(dir), filepath.Join(a.Config.Home, "functions")) {
 		return false
 	}
+	return isOwn(cl, st)
+}
+
+func isOwn(cl *home.Client, st *sweeps.SweepStatus) bool {
 	return st.By == "" || st.By == cl.User() || st.By == home.UserName()
 }
 
@@ -74,6 +78,7 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	if e.Code == (sweeps.Code{}) && len(e.Data) == 0 {
 		return nil
 	}
+	e.Text = f.sourceText(e.Code)
 	now, _, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {
 		return err

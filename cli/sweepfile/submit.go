@@ -30,6 +30,6 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 	}
 	return cl.Submit(ctx, sweeps.Submission{
 		ID: s.ID, Source: f.Source, File: f.Path, Name: s.Name, WorkDir: f.WorkDir, By: cl.User(), Code: code, Data: data,
-		Reuse: s.Reuse, Program: f.ProgramDigest(),
+		Reuse: s.Reuse, Program: f.ProgramDigest(), Text: f.sourceText(code),
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"swath/coordinator"
 	pb "swath/proto/swath/v1"
+	"swath/proto/wire"
 	"swath/sweeps"
 )
 
@@ -41,6 +42,11 @@ func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.Fi
 	}
 	found, err := s.c.FindData(sweeps.SweepID(r.GetSweepId()), sweeps.Data{Digest: r.GetDigest(), Source: r.GetSource(), Stamp: r.GetStamp()})
 	return &pb.FindDataResponse{Known: found.Known, Missing: found.Missing, HasSource: found.HasSource, Programs: true}, err
+}
+
+func (s *codeService) GetSourceText(_ context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
+	text, err := s.c.SourceText(r.GetSweep())
+	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text)}, err
 }
 
 func (s *codeService) upload(stream grpc.BidiStreamingServer[pb.UploadCodeRequest, pb.UploadCodeResponse]) error {

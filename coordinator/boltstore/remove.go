@@ -120,7 +120,7 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 					}
 				}
 				done = true
-				return tx.Bucket(removedBucket).Delete([]byte(id))
+				return errors.Join(deleteSourceText(tx, id), tx.Bucket(removedBucket).Delete([]byte(id)))
 			}
 			for _, k := range keys {
 				trial, _, err := trialHead(trials.Get(k))

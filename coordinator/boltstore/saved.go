@@ -171,6 +171,9 @@ func (v *saved) Copy(change func(*sweeps.Trial)) (err error) {
 		err = copyRows(v.state, state.update, annotationsBucket, old, number, func([]byte) error { return nil })
 	}
 	if err == nil {
+		err = v.copySourceText(state)
+	}
+	if err == nil {
 		err = v.copyTrials(state, number, change)
 	}
 	return inBackup(err)

@@ -44,6 +44,7 @@ func TestStore(t *testing.T, open func(t *testing.T, home string) coordinator.St
 		{"RemovedSweepIsGone", testRemoved},
 		{"RemeasuredTrialsHaveOtherMetrics", testRemeasured},
 		{"WorkersStayAside", testAside},
+		{"SourceTextGoesWithItsSweep", testSourceText},
 		{"SweepFilesAreReplaced", testSweepFiles},
 		{"PeopleUse", testPeople},
 		{"Acts", testAuditLog},

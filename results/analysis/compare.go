@@ -21,6 +21,16 @@ type Comparison struct {
 	// Pairs compares the objective of two sweeps between trials that share their parameters; nil if there are
 	// no such trials.
 	Pairs *Pairs
+	// Changes are the files in which later sweeps differ from the first.
+	Changes []Change
+}
+
+// Change is a file that differs between two sweeps.
+type Change struct {
+	Kind  string // code or sweep_file
+	Sweep string // the later one
+	Path  string
+	Diff  string // in the unified format
 }
 
 // Difference is a property that is not equal in all.
@@ -196,7 +206,7 @@ func (p *Pairs) Sentence(names []string) string {
 	}
 }
 
-// WriteComparison prints a table with a column for each name, or one JSON object.
+// WriteComparison prints a table with a column for each name and the changed files, or one JSON object.
 func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layout) error {
 	if asJSON {
 		_, err := w.Write(append(c.AppendJSON(nil), '\n'))
@@ -218,7 +228,13 @@ func WriteComparison(w io.Writer, c Comparison, asJSON bool, layout results.Layo
 			}
 		}
 	}
-	return results.WriteTable(w, results.Table, headings, rows, layout)
+	err := results.WriteTable(w, results.Table, headings, rows, layout)
+	for _, change := range c.Changes {
+		if err == nil {
+			_, err = io.WriteString(w, "\n"+change.Diff)
+		}
+	}
+	return err
 }
 
 // brief formats a value for display.
@@ -259,6 +275,13 @@ func (c *Comparison) AppendJSON(b []byte) []byte {
 		b = sweeps.AppendMap(append(b, `,"pairs":`...), map[string]any{
 			"metric": p.Metric, "shared": anyOf(p.Shared), "count": p.Count, "difference": p.Difference, "ci": p.CI,
 		}, results.AppendJSON)
+	}
+	if len(c.Changes) > 0 {
+		changes := make([]any, len(c.Changes))
+		for i, x := range c.Changes {
+			changes[i] = map[string]any{"kind": x.Kind, "sweep": x.Sweep, "path": x.Path, "diff": x.Diff}
+		}
+		b = results.AppendJSON(append(b, `,"changes":`...), changes)
 	}
 	return append(b, '}')
 }

@@ -23,6 +23,96 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// GetSourceTextRequest names a sweep.
+type GetSourceTextRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sweep         string                 `protobuf:"bytes,1,opt,name=sweep,proto3" json:"sweep,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSourceTextRequest) Reset() {
+	*x = GetSourceTextRequest{}
+	mi := &file_swath_v1_code_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSourceTextRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSourceTextRequest) ProtoMessage() {}
+
+func (x *GetSourceTextRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_code_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSourceTextRequest.ProtoReflect.Descriptor instead.
+func (*GetSourceTextRequest) Descriptor() ([]byte, []int) {
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *GetSourceTextRequest) GetSweep() string {
+	if x != nil {
+		return x.Sweep
+	}
+	return ""
+}
+
+// GetSourceTextResponse has no text if the sweep stores none.
+type GetSourceTextResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          *SourceText            `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSourceTextResponse) Reset() {
+	*x = GetSourceTextResponse{}
+	mi := &file_swath_v1_code_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSourceTextResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSourceTextResponse) ProtoMessage() {}
+
+func (x *GetSourceTextResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_code_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSourceTextResponse.ProtoReflect.Descriptor instead.
+func (*GetSourceTextResponse) Descriptor() ([]byte, []int) {
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GetSourceTextResponse) GetText() *SourceText {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
 // UploadCodeRequest is a message of the user.
 type UploadCodeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -37,7 +127,7 @@ type UploadCodeRequest struct {
 
 func (x *UploadCodeRequest) Reset() {
 	*x = UploadCodeRequest{}
-	mi := &file_swath_v1_code_proto_msgTypes[0]
+	mi := &file_swath_v1_code_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -49,7 +139,7 @@ func (x *UploadCodeRequest) String() string {
 func (*UploadCodeRequest) ProtoMessage() {}
 
 func (x *UploadCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[0]
+	mi := &file_swath_v1_code_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -62,7 +152,7 @@ func (x *UploadCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadCodeRequest.ProtoReflect.Descriptor instead.
 func (*UploadCodeRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{0}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *UploadCodeRequest) GetMessage() isUploadCodeRequest_Message {
@@ -118,7 +208,7 @@ type BeginCode struct {
 
 func (x *BeginCode) Reset() {
 	*x = BeginCode{}
-	mi := &file_swath_v1_code_proto_msgTypes[1]
+	mi := &file_swath_v1_code_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +220,7 @@ func (x *BeginCode) String() string {
 func (*BeginCode) ProtoMessage() {}
 
 func (x *BeginCode) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[1]
+	mi := &file_swath_v1_code_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +233,7 @@ func (x *BeginCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginCode.ProtoReflect.Descriptor instead.
 func (*BeginCode) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{1}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BeginCode) GetSweepId() string {
@@ -182,7 +272,7 @@ type FindDataRequest struct {
 
 func (x *FindDataRequest) Reset() {
 	*x = FindDataRequest{}
-	mi := &file_swath_v1_code_proto_msgTypes[2]
+	mi := &file_swath_v1_code_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -194,7 +284,7 @@ func (x *FindDataRequest) String() string {
 func (*FindDataRequest) ProtoMessage() {}
 
 func (x *FindDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[2]
+	mi := &file_swath_v1_code_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -207,7 +297,7 @@ func (x *FindDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindDataRequest.ProtoReflect.Descriptor instead.
 func (*FindDataRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{2}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FindDataRequest) GetSweepId() string {
@@ -251,7 +341,7 @@ type LocateDataRequest struct {
 
 func (x *LocateDataRequest) Reset() {
 	*x = LocateDataRequest{}
-	mi := &file_swath_v1_code_proto_msgTypes[3]
+	mi := &file_swath_v1_code_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +353,7 @@ func (x *LocateDataRequest) String() string {
 func (*LocateDataRequest) ProtoMessage() {}
 
 func (x *LocateDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[3]
+	mi := &file_swath_v1_code_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +366,7 @@ func (x *LocateDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateDataRequest.ProtoReflect.Descriptor instead.
 func (*LocateDataRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{3}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LocateDataRequest) GetWorkerId() string {
@@ -318,7 +408,7 @@ type LocateDataResponse struct {
 
 func (x *LocateDataResponse) Reset() {
 	*x = LocateDataResponse{}
-	mi := &file_swath_v1_code_proto_msgTypes[4]
+	mi := &file_swath_v1_code_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -330,7 +420,7 @@ func (x *LocateDataResponse) String() string {
 func (*LocateDataResponse) ProtoMessage() {}
 
 func (x *LocateDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[4]
+	mi := &file_swath_v1_code_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -343,7 +433,7 @@ func (x *LocateDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateDataResponse.ProtoReflect.Descriptor instead.
 func (*LocateDataResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{4}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LocateDataResponse) GetAddress() string {
@@ -373,7 +463,7 @@ type FindDataResponse struct {
 
 func (x *FindDataResponse) Reset() {
 	*x = FindDataResponse{}
-	mi := &file_swath_v1_code_proto_msgTypes[5]
+	mi := &file_swath_v1_code_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +475,7 @@ func (x *FindDataResponse) String() string {
 func (*FindDataResponse) ProtoMessage() {}
 
 func (x *FindDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[5]
+	mi := &file_swath_v1_code_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +488,7 @@ func (x *FindDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindDataResponse.ProtoReflect.Descriptor instead.
 func (*FindDataResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{5}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FindDataResponse) GetKnown() bool {
@@ -444,7 +534,7 @@ type UploadCodeResponse struct {
 
 func (x *UploadCodeResponse) Reset() {
 	*x = UploadCodeResponse{}
-	mi := &file_swath_v1_code_proto_msgTypes[6]
+	mi := &file_swath_v1_code_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +546,7 @@ func (x *UploadCodeResponse) String() string {
 func (*UploadCodeResponse) ProtoMessage() {}
 
 func (x *UploadCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[6]
+	mi := &file_swath_v1_code_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +559,7 @@ func (x *UploadCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadCodeResponse.ProtoReflect.Descriptor instead.
 func (*UploadCodeResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{6}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UploadCodeResponse) GetMessage() isUploadCodeResponse_Message {
@@ -532,7 +622,11 @@ var File_swath_v1_code_proto protoreflect.FileDescriptor
 
 const file_swath_v1_code_proto_rawDesc = "" +
 	"\n" +
-	"\x13swath/v1/code.proto\x12\bswath.v1\x1a\x14swath/v1/types.proto\"a\n" +
+	"\x13swath/v1/code.proto\x12\bswath.v1\x1a\x14swath/v1/types.proto\",\n" +
+	"\x14GetSourceTextRequest\x12\x14\n" +
+	"\x05sweep\x18\x01 \x01(\tR\x05sweep\"A\n" +
+	"\x15GetSourceTextResponse\x12(\n" +
+	"\x04text\x18\x01 \x01(\v2\x14.swath.v1.SourceTextR\x04text\"a\n" +
 	"\x11UploadCodeRequest\x12+\n" +
 	"\x05begin\x18\x01 \x01(\v2\x13.swath.v1.BeginCodeH\x00R\x05begin\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\t\n" +
@@ -564,13 +658,14 @@ const file_swath_v1_code_proto_rawDesc = "" +
 	"\x04have\x18\x01 \x01(\x03H\x00R\x04have\x12\x14\n" +
 	"\x04kept\x18\x02 \x01(\bH\x00R\x04kept\x12\x1a\n" +
 	"\arefused\x18\x03 \x01(\tH\x00R\arefusedB\t\n" +
-	"\amessage2\xe6\x01\n" +
+	"\amessage2\xb8\x02\n" +
 	"\vCodeService\x12K\n" +
 	"\n" +
 	"UploadCode\x12\x1b.swath.v1.UploadCodeRequest\x1a\x1c.swath.v1.UploadCodeResponse(\x010\x01\x12A\n" +
 	"\bFindData\x12\x19.swath.v1.FindDataRequest\x1a\x1a.swath.v1.FindDataResponse\x12G\n" +
 	"\n" +
-	"LocateData\x12\x1b.swath.v1.LocateDataRequest\x1a\x1c.swath.v1.LocateDataResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
+	"LocateData\x12\x1b.swath.v1.LocateDataRequest\x1a\x1c.swath.v1.LocateDataResponse\x12P\n" +
+	"\rGetSourceText\x12\x1e.swath.v1.GetSourceTextRequest\x1a\x1f.swath.v1.GetSourceTextResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
 
 var (
 	file_swath_v1_code_proto_rawDescOnce sync.Once
@@ -584,31 +679,37 @@ func file_swath_v1_code_proto_rawDescGZIP() []byte {
 	return file_swath_v1_code_proto_rawDescData
 }
 
-var file_swath_v1_code_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_swath_v1_code_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_swath_v1_code_proto_goTypes = []any{
-	(*UploadCodeRequest)(nil),  // 0: swath.v1.UploadCodeRequest
-	(*BeginCode)(nil),          // 1: swath.v1.BeginCode
-	(*FindDataRequest)(nil),    // 2: swath.v1.FindDataRequest
-	(*LocateDataRequest)(nil),  // 3: swath.v1.LocateDataRequest
-	(*LocateDataResponse)(nil), // 4: swath.v1.LocateDataResponse
-	(*FindDataResponse)(nil),   // 5: swath.v1.FindDataResponse
-	(*UploadCodeResponse)(nil), // 6: swath.v1.UploadCodeResponse
-	(*Code)(nil),               // 7: swath.v1.Code
+	(*GetSourceTextRequest)(nil),  // 0: swath.v1.GetSourceTextRequest
+	(*GetSourceTextResponse)(nil), // 1: swath.v1.GetSourceTextResponse
+	(*UploadCodeRequest)(nil),     // 2: swath.v1.UploadCodeRequest
+	(*BeginCode)(nil),             // 3: swath.v1.BeginCode
+	(*FindDataRequest)(nil),       // 4: swath.v1.FindDataRequest
+	(*LocateDataRequest)(nil),     // 5: swath.v1.LocateDataRequest
+	(*LocateDataResponse)(nil),    // 6: swath.v1.LocateDataResponse
+	(*FindDataResponse)(nil),      // 7: swath.v1.FindDataResponse
+	(*UploadCodeResponse)(nil),    // 8: swath.v1.UploadCodeResponse
+	(*SourceText)(nil),            // 9: swath.v1.SourceText
+	(*Code)(nil),                  // 10: swath.v1.Code
 }
 var file_swath_v1_code_proto_depIdxs = []int32{
-	1, // 0: swath.v1.UploadCodeRequest.begin:type_name -> swath.v1.BeginCode
-	7, // 1: swath.v1.BeginCode.code:type_name -> swath.v1.Code
-	0, // 2: swath.v1.CodeService.UploadCode:input_type -> swath.v1.UploadCodeRequest
-	2, // 3: swath.v1.CodeService.FindData:input_type -> swath.v1.FindDataRequest
-	3, // 4: swath.v1.CodeService.LocateData:input_type -> swath.v1.LocateDataRequest
-	6, // 5: swath.v1.CodeService.UploadCode:output_type -> swath.v1.UploadCodeResponse
-	5, // 6: swath.v1.CodeService.FindData:output_type -> swath.v1.FindDataResponse
-	4, // 7: swath.v1.CodeService.LocateData:output_type -> swath.v1.LocateDataResponse
-	5, // [5:8] is the sub-list for method output_type
-	2, // [2:5] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	9,  // 0: swath.v1.GetSourceTextResponse.text:type_name -> swath.v1.SourceText
+	3,  // 1: swath.v1.UploadCodeRequest.begin:type_name -> swath.v1.BeginCode
+	10, // 2: swath.v1.BeginCode.code:type_name -> swath.v1.Code
+	2,  // 3: swath.v1.CodeService.UploadCode:input_type -> swath.v1.UploadCodeRequest
+	4,  // 4: swath.v1.CodeService.FindData:input_type -> swath.v1.FindDataRequest
+	5,  // 5: swath.v1.CodeService.LocateData:input_type -> swath.v1.LocateDataRequest
+	0,  // 6: swath.v1.CodeService.GetSourceText:input_type -> swath.v1.GetSourceTextRequest
+	8,  // 7: swath.v1.CodeService.UploadCode:output_type -> swath.v1.UploadCodeResponse
+	7,  // 8: swath.v1.CodeService.FindData:output_type -> swath.v1.FindDataResponse
+	6,  // 9: swath.v1.CodeService.LocateData:output_type -> swath.v1.LocateDataResponse
+	1,  // 10: swath.v1.CodeService.GetSourceText:output_type -> swath.v1.GetSourceTextResponse
+	7,  // [7:11] is the sub-list for method output_type
+	3,  // [3:7] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_code_proto_init() }
@@ -617,11 +718,11 @@ func file_swath_v1_code_proto_init() {
 		return
 	}
 	file_swath_v1_types_proto_init()
-	file_swath_v1_code_proto_msgTypes[0].OneofWrappers = []any{
+	file_swath_v1_code_proto_msgTypes[2].OneofWrappers = []any{
 		(*UploadCodeRequest_Begin)(nil),
 		(*UploadCodeRequest_Data)(nil),
 	}
-	file_swath_v1_code_proto_msgTypes[6].OneofWrappers = []any{
+	file_swath_v1_code_proto_msgTypes[8].OneofWrappers = []any{
 		(*UploadCodeResponse_Have)(nil),
 		(*UploadCodeResponse_Kept)(nil),
 		(*UploadCodeResponse_Refused)(nil),
@@ -632,7 +733,7 @@ func file_swath_v1_code_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_code_proto_rawDesc), len(file_swath_v1_code_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,9 +21,10 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	CodeService_UploadCode_FullMethodName = "/swath.v1.CodeService/UploadCode"
-	CodeService_FindData_FullMethodName   = "/swath.v1.CodeService/FindData"
-	CodeService_LocateData_FullMethodName = "/swath.v1.CodeService/LocateData"
+	CodeService_UploadCode_FullMethodName    = "/swath.v1.CodeService/UploadCode"
+	CodeService_FindData_FullMethodName      = "/swath.v1.CodeService/FindData"
+	CodeService_LocateData_FullMethodName    = "/swath.v1.CodeService/LocateData"
+	CodeService_GetSourceText_FullMethodName = "/swath.v1.CodeService/GetSourceText"
 )
 
 // CodeServiceClient is the client API for CodeService service.
@@ -46,6 +47,8 @@ type CodeServiceClient interface {
 	// others: so many workers get data about as fast as one. A worker that cannot reach another one gets the piece from the
 	// coordinator, with ReadCheckpoint.
 	LocateData(ctx context.Context, in *LocateDataRequest, opts ...grpc.CallOption) (*LocateDataResponse, error)
+	// GetSourceText returns the source text that a sweep was submitted with, or that its last update of the code had.
+	GetSourceText(ctx context.Context, in *GetSourceTextRequest, opts ...grpc.CallOption) (*GetSourceTextResponse, error)
 }
 
 type codeServiceClient struct {
@@ -89,6 +92,16 @@ func (c *codeServiceClient) LocateData(ctx context.Context, in *LocateDataReques
 	return out, nil
 }
 
+func (c *codeServiceClient) GetSourceText(ctx context.Context, in *GetSourceTextRequest, opts ...grpc.CallOption) (*GetSourceTextResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetSourceTextResponse)
+	err := c.cc.Invoke(ctx, CodeService_GetSourceText_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // CodeServiceServer is the server API for CodeService service.
 // All implementations must embed UnimplementedCodeServiceServer
 // for forward compatibility.
@@ -109,6 +122,8 @@ type CodeServiceServer interface {
 	// others: so many workers get data about as fast as one. A worker that cannot reach another one gets the piece from the
 	// coordinator, with ReadCheckpoint.
 	LocateData(context.Context, *LocateDataRequest) (*LocateDataResponse, error)
+	// GetSourceText returns the source text that a sweep was submitted with, or that its last update of the code had.
+	GetSourceText(context.Context, *GetSourceTextRequest) (*GetSourceTextResponse, error)
 	mustEmbedUnimplementedCodeServiceServer()
 }
 
@@ -127,6 +142,9 @@ func (UnimplementedCodeServiceServer) FindData(context.Context, *FindDataRequest
 }
 func (UnimplementedCodeServiceServer) LocateData(context.Context, *LocateDataRequest) (*LocateDataResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method LocateData not implemented")
+}
+func (UnimplementedCodeServiceServer) GetSourceText(context.Context, *GetSourceTextRequest) (*GetSourceTextResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetSourceText not implemented")
 }
 func (UnimplementedCodeServiceServer) mustEmbedUnimplementedCodeServiceServer() {}
 func (UnimplementedCodeServiceServer) testEmbeddedByValue()                     {}
@@ -192,6 +210,24 @@ func _CodeService_LocateData_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _CodeService_GetSourceText_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetSourceTextRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CodeServiceServer).GetSourceText(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CodeService_GetSourceText_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CodeServiceServer).GetSourceText(ctx, req.(*GetSourceTextRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // CodeService_ServiceDesc is the grpc.ServiceDesc for CodeService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -206,6 +242,10 @@ var CodeService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "LocateData",
 			Handler:    _CodeService_LocateData_Handler,
+		},
+		{
+			MethodName: "GetSourceText",
+			Handler:    _CodeService_GetSourceText_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,0 +1,52 @@
+package storetest
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"swath/coordinator"
+	"swath/coordinator/dispatch"
+	"swath/sweeps"
+)
+
+// PutSourceText implements coordinator.Store.
+func (m *Mem) PutSourceText(id sweeps.SweepID, text sweeps.SourceText) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if s := m.sweeps[id]; s != nil {
+		s.text = sweeps.SourceText{Version: text.Version, Files: slices.Clone(text.Files)}
+	}
+	return nil
+}
+
+// SourceText implements coordinator.Store.
+func (m *Mem) SourceText(id sweeps.SweepID) (sweeps.SourceText, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if s := m.sweeps[id]; s != nil {
+		return sweeps.SourceText{Version: s.text.Version, Files: slices.Clone(s.text.Files)}, nil
+	}
+	return sweeps.SourceText{}, nil
+}
+
+func testSourceText(t *testing.T, s coordinator.Store) {
+	shared := sweeps.SourceFile{Path: "model.py", Digest: "1", Text: "width = 1\n"}
+	a := sweeps.SourceText{Version: "a", Files: []sweeps.SourceFile{shared, {Path: "big.py", Digest: "2", Omitted: true}}}
+	b := sweeps.SourceText{Version: "b", Files: []sweeps.SourceFile{{Path: "train.py", Digest: "1", Text: "other\n"}, shared}}
+	err := errors.Join(
+		s.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "a", Name: "a", State: sweeps.SweepFinished}, {ID: "b", Name: "b", State: sweeps.SweepFinished}}}),
+		s.PutSourceText("a", a), s.PutSourceText("b", a), s.PutSourceText("b", b), s.PutSourceText("unknown", a),
+		s.Commit(dispatch.Changes{Removed: []sweeps.SweepID{"a"}}), s.Purge("a"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range map[sweeps.SweepID]sweeps.SourceText{"a": {}, "b": b, "unknown": {}} {
+		got, err := s.SourceText(id)
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("the text of %s (-want +got), error %v:\n%s", id, err, diff)
+		}
+	}
+}
