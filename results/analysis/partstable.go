@@ -163,7 +163,7 @@ func (c *Conclusion) caption(t *PartsTable) string {
 	if slices.Min(tried) < slices.Max(tried) {
 		number = "up to " + number
 	}
-	return fmt.Sprintf("%s Each is the best of %s configurations tried.", c.basis(t), number)
+	return fmt.Sprintf("%s Best of %s configurations each.", c.basis(t), number)
 }
 
 // basis says from which trials the means of the table are.
