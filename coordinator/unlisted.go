@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"io"
@@ -179,7 +180,11 @@ func (v metricView) survey(ref sweeps.AttemptRef, step int64) ([]sweeps.PrintedC
 		}
 		units, _ = v.c.unlisted.units.Get(ref.Sweep)
 	}
-	found, err := v.c.cfg.SurveyOutput(v.file.ReadRules(), func(stream string) io.Reader { return v.c.output(ref, stream) }, step, units)
+	open := func(stream string) io.Reader {
+		size, _, _ := v.c.logs.Written(ref, stream)                                // reading reports the error
+		return bufio.NewReaderSize(v.c.output(ref, stream), int(min(size, 1<<19))) // each read of the store opens a file
+	}
+	found, err := v.c.cfg.SurveyOutput(v.file.ReadRules(), open, step, units)
 	more := map[string]string{}
 	for _, curve := range found {
 		more[curve.Metric] = curve.Unit

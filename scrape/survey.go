@@ -62,12 +62,14 @@ type survey struct {
 	// Of the current stream:
 	scanner *Scanner
 	shapes  map[uint64]*shape
+	list    []*shape // in the order of their first lines
 	waiting []*shape // those with skipped lines
 	holder  *shape   // of the previous parsed line, whose values the scanner may hold back
 }
 
 // shape is a class of lines that differ only in their numbers.
 type shape struct {
+	index       uint16 // in the list
 	total, seen int
 	skipped     int    // lines since the last one that the scanner saw
 	latest      []byte // of them
@@ -90,13 +92,21 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 	if s.scanner, err = NewScanner(append(slices.Clip(s.rules), Rule{Name: Everything}), stream); err != nil {
 		return err
 	}
-	s.scanner.room, s.shapes, s.holder = surveyNames, map[uint64]*shape{}, &shape{}
-	if err := eachLine(open(), func(line []byte) { s.shapeOf(line).total++ }); err != nil || len(s.shapes) == 0 {
+	s.scanner.room, s.shapes, s.list, s.holder = surveyNames, map[uint64]*shape{}, nil, &shape{}
+	var shapes []uint16 // of each line, as indices in s.list
+	err = eachLine(open(), func(line []byte) {
+		sh := s.shapeOf(line)
+		sh.total, shapes = sh.total+1, append(shapes, sh.index)
+	})
+	if err != nil || len(shapes) == 0 {
 		return err
 	}
 	number := 0
 	err = eachLine(open(), func(line []byte) {
-		sh := s.shapeOf(line)
+		if number == len(shapes) { // the output has grown
+			return
+		}
+		sh := s.list[shapes[number]]
 		number++
 		if sh.seen++; sh.isDue() {
 			s.catchUp(sh)
@@ -130,15 +140,15 @@ func eachLine(r io.Reader, visit func(line []byte)) error {
 // shapeOf returns the shape of a line, and adds it if there is room.
 func (s *survey) shapeOf(line []byte) *shape {
 	key := hashLetters(line)
-	if s.shapes[key] == nil && len(s.shapes) >= maxShapes { // the script prints free text
+	if len(s.shapes) >= maxShapes && s.shapes[key] == nil { // the script prints free text
 		if key = hashLabels(line); s.shapes[key] == nil && len(s.shapes) >= 2*maxShapes {
 			key = 0
 		}
 	}
 	sh := s.shapes[key]
 	if sh == nil {
-		sh = &shape{}
-		s.shapes[key] = sh
+		sh = &shape{index: uint16(len(s.list))}
+		s.shapes[key], s.list = sh, append(s.list, sh)
 	}
 	return sh
 }

@@ -70,7 +70,7 @@ func StreamedLines(r io.Reader) *Lines {
 // truncated or replaced, and that this line is the first of the new file.
 func (l *Lines) Next() (line []byte, restarted bool, err error) {
 	for {
-		i := bytes.IndexAny(l.buf[l.seen:], l.ends)
+		i := indexAny(l.buf[l.seen:], l.ends)
 		if l.pieces && (i < 0 && len(l.buf) >= maxPiece || l.seen+i >= maxPiece) {
 			line, err := l.take(pieceOf(l.buf[:maxPiece]), 0)
 			return line, restarted, err
@@ -95,6 +95,24 @@ func (l *Lines) Next() (line []byte, restarted bool, err error) {
 			return nil, restarted, err
 		}
 	}
+}
+
+// indexAny is [bytes.IndexAny] for a few ASCII characters, and several times as fast. It searches short windows, because one of the
+// characters may never occur.
+func indexAny(b []byte, chars string) int {
+	const window = 256
+	for from := 0; from < len(b); from += window {
+		part, first := b[from:min(from+window, len(b))], -1
+		for i := len(chars) - 1; i >= 0; i-- {
+			if at := bytes.IndexByte(part, chars[i]); at >= 0 {
+				part, first = part[:at], at
+			}
+		}
+		if first >= 0 {
+			return from + first
+		}
+	}
+	return -1
 }
 
 // pieceOf returns the length of the first piece of a long line. A piece ends between words.
