@@ -38,7 +38,7 @@ func prefixOf(public *url.URL) string {
 	return strings.TrimSuffix(public.Path, "/")
 }
 
-// AtRootHeader, in a request, asks for a page that names its files by absolute paths. A proxy that changes the path sets it: see [RequireKey].
+// AtRootHeader is a request header that asks for a page that names its files by absolute paths. A proxy that changes the path sets it: see [RequireKey].
 const AtRootHeader = "Swath-At-Root"
 
 // pages serves the files of the dashboard. Addresses such as /sweep/NAME have no file: they get index.html, whose
