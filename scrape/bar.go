@@ -25,7 +25,11 @@ func isCount(text string) bool { return text != "" && strings.Trim(text, "012345
 func barOn(line string) (kind bar, all string) {
 	done, rest, _ := strings.Cut(strings.TrimLeft(line, " "), "/")
 	all, behind, _ := strings.Cut(rest, " ")
-	if isCount(done) && (isCount(all) || all == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0 {
+	counts := isCount(done) && (isCount(all) || all == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0
+	if !counts {
+		done, all, counts = countAtEnd(line)
+	}
+	if counts {
 		if len(done) < len(all) || len(done) == len(all) && done < all { // Keras may end with 27/26
 			return barPart, ""
 		}
@@ -38,6 +42,32 @@ func barOn(line string) (kind bar, all string) {
 		return barOpen, ""
 	}
 	return barNone, ""
+}
+
+// countAtEnd returns the count of a bar that prints it after its values: [==>...] Loss: 0.3 3/8
+func countAtEnd(line string) (done, all string, is bool) {
+	if line = strings.TrimSpace(line); !strings.HasPrefix(line, "[=") && !strings.HasPrefix(line, "[>") {
+		return "", "", false
+	}
+	done, all, _ = strings.Cut(line[strings.LastIndexByte(line, ' ')+1:], "/")
+	return done, all, isCount(done) && isCount(all)
+}
+
+// Passes tells apart the bars of an epoch that have their count at the end. Such bars have no label: the first is the training, and
+// a later one is the evaluation. The value is the last epoch that had a full bar, plus one.
+type Passes int64
+
+// Phase returns [Test] if a line shows the bar of an evaluation, and otherwise 0. epoch is the current epoch plus one; 0 for none.
+func (p *Passes) Phase(line string, epoch int64) Kind {
+	done, all, is := countAtEnd(line)
+	switch {
+	case !is || epoch == 0:
+	case *p == Passes(epoch):
+		return Test
+	case done == all:
+		*p = Passes(epoch)
+	}
+	return 0
 }
 
 // partial reports whether the values on a line stand on a progress bar and are not final yet. On a bar that counts

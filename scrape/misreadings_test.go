@@ -13,8 +13,10 @@ const (
 	kerasHistory = "{'accuracy': [0.5, 0.7, 0.9], 'loss': [1.5, 1.2, 0.9], 'val_accuracy': [0.4, 0.8, 0.7], 'val_loss': [1.4, 0.8, 1.1]}\n"
 	foldColumns  = "                  Fold 1  Fold 2  Fold 3  Mean    Std     \nRMSE (testset)    0.9343  0.8226  0.9453  0.9008  0.0554  \n" +
 		"Fit time          0.11    0.12    0.16    0.13    0.02    \n"
-	sanityBar = "Sanity Checking DataLoader 0: 100%|##########| 2/2 [00:00<00:00, 80.1it/s]"
-	twoEpochs = "Epoch 0: 100%|##########| 50/50 [00:01<00:00, 40.2it/s]\nEpoch 0: val_acc=0.6\n" +
+	trainingBar = " [>.....]  Step: 9ms | Loss: 2.1 | Acc: 90.0% (9/10)  \b\b 1/2 \r [===>..]  Step: 8ms | Loss: 2.0 | Acc: 60.0% (12/20)  \b\b 2/2 \n"
+	testBar     = " [>.....]  Step: 3ms | Loss: 2.4 | Acc: 70.0% (7/10)  \b\b 1/2 \r [===>..]  Step: 2ms | Loss: 2.3 | Acc: 45.0% (9/20)  \b\b 2/2 \n"
+	sanityBar   = "Sanity Checking DataLoader 0: 100%|##########| 2/2 [00:00<00:00, 80.1it/s]"
+	twoEpochs   = "Epoch 0: 100%|##########| 50/50 [00:01<00:00, 40.2it/s]\nEpoch 0: val_acc=0.6\n" +
 		"Epoch 1: 100%|##########| 50/50 [00:01<00:00, 40.2it/s]\nEpoch 1: val_acc=0.7\n"
 )
 
@@ -55,6 +57,13 @@ func TestOnlyMeasurementsAreRecorded(t *testing.T) {
 		{"a sanity check on the line of its bar", "val_acc", sanityBar + "val_acc=1.0\n" + twoEpochs, []float64{0.6, 0.7}},
 		{"a sanity check without a bar", "val_acc", "[sanity check] val_acc=1.0\nval_acc=0.6\n", []float64{0.6}},
 		{"a sanity check of something else", "val_acc", "sanity check passed\nval_acc=0.5\nval_acc=0.6\n", []float64{0.5, 0.6}},
+
+		{"a synonym after the name", "validation_loss", "Validation loss: 0.9\nTest loss: 0.95\nValidation loss: 0.8\nTest loss: 0.85\nEval loss: 0.85\n", []float64{0.9, 0.8}},
+		{"a synonym before the name", "dev_acc", "Eval acc: 0.1\nDev acc: 0.6\nDev acc: 0.7\n", []float64{0.6, 0.7}},
+		{"only a synonym", "val_loss", "Eval loss: 0.9\nEval loss: 0.8\n", []float64{0.9, 0.8}},
+
+		{"bars with the count at the end", "acc", "Epoch: 0\n" + trainingBar + testBar + "Epoch: 1\n" + trainingBar + testBar, []float64{45, 45}},
+		{"such bars without an evaluation", "acc", "Epoch: 0\n" + trainingBar + "Epoch: 1\n" + trainingBar, []float64{60, 60}},
 
 		{"a title above an example", "eval_loss", "eval example:\n[3, 4]\nloss: 0.9\n", nil},
 		{"fractional epochs below a title", "eval_loss", "eval data:\n{'loss': '0.9', 'epoch': '0.2'}\n{'loss': '0.8', 'epoch': '1'}\n", nil},

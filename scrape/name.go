@@ -79,6 +79,18 @@ func (n *name) mayMatch(line []byte) bool {
 	return false
 }
 
+// hasSynonymIn reports whether a text names the metric's phase only with another word, such as eval for val. A program that prints
+// both words means different data by them.
+func (n *name) hasSynonymIn(text string) (has bool) {
+	for word := range wordsIn(text[max(0, len(text)-maxQuoted):]) {
+		if wordForm(word) == n.words[0] {
+			return false
+		}
+		has = has || Phase(word) == n.phase
+	}
+	return has
+}
+
 // nextWord returns the next word, a run of letters and digits, at or behind an offset.
 func nextWord(s string, from int) (start, end int) {
 	start = skip(s, from, false)

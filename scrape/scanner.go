@@ -68,6 +68,8 @@ type page struct {
 	// Counted is the count of the last progress bar over epochs that had a value, such as
 	// 3/10.
 	Counted string `json:"counted,omitempty"`
+	// Passes tells an epoch's training bar from its evaluation bar.
+	Passes Passes `json:"passes,omitempty"`
 	// Section is the current section of a table, such as rollout/. Names in its rows lack this
 	// prefix.
 	Section string `json:"section,omitempty"`
@@ -213,6 +215,9 @@ func (s *Scanner) onLine(line []byte, patterns []pattern) []Value {
 	}
 	s.bar, s.batches = barOn(text)
 	step := s.contextOn(text)
+	if kind := s.state.Passes.Phase(text, s.state.Epoch); kind != 0 && len(s.phases) == 0 && s.state.Phase == 0 {
+		s.phases = append(s.phases, phase{0, kind})
+	}
 	s.state.section(text)
 	switch {
 	case len(s.names) > 0 && s.inTable(text, step):

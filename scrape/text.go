@@ -105,6 +105,9 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	if p.similar || n.unit && form == Named { // frame P: kb/s: 376 is less than 215 kb/s
 		v.Form = min(form, Similar) | s.out
 	}
+	if p.half && n.hasSynonymIn(line.text[:from]) {
+		v.Form = Synonym | s.out
+	}
 	if kind == Whole && line.text[p.end] == '@' {
 		kind = Other // mAP@0.5 is not mAP
 	}

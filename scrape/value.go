@@ -70,11 +70,12 @@ type Form uint8
 // The forms, from worst to best. Between two forms there is room for OnStdout: the same form on
 // standard output is better than on standard error.
 const (
-	Column   Form = 2 * (iota + 1) // under a heading of a table
-	Similar                        // val_loss in Val Loss: 0.3
-	Spaced                         // loss 0.3
-	Named                          // loss: 0.3, also in a dict, an object or a table
-	Assigned                       // loss=0.3, and what a pattern finds
+	Synonym  Form = 2 * iota // val_loss in Eval loss: 0.3
+	Column                   // under a heading of a table
+	Similar                  // val_loss in Val Loss: 0.3
+	Spaced                   // loss 0.3
+	Named                    // loss: 0.3, also in a dict, an object or a table
+	Assigned                 // loss=0.3, and what a pattern finds
 
 	OnStdout Form = 1
 )

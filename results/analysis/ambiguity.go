@@ -19,7 +19,7 @@ func InDoubt(sweep, objective string, derived bool, mayBe []sweeps.Reading) stri
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
-	choice := 0 // what is recorded needs no entry
+	var entries strings.Builder // the recorded candidate has one too, because choosing it ends the doubt
 	for i, r := range mayBe {
 		best, read := "no best trial", "the recorded values"
 		if r.Trial >= 0 {
@@ -40,16 +40,16 @@ func InDoubt(sweep, objective string, derived bool, mayBe []sweeps.Reading) stri
 		if r.Recorded && r.Read+r.Name != "" {
 			read += ", recorded"
 		}
-		if mayBe[choice].Recorded || mayBe[choice].Read+mayBe[choice].Name == "" {
-			choice = i
+		if r.Read != "" && r.Name == "" {
+			fmt.Fprintf(&entries, "To choose number %d, add to the sweep file: %s\n", i+1, tabular.Clean(r.Entry(objective)))
 		}
 		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
 	}
-	if mayBe[choice].Name != "" {
+	if entries.Len() == 0 {
 		b.WriteString("To choose one, set metric.name to it in the sweep file and run the file again, which only parses the recorded output\n")
 		return b.String()
 	}
-	fmt.Fprintf(&b, "To choose number %d, add to the sweep file: %s\n", choice+1, tabular.Clean(mayBe[choice].Entry(objective)))
+	b.WriteString(entries.String())
 	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\n", sweep)
 	return b.String()
 }

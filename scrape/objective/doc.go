@@ -18,7 +18,8 @@
 //   - The probabilities of readings that select the same trial are added. [Candidates] returns nothing if the most likely trial
 //     is also the best one by the recorded values. Otherwise the user chooses. The user is also asked about a running total, such as
 //     the elapsed time, because its minimum is only its first value.
-//   - An element of a list is no reading, nor is the count or the speed of a progress bar.
+//   - An element of a list is no reading, nor is an error bar, the count or the speed of a progress bar, or the value of the pair
+//     before the metric's own.
 //   - Users see a reading as a fragment of its line; see [sweeps.LinePattern]. A reading is shown only if that fragment selects
 //     the same best trial.
 //   - There is one table of signs with fitted weights, and no rule for a single program. A new program adds its output to

@@ -61,6 +61,18 @@ func tokens(s string, into []token) []token {
 	}
 }
 
+// isAssigned reports whether a colon or an equals sign ties a number to the name before it.
+func isAssigned(line string, number token) bool {
+	before := strings.TrimRight(line[:number.start], " ")
+	return strings.HasSuffix(before, ":") || strings.HasSuffix(before, "=")
+}
+
+// isErrorBar reports whether the number that follows a token is the token's uncertainty: 0.9 ± 0.1.
+func isErrorBar(line string, after token) bool {
+	rest := strings.TrimLeft(line[after.end:], " (")
+	return strings.HasPrefix(rest, "±") || strings.HasPrefix(rest, "+/-") || strings.HasPrefix(rest, "+-")
+}
+
 // apart reports whether two places of a line are in different cells.
 func apart(line string, from, to int) bool {
 	between := line[from:max(from, to)]

@@ -96,8 +96,8 @@ func TestRecordedOutputs(t *testing.T) {
 		}
 	}
 	t.Log(count)
-	if count["right"] < 149 || count["right"]+count["asked"] < 213 || count["wrong"] > 1 || count["asked in vain"] > 3 {
-		t.Error("worse than before: at least 149 right, 213 right or asked, at most 1 wrong and 3 asked in vain")
+	if count["right"] < 151 || count["right"]+count["asked"] < 213 || count["wrong"] > 1 || count["asked in vain"] > 3 {
+		t.Error("worse than before: at least 151 right, 213 right or asked, at most 1 wrong and 3 asked in vain")
 	}
 }
 
@@ -148,6 +148,14 @@ func TestDoubts(t *testing.T) {
 		}, "", 0},
 		{"eval_loss", sweeps.Minimize, []string{
 			"eval example:\n{'loss': 0.1}\n{'eval_loss': 0.9}", "eval example:\n{'loss': 0.3}\n{'eval_loss': 0.5}",
+		}, "", 0},
+		{"f1_val", sweeps.Maximize, []string{"loss_train: 1.5 f1_train: 0.2 loss_val: 1.4 f1_val: 0.3", "loss_train: 1.1 f1_train: 0.7 loss_val: 0.9 f1_val: 0.8"}, "", 0},
+		{"elbo", sweeps.Maximize, []string{"elbo = -2.9 +/- 0.45", "elbo = -1.7 +/- 0.23"}, "", 0},
+		{"return", sweeps.Maximize, []string{"return: 12.5 (± 4.5)", "return: 17.5 (± 2.5)"}, "", 0},
+		{"val_loss", sweeps.Minimize, []string{"Validation loss: 0.9\nEval loss: 0.5", "Validation loss: 0.8\nEval loss: 0.6"}, "", 0},
+		{"acc", sweeps.Maximize, []string{
+			"Epoch: 0\n [>..] Acc: 90.0% (9/10) 1/2\r [=>.] Acc: 80.0% (16/20) 2/2\n [>..] Acc: 70.0% (7/10) 1/2\r [=>.] Acc: 40.0% (8/20) 2/2\n",
+			"Epoch: 0\n [>..] Acc: 60.0% (6/10) 1/2\r [=>.] Acc: 60.0% (12/20) 2/2\n [>..] Acc: 50.0% (5/10) 1/2\r [=>.] Acc: 55.0% (11/20) 2/2\n",
 		}, "", 0},
 		{"score", sweeps.Maximize, []string{"Points: 3"}, "", 0},
 		{"score", sweeps.Maximize, nil, "", 0},

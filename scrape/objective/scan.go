@@ -72,6 +72,7 @@ type scanner struct {
 	words   []string    // of the name, without the data that it asks for
 	exact   string      // the name as asked
 	data    scrape.Kind // that the name asks for
+	split   string      // the name's word for that data
 	unit    bool        // the name is a unit, such as ops/sec
 	text    string      // of the line
 	ts      []token     // of the line
@@ -83,6 +84,9 @@ type scanner struct {
 	table   table
 	part    string            // that the latest title names, such as fold
 	parts   map[string]string // by their word, the numbers of the repetitions
+	epoch   int64             // the latest one, plus one
+	passes  scrape.Passes
+	pass    scrape.Kind // of the line's progress bar
 
 	named    bool // the name is printed
 	nameless bool // reads lines without words instead
@@ -121,7 +125,7 @@ func newScanner(name string) *scanner {
 	s := &scanner{found: map[key]*series{}, parts: map[string]string{}, exact: name, title: 0}
 	for _, t := range tokens(name, nil) {
 		if data := scrape.Phase(t.text); data != 0 && s.data == 0 && len(name) > len(t.text) {
-			s.data = data
+			s.data, s.split = data, t.text
 			continue
 		}
 		s.words = append(s.words, t.text)
@@ -171,6 +175,11 @@ next:
 		if from > 0 && ts[from-1].end == ts[from].start-1 && !ts[from-1].number && strings.IndexByte("_-/.@", text[ts[from].start-1]) >= 0 {
 			how = longer
 		}
+		if from > 0 && s.data != 0 && dataIn(ts[from-1:from]) == s.data {
+			if _, like := compare(s.split, ts[from-1].text); !like { // Eval loss for val_loss
+				how = longer
+			}
+		}
 		// The data split is a part of the exact name: eval_loss is not a longer name than the one that was asked for.
 		before, isExact := strings.CutSuffix(text[:ts[to-1].end], s.exact)
 		if isExact && (how == same || s.data != 0 && (before == "" || strings.IndexByte(" \t'\"([{|,", before[len(before)-1]) >= 0)) {
@@ -206,11 +215,15 @@ func (s *scanner) read(line string) {
 		s.ts = slices.DeleteFunc(s.ts, func(t token) bool { return t.start >= from && t.start < to })
 	}
 	s.numbers = 0
-	for _, t := range s.ts {
+	for i, t := range s.ts {
 		if t.number {
 			s.numbers++
+			if i > 0 && s.ts[i-1].text == "epoch" {
+				s.epoch = int64(t.value) + 1
+			}
 		}
 	}
+	s.pass = s.passes.Phase(line, s.epoch)
 	if len(s.ts) == 0 {
 		return
 	}
@@ -270,7 +283,7 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 	}
 	of := dataIn(ts[:from])
 	part := cmp.Or(s.partOf(ts[:from]), s.part)
-	k := key{words: words, data: cmp.Or(of, s.title), name: how, slot: most + 1, bar: s.bar, part: part}
+	k := key{words: words, data: cmp.Or(of, s.title, s.pass), name: how, slot: most + 1, bar: s.bar, part: part}
 	if s.unit && from > 0 && ts[from-1].number && ts[from].start-ts[from-1].end <= 1 { // 20667 ops/sec
 		s.keep(k, from-1, from, to)
 		return true
@@ -301,8 +314,11 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 			own = own || slot > 0 && s.text[t.start-1] != '/' && !strings.HasPrefix(s.text[t.end:], "/") // unlike 13 us/op 76000 ops/sec
 			continue
 		}
+		if slot > 0 && isErrorBar(s.text, ts[i-1]) {
+			continue
+		}
 		slot++
-		k := key{words: words + "|" + between, data: cmp.Or(of, s.title), name: how, slot: slot, bar: s.bar, part: part}
+		k := key{words: words + "|" + between, data: cmp.Or(of, s.title, s.pass), name: how, slot: slot, bar: s.bar, part: part}
 		if len(each) > 1 && int(slot) <= len(each) {
 			k.data = each[slot-1]
 		}
@@ -316,8 +332,14 @@ func (s *scanner) around(from, to int, how spelling) (found bool) {
 		found, between, own = true, "", false
 	}
 	if before := slices.IndexFunc(ts[:from], func(t token) bool { return t.number }); from > 0 && ts[from-1].number {
-		k.foreign = found && ts[to].number && !ends
-		s.keep(k, from-1, from, to)
+		next := to
+		for next < len(ts)-1 && dataIn(ts[next:next+1]) != 0 { // acc_val
+			next++
+		}
+		k.foreign = found && ts[next].number && !ends
+		if !k.foreign || !isAssigned(s.text, ts[from-1]) || !isAssigned(s.text, ts[next]) { // unlike loss: 1.3 acc: 0.4
+			s.keep(k, from-1, from, to)
+		}
 		found = true
 	} else if before >= 0 && !found && s.numbers == 1 { // 0.87 = Validation score (accuracy)
 		s.keep(k, before, from, to)
