@@ -43,7 +43,7 @@ func (t *table) isMetric(c column) bool {
 	return spelled(c.name) == "epoch" && slices.ContainsFunc(t.names, func(name string) bool { return strings.HasSuffix(spelled(name), "epochs") })
 }
 
-// isRound reports whether a person would choose a number: it has one significant digit, or is a power of two.
+// isRound reports whether a user would choose a number: it has one significant digit, or is a power of two.
 func isRound(x float64) bool {
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'g', 1, 64), 64) // it was just printed
 	fraction, _ := math.Frexp(x)

@@ -21,21 +21,26 @@ func (v *View) publish(dir, refuge string) error {
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
 		info, statErr := e.Info()
-		switch {
-		case statErr != nil:
+		if statErr != nil {
 			err = errors.Join(err, statErr)
-		case v.Outputs.Covers(name), e.Name() == "__pycache__", !e.IsDir() && !v.isOwn(name, info):
-		case e.IsDir() && isDir(v.inProject(name)):
-			err = errors.Join(err, v.publish(name, refuge))
-		case v.publishEntry(name, v.inProject(name)) == nil:
-		case e.IsDir() && isDir(v.inProject(name)): // another trial has just published it
-			err = errors.Join(err, v.publish(name, refuge))
-		default:
-			to := filepath.Join(refuge, filepath.FromSlash(name))
-			err = errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o755), v.publishEntry(name, to))
+		} else if !v.Outputs.Covers(name) && e.Name() != "__pycache__" && (e.IsDir() || v.isOwn(name, info)) {
+			err = errors.Join(err, v.publishOrKeep(name, e.IsDir(), refuge))
 		}
 	}
 	return err
+}
+
+// publishOrKeep gives the project a file or directory, or else puts it into the refuge.
+func (v *View) publishOrKeep(name string, isDirectory bool, refuge string) error {
+	merges := func() bool { return isDirectory && isDir(v.inProject(name)) }
+	if !merges() && v.publishEntry(name, v.inProject(name)) == nil {
+		return nil
+	}
+	if merges() { // another trial may have published it just now
+		return v.publish(name, refuge)
+	}
+	to := filepath.Join(refuge, filepath.FromSlash(name))
+	return errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), v.publishEntry(name, to))
 }
 
 // publishEntry puts a file or a new directory at a path in one step, so that no trial sees half of a dataset. It overwrites nothing: if
