@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/internal/memo"
 	"swath/sweeps"
 )
@@ -239,11 +240,14 @@ func (v metricView) parseUnlisted(ref sweeps.AttemptRef, step int64) (curveSet, 
 	return own, err
 }
 
+// hasMeasurement matches a name that is really a line of results above an unrelated number. A threshold, as in mAP@0.75, is shorter.
+var hasMeasurement = lazyregexp.New(`\d\.\d{3}`)
+
 // keep selects the unlisted metrics among the printed ones. A script that prints its parameters does not measure them.
 func (v metricView) keep(found []sweeps.PrintedCurve, params sweeps.Params, recorded map[string]sweeps.Summary) curveSet {
 	leaves := params.Leaves()
 	found = slices.DeleteFunc(slices.Clone(found), func(c sweeps.PrintedCurve) bool {
-		return recorded[c.Metric].Count > 0 || v.lists(c.Metric) || sweeps.IsUsage(c.Metric) || slices.ContainsFunc(leaves, func(l sweeps.Leaf) bool {
+		return recorded[c.Metric].Count > 0 || v.lists(c.Metric) || sweeps.IsUsage(c.Metric) || hasMeasurement().MatchString(c.Metric) || slices.ContainsFunc(leaves, func(l sweeps.Leaf) bool {
 			return strings.EqualFold(strings.ReplaceAll(l.Path, "-", "_"), strings.ReplaceAll(c.Metric, "-", "_"))
 		})
 	})

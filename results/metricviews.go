@@ -230,6 +230,9 @@ func (v *pointsView) read(c Cursor) value {
 		if step = c.value(columns.Key{Space: bestStepSpace, Name: v.best}).float(); c.reportedOnce(v.metric) {
 			return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 		}
+		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.best}).floatOrNaN()) == 1 { // others need no more reads
+			step += float64(v.span(c, v.metric).OffsetFrom(v.span(c, v.best)))
+		}
 	case v.by != "":
 		reached := false
 		step = math.NaN()
@@ -256,6 +259,17 @@ func (v *pointsView) read(c Cursor) value {
 		}
 	})
 	return found
+}
+
+// span returns where the points of a trial's metric lie.
+func (v *pointsView) span(c Cursor, metric string) (s sweeps.Span) {
+	v.each(c, metric, func(p sweeps.Point) {
+		if s.Count++; s.Count == 1 {
+			s.First = p.Step
+		}
+		s.Last = p.Step
+	})
+	return s
 }
 
 // reportedOnce reports whether a metric has a single value, such as a final test score, which applies to every step.

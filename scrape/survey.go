@@ -237,7 +237,7 @@ func (s *survey) take(sh *shape, values []Value) {
 	if len(points) > 0 && sh.seen > sh.lastSeen {
 		step := points[0].Step
 		perLine := float64(step-sh.lastStep) / float64(sh.seen-sh.lastSeen)
-		sh.near = step < s.step && float64(s.step-step) <= 3*perLine*float64(sh.stride())
+		sh.near = step <= s.step && float64(s.step-step) <= 3*perLine*float64(sh.stride())
 		sh.lastStep, sh.lastSeen = step, sh.seen
 	}
 }

@@ -24,7 +24,8 @@ type PrintedCurve struct {
 	Points []Point
 }
 
-// ThinEvenly returns at most [MaxUnlistedPoints] points of a curve, including the first, the last, and the latest one up to a step.
+// ThinEvenly returns at most [MaxUnlistedPoints] points of a curve, including the first, the last, and the latest one up to a step
+// with its two neighbors, which [ValueAt] may need.
 func ThinEvenly(points []Point, step int64) (kept []Point) {
 	n := len(points)
 	if n <= MaxUnlistedPoints {
@@ -34,9 +35,9 @@ func ThinEvenly(points []Point, step int64) (kept []Point) {
 	for selected > 0 && points[selected].Step > step {
 		selected--
 	}
-	const parts = MaxUnlistedPoints - 2
+	const parts = MaxUnlistedPoints - 4
 	for i, p := range points {
-		if i == 0 || i == selected || i == n-1 || i*parts/n != (i-1)*parts/n {
+		if i == 0 || selected-1 <= i && i <= selected+1 || i == n-1 || i*parts/n != (i-1)*parts/n {
 			kept = append(kept, p)
 		}
 	}
@@ -65,16 +66,37 @@ type Span struct{ First, Last, Count int64 }
 // gap returns the mean distance between the steps of a curve with several points.
 func (s Span) gap() float64 { return float64(s.Last-s.First) / float64(s.Count-1) }
 
+// OffsetFrom returns what to add to a step of another curve to get the same epoch in this one. If a script numbers its epochs from 0, a
+// metric on a line without the epoch still counts its values from 1.
+func (s Span) OffsetFrom(other Span) int64 {
+	offset := s.Last - other.Last
+	if min(s.First, other.First) != 0 || max(s.First, other.First) != 1 || s.First-other.First != offset {
+		return 0
+	}
+	return offset
+}
+
 // ValueAt returns a metric's point for one of the objective's steps. A metric that is reported once applies to every step, and an objective
 // that is reported once describes the end of the training. ok is false if the two curves count different things, such as batches and epochs.
 func ValueAt(curve iter.Seq[Point], objective Span, step int64) (at Point, ok bool) {
 	var own Span
 	var last Point
+	var near []Point // the latest point before the step, and those up to the next step
 	for p := range curve {
 		if own.Count++; own.Count == 1 {
 			own.First = p.Step
 		}
-		if own.Last, last = p.Step, p; p.Step <= step {
+		if own.Last, last = p.Step, p; p.Step < step {
+			near = near[:0]
+		}
+		if p.Step <= step+1 {
+			near = append(near, p)
+		}
+	}
+	offset := own.OffsetFrom(objective)
+	step, objective.Last = step+offset, objective.Last+offset
+	for _, p := range near {
+		if p.Step <= step {
 			at, ok = p, true
 		}
 	}

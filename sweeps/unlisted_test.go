@@ -22,6 +22,9 @@ func TestValueAt(t *testing.T) {
 		want      float64 // 0 for none
 	}{
 		"same steps":        {curveAt(1, 2, 3, 4, 5, 6), epochs, 3},
+		"epochs from 0":     {curveAt(0, 1, 2, 3, 4, 5), epochs, 2},
+		"objective from 0":  {curveAt(1, 2, 3, 4, 5, 6), sweeps.Span{First: 0, Last: 5, Count: 6}, 4},
+		"before training":   {curveAt(0, 1, 2, 3, 4, 5, 6), epochs, 3},
 		"once":              {curveAt(6), epochs, 6},
 		"every other epoch": {curveAt(2, 4, 6), epochs, 2},
 		"later epochs":      {curveAt(4, 5, 6), epochs, 0},

@@ -62,7 +62,7 @@ func (s *Server) curves(w http.ResponseWriter, r *http.Request, c *coordinator.C
 			values = append(values, p.Value)
 			times = append(times, p.Time.Sub(begun).Seconds())
 		}
-		header.Curves = append(header.Curves, curveHeader{t.Index, len(curve), t.Metrics[r.FormValue("metric")].Count})
+		header.Curves = append(header.Curves, curveHeader{t.Index, len(curve), max(t.Metrics[r.FormValue("metric")].Count, int64(len(curve)))}) // the record has no unlisted metric
 		return r.Context().Err() == nil
 	})
 	if err != nil {

@@ -140,9 +140,15 @@ func (c *Conclusion) OtherNames() []string {
 	return byRelevance(relevance)
 }
 
-// OtherLines returns a line with the most relevant other metrics for each of the first winners.
+// OtherLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the
+// summary fits on a screen.
 func (c *Conclusion) OtherLines() (lines []string) {
-	for _, part := range c.Each()[:min(len(c.Each()), mostRows)] {
+	const mostWinners = 3
+	winners := c.Each()
+	if len(winners) > mostWinners {
+		winners = winners[:1]
+	}
+	for _, part := range winners {
 		var each []string
 		for _, o := range part.Others[:min(len(part.Others), mostOthers)] {
 			each = append(each, o.Label+" "+o.Text)

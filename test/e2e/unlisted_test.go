@@ -82,6 +82,17 @@ echo "test_acc: 0.$1"`, "command: [sh, t.sh, '${epochs}', '${checkpoints}']\nmet
 		Want(t, 0).Stdout(t, "6,6,0.2,1,0.6")
 }
 
+// The line with the epoch has steps from 0, and the other line counts its values from 1.
+func TestOtherMetricsOfEpochsFromZero(t *testing.T) {
+	t.Parallel()
+	for _, lines := range []string{`echo "epoch=$e test_acc=0.${e}5"; echo "val_acc=$v"`, `echo "epoch=$e val_acc=$v"; echo "test_acc=0.${e}5"`} {
+		run, swath := scripted(t, `e=0; for v in 0.5 0.9 0.7; do `+lines+`; e=$((e + 1)); done`,
+			"command: [sh, t.sh]\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {value: 1}}\n")
+		run.Stdout(t, "test_acc 0.15")
+		swath("results", "s", "--columns", "test_acc.at(best)", "--format", "csv").Want(t, 0).Stdout(t, "\n0.15")
+	}
+}
+
 func TestRulesUnderMetric(t *testing.T) {
 	t.Parallel()
 	for metric, want := range map[string]string{

@@ -5,11 +5,11 @@ import { colors } from './colors'
 import { byImportance, nameOf } from './column'
 import { Density, pictureOf } from './density'
 import { Figure, cut, cutName, font, fitting, letter } from './figure'
-import { number, plural } from './format'
+import { plural } from './format'
 import { type Model } from './model'
 import { backToFront, layersOf, mark, painterOf } from './paint'
 import { type Pen } from './pen'
-import { extent, placed } from './scale'
+import { placed } from './scale'
 
 const most = 12
 const fewDots = 1000 // up to this many trials are drawn as dots, more as a density
@@ -23,7 +23,6 @@ export function Slices({ model, important }: { model: Model; important: string[]
       const down = Math.ceil(columns.length / across)
       const left = 48
       const [w, h] = [(width - left) / across, height / down]
-      const [low, high] = extent(model.best.values, model.rows).map((v) => v * (model.best.factor ?? 1)) as [number, number]
       const y = placed(model, model.best)
       const color = painterOf(model)
       const shade = model.shade
@@ -59,9 +58,8 @@ export function Slices({ model, important }: { model: Model; important: string[]
         }
         if (k % across === 0) {
           pen.textAlign = 'right'
-          pen.fillText(number(high, 3), x0 - 5, y0)
-          pen.textBaseline = 'bottom'
-          pen.fillText(number(low, 3), x0 - 5, y0 + fh)
+          pen.textBaseline = 'middle'
+          for (const t of y.scale.ticks(3)) pen.fillText(t.text, x0 - 5, y0 + fh * (1 - t.at))
         }
       })
       if (spots.length === 0) return

@@ -34,7 +34,7 @@ func (t *Trial) Collision(completed bool) *Collision {
 	for family, kin := range w.families() {
 		for _, path := range kin {
 			if f := w.files[path]; f.replaced && w.isShared(f, kin, family == w.relative(path)) {
-				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || len(f.all) > 1
+				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || f.crowded
 			}
 		}
 	}

@@ -73,6 +73,7 @@ type file struct {
 	content  sample // after the last write; empty if there was none
 	writes   int
 	firstAt  int  // how many values of the objective a running trial had at most at the first write
+	crowded  bool // several trials were running at a write
 	replaced bool // a write changed the content, instead of adding to it
 	unread   bool // its access time was set back after the last write
 	// These trials were running at the first write, at any write, and at all writes.
@@ -310,6 +311,7 @@ func (f *file) noteWrite(during trialSet) {
 	if f.writes++; f.writes == 1 {
 		f.first, f.any, f.all = during, trialSet{}, maps.Clone(during)
 	}
+	f.crowded = f.crowded || len(during) > 1
 	maps.Copy(f.any, during)
 	maps.DeleteFunc(f.all, func(key sweeps.TrialKey, _ bool) bool { return !during[key] })
 }
