@@ -64,7 +64,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 		folder.ended = ended
 	}
 	hasResult := func(text string) bool {
-		_, lines, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(text), strings.NewReader(""))
+		_, lines, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withTitle("file", text)), strings.NewReader(""))
 		return err == nil && lines[objective] != ""
 	}
 	file, text, own := "", "", true
@@ -91,7 +91,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	}
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {
-		_, err = fmt.Fprintf(f, "\n==> %s <==\n%s\n", file, text)
+		_, err = f.WriteString(withTitle(file, text))
 		_ = f.Close() // the attempt's files need not survive the machine
 	}
 	if err != nil {
@@ -99,6 +99,9 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	}
 	return err == nil, hint
 }
+
+// withTitle returns a file's text as it is added to the output. There, a file with only a number, such as a counter, is no result.
+func withTitle(file, text string) string { return fmt.Sprintf("\n==> %s <==\n%s\n", file, text) }
 
 // ownDirs returns the directories in which no other trial writes. The checkpoint directory has the outputs of a view.
 func (at *attempt) ownDirs() []string {
