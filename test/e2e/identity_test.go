@@ -58,7 +58,7 @@ func TestReuseAfterAModuleChanged(t *testing.T) {
 	run(file, "same", "1,s/0#1\n2,s/1#1\n")
 	put("model.py", "def loss(x): return x * 10 # new\n")
 	run(file, "changed", "10,\n20,\n")
-	script := put("script.yaml", "method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'cd . && python3 train.py ${args} | tee log.txt']\nparameters: {x: {values: [1, 2]}}\n")
+	script := put("script.yaml", "method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'cd . && python3 train.py ${args} | tee -a log.txt']\nparameters: {x: {values: [1, 2]}}\n")
 	run(script, "script", "10,\n20,\n")
 	run(script, "same-script", "10,script/0#1\n20,script/1#1\n")
 	put("model.py", "def loss(x): return x * 100\n")

@@ -69,3 +69,21 @@ func TestRoles(t *testing.T) {
 		}
 	}
 }
+
+func TestViewersDoNotSeeTheSourceText(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	_, addr, _ := harness.Encrypted(t, home)
+	p := newOutputsProject(t, "", twoTrials)
+	for _, name := range []string{"first", "second"} {
+		p.write("train.sh", "echo score=$1 # the secret of "+name+"\n")
+		harness.Swath(t, "submit", filepath.Join(p.dir, "s.yaml"), "--name", name, "--home", home).Want(t, 0)
+	}
+	for role, sees := range map[string]bool{"viewer": false, "user": true} {
+		own := t.TempDir()
+		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
+		if o := harness.Swath(t, "compare", "first", "second", "--home", own).Want(t, 0); strings.Contains(o.Out+o.Err, "the secret of second") != sees {
+			t.Errorf("compare shows a %s:\n%s", role, o.Transcript())
+		}
+	}
+}
