@@ -21,7 +21,7 @@ export function Slices({ model, important }: { model: Model; important: string[]
     () => (pen: Pen, width: number, height: number) => {
       const across = Math.max(1, Math.min(columns.length, Math.floor(width / 130)))
       const down = Math.ceil(columns.length / across)
-      const left = 48
+      const left = 60 // room for a tick such as ≤0.8306
       const [w, h] = [(width - left) / across, height / down]
       const y = placed(model, model.best)
       const color = painterOf(model)
