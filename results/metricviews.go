@@ -263,12 +263,7 @@ func (v *pointsView) read(c Cursor) value {
 
 // span returns where the points of a trial's metric lie.
 func (v *pointsView) span(c Cursor, metric string) (s sweeps.Span) {
-	v.each(c, metric, func(p sweeps.Point) {
-		if s.Count++; s.Count == 1 {
-			s.First = p.Step
-		}
-		s.Last = p.Step
-	})
+	v.each(c, metric, s.Add)
 	return s
 }
 

@@ -63,6 +63,14 @@ func Relevance(metric string) (rank int) {
 // Span says where the points of a curve lie.
 type Span struct{ First, Last, Count int64 }
 
+// Add extends the span by the curve's next point.
+func (s *Span) Add(p Point) {
+	if s.Count++; s.Count == 1 {
+		s.First = p.Step
+	}
+	s.Last = p.Step
+}
+
 // gap returns the mean distance between the steps of a curve with several points.
 func (s Span) gap() float64 { return float64(s.Last-s.First) / float64(s.Count-1) }
 
@@ -83,10 +91,8 @@ func ValueAt(curve iter.Seq[Point], objective Span, step int64) (at Point, ok bo
 	var last Point
 	var near []Point // the latest point before the step, and those up to the next step
 	for p := range curve {
-		if own.Count++; own.Count == 1 {
-			own.First = p.Step
-		}
-		if own.Last, last = p.Step, p; p.Step < step {
+		own.Add(p)
+		if last = p; p.Step < step {
 			near = near[:0]
 		}
 		if p.Step <= step+1 {

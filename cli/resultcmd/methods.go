@@ -32,6 +32,19 @@ type methodsJSON struct {
 	*analysis.PartsTable
 }
 
+// summarize returns a sweep with its file, and the summary of the trials that match a filter.
+func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep, where string) (*sweeps.SweepStatus, *spec.Spec, *analysis.Conclusion, error) {
+	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where, Sort: "index"}, "", "")
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	file, err := spec.Parse(st.Source, st.File)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	return st, file, analysis.Conclude(file, found.Rows), nil
+}
+
 // compareMethods prints the table of a sweep's parts.
 func (a *commands) compareMethods(ctx context.Context, sweep string, opt methodsOptions) error {
 	format, err := a.tableFormat(opt.format)
@@ -43,16 +56,11 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 		return err
 	}
 	defer cl.Close()
-	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", "")
-	if err != nil {
-		return err
-	}
-	file, err := spec.Parse(st.Source, st.File)
+	st, file, summary, err := a.summarize(ctx, cl, sweep, opt.where)
 	if err != nil {
 		return err
 	}
 	a.warnAbout(st, "")
-	summary := analysis.Conclude(file, found.Rows)
 	if err := whyNoTable(st, file, summary); err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"swath/results/analysis"
 	"swath/results/tabular"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // compareByMetric prints a metric of the winners: those of one sweep's parts, or that of each of several sweeps.
@@ -30,11 +29,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 	var sweepNames, notes []string
 	goal := sweeps.InferGoal(opt.metric)
 	for _, name := range names {
-		st, found, err := a.query.Ask(ctx, cl, name, results.Question{Where: opt.where, Sort: "index"}, "", "")
-		if err != nil {
-			return err
-		}
-		file, err := spec.Parse(st.Source, st.File)
+		st, file, summary, err := a.summarize(ctx, cl, name, opt.where)
 		if err != nil {
 			return err
 		}
@@ -43,7 +38,6 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 			prefix = st.Name + ": "
 		}
 		a.warnAbout(st, prefix)
-		summary := analysis.Conclude(file, found.Rows)
 		switch {
 		case len(st.MayBe) > 0 || len(file.Objectives()) != 1 || summary.Parts != nil && summary.Table == nil:
 			return whyNoTable(st, file, summary)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
@@ -30,7 +31,7 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 	for _, file := range files {
 		entry := r.option(file, options)
 		allMoved = allMoved && entry != ""
-		if contains(w.Root, file) {
+		if fileio.Contains(w.Root, file) {
 			patterns = append(patterns, r.pattern(file))
 		} else if entry == "" {
 			return "make the script save it in `$SWATH_ARTIFACT_DIR`, which is separate for each trial"
@@ -64,11 +65,11 @@ func (r remedy) option(file string, options map[string]string) (entry string) {
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		at, own := r.absolute(options[name]), "${artifacts}"
 		switch {
-		case len(at) <= longest, contains(at, r.Dir), !contains(at, file):
+		case len(at) <= longest, fileio.Contains(at, r.Dir), !fileio.Contains(at, file):
 			continue
 		case at == file:
 			own += "/" + filepath.Base(file)
-		case contains(r.Root, at) && !r.hasOnlyOutputs(at):
+		case fileio.Contains(r.Root, at) && !r.hasOnlyOutputs(at):
 			continue
 		case strings.HasSuffix(options[name], "/"): // the script may append a name to it
 			own += "/"
@@ -81,7 +82,7 @@ func (r remedy) option(file string, options map[string]string) (entry string) {
 // pattern returns the entry of outputs for a file: the highest directory that has no input, or else the file itself.
 func (r remedy) pattern(file string) string {
 	highest := file
-	for dir := filepath.Dir(file); !contains(dir, r.Dir) && r.hasOnlyOutputs(dir) && !r.hadSubdirectory(dir); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(file); !fileio.Contains(dir, r.Dir) && r.hasOnlyOutputs(dir) && !r.hadSubdirectory(dir); dir = filepath.Dir(dir) {
 		highest = dir
 	}
 	parts := strings.Split(r.relative(highest), "/")
@@ -110,12 +111,12 @@ func (r remedy) varies(file string, element int) bool {
 // unless other trials have their own.
 func (r remedy) hasOnlyOutputs(dir string) bool {
 	for name, d := range r.dirs {
-		if contains(dir, name) && !d.complete {
+		if fileio.Contains(dir, name) && !d.complete {
 			return false
 		}
 	}
 	for name, f := range r.files {
-		if contains(dir, name) && f.writes < 2 && len(r.kin[name]) < 2 && !slices.Contains(r.foundFiles(), name) {
+		if fileio.Contains(dir, name) && f.writes < 2 && len(r.kin[name]) < 2 && !slices.Contains(r.foundFiles(), name) {
 			return false
 		}
 	}
@@ -132,7 +133,7 @@ func (r remedy) foundFiles() []string {
 // hadSubdirectory reports whether a directory had another one before the first trial. The script may rely on it, and a view would hide it.
 func (r remedy) hadSubdirectory(dir string) bool {
 	for name, d := range r.dirs {
-		if name != dir && contains(dir, name) && d.existed {
+		if name != dir && fileio.Contains(dir, name) && d.existed {
 			return true
 		}
 	}

@@ -175,7 +175,7 @@ func (w *Watcher) outsidePath(name string, value any) string {
 	if name = strings.ToLower(name); strings.Contains(name, "cache") || strings.Contains(name, "data") || strings.Contains(path, "${") {
 		return ""
 	}
-	if path = w.absolute(path); contains(w.Root, path) || contains(path, w.Root) {
+	if path = w.absolute(path); fileio.Contains(w.Root, path) || fileio.Contains(path, w.Root) {
 		return ""
 	}
 	return path
@@ -356,10 +356,4 @@ func (w *Watcher) relative(path string) string {
 		return path
 	}
 	return filepath.ToSlash(name)
-}
-
-// contains reports whether a path is a directory, or is below it.
-func contains(dir, path string) bool {
-	name, err := filepath.Rel(dir, path)
-	return err == nil && filepath.IsLocal(name)
 }

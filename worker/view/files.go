@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"swath/internal/fileio"
 )
 
 // duplicate creates a file or link like another one. share allows a hard link, which takes no time and no space.
@@ -28,7 +30,7 @@ func (v *View) duplicate(from, to string, info fs.FileInfo, share bool) error {
 // portableTarget returns the target of a link. An absolute target in the view becomes relative, so that it outlives the view.
 func (v *View) portableTarget(link string) string {
 	target := linkTarget(link)
-	if filepath.IsAbs(target) && contains(v.tree(), target) {
+	if filepath.IsAbs(target) && fileio.Contains(v.tree(), target) {
 		return filepath.FromSlash(nameIn(filepath.Dir(link), target))
 	}
 	return target
@@ -131,9 +133,6 @@ func nameIn(dir, path string) string {
 	name, _ := filepath.Rel(dir, path) // it fails only for another volume, where no name matches anything
 	return filepath.ToSlash(name)
 }
-
-// contains reports whether a path is a directory, or is below it.
-func contains(dir, path string) bool { return filepath.IsLocal(filepath.FromSlash(nameIn(dir, path))) }
 
 func isDir(path string) bool {
 	info, err := os.Stat(path)

@@ -114,7 +114,7 @@ func (s *state) place(p Project) error {
 		return err
 	}
 	root, err := resolve(p.Root)
-	if err != nil || !contains(root, work) {
+	if err != nil || !fileio.Contains(root, work) {
 		root = work
 	}
 	s.Top = filepath.Dir(root)
@@ -122,7 +122,7 @@ func (s *state) place(p Project) error {
 		s.Top = filepath.Dir(s.Top)
 	}
 	for _, pattern := range p.Outputs {
-		for !contains(s.Top, filepath.Join(work, filepath.FromSlash(pattern))) {
+		for !fileio.Contains(s.Top, filepath.Join(work, filepath.FromSlash(pattern))) {
 			s.Top = filepath.Dir(s.Top)
 		}
 	}
@@ -187,7 +187,7 @@ func (v *View) SearchPath(list string) string {
 // nameOf returns the name of a path, and whether it is in the repository.
 func (s *state) nameOf(file string) (name string, inRepository bool) {
 	resolved, err := resolve(file)
-	if err != nil || !contains(s.inProject(s.Root), resolved) {
+	if err != nil || !fileio.Contains(s.inProject(s.Root), resolved) {
 		return "", false
 	}
 	return nameIn(s.Top, resolved), true
