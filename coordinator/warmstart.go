@@ -76,7 +76,7 @@ func (c *Coordinator) recountEarlier(sw, other *sweeps.Sweep, own, theirs *spec.
 			out.incomplete[t.Index] = t.Outcome.Class == sweeps.ClassStopped && !own.SameObjective(theirs) ||
 				slices.ContainsFunc(append(own.DerivedMetrics(), needed...), func(name string) bool { return clone.Metrics[name].Count == 0 })
 			for _, name := range own.DerivedMetrics() {
-				// An imported table may have the value without its inputs. No expression contradicts it, so it is still a hint.
+				// An imported table may have the value without its inputs. No expression contradicts it, so it is still an estimate.
 				if s, has := t.Metrics[name]; has && clone.Metrics[name].Count == 0 && !theirs.IsDerived(name) {
 					clone.Metrics[name] = s
 				}
@@ -125,7 +125,7 @@ func (c *Coordinator) earlierWarnings(sw *sweeps.Sweep, l *parsedSpec) sweeps.Wa
 		return nil
 	}
 	var list sweeps.Warnings
-	if n := l.plan.Earlier(trials, sources); n.Hints > 0 || n.Results > 0 && len(sources) > 0 {
+	if n := l.plan.Earlier(trials, sources); n.Estimates > 0 || n.Results > 0 && len(sources) > 0 {
 		list.Add(sweeps.Warning{Kind: sweeps.WarnEarlier, Trial: sweeps.WholeSweep, Problem: describeEarlier(n)})
 	}
 	if sw.Counts.Finished > 0 || sw.State.Terminal() {
@@ -139,10 +139,10 @@ func (c *Coordinator) earlierWarnings(sw *sweeps.Sweep, l *parsedSpec) sweeps.Wa
 	return list
 }
 
-// describeEarlier says how many earlier trials are results and hints, and why.
+// describeEarlier says how many earlier trials are results and estimates, and why.
 func describeEarlier(n spec.Earlier) string {
-	text := fmt.Sprintf("earlier trials give the search %s (not repeated) and %s", plural.Count(n.Results, "result"), plural.Count(n.Hints, "estimate"))
-	if n.Hints == 0 {
+	text := fmt.Sprintf("earlier trials give the search %s (not repeated) and %s", plural.Count(n.Results, "result"), plural.Count(n.Estimates, "estimate"))
+	if n.Estimates == 0 {
 		return text
 	}
 	const most = 4
@@ -178,17 +178,17 @@ func (c *Coordinator) betterEarlier(l *parsedSpec, own []*sweeps.Trial, source s
 		return w, false
 	}
 	ranking := analysis.Rank(l.spec, rows)
-	var better []*analysis.Setting
+	var better []*analysis.Configuration
 	if l.spec.Front() != nil {
 		better = ranking.Front()
 	} else {
 		for _, winner := range ranking.Winners() {
-			if winner.Setting != nil && winner.Feasible {
-				better = append(better, winner.Setting)
+			if winner.Configuration != nil && winner.Feasible {
+				better = append(better, winner.Configuration)
 			}
 		}
 	}
-	better = slices.DeleteFunc(better, func(s *analysis.Setting) bool { return s.BestTrial == nil || s.Trials[0] < shift })
+	better = slices.DeleteFunc(better, func(s *analysis.Configuration) bool { return s.BestTrial == nil || s.Trials[0] < shift })
 	if len(better) == 0 {
 		return w, false
 	}

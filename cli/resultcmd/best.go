@@ -70,7 +70,7 @@ type jsonBest struct {
 	// Fresh is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
 	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
 
-	setting *analysis.Setting
+	setting *analysis.Configuration
 	label   string // of the part
 }
 
@@ -142,21 +142,21 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	}
 	var others []string
 	for _, w := range ranking.Winners() {
-		if w.Setting != nil && w.Feasible {
+		if w.Configuration != nil && w.Feasible {
 			others = append(others, "--for "+command.Quoted(strings.TrimPrefix(w.Selector(), ":")))
 		}
 	}
 	for _, w := range ranking.Select(selector) {
-		if w.Setting == nil || !w.Feasible {
+		if w.Configuration == nil || !w.Feasible {
 			continue
 		}
-		settings := []*analysis.Setting{w.Setting}
+		settings := []*analysis.Configuration{w.Configuration}
 		if file.Front() != nil {
 			settings = w.Front
 		}
 		for _, s := range settings {
 			best := jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, nil, s, w.Label}
-			if s == w.Setting {
+			if s == w.Configuration {
 				best.Fresh = w.Fresh
 			}
 			list = append(list, best)

@@ -173,7 +173,7 @@ func (a *commands) bestValue(ctx context.Context, cl *home.Client, st *sweeps.Sw
 	}
 	winner := analysis.Rank(file, found.Rows).Winner()
 	switch {
-	case winner.Setting == nil:
+	case winner.Configuration == nil:
 		return "-"
 	case !winner.Feasible:
 		return "infeasible"

@@ -64,8 +64,8 @@ func (d *dataset) winners(where string) ([]winner, error) {
 	for _, w := range ranking.Winners() {
 		out := winner{For: w.For, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, Fresh: w.Fresh}
 		params := w.Trial.Params
-		if w.Setting != nil {
-			out.Mean, out.Count, params = w.Setting.Mean, w.Setting.Count, w.Setting.Params
+		if w.Configuration != nil {
+			out.Mean, out.Count, params = w.Configuration.Mean, w.Configuration.Count, w.Configuration.Params
 		}
 		text, err := command.ParamsYAML(params, false)
 		if err != nil {

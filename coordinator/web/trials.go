@@ -155,10 +155,10 @@ func (s *Server) groups(w http.ResponseWriter, r *http.Request, c *coordinator.C
 		return err
 	}
 	out := groups{Groups: []group{}}
-	if !slices.ContainsFunc(found.Settings, func(s *analysis.Setting) bool { return s.Count > 1 }) {
+	if !slices.ContainsFunc(found.Configurations, func(s *analysis.Configuration) bool { return s.Count > 1 }) {
 		return answer(w, out)
 	}
-	for _, s := range found.Settings[:min(len(found.Settings), maxGroups)] {
+	for _, s := range found.Configurations[:min(len(found.Configurations), maxGroups)] {
 		values := sweeps.Params{}
 		for _, name := range found.Names {
 			values[name], _ = s.Params.Get(name)

@@ -15,7 +15,7 @@ import (
 
 // narrowed returns the value or range that most of the last third of the configurations have, and the trial from which the search
 // concentrated on it. label is empty if the search did not settle. evidence is the log-likelihood ratio against a constant share.
-func (c *Conclusion) narrowed(name string, tried []*Setting) (label string, from int64, evidence float64) {
+func (c *Conclusion) narrowed(name string, tried []*Configuration) (label string, from int64, evidence float64) {
 	const fewest, most, narrow = 10, 0.8, 0.25
 	if len(tried) < 2*fewest {
 		return "", 0, 0
@@ -66,7 +66,7 @@ func (c *Conclusion) narrowed(name string, tried []*Setting) (label string, from
 }
 
 // looksAdaptive reports whether imported runs, whose search method is unknown, clearly settle on some value.
-func (c *Conclusion) looksAdaptive(factors []*Factor, tried []*Setting) bool {
+func (c *Conclusion) looksAdaptive(factors []*Factor, tried []*Configuration) bool {
 	const decisive = 8
 	return c.file.Trainer == spec.Imported && slices.ContainsFunc(factors, func(f *Factor) bool {
 		_, _, evidence := c.narrowed(f.Name, tried)

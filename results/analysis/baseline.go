@@ -16,7 +16,7 @@ type Baseline struct {
 	Gain   NullFloat `json:"gain"`
 	GainCI NullFloat `json:"gain_ci"`
 
-	setting *Setting
+	configuration *Configuration
 }
 
 // findBaseline marks the baseline among the ranked configurations. It returns nil if no trial has run it.
@@ -24,8 +24,8 @@ func (c *Conclusion) findBaseline() *Baseline {
 	if c.file.Baseline == nil {
 		return nil
 	}
-	var found *Setting
-	for _, s := range c.Settings { // a baseline that was extended is another configuration, with later trials
+	var found *Configuration
+	for _, s := range c.Configurations { // a baseline that was extended is another configuration, with later trials
 		if c.file.IsBaseline(s.Params) && (found == nil || s.Trials[0] < found.Trials[0]) {
 			found = s
 		}
@@ -34,22 +34,22 @@ func (c *Conclusion) findBaseline() *Baseline {
 		return nil
 	}
 	found.Baseline = true
-	return &Baseline{Trials: found.Trials, Mean: found.Mean, Gain: found.Behind, GainCI: found.BehindCI, setting: found}
+	return &Baseline{Trials: found.Trials, Mean: found.Mean, Gain: found.Behind, GainCI: found.BehindCI, configuration: found}
 }
 
 // compareBaseline completes the comparison, once the configurations have been compared with the best one.
 func (c *Conclusion) compareBaseline() {
 	b := c.Baseline
-	if b == nil || b.setting.Count == 0 {
+	if b == nil || b.configuration.Count == 0 {
 		return
 	}
-	if b.Gain, b.GainCI = b.setting.Behind, b.setting.BehindCI; b.setting.leader {
+	if b.Gain, b.GainCI = b.configuration.Behind, b.configuration.BehindCI; b.configuration.leader {
 		b.Gain = 0
 	}
 }
 
 // usesDefaults reports whether a configuration is a baseline for which the script chose a value that swath does not know.
-func (c *Conclusion) usesDefaults(s *Setting) bool {
+func (c *Conclusion) usesDefaults(s *Configuration) bool {
 	return c.file.IsBaseline(s.Params) && slices.ContainsFunc(c.Names, func(name string) bool {
 		_, has := s.Params.Get(name)
 		return !has && c.file.Baseline.Omits(name)
@@ -59,10 +59,10 @@ func (c *Conclusion) usesDefaults(s *Setting) bool {
 // baselineSentences says how the best configuration compares with the baseline.
 func (c *Conclusion) baselineSentences() []string {
 	b := c.Baseline
-	if b == nil || c.Goal == "" || len(c.Tradeoffs) > 0 || len(c.compared) == 0 || len(c.Settings) < 2 {
+	if b == nil || c.Goal == "" || len(c.Tradeoffs) > 0 || len(c.compared) == 0 || len(c.Configurations) < 2 {
 		return nil
 	}
-	s := b.setting
+	s := b.configuration
 	_, factor := c.namer.labels.Of(c.Metric)
 	name := fmt.Sprintf("the baseline (trial %d, %s %s)", s.Trials[0], c.namer.called(c.Metric), results.FormatNumber(factor*float64(b.Mean)))
 	gain := PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI))

@@ -54,7 +54,7 @@ func (r Ranking) SuggestCheck() *Check {
 
 // candidateCount returns how many configurations of a part could be the best one.
 func (p *partRanking) candidateCount() int {
-	return len(p.feasible) + count(p.configurations, (*Setting).pruned)
+	return len(p.feasible) + count(p.configurations, (*Configuration).pruned)
 }
 
 // needsCheck reports whether the winner of a part was selected by a single seed. A user who trained it longer has already chosen it.
@@ -73,7 +73,7 @@ func (p *partRanking) needsCheck() bool {
 
 // checkRecord separates the results of a configuration from before a check from those that the check added.
 type checkRecord struct {
-	*Setting
+	*Configuration
 	before     []float64
 	costBefore float64
 	checked    bool
@@ -83,10 +83,10 @@ type checkRecord struct {
 
 // recordsBeforeCheck returns the checked configurations, and the others that could win, in their order before any seeds were added.
 // owners has the configuration of each row.
-func (p *partRanking) recordsBeforeCheck(list []*Setting, rows []results.Row, owners []*Setting) (records []*checkRecord) {
-	of := make(map[*Setting]*checkRecord, len(list))
+func (p *partRanking) recordsBeforeCheck(list []*Configuration, rows []results.Row, owners []*Configuration) (records []*checkRecord) {
+	of := make(map[*Configuration]*checkRecord, len(list))
 	for _, s := range list {
-		of[s] = &checkRecord{Setting: s, firstAdded: math.MaxInt64}
+		of[s] = &checkRecord{Configuration: s, firstAdded: math.MaxInt64}
 	}
 	for i := range rows {
 		r, record := &rows[i], of[owners[i]]
@@ -136,7 +136,7 @@ func findLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
 }
 
 // applyCheck moves the checked leaders of an ordered list ahead of the unchecked configurations that were behind them.
-func (p *partRanking) applyCheck(list []*Setting, rows []results.Row, owners []*Setting) {
+func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owners []*Configuration) {
 	isAdded := func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }
 	ranksOneFinalResult := p.goal != "" && p.at == nil && p.file.Front() == nil
 	if !ranksOneFinalResult || !slices.ContainsFunc(rows, isAdded) {
@@ -147,19 +147,19 @@ func (p *partRanking) applyCheck(list []*Setting, rows []results.Row, owners []*
 	if len(leaders) == 0 || len(behind) == 0 {
 		return
 	}
-	isLeader := map[*Setting]bool{}
+	isLeader := map[*Configuration]bool{}
 	for _, l := range leaders {
-		isLeader[l.Setting] = true
+		isLeader[l.Configuration] = true
 	}
 	slices.SortFunc(leaders, func(a, b *checkRecord) int {
-		return cmp.Or(p.compareMeans(a.Setting, b.Setting), cmp.Compare(a.Trials[0], b.Trials[0]))
+		return cmp.Or(p.compareMeans(a.Configuration, b.Configuration), cmp.Compare(a.Trials[0], b.Trials[0]))
 	})
-	winner, added := leaders[0].Setting, p.addedSeeds(leaders)
+	winner, added := leaders[0].Configuration, p.addedSeeds(leaders)
 	for _, record := range behind {
-		overtakes := p.compareMeans(record.Setting, winner) < 0 && p.beatsAddedSeeds(record, added, min(len(behind), maxChallengers))
+		overtakes := p.compareMeans(record.Configuration, winner) < 0 && p.beatsAddedSeeds(record, added, min(len(behind), maxChallengers))
 		record.Unchecked = !overtakes
 	}
-	var ahead, rest []*Setting
+	var ahead, rest []*Configuration
 	winnerAt := slices.Index(list, winner)
 	for i, s := range list {
 		if isLeader[s] || (i < winnerAt && !s.Unchecked) {
@@ -172,14 +172,14 @@ func (p *partRanking) applyCheck(list []*Setting, rows []results.Row, owners []*
 }
 
 // addedSeeds returns the results of the first leader's added seeds, with the noise of those of all leaders. It is nil if there are none.
-func (p *partRanking) addedSeeds(leaders []*checkRecord) *Setting {
+func (p *partRanking) addedSeeds(leaders []*checkRecord) *Configuration {
 	if len(leaders[0].added) == 0 {
 		return nil
 	}
-	var list []*Setting
+	var list []*Configuration
 	seeds := map[string]int{}
 	for _, l := range leaders {
-		s := &Setting{goals: map[string][]float64{}}
+		s := &Configuration{goals: map[string][]float64{}}
 		for _, r := range l.added {
 			p.include(s, r, seeds)
 		}
@@ -191,7 +191,7 @@ func (p *partRanking) addedSeeds(leaders []*checkRecord) *Setting {
 }
 
 // beatsAddedSeeds reports whether an unchecked configuration, the luckiest of so many, is significantly better than the winner's added seeds.
-func (p *partRanking) beatsAddedSeeds(unchecked *checkRecord, added *Setting, among int) bool {
+func (p *partRanking) beatsAddedSeeds(unchecked *checkRecord, added *Configuration, among int) bool {
 	if added == nil {
 		return false
 	}

@@ -42,11 +42,11 @@ func (s *settlingSweep) wantOrder(want string) {
 	s.t.Helper()
 	reversed := slices.Clone(s.rows)
 	slices.Reverse(reversed)
-	for _, list := range [][]*Setting{Conclude(s.file, s.rows).Settings, Rank(s.file, reversed).whole.configurations} {
+	for _, list := range [][]*Configuration{Conclude(s.file, s.rows).Configurations, Rank(s.file, reversed).whole.configurations} {
 		got := ""
-		for _, setting := range list {
-			got += fmt.Sprint(" ", setting.Params["x"])
-			if setting.Unchecked {
+		for _, configuration := range list {
+			got += fmt.Sprint(" ", configuration.Params["x"])
+			if configuration.Unchecked {
 				got += "?"
 			}
 		}
@@ -157,11 +157,11 @@ func TestAddSeeds(t *testing.T) {
 	}
 
 	s = newSettlingSweep(t, grid+"}").run(loss) // the script ignores the parameter seed
-	before := Conclude(s.file, s.rows).Settings[0].CI
+	before := Conclude(s.file, s.rows).Configurations[0].CI
 	s.addSeeds(5, 0, 1)
 	s.wantSummary("The added seeds only repeated earlier results")
-	if c := Conclude(s.file, s.rows); c.Settings[0].CI != before || c.Ranking().SuggestCheck() != nil {
-		t.Errorf("copies changed the interval from %v to %v, or are suggested again", before, c.Settings[0].CI)
+	if c := Conclude(s.file, s.rows); c.Configurations[0].CI != before || c.Ranking().SuggestCheck() != nil {
+		t.Errorf("copies changed the interval from %v to %v, or are suggested again", before, c.Configurations[0].CI)
 	}
 }
 
@@ -183,8 +183,8 @@ func TestTrainingASettledWinnerLonger(t *testing.T) {
 			t.Errorf("%s: one longer trial starts %d more", method, len(next))
 		}
 		listed := 0
-		for _, setting := range c.Settings {
-			listed += len(setting.Trials) + len(setting.OtherTrials)
+		for _, configuration := range c.Configurations {
+			listed += len(configuration.Trials) + len(configuration.OtherTrials)
 		}
 		if listed != len(s.rows) {
 			t.Errorf("%s: %d of %d trials belong to a configuration", method, listed, len(s.rows))
@@ -223,7 +223,7 @@ func checkRegret(t *testing.T, tasks []checkTask) (checked, byMean float64) {
 					bestMean = ranked[i]
 				}
 			}
-			regret := func(s *Setting) float64 { return mean(losses[s.Trials[0]][7:]) - mean(best[7:]) }
+			regret := func(s *Configuration) float64 { return mean(losses[s.Trials[0]][7:]) - mean(best[7:]) }
 			own, plain = own+regret(ranked[0]), plain+regret(bestMean)
 			for _, s := range ranked {
 				average += regret(s) / 30
@@ -297,8 +297,8 @@ func TestShortlistHasTheCheckedLeaders(t *testing.T) {
 	s := newSettlingSweep(t, "method: grid\nparameters: {x: {min: 0, max: 2999}}").run(func(sweeps.Params) float64 { return rng.Float64() })
 	s.addSeeds(5, Rank(s.file, s.rows).Top(3)...) // their means fall behind hundreds of single results
 	short, err := RankDataset(datasetFor(s.file, s.rows))
-	if w := short.Winner(); err != nil || w.Setting.Count != 5 || w.Trial.Index != Rank(s.file, s.rows).Winner().Trial.Index {
-		t.Errorf("the winner of the shortlist is %+v, %v", w.Setting, err)
+	if w := short.Winner(); err != nil || w.Configuration.Count != 5 || w.Trial.Index != Rank(s.file, s.rows).Winner().Trial.Index {
+		t.Errorf("the winner of the shortlist is %+v, %v", w.Configuration, err)
 	}
 }
 

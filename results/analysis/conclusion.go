@@ -21,16 +21,16 @@ type Conclusion struct {
 	Goal     sweeps.Goal `json:"goal,omitempty"`
 	// Rule names the value of a trial's curve that counts: "best value", "last value", "mean of all values" or "mean of the last 5 values".
 	Rule string `json:"rule,omitempty"`
-	// Settings has all configurations, the best first. Those that violate a metric constraint follow the others, and those without a
+	// Configurations has all configurations, the best first. Those that violate a metric constraint follow the others, and those without a
 	// result come last. With separate parameters, it has the configurations of each part in turn.
-	Settings []*Setting `json:"settings"`
-	Count    int        `json:"count"` // of all configurations, including those that are not listed
+	Configurations []*Configuration `json:"settings"`
+	Count          int              `json:"count"` // of all configurations, including those that are not listed
 	// Tradeoffs is the Pareto front of a multi-objective sweep.
-	Tradeoffs []*Setting `json:"tradeoffs,omitempty"`
-	Effects   []Effect   `json:"effects"`
-	Unclear   []string   `json:"unclear,omitempty"` // the parameters about which the trials show nothing
-	Trials    int        `json:"trials"`
-	Stopped   int        `json:"stopped"` // trials that were stopped early
+	Tradeoffs []*Configuration `json:"tradeoffs,omitempty"`
+	Effects   []Effect         `json:"effects"`
+	Unclear   []string         `json:"unclear,omitempty"` // the parameters about which the trials show nothing
+	Trials    int              `json:"trials"`
+	Stopped   int              `json:"stopped"` // trials that were stopped early
 	// Saved is what early stopping saved. Misleading warns that early ranks do not predict final ranks.
 	Saved      *Saving `json:"saved,omitempty"`
 	Misleading string  `json:"misleading,omitempty"`
@@ -69,13 +69,13 @@ type Conclusion struct {
 	file        *spec.Spec
 	rows        []results.Row
 	roles       roles
-	tuned       tuned      // of a part
-	reported    reported   // of a part
-	lead        string     // the first sentence
-	remarks     []string   // the sentences between the first and the notes
-	compared    []*Setting // the feasible configurations of the ranking, in the units of the labels
-	moving      []*Setting // those that may overtake the best one with more training
-	constraints string     // the metric constraints
+	tuned       tuned            // of a part
+	reported    reported         // of a part
+	lead        string           // the first sentence
+	remarks     []string         // the sentences between the first and the notes
+	compared    []*Configuration // the feasible configurations of the ranking, in the units of the labels
+	moving      []*Configuration // those that may overtake the best one with more training
+	constraints string           // the metric constraints
 	grid        bool
 	unseeded    bool // no trial has a seed
 	peaks       bool // the best value of some trial is not its last value
@@ -138,7 +138,7 @@ func newConclusion(p *partRanking, n namer) *Conclusion {
 	file := p.file
 	c := &Conclusion{
 		Metric: p.metric, Goal: p.goal, Goals: p.objectives, Averaged: p.averaged, Adaptive: file.Method.Searches(),
-		Settings: append([]*Setting{}, p.configurations...), Tradeoffs: p.front, Names: []string{}, Effects: []Effect{},
+		Configurations: append([]*Configuration{}, p.configurations...), Tradeoffs: p.front, Names: []string{}, Effects: []Effect{},
 		Trials: len(p.rows), Stopped: p.stopped, Short: p.allStopped, IdenticalSeeds: p.noise.identical(),
 		ranking: *p, namer: n, file: file, rows: p.rows, roles: p.roles, compared: p.feasible, peaks: p.peaks,
 		constraints: file.Limits.String(), grid: file.Method == spec.Grid,
@@ -158,14 +158,14 @@ func (c *Conclusion) conclude() {
 		return
 	}
 	// The race repeats only the leaders, which would distort the effects. So they come from the configurations before it.
-	final, adoptedRace := c.Settings, c.ranking.beforeRace != nil
+	final, adoptedRace := c.Configurations, c.ranking.beforeRace != nil
 	if adoptedRace {
-		c.Settings = c.ranking.beforeRace
+		c.Configurations = c.ranking.beforeRace
 	}
-	c.Names, c.Count = append(c.Names, c.varying()...), len(c.Settings)
+	c.Names, c.Count = append(c.Names, c.varying()...), len(c.Configurations)
 	c.nameListed()
 	c.Baseline = c.findBaseline()
-	valued := withResult(c.Settings)
+	valued := withResult(c.Configurations)
 	if len(valued) == 0 {
 		return
 	}
@@ -176,7 +176,7 @@ func (c *Conclusion) conclude() {
 			c.effects(valued[0])
 		}
 		if adoptedRace {
-			c.Settings = final
+			c.Configurations = final
 			c.nameListed()
 			c.Baseline = c.findBaseline()
 		}
@@ -191,7 +191,7 @@ func (c *Conclusion) conclude() {
 
 // nameListed names the configurations that JSON output lists.
 func (c *Conclusion) nameListed() {
-	for _, s := range c.Settings[:min(len(c.Settings), mostListed)] {
+	for _, s := range c.Configurations[:min(len(c.Configurations), mostListed)] {
 		c.setNames(s)
 	}
 }
@@ -238,10 +238,10 @@ func (c *Conclusion) Compare(values map[int64]float64) {
 			continue
 		}
 		early := &Conclusion{
-			Metric: c.Metric, Goal: c.Goal, Names: part.Names, Settings: atStep.configurations, Short: true,
+			Metric: c.Metric, Goal: c.Goal, Names: part.Names, Configurations: atStep.configurations, Short: true,
 			ranking: *atStep, namer: c.namer, file: c.file, roles: part.roles, grid: c.grid, peaks: atStep.peaks,
 		}
-		early.effects(part.Settings[0])
+		early.effects(part.Configurations[0])
 		part.Effects, part.Unclear = append([]Effect{}, early.Effects...), early.Unclear
 		for i := range part.Effects {
 			if e := &part.Effects[i]; e.Sentence != "" {
@@ -256,7 +256,7 @@ func (c *Conclusion) Compare(values map[int64]float64) {
 // Listed returns the summary with only the best configurations, for JSON output. Its ranking is empty.
 func (c *Conclusion) Listed() *Conclusion {
 	short := *c
-	short.Settings, short.Tradeoffs = c.Settings[:min(len(c.Settings), mostListed)], c.Tradeoffs[:min(len(c.Tradeoffs), mostListed)]
+	short.Configurations, short.Tradeoffs = c.Configurations[:min(len(c.Configurations), mostListed)], c.Tradeoffs[:min(len(c.Tradeoffs), mostListed)]
 	short.compared, short.rows, short.Parts = nil, nil, nil
 	// The result may be cached, so its ranking must not hold on to all trials either.
 	p := &short.ranking
@@ -270,7 +270,7 @@ func (c *Conclusion) Listed() *Conclusion {
 
 // varying returns the parameters in which configurations differ, in the order of the file, without derived ones and the budget.
 func (c *Conclusion) varying() []string {
-	file, list := c.file, c.Settings
+	file, list := c.file, c.Configurations
 	order := map[string]int{}
 	for i, p := range file.Space.Parameters() {
 		if order[p.Name] = i; p.Distribution == spec.Derived || slices.Contains(c.roles.progress, p.Name) {
@@ -280,7 +280,7 @@ func (c *Conclusion) varying() []string {
 	all := results.ParamNames(len(list), func(i int) sweeps.Params { return list[i].Params })
 	found := slices.DeleteFunc(all, func(name string) bool {
 		first, _ := list[0].Params.Get(name)
-		return order[name] < 0 || !slices.ContainsFunc(list, func(s *Setting) bool {
+		return order[name] < 0 || !slices.ContainsFunc(list, func(s *Configuration) bool {
 			v, _ := s.Params.Get(name)
 			isOutputPath := c.roles.configurations.IsOutputPath
 			return results.CompareValues(v, first) != 0 && !isOutputPath(name, v) && !isOutputPath(name, first)

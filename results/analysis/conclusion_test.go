@@ -58,14 +58,14 @@ func gridRows() (rows []results.Row) {
 
 func TestConclusionOfAGrid(t *testing.T) {
 	c := concluded(t, "method: grid\n", gridRows())
-	best := c.Settings[0]
+	best := c.Configurations[0]
 	expect(t, "the best mean", best.Mean, 0.89955)
 	// The intervals of the best mean and of the effect allow for selection among 5 configurations and 12 pairs of levels.
 	corrected := func(among int) float64 { return results.CriticalT(32, among) / results.CriticalT(32, 1) }
 	expect(t, "its interval", best.CI, 0.005920798180709509*corrected(5))
-	expect(t, "the interval of another mean", c.Settings[1].CI, 0.005920798180709509)
-	expect(t, "the interval of a difference", c.Settings[1].BehindCI, 0.013038473033857816)
-	if rivals := count(c.Settings, func(s *Setting) bool { return s.Rival }); rivals != 4 {
+	expect(t, "the interval of another mean", c.Configurations[1].CI, 0.005920798180709509)
+	expect(t, "the interval of a difference", c.Configurations[1].BehindCI, 0.013038473033857816)
+	if rivals := count(c.Configurations, func(s *Configuration) bool { return s.Rival }); rivals != 4 {
 		t.Errorf("%d settings may be as good, want 4", rivals)
 	}
 	expect(t, "the effect of lr", c.Effects[0].Difference, 0.06380750000000007)
@@ -82,7 +82,7 @@ func TestConclusionOfAGrid(t *testing.T) {
 }
 
 // Configurations that clearly differ in their noise each have their own variance.
-func TestSettingsWithTheirOwnDeviation(t *testing.T) {
+func TestConfigurationsWithTheirOwnDeviation(t *testing.T) {
 	var rows []results.Row
 	for i, list := range [][]float64{{3.0, 3.002, 2.999, 3.001, 2.997}, {2.0, 2.5, 1.4, 2.9, 1.1}, {1.00, 1.001, 0.999, 1.002, 0.998}} {
 		for seed, acc := range list {
@@ -92,13 +92,13 @@ func TestSettingsWithTheirOwnDeviation(t *testing.T) {
 	c := concluded(t, "method: grid\n", rows)
 	// The noisy configuration keeps its standard deviation of 0.75. Five quiet seeds may have missed such a run, so the others get part of it.
 	for i, want := range [][2]float64{{0.2, 0.45}, {0.8, 0.93}, {0.2, 0.45}} {
-		if ci := float64(c.Settings[i].CI); ci < want[0] || ci > want[1] {
-			t.Errorf("the interval of %s is ± %v, want %v", c.Settings[i].Name, ci, want)
+		if ci := float64(c.Configurations[i].CI); ci < want[0] || ci > want[1] {
+			t.Errorf("the interval of %s is ± %v, want %v", c.Configurations[i].Name, ci, want)
 		}
 	}
 }
 
-// More seeds for the best setting move no mean of a parameter.
+// More seeds for the best configuration move no mean of a parameter.
 func TestExtraSeedsMoveNoMean(t *testing.T) {
 	rows := []results.Row{tried(40, "lr", 0.1, "width", int64(8)), tried(80, "lr", 0.1, "width", int64(64)), tried(40, "lr", 0.2, "width", int64(8))}
 	for seed := range int64(5) {
@@ -123,7 +123,7 @@ func TestRoundedNumbersAreNotCertain(t *testing.T) {
 		t.Errorf("the effects are %q", got)
 	}
 	c = concluded(t, "method: grid\n", []results.Row{tried(0.8, "a", int64(1), "seed", int64(1)), tried(0.8, "a", int64(1), "seed", int64(2)), tried(0.7, "a", int64(2))})
-	if !c.Settings[1].Rival {
+	if !c.Configurations[1].Rival {
 		t.Errorf("two equal seeds decide: %s", c.Answer)
 	}
 }
@@ -146,7 +146,7 @@ func TestEffectsOfMixedValues(t *testing.T) {
 	}
 }
 
-// One more seed for the best setting takes nothing from what the pairs of settings show.
+// One more seed for the best configuration takes nothing from what the pairs of configurations show.
 func TestOneMoreSeedKeepsTheEffects(t *testing.T) {
 	var rows []results.Row
 	for i, r := range gridRows() {
@@ -217,8 +217,8 @@ func TestTradeoffs(t *testing.T) {
 	}
 }
 
-// Equal settings are seldom called worse, however many there are.
-func TestEqualSettingsAreSeldomCalledWorse(t *testing.T) {
+// Equal configurations are seldom called worse, however many there are.
+func TestEqualConfigurationsAreSeldomCalledWorse(t *testing.T) {
 	random, wrong := rand.New(rand.NewPCG(1, 2)), 0
 	const sweepsTried = 200
 	for range sweepsTried {
@@ -228,7 +228,7 @@ func TestEqualSettingsAreSeldomCalledWorse(t *testing.T) {
 				rows = append(rows, tried(random.NormFloat64(), "x", x, "seed", seed))
 			}
 		}
-		if c := concluded(t, "method: grid\n", rows); c.Effects[0].Sentence != "" || slices.ContainsFunc(c.Settings[1:], func(s *Setting) bool { return !s.Rival }) {
+		if c := concluded(t, "method: grid\n", rows); c.Effects[0].Sentence != "" || slices.ContainsFunc(c.Configurations[1:], func(s *Configuration) bool { return !s.Rival }) {
 			wrong++
 		}
 	}
@@ -292,13 +292,13 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 	if got := c.Told(); len(got) != 2 || !regexp.MustCompile(`^optimizer: sgd is 0\.\d+ ± 0\.\d+ better than adam \(across 20 configurations\) at step 3, which shows only early progress$`).MatchString(got[0]) {
 		t.Errorf("the effects at the same step are %q", got)
 	}
-	if best := c.Settings[0]; best.Params["optimizer"] != "sgd" || c.Stopped != 10 {
+	if best := c.Configurations[0]; best.Params["optimizer"] != "sgd" || c.Stopped != 10 {
 		t.Errorf("the best setting is %s, and %d trials were stopped early", best.Name, c.Stopped)
 	}
 }
 
 func TestIntervalsAreNeverZero(t *testing.T) {
-	if got := Means([]*Setting{{Mean: 0.869, CI: 0.0002}, {Mean: 0.9, CI: 0.017}, {Mean: 0.8, CI: NullFloat(math.NaN())}}); !slices.Equal(got, []string{"0.869 ± < 0.001", "0.900 ± 0.017", "0.800"}) {
+	if got := Means([]*Configuration{{Mean: 0.869, CI: 0.0002}, {Mean: 0.9, CI: 0.017}, {Mean: 0.8, CI: NullFloat(math.NaN())}}); !slices.Equal(got, []string{"0.869 ± < 0.001", "0.900 ± 0.017", "0.800"}) {
 		t.Errorf("the means are %q", got)
 	}
 	for want, number := range map[string][2]float64{"0.065 ± 0.003": {0.0649, 0.0031}, "0.901 ± 0.017": {0.9012, 0.0171}, "35 ± 12": {35.2, 12}, "0.5": {0.5, 0}, "5": {5, 1e-14}, "0.10 ± 0.10": {0.1, 0.0996}} {
@@ -324,12 +324,12 @@ func TestLabelledConclusion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plain, mean := c.Answer, c.Settings[0].Mean
+	plain, mean := c.Answer, c.Configurations[0].Mean
 	l := c.Labelled(file.Labels)
-	if c.Answer != plain || c.Settings[0].Mean != mean || strings.Contains(plain, "Accuracy") {
+	if c.Answer != plain || c.Configurations[0].Mean != mean || strings.Contains(plain, "Accuracy") {
 		t.Errorf("the answer has changed: %s", c.Answer)
 	}
-	expect(t, "the labelled mean", l.Settings[0].Mean, 100*float64(mean))
+	expect(t, "the labelled mean", l.Configurations[0].Mean, 100*float64(mean))
 	expect(t, "the labelled effect", l.Effects[0].Difference, 100*float64(c.Effects[0].Difference))
 	if want := "The best configuration is augmentation=randaugment, Learning rate=0.1, with the highest Accuracy (%) 89.95 ± 0.80 (mean"; !strings.HasPrefix(l.Answer, want) {
 		t.Errorf("the answer is %q, want %q", l.Answer, want)

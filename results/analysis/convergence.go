@@ -12,7 +12,7 @@ import (
 const maxConvergenceChecks = 20
 
 // Deciding returns the configurations whose curves decide which one is the best.
-func (c *Conclusion) Deciding() []*Setting {
+func (c *Conclusion) Deciding() []*Configuration {
 	if c.Goal == "" || len(c.Tradeoffs) > 0 || c.Parts != nil {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 	if len(list) < 2 {
 		return
 	}
-	left := func(s *Setting) float64 {
+	left := func(s *Configuration) float64 {
 		var each []float64
 		for _, index := range s.Trials {
 			if curve := curves[index]; len(curve) > 0 {

@@ -55,10 +55,10 @@ type Level struct {
 const maxCompared = 20_000
 
 // inOrder returns configurations in the order in which they were tried. Of too many, it returns an evenly spaced sample.
-func inOrder(all []*Setting) []*Setting {
+func inOrder(all []*Configuration) []*Configuration {
 	all = slices.Clone(all)
-	slices.SortFunc(all, func(a, b *Setting) int { return cmp.Compare(a.Trials[0], b.Trials[0]) })
-	list := make([]*Setting, min(len(all), maxCompared))
+	slices.SortFunc(all, func(a, b *Configuration) int { return cmp.Compare(a.Trials[0], b.Trials[0]) })
+	list := make([]*Configuration, min(len(all), maxCompared))
 	for i := range list {
 		list[i] = all[i*len(all)/len(list)]
 	}
@@ -66,9 +66,9 @@ func inOrder(all []*Setting) []*Setting {
 }
 
 // effects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
-func (c *Conclusion) effects(winner *Setting) {
-	tried := inOrder(c.Settings)
-	list := slices.DeleteFunc(slices.Clone(tried), func(s *Setting) bool { return s.Count == 0 || s.survivors || c.usesDefaults(s) })
+func (c *Conclusion) effects(winner *Configuration) {
+	tried := inOrder(c.Configurations)
+	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool { return s.Count == 0 || s.survivors || c.usesDefaults(s) })
 	var factors []*Factor
 	comparisons := 0
 	for _, name := range slices.Sorted(slices.Values(c.Names)) {
@@ -105,7 +105,7 @@ func (c *Conclusion) effects(winner *Setting) {
 }
 
 // estimate finds the largest significant difference between two levels, and checks whether anything contradicts it.
-func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Setting) {
+func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Configuration) {
 	var largest Estimate
 	better, worse := -1, -1
 	for a := range f.Labels {
@@ -119,15 +119,15 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Set
 	}
 	// loses reports whether level a is significantly worse than level b with some values of the other parameters.
 	loses := func(a, b, among int) bool {
-		return c.ranking.noise.freedom > 0 && slices.ContainsFunc(f.pairs, func(row []*Setting) bool {
+		return c.ranking.noise.freedom > 0 && slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
 			x, y := row[a], row[b]
 			return x != nil && y != nil && c.Goal.Better(float64(y.Mean), float64(x.Mean)) && gap(x, y).significant(among*len(f.pairs))
 		})
 	}
 	if better < 0 {
-		e.same = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Setting) bool {
-			row = slices.DeleteFunc(slices.Clone(row), func(s *Setting) bool { return s == nil })
-			return slices.ContainsFunc(row, func(s *Setting) bool { return s.Mean != row[0].Mean })
+		e.same = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
+			row = slices.DeleteFunc(slices.Clone(row), func(s *Configuration) bool { return s == nil })
+			return slices.ContainsFunc(row, func(s *Configuration) bool { return s.Mean != row[0].Mean })
 		})
 		for a := range f.Labels {
 			for b := range a {
@@ -140,7 +140,7 @@ func (c *Conclusion) estimate(e *Effect, f *Factor, comparisons int, winner *Set
 	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.Half(comparisons))
 	e.Pairs, e.Interacts = len(f.Pairs(better, worse)), loses(better, worse, 1)
 	e.peaks = largest.onlyAtBest()
-	e.violating, e.of = count(f.levels[better], func(s *Setting) bool { return s.Over > 0 }), len(f.levels[better])
+	e.violating, e.of = count(f.levels[better], func(s *Configuration) bool { return s.Over > 0 }), len(f.levels[better])
 	if largest.Unit != "trial" {
 		e.basis = fmt.Sprintf("%d %ss", largest.N, largest.Unit)
 	}

@@ -56,12 +56,12 @@ func (e Estimate) plus(o Estimate) Estimate {
 
 // term is the mean of a configuration in a weighted sum.
 type term struct {
-	*Setting
+	*Configuration
 	weight float64
 }
 
 // gap estimates the difference between the means of two configurations or groups.
-func gap(a, b *Setting) Estimate { return sum(term{a, 1}, term{b, -1}) }
+func gap(a, b *Configuration) Estimate { return sum(term{a, 1}, term{b, -1}) }
 
 // sum estimates a weighted sum of means. The configurations are fixed, and only their seeds are random.
 func sum(terms ...term) (total Estimate) {
@@ -94,7 +94,7 @@ func (n *noise) sum(terms []term) Estimate {
 		if t.noise != n {
 			continue
 		}
-		variance, freedom := n.of(t.Setting)
+		variance, freedom := n.of(t.Configuration)
 		share := t.weight * t.weight / float64(len(t.values))
 		e.Value, e.last, e.N = e.Value+t.weight*float64(t.Mean), e.last+t.weight*t.last, e.N+t.Count
 		e.variance, welch = e.variance+share*variance, welch+share*variance*share*variance/freedom

@@ -15,11 +15,11 @@ type Factor struct {
 	Labels []string // of the levels, in ascending order
 	Low    []any    // the smallest value of each level
 
-	high   []any        // the largest value of each level
-	levels [][]*Setting // the configurations of each level
+	high   []any              // the largest value of each level
+	levels [][]*Configuration // the configurations of each level
 	// pairs has the configurations that agree in all other parameters, by level, with nil for a missing one.
 	// It is nil if too few configurations have such a partner.
-	pairs  [][]*Setting
+	pairs  [][]*Configuration
 	c      *Conclusion
 	tuned  []*Conclusion // the part of each level, if the levels are compared by their tuned results
 	byLast bool          // the last values of the tuned configurations count
@@ -31,10 +31,10 @@ const maxPairedLevels = 64
 // Factor returns the levels of a parameter among the configurations with a result. With exact, values are never joined into ranges.
 // derived names parameters that follow from the others, in case the sweep's file does not say so, as after an import.
 func (c *Conclusion) Factor(name string, exact bool, derived ...string) *Factor {
-	return c.factor(name, withResult(c.Settings), exact, derived...)
+	return c.factor(name, withResult(c.Configurations), exact, derived...)
 }
 
-func (c *Conclusion) factor(name string, list []*Setting, exact bool, derived ...string) *Factor {
+func (c *Conclusion) factor(name string, list []*Configuration, exact bool, derived ...string) *Factor {
 	f := &Factor{Name: name, c: c}
 	values := make([]any, len(list))
 	for i, s := range list {
@@ -56,7 +56,7 @@ func (c *Conclusion) factor(name string, list []*Setting, exact bool, derived ..
 		}
 		f.Labels = append(f.Labels, label)
 	}
-	f.levels = make([][]*Setting, len(f.Low))
+	f.levels = make([][]*Configuration, len(f.Low))
 	for i, s := range list {
 		if level := f.Level(values[i]); level >= 0 {
 			f.levels[level] = append(f.levels[level], s)
@@ -79,9 +79,9 @@ func (f *Factor) Paired() bool { return f.pairs != nil }
 
 // independent returns the varying parameters without the derived ones. If some configurations differ only in those, they are not derived
 // in this sweep, and it returns all.
-func (c *Conclusion) independent(list []*Setting, derived []string) []string {
+func (c *Conclusion) independent(list []*Configuration, derived []string) []string {
 	names := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(derived, name) })
-	if len(names) < len(c.Names) && len(groupBy(list, func(s *Setting) string { return pointKey(s.Params, names...) })) < len(list) {
+	if len(names) < len(c.Names) && len(groupBy(list, func(s *Configuration) string { return pointKey(s.Params, names...) })) < len(list) {
 		return c.Names
 	}
 	return names
@@ -89,7 +89,7 @@ func (c *Conclusion) independent(list []*Setting, derived []string) []string {
 
 // pair finds the configurations that differ only in this parameter, among those in names. Outside a grid, half of all configurations must
 // have a partner.
-func (f *Factor) pair(list []*Setting, values []any, names []string) {
+func (f *Factor) pair(list []*Configuration, values []any, names []string) {
 	others := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == f.Name || strings.HasPrefix(name, f.Name+".") })
 	indices := make([]int, len(list))
 	for i := range indices {
@@ -100,7 +100,7 @@ func (f *Factor) pair(list []*Setting, values []any, names []string) {
 		if len(same) < 2 {
 			continue
 		}
-		row := make([]*Setting, len(f.Low))
+		row := make([]*Configuration, len(f.Low))
 		for _, i := range same {
 			row[f.Level(values[i])] = list[i]
 		}
@@ -143,7 +143,7 @@ func (f *Factor) Difference(a, b int) Estimate {
 	}
 	n := f.c.ranking.noise
 	if f.pairs == nil { // Welch's test, in which a configuration counts once
-		side := func(list []*Setting, sign float64) Estimate {
+		side := func(list []*Configuration, sign float64) Estimate {
 			means, last := make([]float64, len(list)), 0.0
 			for i, s := range list {
 				means[i], last = sign*float64(s.Mean), last+sign*s.last/float64(len(list))
@@ -181,7 +181,7 @@ func (f *Factor) bySeeds(freedom int) bool {
 // Pair is the difference between two configurations that differ in one parameter.
 type Pair struct {
 	Estimate
-	A, B *Setting
+	A, B *Configuration
 }
 
 // Pairs returns the differences between levels a and b for each combination of the other parameters.
@@ -202,7 +202,7 @@ func (f *Factor) Tuned(a, b int) (p Pair, candidates int) {
 }
 
 // best returns the best configuration of a level.
-func (f *Factor) best(level int) *Setting {
+func (f *Factor) best(level int) *Configuration {
 	return slices.MinFunc(f.levels[level], f.c.ranking.compareMeans)
 }
 
@@ -214,7 +214,7 @@ func (f *Factor) Slope() Estimate {
 	}
 	rows := f.pairs
 	if rows == nil {
-		rows = [][]*Setting{slices.Concat(f.levels...)}
+		rows = [][]*Configuration{slices.Concat(f.levels...)}
 	}
 	var terms []term // with the centered index as weight
 	var centered []float64

@@ -22,18 +22,18 @@ func (c *Conclusion) By(names []string) *Conclusion {
 		c = ConcludeFor(c.Metric, c.file, c.rows, names...)
 	}
 	if slices.ContainsFunc(names, func(name string) bool {
-		return !slices.ContainsFunc(c.Settings, func(s *Setting) bool { _, has := s.Params.Get(name); return has })
+		return !slices.ContainsFunc(c.Configurations, func(s *Configuration) bool { _, has := s.Params.Get(name); return has })
 	}) {
 		return nil
 	}
 	g := *c
-	g.Names, g.Settings, g.Parts = names, nil, nil
-	members := groupBy(c.Settings, func(s *Setting) string { return pointKey(s.Params, names...) })
+	g.Names, g.Configurations, g.Parts = names, nil, nil
+	members := groupBy(c.Configurations, func(s *Configuration) string { return pointKey(s.Params, names...) })
 	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(names, name) })
 	counts, paired := g.match(members, others)
 	single, repeated := true, false
 	for _, list := range members {
-		group := &Setting{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
+		group := &Configuration{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
 		for _, name := range names {
 			group.Params[name], _ = list[0].Params.Get(name) // null is a missing value
 		}
@@ -41,11 +41,11 @@ func (c *Conclusion) By(names []string) *Conclusion {
 			group.join(s, s.Count > 0 && counts(s))
 			repeated = repeated || s.Count > 0 && s.noise.freedom > 0
 		}
-		g.Settings, single = append(g.Settings, group), single && len(group.parts) < 2
+		g.Configurations, single = append(g.Configurations, group), single && len(group.parts) < 2
 	}
 	// If the groups have the same configurations, only their seeds are random. Otherwise the configurations are a sample, too.
 	sampled := !single && !((paired || c.grid) && repeated)
-	for _, group := range g.Settings {
+	for _, group := range g.Configurations {
 		if group.finish(); len(group.parts) == 1 && !sampled {
 			group.values = group.parts[0].values
 		}
@@ -53,8 +53,8 @@ func (c *Conclusion) By(names []string) *Conclusion {
 			group.parts = nil
 		}
 	}
-	g.ranking.order(g.Settings)
-	valued := withResult(g.Settings)
+	g.ranking.order(g.Configurations)
+	valued := withResult(g.Configurations)
 	if c.Goal == "" || len(valued) == 0 {
 		return &g
 	}
@@ -70,14 +70,14 @@ func (c *Conclusion) By(names []string) *Conclusion {
 	}
 	onlyAtBest := false
 	separate := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(c.roles.separate, name) })
-	for _, list := range groupBy(valued, func(s *Setting) string { return pointKey(s.Params, separate...) }) {
+	for _, list := range groupBy(valued, func(s *Configuration) string { return pointKey(s.Params, separate...) }) {
 		// Groups of single configurations agree with the summary. Other groups are read as effects, so all their pairs count.
 		comparisons := len(list) - 1
 		if len(others) > 0 {
 			comparisons = len(list) * (len(list) - 1) / 2
 		}
 		compare(list, c.Goal, comparisons, 0)
-		onlyAtBest = onlyAtBest || c.peaks && slices.ContainsFunc(list[1:], func(s *Setting) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
+		onlyAtBest = onlyAtBest || c.peaks && slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && gap(s, list[0]).onlyAtBest() })
 	}
 	if onlyAtBest {
 		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
@@ -88,8 +88,8 @@ func (c *Conclusion) By(names []string) *Conclusion {
 
 // match selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the
 // other parameters. Outside a grid, these must cover half of the configurations, because a random sample is fair as it is.
-func (c *Conclusion) match(groups [][]*Setting, others []string) (counts func(*Setting) bool, paired bool) {
-	all := func(*Setting) bool { return true }
+func (c *Conclusion) match(groups [][]*Configuration, others []string) (counts func(*Configuration) bool, paired bool) {
+	all := func(*Configuration) bool { return true }
 	found, compared, total := map[string]int{}, 0, 0 // found has the number of groups with each combination
 	for _, list := range groups {
 		list = withResult(list)
@@ -112,7 +112,7 @@ func (c *Conclusion) match(groups [][]*Setting, others []string) (counts func(*S
 	case shared > 0 && (c.grid || 2*shared*compared >= total):
 		c.grouping = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups, and the groups are compared on these", shared, len(found), names)
 		c.matched = true
-		return func(s *Setting) bool { return found[pointKey(s.Params, others...)] == compared }, true
+		return func(s *Configuration) bool { return found[pointKey(s.Params, others...)] == compared }, true
 	}
 	return all, false
 }
@@ -121,7 +121,7 @@ func (c *Conclusion) match(groups [][]*Setting, others []string) (counts func(*S
 func (c *Conclusion) Matched() bool { return c.matched }
 
 // join adds a configuration to a group. counts is true if it is part of the group's mean.
-func (s *Setting) join(part *Setting, counts bool) {
+func (s *Configuration) join(part *Configuration, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
 	s.Missing, s.Redundant = s.Missing+part.Missing, s.Redundant+part.Redundant
 	s.Stopped, s.Diverged, s.Failed, s.Over = s.Stopped+part.Stopped, s.Diverged+part.Diverged, s.Failed+part.Failed, s.Over+part.Over
@@ -159,11 +159,11 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 		notes = append(notes, fmt.Sprintf("only the trials that reached %s count", sweeps.ParamText(groups.roles.progress[0], groups.ranking.budget)))
 	}
 	note = strings.Trim(strings.Join(notes, "; "), "; ")
-	place := map[string]*Setting{}
-	for _, s := range groups.Settings {
+	place := map[string]*Configuration{}
+	for _, s := range groups.Configurations {
 		place[pointKey(s.Params, t.By...)] = s
 	}
-	of := func(g sweeps.TrialGroup) *Setting { return place[pointKey(g.By, t.By...)] }
+	of := func(g sweeps.TrialGroup) *Configuration { return place[pointKey(g.By, t.By...)] }
 	column := func(function string) int {
 		return slices.Index(t.Aggregates, function+"("+results.BestName(c.Metric)+")")
 	}
@@ -199,16 +199,16 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 		}
 		slices.SortStableFunc(t.Groups, func(a, b sweeps.TrialGroup) int { return cmp.Compare(cost(a), cost(b)) })
 	}
-	if opt.Display && slices.ContainsFunc(groups.Settings, func(s *Setting) bool { return s.CI > 0 }) {
+	if opt.Display && slices.ContainsFunc(groups.Configurations, func(s *Configuration) bool { return s.CI > 0 }) {
 		t = c.display(t, of, opt.Chosen)
 	}
 	return t, note
 }
 
 // display marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the count.
-func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *Setting, chosen bool) sweeps.TrialGroups {
+func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *Configuration, chosen bool) sweeps.TrialGroups {
 	out := sweeps.TrialGroups{By: t.By, Groups: make([]sweeps.TrialGroup, len(t.Groups))}
-	add := func(name string, cell func(g sweeps.TrialGroup, s *Setting) float64) {
+	add := func(name string, cell func(g sweeps.TrialGroup, s *Configuration) float64) {
 		out.Aggregates = append(out.Aggregates, name)
 		for i, g := range t.Groups {
 			v := math.NaN()
@@ -221,9 +221,9 @@ func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *S
 	count := -1
 	for at, name := range t.Aggregates {
 		function, field, _ := strings.Cut(name, "(")
-		recorded := func(g sweeps.TrialGroup, _ *Setting) float64 { return g.Aggregates[at] }
+		recorded := func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[at] }
 		if function == "mean" && slices.Contains([]string{c.Metric, results.MetricName(c.Metric), results.BestName(c.Metric)}, strings.TrimSuffix(field, ")")) {
-			add(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Setting) float64 {
+			add(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Configuration) float64 {
 				if s.Leading() && !s.Undecided {
 					return 1
 				}
@@ -234,14 +234,14 @@ func (c *Conclusion) display(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *S
 			add(name, recorded)
 		}
 		if !chosen && function == "mean" {
-			add("ci("+field, func(_ sweeps.TrialGroup, s *Setting) float64 { return float64(s.CI) })
+			add("ci("+field, func(_ sweeps.TrialGroup, s *Configuration) float64 { return float64(s.CI) })
 		}
 		if function == "count" {
 			count = at
 		}
 	}
 	if !chosen && count >= 0 {
-		add("trials", func(g sweeps.TrialGroup, _ *Setting) float64 { return g.Aggregates[count] })
+		add("trials", func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[count] })
 	}
 	return out
 }

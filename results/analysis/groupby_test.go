@@ -29,11 +29,11 @@ func TestGroupsForPapers(t *testing.T) {
 	// The deviation between seeds is 1 with 6 degrees of freedom.
 	half := 2.446912 / math.Sqrt(3)
 	best := 2.968687 / math.Sqrt(3) // the best group was selected from two
-	if s := answer.By([]string{"width"}).Settings[0]; s.Params["width"] != int64(16) || math.Abs(float64(s.CI)-best) > 1e-6 {
+	if s := answer.By([]string{"width"}).Configurations[0]; s.Params["width"] != int64(16) || math.Abs(float64(s.CI)-best) > 1e-6 {
 		t.Errorf("the best group is %+v, want width 16 ± %v", s, best)
 	}
 	// All widths with adam are one group. In a grid, only the seeds are chance.
-	if s := answer.By([]string{"opt"}).Settings[0]; s.Count != 9 || s.Mean != 18 || math.Abs(float64(s.CI)-half/math.Sqrt(3)) > 1e-6 {
+	if s := answer.By([]string{"opt"}).Configurations[0]; s.Count != 9 || s.Mean != 18 || math.Abs(float64(s.CI)-half/math.Sqrt(3)) > 1e-6 {
 		t.Errorf("the group of all is %+v, want 18 ± %v", s, half/math.Sqrt(3))
 	}
 	if answer.By([]string{"state"}) != nil {
@@ -71,7 +71,7 @@ width & opt=adam & opt=adam trials \\
 	}
 }
 
-// Two seeds for each setting cannot show that settings differ in their deviation, so all have the same interval.
+// Two seeds for each configuration cannot show that configurations differ in their deviation, so all have the same interval.
 func TestTwoSeedsShareTheirNoise(t *testing.T) {
 	file, _ := repeated(t)
 	var rows []results.Row
@@ -80,7 +80,7 @@ func TestTwoSeedsShareTheirNoise(t *testing.T) {
 			Metrics: map[string]float64{"acc": v}, Best: map[string]float64{"acc": v}})
 	}
 	found := Conclude(file, rows)
-	if a, b := found.Settings[1].CI, found.Settings[2].CI; a != b || !(a > 0) {
+	if a, b := found.Configurations[1].CI, found.Configurations[2].CI; a != b || !(a > 0) {
 		t.Errorf("the intervals are ± %v and ± %v", a, b)
 	}
 	columns, err := results.ParseColumns("seed,acc,width", datasetFor(file, rows).Fields)

@@ -26,9 +26,9 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 			*v *= NullFloat(factor)
 		}
 	}
-	copies := map[*Setting]*Setting{}
-	for _, list := range []*[]*Setting{&out.Settings, &out.Tradeoffs, &out.compared, &out.moving} {
-		all := make([]*Setting, len(*list))
+	copies := map[*Configuration]*Configuration{}
+	for _, list := range []*[]*Configuration{&out.Configurations, &out.Tradeoffs, &out.compared, &out.moving} {
+		all := make([]*Configuration, len(*list))
 		for i, s := range *list {
 			if copies[s] == nil {
 				again := *s

@@ -13,8 +13,8 @@ import (
 
 // rankingFiles decide the winners, the added seeds, and which models are deleted.
 var rankingFiles = []string{
-	"check.go", "estimate.go", "feasible.go", "fresh.go", "noise.go", "otherseeds.go", "partranking.go", "population.go", "ranking.go",
-	"redundant.go", "retention.go", "roles.go", "seeds.go", "setting.go", "settle.go", "settlecost.go", "settled.go", "winner.go",
+	"check.go", "configuration.go", "estimate.go", "feasible.go", "fresh.go", "noise.go", "otherseeds.go", "partranking.go", "population.go", "ranking.go",
+	"redundant.go", "retention.go", "roles.go", "seeds.go", "settle.go", "settlecost.go", "settled.go", "winner.go",
 }
 
 func TestRankingDoesNotDependOnText(t *testing.T) {

@@ -28,7 +28,7 @@ func (n namer) partName(params sweeps.Params, r roles) (label, released string) 
 }
 
 // describe lists the values of the named parameters, with the digits that distinguish them from those of the leading configurations.
-func (n namer) describe(params sweeps.Params, names []string, ranked []*Setting) string {
+func (n namer) describe(params sweeps.Params, names []string, ranked []*Configuration) string {
 	if set := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return n.leftToScript(params, name) }); len(set) > 0 {
 		names = set
 	}

@@ -25,7 +25,7 @@ type noise struct {
 }
 
 // fitNoise fits the model to configurations that have a result, the best first, and attaches it to them. seeds is the number of distinct seeds.
-func fitNoise(list []*Setting, seeds int) *noise {
+func fitNoise(list []*Configuration, seeds int) *noise {
 	n := &noise{floor: roundingVariance(list)}
 	squares := 0.0
 	for _, s := range list {
@@ -50,7 +50,7 @@ func (n *noise) identical() bool {
 const priorWeight = 2
 
 // of returns the variance of one trial of a configuration, and its degrees of freedom.
-func (n *noise) of(s *Setting) (variance, freedom float64) {
+func (n *noise) of(s *Configuration) (variance, freedom float64) {
 	switch {
 	case !n.moderated:
 		return max(n.pooled, n.floor), n.freedom
@@ -62,7 +62,7 @@ func (n *noise) of(s *Setting) (variance, freedom float64) {
 }
 
 // roundingVariance returns the variance of the rounding error of numbers with as many decimals as the values have.
-func roundingVariance(list []*Setting) float64 {
+func roundingVariance(list []*Configuration) float64 {
 	const mostPlaces = 15
 	places := 0
 	for _, s := range list {
@@ -80,8 +80,8 @@ func roundingVariance(list []*Setting) float64 {
 // The prior is a pooled variance. A mean of log variances would be far too small, because in real sweeps, all seeds of some configurations
 // fail alike or reach the maximum. The worst quarter of the configurations is left out of the prior of the others, so that an unstable
 // configuration far behind does not hide the differences among the best.
-func (n *noise) moderate(list []*Setting) {
-	var repeated []*Setting
+func (n *noise) moderate(list []*Configuration) {
+	var repeated []*Configuration
 	var weighted, inverse float64
 	for _, s := range list {
 		if s.freedom > 0 {
@@ -119,7 +119,7 @@ const maxBlocks = 128
 
 // block fits a two-way analysis of variance with seeds as blocks, and adopts it if the F-test finds the shifts significant. It then
 // replaces the means by least-squares means, which differ only for configurations that lack some seeds.
-func (n *noise) block(list []*Setting, seeds int) {
+func (n *noise) block(list []*Configuration, seeds int) {
 	freedom := n.freedom - float64(seeds-1)
 	if seeds < 2 || seeds > maxBlocks || freedom < 1 || n.pooled == 0 {
 		return

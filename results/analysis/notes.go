@@ -48,7 +48,7 @@ func (c *Conclusion) sharedShifts() string {
 		return ""
 	}
 	for _, part := range c.Each() {
-		if part.ranking.noise != nil && part.ranking.noise.blocks != nil && slices.ContainsFunc(part.compared, func(s *Setting) bool { return !s.Rival && s.Behind < part.compared[0].CI }) {
+		if part.ranking.noise != nil && part.ranking.noise.blocks != nil && slices.ContainsFunc(part.compared, func(s *Configuration) bool { return !s.Rival && s.Behind < part.compared[0].CI }) {
 			return fmt.Sprintf("The intervals include the variation between %s, which cancels in comparisons.", c.repetitions())
 		}
 	}
@@ -64,7 +64,7 @@ func (c *Conclusion) unevenFolds() string {
 		return fmt.Sprintf("Means are adjusted for the %s that some configurations did not run.", c.repetitions())
 	}
 	first := slices.Sorted(slices.Values(c.compared[0].seeds))
-	if len(c.Averaged) == 0 || !slices.ContainsFunc(c.compared, func(s *Setting) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
+	if len(c.Averaged) == 0 || !slices.ContainsFunc(c.compared, func(s *Configuration) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
 		return ""
 	}
 	return fmt.Sprintf("The configurations ran with different %s, which may affect the ranking.", c.repetitions())
@@ -133,7 +133,7 @@ func (c *Conclusion) repeatedSeed() string {
 
 // luckySeeds warns if early stopping judged the seeds of a configuration one by one.
 func (c *Conclusion) luckySeeds() string {
-	if c.Short || !slices.ContainsFunc(c.compared, func(s *Setting) bool { return s.Stopped > 0 && s.survivors }) {
+	if c.Short || !slices.ContainsFunc(c.compared, func(s *Configuration) bool { return s.Stopped > 0 && s.survivors }) {
 		return ""
 	}
 	return "Early stopping kept only the better seeds, so the means are optimistic."
@@ -141,7 +141,7 @@ func (c *Conclusion) luckySeeds() string {
 
 // survivorsBehind explains why a configuration with a better mean is not the winner.
 func (c *Conclusion) survivorsBehind() string {
-	at := slices.IndexFunc(c.compared, (*Setting).leadsBySurvivors)
+	at := slices.IndexFunc(c.compared, (*Configuration).leadsBySurvivors)
 	if at < 0 || len(c.Tradeoffs) > 0 {
 		return ""
 	}
@@ -211,10 +211,10 @@ type edge struct {
 
 // findEdges returns the parameters for which the results still improve at an end of the range.
 func (c *Conclusion) findEdges() (found []edge) {
-	if len(c.compared) == 0 || len(c.compared)+count(c.Settings, (*Setting).pruned) < 3 || len(c.Tradeoffs) > 0 {
+	if len(c.compared) == 0 || len(c.compared)+count(c.Configurations, (*Configuration).pruned) < 3 || len(c.Tradeoffs) > 0 {
 		return nil
 	}
-	tried := inOrder(c.Settings)
+	tried := inOrder(c.Configurations)
 	for _, name := range c.Names {
 		if c.definedByTrials(name) {
 			continue // its range may be wider than the values that were tried
@@ -259,7 +259,7 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 		enough, near = 2, max(near, all[len(all)/3])
 	}
 	// further returns the distance of a configuration's value, unless a better configuration has that value.
-	further := func(s *Setting) (float64, bool) {
+	further := func(s *Configuration) (float64, bool) {
 		v, _ := s.Params.Get(name)
 		d := distance(v)
 		return d, isFinite(d) && !slices.Contains(best, d)
@@ -276,7 +276,7 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 	}
 	if len(best) < enough {
 		outermost := math.Inf(1)
-		for _, s := range c.Settings {
+		for _, s := range c.Configurations {
 			if d, is := further(s); is && s.pruned() {
 				outermost = min(outermost, d)
 			}

@@ -116,7 +116,7 @@ func TestWinnerContradictsTheAverage(t *testing.T) {
 	c := concluded(t, "method: grid\n", rows)
 	e := c.Effects[slices.IndexFunc(c.Effects, func(e Effect) bool { return e.Parameter == "optimizer" })]
 	contains(t, e.Sentence, "optimizer: adam is 0.", " better than sgd on average, but the parameters interact, and the best configuration has sgd")
-	if !e.Interacts || e.Levels[1].Best != c.Settings[0].Mean {
+	if !e.Interacts || e.Levels[1].Best != c.Configurations[0].Mean {
 		t.Errorf("the effect is %+v", e)
 	}
 }
@@ -131,11 +131,11 @@ func TestSeedsAreBlocks(t *testing.T) {
 	// The paired t-test: the gains have a standard deviation of 0.0004 × √2.5, and t is 2.776445 for 4 degrees of freedom.
 	c := concluded(t, "method: grid\n", rows)
 	contains(t, c.Answer, "All other configurations are significantly worse. The intervals include the variation between seeds, which cancels in comparisons.")
-	worse := c.Settings[1]
+	worse := c.Configurations[1]
 	expect(t, "the interval of the gap", worse.BehindCI, 2.776445105*0.0004*math.Sqrt(2.5/5))
 	// More seeds for only one configuration add no pair, so the gap and its interval stay.
 	rows = append(rows, tried(0.5, "x", int64(1), "seed", int64(5)), tried(0.6, "x", int64(1), "seed", int64(6)))
-	again := concluded(t, "method: grid\n", rows).Settings[1]
+	again := concluded(t, "method: grid\n", rows).Configurations[1]
 	expect(t, "the gap with unpaired seeds", again.Behind, 0.02)
 	expect(t, "its interval", again.BehindCI, float64(worse.BehindCI))
 }
@@ -145,7 +145,7 @@ func TestUnstableConfigurationHidesNoWinner(t *testing.T) {
 	for seed, acc := range []float64{0.1512, 0.5533, 0.8471} {
 		rows = append(rows, tried(acc, "x", int64(3), "seed", int64(seed)))
 	}
-	if c := concluded(t, "method: grid\n", rows); c.Settings[1].Rival || c.Settings[0].CI > 0.02 {
+	if c := concluded(t, "method: grid\n", rows); c.Configurations[1].Rival || c.Configurations[0].CI > 0.02 {
 		t.Errorf("the summary is %q", c.Answer)
 	}
 }

@@ -71,12 +71,12 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 
 // resultTrials returns the trials behind the stated result of a part's winner, and whether seeds that did badly are missing.
 func (c *Conclusion) resultTrials() (trials []int64, survivors bool) {
-	if len(c.Settings) == 0 || c.Settings[0].Over > 0 {
+	if len(c.Configurations) == 0 || c.Configurations[0].Over > 0 {
 		return nil, false
 	}
 	runs := c.ranking.freshRuns()
 	if runs == nil {
-		return c.Settings[0].inMean, c.Settings[0].survivors
+		return c.Configurations[0].inMean, c.Configurations[0].survivors
 	}
 	for _, run := range runs {
 		if survivors = survivors || run.diverged; !math.IsNaN(run.mean) {
@@ -185,7 +185,7 @@ func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption strin
 		if len(part.Others) == 0 {
 			continue
 		}
-		row := []string{cmp.Or(part.Label, part.name(part.Settings[0]))}
+		row := []string{cmp.Or(part.Label, part.name(part.Configurations[0]))}
 		for _, name := range names {
 			cell := emptyCell
 			if i := slices.IndexFunc(part.Others, func(o OtherMetric) bool { return o.Metric == name }); i >= 0 {
@@ -228,7 +228,7 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 		for i, c := range summaries {
 			row := PartRow{For: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, Others: c.Others}
 			if len(c.reported.trials) > 0 {
-				s := c.Settings[0]
+				s := c.Configurations[0]
 				row.Configuration, row.Params, row.BestTrial, row.tuned, row.Fresh = c.name(s), s.Params, s.BestTrial, c.Names, c.ranking.freshRuns() != nil
 				row.Configurations = count(c.Tried(), func(tried Tried) bool { return tried.feasible })
 			}
@@ -250,7 +250,7 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 		case e.N < of:
 			r.Notes = []string{fmt.Sprintf("only %d of %d trials", e.N, of)}
 		}
-		if lost := w.Settings[0].Lost(); lost != "" {
+		if lost := w.Configurations[0].Lost(); lost != "" {
 			r.Notes = append(r.Notes, lost)
 		}
 		r.Mean, r.CI, r.Verdict = NullFloat(e.Value), NullFloat(e.Half(1)), ""

@@ -23,14 +23,14 @@ type partRanking struct {
 	at         map[int64]float64  // values at one step, by trial, which count instead of the results
 
 	parts          []*partRanking
-	configurations []*Setting // the best first, then those that violate a metric constraint, then those without a result
-	feasible       []*Setting // those with a result that meet the metric constraints; after settling, only those that can win
-	front          []*Setting // the Pareto front, if there are several objectives
-	noise          *noise     // nil without a result
+	configurations []*Configuration // the best first, then those that violate a metric constraint, then those without a result
+	feasible       []*Configuration // those with a result that meet the metric constraints; after settling, only those that can win
+	front          []*Configuration // the Pareto front, if there are several objectives
+	noise          *noise           // nil without a result
 
-	race       *race      // nil unless settling has added trials
-	beforeRace []*Setting // the configurations before adoptRace replaced them; nil if it has not
-	overtaken  bool       // a later extension has beaten the winner of the race
+	race       *race            // nil unless settling has added trials
+	beforeRace []*Configuration // the configurations before adoptRace replaced them; nil if it has not
+	overtaken  bool             // a later extension has beaten the winner of the race
 
 	stopped      int     // trials that were stopped early
 	allStopped   bool    // all trials with a result were stopped early, so their values count
@@ -56,9 +56,9 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 	if len(valued) == 0 {
 		return p
 	}
-	p.feasible = slices.DeleteFunc(slices.Clone(valued), func(s *Setting) bool { return s.Over > 0 })
+	p.feasible = slices.DeleteFunc(slices.Clone(valued), func(s *Configuration) bool { return s.Over > 0 })
 	if p.goal != "" {
-		compare(valued, p.goal, len(valued)-1, count(p.configurations, (*Setting).pruned))
+		compare(valued, p.goal, len(valued)-1, count(p.configurations, (*Configuration).pruned))
 		p.findFront()
 		p.adoptRace()
 		p.addOtherTrials()
@@ -150,7 +150,7 @@ func (p *partRanking) findFront() {
 		}
 	}
 	// A mean of surviving seeds may be on the front, but cannot remove a complete configuration from it. Those are ranked first.
-	complete := count(p.feasible, func(s *Setting) bool { return !s.survivors })
+	complete := count(p.feasible, func(s *Configuration) bool { return !s.survivors })
 	front := slices.Concat(sweeps.Fronts(costs, 1)...)
 	if complete < len(costs) {
 		front = append(slices.Concat(sweeps.Fronts(costs[:complete], 1)...), slices.DeleteFunc(front, func(i int) bool { return i < complete })...)

@@ -36,20 +36,20 @@ func (c *Conclusion) concludeParts() {
 
 // joinParts collects the results of the parts.
 func (c *Conclusion) joinParts() {
-	c.Settings, c.Tradeoffs, c.compared = nil, nil, nil
+	c.Configurations, c.Tradeoffs, c.compared = nil, nil, nil
 	for _, part := range c.Parts {
-		for _, s := range part.Settings {
+		for _, s := range part.Configurations {
 			copied := *s // the copy's name includes the separate parameters
-			if c.Settings = append(c.Settings, &copied); slices.Contains(part.Tradeoffs, s) {
+			if c.Configurations = append(c.Configurations, &copied); slices.Contains(part.Tradeoffs, s) {
 				c.Tradeoffs = append(c.Tradeoffs, &copied)
 			}
 		}
 		c.peaks, c.Adaptive = c.peaks || part.peaks, c.Adaptive || part.Adaptive
 	}
-	c.Names, c.Count = append([]string{}, c.varying()...), len(c.Settings)
+	c.Names, c.Count = append([]string{}, c.varying()...), len(c.Configurations)
 	c.nameListed()
 	c.collectEffects()
-	if len(withResult(c.Settings)) > 0 {
+	if len(withResult(c.Configurations)) > 0 {
 		c.Table = c.tabulate()
 		c.say()
 	}

@@ -95,7 +95,7 @@ func (c *Conclusion) tabulate() *PartsTable {
 			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalf), Verdict: found.verdict,
 			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), Others: part.Others,
 		}
-		if s := found.setting; s != nil {
+		if s := found.configuration; s != nil {
 			row.Configuration, row.Params, row.BestTrial, row.tuned = part.name(s), s.Params, s.BestTrial, part.Names
 		}
 		t.Rows = append(t.Rows, row)
@@ -128,7 +128,7 @@ func (c *Conclusion) rowNotes() (notes []string) {
 			notes = append(notes, fmt.Sprintf(format, args...))
 		}
 	}
-	s, fresh := c.tuned.setting, c.tuned.fresh
+	s, fresh := c.tuned.configuration, c.tuned.fresh
 	if s == nil {
 		return []string{"no result"}
 	}
@@ -136,11 +136,11 @@ func (c *Conclusion) rowNotes() (notes []string) {
 	add(s.Lost() != "", "%s", s.Lost())
 	add(fresh != nil && fresh.survivors, "a fresh seed diverged")
 	add(c.Settle != nil && !c.Settle.Settled, "not settled")
-	tied := count(c.compared, func(o *Setting) bool { return o.Mean == c.compared[0].Mean }) - 1
-	rivals := count(c.compared, func(o *Setting) bool { return o.Rival && !o.Undecided && isFinite(float64(o.BehindCI)) })
+	tied := count(c.compared, func(o *Configuration) bool { return o.Mean == c.compared[0].Mean }) - 1
+	rivals := count(c.compared, func(o *Configuration) bool { return o.Rival && !o.Undecided && isFinite(float64(o.BehindCI)) })
 	add(tied > 0, "tied with %d", tied)
 	add(tied <= 0 && rivals > 0 && !c.ranking.raced() && !c.IdenticalSeeds, "%d not significantly worse", rivals)
-	if b := c.Baseline; b != nil && b.setting.Count > 0 && b.setting.Over == 0 {
+	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.Over == 0 {
 		_, factor := c.namer.labels.Of(c.Metric)
 		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
 		add(!(b.Gain > 0), "none beat the baseline")

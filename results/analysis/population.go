@@ -14,7 +14,7 @@ import (
 const memberParam = "\x00member"
 
 // candidates returns what the sweep ranks: its configurations, or the members of its population.
-func (p *partRanking) candidates(rows []results.Row) []*Setting {
+func (p *partRanking) candidates(rows []results.Row) []*Configuration {
 	if !p.file.Adjusts() {
 		return p.rankConfigurations(rows)
 	}

@@ -27,7 +27,7 @@ parameters: {epochs: {min: 1, max: 2}, lr: {values: [0.1, 0.2, 0.3]}}
 		})
 	}
 	c := Conclude(file, rows)
-	if best := c.Settings[0]; *best.BestTrial != 1 || best.Count != 1 || best.Mean != 0.9 || len(best.Params) != 2 {
+	if best := c.Configurations[0]; *best.BestTrial != 1 || best.Count != 1 || best.Mean != 0.9 || len(best.Params) != 2 {
 		t.Errorf("the winner is %+v, want trial 1 alone", best)
 	}
 	if want := "The best member is trial 1, with the highest acc 0.9. Its last round used lr=0.1, but"; !strings.HasPrefix(c.Answer, want) || len(c.Effects) > 0 {

@@ -93,7 +93,7 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []res
 		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.Compare), "\n"))
 		return nil
 	case len(c.Tradeoffs) > 0 && (c.repeated() || c.Parts != nil):
-		var list []*Setting
+		var list []*Configuration
 		for _, part := range c.Parts[:min(len(c.Parts), mostRows)] {
 			list = append(list, results.EvenlySpaced(part.Tradeoffs, max(mostRows/len(c.Parts), 1))...)
 		}
@@ -102,7 +102,7 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []res
 		}
 		return c.reportConfigurations(b, list, len(c.Tradeoffs), opt.MaxWidth)
 	case c.Goals == nil && c.repeated() && len(c.compared) > 0:
-		err := c.reportConfigurations(b, c.Settings[:min(len(c.Settings), mostRows)], len(c.Settings), opt.MaxWidth)
+		err := c.reportConfigurations(b, c.Configurations[:min(len(c.Configurations), mostRows)], len(c.Configurations), opt.MaxWidth)
 		if seeds := c.rankedSeeds(); seeds != "" {
 			fmt.Fprintln(b, seeds)
 		}
@@ -117,7 +117,7 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []res
 
 // repeated reports whether a configuration has several trials.
 func (c *Conclusion) repeated() bool {
-	return slices.ContainsFunc(c.Settings, func(s *Setting) bool { return s.runs() > 1 })
+	return slices.ContainsFunc(c.Configurations, func(s *Configuration) bool { return s.runs() > 1 })
 }
 
 // over names what the means are over: "seeds", or other averaged parameters such as "fold".
@@ -132,15 +132,15 @@ func (c *Conclusion) over() string {
 const mostBestTrials = 4
 
 // reportConfigurations prints a table of some configurations, of so many, each with its best trial and its means.
-func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Setting, total, maxWidth int) error {
+func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Configuration, total, maxWidth int) error {
 	headings, rows := []results.Heading{}, make([][]any, len(list))
-	add := func(h results.Heading, cell func(i int, s *Setting) any) {
+	add := func(h results.Heading, cell func(i int, s *Configuration) any) {
 		headings = append(headings, h)
 		for i, s := range list {
 			rows[i] = append(rows[i], cell(i, s))
 		}
 	}
-	add(results.Heading{Name: "trial"}, func(_ int, s *Setting) any {
+	add(results.Heading{Name: "trial"}, func(_ int, s *Configuration) any {
 		if s.BestTrial == nil {
 			return s.Trials[0]
 		}
@@ -151,7 +151,7 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Setting, tota
 		if slices.Contains(c.Separate(), name) {
 			h.Rank = 0
 		}
-		add(h, func(_ int, s *Setting) any { v, _ := s.Params.Get(name); return v })
+		add(h, func(_ int, s *Configuration) any { v, _ := s.Params.Get(name); return v })
 	}
 	mean := ""
 	if c.repeated() {
@@ -159,7 +159,7 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Setting, tota
 		if mean = "mean "; c.Averaged != nil || c.unseeded {
 			count = "trials"
 		}
-		add(results.Heading{Name: count}, func(_ int, s *Setting) any {
+		add(results.Heading{Name: count}, func(_ int, s *Configuration) any {
 			if s.Unchecked {
 				return s.Of() + ", unchecked"
 			}
@@ -167,22 +167,22 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Setting, tota
 		})
 	}
 	for _, goal := range c.Goals {
-		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Setting) any { return float64(s.Goals[goal.Name]) })
+		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any { return float64(s.Goals[goal.Name]) })
 	}
 	if c.Goals == nil {
 		if c.peaks {
 			mean += "best "
 		}
 		means := Means(list)
-		add(results.Heading{Name: mean + c.Metric + " ± 95%", Verbatim: true}, func(i int, s *Setting) any {
+		add(results.Heading{Name: mean + c.Metric + " ± 95%", Verbatim: true}, func(i int, s *Configuration) any {
 			if s.Count == 0 {
 				return nil
 			}
 			return means[i]
 		})
 	}
-	if slices.ContainsFunc(list, func(s *Setting) bool { return s.Over > 0 }) {
-		add(results.Heading{Name: "infeasible"}, func(_ int, s *Setting) any { return s.Over })
+	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Over > 0 }) {
+		add(results.Heading{Name: "infeasible"}, func(_ int, s *Configuration) any { return s.Over })
 	}
 	err := results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth})
 	if more := total - len(list); more > 0 {
@@ -238,7 +238,7 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 			part := parts[0]
 			key := pointKey(part.rows[0].Params, c.roles.separate...)
 			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
-			reportBest(b, names, d.Objective, part.ranking.winner().summary(own, c.file), part, c.namer.describe(part.rows[0].Params, separate, c.Settings))
+			reportBest(b, names, d.Objective, part.ranking.winner().summary(own, c.file), part, c.namer.describe(part.rows[0].Params, separate, c.Configurations))
 		}
 	}
 	c.reportOthers(b)

@@ -182,14 +182,14 @@ func TestReportOfSeedsWithoutEffect(t *testing.T) {
 }
 
 func TestMeansOverSeeds(t *testing.T) {
-	settings := func(rows []results.Row) []*Setting {
+	configurations := func(rows []results.Row) []*Configuration {
 		found, err := ConcludeDataset(datasetFor(&spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows), "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		return found.Settings
+		return found.Configurations
 	}
-	found := settings(repeatRows())
+	found := configurations(repeatRows())
 	if len(found) != 2 {
 		t.Fatalf("%d settings, want 2", len(found))
 	}
@@ -206,7 +206,7 @@ func TestMeansOverSeeds(t *testing.T) {
 	}
 	// Seeds that are another dimension of a grid, with every point once, are no repeats.
 	for _, rows := range [][]results.Row{repeatRows()[:1], sampleRows()} {
-		if slices.ContainsFunc(settings(rows), func(s *Setting) bool { return len(s.Trials) > 1 }) {
+		if slices.ContainsFunc(configurations(rows), func(s *Configuration) bool { return len(s.Trials) > 1 }) {
 			t.Errorf("%d trials have repeats", len(rows))
 		}
 	}

@@ -51,7 +51,7 @@ func rowAt(rows []results.Row, index int64) *results.Row {
 }
 
 // trials returns the trials of a configuration that have a result, the best first.
-func (s *Setting) trials() []int64 {
+func (s *Configuration) trials() []int64 {
 	indices := make([]int64, len(s.ranked))
 	for i, t := range s.ranked {
 		indices[i] = t.index
@@ -72,7 +72,7 @@ func (r Ranking) Order() (indices []int64) {
 }
 
 // Front returns the configurations on the Pareto front of each part, in the order of the first objective.
-func (r Ranking) Front() (list []*Setting) {
+func (r Ranking) Front() (list []*Configuration) {
 	for _, part := range r.parts() {
 		list = append(list, part.front...)
 	}
@@ -129,17 +129,17 @@ func (r Ranking) Top(n int) (indices []int64) {
 }
 
 // leaderByLastValue returns the configuration that would win if the last values of the trials counted. feasible has the winner first.
-func leaderByLastValue(feasible []*Setting, goal sweeps.Goal) *Setting {
+func leaderByLastValue(feasible []*Configuration, goal sweeps.Goal) *Configuration {
 	winner := feasible[0]
-	rivals := slices.DeleteFunc(slices.Clone(feasible), func(s *Setting) bool {
+	rivals := slices.DeleteFunc(slices.Clone(feasible), func(s *Configuration) bool {
 		canOvertake := !s.Unchecked && s.competesWith(winner)
 		return s != winner && !canOvertake
 	})
-	return slices.MinFunc(rivals, func(a, b *Setting) int { return cmp.Compare(goal.Cost(a.last), goal.Cost(b.last)) })
+	return slices.MinFunc(rivals, func(a, b *Configuration) int { return cmp.Compare(goal.Cost(a.last), goal.Cost(b.last)) })
 }
 
 // atTarget returns the best complete, feasible configuration of each part that reaches the sweep's target. It is nil unless every part has one.
-func (r Ranking) atTarget() (reached []*Setting) {
+func (r Ranking) atTarget() (reached []*Configuration) {
 	file, parts := r.whole.file, r.parts()
 	if file.Target == nil {
 		return nil
@@ -149,7 +149,7 @@ func (r Ranking) atTarget() (reached []*Setting) {
 	}
 	planned := int(file.PlannedTrials())
 	for _, part := range parts {
-		at := slices.IndexFunc(part.feasible, func(s *Setting) bool {
+		at := slices.IndexFunc(part.feasible, func(s *Configuration) bool {
 			complete := s.Count >= planned && s.Diverged == 0
 			return complete && !part.goal.Better(*file.Target, float64(s.Mean))
 		})

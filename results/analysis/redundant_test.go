@@ -27,7 +27,7 @@ func TestIdenticalTrialsAndTransientFailuresAreNotSeeds(t *testing.T) {
 			"mean of 1 of 2 trials; 1 missing after a transient error", "seeds"},
 	} {
 		found := concluded(t, "method: grid\n", c.rows)
-		if got := found.Settings[0].counted(); got != c.best || found.IdenticalSeeds || strings.Contains(found.Answer, "failed") {
+		if got := found.Configurations[0].counted(); got != c.best || found.IdenticalSeeds || strings.Contains(found.Answer, "failed") {
 			t.Errorf("%s: the best configuration is %q, and the summary is %q", name, got, found.Answer)
 		}
 		if found.repeated() != (c.table != "") || c.table != "" && found.over() != c.table {

@@ -133,21 +133,21 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 }
 
 // bestExtension returns the best configuration that a user added by changing parameters, or nil.
-func (p *partRanking) bestExtension() *Setting {
+func (p *partRanking) bestExtension() *Configuration {
 	extended := map[int64]bool{}
 	for i := range p.rows {
 		if r := &p.rows[i]; r.Origin.Extends() {
 			extended[r.Index] = true
 		}
 	}
-	if at := slices.IndexFunc(p.configurations, func(s *Setting) bool { return extended[s.Trials[0]] }); at >= 0 {
+	if at := slices.IndexFunc(p.configurations, func(s *Configuration) bool { return extended[s.Trials[0]] }); at >= 0 {
 		return p.configurations[at]
 	}
 	return nil
 }
 
 // splitByCompleteness returns the configurations with a result that may get more, the best first, and the ranking without them.
-func (p *partRanking) splitByCompleteness() (incomplete []*Setting, complete *partRanking) {
+func (p *partRanking) splitByCompleteness() (incomplete []*Configuration, complete *partRanking) {
 	open := map[int64]bool{} // a failed or cancelled trial may be rerun
 	for i := range p.rows {
 		if r := &p.rows[i]; r.State != sweeps.TrialFinished && !r.Discarded() {

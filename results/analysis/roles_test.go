@@ -69,7 +69,7 @@ func TestAveragedParameters(t *testing.T) {
 		rows := foldRows(c.params)
 		file := parsed(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, "+c.parameter+"}\n", rows)
 		found := Conclude(file, rows)
-		if best := found.Settings[0].Name; best != c.best {
+		if best := found.Configurations[0].Name; best != c.best {
 			t.Errorf("%s: the best is %s, want %s", c.parameter, best, c.best)
 		}
 		text := printed(t, file, rows, ReportOptions{})
@@ -82,7 +82,7 @@ func TestAveragedParameters(t *testing.T) {
 func TestGroupsByAnAveragedParameter(t *testing.T) {
 	rows := foldRows(func(v int64) []any { return []any{"fold", v} })
 	file := parsed(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, fold: {values: [0, 1, 2, 3, 4]}}\n", rows)
-	best := Conclude(file, rows).By([]string{"fold"}).Settings[0]
+	best := Conclude(file, rows).By([]string{"fold"}).Configurations[0]
 	expect(t, "the mean of the easiest fold", best.Mean, 0.855)
 	if list := ImportancesOf(file, rows); list.Trials != 2 {
 		t.Errorf("importances compare %+v, want two configurations", list)
@@ -99,7 +99,7 @@ func TestMissingFoldIsAdjustedFor(t *testing.T) {
 	}
 	rows[8].State, rows[8].Class, rows[8].Best, rows[8].Metrics = sweeps.TrialFailed, sweeps.ClassExit, nil, nil
 	c := Conclude(parsed(t, "method: grid\nparameters: {x: {values: [0, 1, 2]}, fold: {values: [0, 1, 2, 3]}}\n", rows), rows)
-	if last := c.Settings[2]; last.Name != "x 2" || last.Rival || math.Abs(float64(last.Behind)-0.02) > 0.001 {
+	if last := c.Configurations[2]; last.Name != "x 2" || last.Rival || math.Abs(float64(last.Behind)-0.02) > 0.001 {
 		t.Errorf("the last configuration is %+v, want x 2 behind by 0.02", last)
 	}
 	contains(t, c.Answer, "The best configuration is x=0", "Means are adjusted for the fold values")
@@ -127,7 +127,7 @@ func TestSeparateParameters(t *testing.T) {
 	if slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == "dataset" }) || c.Count != 4 {
 		t.Errorf("there are %d configurations with the effects %q", c.Count, c.Told())
 	}
-	for _, group := range c.By([]string{"dataset", "lr"}).Settings {
+	for _, group := range c.By([]string{"dataset", "lr"}).Configurations {
 		if want := (group.Params["dataset"] == "mnist") == (group.Params["lr"] == 0.1); group.Leading() != want {
 			t.Errorf("%v leads: %t", group.Params, group.Leading())
 		}
@@ -149,7 +149,7 @@ func TestBudgetIsProgress(t *testing.T) {
 	}
 	file := parsed(t, "method: asha\nbudget: epochs\nrun_cap: 40\nparameters: {lr: {min: 0.0, max: 1.0}, batch: {values: [32, 64, 128]}, epochs: {min: 1, max: 9}}\n", rows)
 	c := Conclude(file, rows)
-	if best := c.Settings[0]; c.Count != 27 || len(c.compared) != 3 || slices.Contains(c.Names, "epochs") || rows[best.Trials[0]].Params["epochs"] != int64(9) {
+	if best := c.Configurations[0]; c.Count != 27 || len(c.compared) != 3 || slices.Contains(c.Names, "epochs") || rows[best.Trials[0]].Params["epochs"] != int64(9) {
 		t.Errorf("%d of %d configurations are ranked by %q, and the best is %+v", len(c.compared), c.Count, c.Names, best)
 	}
 	contains(t, c.Answer, "Only configurations that reached epochs=9 are ranked.")

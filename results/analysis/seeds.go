@@ -59,10 +59,10 @@ type fold struct {
 
 // entrant is a configuration with its seeds.
 type entrant struct {
-	first   *results.Row
-	folds   []fold
-	seeds   []*seedRun
-	setting *Setting // its standing in the last ranking
+	first         *results.Row
+	folds         []fold
+	seeds         []*seedRun
+	configuration *Configuration // its standing in the last ranking
 }
 
 // seedRun has the trials of a configuration with one seed, which differ in their fold.

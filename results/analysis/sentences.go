@@ -41,15 +41,15 @@ const bestValue = "best value"
 func RuleOf(file *spec.Spec, metric string) string { return file.Counting(metric).String() }
 
 // name lists a configuration's values of the parameters that vary.
-func (c *Conclusion) name(s *Setting) string {
+func (c *Conclusion) name(s *Configuration) string {
 	if c.usesDefaults(s) {
 		return "the baseline"
 	}
-	return c.namer.describe(s.Params, c.Names, c.Settings)
+	return c.namer.describe(s.Params, c.Names, c.Configurations)
 }
 
 // setNames sets a configuration's label and its released name.
-func (c *Conclusion) setNames(s *Setting) {
+func (c *Conclusion) setNames(s *Configuration) {
 	s.Label = c.name(s)
 	if s.Name = s.Label; !c.usesDefaults(s) {
 		s.Name = c.namer.releasedName(s.Params, c.Names)
@@ -59,7 +59,7 @@ func (c *Conclusion) setNames(s *Setting) {
 // sentences returns the main sentences of the summary.
 func (c *Conclusion) sentences() (said []string) {
 	say := func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }
-	best := c.Settings[0]
+	best := c.Configurations[0]
 	metric := c.namer.called(c.Metric)
 	result, basis := c.stated(best)
 	reached := fmt.Sprintf("%s %s (%s)", metric, result, basis)
@@ -152,8 +152,8 @@ const oneSeed = "Only one seed was run, so the ranking may be due to noise."
 const survived = "The leading mean has only the seeds that survived, so it is optimistic and has no interval."
 
 // outscoring returns the first feasible configuration that has a better mean than the winner, or nil.
-func (c *Conclusion) outscoring() *Setting {
-	if at := slices.IndexFunc(c.compared, func(s *Setting) bool { return s.Behind < 0 }); at >= 0 {
+func (c *Conclusion) outscoring() *Configuration {
+	if at := slices.IndexFunc(c.compared, func(s *Configuration) bool { return s.Behind < 0 }); at >= 0 {
 		return c.compared[at]
 	}
 	return nil
@@ -166,16 +166,16 @@ func (c *Conclusion) rivals() (said []string) {
 	}
 	best := c.compared[0]
 	if best.Diverged+best.Failed > 0 {
-		if i := slices.IndexFunc(c.compared, func(s *Setting) bool { return s.Diverged+s.Failed == 0 }); i > 0 {
+		if i := slices.IndexFunc(c.compared, func(s *Configuration) bool { return s.Diverged+s.Failed == 0 }); i > 0 {
 			said = append(said, fmt.Sprintf("The best configuration without a diverged or failed trial is %s.", c.name(c.compared[i])))
 		}
 	}
 	if s := c.outscoring(); s != nil && s.Unchecked {
 		said = append(said, "Unchecked configurations stay behind the checked ones, because their results may be just as lucky as those were.")
 	}
-	others := slices.DeleteFunc(slices.Clone(c.compared[1:]), (*Setting).leadsBySurvivors) // a note is about those
-	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Rival || s.Undecided })
-	undecided := slices.DeleteFunc(slices.Clone(others), func(s *Setting) bool { return !s.Undecided })
+	others := slices.DeleteFunc(slices.Clone(c.compared[1:]), (*Configuration).leadsBySurvivors) // a note is about those
+	rivals := slices.DeleteFunc(slices.Clone(others), func(s *Configuration) bool { return !s.Rival || s.Undecided })
+	undecided := slices.DeleteFunc(slices.Clone(others), func(s *Configuration) bool { return !s.Undecided })
 	switch {
 	case len(others) == 0 || c.IdenticalSeeds:
 		return said
@@ -188,7 +188,7 @@ func (c *Conclusion) rivals() (said []string) {
 	case len(rivals) > 1:
 		said = append(said, fmt.Sprintf("%d of %d other configurations are not significantly worse.", len(rivals), len(others)))
 	case len(undecided) > 0:
-	case len(others) == len(c.Settings)-1:
+	case len(others) == len(c.Configurations)-1:
 		return append(said, "All other configurations are significantly worse.")
 	case len(others) < len(c.compared)-1:
 		return append(said, "All other complete configurations are significantly worse.")
@@ -212,13 +212,13 @@ func (c *Conclusion) Standing(index int64) string {
 			return "for " + part.Label + ", " + said
 		}
 	}
-	at := slices.IndexFunc(c.Settings, func(s *Setting) bool {
+	at := slices.IndexFunc(c.Configurations, func(s *Configuration) bool {
 		return slices.Contains(s.Trials, index) || (c.ranking.raced() && slices.Contains(s.OtherTrials, index))
 	})
-	if at < 0 || c.Settings[at].Count == 0 || c.Goal == "" || len(c.Names) == 0 || len(c.Tradeoffs) > 0 || c.Parts != nil {
+	if at < 0 || c.Configurations[at].Count == 0 || c.Goal == "" || len(c.Names) == 0 || len(c.Tradeoffs) > 0 || c.Parts != nil {
 		return ""
 	}
-	s, best := c.Settings[at], c.Settings[0]
+	s, best := c.Configurations[at], c.Configurations[0]
 	result, basis := c.stated(s)
 	said := fmt.Sprintf("%s reaches %s %s (%s)", c.name(s), c.Metric, result, basis)
 	switch {
@@ -242,15 +242,15 @@ func (c *Conclusion) Standing(index int64) string {
 }
 
 // reached formats the mean, with its interval if that is known.
-func (s *Setting) reached() string {
+func (s *Configuration) reached() string {
 	if s.CI > 0 {
-		return Means([]*Setting{s})[0]
+		return Means([]*Configuration{s})[0]
 	}
 	return results.FormatNumber(float64(s.Mean))
 }
 
 // counted describes the trials in the mean.
-func (s *Setting) counted() string {
+func (s *Configuration) counted() string {
 	said := "mean of " + s.Of() + " trials"
 	if s.runs() == 1 {
 		said = "one trial"
@@ -265,7 +265,7 @@ func (s *Setting) counted() string {
 }
 
 // Of returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
-func (s *Setting) Of() string {
+func (s *Configuration) Of() string {
 	if s.Count < s.runs() {
 		return fmt.Sprintf("%d of %d", s.Count, s.runs())
 	}
@@ -273,7 +273,7 @@ func (s *Setting) Of() string {
 }
 
 // Lost returns why trials are missing from the mean: "1 diverged, 1 stopped early". It is empty if none is.
-func (s *Setting) Lost() string {
+func (s *Configuration) Lost() string {
 	var said []string
 	for _, c := range []struct {
 		n    int
@@ -339,7 +339,7 @@ func MeanText(v, half float64) string {
 }
 
 // Means formats the means of a column of configurations alike, with their intervals.
-func Means(list []*Setting) []string {
+func Means(list []*Configuration) []string {
 	means, around := make([]float64, len(list)), make([]float64, len(list))
 	for i, s := range list {
 		means[i], around[i] = float64(s.Mean), float64(s.CI)

@@ -130,7 +130,7 @@ func (r *race) decide() {
 	r.within = r.tolerance()
 	var racing []*entrant
 	for i, e := range r.ranked[1:] {
-		mayLead := float64(e.setting.BehindCI - e.setting.Behind)
+		mayLead := float64(e.configuration.BehindCI - e.configuration.Behind)
 		if mayLead <= r.within {
 			continue
 		}
@@ -214,7 +214,7 @@ func (r *race) eligible(field []*entrant, phases ...spec.Phase) []*entrant {
 func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) {
 	seeds, objective := map[string]int{}, r.file.Objective
 	for _, e := range field {
-		s := &Setting{Params: e.first.Params.Without(r.roles.average...)}
+		s := &Configuration{Params: e.first.Params.Without(r.roles.average...)}
 		for _, run := range e.in(phases...) {
 			complete := !math.IsNaN(run.mean)
 			for _, row := range run.rows {
@@ -238,14 +238,14 @@ func (r *race) rank(field []*entrant, phases ...spec.Phase) (ranked []*entrant) 
 		if s.Count > 0 {
 			s.ranked = e.results(objective)
 			s.finish()
-			e.setting, ranked = s, append(ranked, e)
+			e.configuration, ranked = s, append(ranked, e)
 		}
 	}
 	if len(ranked) == 0 {
 		return nil
 	}
 	byMean := func(a, b *entrant) int {
-		return cmp.Compare(objective.Goal.Cost(float64(a.setting.Mean)), objective.Goal.Cost(float64(b.setting.Mean)))
+		return cmp.Compare(objective.Goal.Cost(float64(a.configuration.Mean)), objective.Goal.Cost(float64(b.configuration.Mean)))
 	}
 	slices.SortStableFunc(ranked, byMean)
 	fitNoise(standings(ranked), len(seeds)) // may adjust the means
@@ -266,10 +266,10 @@ func (e *entrant) results(o sweeps.Objective) (list []rankedTrial) {
 	return list
 }
 
-func standings(ranked []*entrant) []*Setting {
-	list := make([]*Setting, len(ranked))
+func standings(ranked []*entrant) []*Configuration {
+	list := make([]*Configuration, len(ranked))
 	for i, e := range ranked {
-		list[i] = e.setting
+		list[i] = e.configuration
 	}
 	return list
 }

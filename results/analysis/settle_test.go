@@ -101,7 +101,7 @@ func TestSettle(t *testing.T) {
 			t.Errorf("%d trials, want 12", len(s.rows))
 		}
 		s.wantSummary("The best configuration is x=0", "Settled after 3 seeds", "better by more than 0.1", "similar noise", "from 3 fresh seeds, is 5.00 ± 0.16")
-		if best := Conclude(s.file, s.rows).Settings[0]; x(best.Params) != 0 {
+		if best := Conclude(s.file, s.rows).Configurations[0]; x(best.Params) != 0 {
 			t.Errorf("the fresh seeds made %v the best", best.Params)
 		}
 	})
@@ -143,7 +143,7 @@ func TestSettle(t *testing.T) {
 			raced[x(r.Params)] = true
 		}
 		winner := s.rows[len(s.rows)-1]
-		if best := Conclude(s.file, s.rows).Settings[0]; len(raced) != finalists || x(best.Params) != x(winner.Params) {
+		if best := Conclude(s.file, s.rows).Configurations[0]; len(raced) != finalists || x(best.Params) != x(winner.Params) {
 			t.Errorf("%d configurations raced, %v won, and the summary has %v first", len(raced), winner.Params, best.Params)
 		}
 		s.wantSummary("Settled after", "7 other finalists")
@@ -158,8 +158,8 @@ func TestSettle(t *testing.T) {
 		s := newSettlingSweep(t, "method: random\nrun_cap: 20\nbaseline: {x: 5.0}\nsettle: {within: 0.1}\nparameters: {x: {min: 0.0, max: 0.3}}").run(noisy(x))
 		s.wantSummary("8 other finalists")
 		c := Conclude(s.file, s.rows)
-		if b := c.Baseline; len(b.Trials) != 2 || b.Gain != b.Mean-c.Settings[0].Mean || !(b.GainCI > 0) {
-			t.Errorf("the baseline is %+v, and the winner has %v", b, c.Settings[0].Mean)
+		if b := c.Baseline; len(b.Trials) != 2 || b.Gain != b.Mean-c.Configurations[0].Mean || !(b.GainCI > 0) {
+			t.Errorf("the baseline is %+v, and the winner has %v", b, c.Configurations[0].Mean)
 		}
 	})
 	t.Run("each dataset has its winner, and each seed all folds", func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestSettleErrorRate(t *testing.T) {
 				settled += oneIf(len(r.open) == 0)
 				wrong += oneIf(len(r.open) == 0 && truth > 1)
 				covered += oneIf(math.Abs(float64(fresh.Mean)-truth) <= float64(fresh.CI))
-				wrongWithout += oneIf(sc.truth[Conclude(s.file, s.rows[:3*len(sc.truth)]).Settings[0].Params["x"].(int64)] > 1)
+				wrongWithout += oneIf(sc.truth[Conclude(s.file, s.rows[:3*len(sc.truth)]).Configurations[0].Params["x"].(int64)] > 1)
 			}
 			share := func(count float64) float64 { return count / float64(n) }
 			t.Logf("%.0f trials; settled %.1f%%, on a wrong winner %.1f%%; fresh seeds cover %.1f%%; repeat: 3 alone is wrong in %.1f%%",
@@ -252,8 +252,8 @@ func TestSettleErrorRate(t *testing.T) {
 			repeatSettles := func(seeds, sweeps int) (rate float64) {
 				fixed := newSettlingSweep(t, fmt.Sprint(grid, "repeat: ", seeds))
 				for range sweeps {
-					others := Conclude(fixed.file, fixed.run(result).rows).Settings[1:]
-					rate += oneIf(!slices.ContainsFunc(others, func(s *Setting) bool { return !(s.BehindCI-s.Behind <= 1) })) / float64(sweeps)
+					others := Conclude(fixed.file, fixed.run(result).rows).Configurations[1:]
+					rate += oneIf(!slices.ContainsFunc(others, func(s *Configuration) bool { return !(s.BehindCI-s.Behind <= 1) })) / float64(sweeps)
 				}
 				return rate
 			}

@@ -48,9 +48,9 @@ func (p *partRanking) adoptRace() {
 		inRace[p.roles.key(s.Params)] = true
 	}
 	p.beforeRace = p.configurations
-	rest := slices.DeleteFunc(slices.Clone(p.configurations), func(s *Setting) bool { return inRace[p.roles.key(s.Params)] })
-	var better []*Setting
-	rest = slices.DeleteFunc(rest, func(s *Setting) bool {
+	rest := slices.DeleteFunc(slices.Clone(p.configurations), func(s *Configuration) bool { return inRace[p.roles.key(s.Params)] })
+	var better []*Configuration
+	rest = slices.DeleteFunc(rest, func(s *Configuration) bool {
 		isLateExtension := slices.Contains(p.race.extensions, s.Trials[0])
 		wins := isLateExtension && s.competesWith(p.feasible[0]) && p.beatsSettledWinner(s)
 		if wins {
@@ -77,8 +77,8 @@ func (p *partRanking) adoptRace() {
 
 // beatsSettledWinner reports whether an extension has a better mean than the winner of the race, or better results with the seeds and folds
 // that both ran. The race selected its winner for lucky seeds, so that mean alone could hide a real gain.
-func (p *partRanking) beatsSettledWinner(extension *Setting) bool {
-	winner := p.race.ranked[0].setting
+func (p *partRanking) beatsSettledWinner(extension *Configuration) bool {
+	winner := p.race.ranked[0].configuration
 	seedOf := func(t rankedTrial) string { return pointKey(rowAt(p.rows, t.index).Params, p.roles.average...) }
 	costs := map[string]float64{}
 	for _, t := range winner.ranked {

@@ -42,7 +42,7 @@ func (c *Conclusion) settlement() *Settlement {
 		out.Text = "Not settled yet: no configuration has a result with an added seed."
 		return out
 	case c.ranking.overtaken:
-		out.Text = fmt.Sprintf("The winner was added after settling, which chose %s.", c.name(r.ranked[0].setting))
+		out.Text = fmt.Sprintf("The winner was added after settling, which chose %s.", c.name(r.ranked[0].configuration))
 		return out
 	}
 	leader, kind := r.ranked[0], "configuration"
@@ -69,7 +69,7 @@ func (c *Conclusion) settlement() *Settlement {
 		}
 		out.Text = fmt.Sprintf("Not settled after %s, because %s", seeds, why)
 		if len(r.open) > 0 && isFinite(r.within) {
-			rivals := c.name(r.open[0].setting)
+			rivals := c.name(r.open[0].configuration)
 			if len(r.open) > 1 {
 				rivals += " and " + plural.Count(len(r.open)-1, "other "+kind)
 			}
@@ -115,9 +115,9 @@ func (c *Conclusion) measureWinner(out *Settlement) {
 }
 
 // stated returns the result of a configuration as all text states it, and the trials behind it. A settled winner has that of its fresh seeds.
-func (c *Conclusion) stated(s *Setting) (result, basis string) {
+func (c *Conclusion) stated(s *Configuration) (result, basis string) {
 	fresh := c.ranking.freshResult()
-	if fresh == nil || s != c.Settings[0] {
+	if fresh == nil || s != c.Configurations[0] {
 		return s.reached(), s.counted()
 	}
 	_, factor := c.namer.labels.Of(c.Metric)

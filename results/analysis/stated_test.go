@@ -30,7 +30,7 @@ func TestASettledWinnerHasOneValue(t *testing.T) {
 		fresh := c.Ranking().Winner().Fresh
 		value := "loss " + MeanText(float64(fresh.Mean), float64(fresh.CI))
 		wantTexts(t, c.Answer, "with "+value+" (mean of 3 fresh seeds)", seeds)
-		for _, trial := range []int64{*c.Settings[0].BestTrial, int64(len(s.rows) - 1)} {
+		for _, trial := range []int64{*c.Configurations[0].BestTrial, int64(len(s.rows) - 1)} {
 			wantTexts(t, c.Standing(trial), value+" (mean of 3 fresh seeds)")
 		}
 		var b strings.Builder

@@ -129,7 +129,7 @@ func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
 
 // earlyRanks returns the mean early value and the result of each configuration.
 func (c *Conclusion) earlyRanks(values map[int64]float64) (list []ranked) {
-	for _, s := range c.Settings {
+	for _, s := range c.Configurations {
 		r, n := ranked{trial: s.Trials[0], final: math.NaN()}, 0.0
 		for _, index := range s.Trials {
 			if v, has := values[index]; has && isFinite(v) {

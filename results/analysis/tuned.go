@@ -20,10 +20,10 @@ import (
 
 // tuned is the result of a part's winner, in the units of the trials.
 type tuned struct {
-	setting    *Setting // nil without a result
-	mean, half float64
+	configuration *Configuration // nil without a result
+	mean, half    float64
 	// fresh has the fresh seeds, and the noise of all settled winners of the problem; nil unless settling has measured the winner.
-	fresh *Setting
+	fresh *Configuration
 	// difference is the mean minus that of the best value, and differenceHalf half of its interval. They are NaN if there is none.
 	difference, differenceHalf float64
 	verdict                    PartVerdict
@@ -37,8 +37,8 @@ func (c *Conclusion) problems() [][]*Conclusion {
 }
 
 // ofSeeds returns a configuration with the results of some seeds. numbers gives each seed its index.
-func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Setting {
-	s := &Setting{}
+func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Configuration {
+	s := &Configuration{}
 	for _, run := range runs {
 		if s.survivors = s.survivors || run.diverged; math.IsNaN(run.mean) {
 			continue
@@ -57,18 +57,18 @@ func (c *Conclusion) ofSeeds(runs []*seedRun, numbers map[string]int) *Setting {
 
 // measureTuned sets the tuned results of the parts of one problem.
 func measureTuned(parts []*Conclusion) {
-	var all, fresh []*Setting
+	var all, fresh []*Configuration
 	numbers := map[string]int{}
 	for _, part := range parts {
 		t := &part.tuned
 		*t = tuned{mean: math.NaN(), half: math.NaN(), difference: math.NaN(), differenceHalf: math.NaN()}
 		t.configurations = count(part.Tried(), func(tried Tried) bool { return tried.feasible })
-		if len(part.Settings) == 0 || part.Settings[0].Count == 0 {
+		if len(part.Configurations) == 0 || part.Configurations[0].Count == 0 {
 			continue
 		}
-		t.setting = part.Settings[0]
-		t.mean, t.half = float64(t.setting.Mean), float64(t.setting.CI)
-		if t.setting.Over > 0 {
+		t.configuration = part.Configurations[0]
+		t.mean, t.half = float64(t.configuration.Mean), float64(t.configuration.CI)
+		if t.configuration.Over > 0 {
 			t.verdict = PartInfeasible
 		}
 		runs := part.ranking.freshRuns()
@@ -94,14 +94,14 @@ func (c *Conclusion) selectedFrom() int {
 	if c.tuned.fresh != nil {
 		return 1
 	}
-	return 1 + count(c.Settings, func(s *Setting) bool { return s.Rival || s.pruned() })
+	return 1 + count(c.Configurations, func(s *Configuration) bool { return s.Rival || s.pruned() })
 }
 
 // truncated reports whether a part's tuned result includes trials that were stopped for being behind others, so that it is only
 // a bound. Under the plateau rule, stopping is how training ends.
 func (c *Conclusion) truncated() bool {
 	_, plateau := c.file.EarlyStop.(search.Plateau)
-	s := c.tuned.setting
+	s := c.tuned.configuration
 	return s != nil && c.tuned.fresh == nil && s.Stopped > 0 && !s.survivors && !plateau
 }
 
@@ -116,7 +116,7 @@ func tunedSum(parts ...weighted) Estimate {
 	var terms []term
 	selections, known := 1, true
 	for _, p := range parts {
-		s := p.tuned.setting
+		s := p.tuned.configuration
 		if p.tuned.fresh != nil {
 			s = p.tuned.fresh
 		}
@@ -147,7 +147,7 @@ func TunedComparisons(values int) int { return values * (values - 1) / 2 }
 func (c *Conclusion) compareParts() {
 	for _, parts := range c.problems() {
 		measureTuned(parts)
-		rivals := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool { return p.tuned.setting == nil || p.tuned.setting.Over > 0 })
+		rivals := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool { return p.tuned.configuration == nil || p.tuned.configuration.Over > 0 })
 		if c.Compared() != nil && len(rivals) > 0 {
 			best := rivals[0]
 			best.tuned.verdict = PartBest

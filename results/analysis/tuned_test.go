@@ -121,13 +121,13 @@ func TestANoisyConfigurationFarBehindIsUndecided(t *testing.T) {
 		}
 	}
 	c := concluded(t, "method: grid\n", rows)
-	for _, s := range c.Settings {
+	for _, s := range c.Configurations {
 		if s.Undecided != (s.Label == "x=3") {
 			t.Errorf("%s is undecided: %t", s.Name, s.Undecided)
 		}
 	}
 	contains(t, c.Answer, "Far behind, but undecided because of noise: x=3.")
-	if noisy := c.Settings[slices.IndexFunc(c.Settings, func(s *Setting) bool { return s.Label == "x=3" })]; !noisy.Rival {
+	if noisy := c.Configurations[slices.IndexFunc(c.Configurations, func(s *Configuration) bool { return s.Label == "x=3" })]; !noisy.Rival {
 		t.Error("an undecided configuration is still a rival")
 	}
 }

@@ -21,12 +21,12 @@ func (c *Conclusion) TunedFactor(name string, feasible bool) *Factor {
 		return nil
 	}
 	f := &Factor{Name: name, c: c, tuned: slices.DeleteFunc(whole.Parts, func(p *Conclusion) bool {
-		return p.tuned.setting == nil || feasible && p.tuned.verdict == PartInfeasible
+		return p.tuned.configuration == nil || feasible && p.tuned.verdict == PartInfeasible
 	})}
 	slices.SortFunc(f.tuned, func(a, b *Conclusion) int { return compareParams(a.rows[0].Params, b.rows[0].Params, []string{name}) })
 	for _, part := range f.tuned {
 		v, _ := part.rows[0].Params.Get(name)
-		f.Low, f.Labels, f.levels = append(f.Low, v), append(f.Labels, labelOf(c.namer.shortened(v))), append(f.levels, []*Setting{part.tuned.setting})
+		f.Low, f.Labels, f.levels = append(f.Low, v), append(f.Labels, labelOf(c.namer.shortened(v))), append(f.levels, []*Configuration{part.tuned.configuration})
 	}
 	if f.high = f.Low; len(slices.CompactFunc(slices.Clone(f.Low), func(a, b any) bool { return results.CompareValues(a, b) == 0 })) < len(f.Low) {
 		return nil // the parameter follows a compared one, and does not identify its values

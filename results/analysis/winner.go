@@ -15,13 +15,13 @@ type Winner struct {
 	Label    string        // names the value, such as "dataset=mnist"; empty if the sweep has one ranking
 	For      string        // the same in the released form of JSON output: "dataset mnist"
 	Separate sweeps.Params // the values of the separate parameters, by dotted name
-	// Setting is nil as long as no trial has finished with a result. Trial is then the best of the unfinished ones.
-	Setting *Setting
-	Trial   *results.Row // the best trial of the configuration
-	Front   []*Setting   // the Pareto front, if the sweep has several objectives
+	// Configuration is nil as long as no trial has finished with a result. Trial is then the best of the unfinished ones.
+	Configuration *Configuration
+	Trial         *results.Row     // the best trial of the configuration
+	Front         []*Configuration // the Pareto front, if the sweep has several objectives
 	// Feasible is false if no configuration satisfies the metric constraints. This one is then the closest.
 	Feasible bool
-	// Fresh is nil until settling has measured the winner. The mean of Setting is from the seeds that selected it.
+	// Fresh is nil until settling has measured the winner. The mean of Configuration is from the seeds that selected it.
 	Fresh *FreshResult
 
 	partParams sweeps.Params // of the first trial of the part
@@ -29,12 +29,12 @@ type Winner struct {
 	key        []float64     // orders the winners of a sweep, the best first
 }
 
-// Value returns the result that all views state for the winner, which must have a Setting.
+// Value returns the result that all views state for the winner, which must have a Configuration.
 func (w Winner) Value() float64 {
 	if w.Fresh != nil {
 		return float64(w.Fresh.Mean)
 	}
-	return float64(w.Setting.Mean)
+	return float64(w.Configuration.Mean)
 }
 
 // winners returns the winner of each part that has one, without the name of the part.
@@ -67,7 +67,7 @@ func (p *partRanking) winner() (w Winner) {
 	}
 	if len(p.configurations) > 0 && p.configurations[0].BestTrial != nil {
 		s := p.configurations[0]
-		w.Setting, w.Trial, w.Feasible, w.Fresh = s, rowAt(p.rows, *s.BestTrial), s.Over == 0, p.freshResult()
+		w.Configuration, w.Trial, w.Feasible, w.Fresh = s, rowAt(p.rows, *s.BestTrial), s.Over == 0, p.freshResult()
 		mean, biased := float64(s.Mean), 0.0
 		if p.roles.comparedNames() != nil {
 			mean = p.tunedMean()
@@ -119,7 +119,7 @@ func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {
 		nearest = rowAt(rows, w.Trial.Index)
 	}
 	s := results.Summarise(rows, objective, file.Configurations(), best, nearest)
-	if w.Setting != nil && w.Setting.Count > 1 { // the means decide, so single trials do not tie
+	if w.Configuration != nil && w.Configuration.Count > 1 { // the means decide, so single trials do not tie
 		s.Tied = nil
 	}
 	return s

@@ -136,12 +136,12 @@ func (w *world) scoreRanking(c *analysis.Conclusion, points [][]int, score tally
 	if w.repeat == 1 && w.extend == 0 {
 		return
 	}
-	leader := c.Settings[0]
+	leader := c.Configurations[0]
 	truth := w.value(w.pointOf(leader))
 	score.covers(bestCovered, leader.Mean, leader.CI, truth)
 	top := slices.MaxFunc(points, func(a, b []int) int { return int(math.Round((w.value(a) - w.value(b)) * 1e9)) })
 	wrong, kept := false, slices.Equal(w.pointOf(leader), top)
-	for _, s := range c.Settings[1:] {
+	for _, s := range c.Configurations[1:] {
 		x := w.pointOf(s)
 		if s.Count == 0 {
 			kept = kept || slices.Equal(x, top) && w.value(top) == truth // it has no result, but the leader is as good
@@ -158,9 +158,9 @@ func (w *world) scoreRanking(c *analysis.Conclusion, points [][]int, score tally
 	score.count(bestKept, kept)
 	score.count(falseWorse, wrong)
 	if len(w.levels) > 1 {
-		groups := c.By([]string{"a"}).Settings
-		level := func(s *analysis.Setting) int { return int(s.Params["a"].(int64)) }
-		score.count(falseGroup, slices.ContainsFunc(groups[1:], func(s *analysis.Setting) bool {
+		groups := c.By([]string{"a"}).Configurations
+		level := func(s *analysis.Configuration) int { return int(s.Params["a"].(int64)) }
+		score.count(falseGroup, slices.ContainsFunc(groups[1:], func(s *analysis.Configuration) bool {
 			return s.Count > 0 && !s.Rival && w.difference(points, 0, level(groups[0]), level(s)) < tiny
 		}))
 	}

@@ -78,7 +78,7 @@ func (w *world) value(x []int) float64 {
 	return base + sigma*w.truth(x)
 }
 
-func (w *world) pointOf(s *analysis.Setting) []int {
+func (w *world) pointOf(s *analysis.Configuration) []int {
 	x := make([]int, len(w.levels))
 	for i := range x {
 		x[i] = int(s.Params[string(rune('a'+i))].(int64))
@@ -151,7 +151,7 @@ func (w *world) run(file *spec.Spec, r *rand.Rand) (rows []results.Row, early ma
 		}
 	}
 	if w.extend > 0 {
-		for _, s := range analysis.Conclude(file, rows).Settings[:3] {
+		for _, s := range analysis.Conclude(file, rows).Configurations[:3] {
 			for seed := s.Count; seed < w.extend; seed++ {
 				row, _ := w.trial(len(rows), w.pointOf(s), seed, shifts[seed], r)
 				row.Origin = sweeps.OriginRepeated

@@ -94,7 +94,7 @@ func (s Spread) around(numbers []float64) (mean, low, high float64, ok bool) {
 }
 
 // of returns the mean of a group of settings, and the span around it; ok is false if it has only one value.
-func (s Spread) of(group *analysis.Setting) (mean, low, high float64, ok bool) {
+func (s Spread) of(group *analysis.Configuration) (mean, low, high float64, ok bool) {
 	if half := float64(group.CI); s == Confidence && half > 0 {
 		return float64(group.Mean), float64(group.Mean) - half, float64(group.Mean) + half, true
 	}
@@ -183,7 +183,7 @@ func (d Data) answer() *analysis.Conclusion {
 }
 
 // means returns the groups of settings that share the values of parameters, with their means of the metric.
-func (d Data) means(by ...string) []*analysis.Setting {
+func (d Data) means(by ...string) []*analysis.Configuration {
 	answer := d.answer()
 	if d.Metric != answer.Metric {
 		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
@@ -191,7 +191,7 @@ func (d Data) means(by ...string) []*analysis.Setting {
 	if answer = answer.By(by); answer == nil { // no trial has the parameter
 		return nil
 	}
-	return answer.Settings
+	return answer.Configurations
 }
 
 // basis names what the means of groups omit or combine, for a caption.

@@ -230,14 +230,14 @@ func picture(f File, read func(File) ([]byte, error)) (image.Image, error) {
 func (d Data) bestFirst(settings []setting, by []string) []setting {
 	answer := d.answer()
 	merges := slices.ContainsFunc(answer.Names, func(name string) bool { return !slices.Contains(by, name) })
-	if merges || len(settings) != len(answer.Settings) { // otherwise each group is a configuration
+	if merges || len(settings) != len(answer.Configurations) { // otherwise each group is a configuration
 		answer = answer.By(by)
 	}
 	place := make(map[int64]int, len(d.Rows))
 	if answer != nil {
 		parts := answer.Each()
 		for at, part := range parts { // the best configuration of each dataset or method comes first
-			for i, s := range part.Settings {
+			for i, s := range part.Configurations {
 				for _, index := range s.Trials {
 					place[index] = i*len(parts) + at
 				}

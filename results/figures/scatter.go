@@ -27,7 +27,7 @@ func (d Data) Scatter(x, by string) Figure {
 	}
 	discrete := len(axis.Names) > 0 || len(axis.Marks) > 0
 	repeated, answer := false, d.answer()
-	var joined []*analysis.Setting // whose means a line joins
+	var joined []*analysis.Configuration // whose means a line joins
 	if discrete {
 		joined = d.means(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
 	}

@@ -20,7 +20,7 @@ func (d Data) Settings(by []string) Figure {
 	if len(by) == 0 {
 		by = d.Varying()
 	}
-	list := slices.DeleteFunc(d.means(by...), func(s *analysis.Setting) bool { return s.Count == 0 })
+	list := slices.DeleteFunc(d.means(by...), func(s *analysis.Configuration) bool { return s.Count == 0 })
 	all := len(list)
 	list = list[:min(all, mostCompared)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
@@ -76,11 +76,11 @@ func (d Data) Front() (Figure, error) {
 	}
 	y, x := answer.Goals[0], answer.Goals[1]
 	f := plot.Figure{X: plot.Axis{Label: x.Name}, Y: plot.Axis{Label: y.Name}}
-	point := func(s *analysis.Setting) plot.Point {
+	point := func(s *analysis.Configuration) plot.Point {
 		return plot.Point{X: float64(s.Goals[x.Name]), Y: float64(s.Goals[y.Name])}
 	}
 	dots, front, steps := plot.Series{Label: "dominated", Hue: 2, Style: 1}, plot.Series{Hue: 1}, plot.Series{Label: "Pareto front", Hue: 1, Line: true}
-	for _, s := range answer.Settings {
+	for _, s := range answer.Configurations {
 		if !slices.Contains(answer.Tradeoffs, s) && s.Count > 0 {
 			dots.Points = append(dots.Points, point(s))
 		}

@@ -40,11 +40,11 @@ type Point []float64
 
 // Result is the outcome of a training at a point.
 type Result struct {
-	Point Point
-	Value float64   // smaller is better; NaN and the infinities are a training that diverged
-	Costs []float64 // in a search with several goals: a value for each goal
-	Over  []float64 // for each limit, how far the result lies beyond it; 0 or less if it keeps the limit
-	Hint  bool      // the point may be proposed, because it was measured under other conditions; see hints.go
+	Point    Point
+	Value    float64   // smaller is better; NaN and the infinities are a training that diverged
+	Costs    []float64 // in a search with several goals: a value for each goal
+	Over     []float64 // for each limit, how far the result lies beyond it; 0 or less if it keeps the limit
+	Estimate bool      // the point may be proposed, because it was measured under other conditions; see estimates.go
 }
 
 // History is what is known when the next point is proposed.
@@ -265,7 +265,7 @@ type closed struct {
 func (h History) closed(s Space) closed {
 	c := closed{s, make(map[string]bool, h.trials()), h.Excluded}
 	for _, f := range h.Finished {
-		if !f.Hint {
+		if !f.Estimate {
 			c.tried[s.key(f.Point)] = true
 		}
 	}

@@ -222,7 +222,7 @@ func TestWarmStart(t *testing.T) {
 			t.Errorf("%s: plan claims to know %d trials, which depend on another sweep", method, p.Known())
 		}
 	}
-	if n := p.Earlier(nil, identical(earlier)); n.Results != 28 || n.Hints != 0 {
+	if n := p.Earlier(nil, identical(earlier)); n.Results != 28 || n.Estimates != 0 {
 		t.Errorf("of 30 earlier trials, the search knows %+v, want 28 results", n)
 	}
 }

@@ -122,21 +122,21 @@ func (p *Plan) searchByRun(e *evaluator, propose func(search.Space, search.Histo
 	own := p.observe(axes, declared, trials)
 	l := learn(declared, own)
 	if len(l.params) == 0 { // only until the first trial has ended, because the ranges may have changed since
-		l = learn(declared, p.observe(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.hints...))))
+		l = learn(declared, p.observe(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.estimates...))))
 	}
 	if len(l.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
 		return nil, "drawn by the trial, because no trial has defined the search space yet", nil
 	}
 	h := p.history(axes, declared, nil, noBlock)
 	p.recordByRun(&h, l, own)
-	hint := p.inform(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
+	estimate := p.inform(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
 		if observed := p.observe(axes, declared, []*sweeps.Trial{t}); len(observed) > 0 {
 			return l.locate(observed[0], false)
 		}
 		return nil, false
 	})
-	proposal := search.Proposal{Point: hint, Why: whyHint}
-	if hint == nil {
+	proposal := search.Proposal{Point: estimate, Why: whyEstimate}
+	if estimate == nil {
 		proposal = propose(l.space, h, p.spec.Seed)
 	}
 	if proposal.Point == nil && p.spec.Budget != nil {

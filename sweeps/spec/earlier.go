@@ -10,8 +10,8 @@ import (
 	"swath/sweeps/search"
 )
 
-// An earlier trial, of a sweep in warm_start or of an earlier version of the file, is a result or a hint. It is a result if this
-// file would run exactly the same trial, so the search does not repeat it. Any other trial is a hint; see package search.
+// An earlier trial, of a sweep in warm_start or of an earlier version of the file, is a result or an estimate. It is a result if this
+// file would run exactly the same trial, so the search does not repeat it. Any other trial is an estimate; see package search.
 
 // Source is a sweep of warm_start.
 type Source struct {
@@ -31,16 +31,16 @@ func (s *Spec) RunsLike(other *Spec) bool {
 
 // prior has the earlier trials that a search learns from, besides its own.
 type prior struct {
-	results []*sweeps.Trial   // of other sweeps
-	hints   [][]*sweeps.Trial // by source
-	warm    bool              // whether there are trials of other sweeps
+	results   []*sweeps.Trial   // of other sweeps
+	estimates [][]*sweeps.Trial // by source
+	warm      bool              // whether there are trials of other sweeps
 }
 
 // having returns the trials that have no other values than the given ones.
 func (k prior) having(values map[string]any) prior {
 	part := prior{results: having(k.results, values), warm: k.warm}
-	for _, group := range k.hints {
-		part.hints = append(part.hints, having(group, values))
+	for _, group := range k.estimates {
+		part.estimates = append(part.estimates, having(group, values))
 	}
 	return part
 }
@@ -62,19 +62,19 @@ func (p *Plan) split(trials []*sweeps.Trial, sources []Source, next int64) (own 
 			extended = append(extended, t)
 		}
 	}
-	k.hints = [][]*sweeps.Trial{edited, extended}
+	k.estimates = [][]*sweeps.Trial{edited, extended}
 	for _, source := range sources {
-		var hints []*sweeps.Trial
+		var estimates []*sweeps.Trial
 		for _, t := range source.Trials {
 			if k.warm = true; p.identical(source, t) {
 				k.results = append(k.results, t)
 			} else {
-				hints = append(hints, t)
+				estimates = append(estimates, t)
 			}
 		}
-		k.hints = append(k.hints, hints)
+		k.estimates = append(k.estimates, estimates)
 	}
-	k.hints = slices.DeleteFunc(k.hints, func(group []*sweeps.Trial) bool { return len(group) == 0 })
+	k.estimates = slices.DeleteFunc(k.estimates, func(group []*sweeps.Trial) bool { return len(group) == 0 })
 	return own, k
 }
 
@@ -170,10 +170,10 @@ func (p *Plan) differences(params sweeps.Params) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return configurations.IsOutputPath(name, params[name]) })
 }
 
-// whyHint explains the parameters of a trial that repeats a hint.
-const whyHint = "one of the best earlier configurations, which has not run with this sweep's constants and code"
+// whyEstimate explains the parameters of a trial that repeats an estimate.
+const whyEstimate = "one of the best earlier configurations, which has not run with this sweep's constants and code"
 
-// inform adds the prior to a history, and returns the point of a hint that runs before the search proposes its own; nil for none.
+// inform adds the prior to a history, and returns the point of an estimate that runs before the search proposes its own; nil for none.
 // It leaves out failed trials, because they may not fail here.
 func (p *Plan) inform(h *search.History, space search.Space, k prior, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
 	observe := func(trials []*sweeps.Trial) (list []search.Result) {
@@ -188,14 +188,14 @@ func (p *Plan) inform(h *search.History, space search.Space, k prior, locate fun
 	}
 	own := len(h.Finished)
 	h.Finished = append(observe(k.results), h.Finished...)
-	var hints [][]search.Result
-	for _, group := range k.hints {
-		hints = append(hints, observe(group))
+	var estimates [][]search.Result
+	for _, group := range k.estimates {
+		estimates = append(estimates, observe(group))
 	}
-	if *h = h.WithHints(space, hints); k.warm { // an early edit does not end the random start
+	if *h = h.WithEstimates(space, estimates); k.warm { // an early edit does not end the random start
 		h.Earlier = len(h.Finished) - own
 	}
-	return h.NextHint(space, hints, p.mostHints())
+	return h.NextEstimate(space, estimates, p.mostEstimates())
 }
 
 // locator returns [Plan.locate] as [Plan.inform] needs it.
@@ -203,8 +203,8 @@ func (p *Plan) locator(axes []axis, space search.Space) func(*sweeps.Trial) (sea
 	return func(t *sweeps.Trial) (search.Point, bool) { return p.locate(axes, space, t.Params) }
 }
 
-// mostHints is how many hints may run first: a quarter of the trials that remained at the last edit, and no more than the random start that they replace.
-func (p *Plan) mostHints() int {
+// mostEstimates is how many estimates may run first: a quarter of the trials that remained at the last edit, and no more than the random start that they replace.
+func (p *Plan) mostEstimates() int {
 	if p.spec.RunCap == 0 {
 		return search.Spread
 	}
@@ -260,8 +260,8 @@ func Replaced(trials []*sweeps.Trial) map[int64]bool {
 
 // Earlier counts the earlier trials that a search learns from.
 type Earlier struct {
-	Results, Hints int
-	// Differences has the parameters in which hints differ. OtherProgram says that some ran another program, code, data or environment.
+	Results, Estimates int
+	// Differences has the parameters in which estimates differ. OtherProgram says that some ran another program, code, data or environment.
 	Differences  []string
 	OtherProgram bool
 }
@@ -279,7 +279,7 @@ func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
 			n.Results++
 			return
 		}
-		n.Hints, n.OtherProgram = n.Hints+1, n.OtherProgram || !same
+		n.Estimates, n.OtherProgram = n.Estimates+1, n.OtherProgram || !same
 		for _, name := range names {
 			differences[name] = true
 		}

@@ -72,16 +72,16 @@ func editedSweep(t *testing.T, before, after string, trials int) (*sweeps.Sweep,
 	return sw, p
 }
 
-func hintsAmong(trials []*sweeps.Trial) (n int) {
+func estimatesAmong(trials []*sweeps.Trial) (n int) {
 	for _, t := range trials {
-		if strings.Contains(t.Why, whyHint) {
+		if strings.Contains(t.Why, whyEstimate) {
 			n++
 		}
 	}
 	return n
 }
 
-func TestTheBestHintsRunFirst(t *testing.T) {
+func TestTheBestEstimatesRunFirst(t *testing.T) {
 	short := searchOn(t, mustRead(t, refining), nil, nil, 99, nil)
 	for _, method := range proposers() {
 		for _, c := range []struct {
@@ -90,8 +90,8 @@ func TestTheBestHintsRunFirst(t *testing.T) {
 		}{{"run_cap: 8", 8, 2}, {"run_cap: 3", 3, 0}, {"run_cap: 16\nrepeat: 2", 16, 2}, {"", 99, 8}} {
 			p := mustRead(t, strings.Replace(longer, "bayes", method, 1)+c.keys)
 			trials := searchOn(t, p, nil, identical(short), c.trials, nil)
-			if got := hintsAmong(trials); got != c.want || len(trials) != min(c.trials, 15*int(p.repeat)) {
-				t.Errorf("%s with %q: %d trials, of which %d repeat hints, want %d", method, c.keys, len(trials), got, c.want)
+			if got := estimatesAmong(trials); got != c.want || len(trials) != min(c.trials, 15*int(p.repeat)) {
+				t.Errorf("%s with %q: %d trials, of which %d repeat estimates, want %d", method, c.keys, len(trials), got, c.want)
 			}
 			if first := trials[0].Params; c.want > 0 && valley(first) != 1 {
 				t.Errorf("%s with %q begins with %s", method, c.keys, first.JSON())
@@ -123,11 +123,11 @@ func TestEarlierTrialsAreResultsOnlyIfIdentical(t *testing.T) {
 		t.Errorf("trials of another program: %s", got)
 	}
 	if same, other := searchOn(t, p, nil, identical(earlier), 99, nil), searchOn(t, p, nil, otherCode, 99, nil); len(same) != 0 || len(other) != 15 {
-		t.Errorf("%d results and %d hints ran again, want none and all", len(same), len(other))
+		t.Errorf("%d results and %d estimates ran again, want none and all", len(same), len(other))
 	}
 }
 
-func TestAnEditOfAConstantTurnsResultsIntoHints(t *testing.T) {
+func TestAnEditOfAConstantTurnsResultsIntoEstimates(t *testing.T) {
 	const starts = "include: [{x: 5, y: 3, epochs: 2}]\nbaseline: {x: 1, y: 1}\n"
 	short := searchOn(t, mustRead(t, refining+starts), nil, nil, 99, nil)
 	_, p := editedSweep(t, refining+starts, longer+starts, len(short))
@@ -144,8 +144,8 @@ func TestAnEditOfAConstantTurnsResultsIntoHints(t *testing.T) {
 	}
 }
 
-// All hints are worse than all results here. Unless they are shifted, the model stays near the first results.
-func TestHintsAreShiftedToTheResults(t *testing.T) {
+// All estimates are worse than all results here. Unless they are shifted, the model stays near the first results.
+func TestEstimatesAreShiftedToTheResults(t *testing.T) {
 	short := searchOn(t, mustRead(t, refining), nil, nil, 99, nil)
 	p := mustRead(t, longer+"run_cap: 4")
 	own, k := p.split(searchOn(t, p, nil, identical(short), 1, nil), identical(short), 1)

@@ -125,14 +125,14 @@ func (p *Plan) entry(index int64, rung int, number int64, trials []*sweeps.Trial
 	var space search.Space
 	var h search.History
 	propose := searches[b.Sampler]
-	if propose != nil || len(earlier.hints) > 0 {
+	if propose != nil || len(earlier.estimates) > 0 {
 		axes, space = p.lengths(trials)
 		h = p.history(axes, space, trials, noBlock)
 		h.Tried = p.entries(axes, space, trials)
 		point = p.inform(&h, space, earlier, p.locator(axes, space))
 	}
 	if point != nil {
-		why = ": " + whyHint
+		why = ": " + whyEstimate
 	} else if propose != nil {
 		proposal := propose(space, h, p.spec.Seed)
 		if point = proposal.Point; point == nil {

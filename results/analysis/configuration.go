@@ -10,8 +10,8 @@ import (
 	"swath/sweeps"
 )
 
-// Setting is a configuration with the results of its trials, which differ only in averaged parameters such as the seed.
-type Setting struct {
+// Configuration is a configuration with the results of its trials, which differ only in averaged parameters such as the seed.
+type Configuration struct {
 	Label  string        `json:"label"`  // the values of the parameters that vary: "lr=0.1, width=64"
 	Name   string        `json:"name"`   // the same in the released form, for programs: "lr 0.1, width 64"
 	Params sweeps.Params `json:"params"` // without the averaged parameters
@@ -53,7 +53,7 @@ type Setting struct {
 	seeds     []int                // for each value, the index of its combination of averaged parameters
 	last      float64              // the mean of the trials' last values
 	goals     map[string][]float64 // the values of each metric in Goals
-	parts     []*Setting           // the configurations of a group, unless they are a random sample
+	parts     []*Configuration     // the configurations of a group, unless they are a random sample
 	ranked    []rankedTrial        // the trials with a result, the best first
 	violation float64
 	evidence  sweeps.Feasibility
@@ -67,24 +67,24 @@ type Setting struct {
 }
 
 // Values returns the numbers behind the mean: those of the trials, or the means of the configurations in a group.
-func (s *Setting) Values() []float64 { return s.values }
+func (s *Configuration) Values() []float64 { return s.values }
 
 // runs returns the number of trials that are not redundant.
-func (s *Setting) runs() int { return len(s.Trials) - s.Redundant }
+func (s *Configuration) runs() int { return len(s.Trials) - s.Redundant }
 
 // pruned reports whether early stopping has eliminated the configuration.
-func (s *Setting) pruned() bool { return s.Count == 0 && s.Stopped > 0 }
+func (s *Configuration) pruned() bool { return s.Count == 0 && s.Stopped > 0 }
 
 // competesWith reports whether only the means decide between a configuration and a better-ranked one.
-func (s *Setting) competesWith(leader *Setting) bool {
+func (s *Configuration) competesWith(leader *Configuration) bool {
 	return s.Count > 0 && s.Over == 0 && s.survivors == leader.survivors
 }
 
 // leadsBySurvivors reports whether the mean is better than the winner's, but omits stopped or diverged seeds.
-func (s *Setting) leadsBySurvivors() bool { return s.survivors && s.Behind < 0 }
+func (s *Configuration) leadsBySurvivors() bool { return s.survivors && s.Behind < 0 }
 
 // Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
-func (s *Setting) Leading() bool { return s.leader || s.Rival }
+func (s *Configuration) Leading() bool { return s.leader || s.Rival }
 
 // NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
 type NullFloat float64
@@ -106,19 +106,19 @@ type rankedTrial struct {
 }
 
 // rankConfigurations groups the trials by configuration, ranks the configurations, and fits the noise.
-func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Setting) {
-	place, seeds, stopped := make(map[string]*Setting, len(rows)), map[string]int{}, map[*Setting][]*results.Row{}
+func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configuration) {
+	place, seeds, stopped := make(map[string]*Configuration, len(rows)), map[string]int{}, map[*Configuration][]*results.Row{}
 	keys, transient := make([]string, len(rows)), failedTransiently()
 	for i := range rows {
 		keys[i] = p.roles.key(rows[i].Params)
 	}
 	redundant := p.redundant(rows, keys, transient)
-	owners := make([]*Setting, len(rows))
+	owners := make([]*Configuration, len(rows))
 	for i, key := range keys {
 		r := &rows[i]
 		s := place[key]
 		if s == nil {
-			s = &Setting{Params: r.Params.Without(p.roles.average...), goals: map[string][]float64{}}
+			s = &Configuration{Params: r.Params.Without(p.roles.average...), goals: map[string][]float64{}}
 			place[key], list = s, append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
@@ -180,7 +180,7 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Setting) {
 }
 
 // include adds a trial to the means of its configuration, if it has a result. seeds numbers the combinations of averaged parameters.
-func (p *partRanking) include(s *Setting, r *results.Row, seeds map[string]int) {
+func (p *partRanking) include(s *Configuration, r *results.Row, seeds map[string]int) {
 	v, ok := p.value(r)
 	if !ok || p.unpromoted(r) {
 		return
@@ -209,7 +209,7 @@ func (p *partRanking) include(s *Setting, r *results.Row, seeds map[string]int) 
 }
 
 // violate counts a trial that makes the configuration infeasible.
-func (s *Setting) violate(r *results.Row) {
+func (s *Configuration) violate(r *results.Row) {
 	s.Over, s.violation = s.Over+1, max(s.violation, r.Violation)
 }
 
@@ -224,7 +224,7 @@ func (p *partRanking) lastValue(r *results.Row, result float64) float64 {
 // aheadWhenStopped returns the feasible configurations whose stopped trials count, because even with these no complete configuration
 // is as good. More training could only have improved their best values. A rule such as plateau often stops the best trial.
 // Under a stated rule, such as the mean of all folds, a partial result proves nothing.
-func (p *partRanking) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*results.Row) (ahead []*Setting) {
+func (p *partRanking) aheadWhenStopped(list []*Configuration, stopped map[*Configuration][]*results.Row) (ahead []*Configuration) {
 	goals := p.objectives
 	if goals == nil {
 		goals = []sweeps.Objective{{Name: p.metric, Goal: p.goal}}
@@ -234,7 +234,7 @@ func (p *partRanking) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*
 		return nil
 	}
 	// costs returns the mean cost of each objective over the trials of s and more; NaN if one of them lacks it.
-	costs := func(s *Setting, more []*results.Row) (means []float64) {
+	costs := func(s *Configuration, more []*results.Row) (means []float64) {
 		for _, o := range goals {
 			values := s.values
 			if p.objectives != nil {
@@ -284,7 +284,7 @@ func (p *partRanking) aheadWhenStopped(list []*Setting, stopped map[*Setting][]*
 }
 
 // finish computes the means, once all trials are known.
-func (s *Setting) finish() {
+func (s *Configuration) finish() {
 	slices.Sort(s.Trials) // rows may be in any order
 	s.orderTrials()
 	mean, _, _ := results.Interval(s.values)
@@ -301,7 +301,7 @@ func (s *Setting) finish() {
 }
 
 // orderTrials puts the best trial first.
-func (s *Setting) orderTrials() {
+func (s *Configuration) orderTrials() {
 	slices.SortFunc(s.ranked, func(a, b rankedTrial) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.index, b.index)) })
 	if len(s.ranked) > 0 {
 		s.BestTrial = &s.ranked[0].index
@@ -313,7 +313,7 @@ func (p *partRanking) addOtherTrials() {
 	if p.file.Settle == nil && p.roles.progress == nil {
 		return
 	}
-	listed, byKey := make(map[int64]bool, len(p.rows)), make(map[string]*Setting, len(p.configurations))
+	listed, byKey := make(map[int64]bool, len(p.rows)), make(map[string]*Configuration, len(p.configurations))
 	for _, s := range p.configurations {
 		byKey[p.roles.key(s.Params)] = s
 		for _, index := range s.Trials {
@@ -341,17 +341,17 @@ func (p *partRanking) addOtherTrials() {
 }
 
 // order puts the best configurations first. A mean that omits stopped or diverged seeds is too good, so it follows the complete ones.
-func (p *partRanking) order(list []*Setting) {
+func (p *partRanking) order(list []*Configuration) {
 	// Sorting keys with their position is several times as fast as a stable sort of pointers.
 	type key struct {
-		setting         *Setting
+		configuration   *Configuration
 		empty, biased   int
 		first           int64 // breaks ties, whatever the order of the rows
 		violation, cost float64
 	}
 	keys := make([]key, len(list))
 	for i, s := range list {
-		keys[i] = key{setting: s, empty: 1 - min(s.Count, 1), first: int64(i)}
+		keys[i] = key{configuration: s, empty: 1 - min(s.Count, 1), first: int64(i)}
 		isRanked := s.Count > 0 && p.goal != ""
 		if isRanked && len(s.Trials) > 0 && s.parts == nil {
 			keys[i].first = s.Trials[0]
@@ -367,19 +367,19 @@ func (p *partRanking) order(list []*Setting) {
 		return cmp.Or(a.empty-b.empty, cmp.Compare(a.violation, b.violation), a.biased-b.biased, cmp.Compare(a.cost, b.cost), cmp.Compare(a.first, b.first))
 	})
 	for i, k := range keys {
-		list[i] = k.setting
+		list[i] = k.configuration
 	}
 }
 
 // compareMeans orders two configurations that have a result, the better one first.
-func (p *partRanking) compareMeans(a, b *Setting) int {
+func (p *partRanking) compareMeans(a, b *Configuration) int {
 	return cmp.Or(cmp.Compare(a.violation, b.violation), cmp.Compare(p.goal.Cost(float64(a.Mean)), p.goal.Cost(float64(b.Mean))))
 }
 
 // compare computes the intervals of ranked configurations, and their gaps to the first one. The gaps are corrected for so many comparisons.
 // One for each gap ensures that the true best configuration is called worse in at most 5% of sweeps, and one for each pair that no
 // equal configuration is. pruned is the number of further configurations that early stopping eliminated.
-func compare(list []*Setting, goal sweeps.Goal, comparisons, pruned int) {
+func compare(list []*Configuration, goal sweeps.Goal, comparisons, pruned int) {
 	leader, candidates := list[0], 1+pruned
 	leader.leader, leader.Rival = true, false
 	leader.Behind, leader.BehindCI = NullFloat(math.NaN()), NullFloat(math.NaN())
@@ -401,7 +401,7 @@ func compare(list []*Setting, goal sweeps.Goal, comparisons, pruned int) {
 
 // markUndecided marks the rivals that are further behind than a significantly worse configuration, and those that would be significantly
 // worse even with twice the standard error of the leader.
-func markUndecided(list []*Setting, comparisons int) {
+func markUndecided(list []*Configuration, comparisons int) {
 	leader := list[0]
 	far := math.Hypot(1, 2) * sum(term{leader, 1}).Half(comparisons)
 	for _, s := range list[1:] {
@@ -415,7 +415,7 @@ func markUndecided(list []*Setting, comparisons int) {
 }
 
 // interval returns half the width of the confidence interval of the mean, which is one of several.
-func (s *Setting) interval(among int) NullFloat {
+func (s *Configuration) interval(among int) NullFloat {
 	switch {
 	case s.survivors:
 		return NullFloat(math.NaN())
@@ -426,11 +426,11 @@ func (s *Setting) interval(among int) NullFloat {
 }
 
 // withResult returns the configurations that have a mean.
-func withResult(list []*Setting) []*Setting {
-	return slices.DeleteFunc(slices.Clone(list), func(s *Setting) bool { return s.Count == 0 })
+func withResult(list []*Configuration) []*Configuration {
+	return slices.DeleteFunc(slices.Clone(list), func(s *Configuration) bool { return s.Count == 0 })
 }
 
 // allTied reports whether there are several configurations, and all have the same mean.
-func allTied(list []*Setting) bool {
-	return len(list) > 1 && !slices.ContainsFunc(list, func(s *Setting) bool { return s.Mean != list[0].Mean })
+func allTied(list []*Configuration) bool {
+	return len(list) > 1 && !slices.ContainsFunc(list, func(s *Configuration) bool { return s.Mean != list[0].Mean })
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A hint is a result that was measured under other conditions, such as fewer epochs or a smaller model. It shows which regions are
-// good, but its value is not the one that its point would have now. Hints come in groups, one for each source, because the values
+// An estimate is a result that was measured under other conditions, such as fewer epochs or a smaller model. It shows which regions are
+// good, but its value is not the one that its point would have now. Estimates come in groups, one for each source, because the values
 // of different sources are not comparable.
 
 // Mean returns the mean result of a point that ran several times. Every run must satisfy the constraints, so of those the worst counts.
@@ -25,9 +25,9 @@ func Mean(point Point, results []Result) Result {
 	return m
 }
 
-// WithHints puts hints before the results of a history. A result replaces the hint at its point, and the mean difference of such
-// pairs shifts the other hints of the group. Otherwise a model would attribute that difference to the parameters.
-func (h History) WithHints(s Space, groups [][]Result) History {
+// WithEstimates puts estimates before the results of a history. A result replaces the estimate at its point, and the mean difference of such
+// pairs shifts the other estimates of the group. Otherwise a model would attribute that difference to the parameters.
+func (h History) WithEstimates(s Space, groups [][]Result) History {
 	if len(groups) == 0 {
 		return h
 	}
@@ -35,26 +35,26 @@ func (h History) WithHints(s Space, groups [][]Result) History {
 	for _, r := range h.Finished {
 		measured[s.keyWithBudget(r.Point)] = r
 	}
-	var hints []Result
+	var estimates []Result
 	for _, group := range groups {
 		var open []Result
 		var pairs [][2][]float64
-		for _, hint := range s.merged(group) {
-			if r, has := measured[s.keyWithBudget(hint.Point)]; has {
-				pairs = append(pairs, [2][]float64{hint.numbers(), r.numbers()})
+		for _, estimate := range s.merged(group) {
+			if r, has := measured[s.keyWithBudget(estimate.Point)]; has {
+				pairs = append(pairs, [2][]float64{estimate.numbers(), r.numbers()})
 			} else {
-				open = append(open, hint)
+				open = append(open, estimate)
 			}
 		}
-		for _, hint := range open {
-			v, goals := hint.numbers(), len(hint.Costs)
+		for _, estimate := range open {
+			v, goals := estimate.numbers(), len(estimate.Costs)
 			for i := range v {
 				v[i] += meanDifference(pairs, i)
 			}
-			hints = append(hints, Result{Point: hint.Point, Value: v[0], Costs: v[1 : 1+goals], Over: v[1+goals:], Hint: true})
+			estimates = append(estimates, Result{Point: estimate.Point, Value: v[0], Costs: v[1 : 1+goals], Over: v[1+goals:], Estimate: true})
 		}
 	}
-	h.Finished = append(hints, h.Finished...)
+	h.Finished = append(estimates, h.Finished...)
 	return h
 }
 
@@ -100,9 +100,9 @@ func (s Space) merged(results []Result) (list []Result) {
 	return list
 }
 
-// NextHint returns the first of the most best hints whose point was not tried; nil if there is none. The groups take turns, and
+// NextEstimate returns the first of the most best estimates whose point was not tried; nil if there is none. The groups take turns, and
 // each offers only its better half.
-func (h History) NextHint(s Space, groups [][]Result, most int) Point {
+func (h History) NextEstimate(s Space, groups [][]Result, most int) Point {
 	var best [][]Point
 	for _, group := range groups {
 		list := s.bestFirst(slices.DeleteFunc(s.merged(group), func(r Result) bool {
