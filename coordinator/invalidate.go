@@ -1,6 +1,9 @@
 package coordinator
 
 import (
+	"strings"
+
+	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
 
@@ -12,11 +15,14 @@ const (
 	outputReread
 	resultsDiscarded // or brought back by an undo
 	featuresPinned
+	trialsCommitted
 )
 
 // invalidate drops the cached values that a revision outdates. Commands say what they have changed, and only this function knows which
-// caches depend on it. A cache that compares its inputs on every read (warmstart.go) or mirrors each commit (trialcache.go) needs no entry.
+// caches depend on it. A cache whose key has all inputs (unlisted.go), or that applies each commit (trialcache.go), needs no entry.
 func (c *Coordinator) invalidate(id sweeps.SweepID, cause revision) {
+	c.earlierNotes.ForgetFunc(func(in earlierInputs) bool { return strings.Contains(in.sweeps, string(id)) })
+	c.recounted.ForgetFunc(func(r recounting) bool { return r.earlier == id || r.sweep == id && cause != trialsCommitted })
 	switch cause {
 	case fileEdited:
 		c.ingest.invalidate(id)
@@ -30,5 +36,20 @@ func (c *Coordinator) invalidate(id sweeps.SweepID, cause revision) {
 		c.ingest.invalidate(id) // early stopping compares trials with them
 	case featuresPinned:
 		c.specs.Forget(id)
+	case trialsCommitted:
+	}
+}
+
+// invalidateCommitted calls invalidate for the sweeps whose trials a commit has changed.
+func (c *Coordinator) invalidateCommitted(changes dispatch.Changes) {
+	var previous sweeps.SweepID
+	for _, t := range changes.Trials {
+		if t.Sweep != previous {
+			c.invalidate(t.Sweep, trialsCommitted)
+		}
+		previous = t.Sweep
+	}
+	for _, r := range changes.Remeasured {
+		c.invalidate(r.Ref.Sweep, trialsCommitted)
 	}
 }

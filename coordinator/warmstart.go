@@ -34,7 +34,10 @@ func (c *Coordinator) warmStart(sw *sweeps.Sweep, file *spec.Spec) (sources []sp
 		same := file.RunsLike(l.spec) && c.reuseKeyOf(sw) == c.reuseKeyOf(other)
 		var earlier recountedTrials
 		if len(file.DerivedMetrics())+len(l.spec.DerivedMetrics()) > 0 && !file.SameResults(l.spec) {
-			if earlier, err = c.recountEarlier(sw, other, file, l.spec, source.Trials); err != nil {
+			earlier, err = c.recounted.Load(recounting{sw.ID, other.ID, file, l.spec}, func() (recountedTrials, error) {
+				return c.recountEarlier(sw, other, file, l.spec)
+			})
+			if err != nil {
 				return nil, err
 			}
 			source.Trials = slices.Clone(earlier.trials)
@@ -49,27 +52,30 @@ func (c *Coordinator) warmStart(sw *sweeps.Sweep, file *spec.Spec) (sources []sp
 	return sources, nil
 }
 
+// recounting names a sweep, one of its warm_start, and the versions of their files.
+type recounting struct {
+	sweep, earlier sweeps.SweepID
+	own, theirs    *spec.Spec
+}
+
 // recountedTrials are the trials of a sweep in warm_start, with the results that they have by the derived metrics of the sweep that learns
-// from them. Every proposal needs them, so they are cached until the state of the two sweeps changes.
+// from them. Every proposal needs them, so they are cached.
 type recountedTrials struct {
-	state  string
 	trials []*sweeps.Trial
 	// incomplete has the indices of the trials that lack an input, or were stopped by another objective. They are no results, so their
 	// configurations may run again.
 	incomplete map[int64]bool
 }
 
-func (c *Coordinator) recountEarlier(sw, other *sweeps.Sweep, own, theirs *spec.Spec, trials []*sweeps.Trial) (recountedTrials, error) {
-	key := [2]sweeps.SweepID{sw.ID, other.ID}
-	state := fmt.Sprint(len(sw.Versions), len(other.Versions), other.Counts, other.Reread, len(trials))
-	if known, has := c.recounted.Get(key); has && known.state == state {
-		return known, nil
+func (c *Coordinator) recountEarlier(sw, other *sweeps.Sweep, own, theirs *spec.Spec) (recountedTrials, error) {
+	out, needed := recountedTrials{incomplete: map[int64]bool{}}, decisive(own)
+	trials, err := c.trialCache.trials(other.ID, c.rows)
+	if err != nil {
+		return out, err
 	}
-	out, needed := recountedTrials{state: state, incomplete: map[int64]bool{}}, decisive(own)
 	for _, t := range trials {
 		clone := *t
 		if t.State.Terminal() && len(t.Metrics) > 0 {
-			var err error
 			if clone.Metrics, err = c.resultsIn(sw.ID, own, theirs, t); err != nil {
 				return out, fmt.Errorf("recompute the results of sweep %q: %w", other.Name, err)
 			}
@@ -84,7 +90,6 @@ func (c *Coordinator) recountEarlier(sw, other *sweeps.Sweep, own, theirs *spec.
 		}
 		out.trials = append(out.trials, &clone)
 	}
-	c.recounted.Put(key, out)
 	return out, nil
 }
 
@@ -95,10 +100,11 @@ func (c *Coordinator) reuseKeyOf(sw *sweeps.Sweep) string {
 	return sw.ReuseKey
 }
 
-// earlierNotes are the warnings about a search's earlier trials, and the state of the sweeps from which they were computed.
-type earlierNotes struct {
-	state    string
-	warnings sweeps.Warnings
+// earlierInputs names what the warnings about a search's earlier trials are computed from.
+type earlierInputs struct {
+	file    *parsedSpec
+	sweeps  string // the ids of the sweep and of those in its warm_start
+	started bool   // the sweep has results of its own, or will have none
 }
 
 // earlierWarnings says how a search uses earlier trials, and whether one of them is better than its own.
@@ -106,37 +112,40 @@ func (c *Coordinator) earlierWarnings(sw *sweeps.Sweep, l *parsedSpec) sweeps.Wa
 	if !l.spec.Method.Searches() || len(l.spec.WarmStart)+len(sw.Versions) == 0 {
 		return nil
 	}
-	state := fmt.Sprint(len(sw.Versions), sw.State, sw.Counts.Finished, sw.Reread)
+	in := earlierInputs{file: l, sweeps: string(sw.ID), started: sw.Counts.Finished > 0 || sw.State.Terminal()}
 	for _, name := range l.spec.WarmStart {
 		if other, err := c.store.Sweep(name); err == nil {
-			state += fmt.Sprint(other.ID, len(other.Versions), other.Counts.Finished, other.Reread)
+			in.sweeps += " " + string(other.ID)
 		}
 	}
-	if known, has := c.earlierNotes.Get(sw.ID); has && known.state == state {
-		return known.warnings
-	}
-	trials, err := c.trialCache.trials(sw.ID, c.rows)
-	var sources []spec.Source
-	if err == nil {
-		sources, err = c.warmStart(sw, l.spec)
-	}
+	list, err := c.earlierNotes.Load(in, func() (sweeps.Warnings, error) { return c.judgeEarlier(sw, l, in.started) })
 	if err != nil {
 		c.cfg.Log.Warn("cannot read the earlier trials of a search", "sweep", sw.Name, "err", err)
-		return nil
+	}
+	return list
+}
+
+func (c *Coordinator) judgeEarlier(sw *sweeps.Sweep, l *parsedSpec, started bool) (sweeps.Warnings, error) {
+	trials, err := c.trialCache.trials(sw.ID, c.rows)
+	if err != nil {
+		return nil, err
+	}
+	sources, err := c.warmStart(sw, l.spec)
+	if err != nil {
+		return nil, err
 	}
 	var list sweeps.Warnings
 	if n := l.plan.Earlier(trials, sources); n.Estimates > 0 || n.Results > 0 && len(sources) > 0 {
 		list.Add(sweeps.Warning{Kind: sweeps.WarnEarlier, Trial: sweeps.WholeSweep, Problem: describeEarlier(n)})
 	}
-	if sw.Counts.Finished > 0 || sw.State.Terminal() {
+	if started {
 		for _, source := range sources {
 			if w, is := c.betterEarlier(l, trials, source); is {
 				list.Add(w)
 			}
 		}
 	}
-	c.earlierNotes.Put(sw.ID, earlierNotes{state, list})
-	return list
+	return list, nil
 }
 
 // describeEarlier says how many earlier trials are results and estimates, and why.

@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,6 +63,18 @@ func TestWarmStartRecomputesDerivedMetrics(t *testing.T) {
 			if got := strings.Join(notes, "|"); ran != c.trials || got != c.notes {
 				t.Errorf("%s runs %d trials, with\n%s\nwant %d and\n%s", c.id, ran, got, c.trials, c.notes)
 			}
+		}
+		// Both states of the earlier sweep have the same counts.
+		discard := func(index int64, undo bool) {
+			_, _, err := w.Discard(w.Context(), "old", []int64{index}, undo)
+			must(t, err)
+		}
+		for _, index := range []int64{1, 0} {
+			discard(index, false)
+			if got := w.sweep("same").AllWarnings; !strings.Contains(fmt.Sprint(got), fmt.Sprint("in trial ", 1-index)) {
+				t.Errorf("without trial %d of the earlier sweep, the warnings are %v", index, got)
+			}
+			discard(index, true)
 		}
 		w.submitFile("named", "method: grid\nreuse: old\nparameters: {x: {values: [1, 2]}}\n"+metrics("a * 2", "a"))
 		w.wantLosses("named", "2 (2) 4 (4)")

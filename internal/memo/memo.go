@@ -3,6 +3,7 @@ package memo
 
 import (
 	"cmp"
+	"maps"
 	"sync"
 )
 
@@ -47,6 +48,13 @@ func (m *Cache[K, V]) put(key K, v V) {
 		m.m = map[K]V{}
 	}
 	m.m[key] = v
+}
+
+// ForgetFunc drops the values of all keys for which outdated returns true.
+func (m *Cache[K, V]) ForgetFunc(outdated func(K) bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.m, func(key K, _ V) bool { return outdated(key) })
 }
 
 // Forget drops the value of a key.
