@@ -33,7 +33,7 @@ import (
 //	`<home>/code/folder-<digest>`  a copy of data; see data.go
 //	<home>/code/clone-<copy>-<key> a sweep's clone of that copy; see dataclone.go
 //
-// Each directory is created once, however many attempts need it, and is removed after two weeks without use.
+// Each directory is created once, however many attempts need it. cacheexpiry.go removes it.
 type dirCache struct {
 	dir string
 
@@ -58,12 +58,8 @@ type making struct {
 	used  time.Time // when its use was last noted on disk
 }
 
-const (
-	// retryAfter is how long a failure is returned without another try.
-	retryAfter = 30 * time.Second
-	// folderExpiry is how long an unused directory stays.
-	folderExpiry = 14 * 24 * time.Hour
-)
+// retryAfter is how long a failure is returned without another try.
+const retryAfter = 30 * time.Second
 
 // contains reports whether a directory is in one of the directories.
 func (dc *dirCache) contains(dir string) bool {
@@ -166,26 +162,6 @@ func (dc *dirCache) markUsed(dir string, m *making) {
 	if now := time.Now(); m.err == nil && now.Sub(m.used) > time.Minute {
 		m.used = now
 		_ = os.Chtimes(dir+".lock", now, now) // on an error the directory may be removed too early, and made again
-	}
-}
-
-// removeUnused removes directories that nobody has used for long.
-func (dc *dirCache) removeUnused() {
-	locks, _ := filepath.Glob(filepath.Join(dc.dir, "*.lock")) // the only error is a malformed pattern
-	for _, lock := range locks {
-		dir := strings.TrimSuffix(lock, ".lock")
-		if st, err := os.Stat(lock); err == nil && time.Since(st.ModTime()) > folderExpiry && !dc.used()[filepath.Base(dir)] {
-			_ = chunk.Remove(dir) // the next time tries again
-			_ = os.Remove(lock)
-		}
-	}
-	for pattern, expiry := range map[string]time.Duration{gonePrefix + "*": time.Hour, chunk.KnownFiles: folderExpiry, environPrefix + "*": folderExpiry} {
-		left, _ := filepath.Glob(filepath.Join(dc.dir, pattern)) // likewise
-		for _, path := range left {
-			if st, err := os.Stat(path); err == nil && time.Since(st.ModTime()) > expiry {
-				_ = chunk.Remove(path)
-			}
-		}
 	}
 }
 
