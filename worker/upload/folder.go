@@ -179,10 +179,7 @@ func (at *Attempt) lastActive() time.Time {
 // savedBeforeExit reports whether the script of an ended attempt was stopped, and did not die in the middle of a save. It warns if the grace
 // period cut a save short. The exit code alone is no evidence, because the process that gets it may be a shell or a launcher.
 func (at *Attempt) savedBeforeExit(written time.Time) bool {
-	const (
-		clockTick = 10 * time.Millisecond  // file times lag by up to this much
-		dying     = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
-	)
+	const dying = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
 	at.up.mu.Lock()
 	out, signaled, ended := *at.outcome, at.signaled, at.ended
 	at.up.mu.Unlock()

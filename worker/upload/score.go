@@ -23,6 +23,8 @@ const (
 	nearer = 5
 	// sameTime is the difference up to which the times of two files do not tell their order.
 	sameTime = 20 * time.Millisecond
+	// clockTick is how much the times of files may lag.
+	clockTick = 10 * time.Millisecond
 	// A file is no part of the model if the largest file is more than this many times its size.
 	modelShare = 100
 )
@@ -203,7 +205,20 @@ func (s sightings) endsWith(saved saveTimes) bool {
 	if last.improves && !savedEarlier {
 		allowed = instant
 	}
+	// A look that finds several values does not tell when the last but one came, but their rate does.
+	if last.count > 1 || savedEarlier {
+		allowed = min(allowed, max(s.epoch()/2, clockTick))
+	}
 	return !saved.ended.Add(allowed).Before(last.latest) && saved.began.Sub(last.latest) <= 2*instant
+}
+
+// epoch returns the mean time between the values that the last look found; 0 if there was no value before them.
+func (s sightings) epoch() time.Duration {
+	n := len(s.list)
+	if n < 2 {
+		return 0
+	}
+	return s.list[n-1].latest.Sub(s.list[n-2].latest) / time.Duration(s.list[n-1].count)
 }
 
 // interval returns the time between a value and the one before; 0 for the first.

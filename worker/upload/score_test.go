@@ -17,13 +17,14 @@ import (
 )
 
 // timeline plays a script with times of its own, so that no test depends on the machine's speed. Its steps are "save", a loss to print
-// as "=0.5", the name of a small file to write, and pauses in seconds. It returns the attempt after a look at each step.
+// as "=0.5", the name of a small file to write, and pauses in seconds. It returns the attempt after a look at each step, except for the
+// steps between "(" and ")", which one look finds together.
 func (f *fixture) timeline(script string) *Attempt {
 	f.task.Metrics = []sweeps.MetricRule{{Name: "loss"}}
 	at := f.attempt(0, 1)
 	at.Begin()
 	at.checkAnnounced()
-	now, epoch := time.Now().Add(-24*time.Hour), 0
+	now, epoch, unseen := time.Now().Add(-24*time.Hour), 0, false
 	stamp := func(path string) { f.must(os.Chtimes(path, now, now)) }
 	stamp(f.write(at.Dir, filepath.Base(exec.ParamsFile("")), "{}"))
 	for step := range strings.FieldsSeq(script) {
@@ -32,6 +33,8 @@ func (f *fixture) timeline(script string) *Attempt {
 		switch loss, prints := strings.CutPrefix(step, "="); {
 		case err == nil:
 			now = now.Add(time.Duration(seconds * float64(time.Second)))
+		case step == "(" || step == ")":
+			unseen = step == "("
 		case prints:
 			epoch++
 			writeTo(f.T, filepath.Join(at.Dir, wire.Stdout), fmt.Sprintf("epoch=%d loss=%s\n", epoch, loss), os.O_APPEND)
@@ -40,6 +43,9 @@ func (f *fixture) timeline(script string) *Attempt {
 			stamp(f.write(at.CheckpointDir, "model", strings.Repeat(fmt.Sprint(epoch), 1000)))
 		default:
 			stamp(f.write(at.CheckpointDir, step, "{}"))
+		}
+		if unseen {
+			continue
 		}
 		at.lookForValues(false)
 		at.scan(true)
@@ -68,6 +74,11 @@ func TestACheckpointHasItsOwnScoreOrNone(t *testing.T) {
 		{"is fast, and saves by another metric", "=5 save 0.05 =4 save 0.05 =3 0.05 =2", "unclear"},
 		{"is fast, and skips only the last save", "=5 save 0.1 =4 save 0.1 =3", "unclear"},
 		{"is fast, and saves before it evaluates", "0.05 save 0.05 =5 0.05 save 0.05 =4", "4 at 2"},
+		{"skips the last saves between two looks", "=5 save ( 0.03 =4 save 0.03 =3 0.03 =2 )", "unclear"},
+		{"skips the last save between two looks", "=5 save ( 0.015 =3 0.015 =1 save 0.015 =4 )", "unclear"},
+		{"skips the last save before the first look", "( =5 save 0.03 =4 save 0.03 =3 )", "unclear"},
+		{"saves, then prints, between two looks", "save =5 ( 0.04 save 0.005 =4 0.04 save 0.015 =3 )", "3 at 3"},
+		{"prints, then saves, between two looks", "=5 save ( 0.03 =4 save 0.03 =3 save )", "3 at 3"},
 		{"is very fast", "=5 save =1 save =4 save", "4 at 3"},
 	} {
 		f := newFixture(t)
