@@ -10,7 +10,7 @@ import (
 	"swath/sweeps"
 )
 
-// Configuration is a configuration with the results of its trials, which differ only in averaged parameters such as the seed.
+// Configuration has the values of the tuned parameters and the results of its trials, which differ only in averaged parameters such as the seed.
 type Configuration struct {
 	Label  string        `json:"label"`  // the values of the parameters that vary: "lr=0.1, width=64"
 	Name   string        `json:"name"`   // the same in the released form, for programs: "lr 0.1, width 64"
@@ -71,6 +71,11 @@ func (s *Configuration) Values() []float64 { return s.values }
 
 // runs returns the number of trials that are not redundant.
 func (s *Configuration) runs() int { return len(s.Trials) - s.Redundant }
+
+// hasOnlyStoppedTrials reports whether the mean is that of trials that were stopped early.
+func (s *Configuration) hasOnlyStoppedTrials() bool {
+	return !s.survivors && s.Stopped >= max(s.Count, 1)
+}
 
 // pruned reports whether early stopping has eliminated the configuration.
 func (s *Configuration) pruned() bool { return s.Count == 0 && s.Stopped > 0 }

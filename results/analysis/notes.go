@@ -193,7 +193,13 @@ func (c *Conclusion) lastValues() string {
 	if !c.peaks || c.Goal == "" || len(c.compared) < 2 || len(c.Tradeoffs) > 0 {
 		return ""
 	}
-	leader, winner := c.compared[0], leaderByLastValue(c.compared, c.Goal)
+	// The last value of a stopped trial is from the middle of its training.
+	leader := c.compared[0]
+	complete := slices.DeleteFunc(slices.Clone(c.compared), (*Configuration).hasOnlyStoppedTrials)
+	if leader.hasOnlyStoppedTrials() {
+		return ""
+	}
+	winner := leaderByLastValue(complete, c.Goal)
 	_, factor := c.namer.labels.Of(c.Metric)
 	ahead, behind := results.FormatNumber(factor*winner.last), results.FormatNumber(factor*leader.last)
 	if ahead == behind {
@@ -235,11 +241,22 @@ func (c *Conclusion) findEdges() (found []edge) {
 		if !(distance(best) <= 0.05) || x == 0 || !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name) {
 			continue
 		}
-		if c.improvesToward(name, distance, values) {
+		if c.nearBound(name, best, end) && c.improvesToward(name, distance, values) {
 			found = append(found, edge{name, end, best})
 		}
 	}
 	return found
+}
+
+// nearBound reports whether a value is in the outer tenth of a parameter's range in the sweep file, if it has one. The outermost of a few
+// samples may be far from the bound, and then a wider range does not help.
+func (c *Conclusion) nearBound(name string, value any, end string) bool {
+	low, high, bounded := c.file.Space.Bounds(name)
+	if !bounded {
+		return true
+	}
+	at := c.scale(name, []any{low, high})(value)
+	return end == "upper" && at >= 0.9 || end == "lower" && at <= 0.1
 }
 
 // improvesToward reports whether the three best distinct values of a parameter lead to an end of its range: the three outermost in

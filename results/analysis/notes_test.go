@@ -85,6 +85,25 @@ func TestEdgeOfAContinuousRange(t *testing.T) {
 	}
 }
 
+func TestTheLargestSampleIsNoEdge(t *testing.T) {
+	rows := []results.Row{tried(0.5, "lr", 0.011), tried(0.6, "lr", 0.025), tried(0.7, "lr", 0.06), tried(0.8, "lr", 0.14)}
+	for bound, want := range map[string]int{"0.3": 0, "0.15": 1} {
+		file := "method: random\nrun_cap: 4\nparameters: {lr: {min: 0.01, max: " + bound + ", distribution: log_uniform_values}}\n"
+		if c := Conclude(parsed(t, file, rows), rows); len(c.atEdge) != want {
+			t.Errorf("with the maximum %s, at an edge are %+v", bound, c.atEdge)
+		}
+	}
+}
+
+func TestLastValuesOfStoppedTrialsAreNotCompared(t *testing.T) {
+	rows := []results.Row{tried(0.9, "x", int64(1)), tried(0.8, "x", int64(2))}
+	rows[0].Class, rows[0].Metrics = sweeps.ClassStopped, map[string]float64{"acc": 0.3}
+	c := concluded(t, "method: grid\n", rows)
+	if c.Configurations[0].Label != "x=1" || strings.Contains(c.Answer, "By last value") {
+		t.Errorf("the summary is %q", c.Answer)
+	}
+}
+
 func TestEdgeOfAPlainRangeIsJudgedOnTheScaleOfTheSearch(t *testing.T) {
 	for optimum, want := range map[float64]int{-3: 0, -6: 1} {
 		var rows []results.Row

@@ -228,6 +228,16 @@ func (s *Space) Parameters() []ParameterInfo {
 	return out
 }
 
+// Bounds returns the range of a parameter that is sampled from a continuous interval.
+func (s *Space) Bounds(name string) (low, high float64, bounded bool) {
+	for _, p := range s.params {
+		if p.name() == name && (p.dist == Uniform || p.dist == LogUniform) {
+			return p.lo, p.hi, true
+		}
+	}
+	return 0, 0, false
+}
+
 // textOf lists values.
 func textOf(values []any) string {
 	texts := make([]string, len(values))
