@@ -29,7 +29,7 @@ func (a *commands) compareCommand() *cobra.Command {
 		Long: `Show how trials differ in their parameters, metrics, outcome and provenance (code, commit, command and host). TRIAL is
 SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one.
 
-For sweeps, show the parameter values, the code versions and the metrics that have a goal. For two sweeps, also compare the
+For sweeps, show the parameter values, the versions of the code and data, and the metrics that have a goal. For two sweeps, also compare the
 objective between trials with the same parameters, which isolates the effect of a code change. The changes in the code and in
 the sweep file follow as a unified diff.
 
@@ -186,6 +186,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		}
 		return nil
 	})
+	compareData(of.Sweeps, &c)
 	each("outcome", "finished", func(i int) any { return of.Sweeps[i].Counts.Finished })
 	each("outcome", "failed", func(i int) any { return of.Sweeps[i].Counts.Failed })
 	if c.Changes, err = a.changedFiles(ctx, cl, of); err != nil {
@@ -193,6 +194,37 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	}
 	err = a.compareMetrics(ctx, cl, of, shared, &c)
 	return c, err
+}
+
+// compareData adds the version of each path that a sweep lists under data. Data that was never copied has no digest of its content, so
+// the names, sizes and times of its files stand in for it.
+func compareData(list []*sweeps.SweepStatus, c *analysis.Comparison) {
+	byPath := map[string][]sweeps.Data{}
+	for i, st := range list {
+		for _, d := range st.Data {
+			if byPath[d.Path] == nil {
+				byPath[d.Path] = make([]sweeps.Data, len(list))
+			}
+			byPath[d.Path][i] = d
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(byPath)) {
+		byStamp := slices.ContainsFunc(byPath[path], func(d sweeps.Data) bool { return d.Path != "" && d.Digest == "" })
+		name, values := "data "+path, make([]any, len(list))
+		if byStamp {
+			name += " (sizes and times)"
+		}
+		for i, d := range byPath[path] {
+			version := d.Digest
+			if byStamp {
+				version = d.Stamp
+			}
+			if version != "" {
+				values[i] = fmt.Sprintf("%.8s", version)
+			}
+		}
+		c.Add("run", name, values...)
+	}
 }
 
 // compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
