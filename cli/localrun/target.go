@@ -50,7 +50,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		failed -= replaced
 	}
 	left := "was interrupted; resuming it"
-	if a.Config.Lasts(cl) {
+	if t.Slots == 0 { // another process runs the trials
 		left = "has not ended; continuing it"
 	}
 	if t.ended {

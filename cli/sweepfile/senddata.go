@@ -41,9 +41,8 @@ func (f *File) ScanData() (list []DataDir, err error) {
 	for _, name := range f.Spec.Data {
 		clean := path.Clean(filepath.ToSlash(name))
 		if filepath.IsAbs(name) || path.IsAbs(clean) || strings.HasPrefix(name, "~") {
-			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path\nhint: use a path relative to the program's directory, as in ./%s. "+
-				"A symbolic link works: ln -s %s %s",
-				name, path.Base(clean), name, path.Base(clean))
+			return nil, f.Spec.ErrorAt("data", "data %s: other machines do not have this path\nhint: link it into the program's directory: ln -s %[1]s %[2]s\n"+
+				"hint: then list ./%[2]s under data, and let the script read ./%[2]s too", name, path.Base(clean))
 		}
 		if clean == "." || strings.HasPrefix(f.WorkDir+string(filepath.Separator), filepath.Join(f.WorkDir, clean)+string(filepath.Separator)) {
 			return nil, f.Spec.ErrorAt("data", "data %s: the program runs in this directory\nhint: move the data into a separate directory, and list that one", name)
