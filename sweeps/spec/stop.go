@@ -135,9 +135,14 @@ func (d *decoder) earlyTerminate(n *yaml.Node, o sweeps.Objective) EarlyStop {
 	return h
 }
 
-// Entrant describes a trial to a pruner. Added seeds are never stopped, because the mean of the surviving ones would be biased.
+// Entrant describes a trial to a pruner. Added seeds are never stopped, because the mean of the surviving ones would be biased. A
+// configuration that the user has selected for more training does not compete again, but rules on its own curve still apply.
 func (s *Spec) Entrant(index int64, params sweeps.Params, origin sweeps.OriginKind) search.Entrant {
 	e := search.Entrant{Lengths: search.Lengths(params), Exempt: s.IsBaseline(params) || origin.AddsSeed(), Problem: s.problemOf(params)}
+	switch s.EarlyStop.(type) {
+	case search.Hyperband, search.Median:
+		e.Exempt = e.Exempt || origin.Extends()
+	}
 	if s.DefineByRun { // its parameters are not known yet
 		e.Configuration = strconv.FormatInt(index/int64(max(s.Repeat, 1)), 10)
 		return e
