@@ -37,21 +37,24 @@ func (c *Conclusion) estimateSaving() *Saving {
 		}
 		full = c.ranking.budget * float64(len(c.roles.latest(finished)))
 	case c.file.EarlyStop != nil && c.Stopped > 0:
-		var steps []float64 // of the complete trials, per unit of their length parameter
+		// Of the complete trials, per unit of their length parameter. After an edit or an extension, only some trials may have one.
+		steps := map[string][]float64{}
 		for i := range finished {
 			if r := &finished[i]; !r.Stopped() && r.Reached > 0 {
-				steps = append(steps, float64(r.Reached)/lengthOf(r))
+				name, length := lengthOf(r)
+				steps[name] = append(steps[name], float64(r.Reached)/length)
 			}
 		}
-		if steps == nil {
-			return nil
+		typical := map[string]float64{}
+		for name, list := range steps {
+			typical[name] = results.Quantile(list, 0.5)
 		}
-		typical := results.Quantile(steps, 0.5)
 		for i := range finished {
 			r := &finished[i]
 			reached := float64(max(r.Reached, 1))
 			if spent += reached; r.Stopped() {
-				reached = max(reached, typical*lengthOf(r))
+				name, length := lengthOf(r)
+				reached = max(reached, typical[name]*length)
 			}
 			full += reached
 		}
@@ -71,14 +74,14 @@ func (c *Conclusion) estimateSaving() *Saving {
 	return &Saving{Share: 1 - spent/full, Seconds: elapsed.Seconds() / max(units, 1) * (full - spent)}
 }
 
-// lengthOf returns the value of a trial's length parameter, such as epochs, and 1 if it has none or several.
-func lengthOf(r *results.Row) float64 {
+// lengthOf returns a trial's length parameter, such as epochs, and its value; no name and 1 if it has none or several.
+func lengthOf(r *results.Row) (name string, length float64) {
 	if lengths := search.Lengths(r.Params); len(lengths) == 1 {
-		for _, n := range lengths {
-			return float64(max(n, 1))
+		for name, n := range lengths {
+			return name, float64(max(n, 1))
 		}
 	}
-	return 1
+	return "", 1
 }
 
 // savingSentences says what early stopping saved.
