@@ -432,6 +432,21 @@ func TestFront(t *testing.T) {
 	}
 }
 
+func TestAnInfeasibleConfigurationIsNotDominated(t *testing.T) {
+	file := "metrics: [{name: time, goal: minimize}]\nmetric_constraints: [loss > 1]\nparameters: {size: {values: [1, 2]}}\n"
+	d := data(t, file, func(p sweeps.Params) float64 { return float64(p["size"].(int64)) })
+	for i := range d.Rows {
+		d.Rows[i].Best["time"] = 1
+	}
+	f, err := d.Front()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if others := f.Drawing.(plot.Figure).Series[2:]; len(others) != 1 || others[0].Label != "violates a constraint" || others[0].Points[0].Y != 1 {
+		t.Errorf("beside the front are %+v", others)
+	}
+}
+
 // A setting keeps its colour in all parts of a figure, and each part has its own kind of line.
 func TestTogether(t *testing.T) {
 	line := func(labels ...string) (f plot.Figure) {

@@ -80,8 +80,13 @@ func (d Data) Front() (Figure, error) {
 		return plot.Point{X: float64(s.Goals[x.Name]), Y: float64(s.Goals[y.Name])}
 	}
 	dots, front, steps := plot.Series{Label: "dominated", Hue: 2, Style: 1}, plot.Series{Hue: 1}, plot.Series{Label: "Pareto front", Hue: 1, Line: true}
+	infeasible := plot.Series{Label: "violates a constraint", Hue: 3, Style: 2}
 	for _, s := range answer.Configurations {
-		if !slices.Contains(answer.Tradeoffs, s) && s.Count > 0 {
+		switch {
+		case slices.Contains(answer.Tradeoffs, s) || s.Count == 0:
+		case s.Over > 0:
+			infeasible.Points = append(infeasible.Points, point(s))
+		default:
 			dots.Points = append(dots.Points, point(s))
 		}
 	}
@@ -96,8 +101,10 @@ func (d Data) Front() (Figure, error) {
 		steps.Points = append(steps.Points, p)
 	}
 	f.Series = []plot.Series{steps, front}
-	if len(dots.Points) > 0 {
-		f.Series = append(f.Series, dots)
+	for _, others := range []plot.Series{dots, infeasible} {
+		if len(others.Points) > 0 {
+			f.Series = append(f.Series, others)
+		}
 	}
 	return Figure{f, fmt.Sprintf("The mean %s and %s of each configuration; the line is the Pareto front%s%s.", y.Name, x.Name, d.lost(), d.cut())}, nil
 }
