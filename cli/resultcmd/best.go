@@ -38,8 +38,9 @@ func (a *commands) bestCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "best SWEEP",
 		Short: "Print the winning configuration as YAML or JSON",
-		Long: `Print the parameters of the winning configuration, without seeds and folds. The format yaml is a config file for a script,
-and the format parameters is the key parameters of another sweep file.
+		Long: `Print the parameters of the winning configuration, without seeds and folds. The format parameters is the
+key parameters of another sweep file. If swath set the parameters in a copy of the script's config file, swath artifacts get
+fetches the complete copy.
 
 A sweep with a separate parameter has a winner for each value, and a multi-objective sweep has a Pareto front. Each
 configuration is then a YAML document, or a line of JSON. Of a compared parameter, only the best value is printed, unless

@@ -38,7 +38,7 @@ func TestTrialsWithoutAValue(t *testing.T) {
 			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy"},
 		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy, because " +
 			"the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"},
-		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234"; hint: print numbers with a decimal point and without thousands separators`},
+		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234"; hint: print numbers with a decimal point and without thousands separators, ` + "or select the line with `read` under `metrics`"},
 		{"", `{"loss": 1, "test_accuracy": 2}` + "\n", "it ended without a value of the objective accuracy, but reported test_accuracy, loss; hint: set `metric` to one of these in the sweep file, or make the script report accuracy"},
 	} {
 		trial := printing(t, c.printed)
