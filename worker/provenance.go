@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -57,13 +56,16 @@ func (r *runs) in(at *attempt, dir string) *code.Program {
 	return p.program
 }
 
-// named is what the attempt's parameters add to the version of the program in a directory.
+// named is what the attempt's parameters and config files add to the version of the program in a directory.
 func (at *attempt) named(dir string) string {
 	var values []any
 	for _, leaf := range at.start.Params.Leaves() {
 		values = append(values, leaf.Value)
 	}
-	return code.Named(dir, values, cmp.Or(at.task.Code.Version, "none"))
+	if !strings.Contains(at.task.Code.Version, ":") { // only the files count that the submitted version names
+		return ""
+	}
+	return code.Named(dir, code.WithConfigFiles(dir, at.task, nil, values), at.task.Code.Version)
 }
 
 // program returns what the attempts that run a command have in common.

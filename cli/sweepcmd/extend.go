@@ -208,7 +208,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		var options []string
 		for _, change := range changes {
 			name, _, _ := strings.Cut(change, "=")
-			if _, has := f.ParameterDefault(name); has {
+			if f.Takes(name) {
 				options = append(options, name)
 			}
 		}

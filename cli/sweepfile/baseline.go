@@ -2,7 +2,6 @@ package sweepfile
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 
 	"swath/sweeps/spec"
@@ -26,12 +25,7 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	if program == nil {
 		return nil
 	}
-	read := func(name string) ([]byte, error) {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(f.WorkDir, name)
-		}
-		return os.ReadFile(name)
-	}
+	read := code.Reader(f.WorkDir)
 	var fixed []string // one of them may select a config file
 	for _, p := range s.Space.Parameters() {
 		if p.Distribution == spec.Constant {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -120,16 +119,8 @@ func (f *File) resumeMistakes() []mistake {
 	if !strings.Contains(passed, "${checkpoints}") {
 		return nil
 	}
-	program, script := code.Values(f.WorkDir, task).Program, task.Program
-	if i := slices.IndexFunc(task.Command, func(word string) bool { return strings.HasSuffix(word, ".py") }); script == "" && i >= 0 {
-		script = task.Command[i]
-	}
-	options := append(program.Declared(), program.Configured(script, nil, func(file string) ([]byte, error) {
-		if !filepath.IsAbs(file) {
-			file = filepath.Join(f.WorkDir, file)
-		}
-		return os.ReadFile(file)
-	})...)
+	program := code.Values(f.WorkDir, task).Program
+	options := append(program.Declared(), program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))...)
 	i := slices.IndexFunc(options, command.Declared.Resumes)
 	if i < 0 {
 		return nil
@@ -236,6 +227,25 @@ func (f *File) unpassed(task *sweeps.Task, params sweeps.Params) (names []string
 		return nil, ""
 	}
 	return names, advice
+}
+
+// Takes reports whether the program has an option or a key in its config files by this name, whether or not the sweep file has it.
+func (f *File) Takes(name string) bool {
+	if _, has := f.ParameterDefault(name); has || f.Spec.Trainer != "" {
+		return has
+	}
+	task, params := f.Spec.Task(), sweeps.Params{name: nil}
+	program := code.Values(f.WorkDir, task).Program
+	files := program.SettingsFiles(params)
+	if copied := command.CopiedSettings(task.Command, params); copied.Path != "" {
+		files = []command.SettingsFile{copied}
+	}
+	hasKey := func(file command.SettingsFile) bool {
+		_, _, rest, err := code.SetIn(f.WorkDir, file, sweeps.Params{name: int64(0)})
+		return err == nil && len(rest) == 0
+	}
+	options := program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
+	return slices.ContainsFunc(files, hasKey) || slices.ContainsFunc(options, func(d command.Declared) bool { return d.Parameter == name })
 }
 
 // ParameterDefault returns the default value of a parameter, and whether the program takes it, whether or not the file has it.

@@ -73,7 +73,18 @@ func (f *File) codeVersion() string {
 	if f.Spec.Trainer != "" {
 		return ""
 	}
-	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.Spec.Space.Inputs(), ""))
+	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.inputs(), ""))
+}
+
+// inputs returns the values that may name files which belong to the version of the program.
+func (f *File) inputs() []any {
+	var names []string
+	for _, p := range f.Spec.Space.Parameters() {
+		if p.When == "" { // where a parameter does not exist, the option has its default
+			names = append(names, p.Name)
+		}
+	}
+	return code.WithConfigFiles(f.WorkDir, f.Spec.Task(), names, f.Spec.Space.Inputs())
 }
 
 // CurrentCode returns the version of the program that the next attempts of a sweep run; empty if it is not known.

@@ -17,7 +17,7 @@ func (f *File) sourceText(c sweeps.Code) sweeps.SourceText {
 	if c.Version == "" {
 		return sweeps.SourceText{}
 	}
-	return sweeps.SourceText{Version: c.Version, Files: f.Program().SourceFiles(f.Spec.Space.Inputs())}
+	return sweeps.SourceText{Version: c.Version, Files: f.Program().SourceFiles(f.inputs())}
 }
 
 // ProgramOf returns how the script of a recorded sweep takes its parameters. It reads the user's own project if that is on this machine, which

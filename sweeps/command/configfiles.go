@@ -1,0 +1,76 @@
+package command
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+)
+
+var (
+	// configOption matches the name of an option whose JSON file is a configuration. Most other JSON files are data or results.
+	configOption = lazyregexp.New(`(?i)conf|cfg|setting|param`)
+	// loadedConfig matches a config file that Python reads by a fixed name, and writtenFile a file that it writes.
+	loadedConfig = lazyregexp.New(`(?:open|load\w*|\.read)\(\s*["']([^"'{}]+\.(?:ya?ml|toml|ini|cfg|conf))["']`)
+	writtenFile  = lazyregexp.New(`open\(\s*["']([^"'{}]+)["']\s*,\s*(?:mode\s*=\s*)?["'](?:[wax]|r\+)`)
+)
+
+// findLoaded returns the config files that Python sources read by a fixed name, and never write.
+func findLoaded(files []*source) (names []string) {
+	var written []string
+	for _, s := range files {
+		if !slices.ContainsFunc([]string{".yaml", ".yml", ".toml", ".ini", ".cfg", ".conf"}, func(ext string) bool { return strings.Contains(s.text, ext) }) {
+			continue // faster than the expressions, and a program may have a thousand modules
+		}
+		for _, m := range loadedConfig().FindAllStringSubmatch(s.text, -1) {
+			names = append(names, m[1])
+		}
+		for _, m := range writtenFile().FindAllStringSubmatch(s.text, -1) {
+			written = append(written, m[1])
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(written, name) })
+}
+
+// ConfigFiles returns the config files that a task reads although no word of its command and no parameter is their path. They may not
+// exist. script is the path of the program, parameters are the names of the sweep's parameters, and read is as for [Program.Configured].
+func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []string, read func(file string) ([]byte, error)) (files []string) {
+	if copied := CopiedSettings(task.Command, nil).Path; copied != "" {
+		files = append(files, copied)
+	}
+	files = append(files, p.loaded...)
+	words := Words(task.Command)
+	isGiven := func(o *Option) bool {
+		return slices.ContainsFunc(parameters, func(name string) bool { return p.option(name) == o }) ||
+			slices.ContainsFunc(words, func(word string) bool { return word == o.Name || strings.HasPrefix(word, o.Name+"=") })
+	}
+	for name, o := range p.options {
+		file := strings.Trim(o.Default, `"'`)
+		if !SettingsFormat(file) || isGiven(o) {
+			continue
+		}
+		output, _ := isOutput(nameWords(name), file)
+		isConfig := configOption().MatchString(name) || path.Ext(file) != ".json" && !strings.Contains(name, "log") && !strings.Contains(name, "metric")
+		if isConfig && !output {
+			files = append(files, file)
+		}
+	}
+	if flag := p.ConfigFlag(); flag == "" || !isGiven(p.option(flag)) {
+		p.Configured(script, nil, func(file string) ([]byte, error) {
+			files = append(files, file)
+			return read(file)
+		})
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+// HydraDir returns the directory of a Hydra program's config groups; empty for another program.
+func (p *Program) HydraDir(script string) string {
+	if p.hydra.name == "" {
+		return ""
+	}
+	return path.Join(path.Dir(script), p.hydra.dir)
+}

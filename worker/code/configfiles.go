@@ -1,0 +1,59 @@
+package code
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// WithConfigFiles adds the config files that a task's program reads to the values of its parameters, so that [Named] covers them. An edit
+// there changes results as much as one in the script. parameters are the names that have these values, as far as they are known.
+func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values []any) []any {
+	if task.Trainer != "" {
+		return values
+	}
+	program, script := Values(dir, task).Program, Script(task)
+	files := program.ConfigFiles(task, script, parameters, Reader(dir))
+	if groups := program.HydraDir(script); groups != "" {
+		files = append(files, groupFiles(dir, groups, values)...)
+	}
+	all := slices.Clone(values)
+	for _, file := range files {
+		all = append(all, file)
+	}
+	return all
+}
+
+// groupFiles returns the files that values may select in Hydra's config groups, as model=large selects model/large.yaml.
+func groupFiles(dir, groups string, values []any) (files []string) {
+	abs := (&Program{dir: dir}).abs
+	entries, _ := os.ReadDir(abs(groups)) // Hydra reports a missing directory
+	for _, group := range entries {
+		for _, v := range values {
+			if choice, _ := v.(string); choice != "" && group.IsDir() {
+				if file := path.Join(groups, group.Name(), choice+".yaml"); isFile(abs(file)) {
+					files = append(files, file)
+				}
+			}
+		}
+	}
+	return files
+}
+
+// Script returns the path of a task's script, with slashes; empty if the command has none in Python.
+func Script(task *sweeps.Task) string {
+	words := command.Receiver(task.Command)
+	if i := slices.IndexFunc(words, func(word string) bool { return path.Ext(word) == ".py" }); task.Program == "" && i >= 0 {
+		return filepath.ToSlash(words[i])
+	}
+	return filepath.ToSlash(task.Program)
+}
+
+// Reader returns a function that reads files, with relative paths taken from a directory.
+func Reader(dir string) func(file string) ([]byte, error) {
+	return func(file string) ([]byte, error) { return os.ReadFile((&Program{dir: dir}).abs(file)) }
+}

@@ -1,0 +1,42 @@
+package code
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func TestWhichConfigFilesCount(t *testing.T) {
+	const parser = "import argparse\np = argparse.ArgumentParser()\n"
+	const hydra = "import hydra\n@hydra.main(config_path='conf', config_name='config')\ndef main(cfg): pass\n"
+	option := func(name, file string) string {
+		return parser + "p.add_argument('--" + name + "', default='" + file + "')\np.parse_args()\n"
+	}
+	for _, c := range []struct{ name, script, words, parameter, want string }{
+		{"a default", option("config", "a.yaml"), "", "", "a.yaml"},
+		{"a default with another name", option("hyp", "a.yaml"), "", "", "a.yaml"},
+		{"a default in JSON", option("model_config", "r.json"), "", "", "r.json"},
+		{"data in JSON", option("train_file", "r.json"), "", "", ""},
+		{"an output", option("results_file", "a.yaml"), "", "", ""},
+		{"a default that the command replaces", option("config", "a.yaml"), "--config=b.yaml", "", ""},
+		{"a default that a parameter replaces", option("config", "a.yaml"), "", "config", ""},
+		{"a copy", option("config", "a.yaml"), "--config ${settings:b.yaml}", "", "b.yaml"},
+		{"a fixed name", option("lr", "1") + "yaml.safe_load(open('a.yaml'))", "", "", "a.yaml"},
+		{"a file that the script writes", option("lr", "1") + "yaml.dump(1, open('a.yaml', 'w'))", "", "", ""},
+		{"Hydra", hydra, "", "model", "conf/config.yaml conf/model/small.yaml conf/model/large.yaml"},
+	} {
+		f := folder{t, t.TempDir()}
+		f.write("train.py", c.script)
+		f.write("conf/config.yaml", "defaults: [{model: small}]\n")
+		for _, name := range []string{"a.yaml", "b.yaml", "r.json", "conf/model/small.yaml", "conf/model/large.yaml", "conf/model/unused.yaml"} {
+			f.write(name, "{}")
+		}
+		task := &sweeps.Task{Command: strings.Fields("python train.py " + c.words)}
+		version := Named(f.dir, WithConfigFiles(f.dir, task, []string{c.parameter}, []any{"large"}), "")
+		if got := strings.TrimSpace(regexp.MustCompile(`:\w+`).ReplaceAllString(version, "")); got != c.want {
+			t.Errorf("%s: the version covers %q, want %q", c.name, got, c.want)
+		}
+	}
+}
