@@ -239,3 +239,17 @@ func TestCandidatesOfAStructureAreNames(t *testing.T) {
 		t.Errorf("tasks that agree have the candidates %+v", got)
 	}
 }
+
+func TestASummaryThatTheWinnerLacksIsNoCandidate(t *testing.T) {
+	var trials []Trial
+	for i, best := range []string{"0.0467", "0.4971", "0.5000"} {
+		text := "Epoch 1/10 | val_acc 0.1 | val_eer 0.6000\nEpoch 2/10 | val_acc 0.2 | val_eer " + best + "\n"
+		if i > 0 {
+			text += "Early stopping at epoch 2 (best val_eer " + best + ")\n"
+		}
+		trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, "val_eer", sweeps.Minimize, text, ""), Text: text})
+	}
+	if list := Candidates("val_eer", sweeps.Minimize, trials); list != nil {
+		t.Errorf("the candidates are %+v", list)
+	}
+}

@@ -264,7 +264,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
 		tied := has && now == "" && slices.ContainsFunc(all, func(r *reading) bool { return r.isOwn(recorded) })
 		all = slices.DeleteFunc(all, func(r *reading) bool {
-			return r.winner == "" && !(has && now == "" && proportional(r.values, recorded)) ||
+			return has && r.isPartOf(recorded) || r.winner == "" && !(has && now == "" && proportional(r.values, recorded)) ||
 				tied && (r.foreign || r.name == longer || r.isOwn(recorded) && !r.grows)
 		})
 		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.named })
@@ -311,6 +311,20 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		return nil
 	}
 	return list
+}
+
+// isPartOf reports whether the reading repeats the recorded values, but only some trials print it, like a message about stopping early.
+// It can have another best trial only because the real one is missing.
+func (r *reading) isPartOf(recorded []float64) bool {
+	missing := false
+	for i, v := range r.values {
+		if math.IsNaN(v) {
+			missing = missing || !math.IsNaN(recorded[i])
+		} else if v != recorded[i] {
+			return false
+		}
+	}
+	return missing
 }
 
 // isOwn reports whether the reading has the metric's own name, and the recorded values as its best ones.
