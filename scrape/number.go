@@ -150,6 +150,12 @@ func readNumber(s string, m *decimalMark) (v float64, n int, r reading) {
 	return v, len(found[0]), whole
 }
 
+// isNonFinite reports whether a word is NaN or an infinity. Such a word stands where a number would.
+func isNonFinite(word string) bool {
+	word = strings.TrimPrefix(word, "-")
+	return strings.EqualFold(word, "nan") || strings.EqualFold(word, "inf") || strings.EqualFold(word, "infinity")
+}
+
 // minus replaces the characters that typesetting puts in place of a minus.
 var minus = strings.NewReplacer("−", "-", "–", "-", "﹣", "-", "－", "-")
 

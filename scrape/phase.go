@@ -174,7 +174,7 @@ func phrase(line string, p place, form Form) (kind Kind, word string) {
 		return Whole, ""
 	}
 	word = lastName(strings.TrimSuffix(before, "."))
-	if word != "" && (isDigit(word[0]) && !strings.HasSuffix(before, "-"+word) || strings.EqualFold(word, "nan") || strings.EqualFold(word, "inf")) || strings.HasSuffix(before, ".") && len(word) > 4 {
+	if word != "" && (isDigit(word[0]) && !strings.HasSuffix(before, "-"+word) || isNonFinite(word)) || strings.HasSuffix(before, ".") && len(word) > 4 {
 		return Whole, "" // the end of a sentence; unlike Adj. R-squared and Top-5 error
 	}
 	before = strings.TrimRight(strings.TrimSuffix(before, "."), " ")

@@ -27,7 +27,7 @@ func subjectWord(field string) string {
 	}
 	word := strings.TrimFunc(field, func(r rune) bool { return !inWord(r) })
 	word = strings.TrimRight(word, "0123456789")
-	if word == "" || !telling(wordForm(word)) {
+	if word == "" || isNonFinite(word) || !telling(wordForm(word)) {
 		return ""
 	}
 	return word

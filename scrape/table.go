@@ -230,7 +230,7 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 	t.Lined = strings.ContainsAny(line, lineMarks)
 	t.Commas = markOf(line) == ","
 	cells, words, tight := cellsOf(line)
-	if len(cells) > maxColumns {
+	if len(cells) > maxColumns || slices.ContainsFunc(cells, func(h Cell) bool { return diverged.MatchString(h.Text) }) {
 		return t, false
 	}
 	texts, phases := 0, 0
@@ -269,6 +269,9 @@ func (s *Scanner) headings(line string) (t table, known bool) {
 	}
 	return t, known
 }
+
+// diverged matches a name with a value that has no digits, which only looks like a heading.
+var diverged = regexp.MustCompile(`^\pL.* -?(?:nan|NaN|inf)$`)
 
 // valued matches a name with its value, which only looks like a heading: End of training | test loss 21.18.
 var valued = regexp.MustCompile(`^\pL.* -?\d+\.\d+$`)

@@ -374,12 +374,19 @@ func NumberBefore(line string, start, end int) int {
 	return -1
 }
 
+// afterValue matches what follows a value among others: a separator, or the next name with its number. Other words make it a sentence,
+// as in "loss nan detected".
+var afterValue = regexp.MustCompile(`(?i)^(?:\s*(?:[,;|)(/-]|$)|\t|  |(?: [\pL][\w/@.-]*){1,2}[:= ] *[-+]?(?:\.?\d|nan\b|inf\b))`)
+
 // standsAlone reports whether the number that s begins with is a value rather than a count of
-// something. A value has a fraction, or only punctuation or a gap follows it.
+// something. A value has a fraction, is not finite, or only punctuation or a gap follows it.
 func standsAlone(s string) bool {
 	end := strings.IndexAny(s, " \t,;|)")
 	if end < 0 {
 		return true
+	}
+	if isNonFinite(s[:end]) {
+		return afterValue.MatchString(s[end:])
 	}
 	return strings.ContainsAny(s[:end], ".e%") || s[end] != ' ' && s[end] != '\t' || strings.HasPrefix(s[end:], "  ") || strings.TrimSpace(s[end:]) == ""
 }
