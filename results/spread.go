@@ -12,6 +12,7 @@ type Spread struct {
 	distinct  []value // in order; at most mostDistinct
 	many      bool    // there are more than mostDistinct
 	low, high float64 // of the numbers
+	trials    int     // that have the parameter
 }
 
 // mostDistinct limits how many distinct values of a parameter are kept.
@@ -32,6 +33,11 @@ func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
 		if s == nil {
 			s = &Spread{low: math.Inf(1), high: math.Inf(-1)}
 			to[h.Name] = s
+		}
+		for i := range c.Rows() {
+			if c.Has(i) {
+				s.trials++
+			}
 		}
 		if c.Coded() {
 			for _, v := range c.Dictionary {
@@ -64,8 +70,10 @@ func (s *Spread) add(v value) {
 	}
 }
 
-// Varies reports whether there is more than one value, but few enough that trials share them.
-func (s *Spread) Varies() bool { return s != nil && !s.many && len(s.distinct) > 1 }
+// Varies reports whether the trials of a sweep, of which there are so many, differ in the parameter or in whether they have it.
+func (s *Spread) Varies(trials int) bool {
+	return s != nil && (len(s.distinct) > 1 || s.trials < trials)
+}
 
 // Value returns the only value, a list of a few values, or the least and the greatest of many numbers.
 func (s *Spread) Value() any {

@@ -146,16 +146,14 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", of)
 	}
 	spreads := make([]map[string]*results.Spread, len(of.Sweeps))
-	params := map[string]bool{}
+	params, trials := map[string]bool{}, make([]int, len(of.Sweeps))
 	for i, st := range of.Sweeps {
 		a.warnAbout(st, st.Name+": ")
 		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.Spread{}
 		one := &query.SweepSet{Sweeps: of.Sweeps[i : i+1], Files: of.Files[i : i+1]}
-		show := []string{"index"}
-		for _, p := range of.Files[i].Space.Parameters() {
-			show = append(show, "params["+strconv.Quote(p.Name)+"]")
-		}
-		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, strings.Join(show, ",")), func(_ sweeps.TrialNames, b *columns.Batch) error {
+		// Trials that extend has added may have parameters that the file lacks.
+		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), func(_ sweeps.TrialNames, b *columns.Batch) error {
+			trials[i] += b.Rows()
 			return results.AddSpreads(spreads[i], b)
 		})
 		if err != nil {
@@ -172,10 +170,19 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		}
 		c.Add(kind, name, values...)
 	}
-	var shared []string // parameters that vary in all of the sweeps
+	// A parameter that is constant within each sweep is part of the change between them. The trials of a pair agree in all others.
+	var shared, seeds []string
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		each("parameter", name, func(i int) any { return spreads[i][name].Value() })
-		if name != results.SeedParam && !slices.ContainsFunc(spreads, func(s map[string]*results.Spread) bool { return !s[name].Varies() }) {
+		varies := false
+		for i := range spreads {
+			varies = varies || spreads[i][name].Varies(trials[i])
+		}
+		isSeed := name == results.SeedParam || slices.ContainsFunc(of.Files, func(f *spec.Spec) bool { return slices.Contains(f.SeedParameters(), name) })
+		switch {
+		case varies && isSeed:
+			seeds = append(seeds, name)
+		case varies:
 			shared = append(shared, name)
 		}
 	}
@@ -192,7 +199,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	if c.Changes, err = a.changedFiles(ctx, cl, of); err != nil {
 		return c, err
 	}
-	err = a.compareMetrics(ctx, cl, of, shared, &c)
+	err = a.compareMetrics(ctx, cl, of, shared, seeds, &c)
 	return c, err
 }
 
@@ -228,7 +235,7 @@ func compareData(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 }
 
 // compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
-func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *query.SweepSet, shared []string, c *analysis.Comparison) error {
+func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
 	goals := results.GoalsOf(of.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
@@ -261,7 +268,7 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 		return nil
 	}
 	by := "sweep"
-	for _, name := range shared {
+	for _, name := range slices.Concat(shared, seeds) {
 		by += ",params[" + strconv.Quote(name) + "]"
 	}
 	groups, _, err = cl.QueryGroups(ctx, of.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
@@ -269,7 +276,7 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, of *quer
 		return nil // too many groups to pair them
 	}
 	if err == nil {
-		c.Pairs = analysis.PairsOf(objective, c.Names, shared, groups)
+		c.Pairs = analysis.PairsOf(objective, c.Names, shared, seeds, groups)
 	}
 	return err
 }

@@ -157,31 +157,53 @@ type Pairs struct {
 	Difference, CI float64
 }
 
-// PairsOf pairs groups of two sweeps that agree in the shared parameters. t has the mean of the metric, grouped
-// by sweep and then by the shared parameters. names has the two sweeps. The result is nil if no group has a
-// counterpart in the other sweep.
-func PairsOf(metric string, names, shared []string, t sweeps.TrialGroups) *Pairs {
-	values := [2]map[string]float64{{}, {}}
+// PairsOf pairs the trials of two sweeps that agree in the shared parameters. t has the mean of the metric, grouped by sweep, the shared
+// parameters and the seeds. A pair compares the seeds that both sweeps ran, or else all. names has the two sweeps. The result is nil
+// if no group has a counterpart in the other sweep.
+func PairsOf(metric string, names, shared, seeds []string, t sweeps.TrialGroups) *Pairs {
+	type bySeed map[string]float64
+	values := [2]map[string]bySeed{{}, {}}
 	for _, g := range t.Groups {
 		side := slices.Index(names, results.PlainText(g.By[t.By[0]]))
 		if side < 0 || side > 1 || math.IsNaN(g.Aggregates[0]) {
 			continue
 		}
-		point := maps.Clone(g.By)
-		delete(point, t.By[0])
-		values[side][string(point.JSON())] = g.Aggregates[0]
+		keyOf := func(columns []string) (key string) {
+			for _, column := range columns {
+				key += string(results.AppendJSON(nil, g.By[column])) + ","
+			}
+			return key
+		}
+		point := keyOf(t.By[1 : len(t.By)-len(seeds)])
+		if values[side][point] == nil {
+			values[side][point] = bySeed{}
+		}
+		values[side][point][keyOf(t.By[len(t.By)-len(seeds):])] = g.Aggregates[0]
+	}
+	// mean is that of the seeds of a that b has too, if there are any.
+	mean := func(a, b bySeed) float64 {
+		all := slices.Sorted(maps.Keys(a))
+		common := slices.DeleteFunc(slices.Clone(all), func(seed string) bool { _, has := b[seed]; return !has })
+		if len(common) > 0 {
+			all = common
+		}
+		sum := 0.0
+		for _, seed := range all {
+			sum += a[seed]
+		}
+		return sum / float64(len(all))
 	}
 	var differences []float64
-	for _, key := range slices.Sorted(maps.Keys(values[1])) {
-		if first, ok := values[0][key]; ok {
-			differences = append(differences, values[1][key]-first)
+	for _, point := range slices.Sorted(maps.Keys(values[1])) {
+		if first, second := values[0][point], values[1][point]; first != nil {
+			differences = append(differences, mean(second, first)-mean(first, second))
 		}
 	}
 	if len(differences) == 0 {
 		return nil
 	}
-	mean, _, half := results.Interval(differences)
-	return &Pairs{Metric: metric, Shared: shared, Count: len(differences), Difference: mean, CI: half}
+	difference, _, half := results.Interval(differences)
+	return &Pairs{Metric: metric, Shared: shared, Count: len(differences), Difference: difference, CI: half}
 }
 
 // Sentence describes the difference between the two sweeps with the given names.

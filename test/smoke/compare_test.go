@@ -23,3 +23,18 @@ func TestCompare(t *testing.T) {
 	harness.Swath(t, "results", "--sweeps", "long,short", "--group-by", "lr", "--pivot", "sweep", "--home", home).Want(t, 0).
 		Stdout(t, "sweep=long", "sweep=short")
 }
+
+func TestAddedTrialsChangeNoPair(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	do := func(args ...string) harness.Outcome {
+		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+	}
+	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}, epochs: {value: 1}}\n"+
+		"command: [sh, -c, 'echo loss=$((x + 10 * ${seed:-0} + 100 * epochs))']\n")
+	do("run", file, "--name", "a")
+	do("run", file, "--name", "b")
+	do("extend", "a/0", "--seeds", "3")
+	do("extend", "a/1", "epochs=2", "--fresh")
+	do("compare", "a", "b").Stderr(t, "loss is the same in all 2 pairs of trials with the same epochs, x")
+}
