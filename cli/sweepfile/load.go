@@ -329,6 +329,7 @@ func installed(name string) bool {
 func (f *File) Argv(p sweeps.Planned) ([]string, error) {
 	values := code.Values(f.WorkDir, f.Spec.Task())
 	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
+	values.Rejected = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, p.Params)
 	argv, err := command.Line(f.Spec.Task(), p.Params, values)
 	if err != nil {
 		return nil, f.Spec.ErrorAt("command", "%s, in trial %d", console.OneLine(err), p.Index)

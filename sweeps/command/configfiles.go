@@ -74,3 +74,28 @@ func (p *Program) HydraDir(script string) string {
 	}
 	return path.Join(path.Dir(script), p.hydra.dir)
 }
+
+// NoHydraKeys returns those inputs of expressions that Hydra would reject as overrides, because its config does not have them. It
+// returns none if it cannot read the whole config. exists and read take paths relative to the working directory.
+func (p *Program) NoHydraKeys(script string, inputs []string, params sweeps.Params, exists func(string) bool, read func(string) ([]byte, error)) []string {
+	dir := p.HydraDir(script)
+	if dir == "" || len(inputs) == 0 {
+		return nil
+	}
+	var given, words []string
+	for name, v := range params {
+		if choice, is := v.(string); is {
+			given = append(given, strings.TrimLeft(name, "+")+"="+choice)
+		}
+	}
+	complete := true
+	p.Configured(script, given, func(file string) ([]byte, error) {
+		text, err := read(file)
+		complete, words = complete && err == nil, append(words, word().FindAllString(string(text), -1)...)
+		return text, err
+	})
+	return slices.DeleteFunc(slices.Clone(inputs), func(name string) bool {
+		isPlain := word().FindString(name) == name // unlike +key and group.key
+		return !complete || !isPlain || name == "hydra" || slices.Contains(words, name) || exists(path.Join(dir, name))
+	})
+}

@@ -57,3 +57,9 @@ func Script(task *sweeps.Task) string {
 func Reader(dir string) func(file string) ([]byte, error) {
 	return func(file string) ([]byte, error) { return os.ReadFile((&Program{dir: dir}).abs(file)) }
 }
+
+// NoHydraKeys is [command.Program.NoHydraKeys] for a trial of a program in a directory.
+func NoHydraKeys(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
+	isThere := func(name string) bool { return exists((&Program{dir: dir}).abs(name)) }
+	return program.NoHydraKeys(Script(task), task.Inputs, params, isThere, Reader(dir))
+}

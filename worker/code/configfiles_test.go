@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 func TestWhichConfigFilesCount(t *testing.T) {
@@ -37,6 +38,26 @@ func TestWhichConfigFilesCount(t *testing.T) {
 		version := Named(f.dir, WithConfigFiles(f.dir, task, []string{c.parameter}, []any{"large"}), "")
 		if got := strings.TrimSpace(regexp.MustCompile(`:\w+`).ReplaceAllString(version, "")); got != c.want {
 			t.Errorf("%s: the version covers %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestHydraGetsNoInputThatItsConfigLacks(t *testing.T) {
+	for defaults, want := range map[string]string{
+		"[{model: small}]":               "depth=2 lr=1 model=small noise=True",
+		"[schema_in_code, model: small]": "depth=2 lr=1 model=small noise=True variant=full",
+	} {
+		f := folder{t, t.TempDir()}
+		f.write("train.py", "import hydra\n@hydra.main(config_path='conf', config_name='config')\ndef main(cfg): pass\n")
+		f.write("conf/config.yaml", "defaults: "+defaults+"\nlr: ${other}\nnoise: true\n")
+		f.write("conf/model/small.yaml", "# @package _global_\ndepth: 1\n")
+		task := &sweeps.Task{Command: []string{"python", "train.py", "${args}"}, Inputs: []string{"depth", "lr", "model", "variant"}}
+		params := sweeps.Params{"variant": "full", "lr": int64(1), "depth": int64(2), "model": "small", "noise": true}
+		values := Values(f.dir, task)
+		values.Rejected = NoHydraKeys(f.dir, task, values.Program, params)
+		line, err := command.Line(task, params, values)
+		if err != nil || !strings.EqualFold(strings.Join(line[2:], " "), want) {
+			t.Errorf("with the defaults %s, the command is %q, %v", defaults, line, err)
 		}
 	}
 }
