@@ -129,7 +129,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		if err != nil || t.Resumed {
 			return t, reason{}, err
 		}
-		if because.done || why.ways == "" {
+		if because.done || why.ways == "" && !why.sameFile {
 			why = because
 		}
 	}
@@ -148,6 +148,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 type reason struct {
 	text, ways string
 	done       bool
+	sameFile   bool   // only the code or the data differs, which says more than how an earlier sweep's file differs
 	complete   Target // the sweep, if the reason is that it has all trials
 }
 
@@ -167,7 +168,7 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 	if !ended {
 		ways = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
 	}
-	if ended && sw.Counts.Failed > 0 {
+	if ended && sw.Counts.Failed > 0 && t.change.Another == "" { // a rerun would not use the edited file
 		ways = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
 	changed := f.ChangedSince(sw)
@@ -184,7 +185,7 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 		}
 		why = reason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), ways: ways}
 	case changed != "" && sw.Counts.Finished > 0:
-		why = reason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways: ways}
+		why = reason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), ways: ways, sameFile: true}
 	case before.OutOfTime(sw) && now.Spec.TimeLimit > 0 && now.Spec.TimeLimit <= before.TimeLimit:
 		why = reason{text: sw.Name + " has reached its time limit", ways: "\nhint: to continue it instead, raise `time_limit` or --time-limit", done: true}
 	case sw.State == sweeps.SweepCancelled && !before.OutOfTime(sw):

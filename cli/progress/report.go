@@ -11,6 +11,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/sweepfile"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -122,6 +123,8 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case runs && e.State == sweeps.SweepPaused:
 		return fmt.Sprintf("continue with `swath resume %s`", name)
+	case runs && failed && e.Counts.Finished == 0 && sweepfile.PathOf(e.Sweep) != "" && file.Task().SavedFunction() == "":
+		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
 	case runs && failed && !e.allReplaced(file):
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:

@@ -120,11 +120,11 @@ func unsentJSON(u sweeps.Unsent) jsonUnsent {
 func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 	var rows [][]string
 	for _, k := range list {
-		value := "-"
+		step, value := fmt.Sprint(k.Step), "-"
 		if !math.IsNaN(k.Value) {
 			value = fmt.Sprintf("%.6g", k.Value)
-		} else if k.Unclear {
-			value = "unclear"
+		} else if k.Unclear { // its step is only that of the last value before the upload
+			step, value = "-", "unclear"
 		}
 		kept := keptAs(k)
 		if k.Missing {
@@ -132,7 +132,7 @@ func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 		} else if k.Copy != nil {
 			kept += " (shared storage)"
 		}
-		rows = append(rows, app.Cells(k.Index, k.Attempt, k.Step, value, console.ByteSize(k.Size), k.Saved.Local().Format(time.DateTime), kept))
+		rows = append(rows, app.Cells(k.Index, k.Attempt, step, value, console.ByteSize(k.Size), k.Saved.Local().Format(time.DateTime), kept))
 	}
 	return a.PrintTable([]string{"TRIAL", "ATTEMPT", "STEP", "OBJECTIVE", "SIZE", "SAVED", "KEPT AS"}, rows)
 }

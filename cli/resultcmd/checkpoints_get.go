@@ -176,7 +176,7 @@ func unclearScore(file *spec.Spec) string {
 	return fmt.Sprintf("it is unclear which value of %s belongs to which save", file.Objective.Name)
 }
 
-const unclearScoreHint = "let the script save right after it prints the score, or report each checkpoint with the step of its score"
+const unclearScoreHint = "report each checkpoint with the step of its score; if epochs take a second or more, it is enough to save right after printing it"
 
 // chooseCheckpoint returns a trial's model, or with best the checkpoint of its best epoch; nil if it is not in the list.
 func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckpoint, best bool) *wire.ListedCheckpoint {

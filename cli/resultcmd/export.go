@@ -39,12 +39,14 @@ func (a *commands) exportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export SWEEP",
 		Short: "Export a sweep to Parquet, CSV, TensorBoard or MLflow",
-		Long: `Export all trials of a sweep and all their metric values, in one of these formats:
+		Long: `Export all trials of a sweep and the curves of its listed metrics, in one of these formats:
 
   parquet      trials.parquet and series.parquet, for pandas, polars or DuckDB
   csv          trials.csv and series.csv, for spreadsheets
   tensorboard  one directory per trial, with its parameters for the HPARAMS tab
   mlflow       an experiment on an MLflow server, with one run per trial
+
+To include the other metrics that the script prints, first run swath reread SWEEP --metrics all.
 
 If the path ends in .parquet or .csv, only the trials are written, to that file. Repeat the command to update an export or
 complete an interrupted one. If the MLflow server requires authentication, set MLFLOW_TRACKING_USERNAME and
