@@ -16,6 +16,9 @@ import (
 
 // currentSpec returns the file of a sweep. It returns nil if the sweep was removed, or if this version cannot read the file.
 func (c *Coordinator) currentSpec(id sweeps.SweepID) (*spec.Spec, error) {
+	if l := c.specs.current(id); l != nil {
+		return l.spec, nil
+	}
 	sw, err := c.store.Sweep(string(id))
 	if err != nil {
 		return nil, unlessNotFound(err)

@@ -19,7 +19,7 @@ const (
 )
 
 // invalidate drops the cached values that a revision outdates. Commands say what they have changed, and only this function knows which
-// caches depend on it. A cache whose key has all inputs (unlisted.go), or that applies each commit (trialcache.go), needs no entry.
+// caches depend on it. A cache whose key has all inputs (unlisted.go), or that applies each commit (trialcache.go, speccache.go), needs no entry.
 func (c *Coordinator) invalidate(id sweeps.SweepID, cause revision) {
 	c.earlierNotes.ForgetFunc(func(in earlierInputs) bool { return strings.Contains(in.sweeps, string(id)) })
 	c.recounted.ForgetFunc(func(r recounting) bool { return r.earlier == id || r.sweep == id && cause != trialsCommitted })
@@ -52,4 +52,12 @@ func (c *Coordinator) invalidateCommitted(changes dispatch.Changes) {
 	for _, r := range changes.Remeasured {
 		c.invalidate(r.Ref.Sweep, trialsCommitted)
 	}
+}
+
+// invalidateAll is for a failed commit, after which the store may have changes that no cache has seen.
+func (c *Coordinator) invalidateAll() {
+	c.trialCache.forget()
+	c.specs.edits.Clear()
+	c.earlierNotes.Clear()
+	c.recounted.Clear()
 }

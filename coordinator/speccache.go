@@ -102,6 +102,28 @@ var errNoPlan = fmt.Errorf("%w: this version of swath cannot read the sweep file
 // specCache keeps the parsed files of sweeps, by id. Parsing again costs well under a millisecond.
 type specCache struct {
 	memo.Cache[sweeps.SweepID, *parsedSpec]
+	// edits says how often each file had been edited at the last commit. Only the event loop writes it. Without it, each lookup by id
+	// would decode the sweep's record, which took a fifth of the coordinator's CPU time with short trials.
+	edits memo.Cache[sweeps.SweepID, int]
+}
+
+// committed takes account of committed changes.
+func (c *specCache) committed(changes dispatch.Changes) {
+	for _, sw := range changes.Sweeps {
+		c.edits.Put(sw.ID, len(sw.Versions))
+	}
+	for _, id := range changes.Removed {
+		c.edits.Forget(id)
+	}
+}
+
+// current returns the file of a sweep if the cached one is known to be the committed one; otherwise nil.
+func (c *specCache) current(id sweeps.SweepID) *parsedSpec {
+	edits, known := c.edits.Get(id)
+	if l, has := c.Get(id); known && has && l.edits == edits {
+		return l
+	}
+	return nil
 }
 
 func (c *specCache) get(sw *sweeps.Sweep) (*parsedSpec, error) {

@@ -50,6 +50,13 @@ func (m *Cache[K, V]) put(key K, v V) {
 	m.m[key] = v
 }
 
+// Clear drops all values.
+func (m *Cache[K, V]) Clear() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.m = nil
+}
+
 // ForgetFunc drops the values of all keys for which outdated returns true.
 func (m *Cache[K, V]) ForgetFunc(outdated func(K) bool) {
 	m.mu.Lock()
