@@ -241,11 +241,7 @@ func (a *commands) printStatus(
 		row("time", "%s", left)
 	}
 	if best.Trial != nil && len(st.MayBe) == 0 && (answer == nil || len(answer.Tradeoffs) == 0 && answer.Parts == nil) {
-		label := "best"
-		if answer != nil && len(answer.Configurations) > 0 && answer.Configurations[0].Count > 1 { // the summary has the mean, which is the result
-			label = "best trial"
-		}
-		row(label, "%s:%s", best, best.Parameters())
+		row("best", "%s:%s", best, best.Parameters())
 	}
 	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {
 		if answer.Table == nil {
