@@ -10,8 +10,9 @@ import (
 )
 
 var (
-	// configOption matches the name of an option whose JSON file is a configuration. Most other JSON files are data or results.
-	configOption = lazyregexp.New(`(?i)conf|cfg|setting|param`)
+	// configOption matches the name of an option whose file is a configuration. Under other names, a script may write the file, and each
+	// trial would seem to edit the code.
+	configOption = lazyregexp.New(`(?i)config|(?:^|_)(?:conf|cfg|settings|hparams)(?:_|$)|^(?:params|hyp|opt|base|recipe|yaml|toml|ini|c)(?:_?(?:file|path))?$`)
 	// loadedConfig matches a config file that Python reads by a fixed name, and writtenFile a file that it writes.
 	loadedConfig = lazyregexp.New(`(?:open|load\w*|\.read)\(\s*["']([^"'{}]+\.(?:ya?ml|toml|ini|cfg|conf))["']`)
 	writtenFile  = lazyregexp.New(`open\(\s*["']([^"'{}]+)["']\s*,\s*(?:mode\s*=\s*)?["'](?:[wax]|r\+)`)
@@ -51,9 +52,7 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 		if !SettingsFormat(file) || isGiven(o) {
 			continue
 		}
-		output, _ := isOutput(nameWords(name), file)
-		isConfig := configOption().MatchString(name) || path.Ext(file) != ".json" && !strings.Contains(name, "log") && !strings.Contains(name, "metric")
-		if isConfig && !output {
+		if output, _ := isOutput(nameWords(name), file); configOption().MatchString(name) && !output {
 			files = append(files, file)
 		}
 	}
