@@ -30,8 +30,8 @@ func TestAddedTrialsChangeNoPair(t *testing.T) {
 	do := func(args ...string) harness.Outcome {
 		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
 	}
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}, epochs: {value: 1}}\n"+
-		"command: [sh, -c, 'echo loss=$((x + 10 * ${seed:-0} + 100 * epochs))']\n")
+	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}, epochs: {value: 1}, seed: {value: 0}}\n"+
+		"command: [sh, -c, 'echo loss=$((${x} + 10 * ${seed} + 100 * ${epochs}))']\n")
 	do("run", file, "--name", "a")
 	do("run", file, "--name", "b")
 	do("extend", "a/0", "--seeds", "3")
