@@ -168,7 +168,8 @@ func resumeTarget(f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, w
 	if !ended {
 		ways = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
 	}
-	if ended && sw.Counts.Failed > 0 && t.change.Another == "" { // a rerun would not use the edited file
+	editMayBeTheFix := sw.Counts.Finished == 0 && t.change.Another != "" // a rerun would not use it
+	if ended && sw.Counts.Failed > 0 && !editMayBeTheFix {
 		ways = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
 	changed := f.ChangedSince(sw)
