@@ -75,7 +75,7 @@ var Corrected = map[string][]string{
 	"ls --json": {"running"}, // it had trials among them that waited for a slot, which status had not
 }
 
-// Answers yields the command lines of a file, and what the release printed.
+// Answers yields the command lines of a file, and what the release printed. In both, it replaces NEW_DIR with an empty directory.
 func Answers(t *testing.T, file string) iter.Seq2[string, string] {
 	t.Helper()
 	b, err := os.ReadFile(file)
@@ -88,6 +88,9 @@ func Answers(t *testing.T, file string) iter.Seq2[string, string] {
 	}
 	return func(yield func(string, string) bool) {
 		for _, part := range parts {
+			if strings.Contains(part, "NEW_DIR") {
+				part = strings.ReplaceAll(part, "NEW_DIR", t.TempDir())
+			}
 			command, answer, _ := strings.Cut(part, "\n")
 			if !yield(command, strings.TrimSuffix(answer, "\n")) {
 				return

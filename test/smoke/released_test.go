@@ -133,6 +133,37 @@ func TestReleasedHomeKeepsComparisonsAndSharedCheckpoints(t *testing.T) {
 	})
 }
 
+// Outputs, unlisted metrics, source text and curves that end with a final value keep their meaning after an upgrade.
+func TestReleasedHomeKeepsOutputsAndPrintedMetrics(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "private") {
+			return // a release before 59b84696
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		// This comes first, so that the other commands read a home that the current version has written to.
+		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "final.yaml"), "--gpus", "none")
+		swath("results", "final", "--columns", "index,attempts,val_loss,best.val_loss,val_acc", "--format", "csv").
+			Stdout(t, "1,1,0.3,0.3,0.8\n0,1,0.6,0.41,0.4\n")
+
+		model := filepath.Join(t.TempDir(), "model")
+		swath("checkpoints", "get", "private/best", "--out", model)
+		if got, err := os.ReadFile(filepath.Join(model, "out", "model")); string(got) != "model of x 1\n" {
+			t.Errorf("the best model is %q, error %v", got, err)
+		}
+		swath("checkpoints", "unclear", "--json").Stdout(t, `"unclear":true`)
+		swath("compare", "private", "edited").Stdout(t, "-last=0.2\n", "+last=0.15\n")
+
+		if err := os.RemoveAll(filepath.Join(home, "logs")); err != nil { // the unlisted metrics must not be parsed again
+			t.Fatal(err)
+		}
+		swath("results", "private", "--columns", "index,accuracy", "--format", "csv").Stdout(t, "0,0.71\n1,0.72\n")
+	})
+}
+
 // What a program reads and what a trainer is given is as the release had it: the keys of JSON and
 // CSV, the trials and command lines that a sweep file means, the variables and the report.
 func TestReleasedPrograms(t *testing.T) {

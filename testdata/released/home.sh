@@ -3,13 +3,15 @@
 #
 #   home.sh SWATH NAME    SWATH is the program of the release, NAME the folder for home.tar.gz and answers.txt
 set -euo pipefail
-swath=$(realpath "$1")
 here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
-mkdir "$work" "$work/one" "$work/shared"
+mkdir "$work" "$work/one" "$work/shared" "$work/project"
+swath=$work/swath # the home records the program's path
+cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
+cp "$here"/sweeps/private.* "$work/project"
 cd "$work"
 export SWATH_HOME=$work/home PATH=/usr/bin:/bin HOME=$work
 echo "name: desk" >swath.yaml # the worker of a run; it would have the name of the machine
@@ -44,9 +46,14 @@ SWATH_COORDINATOR=$(cat home/coordinator.addr)
 export SWATH_COORDINATOR
 "$swath" worker --home one --name one --slots 2 --gpus none >>log 2>&1 &
 worker=$!
-for name in finished failed reused settled resumed suggested compared derived; do
+for name in finished failed reused settled resumed suggested compared derived final unclear; do
 	"$swath" submit $name.yaml
 	"$swath" watch $name >>log 2>&1 || true
+done
+for name in private edited; do
+	(cd project && "$swath" submit private.yaml --name $name) # the home gets a snapshot of the whole directory
+	"$swath" watch $name >>log 2>&1
+	sed -i 's/^last=0.2$/last=0.15/' project/private.sh
 done
 "$swath" submit cancelled.yaml
 await '"running":2' "$swath" status cancelled --json
@@ -89,25 +96,33 @@ crash
 "$swath" compact
 
 # What tells this start of the machine, and this machine, from others is of no use elsewhere.
-sed -i "s/$(cat /proc/sys/kernel/random/boot_id)/00000000-0000-0000-0000-000000000000/g" \
-	home/worker/0/process.json home/worker/0/attempts/*/process.json
-rm -f home/worker/0/keeper.{log,sock} home/coordinator.machine
+for file in home/claim-* home/worker/0/process.json home/worker/0/attempts/*/process.json; do
+	touch -r "$file" stamp # a claim's modification time says that it was released
+	sed -i "s/$(cat /proc/sys/kernel/random/boot_id)/00000000-0000-0000-0000-000000000000/g" "$file"
+	touch -r stamp "$file"
+done
+rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machine
 : >home/worker/0/machine # the home is the machine's that opens it
 
 mkdir -p "$to"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared | gzip -9n >"$to/home.tar.gz"
 rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
+rm -r project # the source text must come from the home
 ask() {
 	echo "$ swath $*"
 	"$swath" "$@" 2>&1
 }
+ask_stdout() { # for a command that prints notes beside its JSON
+	echo "$ swath $*"
+	"$swath" "$@" 2>>log
+}
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
-		ask series $name --metric loss --format json
+		[[ $name == final ]] || ask series $name --metric loss --format json
 		ask checkpoints $name --json
 	done
 	ask results reused --columns index,trial,reused_from --format csv
@@ -115,6 +130,15 @@ ask() {
 	ask compare compared --json
 	ask best compared --json
 	ask best derived --json
+	ask_stdout checkpoints get private/best --out NEW_DIR --json
+	ask results private --columns index,loss,accuracy --format csv
+	ask series private --metric accuracy --format json
+	ask_stdout compare private edited --json
+	ask series final --metric val_loss --format json
+	ask series final --metric val_acc --format json
+	ask results final --columns index,val_loss,val_acc --format csv
+	ask best final --json
+	ask logs final/1
 	ask logs failed/1 --attempt 1
 	ask logs failed/1
 	ask logs reused/0
