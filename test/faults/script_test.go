@@ -53,7 +53,7 @@ func drawSweep(seed uint64, rng *rand.Rand) *sweep {
 	s := kinds[seed%uint64(len(kinds))]
 	s.style = styles[seed%uint64(len(styles))]
 	namesCheckpoints := s.style == "report" || s.style == "printed"
-	s.private = seed/uint64(len(styles))%2 == 1 && !namesCheckpoints && *faultReleased == ""
+	s.private = seed/uint64(len(styles))%2 == 1 && !namesCheckpoints
 	s.grid = slices.Clone(s.grid)
 	rng.Shuffle(len(s.grid), func(i, j int) { s.grid[i], s.grid[j] = s.grid[j], s.grid[i] })
 	return &s
