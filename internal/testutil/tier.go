@@ -1,6 +1,22 @@
 package testutil
 
-import "testing"
+import (
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var e2e, system = hasTag("e2e"), hasTag("system")
+
+// hasTag reports whether the test binary was built with a tag. A build constraint would change this package, so that Go would compile
+// the tests of all packages again for each tier.
+func hasTag(tag string) bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool {
+		return s.Key == "-tags" && slices.Contains(strings.Split(s.Value, ","), tag)
+	})
+}
 
 // E2E skips a test that is too slow for the default tier, unless the tests were built with the tag e2e.
 func E2E(t testing.TB) {

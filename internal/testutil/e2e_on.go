@@ -1,5 +1,0 @@
-//go:build e2e
-
-package testutil
-
-const e2e = true

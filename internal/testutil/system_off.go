@@ -1,5 +1,0 @@
-//go:build !system
-
-package testutil
-
-const system = false
