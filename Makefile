@@ -37,8 +37,8 @@ web: ## check the dashboard and bundle it; needs npm
 docs: ## regenerate docs/reference from the code; `.ci/run docs` builds the site
 	go test ./cli -run 'TestReference$$' -update
 
-lint: ## gofmt, go vet and golangci-lint
-	.ci/run format vet lint
+lint: ## gofmt, and golangci-lint with go vet
+	.ci/run format lint
 
 benchmarks: ## measure the figures of docs/benchmarks.md (hours); SECTIONS selects some, see bench/run.sh
 	bench/run.sh $(SECTIONS)

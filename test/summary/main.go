@@ -1,4 +1,4 @@
-// Summary reads the output of `go test -json`, and prints what `go test` would print, followed by the slowest packages.
+// Summary reads the output of `go test -json`, and prints what `go test` would print, followed by the slowest packages and tests.
 //
 // It fails if a test or a build fails, and also where `go test` would pass without having tested anything: if a test is skipped that is
 // not in the list of allowed skips, or if no test of a package matches -run or -fuzz.
@@ -19,16 +19,15 @@ func main() {
 	skips := flag.String("skips", "", "`file` that lists the allowed skips; without it, no test may be skipped")
 	missing := flag.String("missing", "", "space-separated `names` of what this machine lacks, as in the list of skips")
 	passed := flag.String("passed", "", "append the package and name of each passed test to this `file`")
-	skipped := flag.String("skipped", "", "append the package, name and condition of each allowed skip to this `file`")
 	verbose := flag.Bool("v", false, "print the output of all tests")
 	flag.Parse()
-	if err := run(*skips, strings.Fields(*missing), *passed, *skipped, *verbose); err != nil {
+	if err := run(*skips, strings.Fields(*missing), *passed, *verbose); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(skipsFile string, missing []string, passedFile, skippedFile string, verbose bool) error {
+func run(skipsFile string, missing []string, passedFile string, verbose bool) error {
 	s := summary{out: os.Stdout, verbose: verbose}
 	if skipsFile != "" {
 		list, err := os.ReadFile(skipsFile)
@@ -40,7 +39,7 @@ func run(skipsFile string, missing []string, passedFile, skippedFile string, ver
 		}
 	}
 	err := s.read(os.Stdin)
-	return errors.Join(err, appendLines(passedFile, s.passed), appendLines(skippedFile, s.skipped))
+	return errors.Join(err, appendLines(passedFile, s.passed))
 }
 
 // appendLines appends the lines to a file, in sorted order. It does nothing if the name is empty.

@@ -9,9 +9,8 @@ import (
 
 // allowedSkip is a line of the list of skips. test/skips.txt describes the format.
 type allowedSkip struct {
-	condition string
-	test      string // a pattern for the name of the top-level test
-	reason    string // a part of the message that the test gives to t.Skip
+	test   string // a pattern for the name of the top-level test
+	reason string // a part of the message that the test gives to t.Skip
 }
 
 // parseSkips returns the skips of the list that are allowed on a machine that lacks the given things.
@@ -25,7 +24,7 @@ func parseSkips(list string, missing []string) (allowed []allowedSkip, err error
 			return nil, fmt.Errorf("line %d: want a condition, a test and a reason", i+1)
 		}
 		if fields[0] == "always" || slices.Contains(missing, fields[0]) {
-			allowed = append(allowed, allowedSkip{condition: fields[0], test: fields[1], reason: strings.Join(fields[2:], " ")})
+			allowed = append(allowed, allowedSkip{test: fields[1], reason: strings.Join(fields[2:], " ")})
 		}
 	}
 	return allowed, nil

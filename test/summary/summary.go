@@ -29,7 +29,7 @@ type summary struct {
 	held     map[string]*packageOutput
 	ended    []event  // the last event of each package
 	passed   []string // "package test"
-	skipped  []string // "package test condition"
+	tests    []event  // the last event of each top-level test
 	problems []error
 }
 
@@ -58,7 +58,8 @@ func (s *summary) read(events io.Reader) error {
 	if len(s.ended) == 0 {
 		s.problems = append(s.problems, errors.New("no package was tested"))
 	}
-	s.printSlowest()
+	s.printSlowest("packages", s.ended)
+	s.printSlowest("tests", s.tests)
 	return errors.Join(append(s.problems, lines.Err())...)
 }
 
@@ -95,13 +96,14 @@ var progress = regexp.MustCompile(`^(=== (RUN|PAUSE|CONT|NAME) |PASS\n| *--- (PA
 func (s *summary) endTest(p *packageOutput, e event) {
 	lines := p.running[e.Test]
 	delete(p.running, e.Test)
+	if !strings.Contains(e.Test, "/") {
+		s.tests = append(s.tests, e)
+	}
 	switch output := strings.Join(lines, ""); e.Action {
 	case "pass":
 		s.passed = append(s.passed, e.Package+" "+e.Test)
 	case "skip":
-		if i := slices.IndexFunc(s.allowed, func(a allowedSkip) bool { return a.matches(e.Test, output) }); i >= 0 {
-			s.skipped = append(s.skipped, e.Package+" "+e.Test+" "+s.allowed[i].condition)
-		} else {
+		if !slices.ContainsFunc(s.allowed, func(a allowedSkip) bool { return a.matches(e.Test, output) }) {
 			s.problems = append(s.problems, fmt.Errorf("%s: %s was skipped, but is not in the list of allowed skips:\n%s",
 				e.Package, e.Test, strings.TrimRight(output, "\n")))
 		}
@@ -140,15 +142,15 @@ func (s *summary) endPackage(e event) {
 
 var nothingRan = regexp.MustCompile(`^testing: warning: no (tests to run|fuzz tests to fuzz)|\[no tests to run\]`)
 
-func (s *summary) printSlowest() {
-	slices.SortStableFunc(s.ended, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
+func (s *summary) printSlowest(what string, ended []event) {
+	slices.SortStableFunc(ended, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
 	var slowest []string
-	for _, e := range s.ended[:min(len(s.ended), 5)] {
+	for _, e := range ended[:min(len(ended), 5)] {
 		if e.Elapsed >= 1 {
-			slowest = append(slowest, fmt.Sprintf("%s %.0f s", e.Package, e.Elapsed))
+			slowest = append(slowest, fmt.Sprintf("%s %.0f s", cmp.Or(e.Test, e.Package), e.Elapsed))
 		}
 	}
 	if len(slowest) > 1 {
-		fmt.Fprintln(s.out, "slowest packages:", strings.Join(slowest, ", "))
+		fmt.Fprintf(s.out, "slowest %s: %s\n", what, strings.Join(slowest, ", "))
 	}
 }

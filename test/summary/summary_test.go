@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -47,6 +46,7 @@ func TestSummary(t *testing.T) {
 		{name: "killed", out: "--- UNFINISHED: TestA\nhalf\n", err: "a failed", events: []string{"output a TestA half"}},
 		{name: "no input", err: "no package was tested"},
 		{name: "no test files", out: "? a [no test files]\n", events: []string{"output a - ? a [no test files]", "skip a -"}},
+		{name: "slowest tests", out: "slowest packages: bb 2 s, a 1 s\nslowest tests: TestB 2 s, TestA 1 s\n", events: []string{"pass a TestA", "pass bb TestB/sub", "pass bb TestB", "pass a -", "pass bb -"}},
 		{name: "slowest", out: "slowest packages: bb 2 s, a 1 s\n", events: []string{"pass a -", "pass bb -"}},
 		{name: "run matches nothing", out: "ok a [no tests to run]\n", err: "no test matches", events: []string{"output a - ok a [no tests to run]", "pass a -"}},
 		{name: "fuzz matches nothing", out: "ok a\n", err: "no test matches", events: []string{
@@ -82,16 +82,6 @@ func TestVerboseOutputAndPassedTests(t *testing.T) {
 	}
 	if out.String() != "seed 7\nok a\n" || !slices.Equal(s.passed, []string{"a TestA/sub", "a TestA"}) {
 		t.Errorf("printed %q, passed %q", &out, s.passed)
-	}
-}
-
-func TestSkippedTestsAreRecorded(t *testing.T) {
-	s := summary{out: io.Discard, allowed: []allowedSkip{{condition: "tags", test: "*", reason: "-tags"}}}
-	if err := s.read(events(t, "output a TestA/sub run with -tags e2e", "skip a TestA/sub", "pass a TestA", "pass a -")); err != nil {
-		t.Fatal(err)
-	}
-	if !slices.Equal(s.skipped, []string{"a TestA/sub tags"}) {
-		t.Errorf("skipped %q", s.skipped)
 	}
 }
 

@@ -1,4 +1,4 @@
-// The parts of the pages that only compute. esbuild bundles them with these tests: see .ci/run.
+// The parts of the pages that only compute. esbuild bundles them with these tests: see .ci/web.sh.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
