@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/internal/testutil"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -160,6 +161,25 @@ func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
 	}
 }
 
+// holds defines `hold FILE`, with which a script waits for releaseWhenAnnounced. FILE is the last file that it has saved.
+const holds = `hold() { held=${SWATH_REPORT%/*}/held; ln -s "$1" "$held"; while [ -e "$held" ]; do sleep 0.01; done; }
+`
+
+// releaseWhenAnnounced lets a script continue from `hold` once the worker has announced its whole save. An earlier announcement may
+// date from the middle of the save.
+func releaseWhenAnnounced(t *testing.T, attemptDir string) {
+	t.Helper()
+	held := filepath.Join(attemptDir, "held")
+	testutil.Until(t, "the worker announces the save", func() bool {
+		var announced struct{ Covers time.Time }
+		saved, err := os.Stat(held)
+		return err == nil && fileio.ReadJSON(filepath.Join(attemptDir, "checkpoint.json"), &announced) == nil && !announced.Covers.Before(saved.ModTime())
+	})
+	if err := os.Remove(held); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // A program that knows nothing of swath resumes from what it finds in its directory. It announces nothing, and may write several files for
 // a checkpoint.
 func TestAProgramThatResumesFromItsFolder(t *testing.T) {
@@ -172,16 +192,19 @@ save() { mkdir "$dir/checkpoint-$n"; echo $n > "$dir/checkpoint-$n/weights"; ech
 step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 `
 	d := &depot{}
-	c, _ := d.setup(t, t.TempDir())
+	c, r := d.setup(t, t.TempDir())
 	var from *sweeps.Checkpoint
 	for attempt, script := range []string{
-		"step; save; sleep 1; step; sleep 1; save; sleep 1; step; exit 3", // the step after the save shows that the save is complete
+		"step; save; hold $dir/state; step; save; hold $dir/state; step; exit 3", // the step after the save shows that the save is complete
 		"step; save; exit 3", // it is not known whether this one is
 		"step",
 	} {
-		m := shell(0, resumes+script)
+		m := shell(0, holds+resumes+script)
 		m.Ref.Attempt, m.From = attempt+1, from
 		c.start(m)
+		for range strings.Count(script, "hold") {
+			releaseWhenAnnounced(t, attemptPath(r.Agent, m))
+		}
 		c.ended(m.Ref)
 		if got, want := strings.Fields(c.log(m.Ref, "stdout"))[0], []string{"1", "8", "8"}[attempt]; got != want {
 			t.Errorf("attempt %d found %s lines of files, want %s", m.Ref.Attempt, got, want)
@@ -200,9 +223,12 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 func TestAProgramFindsItsWholeFolder(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
-	c, _ := d.setup(t, t.TempDir())
-	first := shell(0, "for i in 1 2 3; do echo $i > $SWATH_CHECKPOINT_DIR/fold-$i; sleep 0.2; echo loss=$i; sleep 0.1; done; exit 3")
+	c, r := d.setup(t, t.TempDir())
+	first := shell(0, holds+"for i in 1 2 3; do f=$SWATH_CHECKPOINT_DIR/fold-$i; echo $i > $f; hold $f; echo loss=$i; done; exit 3")
 	c.start(first)
+	for range 3 {
+		releaseWhenAnnounced(t, attemptPath(r.Agent, first))
+	}
 	c.ended(first.Ref)
 	d.mu.Lock()
 	last := d.last
@@ -220,16 +246,19 @@ func TestAProgramFindsItsWholeFolder(t *testing.T) {
 func TestAProgramThatSavesAllTheTime(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
-	c, _ := d.setup(t, t.TempDir())
-	for index := range int64(50) { // on a busy machine, the worker may miss every save of a trial
-		m := shell(index, "for i in $(seq 30); do echo $i > $SWATH_CHECKPOINT_DIR/last; sleep 0.01; echo loss=$i; sleep 0.01; done; exit 3")
-		c.start(m)
-		c.ended(m.Ref)
-		if d.steps(m.Ref) != "[]" {
-			return
-		}
+	c, r := d.setup(t, t.TempDir())
+	// The sleeps only set the rate of the saves, which continue until the worker has announced one. On a busy machine, each may be
+	// overwritten before it is packed, so the last one waits for the worker.
+	m := shell(0, holds+`f=$SWATH_CHECKPOINT_DIR/last
+i=1
+while [ $i -lt 30 ] || [ ! -e ${SWATH_REPORT%/*}/checkpoint.json ]; do echo $i > $f; sleep 0.01; echo loss=$i; sleep 0.01; i=$((i + 1)); done
+echo $i > $f; hold $f; echo loss=$i; exit 3`)
+	c.start(m)
+	releaseWhenAnnounced(t, attemptPath(r.Agent, m))
+	c.ended(m.Ref)
+	if d.steps(m.Ref) == "[]" {
+		t.Error("no checkpoint was uploaded")
 	}
-	t.Error("no checkpoint was uploaded")
 }
 
 // What was printed is carried on like what was reported, each step once: however far the trainer
@@ -242,7 +271,7 @@ func TestWhatWasPrintedBelongsToTheCheckpoint(t *testing.T) {
 	c, _ := d.setup(t, t.TempDir())
 	var from *sweeps.Checkpoint
 	for attempt, script := range []string{
-		"metrics; save; sleep 0.05; metrics; save; metrics; exit 3",
+		"metrics; save; while [ ! -e ${SWATH_REPORT%/*}/checkpoint.json ]; do sleep 0.01; done; metrics; save; metrics; exit 3",
 		"metrics; save; metrics; exit 3",
 		"echo went on from $n; metrics",
 	} {

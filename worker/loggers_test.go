@@ -28,19 +28,24 @@ func TestEventFilesAreRecorded(t *testing.T) {
 	dir := t.TempDir()
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Binary, cfg.WorkDir = self(t), dir }))
 	copied := `mkdir -p runs/now; cp ` + events + ` runs/now/events.out.tfevents.$(date +%s).$(hostname).$$.0; `
+	g := newGate(t) // opens when the coordinator has the logger's values
 	for index, tc := range []struct {
 		script string
 		want   []float64 // of the loss
 		logger string    // that brought it
 	}{
-		{copied + "sleep 0.2", []float64{0.31, 0.25}, "TensorBoard"},
-		{copied + "sleep 2; echo loss=0.5", []float64{0.5}, ""}, // the logger's values came first
+		{copied + "sleep 0.2", []float64{0.31, 0.25}, "TensorBoard"},                                       // the worker does not search for the files of a trial under 0.1 s
+		{copied + "while [ ! -e " + g.path + " ]; do sleep 0.01; done; echo loss=0.5", []float64{0.5}, ""}, // the logger's values came first
 		{"cp " + events + ` "$SWATH_ARTIFACT_DIR"`, []float64{0.31, 0.25}, "TensorBoard"},
 		{`echo '{"loss": 0.25}' >> "$SWATH_REPORT"`, []float64{0.25}, "the report file"},
 		{"true", nil, ""},
 	} {
 		m := shell(int64(index), tc.script)
 		c.start(m)
+		if strings.Contains(tc.script, g.path) {
+			testutil.Until(t, "the logger's values arrive", func() bool { return slices.Contains(c.values(m.Ref, "loss"), 0.25) })
+			g.open()
+		}
 		if out := c.ended(m.Ref); !out.OK() || (out.Source == nil) != (tc.want == nil) || out.Source != nil && out.Source.Logger != tc.logger {
 			t.Fatalf("%s: outcome is %+v, want logger %q\n%s", tc.script, out, tc.logger, c.log(m.Ref, "stderr"))
 		}
