@@ -76,7 +76,7 @@ func runEmbedded(c *coordinator.Coordinator) (stop func(), err error) {
 	go func() { ended <- c.Run(ctx) }()
 	select {
 	case <-c.Ready():
-		return func() { cancel(); <-ended }, nil //nolint:errcheck // each request has reported its own error
+		return func() { cancel(); <-ended }, nil // each request has reported its own error
 	case err := <-ended:
 		cancel()
 		return nil, err

@@ -128,7 +128,7 @@ func (a *Follower) showProgress(
 	}()
 	defer func() {
 		cancel()
-		<-watched //nolint:errcheck // the watch was cancelled
+		<-watched // the watch was cancelled
 	}()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
