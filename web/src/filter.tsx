@@ -40,18 +40,26 @@ export function Filter({ model }: { model: Model }) {
   // The coordinator evaluates the expression after every key, and again when there are new trials. Mistakes are shown when the
   // typing pauses.
   const complaint = useRef(0)
+  const latest = useRef<string | null>(null) // the expression; null once the page is left
+  const remember = () => setWhere((told.current = expression.trim()))
   const ask = () => {
     clearTimeout(complaint.current)
     return model.match(expression).then(
       () => {
+        if (expression !== latest.current) return // the address belongs to a newer expression, or to another page
         setError('')
-        setWhere((told.current = expression.trim()))
+        remember()
       },
       (e: Error) => { complaint.current = window.setTimeout(() => setError(e.message.replace(/^(--where: )?(filter ".*?": )?/, '')), 800) },
     )
   }
   const [moved, setMoved] = useState(0)
-  useLayoutEffect(() => model.preview(expression), [model, expression])
+  // The address changes together with the views, because the user may follow a link before the coordinator answers.
+  useLayoutEffect(() => {
+    latest.current = expression
+    if (model.preview(expression)) remember()
+    return () => { latest.current = null }
+  }, [model, expression])
   usePaced(ask, [model, text, moved], 20, 'user')
   useEffect(() => {
     const pace = new Pace(() => Promise.resolve(setMoved((n) => n + 1)), 500)

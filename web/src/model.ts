@@ -524,11 +524,13 @@ export class Model {
     return rows
   }
 
-  // preview applies an expression at once if the page can evaluate it.
-  preview(where: string): void {
+  // preview applies an expression at once if the page can evaluate it, and reports whether it could.
+  preview(where: string): boolean {
     this.wanted = where
     const found = where.trim() === '' ? null : compared(where, this.byName, this.rows)
-    if (found || where.trim() === '') this.pass(found)
+    if (!found && where.trim() !== '') return false
+    this.pass(found)
+    return true
   }
 
   // match lets the coordinator evaluate an expression, and applies the result. If the expression is wrong, the error says why.

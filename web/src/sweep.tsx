@@ -42,6 +42,7 @@ export function SweepPage({ name }: { name: string }) {
 
   // news has the latest update of the stream, which is newer than the answer of any request.
   const news = useRef<Partial<SweepDetails>>({})
+  const running = useRef<Row[]>([]) // the running trials of that update
   const details = () => get<SweepDetails>(sweepPath(name)).then((s) => { take(s.labels, s.epochs); setSweep({ ...s, ...news.current }); return s })
   const refused = (e: Error) => { if (e instanceof Refused) setError(e.message) } // for example, the sweep was removed
   const shown = useRef(stored)
@@ -62,6 +63,10 @@ export function SweepPage({ name }: { name: string }) {
           await m.load(current.current ? undefined : setCome).then(() => { loaded.current = ended; setError('') }, (e: Error) => setError(e.message))
           const { finished, failed, cancelled } = news.current
           if (finished !== undefined && m.ended() < finished + failed! + cancelled!) reload.current?.wish()
+          // Old columns also undo the updates of running trials, which the stream may not repeat for a minute.
+          if (!news.current.running) return
+          for (const row of running.current) if (!moved.current.has(row.index)) moved.current.set(row.index, row)
+          update.current.wish()
         }
         pace = reload.current = new Pace(load, 500)
         await pace.run()
@@ -95,6 +100,7 @@ export function SweepPage({ name }: { name: string }) {
       news.current = { ...gone, ...p.sweep, warnings: p.warnings }
       setSweep((old) => old && { ...old, ...news.current })
       for (const row of [...p.running, ...(p.ended ?? [])]) moved.current.set(row.index, { ...row, ...p.more?.[row.index] })
+      running.current = p.running.map((row) => moved.current.get(row.index)!)
       if (!current.current) return
       if (!p.ended) reload.current?.wish()
       update.current.wish()

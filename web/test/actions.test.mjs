@@ -7,7 +7,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { folder, launch, run, start } from './site.mjs'
+import { folder, launch, newContext, run, start } from './site.mjs'
 
 const patience = 60_000 // milliseconds; only a failing test waits this long
 
@@ -64,7 +64,7 @@ async function open(t, http) {
   t.after(() => coordinator.stop('SIGKILL')) // a frozen coordinator ignores SIGTERM
   const { protocol, port } = new URL(await coordinator.said(/dashboard: (https?:\S+)\s/))
   const address = `${protocol}//127.0.0.1:${port}`
-  const context = await browser.newContext({ baseURL: address, ignoreHTTPSErrors: true, reducedMotion: 'reduce' })
+  const context = await newContext(browser, { baseURL: address, ignoreHTTPSErrors: true, reducedMotion: 'reduce' })
   t.after(() => context.close())
   context.setDefaultTimeout(patience)
   const page = await context.newPage()

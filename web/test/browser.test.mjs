@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, test as one } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import axe from 'axe-core'
-import { folder, launch, run, serve } from './site.mjs'
+import { folder, launch, newContext, run, serve } from './site.mjs'
 
 const file = `method: grid
 metric: {name: loss, goal: minimize}
@@ -30,8 +30,8 @@ const test = (name, act) =>
     broken = false
   })
 
-// patience is the timeout of every wait, in milliseconds. While a sweep runs, a page can be 30 s behind, because the coordinator's
-// cache and the page each back off for up to 15 s. A page that missed a change hears of it within a minute.
+// patience is the timeout of every wait, in milliseconds. While a sweep runs, the coordinator's cache can be 15 s behind.
+// A page that missed a change hears of it within a minute.
 const patience = 75_000
 
 const dir = folder()
@@ -43,7 +43,7 @@ before(async () => {
   copyFileSync(new URL('train.sh', import.meta.url), join(dir, 'train.sh'))
   site = await serve(join(dir, 'home'), 3, { GATE: gate })
   browser = await launch()
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, baseURL: site.address, reducedMotion: 'reduce' })
+  const context = await newContext(browser, { viewport: { width: 1280, height: 900 }, baseURL: site.address, reducedMotion: 'reduce' })
   context.setDefaultTimeout(patience)
   page = await context.newPage()
   page.on('pageerror', (e) => complaints.push(String(e)))
@@ -138,7 +138,7 @@ test('curves are drawn over any other metric', async () => {
   const over = page.getByRole('region', { name: 'Curves' }).getByRole('combobox', { name: 'over' })
   await over.selectOption('shade')
   await page.getByRole('img', { name: /^loss over shade of \d+ trials$/ }).waitFor()
-  assert.match(page.url(), /x=shade/)
+  await page.waitForURL(/x=shade/)
   await over.selectOption('step')
 })
 
@@ -166,7 +166,8 @@ test('brushing an axis filters all views, and the address holds it', async () =>
   await page.mouse.move(x, box.y + box.height - 5, { steps: 4 })
   await page.mouse.up()
   const brushed = await until('the brush to filter', async () => /^(\d+) of /.exec(await count())?.[1])
-  assert.equal(await rows().count(), Number(brushed))
+  await until('the brushed rows', async () => (await rows().count()) === Number(brushed))
+  await page.waitForURL(/brush=/) // the address changes after the views
   await page.reload()
   await until('the brush after a reload', async () => (await count()).startsWith(`${brushed} of `))
   await page.getByRole('button', { name: /^remove the filter/ }).click()
@@ -180,7 +181,7 @@ test('an expression filters as on the command line, and a wrong name is explaine
   await filter.press('End')
   await filter.pressSequentially(' = 0.5 && width < 64')
   await until('the expression to filter', async () => filtered())
-  assert.ok((await rows().allInnerTexts()).every((r) => r.includes('0.5')))
+  await until('the matching rows', async () => (await rows().allInnerTexts()).every((r) => r.includes('0.5')))
   await filter.fill('')
   await until('all trials', async () => !(await filtered()))
   await filter.pressSequentially('held = ') // then its values are offered
@@ -248,10 +249,29 @@ test('a trial gets a star, a tag and a note, and the filter finds it', async () 
   await page.goBack()
   for (const where of ['"paper" in tags and "star" in tags', 'note contains "appendix"']) {
     await page.getByRole('combobox', { name: 'Filter' }).fill(where)
+    await page.waitForURL((url) => url.searchParams.get('where') === where) // the previous filter has the same count
     await until('the trial', async () => (await count()).startsWith('1 of '))
   }
   await page.getByRole('combobox', { name: 'Filter' }).fill('')
   await until('all trials', async () => !(await filtered()))
+})
+
+test('a cleared filter stays cleared, even if the page is left before the coordinator answers', async () => {
+  const filter = page.getByRole('combobox', { name: 'Filter' })
+  await filter.fill('"paper" in tags')
+  await page.waitForURL(/where=/)
+  const held = []
+  await page.route(/\/match\?/, (route) => held.push(route))
+  await filter.fill('note contains "appendix"')
+  await until('the request', () => held.length > 0)
+  await filter.fill('')
+  await until('all trials', async () => !(await filtered()))
+  await rows().first().getByRole('link').click()
+  await page.getByRole('heading', { name: 'History' }).waitFor()
+  for (const route of held) await route.continue()
+  await page.unrouteAll()
+  await page.goBack()
+  assert.equal(await filter.inputValue(), '')
 })
 
 test('one trial is stopped, and keeps its results', async () => {
@@ -261,11 +281,11 @@ test('one trial is stopped, and keeps its results', async () => {
   await page.locator('.status').getByText('stopped by a user').waitFor()
   await page.getByRole('heading', { name: 'Results' }).waitFor()
   await page.goBack()
+  await rows().filter({ hasText: 'stopped at 3' }).waitFor() // until then, the stopped trial may count as running
   await until('the next trial', async () => (await rows().filter({ hasText: 'running' }).count()) === 3)
-  await rows().filter({ hasText: 'stopped at 3' }).waitFor()
   await page.getByLabel('stopped early').selectOption('hidden')
   await until('the others', async () => filtered())
-  assert.equal(await rows().filter({ hasText: 'stopped at 3' }).count(), 0)
+  await rows().filter({ hasText: 'stopped at 3' }).waitFor({ state: 'detached' })
   await page.getByLabel('stopped early').selectOption('rings') // while trials run, they have no step in common
   await until('all trials', async () => !(await filtered()))
 })
@@ -308,7 +328,7 @@ test('trials are selected with shift and hidden, and the table is saved as the c
   const [saved] = await Promise.all([page.waitForEvent('download'), link.click()])
   const csv = readFileSync(await saved.path(), 'utf8')
   assert.equal(csv, run(['results', 'descent', '--where', searchParams.get('where'), '--sort', searchParams.get('sort'), '--format', 'csv', '--home', join(dir, 'home')]))
-  assert.equal(csv.trim().split('\n').length - 1, Number((await count()).split(' ')[0]))
+  await until('as many trials as the file has', async () => csv.trim().split('\n').length - 1 === Number((await count()).split(' ')[0]))
   await page.getByRole('combobox', { name: 'Filter' }).fill('')
   await button('show the hidden trials').click()
   await until('all trials', async () => !(await filtered()))
@@ -334,7 +354,7 @@ test('the sweeps of a home are searched and sorted', async () => {
   const search = page.getByRole('searchbox', { name: 'Search the sweeps' })
   await search.fill('finished ASC')
   await until('the sweep that has all words', async () => (await names()) === 'ascent')
-  assert.match(page.url(), /find=finished/)
+  await page.waitForURL(/find=finished/)
   await search.fill('')
 })
 
@@ -379,6 +399,28 @@ test('the settings that decide run again with other seeds, and then have interva
   await until('the mean', async () => /^0\.9\d* ± .* acc 5 trials$/.test(await page.locator('.headline').innerText()))
   await page.getByRole('img', { name: 'when 10 trials ran' }).waitFor()
   await accessible('settings with seeds')
+})
+
+test('outdated columns do not undo the update of a running trial', async () => {
+  const slow = join(dir, 'slow')
+  writeFileSync(`${slow}.sh`, `while [ ! -e "${slow}" ]; do sleep 0.1; done; echo epoch=1 acc=0.625; while [ ! -e "${slow}.end" ]; do sleep 0.1; done`)
+  writeFileSync(`${slow}.yaml`, 'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: slow.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {value: 1}}\n')
+  run(['submit', `${slow}.yaml`, '--home', join(dir, 'home')])
+  await page.goto('/sweep/slow')
+  await rows().filter({ hasText: 'running' }).waitFor()
+  const response = await page.request.get('/api/sweeps/slow/columns')
+  let held
+  await page.route(/\/columns$/, (route) => { held = route }, { times: 1 })
+  await page.evaluate(() => dispatchEvent(new Event('online'))) // the page reconnects, and loads the columns again
+  await until('the request', () => held)
+  writeFileSync(slow, '')
+  const updated = rows().filter({ hasText: '0.625' })
+  await updated.waitFor()
+  await Promise.all([page.waitForEvent('requestfinished', (r) => r === held.request()), held.fulfill({ response })])
+  for (let frame = 0; frame < 5; frame++) await page.evaluate(() => new Promise(requestAnimationFrame))
+  await updated.waitFor({ timeout: 45_000 }) // after a minute, the stream would repeat the update
+  await page.unrouteAll()
+  writeFileSync(`${slow}.end`, '')
 })
 
 test('an enlarged part of a long curve has more points', async () => {

@@ -6,7 +6,7 @@ import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { folder, launch, run, start } from './site.mjs'
+import { folder, launch, newContext, run, start } from './site.mjs'
 
 let browser
 before(async () => { browser = await launch(['--host-resolver-rules=MAP hub.test 127.0.0.1']) })
@@ -26,7 +26,7 @@ echo "test_acc=0.\${x}5"
 }
 
 async function open(t) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } })
+  const context = await newContext(browser, { viewport: { width: 1280, height: 900 } })
   t.after(() => context.close())
   context.setDefaultTimeout(75_000)
   return context
@@ -59,6 +59,11 @@ test('a page keeps the final state of a run, and continues with ui and with the 
   const running = serve(t, ['run', file, ...home, '--slots', '1', '--http', '127.0.0.1:0'])
   const address = new URL(await running.said(/dashboard: (http:\S+)\s/))
   const context = await open(t)
+  // A page asks for the summary once for each finished trial, and may get a cached one. No further trial finishes here to correct that.
+  const summary = async () => (await context.request.get(`${address.origin}/api/sweeps/late/answer`)).json()
+  for (const deadline = Date.now() + 75_000; !(await summary()).settings?.some((s) => s.mean === 0.22); await sleep(100)) {
+    assert.ok(Date.now() < deadline, 'the summary lacks the second trial')
+  }
   const [page, hidden] = [await context.newPage(), await context.newPage()]
   for (const tab of [page, hidden]) {
     await tab.goto(address.href)

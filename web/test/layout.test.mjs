@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { folder, launch, run, serve, start } from './site.mjs'
+import { folder, launch, newContext, run, serve, start } from './site.mjs'
 
 // The accuracy approaches 0.9 for a rate of 0.01, and less for others. A trial with a low accuracy waits to be stopped.
 const script = `export "$@"
@@ -41,7 +41,7 @@ after(async () => {
 })
 
 async function open(t, path, width = 1440, height = 900) {
-  const context = await browser.newContext({ viewport: { width, height }, baseURL: site.address })
+  const context = await newContext(browser, { viewport: { width, height }, baseURL: site.address })
   t.after(() => context.close())
   context.setDefaultTimeout(60_000)
   const page = await context.newPage()

@@ -83,3 +83,21 @@ export async function serve(home, slots, env = {}, http = '127.0.0.1:0') {
 }
 
 export const launch = (args = []) => chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--disable-gpu', ...args] })
+
+// newContext opens a browser context whose pages rest for at most 0.1 s, where the coordinator asks for up to 15 s. Advancing the page's
+// clock would also time out its event stream, and the reload after reconnecting would hide lost updates.
+export async function newContext(browser, options) {
+  const context = await browser.newContext(options)
+  await context.addInitScript(() => {
+    globalThis.EventSource = class extends EventSource {
+      constructor(...args) {
+        super(...args)
+        this.addEventListener('sweep', (e) => { // runs before the page's listener
+          const progress = JSON.parse(e.data)
+          Object.defineProperty(e, 'data', { value: JSON.stringify({ ...progress, rest: Math.min(progress.rest, 100) }) })
+        })
+      }
+    }
+  })
+  return context
+}
