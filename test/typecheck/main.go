@@ -1,4 +1,4 @@
-// Typecheck checks that the module and its tests are valid Go on other platforms, in a tenth of the time that compiling takes. It checks
+// Typecheck checks that the module and its tests have no type errors on other platforms, in a tenth of the time that compiling takes. It checks
 // neither assembly nor linking.
 //
 //	go run ./test/typecheck -tags e2e,system darwin/arm64 windows/amd64
