@@ -1,11 +1,11 @@
 # Simulated machines and real schedulers. These steps need root.
 
-# Tests swath up, Slurm, full disks and several accounts.
+# Tests swath up, Slurm, full disks, several accounts and the long journeys.
 step_system() {
 	check_machine
 	needs_sshd
 	if ((EUID == 0)); then debian slurm-wlm munge; else missing+=" slurm"; fi
-	tests_of system
+	tests_of system -p 1
 }
 
 # check_network finds out whether test/system can build a network of namespaces.

@@ -25,6 +25,7 @@ owner_of() {
 	test/e2e/*) say e2e ;;
 	test/faults/*) say faults ;;
 	test/frameworks/*) say frameworks ;;
+	test/journeys/reboots_*) say system ;; # it takes four minutes
 	test/journeys/*) say journeys ;;
 	test/kubernetes/*) say kubernetes ;;
 	test/schedulers/gridengine_*) say gridengine ;;
