@@ -40,7 +40,7 @@ func (c *Coordinator) findBest(sw *sweeps.Sweep, selector string) (*sweeps.Trial
 		return nil, none("it has several objectives", fmt.Sprintf("choose a trial from `swath results %s --pareto`", sw.Name))
 	case objective == "":
 		return nil, none("it has no objective", "add `metric` to the sweep file, or name a trial by its index")
-	case len(c.checks.Candidates(sw, l.spec)) > 0:
+	case c.checks.Candidates(sw, l.spec).WithholdWinner():
 		return nil, none(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
 	}
 	ranking, err := c.rank(sw, l.spec)
@@ -115,7 +115,7 @@ func (c *Coordinator) winningTrials(sw *sweeps.Sweep) (indices []int64, err erro
 // missingModelWarnings warns about the winners of an ended sweep whose models were deleted. That happens if more configurations could
 // win than are kept, and if an edit or a discarded trial changes the ranking.
 func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Spec, others sweeps.Warnings) (list sweeps.Warnings) {
-	if !st.State.Terminal() || file.DiscardOutput || len(st.MayBe) > 0 || !c.savesModels(st.Sweep) {
+	if !st.State.Terminal() || file.DiscardOutput || st.MayBe.WithholdWinner() || !c.savesModels(st.Sweep) {
 		return nil
 	}
 	indices, err := c.winningTrials(st.Sweep)

@@ -238,6 +238,9 @@ func (fs *Files) checkpointsOf(t *sweeps.Trial) ([]ListedCheckpoint, error) {
 // listCheckpoints returns a trial's own stored checkpoints, the latest first. best are those that keep_best keeps in its sweep.
 func (fs *Files) listCheckpoints(sw *sweeps.Sweep, t *sweeps.Trial, best []sweeps.KeptCheckpoint, isStored func(digest string) bool) (list []ListedCheckpoint) {
 	add := func(k sweeps.Checkpoint, isBest bool) {
+		if len(sw.Reread) > 0 && !math.IsNaN(k.Value) && !fs.hooks.hasValue(t, k.Value) { // the worker has misread it
+			k.Value, k.Pairing = math.NaN(), sweeps.PairingUnknown
+		}
 		if i := slices.IndexFunc(list, func(other ListedCheckpoint) bool { return other.Digest == k.Digest }); i >= 0 {
 			list[i].Best = list[i].Best || isBest
 		} else if isStored(k.Digest) {

@@ -101,7 +101,8 @@ func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) swe
 	}
 	list = slices.Clone(list)
 	for i, w := range list {
-		helps := w.Kind == sweeps.WarnContinued || w.Kind == sweeps.WarnDiscontinuous || w.Kind == sweeps.WarnNotContinued && !file.Adjusts()
+		isMisread := w.Kind == sweeps.WarnMixedReading || w.Kind == sweeps.WarnShortened
+		helps := isMisread || w.Kind == sweeps.WarnContinued || w.Kind == sweeps.WarnDiscontinuous || w.Kind == sweeps.WarnNotContinued && !file.Adjusts()
 		if !helps || w.Trial == sweeps.WholeSweep {
 			continue
 		}

@@ -96,8 +96,8 @@ func (c *Coordinator) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric 
 	if c.cfg.ReadOutput == nil || file.IsDerived(metric) {
 		return false
 	}
-	series, _, err := c.readOutput(ref, file.ReadRules())
-	points := series[metric]
+	found, err := c.readOutput(ref, file.ReadRules())
+	points := found.series[metric]
 	return err == nil && len(points) > 0 && points[len(points)-1].Value == recorded.Last
 }
 
@@ -116,7 +116,7 @@ func (c *Coordinator) recount(ctx context.Context, id sweeps.SweepID, file *spec
 			return true
 		}
 		if !t.Reused() {
-			if _, failed = c.convert(t.Latest(), file, unconverted, nil, t.Ended); failed != nil {
+			if _, _, failed = c.convert(t.Latest(), file, unconverted, nil, t.Ended); failed != nil {
 				return false
 			}
 		}

@@ -49,6 +49,7 @@ type fileHooks struct {
 	rank          func(sw *sweeps.Sweep, file *spec.Spec, include ...int64) (analysis.Ranking, error)
 	winningTrials func(*sweeps.Sweep) ([]int64, error)
 	isAmbiguous   func(*sweeps.Sweep, *spec.Spec) bool
+	hasValue      func(t *sweeps.Trial, objective float64) bool
 }
 
 func newFiles(s services, hooks fileHooks) *Files {

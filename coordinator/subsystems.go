@@ -27,6 +27,7 @@ func (c *Coordinator) createSubsystems() {
 		recordLate:       c.recordLate,
 		rank:             c.rank,
 		winningTrials:    c.winningTrials,
+		hasValue:         c.hasValue,
 		isAmbiguous:      c.checks.IsAmbiguous,
 		sharedMounted: func() {
 			_ = c.request(context.Background(), request{event: dispatch.SharedMounted{}, reply: make(chan error, 1)}) // otherwise, the backoffs expire

@@ -99,7 +99,7 @@ func (c *Coordinator) readRules(id sweeps.SweepID, file *spec.Spec) []sweeps.Met
 			}
 		}
 	}
-	return rules
+	return sweeps.WithFinalValues(rules, file.ReadsFinalValues())
 }
 
 // recordedUnits returns the units in which an attempt's printed metrics are recorded. If it resumed from earlier attempts, a series may have
@@ -119,7 +119,11 @@ func (c *Coordinator) recordedUnits(ref sweeps.AttemptRef, rules []sweeps.Metric
 		}
 	}
 	for ; ref.Attempt > 0 && len(recorded) > 0; ref.Attempt-- {
-		found, err := c.cfg.RecordedUnits(rules, c.output(ref, "stdout"), c.output(ref, "stderr"), recorded)
+		var found map[string]string
+		err := c.withOutput(ref, func(o *recordedOutput) (err error) {
+			found, err = c.cfg.RecordedUnits(rules, o.open("stdout"), o.open("stderr"), recorded)
+			return err
+		})
 		if err != nil {
 			return nil, fmt.Errorf("read the units in the output of %s: %w", ref, err)
 		}
@@ -130,13 +134,13 @@ func (c *Coordinator) recordedUnits(ref sweeps.AttemptRef, rules []sweeps.Metric
 	return units, nil
 }
 
-// inUnits returns the rules with the units in which a sweep records their metrics.
+// inUnits returns the rules with the reading of a sweep, and with the units in which it records their metrics.
 func (c *Coordinator) inUnits(id sweeps.SweepID, rules []sweeps.MetricRule) ([]sweeps.MetricRule, error) {
 	file, err := c.currentSpec(id)
 	if file == nil {
 		return rules, err
 	}
-	rules, names := slices.Clone(rules), decisive(file)
+	rules, names := sweeps.WithFinalValues(rules, file.ReadsFinalValues()), decisive(file)
 	for i, r := range rules {
 		if slices.Contains(names, r.Name) {
 			if rules[i].Unit, err = c.unit(id, file, r.Name, ""); err != nil {
@@ -163,9 +167,10 @@ func (c *Coordinator) objective(id sweeps.SweepID) (sweeps.MetricRule, error) {
 	return l.spec.ReadRules()[0], nil // the objective comes first
 }
 
-// convertEnded converts the decisive metrics of an attempt that has just ended. from is its worker's account of the objective, if it has
-// one, and gets the sweep's unit.
-func (c *Coordinator) convertEnded(ref sweeps.AttemptRef, from *sweeps.MetricSource) error {
+// convertEnded converts the decisive metrics of an attempt that has just ended. Its worker's account of the objective, if it has
+// one, gets the sweep's unit.
+func (c *Coordinator) convertEnded(ref sweeps.AttemptRef, out *sweeps.Outcome) error {
+	from := out.Source
 	file, err := c.currentSpec(ref.Sweep)
 	if file == nil {
 		return err
@@ -182,20 +187,23 @@ func (c *Coordinator) convertEnded(ref sweeps.AttemptRef, from *sweeps.MetricSou
 			return err
 		}
 	}
-	_, err = c.convert(ref, file, metrics, known, c.cfg.Now())
+	_, doubt, err := c.convert(ref, file, metrics, known, c.cfg.Now())
+	if doubt.Kind == sweeps.WarnShortened { // its worker has reported any other
+		out.AddHints(ref.Index, doubt)
+	}
 	return err
 }
 
 // convert records metrics of an ended attempt in the units of its sweep, and returns those that changed. known has further metrics, with the
 // units in which they are recorded.
-func (c *Coordinator) convert(ref sweeps.AttemptRef, file *spec.Spec, metrics []string, known map[string][]string, ended time.Time) ([]string, error) {
+func (c *Coordinator) convert(ref sweeps.AttemptRef, file *spec.Spec, metrics []string, known map[string][]string, ended time.Time) (changed []string, doubt sweeps.Hint, err error) {
 	if c.cfg.ReadOutput == nil || file.Trainer != "" || len(metrics)+len(known) == 0 {
-		return nil, nil
+		return nil, doubt, nil
 	}
 	rules := c.readRules(ref.Sweep, file)
 	found, err := c.recordedUnits(ref, rules, metrics)
 	if err != nil {
-		return nil, err
+		return nil, doubt, err
 	}
 	var differing []sweeps.MetricRule
 	for _, r := range rules {
@@ -205,15 +213,14 @@ func (c *Coordinator) convert(ref sweeps.AttemptRef, file *spec.Spec, metrics []
 		}
 		unit, err := c.unit(ref.Sweep, file, r.Name, units[0])
 		if err != nil {
-			return nil, err
+			return nil, doubt, err
 		}
 		if slices.ContainsFunc(units, func(other string) bool { return other != unit }) {
 			differing = append(differing, r)
 		}
 	}
 	if len(differing) == 0 {
-		return nil, nil
+		return nil, doubt, nil
 	}
-	converted, _, err := c.rereadAttempt(ref, differing, func(string) bool { return true }, ended)
-	return converted, err
+	return c.rereadAttempt(ref, differing, func(string) bool { return true }, ended)
 }

@@ -1,10 +1,9 @@
 package coordinator
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
-	"io"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -29,6 +28,13 @@ func unlistedOf(ref sweeps.AttemptRef) sweeps.AttemptRef {
 // parsedMark names a stored point that says that the attempt's output was parsed. Its step is the selected one. Its value is 1 if a curve
 // was thinned, so that another selected step needs the output again.
 const parsedMark = sweeps.EveryMetric
+
+// isMark reports whether a stored name is one of the coordinator's notes about an attempt. No printed name begins like that.
+func isMark(name string) bool { return strings.HasPrefix(name, sweeps.EveryMetric) }
+
+func withoutMarks[V any](stored map[string]V) {
+	maps.DeleteFunc(stored, func(name string, _ V) bool { return isMark(name) })
+}
 
 // longCurve is the length from which a curve may have been thinned.
 const longCurve = 500
@@ -70,32 +76,51 @@ func (c *Coordinator) outputSize(ref sweeps.AttemptRef) int64 {
 	return out + errs
 }
 
-// storeUnlisted records the unlisted metrics of an attempt that has ended with these results.
-func (c *Coordinator) storeUnlisted(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) error {
+// storeUnlisted records the unlisted metrics of an attempt that has ended with these results, and the line of its result. It returns
+// the names of the metrics.
+func (c *Coordinator) storeUnlisted(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) (names []string, err error) {
 	size := c.outputSize(ref)
 	if size == 0 {
-		return nil
+		return nil, nil
 	}
 	v, err := c.metricsOf(ref.Sweep)
 	if err != nil || !v.hasUnlisted() {
-		return err
+		return nil, err
 	}
-	mark := sweeps.Point{Metric: parsedMark, Step: v.selectedStep(metrics), Anew: true}
-	curves, err := v.parseUnlisted(ref, mark.Step)
+	value, step := metrics[v.file.Objective.Name].Best(v.file.Objective.Goal)
+	found, err := v.survey(ref, step)
+	if err != nil {
+		return nil, err
+	}
+	curves, err := v.unlistedIn(found, ref, step)
 	const quicklyParsed = 64 << 10 // cheaper than a commit
 	if err != nil || len(curves) == 0 && size < quicklyParsed {
-		return err
+		return nil, err
 	}
-	var points []sweeps.Point
-	for _, name := range slices.Sorted(maps.Keys(curves)) {
-		points = append(points, curves[name]...)
-		points[len(points)-len(curves[name])].Anew = true
-		if len(curves[name]) >= longCurve {
+	for _, curve := range found {
+		if curves[curve.Metric] != nil {
+			names = append(names, curve.Metric)
+		}
+	}
+	mark := sweeps.Point{Metric: parsedMark, Step: step, Anew: true}
+	for _, points := range curves {
+		if len(points) >= longCurve {
 			mark.Value = 1
 		}
 	}
-	_, err = c.metrics.Append([]Batch{{unlistedOf(ref), Behind, append(points, mark)}})
-	return err
+	line := sweeps.Point{Metric: lineMark, Step: placeIn(found, value, step), Value: value, Anew: true}
+	surplus := sweeps.Point{Metric: surplusMark, Value: surplusIn(found), Anew: true}
+	_, err = c.metrics.Append([]Batch{{unlistedOf(ref), Behind, append(curves.replacements(), line, surplus, mark)}})
+	return names, err
+}
+
+// replacements returns the points that replace the recorded series of these metrics.
+func (s curveSet) replacements() (points []sweeps.Point) {
+	for _, name := range slices.Sorted(maps.Keys(s)) {
+		points = append(points, s[name]...)
+		points[len(points)-len(s[name])].Anew = true
+	}
+	return points
 }
 
 // storedUnlisted returns the summaries of a trial's stored unlisted metrics; nil if its output has to be parsed.
@@ -105,7 +130,7 @@ func (v metricView) storedUnlisted(t *sweeps.Trial) (map[string]sweeps.Summary, 
 	if !has || mark.Last == 1 && mark.LastStep != v.selectedStep(t.Metrics) && !v.c.logs.Shortened(t.Latest().Sweep) {
 		return nil, err
 	}
-	delete(stored, parsedMark)
+	withoutMarks(stored)
 	return stored, nil
 }
 
@@ -157,7 +182,7 @@ func (v metricView) unlistedSummaries(t *sweeps.Trial) (map[string]sweeps.Summar
 
 // readUnlisted calls fn with a trial's points of an unlisted metric, until fn returns false.
 func (v metricView) readUnlisted(t *sweeps.Trial, metric string, fn func(sweeps.Point) bool) error {
-	if metric == "" || metric == parsedMark || !v.hasUnlisted() || v.lists(metric) {
+	if metric == "" || isMark(metric) || !v.hasUnlisted() || v.lists(metric) {
 		return nil
 	}
 	stored, err := v.storedUnlisted(t)
@@ -181,11 +206,17 @@ func (v metricView) survey(ref sweeps.AttemptRef, step int64) ([]sweeps.PrintedC
 		}
 		units, _ = v.c.unlisted.units.Get(ref.Sweep)
 	}
-	open := func(stream string) io.Reader {
-		size, _, _ := v.c.logs.Written(ref, stream)                                // reading reports the error
-		return bufio.NewReaderSize(v.c.output(ref, stream), int(min(size, 1<<19))) // each read of the store opens a file
-	}
-	found, err := v.c.cfg.SurveyOutput(v.file.ReadRules(), open, step, units)
+	var found []sweeps.PrintedCurve
+	rules := v.c.readRules(ref.Sweep, v.file)
+	err := v.c.withOutput(ref, func(o *recordedOutput) (err error) {
+		found, err = v.c.cfg.SurveyOutput(rules, o.open, step, units)
+		for _, curve := range found {
+			for i, line := range curve.Lines {
+				curve.Lines[i].Place = o.locate(line)
+			}
+		}
+		return err
+	})
 	more := map[string]string{}
 	for _, curve := range found {
 		more[curve.Metric] = curve.Unit
@@ -197,13 +228,18 @@ func (v metricView) survey(ref sweeps.AttemptRef, step int64) ([]sweeps.PrintedC
 
 // parseUnlisted returns the unlisted metrics of an attempt, including what it inherited from the training that it continues.
 func (v metricView) parseUnlisted(ref sweeps.AttemptRef, step int64) (curveSet, error) {
-	rows, err := v.c.store.Rows(ref.Sweep, []int64{ref.Index})
-	if err != nil || rows[0] == nil {
-		return nil, unlessNotFound(err)
-	}
 	found, err := v.survey(ref, step)
 	if err != nil {
 		return nil, err
+	}
+	return v.unlistedIn(found, ref, step)
+}
+
+// unlistedIn is parseUnlisted for the result of a survey.
+func (v metricView) unlistedIn(found []sweeps.PrintedCurve, ref sweeps.AttemptRef, step int64) (curveSet, error) {
+	rows, err := v.c.store.Rows(ref.Sweep, []int64{ref.Index})
+	if err != nil || rows[0] == nil {
+		return nil, unlessNotFound(err)
 	}
 	recorded, err := v.c.metrics.Summaries(ref)
 	if err != nil {
@@ -218,6 +254,11 @@ func (v metricView) parseUnlisted(ref sweeps.AttemptRef, step int64) (curveSet, 
 	var printed []sweeps.Point
 	if i := slices.IndexFunc(found, func(c sweeps.PrintedCurve) bool { return c.Metric == objective }); i >= 0 {
 		printed = found[i].Points
+	}
+	if last := recorded[objective]; len(printed) == 1 && last.Count > 1 && printed[0].Value != last.Last && v.isPrinted(ref.Sweep) {
+		// The attempt has resumed after its last epoch, so its own output has no curve before the final value.
+		name := sweeps.FinalPrefix + objective
+		own[name], printed = []sweeps.Point{{Metric: name, Step: last.LastStep, Value: printed[0].Value}}, nil
 	}
 	if len(printed) > 0 && recorded[objective].Count > 0 {
 		// A script that prints no steps counts from 1 again. The worker has continued the objective's count.
@@ -238,6 +279,12 @@ func (v metricView) parseUnlisted(ref sweeps.AttemptRef, step int64) (curveSet, 
 	earlier, err := v.inherited(before, step)
 	own.continueFrom(earlier, len(printed) == 1, step)
 	return own, err
+}
+
+// isPrinted reports whether a sweep reads its objective from printed lines, with final values.
+func (v metricView) isPrinted(id sweeps.SweepID) bool {
+	sw, err := v.c.store.Sweep(string(id))
+	return err == nil && sw.Logger == "" && v.file.ReadsFinalValues()
 }
 
 // hasMeasurement matches a name that is really a line of results above an unrelated number. A threshold, as in mAP@0.75, is shorter.
@@ -286,6 +333,21 @@ func (c *Coordinator) predecessor(t *sweeps.Trial, ref sweeps.AttemptRef) (befor
 	return rows[0].Latest(), true, nil
 }
 
+// lineage yields an attempt and its predecessors, the latest first.
+func (c *Coordinator) lineage(ref sweeps.AttemptRef) iter.Seq2[sweeps.AttemptRef, error] {
+	return func(yield func(sweeps.AttemptRef, error) bool) {
+		for ref, has := ref, true; has && yield(ref, nil); {
+			rows, err := c.store.Rows(ref.Sweep, []int64{ref.Index})
+			if has = err == nil && rows[0] != nil; has {
+				ref, has, err = c.predecessor(rows[0], ref)
+			}
+			if err = unlessNotFound(err); err != nil {
+				yield(ref, err)
+			}
+		}
+	}
+}
+
 // inherited returns the unlisted metrics of an earlier attempt.
 func (v metricView) inherited(ref sweeps.AttemptRef, step int64) (curveSet, error) {
 	stored := curveSet{}
@@ -294,10 +356,10 @@ func (v metricView) inherited(ref sweeps.AttemptRef, step int64) (curveSet, erro
 		stored[p.Metric] = append(stored[p.Metric], p)
 		return true
 	})
-	if err == nil && len(stored) == 0 {
+	if err == nil && stored[parsedMark] == nil {
 		return v.parseUnlisted(ref, step)
 	}
-	delete(stored, parsedMark)
+	withoutMarks(stored)
 	return stored, err
 }
 

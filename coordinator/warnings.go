@@ -3,7 +3,10 @@ package coordinator
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"swath/coordinator/diagnose"
+	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -25,7 +28,7 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	case err == nil:
 		list = slices.Concat(list, c.checks.Search(sw, l.spec, l.plan), c.earlierWarnings(sw, l),
 			objectiveWarnings(st, l.spec), c.missingModelWarnings(st, l.spec, files))
-		list = slices.Concat(list, c.derivedWarnings(sw, l.spec), c.checks.AmbiguousInputs(sw, l.spec))
+		list = slices.Concat(list, c.derivedWarnings(sw, l.spec), c.checks.AmbiguousInputs(sw, l.spec), c.checkWinner(sw, l.spec).warnings)
 		list = withRerunHints(sw, l.spec, slices.Concat(list, c.continuedWarnings(sw, l.spec)))
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
@@ -57,6 +60,9 @@ func objectiveWarnings(st *sweeps.SweepStatus, file *spec.Spec) (list sweeps.War
 		return nil
 	}
 	name, objective := command.Quoted(st.Name), file.Objective.Name
+	if !st.MayBe.WithholdWinner() {
+		return sweeps.Warnings{curveDoubt(name, objective, st.MayBe, !st.State.Terminal() || st.Counts.Finished > diagnose.MaxComparedOutputs)}
+	}
 	list.Add(sweeps.Warning{
 		Kind: sweeps.WarnAmbiguous, Trial: sweeps.WholeSweep,
 		Problem: fmt.Sprintf("the objective %q is ambiguous, so the best trial is uncertain", objective),
@@ -72,4 +78,37 @@ func objectiveWarnings(st *sweeps.SweepStatus, file *spec.Spec) (list sweeps.War
 		list.Add(sweeps.NewWarning(sweeps.WarnCandidate, st.MayBe[i].Note(objective)))
 	}
 	return list
+}
+
+// curveDoubt returns the warning about a recorded curve, which is the first candidate, and has the line that chooses each. isPartial says
+// that the candidates come from only some of the trials.
+func curveDoubt(sweep, objective string, candidates sweeps.Readings, isPartial bool) sweeps.Warning {
+	var fixes []string
+	among := ""
+	if isPartial {
+		among = "of the first trials, "
+	}
+	for i, r := range candidates {
+		choice := "to keep the recorded curve"
+		if i > 0 {
+			choice = "to rank by other values"
+		}
+		if r.Trial >= 0 {
+			choice += fmt.Sprintf(" (%sbest trial %d, %s)", among, r.Trial, results.FormatNumber(r.Value))
+		}
+		if r.Name == "" {
+			fixes = append(fixes, choice+", add to the sweep file: "+r.Entry(objective))
+		} else {
+			fixes = append(fixes, choice+", "+r.Entry(objective))
+		}
+	}
+	apply := fmt.Sprintf("then read the recorded output again with `swath reread %s --metrics FILE`", sweep)
+	if candidates[0].Name != "" {
+		apply = "then run the file again, which only parses the recorded output"
+	}
+	return sweeps.Warning{
+		Kind: sweeps.WarnOtherCurve, Trial: sweeps.WholeSweep,
+		Problem: fmt.Sprintf("other printed numbers could be the objective %q, and they would choose another winner", objective),
+		Fix:     strings.Join(append(fixes, apply, sweeps.ReportRemedy(objective)), "\n"),
+	}
 }

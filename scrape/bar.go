@@ -129,25 +129,31 @@ func Partial(line string) bool {
 	return kind == barPart || kind != barNone && done != all
 }
 
+// heldValues are the values of a bar that may be drawn again.
+type heldValues []Value
+
+func isBlank(line []byte) bool { return len(bytes.Trim(line, " \b")) == 0 }
+
 // settle returns the values that are final: those of an earlier line that have become final, and those on this line. A bar
 // over the batches of an epoch may be drawn twice when it is full, with and without the validation. A bar that does not
 // know its end is drawn again and again. Their values are held back until another line follows, so that each epoch counts
 // once.
-func (s *Scanner) settle(line []byte, values []Value) (before, now []Value) {
-	if len(s.held) == 0 && !s.whole || len(bytes.Trim(line, " \b")) == 0 {
+func (h *heldValues) settle(line *finding) (before, now []Value) {
+	values := line.values
+	if len(*h) == 0 && !line.Redrawn || line.Blank {
 		return nil, values
 	}
-	before, s.held = s.held, nil
-	if s.state.Text && len(before) > 0 && before[0].Kind == Unnamed {
+	before, *h = *h, nil
+	if line.Text && len(before) > 0 && before[0].Kind == Unnamed {
 		before = nil // it is not all that is printed
 	}
-	if !s.whole || len(values) == 0 {
+	if !line.Redrawn || len(values) == 0 {
 		return before, values
 	}
 	before = slices.DeleteFunc(before, func(b Value) bool { // the same bar shows the value again
 		return slices.ContainsFunc(values, func(v Value) bool { return v.Metric == b.Metric && v.Label == b.Label && v.Step == b.Step })
 	})
-	s.held = slices.Clone(values)
+	*h = slices.Clone(values)
 	return before, nil
 }
 

@@ -20,6 +20,7 @@ import (
 //     more than a guess, both count.
 //   - All values have the unit of the first one.
 //   - A line that only announces the previous value again, such as "saving the best model", adds no point.
+//   - A value that follows the end of the training is no point: see final.go.
 //   - A logger's curve wins over prints that are a part of it: see [loggerCurve.prevails].
 //
 // Choice also numbers the points that have no step. The zero value is ready for use. It is not safe
@@ -28,6 +29,9 @@ type Choice struct {
 	sources map[string]*Source
 	steps   protocol.Steps
 	units   map[string]string // in which metrics are recorded, if another trial has decided
+	late    []latePoint       // among those that Take has returned last
+	// onPoint, which may be nil, is called with each point and its value.
+	onPoint func(protocol.Point, *Value)
 }
 
 // Source is where a metric's values are read.
@@ -54,6 +58,10 @@ type Source struct {
 	Step int64 `json:"step,omitempty"`
 	// Summary is the first value that is better than those of the series.
 	Summary *summary `json:"summary,omitempty"`
+	// Pace tells the curve from the values after it.
+	Pace pace `json:"pace,omitzero"`
+	// Crossing has the values on the other stream.
+	Crossing crossing `json:"crossing,omitzero"`
 	// Closing is set while the last point may be the value with which the script ends. It is replaced and never changed.
 	Closing *closing `json:"closing,omitempty"`
 	// Reached is that of the last value's [Step]. Repeats says that some value has repeated the epoch and the number of its predecessor.
@@ -88,18 +96,18 @@ func (s Source) Superseded() Rank {
 	return s.Replaced
 }
 
-// Provisional reports whether the source's values are likely to be replaced, given the rank of those that were replaced in another trial.
-func (s Source) Provisional(replaced Rank) bool {
-	rank := rankOf(s.Kind, s.Form)
-	if s.Kind == Logged { // it may win over any print
-		return s.Hidden == nil && rank == replaced
+// Rank returns the rank of the source's values; 0 if no better values can replace them.
+func (s Source) Rank() Rank {
+	if s.Kind == Logged && s.Hidden != nil || s.Kind != Logged && (s.Values == 0 || s.Continued) {
+		return 0
 	}
-	return s.Values > 0 && !s.Continued && rank <= replaced
+	return rankOf(s.Kind, s.Form)
 }
 
 // Place is where a number was printed.
 type Place struct {
-	Line string `json:"line"` // at most 200 bytes of it
+	Line string `json:"line"`          // at most 200 bytes of it
+	End  int64  `json:"end,omitempty"` // see [Value.End]
 }
 
 // summary is a single value that is better than those of the series.
@@ -109,6 +117,14 @@ type summary struct {
 	Step  Step   `json:"step"`
 	Unit  string `json:"unit,omitempty"`
 	Bits  uint64 `json:"bits"` // of the number, because JSON has no NaN
+}
+
+func (v *Value) summary() summary {
+	return summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number)}
+}
+
+func (m *summary) value(metric string, kind Kind) *Value {
+	return &Value{Metric: metric, Number: math.Float64frombits(m.Bits), Unit: m.Unit, Step: m.Step, Line: m.Place.Line, End: m.Place.End, Kind: kind, Form: m.Form}
 }
 
 // NewChoice restores a choice from what Sources and Steps returned.
@@ -149,16 +165,16 @@ func (c *Choice) Steps() map[string]int64 { return maps.Clone(c.steps) }
 func (c *Choice) Has(metric string) bool { return c.sources[metric] != nil }
 
 // Reported notes that a metric is in the report file: from now on its printed values do not
-// count. It reports whether the metric's series begins anew. Points that were printed as
-// name=value on standard output stay.
-func (c *Choice) Reported(metric string) (anew bool) {
+// count. It reports whether the metric's series begins anew. With [Rule.Legacy], points that were
+// printed as name=value on standard output stay.
+func (c *Choice) Reported(metric string, legacy bool) (anew bool) {
 	s := c.source(metric)
 	before := *s
 	if before.Kind == Reported {
 		return false
 	}
 	*s = Source{Kind: Reported}
-	return before.Kind > 0 && !before.Continued && before.Form != Assigned|OnStdout
+	return before.Kind > 0 && !before.Continued && !(legacy && before.Form == Assigned|OnStdout)
 }
 
 // AsValue is the form of metrics that were printed as name=value or matched a pattern. The first version read no others.
@@ -198,6 +214,7 @@ func (c *Choice) Count(earlier protocol.Point) (anew bool) {
 // program writes at once.
 func (c *Choice) Take(line []Value) []protocol.Point {
 	var points []protocol.Point
+	c.late = c.late[:0]
 	top := c.bestOn(line)
 	for i := range line {
 		v := &line[i]
@@ -213,8 +230,8 @@ func (c *Choice) Take(line []Value) []protocol.Point {
 	return points
 }
 
-// appendPoints appends the points that a value adds to the series of a source.
-func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []protocol.Point {
+// record appends the points that a value adds to the series of a source.
+func (c *Choice) record(points []protocol.Point, s *Source, v *Value) []protocol.Point {
 	if s.isAnnouncement(v) {
 		return points
 	}
@@ -235,8 +252,7 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		delete(c.steps, v.Metric)
 	}
 	if anew && before != nil && s.First == before.Place { // the series begins anew with what seemed to be a summary
-		first := &Value{Metric: v.Metric, Number: math.Float64frombits(before.Bits), Unit: before.Unit, Step: before.Step, Form: before.Form}
-		points = append(points, c.point(s, first, anew))
+		points = append(points, c.point(s, before.value(v.Metric, v.Kind), anew))
 		anew = false
 	}
 	s.noteClosing(v, before == nil && s.Summary != nil)
@@ -263,6 +279,9 @@ func (c *Choice) point(s *Source, v *Value, anew bool) protocol.Point {
 	s.Shown.add(p)
 	s.Shown.OnBar = s.Shown.OnBar || v.onBar
 	s.Shown.Chosen = s.Shown.Chosen || v.last || v.matched
+	if c.onPoint != nil {
+		c.onPoint(p, v)
+	}
 	return p
 }
 
@@ -315,7 +334,7 @@ func (s *Source) take(v *Value) (counts, anew bool) {
 	case v.reorders && (order > 0 || v.Step.Says != nothing && v.Step.N <= s.Step):
 		return true, s.begin(v, v.place())
 	case order > 0 && s.Summary == nil: // a single better value is no curve
-		s.Summary = &summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number)}
+		s.Summary = new(v.summary())
 		return v.Kind == s.Kind, false
 	case order > 0:
 		return true, s.begin(v, s.Summary.Place)
@@ -336,6 +355,9 @@ func (s *Source) begin(v *Value, first Place) (anew bool) {
 	*s = Source{
 		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != nothing,
 		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, Hidden: s.Hidden, Replaced: s.Replaced,
+	}
+	if before.Kind == 0 { // the series takes the place of a single value
+		s.Crossing = before.Crossing
 	}
 	if before.Continued {
 		s.Shown = before.Shown
@@ -391,14 +413,14 @@ func (c *Choice) next(metric string, line Step, form Form) int64 {
 const maxQuoted = 200
 
 // place returns where a value stands.
-func (v *Value) place() Place { return quote(v.Line, v.At) }
+func (v *Value) place() Place { return Place{Quote(v.Line, v.At), v.End} }
 
-// quote returns the part of a line that is shown to users. The number is in it.
-func quote(line string, at int) Place {
+// Quote returns the part of a line that is shown to users. The number at an offset is in it.
+func Quote(line string, at int) string {
 	if cut := at - maxQuoted/2; cut > 0 && len(line) > maxQuoted {
 		line = "…" + strings.ToValidUTF8(line[cut:min(len(line), cut+2*maxQuoted)], "")
 	}
-	return Place{shorten(strings.TrimSpace(strings.ToValidUTF8(line, "�")), maxQuoted)}
+	return shorten(strings.TrimSpace(strings.ToValidUTF8(line, "�")), maxQuoted)
 }
 
 // part is the value of a fold or repetition.

@@ -2,8 +2,9 @@ package scrape
 
 import "math"
 
-// Many scripts evaluate their model once more after the last epoch. That value is the last point of a run, but a longer run does not
-// have it at that place. So an attempt that resumes inherits the curve without it, and prints its own closing value at its own end.
+// A value after the last epoch remains a point if a pattern selects it, if it is a final validation, if the script prints no steps, or with
+// [Rule.Legacy]; final.go sets the others aside. A longer run does not have that point at its place. So an attempt that resumes inherits the
+// curve without it, and prints its own closing value at its own end.
 
 // closing marks a point that may be a closing value, and has the state of the series before it.
 type closing struct {

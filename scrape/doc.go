@@ -10,21 +10,23 @@
 //
 // # How output is read
 //
-// A [Reader] follows a file line by line, and its [Scanner] finds the values on each line. Each layout has its own source file:
+// A [Parser] follows a file line by line, and its [Scanner] finds the values on each line. Each layout has its own source file:
 // table.go, text.go (a number after the metric's name), lists.go (several numbers for one name), bar.go, title.go and pattern.go.
 // In a table (row.go), a JSON document (document.go) or a run of records (record.go), a number has a path, and a name selects
 // among paths (path.go).
 // Three files classify a number: phase.go by data split, subject.go by what it describes, and unit.go by unit. The scanner keeps
-// the context that later lines depend on, such as the last epoch and a table's headings, in the reader's [Position]. A reader
-// that resumes from a saved position therefore finds the same values.
+// the context that later lines depend on, such as the last epoch and a table's headings. The parser keeps the values in a
+// journal (journal.go), and each [Reader] makes points of them, so no line is scanned twice.
 //
 // A program may print several kinds of values under one name: per batch and per epoch, for training and validation, per class and
 // overall. One [Choice] sees the values of all readers of an attempt, and keeps those of the best [Kind]. In a tie, it keeps the
 // first. Package objective reconsiders the choice once several trials have ended, using all of their output.
 //
-// An attempt that resumes inherits the points and the readers' [Memory], but not the value of a final evaluation (closing.go).
+// A curve ends with its training, and later values get other names (final.go, stage.go). An attempt that resumes inherits the points and
+// the readers' [Memory], but not the value of a final evaluation (closing.go).
 //
-// [Survey] finds the metrics that have no rule in a whole output, from a sample of its lines.
+// [Survey] finds the metrics that have no rule in a whole output, from a sample of its lines. A [Sampler] keeps the lines
+// that a survey needs when a log is shortened.
 //
 // # Supporting more output
 //

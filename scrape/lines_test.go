@@ -10,6 +10,7 @@ import (
 type LineScanner struct {
 	*Scanner
 	choice Choice
+	held   heldValues
 }
 
 func NewLineScanner(rules []Rule) (*LineScanner, error) {
@@ -22,10 +23,25 @@ func NewLineScanner(rules []Rule) (*LineScanner, error) {
 func (s *LineScanner) Line(line []byte) []protocol.Point {
 	var points []protocol.Point
 	for part := range bytes.FieldsFuncSeq(line, func(r rune) bool { return r == '\r' || r == '\n' }) {
-		before, now := s.settle(part, s.read(part))
+		before, now := s.held.settle(new(s.finding(part, 0, 0)))
 		points = append(append(points, s.choice.Take(before)...), s.choice.Take(now)...)
 	}
 	points = append(points, s.choice.Take(s.held)...)
 	s.held = nil
 	return points
+}
+
+// NewReader returns a reader with a parser of its own.
+func NewReader(path string, rules []Rule, from Position, choice *Choice, stderr bool) (*Reader, error) {
+	p, err := NewParser(path, rules, stderr, func() Memory { return Memory{} })
+	if err != nil {
+		return nil, err
+	}
+	if from.Offset > 0 { // as after a restart of the worker, the scanner's state comes from the journal
+		if _, err := p.Save(from.Offset); err != nil {
+			return nil, err
+		}
+		p, _ = NewParser(path, rules, stderr, p.memory)
+	}
+	return p.NewReader(from, choice)
 }

@@ -205,7 +205,7 @@ func (s *Scanner) history(n *name, line *printedLine, p place) bool {
 	if m == nil || !ofTraining.MatchString(line.text) || ofParts.MatchString(line.text) {
 		return false
 	}
-	kind, label := phrase(line.text, p, Named)
+	kind, label := s.phrase(line.text, p, Named)
 	if kind == 0 {
 		return true
 	}

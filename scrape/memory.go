@@ -25,14 +25,26 @@ type habits struct {
 	Block     string      `json:"block,omitempty"`
 }
 
+func (p *page) habits() habits { return habits{p.Fractions, p.Epochless, p.Marks, p.Block} }
+
+func (p *page) recall(h habits) {
+	p.Fractions, p.Epochless, p.Marks, p.Block = h.Fractions, h.Epochless, h.Marks, h.Block
+}
+
+func (m Memory) habits(stderr bool) habits {
+	if stderr {
+		return m.Streams[1]
+	}
+	return m.Streams[0]
+}
+
 // Remember returns what the readers of standard output and standard error have learned. finished says that the script has finished.
 // closed has the metrics whose last point is a closing value, which the next attempt must not inherit.
 func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed []string) {
 	m = Memory{Metrics: map[string]remembered{}}
 	for i, r := range readers {
-		p := &r.scanner.state
-		if m.Streams[i] = (habits{Fractions: p.Fractions, Epochless: p.Epochless, Marks: p.Marks}); !finished {
-			m.Streams[i].Block = p.Block
+		if m.Streams[i] = r.last.Habits; finished {
+			m.Streams[i].Block = ""
 		}
 	}
 	for metric, s := range readers[0].choice.Sources() {
@@ -46,8 +58,8 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
 		}
-		s.Entry = s.Entry.lasting()
-		s.Closing = nil // only the attempt that printed a point can withhold it
+		s.Entry, s.Pace = s.Entry.lasting(), s.Pace.inherited(finished)
+		s.Closing, s.Crossing = nil, crossing{} // only the attempt that printed a point can withhold it
 		m.Metrics[metric] = remembered{s, fingerprint(rules, metric)}
 	}
 	return m, closed
@@ -57,9 +69,7 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 // edited is not recalled, so it continues with whatever the new rules find.
 func Recall(readers [2]*Reader, rules []Rule, m Memory) {
 	for i, r := range readers {
-		p, h := &r.scanner.state, m.Streams[i]
-		p.Fractions, p.Epochless, p.Marks, p.Block = h.Fractions, h.Epochless, h.Marks, h.Block
-		r.at = r.end()
+		r.last.Habits = m.Streams[i] // its parser recalls them itself
 	}
 	for metric, then := range m.Metrics {
 		s := readers[0].choice.sources[metric]

@@ -33,13 +33,13 @@ func curveOf(t *testing.T, rules [][]sweeps.MetricRule, finished bool, outputs .
 		check(os.WriteFile(filepath.Join(dir, string(exec.Stdout)), []byte(output), 0o600))
 		check(os.WriteFile(exec.ReportFile(dir), report, 0o600))
 		n := int64(len(output))
-		printed, err := exec.Printed(dir, own, exec.Moment{Report: int64(len(report)), PrintedBefore: n, PrintedBy: n, Finished: finished})
+		printed, err := exec.Follow(dir, own).Printed(exec.Moment{Report: int64(len(report)), PrintedBefore: n, PrintedBy: n, Finished: finished})
 		check(err)
 		report, err = printed.AddTo(append(report, `{"checkpoint":"."}`+"\n"...))
 		check(err)
 		report = protocol.WithResumed(report)
 	}
-	tail, err := exec.OpenTail(dir, own, exec.Position{})
+	tail, err := exec.Follow(dir, own).Tail(exec.Position{})
 	check(err)
 	tail.Finish()
 	b, err := tail.Read(math.MaxInt)
@@ -167,12 +167,17 @@ func TestAResumeMessageChangesNoCurve(t *testing.T) {
 }
 
 func TestAFinalEvaluationIsNotInherited(t *testing.T) {
+	t.Run("current", func(t *testing.T) { testFinalEvaluation(t, false) })
+	t.Run("legacy", func(t *testing.T) { testFinalEvaluation(t, true) })
+}
+
+func testFinalEvaluation(t *testing.T, legacy bool) {
 	const (
 		quoted  = "{'eval_loss': '0.#12', 'epoch': '#'}\n"
 		bare    = "{'loss': 1.5, 'epoch': #.0}\n{'eval_loss': 0.#12, 'epoch': #.0}\n"
 		summary = "***** eval metrics *****\n  epoch     = #.0\n  eval_loss = 0.#123\n"
 	)
-	rules := [][]sweeps.MetricRule{{{Name: "eval_loss"}}}
+	rules := [][]sweeps.MetricRule{{{Name: "eval_loss", Legacy: legacy}}}
 	for _, c := range []struct {
 		name, epoch, end string
 		repeats          bool // the final value is that of the last epoch
@@ -191,6 +196,9 @@ func TestAFinalEvaluationIsNotInherited(t *testing.T) {
 			return output + strings.ReplaceAll(c.end, "#", fmt.Sprint(to))
 		}
 		want := curveOf(t, rules, true, run(1, 4))
+		if !legacy {
+			c.want, _, _ = strings.Cut(c.want, " 5:")
+		}
 		if c.want != "" && want != c.want {
 			t.Errorf("%s: the plain curve is %s, want %s", c.name, want, c.want)
 		}

@@ -165,7 +165,7 @@ const best, optimal = "best", "optimal"
 // phrase returns the kind of a value in view of the word before the metric's name, and that word if
 // it may make the name another one: in "mask loss", loss may be another metric than loss alone. It
 // returns 0 if the word certainly does, as in "train loss".
-func phrase(line string, p place, form Form) (kind Kind, word string) {
+func (s *Scanner) phrase(line string, p place, form Form) (kind Kind, word string) {
 	before, spaced := strings.CutSuffix(line[:p.start], " ")
 	if p.kind != Whole {
 		return p.kind, lastName(before[:len(before)-1])
@@ -174,7 +174,8 @@ func phrase(line string, p place, form Form) (kind Kind, word string) {
 		return Whole, ""
 	}
 	word = lastName(strings.TrimSuffix(before, "."))
-	if word != "" && (isDigit(word[0]) && !strings.HasSuffix(before, "-"+word) || isNonFinite(word)) || strings.HasSuffix(before, ".") && len(word) > 4 {
+	stem, hyphenated := strings.CutSuffix(before, "-"+word)
+	if word != "" && (isDigit(word[0]) && (!hyphenated || !s.legacy && endsInMantissa(stem)) || isNonFinite(word)) || strings.HasSuffix(before, ".") && len(word) > 4 {
 		return Whole, "" // the end of a sentence; unlike Adj. R-squared and Top-5 error
 	}
 	before = strings.TrimRight(strings.TrimSuffix(before, "."), " ")
@@ -222,4 +223,10 @@ func endsPair(text, word string) bool {
 	key = strings.ToLower(lastName(key))
 	return strings.HasSuffix(text, "=") || text != "" && isDigit(text[len(text)-1]) && isTime(word) ||
 		is && key != "" && !hasDigit(key) && !fillers[key] && Phase(key) == 0
+}
+
+// endsInMantissa reports whether a text ends with a number up to the sign of its exponent, as "lr: 1.5e" does.
+func endsInMantissa(text string) bool {
+	digits, has := strings.CutSuffix(strings.ToLower(lastName(text)), "e")
+	return has && (isCount(digits) || digits == "" && strings.HasSuffix(text[:len(text)-1], "."))
 }

@@ -24,8 +24,24 @@ func (p *page) reach(rest string) bool {
 
 // Place returns how far the training had come when it printed one of the points that Next returned last.
 func (r *Reader) Place(p protocol.Point) protocol.Place {
-	place := protocol.Place{Epoch: r.scanner.state.Reached - 1, Step: -1}
-	if s := r.choice.sources[p.Metric]; s != nil && (s.Stepped || s.Step != 0) {
+	for _, late := range r.choice.late {
+		if late.Point == p {
+			return late.place
+		}
+	}
+	return r.choice.sources[p.Metric].place(r.last.Reached)
+}
+
+// latePoint is a point that has waited, and where the training was when it was printed.
+type latePoint struct {
+	protocol.Point
+	place protocol.Place
+}
+
+// place returns the place of the last point of a source, which may be nil. reached is as in [page].
+func (s *Source) place(reached float64) protocol.Place {
+	place := protocol.Place{Epoch: reached - 1, Step: -1}
+	if s != nil && (s.Stepped || s.Step != 0) {
 		place.Step = float64(s.Step)
 	}
 	return place

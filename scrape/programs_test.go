@@ -28,7 +28,7 @@ test bench_large ... bench:      91,234.50 ns/iter (+/- 212.30)
 Benchmark    Mode  Cnt  Score   Error  Units
 Sort.small   avgt    2  4.505 ± 0.120  us/op
 `},
-		{"JMH, its result behind the iterations", "us/op", []float64{4.498, 4.512, 4.505}, `
+		{"JMH, its result behind the iterations", "us/op", []float64{4.498, 4.512}, `
 Iteration   1: 4.498 us/op
 Iteration   2: 4.512 us/op
   4.505 ±(99.9%) 0.120 us/op [Average]
@@ -331,7 +331,7 @@ Test: [  48/48]  Time: 0.1 (0.2)  Loss:   4.4 (  4.45)  Acc@1:  12.1 ( 11.1)  Ac
 		{"parameters that change are no subject", "loss", []float64{0.5, 0.4}, "lr: 0.1 loss: 0.5\nlr: 0.01 loss: 0.4\n"},
 		{"a step before a name with a slash", "train/loss", []float64{0.5}, "step 12 train/loss 0.5\n"},
 		{"lines that name the data", "accuracy", []float64{0.98, 0.75}, "Evaluating on MNIST\naccuracy: 0.98\nEvaluating on CIFAR\naccuracy: 0.75\n"},
-		{"a mean behind epochs", "loss", []float64{0.5, 0.4, 0.45}, "Epoch 1 loss: 0.5\nEpoch 2 loss: 0.4\nAverage loss: 0.45\n"},
+		{"a mean behind epochs", "loss", []float64{0.5, 0.4}, "Epoch 1 loss: 0.5\nEpoch 2 loss: 0.4\nAverage loss: 0.45\n"},
 		{"another kind of loss", "loss", nil, "Train loss: 0.5\nloss 3 of 5 files\nloss"},
 		{"units that change", "latency", []float64{350, 1500, 60500}, "latency: 350ms\nlatency: 1.5s\nlatency: 1m0.5s\n"},
 		{"units of bytes", "speed", []float64{900, 1228.8}, "speed: 900 KiB/s\nspeed: 1.2 MiB/s\n"},

@@ -3,50 +3,34 @@ package scrape
 import (
 	"errors"
 	"io"
+	"math"
 	"slices"
 
 	"swath/trainer/protocol"
 )
 
-// Reader follows a file with a program's output, and finds metrics in it with a [Scanner]. It reads
-// only when its methods are called. It is not safe for concurrent use.
+// Reader makes points of the values that a [Parser] finds. It reads only when its methods are called. It is not safe for concurrent use.
 type Reader struct {
-	lines   *protocol.Lines
-	scanner *Scanner
-	choice  *Choice
-	line    int64
-	stopped bool     // the limit was reached
-	limit   int64    // see StopAfter; negative for none
-	final   bool     // nobody writes to the file any more
-	at      Position // behind the last line whose values were returned
-	behind  []Value  // of the line behind a bar, after the values of the bar were returned
+	parser *Parser
+	choice *Choice
+
+	ahead  []finding // fetched, but not read yet
+	number int       // of the finding after those
+	from   int64     // findings before this offset are skipped
+	last   finding   // that was read
+	offset int64     // behind the last line whose values were returned
+	held   heldValues
+	behind []Value // of the line behind a bar, after the values of the bar were returned
+
+	limit   int64 // see Until and StopAfter
+	final   bool  // no line follows the end of the file, or the limit
+	stopped bool
 }
 
-// NewReader returns a reader of the file at path that continues at a position. The file need not
-// exist yet. The readers of standard output and of standard error share a choice; stderr says which
-// of the two the file is.
-func NewReader(path string, rules []Rule, from Position, choice *Choice, stderr bool) (*Reader, error) {
-	r, err := newReader(protocol.PrintedLines(path, from.Offset), rules, choice, stderr)
-	if err != nil {
-		return nil, err
-	}
-	r.scanner.resume(from.Page)
-	r.line = from.Line
-	r.at = r.end()
-	return r, nil
-}
-
-func newReader(lines *protocol.Lines, rules []Rule, choice *Choice, stderr bool) (*Reader, error) {
-	stream := OnStdout
-	if stderr {
-		stream = 0
-	}
-	s, err := NewScanner(rules, stream)
-	if err != nil {
-		return nil, err
-	}
-	lines.SplitAt(messageAfterBar)
-	return &Reader{lines: lines, scanner: s, choice: choice, limit: -1}, nil
+// NewReader returns a reader that continues at a position. The readers of standard output and of standard error share a choice.
+func (p *Parser) NewReader(from Position, choice *Choice) (*Reader, error) {
+	number, err := p.seek(from.Offset)
+	return &Reader{parser: p, choice: choice, number: number, from: from.Offset, offset: from.Offset, limit: math.MaxInt64}, err
 }
 
 // Next returns the points of the next line that has any. It returns io.EOF if no further line
@@ -55,99 +39,110 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 	for !r.Idle() && !r.stopped {
 		values := r.behind
 		if r.behind = nil; values == nil {
-			before := r.end()
-			line, restarted, err := r.lines.Next()
-			if restarted {
-				r.line = 0
-			}
-			if r.limit >= 0 && !r.final && (errors.Is(err, io.EOF) || err == nil && r.lines.Offset() > r.limit) {
-				return r.stop(before, line)
-			}
-			if errors.Is(err, io.EOF) && r.final && len(r.scanner.held) > 0 {
-				values, r.scanner.held, r.at = r.scanner.held, nil, r.end()
-				if points := r.choice.Take(values); len(points) > 0 {
-					return points, nil
-				}
-			}
+			f, parsed, err := r.peek()
 			if err != nil {
 				return nil, err
 			}
-			r.line++
-			earlier, now := r.scanner.settle(line, r.scanner.read(line))
-			if values = now; len(earlier) > 0 {
-				values, r.behind, r.at = earlier, append([]Value{}, now...), before
+			if f == nil || f.Anchor >= r.limit || f.End > r.limit && !r.final {
+				return r.end(f, parsed)
 			}
+			earlier, now := r.held.settle(f)
+			if values = now; len(earlier) > 0 {
+				values, r.behind, r.offset = earlier, append([]Value{}, now...), r.last.End
+			}
+			r.last, r.ahead = *f, r.ahead[1:]
 		}
-		if r.behind == nil && len(r.scanner.held) == 0 {
-			r.at = r.end()
+		if r.behind == nil && len(r.held) == 0 {
+			r.offset = r.last.End
 		}
-		if points := r.choice.Take(values); len(points) > 0 {
+		if points := r.choice.Take(slices.Clone(values)); len(points) > 0 { // readers share the values, and a choice changes them
 			return points, nil
 		}
 	}
 	return nil, io.EOF
 }
 
-// stop ends the reading at the limit, and returns the points of the values that are held back. A script may save right after it has
-// drawn a full bar, so those count even if next, the line after the limit, does not show that the bar is over.
-func (r *Reader) stop(at Position, next []byte) ([]protocol.Point, error) {
-	values := slices.DeleteFunc(slices.Clone(r.scanner.held), func(v Value) bool { return v.Partial })
-	if len(next) > 0 {
-		if earlier, _ := r.scanner.settle(next, r.scanner.read(next)); len(earlier) > 0 {
-			values = earlier
+// peek returns the next finding. If there is none yet, it returns the offset up to which the file is parsed.
+func (r *Reader) peek() (f *finding, parsed int64, err error) {
+	for ; ; r.ahead = r.ahead[1:] {
+		if len(r.ahead) == 0 {
+			if r.ahead, parsed, err = r.parser.findingsFrom(r.number); errors.Is(err, io.EOF) {
+				return nil, parsed, nil
+			} else if err != nil {
+				return nil, 0, err
+			}
+			r.number += len(r.ahead)
+		}
+		if f = &r.ahead[0]; f.Restarted {
+			r.from = 0
+		}
+		if f.Anchor >= r.from {
+			return f, 0, nil
 		}
 	}
-	r.scanner.state, r.at, r.stopped = at.Page, at, true
+}
+
+// end is Next at the limit or at the present end of the file. next is the finding after the limit; nil for none.
+func (r *Reader) end(next *finding, parsed int64) ([]protocol.Point, error) {
+	var values []Value
+	switch isLimited := r.limit < math.MaxInt64; {
+	case r.final && isLimited:
+		values, r.held, r.offset = r.held, nil, r.limit
+	case r.final, !isLimited && len(r.held) == 0:
+		values, r.held, r.offset = r.held, nil, max(parsed, r.from)
+	case isLimited:
+		// A script may save right after it has drawn a full bar, so its values count even if no line shows that the bar is over.
+		values = slices.DeleteFunc(slices.Clone(r.held), func(v Value) bool { return v.Partial })
+		if next != nil {
+			if earlier, _ := r.held.settle(next); len(earlier) > 0 {
+				values = earlier
+			}
+		}
+		r.offset, r.stopped = r.last.End, true
+	}
 	if points := r.choice.Take(values); len(points) > 0 {
 		return points, nil
 	}
 	return nil, io.EOF
 }
 
-// end returns the position behind the last line that was read.
-func (r *Reader) end() Position {
-	return Position{Offset: r.lines.Offset(), Line: r.line, Page: r.scanner.page()}
-}
-
-// Finish says that the program writes no more. Next then reads a last line without a line ending,
-// too.
+// Finish says that the program writes no more. Next then reads a last line without a line ending, too.
 func (r *Reader) Finish() {
-	r.lines.Finish()
+	r.parser.finish()
 	r.final = true
 }
 
-// Until treats an offset as the end of the file, as [protocol.Lines.Until] does.
-func (r *Reader) Until(offset int64) {
-	r.lines.Until(offset)
-	r.final = true
+// Until treats an offset as the end of the file. A line that crosses it counts if its first value begins before it.
+func (r *Reader) Until(offset int64) { r.limit, r.final = offset, true }
+
+// Repeat is Until for the position of an earlier reader, which may have been in another process.
+func (r *Reader) Repeat(to Position) error {
+	r.Until(to.Offset)
+	return r.parser.reach(to.Offset)
 }
 
-// StopAfter makes Next return io.EOF at the first line that ends after an offset. Unlike Until, it does
-// not cut a line in two. The reader cannot continue afterward.
+// StopAfter makes Next return io.EOF at the first line that ends after an offset. The reader cannot continue afterward.
 func (r *Reader) StopAfter(offset int64) { r.limit = offset }
 
 // Idle reports whether there is no rule, so that no metric can be found.
-func (r *Reader) Idle() bool { return r.scanner.Idle() }
+func (r *Reader) Idle() bool { return r.parser.scanner.Idle() }
 
-// Position is how far a file has been read, with the state that a [Reader] needs to continue from
-// there. It is a value to be saved as JSON. The zero Position is the beginning of the file. A
-// Position is never changed after it was returned.
+// Position is how far a file has been read. It is a value to be saved as JSON, and is never changed after it was returned. The zero
+// Position is the beginning of the file.
 type Position struct {
 	Offset int64 `json:"offset"` // in bytes, behind the last line read
-	Line   int64 `json:"line"`   // the number of lines up to there
-	// Steps holds the last step of each metric, where the position is saved for all streams: see
-	// [Choice.Steps].
+	// Steps holds the last step of each metric, where the position is saved for all streams: see [Choice.Steps].
 	Steps map[string]int64 `json:"steps,omitempty"`
-	// Page is the state that earlier lines leave for later ones.
-	Page page `json:"page,omitzero"`
+	// Doubt is the first line with an ambiguous number.
+	Doubt string `json:"doubt,omitempty"`
 }
 
 // Position returns how far the file has been read: up to the first line whose values are held back. It leaves out the state of
 // the choice, which two readers share.
-func (r *Reader) Position() Position { return r.at }
+func (r *Reader) Position() Position { return Position{Offset: r.offset, Doubt: r.parser.doubt()} }
 
-// Close closes the file.
-func (r *Reader) Close() error { return r.lines.Close() }
+// Close closes the file. Other readers of the parser open it again.
+func (r *Reader) Close() error { return r.parser.closeFile() }
 
 // ReadAll finds metrics in the whole output of a program, and returns where each metric is read. The
 // result is the same as that of readers that follow the running program.
@@ -158,28 +153,50 @@ func ReadAll(rules []Rule, stdout, stderr io.Reader) (points []protocol.Point, s
 			choice.units[r.Name] = r.Unit
 		}
 	}
+	take := func(values []Value) {
+		for _, p := range choice.Take(values) {
+			if p.Anew {
+				points = slices.DeleteFunc(points, func(earlier protocol.Point) bool { return earlier.Metric == p.Metric })
+				p.Anew = false
+			}
+			points = append(points, p)
+		}
+	}
 	for i, stream := range []io.Reader{stdout, stderr} {
-		r, err := newReader(protocol.StreamedLines(stream), rules, choice, i > 0)
+		s, err := NewScanner(rules, streamForm(i > 0))
+		if err != nil || s.Idle() {
+			return nil, nil, err
+		}
+		s.ended = true
+		var held heldValues
+		err = eachLine(stream, func(line []byte, start, end int64) {
+			f := s.finding(line, start, end)
+			earlier, now := held.settle(&f)
+			take(earlier)
+			take(now)
+		})
 		if err != nil {
 			return nil, nil, err
 		}
-		r.final, r.scanner.ended = true, true
-		for ended := false; !ended; {
-			line, err := r.Next()
-			if ended = errors.Is(err, io.EOF); ended {
-				line, err = choice.Take(r.scanner.clear()), nil
-			}
-			if err != nil {
-				return nil, nil, err
-			}
-			for _, p := range line {
-				if p.Anew {
-					points = slices.DeleteFunc(points, func(earlier protocol.Point) bool { return earlier.Metric == p.Metric })
-					p.Anew = false
-				}
-				points = append(points, p)
-			}
-		}
+		take(held)
+		take(s.clear())
 	}
 	return points, choice.Sources(), nil
+}
+
+// eachLine visits the lines of a whole stream, each with the offsets between which it lies.
+func eachLine(r io.Reader, visit func(line []byte, start, end int64)) error {
+	lines := protocol.StreamedLines(r)
+	lines.SplitAt(messageAfterBar)
+	for {
+		start := lines.Offset()
+		line, _, err := lines.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		visit(line, start, lines.Offset())
+	}
 }

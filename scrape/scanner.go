@@ -38,7 +38,7 @@ type Scanner struct {
 	phases    []phase   // of the line
 	parts     []int     // where the words begin that may say of what part the values are
 	whole     bool      // the line has the bar of a whole epoch, which may be drawn again
-	held      []Value   // of such a bar, until another line follows
+	legacy    bool      // see [Rule.Legacy]
 	last      []string  // the metrics of which only the last value counts
 	mean      []string  // those of which the mean counts
 	rest      *Scanner  // finds the metrics that have no rule; nil if nobody wants them
@@ -59,6 +59,13 @@ type page struct {
 	Reached float64 `json:"reached,omitempty"`
 	// Epochless says that the latest values were printed before any epoch, so that the program may not number its values at all.
 	Epochless bool `json:"epochless,omitempty"`
+	// Stage is how far the training has come, and Tests counts the lines that announce a test.
+	Stage stage `json:"stage,omitzero"`
+	Tests int   `json:"tests,omitempty"`
+	// Epochs counts the epochs that were printed.
+	Epochs int `json:"epochs,omitempty"`
+	// AboveBars are the metrics that have had a better value than those of progress bars.
+	AboveBars []string `json:"above_bars,omitempty"`
 	// Marks is the decimal separator.
 	Marks decimalMark `json:"marks,omitempty"`
 	// Table is the table that is being printed.
@@ -95,7 +102,7 @@ type page struct {
 // NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that
 // cannot work, and why.
 func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
-	s := &Scanner{out: stream, room: maxDiscovered}
+	s := &Scanner{out: stream, room: maxDiscovered, legacy: IsLegacy(rules)}
 	named := map[string]bool{}
 	for _, r := range rules {
 		if r.Last {
@@ -109,7 +116,7 @@ func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
 				return nil, errors.New("a metric needs a name or a pattern")
 			}
 			if r.Name == Everything {
-				s.rest = &Scanner{out: stream, discovers: true}
+				s.rest = &Scanner{out: stream, discovers: true, legacy: s.legacy}
 			} else if !named[r.Name] {
 				s.addName(r.Name)
 			}
@@ -135,12 +142,22 @@ func (s *Scanner) Idle() bool { return len(s.names) == 0 && len(s.patterns) == 0
 // read finds the values on a line without its line ending. They are valid until the next call.
 func (s *Scanner) read(line []byte) []Value {
 	found := s.byRules(line)
+	reached := s.state.Reached
 	if s.rest != nil {
 		if !s.familiar {
 			s.discover(line)
 		}
 		found = s.withTestNames(append(found, s.rest.byRules(line)...))
 		s.found, s.whole = found, s.whole || s.rest.whole
+		if len(s.names)+len(s.patterns) == 0 {
+			reached = s.rest.state.Reached
+		}
+	}
+	if !s.legacy {
+		s.state.noteStage(line, reached)
+		for i := range found {
+			found[i].stage, found[i].mayWait = s.state.Stage, true
+		}
 	}
 	return found
 }
@@ -347,7 +364,7 @@ func (s *Scanner) learnMarks(line string) {
 // noteAmbiguous remembers the first line with an ambiguous number.
 func (p *page) noteAmbiguous(line string) {
 	if p.Doubt == "" {
-		p.Doubt = quote(line, 0).Line
+		p.Doubt = Quote(line, 0)
 	}
 }
 

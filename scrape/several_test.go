@@ -245,7 +245,7 @@ func TestOneNameForSeveralKinds(t *testing.T) {
 		{"units", "ns/op", goBench, []float64{1552, 1562}, nil},
 		{"the last unit", "allocs/op", goBench, []float64{2, 2}, nil},
 		{"a time", "real", "\nreal\t2m0.106s\nuser\t0m0.001s\n", []float64{120.106}, nil},
-		{"a summary continues the curve", "eval_accuracy", summary, []float64{0.81, 0.84, 0.85, 0.8431}, nil},
+		{"a summary is a final value", "eval_accuracy", summary, []float64{0.81, 0.84, 0.85}, nil},
 		{"camel case", "val_acc", camelCase, []float64{0.91, 0.92}, nil},
 		{"a name in camel case", "testAccuracy", camelCase, []float64{0.9, 0.91}, nil},
 		{"abbreviations", "val_loss", camelCase, []float64{0.31, 0.3}, nil},

@@ -122,7 +122,7 @@ func TestTablesAndDocuments(t *testing.T) {
 		{"records and their total", "acc", pairLines + "task=average acc=0.65\n", "1:0.65", ""},
 		{"a total and its records", "acc", "task=all acc=0.65\n" + pairLines, "1:0.65", ""},
 		{"records after each epoch", "acc", "Epoch 1\n" + jsonLines + "Epoch 2\n" + jsonLines, "1:0.4 2:0.4", "sums/acc opposites/acc"},
-		{"records after a curve", "acc", "epoch 1 acc: 0.1\nepoch 2 acc: 0.2\n" + pairLines, "1:0.1 2:0.2 3:0.4", "sums/acc opposites/acc"},
+		{"records after a curve", "acc", "epoch 1 acc: 0.1\nepoch 2 acc: 0.2\n" + pairLines, "1:0.1 2:0.2", ""},
 		{"the curve of one task", "b/acc", "step=1 task=a acc=0.1\nstep=1 task=b acc=0.5\nstep=2 task=a acc=0.2\nstep=2 task=b acc=0.6\n", "1:0.5 2:0.6", ""},
 		{"a label for each epoch", "acc", "Epoch 1\nopt=adam acc=0.1\nEpoch 2\nopt=sgd acc=0.2\n", "1:0.1 2:0.2", ""},
 

@@ -3,7 +3,6 @@ package scrape
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -33,6 +32,14 @@ type Curve struct {
 	Source Source
 	// Startup says that the metric was printed once, and before any metric with a rule, so that it may be a setting.
 	Startup bool
+	// Final says that its only point is the value after another metric's curve.
+	Final bool
+	// Epochs is how many epochs the script has printed, on the stream that has more.
+	Epochs int
+	// Places are those of the points, if the metric is that of the first rule.
+	Places []Place
+	// OnStdout says how many of them are on standard output. The others follow.
+	OnStdout int
 }
 
 // Survey finds all metrics in an output, with and without a rule, in the order in which they first appear. A long curve is a sample, which
@@ -40,16 +47,43 @@ type Curve struct {
 // return a metric, and may be nil.
 func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units map[string]string) ([]Curve, error) {
 	s := &survey{step: step, choice: &Choice{units: units}, rules: rules, places: map[string]int{}, printed: map[string]bool{}}
+	var places []Place
+	onStdout, epochs := 0, 0
+	s.choice.onPoint = func(p protocol.Point, v *Value) {
+		if len(rules) > 0 && p.Metric == rules[0].Name {
+			places = append(places, v.place())
+		}
+	}
 	for _, stream := range []Form{OnStdout, 0} {
 		if err := s.read(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
 			return nil, err
 		}
+		if epochs = max(epochs, s.scanner.state.Epochs); stream == OnStdout {
+			onStdout = len(places)
+		}
 	}
 	for i := range s.curves {
 		c := &s.curves[i]
+		c.Epochs = epochs
 		c.Source, c.Startup = *s.choice.source(c.Metric), c.Startup && len(c.Points) == 1
+		if len(rules) > 0 && c.Metric == rules[0].Name {
+			replaced := len(places) - len(c.Points)
+			c.Places, c.OnStdout = places[replaced:], max(onStdout-replaced, 0)
+		}
 	}
-	return slices.DeleteFunc(s.curves, s.isDuplicate), nil
+	return withFinals(slices.DeleteFunc(s.curves, s.isDuplicate)), nil
+}
+
+// withFinals adds a curve for the last final value of each name, unless the script prints that name itself.
+func withFinals(curves []Curve) []Curve {
+	for _, c := range curves {
+		for _, f := range slices.Backward(c.Source.Finals(c.Metric)) {
+			if !slices.ContainsFunc(curves, func(other Curve) bool { return other.Metric == f.Metric }) {
+				curves = append(curves, Curve{Metric: f.Metric, Points: []protocol.Point{f.Point}, Source: Source{Unit: c.Source.Unit}, Final: true})
+			}
+		}
+	}
+	return curves
 }
 
 // isDuplicate reports whether a curve only repeats the test values that are recorded under their printed name.
@@ -71,7 +105,8 @@ type survey struct {
 	shapes  map[uint64]*shape
 	list    []*shape // in the order of their first lines
 	waiting []*shape // those with skipped lines
-	holder  *shape   // of the previous parsed line, whose values the scanner may hold back
+	holder  *shape   // of the previous parsed line, whose values may be held back
+	held    heldValues
 }
 
 // shape is a class of lines that differ only in their numbers.
@@ -101,7 +136,7 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 	}
 	s.scanner.room, s.shapes, s.list, s.holder = surveyNames, map[uint64]*shape{}, nil, &shape{}
 	var shapes []uint16 // of each line, as indices in s.list
-	err = eachLine(open(), func(line []byte) {
+	err = eachLine(open(), func(line []byte, _, _ int64) {
 		sh := s.shapeOf(line)
 		sh.total, shapes = sh.total+1, append(shapes, sh.index)
 	})
@@ -109,7 +144,7 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 		return err
 	}
 	number := 0
-	err = eachLine(open(), func(line []byte) {
+	err = eachLine(open(), func(line []byte, start, end int64) {
 		if number == len(shapes) { // the output has grown
 			return
 		}
@@ -117,7 +152,7 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 		number++
 		if sh.seen++; sh.isDue() {
 			s.catchUp(sh)
-			s.parse(sh, line)
+			s.parse(sh, line, start, end)
 			return
 		}
 		if sh.skipped == 0 {
@@ -125,39 +160,33 @@ func (s *survey) read(stream Form, open func() io.Reader) (err error) {
 		}
 		sh.latest, sh.number, sh.skipped = append(sh.latest[:0], line...), number, sh.skipped+1
 	})
-	s.take(s.holder, s.scanner.held)
+	s.take(s.holder, s.held)
+	s.held = nil
 	return err
-}
-
-func eachLine(r io.Reader, visit func(line []byte)) error {
-	lines := protocol.StreamedLines(r)
-	lines.SplitAt(messageAfterBar)
-	for {
-		line, _, err := lines.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		visit(line)
-	}
 }
 
 // shapeOf returns the shape of a line, and adds it if there is room.
 func (s *survey) shapeOf(line []byte) *shape {
-	key := hashLetters(line)
-	if len(s.shapes) >= maxShapes && s.shapes[key] == nil { // the script prints free text
-		if key = hashLabels(line); s.shapes[key] == nil && len(s.shapes) >= 2*maxShapes {
-			key = 0
-		}
-	}
+	key := shapeKey(s.shapes, line)
 	sh := s.shapes[key]
 	if sh == nil {
 		sh = &shape{index: uint16(len(s.list))}
 		s.shapes[key], s.list = sh, append(s.list, sh)
 	}
 	return sh
+}
+
+// shapeKey identifies the shape of a line, so that the known shapes remain bounded even if a script prints free text.
+func shapeKey[V any](known map[uint64]V, line []byte) uint64 {
+	key := hashLetters(line)
+	if _, has := known[key]; has || len(known) < maxShapes {
+		return key
+	}
+	key = hashLabels(line)
+	if _, has := known[key]; has || len(known) < 2*maxShapes {
+		return key
+	}
+	return 0
 }
 
 const hashPrime = 1099511628211 // of FNV
@@ -212,9 +241,13 @@ func (s *survey) catchUp(next *shape) {
 	s.waiting = s.waiting[:0]
 }
 
-func (s *survey) parse(sh *shape, line []byte) {
+func (s *survey) parse(sh *shape, line []byte, start, end int64) {
 	s.scanner.familiar = sh.stride() > 1 && sh.seen > firstLines && sh.seen < sh.total
-	earlier, now := s.scanner.settle(line, s.scanner.read(line))
+	f := s.scanner.finding(line, start, end)
+	for i := range f.values { // a sample does not show how many values each epoch has
+		f.values[i].mayWait = f.values[i].mayWait && sh.stride() == 1
+	}
+	earlier, now := s.held.settle(&f)
 	s.take(s.holder, earlier)
 	sh.metrics, sh.near, s.holder = sh.metrics[:0], false, sh
 	s.take(sh, now)

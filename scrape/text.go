@@ -84,7 +84,7 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 				continue
 			}
 			v.At, v.Form = b.at, Similar|s.out
-			if kind, label := phrase(line.text, p, Named); kind == Other { // the absolute error is not the squared one
+			if kind, label := s.phrase(line.text, p, Named); kind == Other { // the absolute error is not the squared one
 				v.Label = label
 			}
 			s.judge(n, line, p, &v, b.kind, Whole, alone(line.text[b.at:]))
@@ -97,7 +97,7 @@ func (s *Scanner) valueAt(n *name, line *printedLine, p place) {
 	if at > 0 {
 		text = alone(text)
 	}
-	kind, label := phrase(line.text, p, form)
+	kind, label := s.phrase(line.text, p, form)
 	if kind == 0 || form == Spaced && !standsAlone(text) || s.bar == barLive && initial[label] {
 		return
 	}

@@ -9,6 +9,7 @@ type Value struct {
 	Step   Step
 	Line   string // the text that the number was read from
 	At     int    // where the number begins in it
+	End    int64  // the offset in the stream behind the line that completed the value
 	Kind   Kind
 	Form   Form
 	// Label tells values of the same kind and form apart, such as the values of several rows of a
@@ -28,7 +29,9 @@ type Value struct {
 	guess    bool // it is probably of something else: it stops no trial, and any better value replaces it
 	restarts bool // it is the first of a whole curve that is printed at once
 	reorders bool // it is the first of a list of steps, which replaces the series if that already has the step
+	mayWait  bool // it may be a final value: see final.go
 
+	stage  stage
 	path   []string   // in a table or a document: see path.go
 	rivals [][]string // the paths of other values there that the metric's name matches equally well
 	entry  *entry     // in a record with tags and without a step: see record.go

@@ -43,6 +43,9 @@ const (
 	FeatureRounding Feature = "rounded-constraints"
 	// FeatureResourceExprs computes each trial's request from the expressions in resources.
 	FeatureResourceExprs Feature = "resource-expressions"
+	// FeatureFinalValues selects the current reading of printed output: a curve ends with its training, and a report replaces all printed
+	// values. A sweep that was started without it keeps its reading until it is reread. Workers need not have it.
+	FeatureFinalValues Feature = "final-values"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -77,7 +80,7 @@ var history = []struct {
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
-		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs)
+		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues)
 }
 
 // Releases returns the releases that do not list their features, newest first.

@@ -16,4 +16,13 @@ type MetricSource struct {
 	// Subject has the words of the line, if the program prints the name only within other words, as in ABC RESULTS: AND cells. It is
 	// the metric's name if the program prints exactly that, and empty if it prints neither. Two subjects are two metrics.
 	Subject string `json:"subject,omitempty"`
+	// Kind is that of the values, and FinalValues says that they were read with [FeatureFinalValues]. Only an attempt's end has them.
+	Kind        LineKind `json:"-" store:"-"`
+	FinalValues bool     `json:"-" store:"-"`
+}
+
+// BestLine is the printed line of the value by which a sweep's best trial is ranked.
+type BestLine struct {
+	Trial int64  `json:"index"`
+	Line  string `json:"line"`
 }

@@ -11,7 +11,7 @@ import (
 // Reading is a number in the output of a sweep's trials that may be the objective.
 type Reading struct {
 	Name  string // the full name of a value in a table or a document; such a reading has no line
-	Read  string // the line in user-facing syntax: see [LinePattern]; empty if the number is not in the output
+	Read  string // the line in user-facing syntax: see [LinePattern]; empty for the values that the name finds
 	Last  bool   // the last value of a trial counts, not the best one
 	Mean  bool   // the mean of a trial's values counts
 	Trial int64  // the index of the best trial, if this is the objective; -1 if all trials have the same value
@@ -19,10 +19,20 @@ type Reading struct {
 	// Chance is how likely it is that this is the objective, from 0 to 1.
 	Chance   float64
 	Recorded bool // the values of this reading are those that are recorded
+	Curve    bool // they are recorded, and follow the epochs or steps of a training
 }
+
+// Readings are the candidates for an ambiguous objective, the likeliest first.
+type Readings []Reading
+
+// WithholdWinner reports whether there is no winner until the user chooses. A doubt about a recorded curve is only a warning.
+func (list Readings) WithholdWinner() bool { return len(list) > 0 && !list[0].Curve }
 
 // Rule returns the rule that records the reading as a metric.
 func (r Reading) Rule(metric string) MetricRule {
+	if r.Read == "" {
+		return MetricRule{Name: metric, Confirmed: true}
+	}
 	return MetricRule{Name: metric, Pattern: LinePattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
 
@@ -30,6 +40,9 @@ func (r Reading) Rule(metric string) MetricRule {
 func (r Reading) Entry(metric string) string {
 	if r.Name != "" {
 		return "set metric.name to " + Quoted(r.Name)
+	}
+	if r.Read == "" {
+		return fmt.Sprintf("metrics: [{name: %s, last: false}]", Quoted(metric))
 	}
 	counts := ""
 	switch {

@@ -37,8 +37,10 @@ type SweepStatus struct {
 	AllWarnings Warnings
 	// ReadFrom is from where the objective's values come; nil if there is none yet.
 	ReadFrom *MetricSource
+	// BestLine is nil if the winner's result is not a single printed value, or if the sweep is large.
+	BestLine *BestLine
 	// MayBe are the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is.
-	MayBe []Reading
+	MayBe Readings
 	Disk  int64 // bytes that its artifacts and checkpoints take; 0 if nobody asked
 }
 

@@ -22,6 +22,18 @@ type PrintedCurve struct {
 	Metric string
 	Unit   string // that the values have
 	Points []Point
+	Final  bool          // its only point is the value after another metric's curve
+	Epochs int           // how many the script has printed
+	Lines  []PrintedLine // only of the objective
+}
+
+// PrintedLine is a point, and where it was printed.
+type PrintedLine struct {
+	Point
+	Text   string // the part of the line that is quoted
+	Stream string
+	End    int64 // the offset behind the line, or behind the document that it is a part of
+	Place  int64 // the coordinator's reference to the text
 }
 
 // ThinEvenly returns at most [MaxUnlistedPoints] points of a curve, including the first, the last, and the latest one up to a step

@@ -58,6 +58,12 @@ const (
 	WarnUnreadable  WarningKind = "unreadable"
 	WarnNoChannel   WarningKind = "no-channel"
 
+	WarnFinalValue   WarningKind = "final-value"
+	WarnOtherCurve   WarningKind = "other-curve"
+	WarnShortened    WarningKind = "shortened"
+	WarnOldReading   WarningKind = "old-reading"
+	WarnMixedReading WarningKind = "mixed-reading"
+
 	WarnEarlier       WarningKind = "earlier"
 	WarnBetterEarlier WarningKind = "better-earlier"
 
@@ -158,6 +164,12 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnDerived:     {LevelResults, 0, "a derived metric has no value, or one of its inputs is ambiguous or mostly ignored", false, false},
 	WarnUnreadable:  {LevelWarning, 0, "this version of swath cannot read the sweep file", false, false},
 	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},
+
+	WarnFinalValue:   {LevelNote, 0, "an unlabeled value after the training would choose another winner", false, false},
+	WarnOtherCurve:   {LevelResults, 0, "trials are ranked by a recorded curve, but other printed numbers could be the objective", false, false},
+	WarnShortened:    {LevelResults, ByRerun | ByReread, "a metric could not be read again, because the middle of a long log is missing", false, false},
+	WarnOldReading:   {LevelResults, 0, "the sweep keeps the reading of an older release, and `reread` would change its winner", false, false},
+	WarnMixedReading: {LevelResults, ByRerun, "the objective of a trial was not read like that of the others", false, false},
 
 	WarnEarlier:       {LevelNote, 0, "how many earlier trials a search uses as results, and how many as estimates", false, false},
 	WarnBetterEarlier: {LevelResults, 0, "a sweep of `warm_start` has a better result, which the search does not repeat", false, false},

@@ -34,7 +34,8 @@
 //	                      logs.json            the files in the checkpoint directory that are logs; see package upload
 //	                      loggers.json         how far the files of loggers were read; see package loggers
 //	                      data                 which copies of data it uses; see data.go
-//	                      place.json           from where on points can be read; see logs.go
+//	                      STREAM.values        the parsed values of a long stream, and
+//	                      STREAM.sample        a sample of its omitted lines; see logs.go
 //	                      …                    what package exec keeps: report, output, process
 //	                  checkpoints/                         packed copies of running attempts' checkpoints
 //	                  unsent/<sweep>-<index>-<attempt>/    checkpoints that the coordinator does not have; see package upload

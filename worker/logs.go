@@ -3,11 +3,10 @@ package worker
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
 
-	"swath/internal/fileio"
 	"swath/proto/wire"
+	"swath/sweeps"
 	"swath/worker/exec"
 )
 
@@ -17,18 +16,12 @@ import (
 //
 //   - On disk, the part between them is freed again and again while the trainer runs (where
 //     the system can do that: Linux, on the usual file systems). The file keeps its length.
-//     If metrics are read from the output, it is freed only as far as the coordinator has
-//     acknowledged its points. So while the coordinator is away, a trainer that prints its
-//     metrics and much else may take more space than the limit.
-//   - The coordinator is sent the first half as it is printed, then a note, and the last
+//     Before that, the part's values are saved ([exec.Follower]), and a sample of its lines (logsample.go).
+//   - The coordinator is sent the first half as it is printed, then a note, and the sample and the last
 //     half when the attempt has ended.
-//
-// Points in freed output cannot be read again. So if a coordinator loses acknowledged points
-// with its store, the freed ones stay lost. An attempt that resumes from a checkpoint begins
-// without the freed points, too.
 
-// defaultLogLimit is how much of a stream is kept.
-const defaultLogLimit = 64 << 20
+// DefaultLogLimit is how much of a stream is kept. Black-box tests lower it.
+var DefaultLogLimit int64 = 64 << 20
 
 // logLimit says how much of a stream is kept.
 type logLimit int64
@@ -43,7 +36,7 @@ func (l logLimit) tail() int64 { return int64(l) - l.head() }
 func (l logLimit) note() string {
 	// The coordinator's offsets count the note's bytes. An agent of another version may have sent the note, so its
 	// length must not change.
-	return fmt.Sprintf("\n[swath: the output is longer than %s. Its middle part is left out, and the last %s follow here when the trial has ended]\n",
+	return fmt.Sprintf(sweeps.ShortenedNote+"%s. Its middle part is left out, and the last %s follow here when the trial has ended]\n",
 		bytesText(int64(l)), bytesText(l.tail()))
 }
 
@@ -85,9 +78,14 @@ func (o *output) readLog(stream string, offset int64, most int, final int64) ([]
 	offset -= limit.head()
 	if n := int64(len(note)); offset < n {
 		return []byte(note[offset:]), nil
-	} else if offset -= n; final < 0 || offset >= limit.tail() {
+	} else if offset -= n; final < 0 {
 		return nil, nil
 	}
+	sample := o.finalSample(stream, size-limit.tail())
+	if offset < int64(len(sample)) {
+		return sample[offset:min(int(offset)+most, len(sample))], nil
+	}
+	offset -= int64(len(sample))
 	return read(size-limit.tail()+offset, min(int64(most), limit.tail()-offset))
 }
 
@@ -114,7 +112,10 @@ func (a *Agent) trimOutputs() {
 		case <-tick.C:
 		}
 		for _, at := range a.held() {
-			if phase, _ := at.progress(); phase == phaseRunning || phase == phaseEnded {
+			if phase, _ := at.progress(); phase != phaseRunning && phase != phaseEnded {
+				continue
+			}
+			if quiet, _ := at.output.follower.Quiet(time.Now()); !quiet {
 				at.output.trim(wire.Stdout)
 				at.output.trim(wire.Stderr)
 			}
@@ -136,15 +137,19 @@ func (o *output) trim(stream string) {
 	if err != nil || t.never || size <= int64(limit) {
 		return
 	}
-	to := size - limit.tail()
-	if len(o.rules) > 0 {
-		to = min(to, o.saveCursor(stream, t.end, to, limit))
-	}
-	from := max(t.end, limit.head())
+	from, to := max(t.end, limit.head()), size-limit.tail()
 	if to-from < limit.step() {
 		return
 	}
-	end, err := exec.Trim(o.dir, exec.Stream(stream), from, to)
+	parsed, err := o.follower.Save(exec.Stream(stream), to)
+	if err == nil {
+		_, err = o.sampleTo(stream, to)
+	}
+	if err != nil {
+		o.log.Warn("cannot save the values of the omitted output, so it still uses disk space", "err", err)
+		return
+	}
+	end, err := exec.Trim(o.dir, exec.Stream(stream), from, min(to, parsed))
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		t.never = true
@@ -160,23 +165,3 @@ func (o *output) trim(stream string) {
 
 // step is how much is freed at a time, at least.
 func (l logLimit) step() int64 { return max(4096, l.tail()/8) }
-
-// saveCursor returns how far a stream may be freed. It saves this position first, so that no
-// agent ever reads points from before it.
-func (o *output) saveCursor(stream string, from, to int64, limit logLimit) int64 {
-	o.mu.Lock()
-	safe := o.safe
-	o.mu.Unlock()
-	offset := safe.at.Stdout.Offset
-	if stream == wire.Stderr {
-		offset = safe.at.Stderr.Offset
-	}
-	if min(offset, to)-max(from, limit.head()) < limit.step() {
-		return 0
-	}
-	if err := fileio.ReplaceJSON(filepath.Join(o.dir, cursorFile), savedCursor{safe.next, safe.at}); err != nil {
-		o.log.Warn("cannot save the read position, so the omitted output still uses disk space", "err", err)
-		return 0
-	}
-	return offset
-}

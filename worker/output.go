@@ -17,10 +17,10 @@ import (
 // output is what an attempt's process has written, and what of it the coordinator has: points
 // (pointreader.go) and text (logs.go).
 type output struct {
-	dir   string // the attempt's; empty if it never has one
-	rules []sweeps.MetricRule
-	limit logLimit
-	log   *slog.Logger
+	dir      string // the attempt's; empty if it never has one
+	follower *exec.Follower
+	limit    logLimit
+	log      *slog.Logger
 
 	reading sync.Mutex // held by the reporter while it may read in dir
 	// acked is the position up to which the coordinator has acknowledged everything. A new
@@ -34,8 +34,9 @@ type output struct {
 
 	freed map[string]freed // by stream; only trimOutputs uses it
 
-	mu   sync.Mutex
-	safe readCursor // how far points need not be read again: the furthest acked.points; guarded by mu
+	sampling     sync.Mutex
+	samples      map[string]exec.LogSample // by stream; guarded by sampling
+	finalSamples map[string][]byte         // only the reporter uses it
 }
 
 // readCursor is a position between two points: the number of the next point, counted from 0, and the file position at which to
@@ -46,19 +47,9 @@ type readCursor struct {
 }
 
 func newOutput(dir string, rules []sweeps.MetricRule, limit logLimit, log *slog.Logger) *output {
-	o := &output{dir: dir, rules: rules, limit: limit, log: log, freed: map[string]freed{}}
-	o.acked.logs = map[string]int64{}
+	o := &output{dir: dir, follower: exec.Follow(dir, rules), limit: limit, log: log, freed: map[string]freed{}}
+	o.acked.logs, o.samples, o.finalSamples = map[string]int64{}, map[string]exec.LogSample{}, map[string][]byte{}
 	return o
-}
-
-// setAcked moves the position of the points that the coordinator has acknowledged.
-func (o *output) setAcked(m readCursor) {
-	o.acked.points = m
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if m.next >= o.safe.next {
-		o.safe = m
-	}
 }
 
 // empty reports whether the files of an attempt that has ended are empty. That is cheaper than
@@ -87,8 +78,8 @@ func (o *output) warn(texts []string) {
 	}
 }
 
-// cursorFile holds the position from which on an attempt's points can be read. It is missing
-// as long as all points can be read.
+// cursorFile holds the position from which on an attempt's points can be read, if a released worker has freed output without
+// saving its values.
 const cursorFile = "place.json"
 
 type savedCursor struct {
@@ -101,7 +92,7 @@ func (o *output) restoreCursor() {
 	var p savedCursor
 	switch err := fileio.ReadJSON(filepath.Join(o.dir, cursorFile), &p); {
 	case err == nil:
-		o.setAcked(readCursor{p.Next, p.At})
+		o.acked.points = readCursor{p.Next, p.At}
 	case !errors.Is(err, fs.ErrNotExist):
 		o.log.Warn("cannot read the saved read position; data points may be misnumbered, because part of the output was freed", "err", err)
 	}

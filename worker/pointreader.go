@@ -68,7 +68,7 @@ func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 	}
 	if r.tail == nil {
 		var err error
-		if r.tail, err = exec.OpenTail(r.of.dir, r.of.rules, r.pos); err != nil {
+		if r.tail, err = r.of.follower.Tail(r.pos); err != nil {
 			return nil, err
 		}
 	}
@@ -118,7 +118,7 @@ func (r *pointReader) readAgain() ([]sweeps.Point, error) {
 	if to.Seq <= r.pos.Seq {
 		return nil, nil
 	}
-	b, err := exec.Reread(r.of.dir, r.of.rules, r.pos, to)
+	b, err := r.of.follower.Reread(r.pos, to)
 	if err != nil {
 		return nil, err
 	}

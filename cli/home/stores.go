@@ -50,7 +50,7 @@ func open(dir string, o opening) (*stores, error) {
 // newCoordinator returns a coordinator of the stores. backups is the directory of its regular backups; empty for none.
 func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
 	cfg.Blobs, cfg.Artifacts, cfg.ReadOutput, cfg.RecordedUnits = s.Blobs, s.Artifacts, exec.ReadOutput, exec.RecordedUnits
-	cfg.SurveyOutput = exec.SurveyOutput
+	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.References = s.References
 	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
 	cfg.Saved = func(from, sweep string) (coordinator.Saved, error) { return findSaved(s, cmp.Or(from, backups), sweep) }

@@ -21,7 +21,7 @@ import (
 // again, and the sweep file gets the entry.
 func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if _, seen := console.TerminalWidth(a.Stderr); err != nil || len(st.MayBe) == 0 || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !seen || !a.CanAsk() {
+	if _, seen := console.TerminalWidth(a.Stderr); err != nil || !st.MayBe.WithholdWinner() || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !seen || !a.CanAsk() {
 		return err
 	}
 	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))
@@ -42,7 +42,7 @@ func (a *Runner) chooseReading(ctx context.Context, cl *home.Client, id sweeps.S
 	case <-ctx.Done(): // the process ends, and the read with it
 	}
 	_ = term.Restore(in, before) // nothing else can be done
-	if choice < 0 || choice >= len(st.MayBe) || st.MayBe[choice].Read == "" {
+	if choice < 0 || choice >= len(st.MayBe) {
 		return nil
 	}
 	return a.record(ctx, cl, st, st.MayBe[choice], f)
@@ -66,7 +66,7 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
 	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.Result())
-	for _, line := range a.progress.DescribeOutput(ctx, cl, st.Sweep, f.Spec, nil) {
+	for _, line := range a.progress.DescribeOutput(ctx, cl, st, f.Spec, nil) {
 		fmt.Fprintln(a.Stdout, a.WithConnFlags(line))
 	}
 	return err

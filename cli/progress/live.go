@@ -30,7 +30,7 @@ func (v *liveView) update(p *sweeps.Progress) error {
 	if p.State == sweeps.SweepPaused {
 		lines = append(lines, "  paused: "+p.Reason)
 	}
-	if best := v.bestSoFar().String(); best != "" && len(p.MayBe) == 0 {
+	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		lines = append(lines, "  best so far: "+best+":"+v.best.Parameters())
 	}
 	var running []*sweeps.Trial

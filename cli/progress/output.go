@@ -24,7 +24,7 @@ const mostOutputs = 4
 
 // DescribeOutput returns the lines that say where the outputs of a sweep's winners are, and how to fetch them. winners may be nil for a
 // sweep with one ranking. There are no lines if the trials saved nothing, or if the coordinator does not answer: the results matter more.
-func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, file *spec.Spec, winners []analysis.Winner) (lines []string) {
+func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, winners []analysis.Winner) (lines []string) {
 	if len(winners) == 0 {
 		winners = []analysis.Winner{{}}
 	}
@@ -48,7 +48,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 }
 
 // describeOutputOf describes the output of a best trial, which name selects on the command line.
-func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sweeps.Sweep, file *spec.Spec, best *sweeps.Trial, name string) (lines []string) {
+func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, best *sweeps.Trial, name string) (lines []string) {
 	model, err := cl.FindModel(ctx, best)
 	if err != nil {
 		model = best
@@ -69,7 +69,7 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 			break
 		}
 		about := console.ByteSize(k.Size)
-		if score := ModelScore(file, k.Checkpoint); score != "" {
+		if score, _ := ModelScore(file, sw.ReadFrom, k.Checkpoint); score != "" {
 			about += fmt.Sprintf(", step %d, %s", k.Step, score)
 		}
 		what := "best trial's checkpoint"
@@ -132,12 +132,25 @@ func FindModel(ctx context.Context, a *app.App, cl *home.Client, best *sweeps.Tr
 	return t, nil
 }
 
-// ModelScore formats the value of the objective at which a checkpoint was saved, as "acc 0.92". It is empty if that is unknown.
-func ModelScore(file *spec.Spec, k sweeps.Checkpoint) string {
+// ModelScore describes the value of the objective that goes with a checkpoint; empty for none. It is the model's own score only if the
+// script has reported the pair, because a script may also save earlier or averaged weights.
+func ModelScore(file *spec.Spec, from *sweeps.MetricSource, k sweeps.Checkpoint) (text string, isOwn bool) {
 	if file.Objective.Name == "" || math.IsNaN(k.Value) {
-		return ""
+		return "", false
 	}
-	return file.Objective.Name + " " + results.FormatNumber(k.Value)
+	score, when, how := file.Objective.Name+" "+results.FormatNumber(k.Value), "just before or after", "printed"
+	switch {
+	case k.Pairing == sweeps.PairingReported, file.Trainer != "":
+		return score, true
+	case k.Pairing == sweeps.PairingAfter:
+		when = "after"
+	case k.Pairing == sweeps.PairingBefore:
+		when = "before"
+	}
+	if from == nil || from.Line == "" || from.Metric != file.Objective.Name {
+		how = "recorded"
+	}
+	return fmt.Sprintf("saved %s %s was %s", when, score, how), false
 }
 
 // MissedBestHint explains why keep_best did not keep the checkpoint of a trial's best step.

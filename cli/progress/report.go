@@ -34,7 +34,11 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	if end.Created.After(r.a.Began) && end.State.Terminal() { // an older sweep may have been idle for days
 		opt.Took = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
-	for _, line := range r.a.DescribeOutput(ctx, cl, end.Sweep, file, end.ranking(file).Select("")) {
+	hasSeveralWinners := end.summary != nil && end.summary.Table != nil
+	if best := end.BestLine; best != nil && !hasSeveralWinners {
+		opt.Output = append(opt.Output, fmt.Sprintf("trial %d printed: %s", best.Trial, best.Line))
+	}
+	for _, line := range r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, end.ranking(file).Select("")) {
 		opt.Output = append(opt.Output, r.a.WithConnFlags(line))
 	}
 	var text bytes.Buffer
@@ -52,6 +56,9 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	}
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnEarlier && len(file.WarmStart) > 0 }) {
 		r.a.Note("%s", w.Message())
+	}
+	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFinalValue }) {
+		r.a.Note("note: %s", sweeps.MessageLines(w.String()))
 	}
 	r.a.Note("")
 	lines := strings.Split(text.String(), "\n")
@@ -86,7 +93,7 @@ func (e *ending) ranking(file *spec.Spec) analysis.Ranking {
 
 // check returns the check that the ranking needs, or nil.
 func (e *ending) check(file *spec.Spec) *analysis.Check {
-	if e.State != sweeps.SweepFinished || len(e.MayBe) > 0 {
+	if e.State != sweeps.SweepFinished || e.MayBe.WithholdWinner() {
 		return nil
 	}
 	if plan, err := file.Plan(); err != nil || plan.Displaces(e.Next) {

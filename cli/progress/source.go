@@ -55,11 +55,18 @@ func withoutDigits(text string) string {
 	}, text)
 }
 
-// MetricSourceNote describes where a metric is read from, and how many values a trial has.
-func MetricSourceNote(s *sweeps.MetricSource) string {
+// MetricSourceNote describes where a metric is read from, and how many values a trial has. best may be nil.
+func MetricSourceNote(s *sweeps.MetricSource, best *sweeps.BestLine) string {
 	values := "1 value"
 	if s.Values != 1 {
 		values = console.Thousands(s.Values) + " values"
 	}
-	return fmt.Sprintf("%s is read from %s (%s in trial %d)", s.Metric, origin(s), values, s.Trial)
+	if best != nil && best.Trial != s.Trial {
+		return fmt.Sprintf("%s is read from %q in trial %d (%s in trial %d)", s.Metric, best.Line, best.Trial, values, s.Trial)
+	}
+	from := origin(s)
+	if best != nil {
+		from = fmt.Sprintf("%q", best.Line)
+	}
+	return fmt.Sprintf("%s is read from %s (%s in trial %d)", s.Metric, from, values, s.Trial)
 }

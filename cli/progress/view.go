@@ -151,7 +151,7 @@ func (v *logView) update(p *sweeps.Progress) error {
 	}
 	v.printed = at
 	line := v.headline(p, at)
-	if best := v.bestSoFar().String(); best != "" && len(p.MayBe) == 0 {
+	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		line += ", best " + best
 	}
 	if paused {

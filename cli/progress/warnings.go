@@ -54,7 +54,7 @@ func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 // NoObjectiveWarning is the warning for [LacksObjective]. The client checks that, because it may have to read all trials.
 func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning {
 	w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its objective, %q", file.Objective.Name))
-	if st.Counts.Finished > 0 && st.AllWarnings.Hint().Text == "" && len(st.MayBe) == 0 && !st.AllWarnings.Has(sweeps.WarnDerived) { // otherwise another warning has a better hint
+	if st.Counts.Finished > 0 && st.AllWarnings.Hint().Text == "" && !st.MayBe.WithholdWinner() && !st.AllWarnings.Has(sweeps.WarnDerived) { // otherwise another warning has a better hint
 		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", command.Quoted(st.Name+"/0"))
 	}
 	return w

@@ -19,7 +19,7 @@ const mostConcluded = 20_000
 // because the summary is optional for every caller.
 func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
 	file, err := spec.Parse(st.Source, st.File)
-	if err != nil || st.Dispatched > mostConcluded || len(st.MayBe) > 0 {
+	if err != nil || st.Dispatched > mostConcluded || st.MayBe.WithholdWinner() {
 		return nil // another version wrote it, it is large, or its objective is ambiguous
 	}
 	ask := func(metric string) []results.Row {

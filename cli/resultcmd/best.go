@@ -137,7 +137,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	switch {
 	case len(goals) == 0:
 		return nil, fmt.Errorf("%w: sweep %q has no objective\nhint: set `metric` in the sweep file", sweeps.ErrNotFound, st.Name)
-	case len(st.MayBe) > 0:
+	case st.MayBe.WithholdWinner():
 		return nil, fmt.Errorf("%w: sweep %q has no winner, because its objective is ambiguous\nhint: `swath status %s` lists the candidates",
 			sweeps.ErrNotFound, st.Name, command.Quoted(st.Name))
 	}

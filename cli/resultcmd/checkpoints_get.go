@@ -138,9 +138,12 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
 	}
-	score := progress.ModelScore(file, found.Checkpoint)
+	score, isOwn := progress.ModelScore(file, st.ReadFrom, found.Checkpoint)
+	if isOwn {
+		score = "with " + score
+	}
 	if score != "" {
-		score = ", with " + score + ","
+		score = ", " + score + ","
 	}
 	step := fmt.Sprintf(" of step %d", found.Step)
 	if found.Unclear || found.Step == 0 && score == "" { // the step is that of the objective, so it is unknown without one

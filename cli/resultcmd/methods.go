@@ -95,7 +95,7 @@ func (a *commands) tableFormat(name string) (results.Format, error) {
 // whyNoTable returns an error if a sweep has nothing to compare.
 func whyNoTable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.Conclusion) error {
 	switch {
-	case len(st.MayBe) > 0:
+	case st.MayBe.WithholdWinner():
 		return fmt.Errorf("%w: the objective of sweep %q is ambiguous", sweeps.ErrNotFound, st.Name)
 	case summary.Table != nil:
 		return nil

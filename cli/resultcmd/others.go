@@ -39,7 +39,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		}
 		a.warnAbout(st, prefix)
 		switch {
-		case len(st.MayBe) > 0 || len(file.Objectives()) != 1 || summary.Parts != nil && summary.Table == nil:
+		case st.MayBe.WithholdWinner() || len(file.Objectives()) != 1 || summary.Parts != nil && summary.Table == nil:
 			return whyNoTable(st, file, summary)
 		case summary.Parts != nil && len(names) > 1:
 			return fmt.Errorf("%w: sweep %q has several winners\nhint: name only this sweep, or select one winner with --where", sweeps.ErrInvalid, st.Name)

@@ -62,7 +62,7 @@ func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *qu
 		switch {
 		case len(of.Sweeps) > 1:
 			prefix = st.Name + ": "
-		case len(st.MayBe) > 0 && !a.JSON:
+		case st.MayBe.WithholdWinner() && !a.JSON:
 			list = list.Without(sweeps.WarnAmbiguous)
 			a.Note("%s", analysis.InDoubt(st.Name, file.Objective.Name, file.IsDerived(file.Objective.Name), st.MayBe))
 		}

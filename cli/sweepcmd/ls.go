@@ -164,7 +164,7 @@ func (a *commands) bestValue(ctx context.Context, cl *home.Client, st *sweeps.Sw
 		return "-"
 	}
 	st, found, err := a.query.Ask(ctx, cl, string(st.ID), results.Question{Sort: "index", Shortlist: true}, "", "")
-	if err != nil || len(st.MayBe) > 0 {
+	if err != nil || st.MayBe.WithholdWinner() {
 		return "-"
 	}
 	file, err := spec.Parse(st.Source, st.File)

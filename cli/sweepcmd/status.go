@@ -240,10 +240,10 @@ func (a *commands) printStatus(
 	if left != "" {
 		row("time", "%s", left)
 	}
-	if best.Trial != nil && len(st.MayBe) == 0 && (answer == nil || len(answer.Tradeoffs) == 0 && answer.Parts == nil) {
+	if best.Trial != nil && !st.MayBe.WithholdWinner() && (answer == nil || len(answer.Tradeoffs) == 0 && answer.Parts == nil) {
 		row("best", "%s:%s", best, best.Parameters())
 	}
-	if answer != nil && answer.Answer != "" && len(st.MayBe) == 0 {
+	if answer != nil && answer.Answer != "" && !st.MayBe.WithholdWinner() {
 		if answer.Table == nil {
 			row("summary", "%s", answer.Answer)
 		} else {
@@ -265,7 +265,7 @@ func (a *commands) printStatus(
 		row("constraints", "%s", over)
 	}
 	if st.ReadFrom != nil {
-		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom))
+		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom, st.BestLine))
 		if others := st.ReadFrom.Others; len(others) > 0 {
 			row("others", "the script also prints %s", console.TruncateList(others))
 		}

@@ -22,9 +22,12 @@ type objectiveAmbiguity struct {
 // trial. The objective is not ambiguous if the program reports it or if a rule specifies where it is printed. While the sweep
 // runs, the output is read again whenever the number of finished trials has quadrupled. The candidates of a derived objective are those
 // of its first ambiguous input.
-func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading {
+func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	if file.IsDerived(file.Objective.Name) && file.Front() == nil {
 		return c.checkInputs(sw, file).candidates
+	}
+	if sw.CountedLines.Reported {
+		return nil
 	}
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
@@ -39,7 +42,7 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading 
 	}
 	metric := file.Objective
 	if slices.ContainsFunc(append(file.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-		return (r.Name == metric.Name || r.Name == "") && (r.Pattern != "" || r.Last || r.Mean || r.Window > 0)
+		return (r.Name == metric.Name || r.Name == "") && r.IsChosen()
 	}) {
 		return nil
 	}
@@ -56,18 +59,19 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) []sweeps.Reading 
 // IsAmbiguous reports whether a sweep has candidates, for a decision that cannot be undone. It does not trust the cached answer while
 // each new trial may still change it.
 func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
-	if sw.Counts.Finished <= maxComparedOutputs {
+	if sw.Counts.Finished <= MaxComparedOutputs {
 		c.ambiguities.Forget(sw.ID)
 		c.inputs.Forget(sw.ID)
 	}
 	return len(c.Candidates(sw, file)) > 0
 }
 
-// maxComparedOutputs is how many trials are read. The readings of so many trials differ if those of all trials do.
-const maxComparedOutputs = 20
+// MaxComparedOutputs is how many trials are read. The readings of so many trials differ if those of all trials do.
+const MaxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
 func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selectsStep bool) (trials []objective.Trial, err error) {
+	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	for index, err := range c.sampleFinished(sw) {
 		if err != nil {
 			return nil, err
@@ -80,7 +84,7 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selects
 		if t == nil || t.State != sweeps.TrialFinished { // changed since the columns were read
 			continue
 		}
-		text := c.ends(t.Latest(), "stdout") + "\n" + c.ends(t.Latest(), "stderr")
+		text := c.outputOf(t)
 		if len(text) == 1 {
 			continue
 		}
@@ -93,7 +97,7 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, metric sweeps.Objective, selects
 		if values, has := summaries[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
 		}
-		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text}); len(trials) == maxComparedOutputs {
+		if trials = append(trials, objective.Trial{Index: t.Index, Recorded: recorded, Text: text, Legacy: isLegacy}); len(trials) == MaxComparedOutputs {
 			break
 		}
 	}
@@ -142,6 +146,21 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 			}
 		}
 	}
+}
+
+// outputOf returns the ends of a trial's streams. If the trial resumed, its curve begins in the output of earlier attempts.
+func (c *Checks) outputOf(t *sweeps.Trial) string {
+	const maxEarlier = 3
+	ref := t.Latest()
+	if len(t.Checkpoints) > 0 && !t.Reused() {
+		ref.Attempt = max(t.FreshAfter+1, ref.Attempt-maxEarlier)
+	}
+	var stdout, stderr strings.Builder
+	for ; ref.Attempt <= t.Latest().Attempt; ref.Attempt++ {
+		stdout.WriteString(c.ends(ref, "stdout"))
+		stderr.WriteString(c.ends(ref, "stderr"))
+	}
+	return stdout.String() + "\n" + stderr.String()
 }
 
 // ends returns the beginning and the end of a stream. The results of a training stand there.

@@ -39,7 +39,7 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 			continue
 		}
 		if slices.ContainsFunc(append(file.ReadRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-			return r.Name == name && (r.Pattern != "" || !r.Counting().Best())
+			return r.Name == name && r.IsChosen()
 		}) {
 			continue
 		}

@@ -104,6 +104,10 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 	if r.IntN(5) == 0 {
 		tr.Trained = time.Duration(1 + r.Int64N(1e12))
 	}
+	if key.Index%4 == 1 { // the newest version of the record
+		tr.Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Digest: "d", Pairing: sweeps.PairingAfter}}
+		tr.Pruning, tr.Origin.Kind = sweeps.Pruning{Stop: "it fell behind", Values: 3}, sweeps.OriginRepeated
+	}
 	for _, name := range []string{"loss", "val/acc"} {
 		var sum sweeps.Summary
 		for step := range r.Int64N(4) {

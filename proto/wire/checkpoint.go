@@ -16,7 +16,7 @@ import (
 func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 	return &pb.Checkpoint{
 		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: stamp(c.Saved),
-		Tentative: c.Tentative, Failed: c.Failed, Links: c.Links, Final: c.Final, Shared: c.Shared, Unclear: c.Unclear,
+		Tentative: c.Tentative, Failed: c.Failed, Links: c.Links, Final: c.Final, Shared: c.Shared, Unclear: c.Unclear, Pairing: uint32(c.Pairing),
 	}
 }
 
@@ -25,7 +25,7 @@ func CheckpointFromProto(p *pb.Checkpoint) sweeps.Checkpoint {
 	return sweeps.Checkpoint{
 		Attempt: int(p.GetAttempt()), Step: p.GetStep(), Digest: p.GetDigest(), Size: p.GetSize(),
 		Value: p.GetValue(), Saved: unstamp(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(), Links: p.GetLinks(), Final: p.GetFinal(),
-		Shared: p.GetShared(), Unclear: p.GetUnclear(),
+		Shared: p.GetShared(), Unclear: p.GetUnclear(), Pairing: sweeps.Pairing(p.GetPairing()),
 	}
 }
 

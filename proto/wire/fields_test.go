@@ -24,7 +24,7 @@ func everyField[T any](t *testing.T, send func(*T) (T, error), opts ...cmp.Optio
 		t.Fatalf("%T: %v", got, err)
 	}
 	// Only the coordinator averages values and converts units.
-	opts = append(opts, cmpopts.IgnoreFields(sweeps.MetricRule{}, "Window", "Unit"))
+	opts = append(opts, cmpopts.IgnoreFields(sweeps.MetricRule{}, "Window", "Unit", "Legacy"))
 	if diff := cmp.Diff(*want, got, opts...); diff != "" {
 		t.Errorf("a %T changes on the wire (-sent +received):\n%s", got, diff)
 	}
@@ -81,7 +81,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 			return sweeps.Sweep{}, err
 		}
 		return *got, nil
-	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "Enough", "MetricSource", "Reread", "Yielding", "Stopping", "ContinuedByDefault"),
+	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "Enough", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "Stopping", "ContinuedByDefault"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "Exclusions", "GPUFaults", "SetAside"), // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Code{}, "Pieces", "Missing", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {

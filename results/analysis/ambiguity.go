@@ -9,9 +9,9 @@ import (
 	"swath/sweeps"
 )
 
-// InDoubt lists the printed numbers that could be the objective, and explains how to choose one. It is empty if there are no candidates.
-func InDoubt(sweep, objective string, derived bool, mayBe []sweeps.Reading) string {
-	if len(mayBe) == 0 {
+// InDoubt lists the printed numbers that could be the objective, and explains how to choose one. It is empty unless they withhold the winner.
+func InDoubt(sweep, objective string, derived bool, mayBe sweeps.Readings) string {
+	if !mayBe.WithholdWinner() {
 		return ""
 	}
 	if derived { // the candidates are those of an input, and its warning lists them
@@ -40,7 +40,7 @@ func InDoubt(sweep, objective string, derived bool, mayBe []sweeps.Reading) stri
 		if r.Recorded && r.Read+r.Name != "" {
 			read += ", recorded"
 		}
-		if r.Read != "" && r.Name == "" {
+		if r.Name == "" {
 			fmt.Fprintf(&entries, "To choose number %d, add to the sweep file: %s\n", i+1, tabular.Clean(r.Entry(objective)))
 		}
 		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
@@ -50,6 +50,6 @@ func InDoubt(sweep, objective string, derived bool, mayBe []sweeps.Reading) stri
 		return b.String()
 	}
 	b.WriteString(entries.String())
-	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\n", sweep)
+	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\nhint: %s\n", sweep, tabular.Clean(sweeps.ReportRemedy(objective)))
 	return b.String()
 }

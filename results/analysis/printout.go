@@ -20,7 +20,7 @@ type ReportOptions struct {
 	// MaxWidth limits the width of the tables; 0 for no limit.
 	MaxWidth int
 	// MayBe are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
-	MayBe []sweeps.Reading
+	MayBe sweeps.Readings
 	// Derived says that the objective is a derived metric, so that MayBe is about one of its inputs.
 	Derived bool
 	// Answer is the summary of the trials. If it is nil, Report computes it.
@@ -70,7 +70,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	if len(goals) > 0 {
 		found.reportFront(&b, summary, goals)
 	} else {
-		if len(opt.MayBe) == 0 || summary.Alike {
+		if !opt.MayBe.WithholdWinner() || summary.Alike {
 			found.reportResult(&b, d, rows, summary)
 		}
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.Derived, opt.MayBe))
@@ -88,7 +88,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
 	ranking := c.Ranking()
 	switch {
-	case len(opt.MayBe) > 0 || len(ranking.parts()) == 0:
+	case opt.MayBe.WithholdWinner() || len(ranking.parts()) == 0:
 	case c.Table != nil:
 		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.Compare), "\n"))
 		return nil

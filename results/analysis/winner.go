@@ -124,3 +124,14 @@ func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {
 	}
 	return s
 }
+
+// Leads reports whether the configuration of a trial is the winner, or ties with it.
+func (r Ranking) Leads(trial int64) bool {
+	winner := r.winner().Configuration
+	isOwn := func(c *Configuration) bool {
+		return slices.Contains(c.Trials, trial) || slices.Contains(c.OtherTrials, trial)
+	}
+	return winner == nil || slices.ContainsFunc(r.parts(), func(p *partRanking) bool {
+		return slices.ContainsFunc(p.configurations, func(c *Configuration) bool { return isOwn(c) && (c == winner || c.Mean == winner.Mean) })
+	})
+}

@@ -31,6 +31,8 @@ type Sweep struct {
 	Objective string `json:"objective,omitempty"`
 	// ReadFrom is where the objective is read in the output of the trials.
 	ReadFrom *ReadFrom `json:"read_from,omitempty"`
+	// BestLine is the printed line of the best trial's result.
+	BestLine *sweeps.BestLine `json:"best_line,omitempty"`
 	// Answer is what the trials say: for `status`, and at the end of a run.
 	Answer *analysis.Conclusion `json:"answer,omitempty"`
 	// InDoubt says that the best trial depends on which printed number the objective is, and MayBe has these numbers, the likeliest first.
@@ -48,6 +50,7 @@ type Reading struct {
 	Mean     bool           `json:"mean,omitempty"` // the mean of the values counts
 	Chance   results.Number `json:"chance"`
 	Recorded bool           `json:"recorded,omitempty"`
+	Curve    bool           `json:"curve,omitempty"` // it is the recorded curve, whose winner is named despite the doubt
 }
 
 // ReadFrom is the place in a trial's output from which a metric is read.
@@ -74,9 +77,9 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	if from := s.ReadFrom; from != nil {
 		j.ReadFrom = &ReadFrom{from.Metric, from.Trial, from.Line, from.Values, from.Others, from.Logger}
 	}
-	j.InDoubt = len(s.MayBe) > 0
+	j.InDoubt, j.BestLine = len(s.MayBe) > 0, s.BestLine
 	for _, r := range s.MayBe {
-		one := Reading{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded}
+		one := Reading{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded, Curve: r.Curve}
 		if r.Trial >= 0 {
 			one.Trial = &r.Trial
 		}

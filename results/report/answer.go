@@ -37,7 +37,7 @@ func (s *Sweep) best() string {
 		return "No trial has finished yet."
 	case s.data.Metric == "":
 		return fmt.Sprintf("%s finished, and reported no metric.", times(finished, "trial"))
-	case len(s.MayBe) > 0:
+	case s.MayBe.WithholdWinner():
 		return fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates.", s.data.Metric, s.Name)
 	case s.labelled.Answer == "":
 		return fmt.Sprintf("%s finished, but none has a finite value of %s.", times(finished, "trial"), s.data.Metric)

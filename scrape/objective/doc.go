@@ -21,7 +21,8 @@
 //   - An element of a list is no reading, nor is an error bar, the count or the speed of a progress bar, or the value of the pair
 //     before the metric's own.
 //   - Users see a reading as a fragment of its line; see [sweeps.LinePattern]. A reading is shown only if that fragment selects
-//     the same best trial.
+//     the same best trial, and beside a curve only if it selects the same values.
+//   - A recorded curve is the first candidate, and keeps its winner. Single values beside it, such as a test score, are none (curve.go).
 //   - There is one table of signs with fitted weights, and no rule for a single program. A new program adds its output to
 //     testdata. A new sign must correct the readings of five programs.
 package objective

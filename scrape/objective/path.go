@@ -70,7 +70,7 @@ func byPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64,
 func read(names []string, goal sweeps.Goal, t Trial) (best []float64, sources map[string]scrape.Source) {
 	rules := make([]scrape.Rule, len(names))
 	for i, name := range names {
-		rules[i].Name = name
+		rules[i] = scrape.Rule{Name: name, Legacy: t.Legacy}
 	}
 	points, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // an empty name has no values
 	best = slices.Repeat([]float64{math.NaN()}, len(names))

@@ -77,7 +77,7 @@ func TestRecordedOutputs(t *testing.T) {
 		}
 		for i, f := range s.Files {
 			values = append(values, recorded(t, s.Metric, goal, files[f[0]], files[f[1]]))
-			trials = append(trials, Trial{int64(i), values[i], files[f[0]] + "\n" + files[f[1]]})
+			trials = append(trials, Trial{Index: int64(i), Recorded: values[i], Text: files[f[0]] + "\n" + files[f[1]]})
 		}
 		isRight := func(r sweeps.Reading) bool { return slices.Contains(s.Right, r.Trial) }
 		end, now := "no value", winners(values, goal)
@@ -165,7 +165,7 @@ func TestDoubts(t *testing.T) {
 	} {
 		var trials []Trial
 		for i, text := range c.prints {
-			trials = append(trials, Trial{int64(i), recorded(t, c.metric, c.goal, text, ""), text})
+			trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, c.metric, c.goal, text, ""), Text: text})
 		}
 		list := Candidates(c.metric, c.goal, trials)
 		if c.want == "" && list != nil || c.want != "" && (len(list) == 0 || list[0].Entry(c.metric) != c.want || list[0].Trial != c.trial) {
@@ -180,7 +180,7 @@ func TestTheQuestionStays(t *testing.T) {
 	for i := range 30 {
 		var trials []Trial
 		for k, text := range []string{"mAP@0.1 = 0.84 mAP@0.5:0.95 = 0.22", "mAP@0.2 = 0.52 mAP@0.5:0.95 = 0.39", "mAP@0.3 = 0.69 mAP@0.5:0.95 = 0.46"} {
-			trials = append(trials, Trial{int64(k), math.NaN(), text})
+			trials = append(trials, Trial{Index: int64(k), Recorded: math.NaN(), Text: text})
 		}
 		list := Candidates("mAP", sweeps.Maximize, trials)
 		if i == 0 {
@@ -210,7 +210,7 @@ func candidates(t *testing.T, metric string, prints ...string) []sweeps.Reading 
 	t.Helper()
 	var trials []Trial
 	for i, text := range prints {
-		trials = append(trials, Trial{int64(i), recorded(t, metric, sweeps.Maximize, text, ""), text})
+		trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, metric, sweeps.Maximize, text, ""), Text: text})
 	}
 	return Candidates(metric, sweeps.Maximize, trials)
 }

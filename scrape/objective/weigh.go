@@ -225,6 +225,9 @@ type Trial struct {
 	Index    int64
 	Recorded float64 // the best recorded value of the objective; NaN if there is none
 	Text     string  // what the trial printed
+	Legacy   bool    // see [scrape.Rule]
+
+	training string // Text without the final values
 }
 
 // Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
@@ -251,7 +254,12 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		t.Text = scrape.WithoutSanityCheck(scrape.WithBarsEnded(t.Text))
 	}
 	has := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
+	curve := withoutFinals(metric, goal, trials)
+	isCurve := has && curve.IsCurve()
 	if list, decided := byPath(metric, goal, trials, recorded, byValue); decided {
+		if len(list) > 0 {
+			list[0].Curve = isCurve && !byValue && list[0].Recorded
+		}
 		return list
 	}
 	now := winners(recorded, goal)
@@ -260,6 +268,9 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	// look finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
 	look := func(name string, nameless bool) (printed bool) {
 		scans := scan(name, trials, nameless)
+		if isCurve && curve.Values > 1 {
+			dropAsides(metric, scans, curve)
+		}
 		all, asked = collect(scans, goal), scans[0].data
 		// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
 		tied := has && now == "" && slices.ContainsFunc(all, func(r *reading) bool { return r.isOwn(recorded) })
@@ -285,27 +296,31 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		return nil
 	}
 	agrees := has && len(trials) < 2 || now != "" && !isEven && strings.Contains(outcomes[0].winner, now[:1])
-	if agrees && !outcomes[0].best.isTotal(metric, goal, recorded) {
+	isTotal := outcomes[0].best.isTotal(metric, goal, recorded)
+	if agrees && !isTotal {
 		return nil
 	}
 	for _, o := range outcomes {
-		if r, ok := o.best.show(trials, goal); ok && len(list) < most {
+		// Beside a curve, a line that finds more than its candidate would mix training, validation and test scores.
+		if r, values := o.best.show(trials, goal, isCurve); values != nil && len(list) < most {
 			r.Chance = o.chance
-			if r.Recorded = has && proportional(o.best.values, recorded); r.Recorded && now != "" {
+			if r.Recorded = has && proportional(values, recorded); r.Recorded && now != "" {
 				r.Value = recorded[[]rune(now)[0]]
 			}
 			list = append(list, r)
 		}
 	}
+	own := sweeps.Reading{Recorded: true, Trial: -1, Value: recorded[0]}
+	if now != "" {
+		best := []rune(now)[0]
+		own.Trial, own.Value = trials[best].Index, recorded[best]
+	}
 	switch {
+	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && now != "":
+		list = withCurveFirst(own, list, most)
 	case !has || slices.ContainsFunc(list, func(r sweeps.Reading) bool { return r.Recorded }):
 	case len(list) > 0: // it is a choice, too
-		r := sweeps.Reading{Recorded: true, Trial: -1, Value: recorded[0]}
-		if now != "" {
-			best := []rune(now)[0]
-			r.Trial, r.Value = trials[best].Index, recorded[best]
-		}
-		list = append(list[:min(len(list), most-1)], r)
+		list = append(list[:min(len(list), most-1)], own)
 	}
 	if len(list) == 1 && list[0].Recorded {
 		return nil
@@ -358,7 +373,7 @@ func scan(metric string, trials []Trial, nameless bool) (list []*scanner) {
 	for _, t := range trials {
 		s := newScanner(metric)
 		s.nameless = nameless
-		for line := range strings.Lines(t.Text) {
+		for line := range strings.Lines(t.training) {
 			s.read(strings.TrimRight(line, "\n"))
 		}
 		list = append(list, s)
@@ -381,27 +396,32 @@ func proportional(a, b []float64) bool {
 	return ratio != ratio || ratio > 0 && math.Abs(math.Log10(ratio)-math.Round(math.Log10(ratio))) < 1e-9
 }
 
-// show returns a reading in display form: with the shortest part of its line that finds its values, or else the same best trial. It fails
-// if there is none.
-func (r *reading) show(trials []Trial, goal sweeps.Goal) (shown sweeps.Reading, ok bool) {
+// show returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
+// Unless exact is set, a part that only finds the same best trial will do. The results are nil if there is none.
+func (r *reading) show(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.Reading, values []float64) {
 	for _, read := range r.from.parts() {
 		found := newReading(seriesOf(read, trials), goal, r.mean)
-		if found == nil || found.winner != r.winner || ok && !proportional(found.values, r.values) {
+		if found == nil || found.winner != r.winner {
 			continue
 		}
-		shown, ok = sweeps.Reading{Read: read, Last: found.last && found.winner != "", Mean: r.mean, Trial: -1, Value: found.values[0]}, true
+		isExact := proportional(found.values, r.values) && found.from.n == r.from.n
+		isCloser := values == nil || proportional(found.values, r.values) && !proportional(values, r.values)
+		if !isExact && (exact || !isCloser) {
+			continue
+		}
+		shown, values = sweeps.Reading{Read: read, Last: found.last && found.winner != "", Mean: r.mean, Trial: -1, Value: found.values[0]}, found.values
 		if found.winner != "" {
 			best := []rune(found.winner)[0]
 			shown.Trial, shown.Value = trials[best].Index, found.values[best]
 		}
-		if proportional(found.values, r.values) {
+		if isExact {
 			break
 		}
 	}
-	if ok && shown.Mean {
+	if shown.Mean {
 		shown = asRecorded(shown, trials, goal)
 	}
-	return shown, ok
+	return shown, values
 }
 
 // asRecorded gives a mean the value that its entry in the sweep file would record, in which only the last value of each fold counts.

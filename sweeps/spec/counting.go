@@ -68,7 +68,7 @@ func (d *decoder) last(n *yaml.Node, rule *sweeps.MetricRule) {
 	}
 	switch v := sweeps.Whole(v).(type) {
 	case bool:
-		rule.Last = v
+		rule.Last, rule.Confirmed = v, !v
 	case int64:
 		window, _ := d.whole(n, "last", 1, math.MaxInt32)
 		rule.Window = int(window)

@@ -35,6 +35,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 			s.Name = sw.Name
 		}
 		s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
+		s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 		if plan.ownSeed = sw.Code.Seed; i > 0 {
 			plan.Follow(before, sw.Versions[i-1])
 		}
@@ -47,7 +48,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 // must not have been used.
 func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 	p.ownSeed = before.ownSeed
-	p.spec.legacySearch = before.spec.legacySearch
+	p.spec.legacySearch, p.spec.legacyReading = before.spec.legacySearch, before.spec.legacyReading
 	for _, q := range append([]*Plan{p}, p.more...) {
 		q.spec.Space.exact = before.spec.Space.exact
 	}

@@ -59,6 +59,9 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 	if s.Space.hasConditions() {
 		list = append(list, sweeps.FeatureRounding)
 	}
+	if s.Trainer == "" {
+		list = append(list, sweeps.FeatureFinalValues)
+	}
 	return list
 }
 
@@ -209,7 +212,7 @@ func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *swee
 		pinned = sw.Clone()
 	}
 	pinned.Features = featuresOf(pinned)
-	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding} { // no file shows them
+	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues} { // no file shows them
 		if slices.Contains(sw.Features, f) {
 			pinned.Features = append(pinned.Features, f)
 		}

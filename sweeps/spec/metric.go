@@ -120,6 +120,8 @@ func (d *decoder) objectiveRule(s *Spec, n *yaml.Node) {
 		d.errorf(n, "metric %q has a rule under both metric and metrics; hint: keep one", rule.Name)
 	case !rule.Counting().Best():
 		s.Metrics[i].Last, s.Metrics[i].Mean, s.Metrics[i].Window = rule.Last, rule.Mean, rule.Window
+	case rule.Confirmed:
+		s.Metrics[i].Confirmed = true
 	}
 }
 

@@ -48,3 +48,11 @@ func (s *Spec) patterns() map[string]any {
 	}
 	return patterns
 }
+
+// SweepReuseKey is ReuseKey with the reading of the output, which the file does not show. Results of two readings are never equal.
+func (s *Spec) SweepReuseKey(program string) string {
+	if s.ReadsFinalValues() {
+		program += " " + string(sweeps.FeatureFinalValues)
+	}
+	return s.ReuseKey(program)
+}

@@ -255,6 +255,7 @@ var notProvoked = map[string]string{
 	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
 	"finish it here with":                 "needs SSH; test/journeys follows it",
 	"`swath login %":                      "needs SSH; test/journeys follows it",
+	"ranks by the curve without":          "needs a sweep of a release; TestAReleasedSweepKeepsItsReadingUntilItIsReread follows it",
 	"`swath down`":                        "needs SSH",
 	"use the join command that":           "needs SSH",
 	"to request another machine":          "needs Slurm",

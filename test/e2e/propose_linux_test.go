@@ -126,7 +126,7 @@ func TestAnObjectiveThatIsChosenLate(t *testing.T) {
 		}
 	}
 	harness.Swath(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
-		Stdout(t, "best trial: in doubt", `best trial 1   0.7         "Result: accuracy: {}"`).Stderr(t, "chosen from what the program prints (accuracy, f1)")
+		Stdout(t, "best trial: 0").Stderr(t, "trial 1 would win by final_accuracy", "chosen from what the program prints (accuracy, f1")
 }
 
 // A program may have constants in place of options, modules where Python does not look, and a GPU in mind that this machine lacks. It may need

@@ -278,7 +278,7 @@ esac
 		t.Fatal(err)
 	}
 	file := filepath.Join(dir, "s.yaml")
-	text := "name: hostile\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, p.sh, \"${args_no_hyphens}\"]\n" +
+	text := "name: hostile\nmethod: grid\nmetric: {name: loss, last: false}\ncommand: [sh, p.sh, \"${args_no_hyphens}\"]\n" +
 		"parameters: {how: {values: [binary, floods, longline, lingers, closes, reads, quick, garbage, dies, cleans]}}\ntimeout: 60s\n"
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)

@@ -26,6 +26,16 @@ func marker(kind sweeps.WarningKind) string {
 
 func injectEveryKind(t *testing.T, home string) {
 	t.Helper()
+	editRecord(t, home, func(sw *sweeps.Sweep) {
+		for _, kind := range sweeps.WarningKinds() {
+			sw.Warnings.Add(sweeps.Warning{Kind: kind, Trial: 1, Problem: marker(kind), Fix: "fix it"})
+		}
+	})
+}
+
+// editRecord changes the stored record of the sweep s.
+func editRecord(t *testing.T, home string, edit func(*sweeps.Sweep)) {
+	t.Helper()
 	stores, err := boltstore.Open(home, boltstore.Options{LockTimeout: testutil.Patience})
 	if err != nil {
 		t.Fatal(err)
@@ -34,9 +44,7 @@ func injectEveryKind(t *testing.T, home string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, kind := range sweeps.WarningKinds() {
-		sw.Warnings.Add(sweeps.Warning{Kind: kind, Trial: 1, Problem: marker(kind), Fix: "fix it"})
-	}
+	edit(sw)
 	if err := errors.Join(stores.State.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}), stores.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -70,6 +78,9 @@ notify: [c]
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
 			want := kind.Level() >= level && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
+			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && kind == sweeps.WarnFinalValue {
+				want = true
+			}
 			if strings.Contains(text, marker(kind)) != want {
 				t.Errorf("%s shows the kind %s: %v, want %v", output, kind, !want, want)
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -15,11 +16,15 @@ import (
 	"swath/internal/testutil"
 	"swath/trainer/fake"
 	"swath/trainer/protocol"
+	"swath/worker"
 )
 
 // AsProgram is the environment variable that makes the test binary the swath program. Its
 // name does not begin with SWATH_, because trials do not inherit those.
 const AsProgram = "TEST_SWATH_PROGRAM"
+
+// LogLimit is the environment variable that lowers a worker's log limit, in bytes, so that a test need not print 64 MiB to exceed it.
+const LogLimit = "TEST_SWATH_LOG_LIMIT"
 
 // scratch is a temporary directory of this run. It contains the home of commands that specify none.
 var scratch string
@@ -32,6 +37,9 @@ var scratch string
 func Main(m *testing.M, address string, env ...string) {
 	home.DefaultAddress = address
 	home.RestartWait = 0 // many tests expect an unreachable coordinator; package home tests the retries
+	if limit, err := strconv.ParseInt(os.Getenv(LogLimit), 10, 64); err == nil {
+		worker.DefaultLogLimit = limit
+	}
 	switch {
 	case protocol.Attempted() && len(os.Args) > 1 && os.Args[1] == "fake":
 		os.Exit(runFake())

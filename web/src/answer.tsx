@@ -34,11 +34,14 @@ interface Props {
   winners: Winner[]
 }
 
+// A doubt about a recorded curve is only a warning.
+const withholdsWinner = (sweep: SweepDetails): boolean => sweep.in_doubt && !sweep.may_be?.[0]?.curve
+
 // Summary is the card with the main result.
 export function Summary({ model, sweep, found, winners }: Props) {
   useChanges(model, ['data', 'filter'])
   const settings = ranking(found)
-  if (sweep.in_doubt) {
+  if (withholdsWinner(sweep)) {
     return <section><h2>Best configuration</h2><p>The metric is ambiguous: several printed numbers could be {sweep.metric}. The command <code>swath results {sweep.name}</code> lists the candidates.</p></section>
   }
   if (found?.table) return <Parts sweep={model.sweep} table={found.table} metric={found.metric} notes={found.own_notes}><SeedButtons sweep={sweep} found={found} /></Parts>
@@ -54,7 +57,7 @@ export function Summary({ model, sweep, found, winners }: Props) {
 export function Details({ model, sweep, found, winners, importances }: Props & { importances: Importances | null }) {
   useChanges(model, ['data', 'filter'])
   useTheme()
-  if (!found || sweep.in_doubt) return null
+  if (!found || withholdsWinner(sweep)) return null
   if (found.parts) {
     const parts = found.parts.map((part) => <Details key={part.for} model={model} sweep={sweep} found={part} winners={winners} importances={null} />)
     return <><div class="answer cards"><ImportanceChart found={importances} /></div>{parts}</>

@@ -85,6 +85,8 @@ export interface SweepDetails extends Sweep {
   source: string
   edition: number
   parameters: Parameter[]
+  may_be?: { curve?: boolean }[] // the candidates for an ambiguous objective
+  best_line?: { index: number; line: string } // where the best trial printed its result
   in_doubt: boolean // whether another printed number may be the objective, with another best trial
   goals: Record<string, 'minimize' | 'maximize'> // of the metrics that have one
   warnings: Warning[]

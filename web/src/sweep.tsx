@@ -157,10 +157,12 @@ export function SweepPage({ name }: { name: string }) {
 
 // Origin says where the objective is read. It is folded away after a few trials, unless it is in doubt.
 function Origin({ from, sweep }: { from: NonNullable<SweepDetails['read_from']>; sweep: SweepDetails }) {
+  const best = sweep.best_line
+  const trial = (index: number) => <Link to={`/sweep/${encodeURIComponent(sweep.name)}/${index}`}>trial {index}</Link>
   return (
     <details class="origin" open={sweep.finished < 3 || sweep.in_doubt}>
       <summary>where {from.metric} comes from</summary>
-      <p>{from.metric} {from.line ? <>is read from lines such as <code>{from.line}</code></> : from.logger ? `comes from ${from.logger}, not from the script's output` : 'is reported by the script, not read from its output'} ({plural(from.values, 'value')} in <Link to={`/sweep/${encodeURIComponent(sweep.name)}/${from.index}`}>trial {from.index}</Link>)</p>
+      <p>{from.metric} {from.line ? <>is read from lines such as <code>{best?.line ?? from.line}</code>{best && <>, which has the best result, that of {trial(best.index)}</>}</> : from.logger ? `comes from ${from.logger}, not from the script's output` : 'is reported by the script, not read from its output'} ({plural(from.values, 'value')} in {trial(from.index)})</p>
     </details>
   )
 }

@@ -113,8 +113,8 @@ func (t *Trial) objective() string {
 		}
 	}
 	if len(reported) == 0 {
-		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs %s/%d`",
-			none, t.Task.Sweep, t.Index)
+		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs %s/%d`; hint: %s",
+			none, t.Task.Sweep, t.Index, sweeps.ReportRemedy(objective))
 	}
 	slices.SortStableFunc(reported, func(a, b string) int { // those with a similar name first
 		return strings.Index(b, objective) - strings.Index(a, objective)

@@ -33,9 +33,9 @@ func printing(t *testing.T, text string) advice.Trial {
 func TestTrialsWithoutAValue(t *testing.T) {
 	for _, c := range []struct{ printed, reported, want string }{
 		{"accuracy: 0.9\n", "", ""},
-		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs s/0`"},
+		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs s/0`; hint: " + sweeps.ReportRemedy("accuracy")},
 		{`{"a": {"accuracy": 0.9}, "b": {"accuracy": 0.7}}`, "", `the metric "accuracy" matches several values in the output, and a.accuracy is recorded; ` +
-			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy"},
+			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy; hint: " + sweeps.ReportRemedy("accuracy")},
 		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy, because " +
 			"the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"},
 		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234"; hint: print numbers with a decimal point and without thousands separators, ` + "or select the line with `read` under `metrics`"},
@@ -46,7 +46,7 @@ func TestTrialsWithoutAValue(t *testing.T) {
 		if err := os.WriteFile(exec.ReportFile(trial.Dir), []byte(c.reported), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		tail, err := exec.OpenTail(trial.Dir, trial.Task.Metrics, exec.Position{})
+		tail, err := exec.Follow(trial.Dir, trial.Task.Metrics).Tail(exec.Position{})
 		if err != nil {
 			t.Fatal(err)
 		}

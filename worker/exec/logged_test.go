@@ -45,7 +45,7 @@ func TestLoggerOrPrint(t *testing.T) {
 					appendTo(t, filepath.Join(dir, "stdout"), tc.printed[n]+"\n")
 				}
 				b := mustRead(t, openTail(t, dir, rules, at), 100)
-				again, err := exec.Reread(dir, rules, at, b.Next)
+				again, err := exec.Follow(dir, rules).Reread(at, b.Next)
 				if diff := cmp.Diff(b.Points, again.Points, ignoreTime); err != nil || diff != "" {
 					t.Errorf("%s, %s: error %v, read again (-first +again):\n%s", tc.name, order, err, diff)
 				}

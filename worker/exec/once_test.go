@@ -16,6 +16,10 @@ func TestAMetricThatIsReportedOnceStaysOneValue(t *testing.T) {
 	var cases []testCase
 	for _, form := range []string{"epoch=%[1]d %[2]s=%[3]d", `{"step": %d, "%s": %d}`, `{"logged":{"%[2]s":%[3]d},"step":%[1]d}`} {
 		loss := func(epoch, value int) string { return fmt.Sprintf(form, epoch, "loss", value) + ";" }
+		repeated := "4:9"
+		if form[0] != '{' { // printed after the last epoch, the second value may be a test score
+			repeated = "4:8"
+		}
 		train := func(from, to int) (lines string) {
 			for epoch := from; epoch <= to; epoch++ {
 				lines += fmt.Sprintf(form, epoch, "train", 100-epoch) + ";"
@@ -31,7 +35,7 @@ func TestAMetricThatIsReportedOnceStaysOneValue(t *testing.T) {
 			{"at the end", []string{train(1, 2) + loss(2, 7), "length 4;" + train(3, 4) + loss(4, 9)}, "4:9"},
 			{"at the end, of unknown length", []string{train(1, 2) + loss(2, 7), "length 0;" + train(3, 3) + loss(3, 9)}, "3:9"},
 			{"at the end, in three rungs", []string{train(1, 1) + loss(1, 7), "length 2;" + train(2, 2) + loss(2, 8), "length 4;" + train(3, 4) + loss(4, 9)}, "4:9"},
-			{"at the end, and interrupted", []string{train(1, 2) + loss(2, 7), "length 4;" + train(3, 3), train(4, 4) + loss(4, 8), loss(4, 9)}, "4:9"},
+			{"at the end, and interrupted", []string{train(1, 2) + loss(2, 7), "length 4;" + train(3, 3), train(4, 4) + loss(4, 8), loss(4, 9)}, repeated},
 			{"a curve of single epochs", []string{loss(1, 7), "length 2;" + loss(2, 7), "length 3;" + loss(3, 9), loss(4, 6)}, "1:7 2:7 3:9 4:6"},
 			{"a curve from 0", []string{loss(0, 7) + train(0, 0), "length 2;" + loss(1, 8) + train(1, 1)}, "0:7 1:8"},
 			{"a curve with one epoch of many steps", []string{train(1, 5) + loss(5, 7), "length 2;" + train(6, 10) + loss(10, 9)}, "5:7 10:9"},

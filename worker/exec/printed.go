@@ -53,10 +53,10 @@ func (h Inheritance) AddTo(report []byte) ([]byte, error) {
 	return protocol.WithMemory(report, memory), err
 }
 
-// Printed returns the inheritance of the attempt in a directory at a moment.
-func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (Inheritance, error) {
+// Printed returns the inheritance of the attempt at a moment.
+func (f *Follower) Printed(before Moment) (Inheritance, error) {
 	var points []Placed
-	t, err := OpenTail(attemptDir, rules, Position{})
+	t, err := f.Tail(Position{})
 	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.printed[0].Idle() {
 		return Inheritance{}, err
 	}
@@ -82,7 +82,7 @@ func Printed(attemptDir string, rules []sweeps.MetricRule, before Moment) (Inher
 			points = append(points, p)
 		}
 	})
-	memory, closed := scrape.Remember(t.printed, scanRules(rules), before.Finished)
+	memory, closed := scrape.Remember(t.printed, f.rules, before.Finished)
 	for _, metric := range closed {
 		if keptLast[metric] {
 			points = withoutLast(points, metric)
@@ -105,7 +105,7 @@ func withoutLast(points []Placed, metric string) []Placed {
 func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error {
 	for i, offsets := range [][2]int64{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
 		if t.printed[i].StopAfter(offsets[1]); before.Finished {
-			t.printed[i].Until(offsets[1])
+			t.printed[i].Finish()
 		}
 		for {
 			line, err := t.printed[i].Next()
@@ -126,8 +126,8 @@ func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error
 
 // CurveAt returns a metric's curve as it was at a checkpoint, including the inherited part, whichever source the metric has. Later
 // lines of the report count if they have the checkpoint's step, or if a logger recorded them by the time at which it was written.
-func CurveAt(attemptDir string, rules []sweeps.MetricRule, metric string, then Moment, written time.Time) ([]Placed, error) {
-	t, err := OpenTail(attemptDir, rules, Position{})
+func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Placed, error) {
+	t, err := f.Tail(Position{})
 	if err != nil {
 		return nil, err
 	}
@@ -186,8 +186,8 @@ func Ambiguity(metric string, source scrape.Source) sweeps.Hint {
 	if len(names) > most {
 		names = append(names[:most], "…")
 	}
-	return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s",
-		metric, names[0], strings.Join(names, ", "))
+	return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s; hint: %s",
+		metric, names[0], strings.Join(names, ", "), sweeps.ReportRemedy(metric))
 }
 
 // RecordedUnits compares the printed output of an attempt with the recorded values of some metrics, and returns the units that these values
@@ -221,7 +221,15 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 		for i, p := range c.Points {
 			points[i] = sweeps.Point(p)
 		}
-		switch curve := (sweeps.PrintedCurve{Metric: c.Metric, Unit: c.Source.Unit, Points: sweeps.ThinEvenly(points, step)}); {
+		curve := sweeps.PrintedCurve{Metric: c.Metric, Unit: c.Source.Unit, Points: sweeps.ThinEvenly(points, step), Final: c.Final, Epochs: c.Epochs}
+		for i, at := range c.Places {
+			line := sweeps.PrintedLine{Point: points[i], Text: at.Line, Stream: string(Stderr), End: at.End}
+			if i < c.OnStdout {
+				line.Stream = string(Stdout)
+			}
+			curve.Lines = append(curve.Lines, line)
+		}
+		switch {
 		case len(c.Source.Names(c.Metric)) > 1:
 		case c.Startup:
 			settings = append(settings, curve)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"swath/sweeps"
 	"swath/trainer/protocol"
 )
 
@@ -72,13 +71,16 @@ func (t *Tail) place(stream int, p protocol.Point) Placed {
 // curves is the state with which a Tail joins new values to inherited curves.
 type curves struct {
 	Resumed
-	dir   string
-	rules []sweeps.MetricRule
+	of *Follower
 	// A Tail may begin anywhere, so it has the inherited curves read by another Tail, whose history is not nil.
 	replay  *Tail
 	history map[string][]Placed
 	err     error // of replay
+	shifts  map[string]shift
 }
+
+// shift corrects the steps of the points that were numbered together with one that has cut an inherited curve, up to a step.
+type shift struct{ by, last int64 }
 
 // spliceRecord is splice for the points of a line of the report.
 func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []protocol.Point {
@@ -138,6 +140,13 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 // its step and returns the points before that part.
 func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 	c := &t.curves
+	if s, has := c.shifts[p.Metric]; has {
+		if p.Step == s.last {
+			delete(c.shifts, p.Metric)
+		}
+		p.Step = max(p.Step+s.by, int64(p.Place.Step))
+		t.choice.Rewind(p.Metric, p.Step)
+	}
 	if c.Line == 0 || c.Joined[p.Metric] {
 		return nil, false
 	}
@@ -153,8 +162,12 @@ func (t *Tail) join(p *Placed) (kept []Placed, cut bool) {
 	if n == len(curve) {
 		return nil, false
 	}
+	numbered := p.Step
 	if order, _ := curve[n].Place.Compare(p.Place); order == 0 || float64(p.Step) != p.Place.Step {
 		p.Step = curve[n].Step
+	}
+	if last := t.choice.Steps()[p.Metric]; p.line == 0 && last != numbered { // the point has waited for the next one
+		c.shifts[p.Metric] = shift{p.Step - numbered, last}
 	}
 	t.choice.Rewind(p.Metric, p.Step)
 	p.Rewound = false
@@ -200,7 +213,7 @@ func (c *curves) inherited() map[string][]Placed {
 		return c.history
 	}
 	if c.replay == nil {
-		replay, err := OpenTail(c.dir, c.rules, Position{})
+		replay, err := c.of.Tail(Position{})
 		if err != nil {
 			c.err = err
 			return nil
@@ -242,9 +255,9 @@ func (c *curves) close() error {
 	return replay.Close()
 }
 
-// PositionAt returns the position behind the points that the attempt in a directory had at a moment.
-func PositionAt(attemptDir string, rules []sweeps.MetricRule, then Moment) (Position, error) {
-	t, err := OpenTail(attemptDir, rules, Position{})
+// PositionAt returns the position behind the points that the attempt had at a moment.
+func (f *Follower) PositionAt(then Moment) (Position, error) {
+	t, err := f.Tail(Position{})
 	if err != nil {
 		return Position{}, err
 	}
@@ -262,14 +275,14 @@ func PositionAt(attemptDir string, rules []sweeps.MetricRule, then Moment) (Posi
 // pointsBatch is how many points are read at a time where they are not kept.
 const pointsBatch = 1000
 
-// PointsAfter reports whether the attempt in a directory has reported or printed a metric after a moment. The values of
+// PointsAfter reports whether the attempt has reported or printed a metric after a moment. The values of
 // loggers reach the report late, so they count only if they were logged after the given time.
-func PointsAfter(attemptDir string, rules []sweeps.MetricRule, after Moment, since time.Time) (bool, error) {
-	from, err := PositionAt(attemptDir, rules, after)
+func (f *Follower) PointsAfter(after Moment, since time.Time) (bool, error) {
+	from, err := f.PositionAt(after)
 	if err != nil {
 		return false, err
 	}
-	rest, err := OpenTail(attemptDir, rules, from)
+	rest, err := f.Tail(from)
 	if err != nil {
 		return false, err
 	}

@@ -39,7 +39,7 @@ func resumeChain(t *testing.T, attempts []string) (curve string, startedOver boo
 		}
 		check(os.WriteFile(logFile(dir, Stdout), []byte(stdout), 0o600))
 		check(os.WriteFile(ReportFile(dir), report, 0o600))
-		printed, err := Printed(dir, rules, Moment{Report: int64(len(report)), PrintedBefore: int64(len(stdout)), PrintedBy: int64(len(stdout))})
+		printed, err := Follow(dir, rules).Printed(Moment{Report: int64(len(report)), PrintedBefore: int64(len(stdout)), PrintedBy: int64(len(stdout))})
 		check(err)
 		report, err = printed.AddTo(append(report, announcement...))
 		check(err)
@@ -47,7 +47,7 @@ func resumeChain(t *testing.T, attempts []string) (curve string, startedOver boo
 	}
 	var points []string
 	for at := (Position{}); ; { // a new Tail for each batch, as after a reconnection
-		tail, err := OpenTail(dir, rules, at)
+		tail, err := Follow(dir, rules).Tail(at)
 		check(err)
 		b, err := tail.Read(1)
 		check(err)
@@ -100,14 +100,17 @@ func TestResumedAttemptReplacesWhatItRepeats(t *testing.T) {
 		{[]string{each(assigned, 1, 9, 1, 8), each(assigned, 1, 7)}, "1:9 1:8 1:7", false},
 	}
 	for _, form := range []string{assigned, heading, trainer, reported, logged} {
-		first := each(form, 1, 9, 2, 8, 3, 7)
+		first, lastAgain := each(form, 1, 9, 2, 8, 3, 7), "1:9 2:6 3:4"
+		if form != reported && form != logged { // a script that resumes after its last epoch prints only its test score
+			lastAgain = "1:9 2:6 3:5"
+		}
 		cases = append(cases,
 			testCase{[]string{first, each(form, 4, 6)}, "1:9 2:8 3:7 4:6", false},
-			testCase{[]string{first, each(form, 3, 6, 4, 5)}, "1:9 2:8 3:6 4:5", false},
+			testCase{[]string{first, each(form, 3, 6, 4, 5, 5, 4)}, "1:9 2:8 3:6 4:5 5:4", false},
 			testCase{[]string{first, each(form, 2, 6, 3, 5)}, "1:9 2:6 3:5", false},
 			testCase{[]string{first, each(form, 1, 6, 2, 5)}, "1:6 2:5", true},
 			testCase{[]string{first, each(form, 1, 6, 2, 5), each(form, 3, 4)}, "1:6 2:5 3:4", false},
-			testCase{[]string{first, each(form, 2, 6, 3, 5), "nothing", each(form, 3, 4)}, "1:9 2:6 3:4", false},
+			testCase{[]string{first, each(form, 2, 6, 3, 5), "nothing", each(form, 3, 4)}, lastAgain, false},
 		)
 	}
 	for _, c := range cases {

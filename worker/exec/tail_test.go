@@ -36,7 +36,7 @@ func appendTo(t *testing.T, path, text string) {
 
 func openTail(t *testing.T, dir string, rules []sweeps.MetricRule, from exec.Position) *exec.Tail {
 	t.Helper()
-	tail, err := exec.OpenTail(dir, rules, from)
+	tail, err := exec.Follow(dir, rules).Tail(from)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestTailJoinsReportAndStdout(t *testing.T) {
 	if b := mustRead(t, tail, 100); !b.Empty() {
 		t.Fatalf("batch %+v of nothing", b)
 	}
-	appendTo(t, filepath.Join(dir, "stdout"), "epoch=1 loss=9 acc=0.5 rate 1e-3\nloss=8 acc=0.6\nacc=0.")
+	appendTo(t, filepath.Join(dir, "stdout"), "epoch=1 loss=9 acc=0.5 rate 1e-3\nepoch=2 loss=8 acc=0.6\nepoch=3 acc=0.")
 	appendTo(t, exec.ReportFile(dir), `{"step":1,"time":"2026-01-02T03:04:05Z","metrics":{"loss":NaN}}`+"\nrubbish\n{\"progress\":0.5}\n")
 	b := mustRead(t, tail, 100)
 	want := []sweeps.Point{
@@ -144,7 +144,7 @@ func TestGarbageYieldsFewWarnings(t *testing.T) {
 }
 
 func TestAPatternThatCannotWorkIsAnError(t *testing.T) {
-	if _, err := exec.OpenTail(t.TempDir(), []sweeps.MetricRule{{Name: "loss", Pattern: "("}}, exec.Position{}); err == nil {
+	if _, err := exec.Follow(t.TempDir(), []sweeps.MetricRule{{Name: "loss", Pattern: "("}}).Tail(exec.Position{}); err == nil {
 		t.Error("no error")
 	}
 }
@@ -187,7 +187,7 @@ func TestATailThatIsRestoredLosesAndRepeatsNothing(t *testing.T) {
 				got[p.Metric] = append(got[p.Metric], p)
 			}
 			if rng.IntN(3) == 0 {
-				again, err := exec.Reread(dir, rules, from, b.Next)
+				again, err := exec.Follow(dir, rules).Reread(from, b.Next)
 				if err != nil {
 					t.Fatal(err)
 				}

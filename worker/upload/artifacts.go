@@ -46,6 +46,7 @@ const (
 
 // gathering is the state of an attempt's artifact uploads. Only the goroutine that gathers uses it.
 type gathering struct {
+	looked time.Time           // see isDue
 	next   time.Time           // when to look for files again
 	sent   map[string]sentFile // by name
 	full   bool                // more than MaxArtifacts were found
@@ -95,7 +96,7 @@ func (u *Uploader) gatherArtifacts(ctx context.Context) {
 		for _, at := range u.current() {
 			_, need := at.needs()
 			g := gathered{at: at, final: need == last}
-			if need == nothing {
+			if need == nothing || need == latest && !at.isDue(&at.gathering.looked) {
 				continue
 			}
 			if old {

@@ -21,6 +21,7 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 		t.Fatal(err)
 	}
 	info := Info{Dir: t.TempDir(), Task: &sweeps.Task{Metrics: []sweeps.MetricRule{{Name: "loss"}}}, Log: slog.New(slog.DiscardHandler)}
+	info.Output = exec.Follow(info.Dir, info.Task.Metrics)
 	write := func(name, text string) {
 		t.Helper()
 		f, err := os.OpenFile(filepath.Join(info.Dir, name), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)

@@ -124,7 +124,7 @@ func (f *fixture) attempt(index int64, number int) *Attempt {
 	at := f.up.Attempt(Info{
 		Ref:     sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: index}, Attempt: number},
 		TrialID: sweeps.TrialID(fmt.Sprint("trial", index)), Dir: dir, CheckpointDir: filepath.Join(f.home, fmt.Sprint("checkpoints", index)),
-		Task: &task, Log: f.up.Log, Changed: make(chan struct{}, 1), Grace: time.Minute,
+		Task: &task, Output: exec.Follow(dir, task.Metrics), Log: f.up.Log, Changed: make(chan struct{}, 1), Grace: time.Minute,
 	})
 	f.must(os.MkdirAll(at.CheckpointDir, 0o755))
 	return at

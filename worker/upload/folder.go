@@ -207,7 +207,7 @@ func (at *Attempt) pointsAfter(then exec.Moment, file string) bool {
 	if st, err := os.Stat(filepath.Join(at.Dir, file)); err == nil {
 		since = st.ModTime()
 	}
-	has, err := exec.PointsAfter(at.Dir, at.Task.Metrics, then, since)
+	has, err := at.Output.PointsAfter(then, since)
 	if err != nil {
 		at.Log.Warn("cannot read the attempt's metrics", "err", err)
 	}

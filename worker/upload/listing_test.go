@@ -22,6 +22,7 @@ func newTestAttempt(t *testing.T) *Attempt {
 		t.Fatal(err)
 	}
 	at := u.Attempt(Info{Dir: t.TempDir(), CheckpointDir: t.TempDir(), Task: &sweeps.Task{}, Log: log})
+	at.Output = exec.Follow(at.Dir, nil)
 	at.Begin()
 	return at
 }

@@ -48,12 +48,13 @@ type localDir struct {
 	Size  int64             `json:"size"`
 	Kept  time.Time         `json:"kept"`
 	// Complete says that the entry Name is a checkpoint that a script can resume from.
-	Complete  bool     `json:"complete,omitempty"`
-	Name      string   `json:"name,omitempty"`
-	Step      int64    `json:"step"`
-	Value     *float64 `json:"value,omitempty"`
-	Unclear   bool     `json:"unclear,omitempty"`
-	Tentative bool     `json:"tentative,omitempty"`
+	Complete  bool           `json:"complete,omitempty"`
+	Name      string         `json:"name,omitempty"`
+	Step      int64          `json:"step"`
+	Value     *float64       `json:"value,omitempty"`
+	Pairing   sweeps.Pairing `json:"pairing,omitempty"`
+	Unclear   bool           `json:"unclear,omitempty"`
+	Tentative bool           `json:"tentative,omitempty"`
 	// Packed identifies the packed copy beside the directory, if the checkpoint is there because the script has overwritten it since.
 	Packed *bundle.Info `json:"packed,omitempty"`
 	Links  bool         `json:"links,omitempty"`  // of the packed copy
@@ -157,7 +158,7 @@ func (d *localDir) remove() error {
 
 // snapshot returns the checkpoint of a complete directory.
 func (d *localDir) snapshot() (s *snapshot, err error) {
-	s = &snapshot{ckpt: sweeps.Checkpoint{Attempt: d.Ref.Attempt, Step: d.Step, Value: math.NaN(), Unclear: d.Unclear, Tentative: d.Tentative, Links: d.Links}}
+	s = &snapshot{ckpt: sweeps.Checkpoint{Attempt: d.Ref.Attempt, Step: d.Step, Value: math.NaN(), Pairing: d.Pairing, Unclear: d.Unclear, Tentative: d.Tentative, Links: d.Links}}
 	if d.Value != nil {
 		s.ckpt.Value = *d.Value
 	}

@@ -29,10 +29,10 @@ type resumedCurve struct {
 func (at *Attempt) curveOf(metric string, r restored, read exec.Position) resumedCurve {
 	end := at.moment()
 	end.Step, end.Finished = unstepped, true
-	before, err := exec.CurveAt(at.Dir, at.Task.Metrics, metric, exec.Moment{Report: r.Report, Step: math.MinInt64}, time.Time{})
+	before, err := at.Output.CurveAt(metric, exec.Moment{Report: r.Report, Step: math.MinInt64}, time.Time{})
 	var all []exec.Placed
 	if err == nil {
-		all, err = exec.CurveAt(at.Dir, at.Task.Metrics, metric, end, time.Now())
+		all, err = at.Output.CurveAt(metric, end, time.Now())
 	}
 	if err != nil {
 		at.Log.Warn("cannot read the attempt's metrics", "err", err)

@@ -33,7 +33,7 @@ func resumeWarnings(t *testing.T, how, before, after string) sweeps.Warnings {
 		next.NoteResumeMacro(passed)
 	}
 	f.write(next.Dir, wire.Stdout, after)
-	tail, err := exec.OpenTail(next.Dir, f.task.Metrics, exec.Position{})
+	tail, err := exec.Follow(next.Dir, f.task.Metrics).Tail(exec.Position{})
 	f.must(err)
 	defer func() { f.must(tail.Close()) }()
 	for {

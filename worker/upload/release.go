@@ -115,7 +115,7 @@ func (at *Attempt) changedSinceRestore(l listing) bool {
 // describe makes a snapshot the directory's checkpoint.
 func (d *localDir) describe(s *snapshot) {
 	d.Complete, d.Name, d.Step, d.Tentative, d.lines = true, s.Name, s.Step, s.ckpt.Tentative, s.lines
-	d.Unclear = s.ckpt.Unclear
+	d.Unclear, d.Pairing = s.ckpt.Unclear, s.ckpt.Pairing
 	if v := s.ckpt.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
 		d.Value = &v
 	}

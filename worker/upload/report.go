@@ -177,7 +177,7 @@ func (u *Uploader) retry(ctx context.Context, d *localDir) bool {
 func (u *Uploader) snapshotOf(d *localDir) (*snapshot, error) {
 	u.mu.Lock()
 	copied := localDir{Ref: d.Ref, Name: d.Name, Step: d.Step, Value: d.Value, Tentative: d.Tentative, Packed: d.Packed, Links: d.Links, path: d.path, lines: d.lines}
-	copied.Unclear = d.Unclear
+	copied.Unclear, copied.Pairing = d.Unclear, d.Pairing
 	u.mu.Unlock()
 	return copied.snapshot()
 }

@@ -7,12 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"swath/sweeps"
 	"swath/trainer/protocol"
 	"swath/worker/bundle"
 	"swath/worker/exec"
 )
 
-// A checkpoint has its own score, or none. Scripts save before or after they evaluate, and some save only improvements, so the last
+// A checkpoint has the value that goes with its save, or none. Scripts save before or after they evaluate, and some save only improvements, so the last
 // value before a save may be that of another epoch. A script that names a checkpoint with the step of a value has paired them itself.
 // Otherwise, a save belongs to the value that is much nearer to it in time than the value on its other side.
 
@@ -98,6 +99,7 @@ func (at *Attempt) lastSave(name string) saveTimes {
 type score struct {
 	value   float64 // NaN for none
 	step    int64
+	pairing sweeps.Pairing
 	unclear bool // the objective has values, but none is known to be the checkpoint's
 	final   bool // later values cannot change it
 }
@@ -111,7 +113,7 @@ func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
 	}
 	named, seen := at.saving.reader.Named, at.sightings()
 	if named && stated != nil && a.At.Step == stated.Step {
-		return score{value: stated.Value, step: stated.Step, final: true}
+		return score{value: stated.Value, step: stated.Step, pairing: sweeps.PairingReported, final: true}
 	}
 	saved := at.lastSave(a.Name)
 	own, final := seen.pair(saved, time.Now(), at.finished())
@@ -124,7 +126,7 @@ func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
 	case named && stated != nil && slices.ContainsFunc(seen.list, isStated):
 		return score{value: stated.Value, step: stated.Step, final: true}
 	case own != nil:
-		return score{value: own.Value, step: own.Step, final: true}
+		return score{value: own.Value, step: own.Step, pairing: own.pairing(saved), final: true}
 	}
 	return score{value: math.NaN(), unclear: stated != nil || len(seen.list) > 0, final: final}
 }
@@ -232,4 +234,15 @@ func (s sightings) interval(i int) time.Duration {
 // farthest returns the longest time that may lie between a value and a save.
 func (v sighting) farthest(saved saveTimes) time.Duration {
 	return max(0, saved.began.Sub(v.earliest), v.latest.Sub(saved.ended))
+}
+
+// pairing returns the order of a value and a save. Files have coarse times, so a save at the same time counts as the later one.
+func (v sighting) pairing(saved saveTimes) sweeps.Pairing {
+	switch {
+	case !saved.ended.Before(v.latest):
+		return sweeps.PairingAfter
+	case v.earliest.Sub(saved.ended) > instant: // a line about the save itself would not be so much later
+		return sweeps.PairingBefore
+	}
+	return sweeps.PairingUnknown
 }

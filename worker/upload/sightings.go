@@ -76,6 +76,10 @@ func (at *Attempt) lookForValues(ended bool) sightings {
 	if at.Task.Objective == "" || at.Task.Trainer != "" {
 		return w.sightings
 	}
+	if quiet, until := at.Output.Quiet(time.Now()); quiet && !ended && !w.looked.IsZero() {
+		w.looked = until
+		return w.sightings
+	}
 	now, sizes := time.Now(), at.moment()
 	var err error
 	if w.looked.IsZero() {
@@ -84,7 +88,7 @@ func (at *Attempt) lookForValues(ended bool) sightings {
 			w.began = st.ModTime()
 		}
 		if w.looked = w.began; sizes.Report > 0 {
-			w.read, err = exec.PositionAt(at.Dir, at.Task.Metrics, exec.Moment{Report: at.restored().Report})
+			w.read, err = at.Output.PositionAt(exec.Moment{Report: at.restored().Report})
 		}
 	}
 	if err == nil && (ended || sizes != w.sizes) {
@@ -100,7 +104,7 @@ func (at *Attempt) lookForValues(ended bool) sightings {
 
 // readValues adds the values that the script has produced since the last look.
 func (at *Attempt) readValues(w *watching, now time.Time, ended bool) error {
-	tail, err := exec.OpenTail(at.Dir, at.Task.Metrics, w.read)
+	tail, err := at.Output.Tail(w.read)
 	if err != nil {
 		return err
 	}

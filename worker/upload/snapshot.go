@@ -124,7 +124,7 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 		}
 		last.Step = at.monotonic(last.Step)
 	}
-	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, Unclear: own.unclear}
+	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, Pairing: own.pairing, Unclear: own.unclear}
 	if s.overwritten {
 		if s.lines, err = at.linesUntilNow(last); err != nil {
 			return nil, err
@@ -149,7 +149,7 @@ func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (*exec.Place
 	if at.Task.Objective == "" {
 		return nil, nil
 	}
-	curve, err := exec.CurveAt(at.Dir, at.Task.Metrics, at.Task.Objective, then, written)
+	curve, err := at.Output.CurveAt(at.Task.Objective, then, written)
 	if len(curve) == 0 {
 		return nil, err
 	}
@@ -240,7 +240,7 @@ func (at *Attempt) linesUpTo(then exec.Moment) ([]byte, error) {
 
 // withPrinted adds the metrics that were printed before a moment to a report whose last line announces a checkpoint.
 func (at *Attempt) withPrinted(report []byte, then exec.Moment) ([]byte, error) {
-	printed, err := exec.Printed(at.Dir, at.Task.Metrics, then)
+	printed, err := at.Output.Printed(then)
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,7 @@ import (
 	"time"
 
 	"swath/sweeps"
+	"swath/worker/exec"
 )
 
 // MaxTries is how often an upload may fail in a row although the coordinator can be reached.
@@ -121,6 +122,7 @@ type Info struct {
 	TrialID sweeps.TrialID
 	Params  sweeps.Params
 	Dir     string // the attempt's directory; empty if it never has one
+	Output  *exec.Follower
 	// CheckpointDir is the script's checkpoint directory. It must be set before Restore and Begin are called.
 	CheckpointDir string
 	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
@@ -285,6 +287,19 @@ func (u *Uploader) current() []*Attempt {
 	}
 	slices.SortFunc(list, func(x, y *Attempt) int { return x.Ref.Compare(y.Ref) })
 	return list
+}
+
+// quietLook is the time between two looks at the directories of an attempt that has long printed nothing.
+const quietLook = 5 * time.Second
+
+// isDue reports whether a running attempt's directory should be looked at, and then updates the time of the last look.
+func (at *Attempt) isDue(looked *time.Time) bool {
+	now := time.Now()
+	if quiet, _ := at.Output.Quiet(now); quiet && now.Sub(*looked) < quietLook {
+		return false
+	}
+	*looked = now
+	return true
 }
 
 // nudge wakes the goroutine that waits on a channel of capacity 1. It never blocks.

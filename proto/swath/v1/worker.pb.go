@@ -1126,7 +1126,8 @@ type Task struct {
 	Grace     *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
 	// outputs are glob patterns of the paths that are private to each trial; only for workers with the feature outputs.
 	Outputs       []string `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
-	StartsOver    bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"` // an interrupted trial does not resume, so its checkpoint need not be complete
+	StartsOver    bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`    // an interrupted trial does not resume, so its checkpoint need not be complete
+	FinalValues   bool     `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"` // a value that is printed after the end of a curve is no point of it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1353,6 +1354,13 @@ func (x *Task) GetOutputs() []string {
 func (x *Task) GetStartsOver() bool {
 	if x != nil {
 		return x.StartsOver
+	}
+	return false
+}
+
+func (x *Task) GetFinalValues() bool {
+	if x != nil {
+		return x.FinalValues
 	}
 	return false
 }
@@ -2201,6 +2209,7 @@ type Points struct {
 	First         int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
 	Points        []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
 	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"` // of the objective; set once, with its first value, by the first trials of a sweep
+	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`     // of the objective, after these points
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2259,6 +2268,13 @@ func (x *Points) GetPoints() []*Point {
 func (x *Points) GetSource() *MetricSource {
 	if x != nil {
 		return x.Source
+	}
+	return nil
+}
+
+func (x *Points) GetKind() *LineKind {
+	if x != nil {
+		return x.Kind
 	}
 	return nil
 }
@@ -2747,7 +2763,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xb9\a\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xdc\a\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2780,7 +2796,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05grace\x18\x1e \x01(\v2\x19.google.protobuf.DurationR\x05grace\x12\x18\n" +
 	"\aoutputs\x18) \x03(\tR\aoutputs\x12\x1f\n" +
 	"\vstarts_over\x18* \x01(\bR\n" +
-	"startsOver\x1a6\n" +
+	"startsOver\x12!\n" +
+	"\ffinal_values\x18+ \x01(\bR\vfinalValues\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x85\x05\n" +
@@ -2849,12 +2866,13 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05cores\x18\v \x01(\x01R\x05cores\x12\x12\n" +
 	"\x04warm\x18\f \x01(\tR\x04warm\x12\x10\n" +
 	"\x03env\x18\r \x03(\tR\x03env\x12\x16\n" +
-	"\x06python\x18\x0e \x01(\tR\x06python\"\x9f\x01\n" +
+	"\x06python\x18\x0e \x01(\tR\x06python\"\xc7\x01\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
 	"\x06points\x18\x03 \x03(\v2\x0f.swath.v1.PointR\x06points\x12.\n" +
-	"\x06source\x18\x04 \x01(\v2\x16.swath.v1.MetricSourceR\x06source\"G\n" +
+	"\x06source\x18\x04 \x01(\v2\x16.swath.v1.MetricSourceR\x06source\x12&\n" +
+	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\"G\n" +
 	"\tPointsAck\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\"\x8b\x01\n" +
@@ -2939,8 +2957,9 @@ var file_swath_v1_worker_proto_goTypes = []any{
 	(*Checkpoint)(nil),          // 40: swath.v1.Checkpoint
 	(*SharedCopy)(nil),          // 41: swath.v1.SharedCopy
 	(*MetricSource)(nil),        // 42: swath.v1.MetricSource
-	(LogStream)(0),              // 43: swath.v1.LogStream
-	(*Outcome)(nil),             // 44: swath.v1.Outcome
+	(*LineKind)(nil),            // 43: swath.v1.LineKind
+	(LogStream)(0),              // 44: swath.v1.LogStream
+	(*Outcome)(nil),             // 45: swath.v1.Outcome
 }
 var file_swath_v1_worker_proto_depIdxs = []int32{
 	2,  // 0: swath.v1.SessionRequest.hello:type_name -> swath.v1.Hello
@@ -3007,24 +3026,25 @@ var file_swath_v1_worker_proto_depIdxs = []int32{
 	32, // 61: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
 	36, // 62: swath.v1.Points.points:type_name -> swath.v1.Point
 	42, // 63: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	32, // 64: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	32, // 65: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	43, // 66: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	32, // 67: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	43, // 68: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	32, // 69: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	44, // 70: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	35, // 71: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	35, // 72: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	20, // 73: swath.v1.Exited.run:type_name -> swath.v1.Run
-	32, // 74: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 75: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 76: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	76, // [76:77] is the sub-list for method output_type
-	75, // [75:76] is the sub-list for method input_type
-	75, // [75:75] is the sub-list for extension type_name
-	75, // [75:75] is the sub-list for extension extendee
-	0,  // [0:75] is the sub-list for field type_name
+	43, // 64: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	32, // 65: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	32, // 66: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	44, // 67: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	32, // 68: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	44, // 69: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	32, // 70: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	45, // 71: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	35, // 72: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	35, // 73: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	20, // 74: swath.v1.Exited.run:type_name -> swath.v1.Run
+	32, // 75: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 76: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 77: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	77, // [77:78] is the sub-list for method output_type
+	76, // [76:77] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }

@@ -1,0 +1,173 @@
+package scrape
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/trainer/protocol"
+)
+
+// A curve ends with its training. Many scripts then evaluate once more, often on the test set and with the function that printed the curve.
+// So a value that may come from after the training waits. If the curve continues, the value is recorded late. Otherwise it is a final
+// value, which has another name, and so neither ranks nor prunes a trial. Only the end of a curve can be set aside in this way.
+
+// finalPrefix begins the name of a final value that nothing announces as a test score.
+const finalPrefix = "final_"
+
+// maxWaiting is how many final values a metric can have. More are a curve.
+const maxWaiting = 3
+
+// pace is how the values of a series follow the training.
+type pace struct {
+	Stage stage `json:"stage,omitzero"` // of the last value
+	Step  Step  `json:"step,omitzero"`  // of the last value
+	// Current counts the values since the training last advanced, and Most is the largest such count before that.
+	Current int `json:"current,omitempty"`
+	Most    int `json:"most,omitempty"`
+	// Overflowed says that too many values have waited, so that none waits until the training advances.
+	Overflowed bool `json:"overflowed,omitempty"`
+	// TestsAlways says that the word "test" also announces the points of the curve.
+	TestsAlways bool `json:"tests_always,omitempty"`
+	// Resumed says that the attempt has inherited the series, and has printed no value yet.
+	Resumed bool      `json:"resumed,omitempty"`
+	Waiting []waiting `json:"waiting,omitempty"` // positions share the list
+}
+
+// waiting is a value that is final unless the curve continues.
+type waiting struct {
+	summary
+	Kind   Kind    `json:"kind"`
+	IsTest bool    `json:"test,omitempty"`
+	Epoch  float64 `json:"epoch,omitempty"` // of its stage
+}
+
+// appendPoints appends the points that a value adds to the series of a source, after those that have waited for it.
+func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []protocol.Point {
+	counts, continues := s.preview(v)
+	if !counts && s.crosses(v) && v.order(s.Kind, s.Form) < 0 {
+		return c.cross(points, s, v)
+	}
+	if !counts {
+		return c.record(points, s, v)
+	}
+	var p pace
+	if continues {
+		p = s.Pace
+	}
+	inherited := p.Resumed
+	announced := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
+	isTest, isExtra := announced && !p.TestsAlways, p.count(v, math.Float64frombits(s.Shown.Last))
+	room := maxWaiting
+	if p.Most == 0 && !announced { // a training of one epoch may have several evaluations
+		room = 1
+	}
+	diverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
+	isValidation := !announced && len(p.Waiting) == 0 && isFinalValidation(v.Line)
+	if continues && (isExtra || isTest) && len(p.Waiting) < room && !diverged && !isValidation {
+		p.Waiting = append(slices.Clip(p.Waiting), waiting{v.summary(), v.Kind, isTest, v.stage.Epoch})
+		s.Pace = p
+		return points
+	}
+	p.Overflowed = p.Overflowed || isExtra && !isValidation
+	p.TestsAlways = announced || p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
+	for _, w := range p.Waiting {
+		p.TestsAlways = p.TestsAlways || w.IsTest
+		if points = c.record(points, s, w.value(v.Metric, w.Kind)); len(points) == 0 {
+			continue
+		}
+		late := latePoint{points[len(points)-1], s.place(w.Epoch)}
+		if inherited { // the attempt has not printed it, so it says nothing about where the script has resumed
+			late.place = protocol.Nowhere
+		}
+		c.late = append(c.late, late)
+	}
+	points = c.record(points, s, v)
+	p.Waiting = nil
+	s.Pace = p
+	return points
+}
+
+// canBeFinal reports whether a value is an evaluation that no rule of the user selects.
+func (v *Value) canBeFinal() bool {
+	isSelected := v.matched || v.last || v.mean
+	isEvaluation := v.Kind > Training && v.Kind != Part && !v.onBar && !v.Partial && !v.guess
+	return v.mayWait && isEvaluation && !isSelected
+}
+
+// preview reports whether a value is an evaluation that would count, and whether it would continue the series instead of replacing it.
+func (s *Source) preview(v *Value) (counts, continues bool) {
+	if !v.canBeFinal() || s.isAnnouncement(v) {
+		return false, false
+	}
+	source, value := *s, *v
+	if counts, _ = source.admit(&value); counts {
+		counts, _ = source.take(&value)
+	}
+	return counts, source.Values > 0
+}
+
+// count counts a value, and reports whether its step now has more values than any earlier step. last is the last recorded number.
+func (p *pace) count(v *Value, last float64) (isExtra bool) {
+	now, before := v.stage, p.Stage
+	hadStep, hasStep := before.isKnown() || p.Step.Says != nothing, now.isKnown() || v.Step.Says != nothing
+	repeatsEpoch := float64(v.Step.N+1) == before.Epoch
+	advanced := now.isAfter(before) || p.Step.Says != nothing && v.Step.N > p.Step.N && !repeatsEpoch
+	retraces := p.Resumed && hasStep && (before.isAfter(now) || v.Step.N < p.Step.N || roundsTo(v.Number, last))
+	if retraces && !advanced {
+		p.Waiting = nil // the script prints them again
+	}
+	if advanced || retraces {
+		if hadStep {
+			p.Most = max(p.Most, p.Current)
+		}
+		p.Current, p.Overflowed = 0, false
+	}
+	p.Current++
+	p.Stage, p.Step, p.Resumed = now, v.Step, false
+	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
+}
+
+// inherited returns the pace for an attempt that resumes. A longer run does not have the final values at that place. Only in an
+// interrupted first epoch, an unlabeled value is more likely its second evaluation.
+func (p pace) inherited(finished bool) pace {
+	p.Stage.Test, p.Resumed = 0, true
+	if finished || p.Most > 0 || slices.ContainsFunc(p.Waiting, func(w waiting) bool { return w.IsTest }) {
+		p.Current, p.Waiting = max(1, p.Current-len(p.Waiting)), nil
+	}
+	return p
+}
+
+var finalValidation = lazyregexp.New(`(?i)\bfinal\W+(?:val|valid|validation|dev)[\W_]`)
+
+func isFinalValidation(line string) bool {
+	return len(line) <= maxRow && (strings.Contains(line, "inal") || strings.Contains(line, "INAL")) && finalValidation().MatchString(line)
+}
+
+// IsCurve reports whether the values follow printed epochs or steps, unlike those of batches or folds.
+func (s Source) IsCurve() bool {
+	return s.Pace.Most > 0 && s.Kind >= InValidation || len(s.Pace.Waiting) > 0
+}
+
+// Final is a value after the end of a curve.
+type Final struct {
+	protocol.Point // named test_NAME or final_NAME
+	Place          Place
+}
+
+// Finals returns the values after the curve of a metric, once the whole output has been read.
+func (s Source) Finals(metric string) (finals []Final) {
+	after := s.Pace.Waiting
+	if s.IsCurve() && int64(len(s.Crossing.Values)) < s.Values { // otherwise, both streams may have the curve
+		after = slices.Concat(s.Crossing.Values, after)
+	}
+	for _, w := range after {
+		p := protocol.Point{Metric: finalPrefix + metric, Step: s.Step, Value: inUnit(math.Float64frombits(w.Bits), w.Unit, s.Unit)}
+		if w.IsTest {
+			p.Metric = testPrefix + metric
+		}
+		finals = append(finals, Final{p, w.Place})
+	}
+	return finals
+}

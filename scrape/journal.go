@@ -1,0 +1,230 @@
+package scrape
+
+import (
+	"bufio"
+	"bytes"
+	"compress/flate"
+	"encoding/gob"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"sort"
+)
+
+// journal is the list of a stream's findings, numbered from 0. The latest ones are in memory, so most trials never have its file.
+//
+// The file is a sequence of blocks, each a line of JSON with the parser's state, followed by the compressed findings. After a crash, a
+// parser continues behind the last complete block. The file is not synced: a crash of the machine also ends the attempt.
+type journal struct {
+	path   string
+	blocks []block
+	recent []finding // those after the blocks
+	size   int       // about how many bytes they take
+	count  int       // of all findings
+	first  int       // the number of the first finding since the stream was truncated
+	sealed []finding // those of the last block, which readers that keep up need next; nil after a restart
+}
+
+// block describes a part of the file.
+type block struct {
+	Bytes  int64 `json:"bytes"`
+	Count  int   `json:"count"` // of the findings up to its end
+	First  int   `json:"first,omitempty"`
+	Offset int64 `json:"offset"` // in the stream, up to which it was parsed
+	Page   page  `json:"page"`
+
+	end     int64  // in the file
+	pending []byte // its header and content, until they are written
+}
+
+const (
+	blockSize = 1 << 20
+	valueSize = 256 // about how much memory a value or a finding takes without its line
+)
+
+func (j *journal) add(f finding) {
+	j.recent = append(j.recent, f)
+	if j.count++; f.Restarted {
+		j.first = j.count
+	}
+	if j.size += valueSize * (1 + len(f.values)); len(f.values) > 0 {
+		j.size += len(f.values[0].Line)
+	}
+}
+
+func (j *journal) isFull() bool    { return j.size >= blockSize }
+func (j *journal) restarted() bool { return j.first > 0 }
+
+// last returns the block before the one with an index; a zero block for none.
+func (j *journal) last(index int) block {
+	if index == 0 {
+		return block{}
+	}
+	return j.blocks[index-1]
+}
+
+// seek returns the number of a finding that is not after the first one at an offset.
+func (j *journal) seek(offset int64) int {
+	i := sort.Search(len(j.blocks), func(i int) bool { return j.blocks[i].First == j.first && j.blocks[i].Offset > offset })
+	return max(j.last(i).Count, j.first)
+}
+
+// from returns the findings from the one with a number to the end of its block.
+func (j *journal) from(number int) ([]finding, error) {
+	i := sort.Search(len(j.blocks), func(i int) bool { return j.blocks[i].Count > number })
+	skipped := number - j.last(i).Count
+	switch {
+	case i == len(j.blocks):
+		return slices.Clip(j.recent[skipped:]), nil
+	case i == len(j.blocks)-1 && j.sealed != nil:
+		return j.sealed[skipped:], nil
+	}
+	found, err := j.read(j.blocks[i])
+	if err != nil {
+		return nil, fmt.Errorf("read the parsed values in %s: %w", j.path, err)
+	}
+	return found[skipped:], nil
+}
+
+// seal makes a block of the recent findings, and writes all blocks that are not on disk yet.
+func (j *journal) seal(offset int64, state page) error {
+	content, err := encodeFindings(j.recent)
+	if err != nil {
+		return err
+	}
+	b := block{Bytes: int64(len(content)), Count: j.count, First: j.first, Offset: offset, Page: state}
+	header, err := json.Marshal(b)
+	if err != nil {
+		return err
+	}
+	b.pending, b.Page = slices.Concat(header, []byte("\n"), content), page{}
+	b.end = j.last(len(j.blocks)).end + int64(len(b.pending))
+	j.blocks, j.sealed, j.recent, j.size = append(j.blocks, b), j.recent, nil, 0
+
+	f, err := os.OpenFile(j.path, os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	for i := 0; i < len(j.blocks) && err == nil; i++ {
+		if _, err = f.WriteAt(j.blocks[i].pending, j.last(i).end); err == nil {
+			j.blocks[i].pending = nil
+		}
+	}
+	return errors.Join(err, f.Close())
+}
+
+// load lists the blocks of the file, if there is one, and returns the last.
+func (j *journal) load() (last block, err error) {
+	f, err := os.OpenFile(j.path, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return last, nil
+	} else if err != nil {
+		return last, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	j.blocks = nil
+	for r := bufio.NewReader(f); ; {
+		var b block
+		header, err := r.ReadBytes('\n')
+		if err == nil && json.Unmarshal(header, &b) != nil {
+			err = io.EOF
+		}
+		if err == nil {
+			_, err = r.Discard(int(b.Bytes))
+		}
+		if errors.Is(err, io.EOF) { // a crash may have cut the last block
+			return last, f.Truncate(last.end)
+		} else if err != nil {
+			return last, err
+		}
+		b.end = last.end + int64(len(header)) + b.Bytes
+		j.blocks, j.count, j.first, last = append(j.blocks, b), b.Count, b.First, b
+	}
+}
+
+func (j *journal) read(b block) ([]finding, error) {
+	if b.pending != nil {
+		return decodeFindings(bytes.NewReader(b.pending[int64(len(b.pending))-b.Bytes:]))
+	}
+	f, err := os.Open(j.path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // opened for reading
+	return decodeFindings(io.NewSectionReader(f, b.end-b.Bytes, b.Bytes))
+}
+
+// storedFinding and storedValue add the unexported fields, which gob leaves out. A newer worker may adopt the attempt, so their names
+// and the order of the flags must not change.
+type storedFinding struct {
+	Finding finding
+	Values  []storedValue
+}
+
+type storedValue struct {
+	Value    Value
+	SameLine bool // as the previous value
+	Flags    uint
+	Path     []string
+	Rivals   [][]string
+	Entry    *entry
+	Stage    stage
+}
+
+func (v *Value) flags() [11]*bool {
+	return [...]*bool{&v.loose, &v.last, &v.mean, &v.named, &v.matched, &v.renamed, &v.onBar, &v.guess, &v.restarts, &v.reorders, &v.mayWait}
+}
+
+func encodeFindings(found []finding) ([]byte, error) {
+	stored := make([]storedFinding, len(found))
+	for i, f := range found {
+		stored[i].Finding = f
+		for k, v := range f.values {
+			s := storedValue{Value: v, Path: v.path, Rivals: v.rivals, Entry: v.entry, Stage: v.stage}
+			if s.SameLine = k > 0 && v.Line == f.values[k-1].Line; s.SameLine {
+				s.Value.Line = ""
+			}
+			for bit, flag := range v.flags() {
+				if *flag {
+					s.Flags |= 1 << bit
+				}
+			}
+			stored[i].Values = append(stored[i].Values, s)
+		}
+	}
+	var content bytes.Buffer
+	w, err := flate.NewWriter(&content, flate.BestSpeed)
+	if err == nil {
+		err = errors.Join(gob.NewEncoder(w).Encode(stored), w.Close())
+	}
+	return content.Bytes(), err
+}
+
+func decodeFindings(r io.Reader) ([]finding, error) {
+	var stored []storedFinding
+	if err := gob.NewDecoder(flate.NewReader(r)).Decode(&stored); err != nil {
+		return nil, err
+	}
+	found := make([]finding, len(stored))
+	for i, f := range stored {
+		values := make([]Value, len(f.Values))
+		for k, s := range f.Values {
+			v := &values[k]
+			*v = s.Value
+			v.path, v.rivals, v.entry, v.stage = s.Path, s.Rivals, s.Entry, s.Stage
+			if s.SameLine {
+				v.Line = values[k-1].Line
+			}
+			for bit, flag := range v.flags() {
+				*flag = s.Flags&(1<<bit) != 0
+			}
+		}
+		found[i] = f.Finding
+		found[i].values = values
+	}
+	return found, nil
+}

@@ -1,0 +1,61 @@
+package objective
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"swath/scrape"
+	"swath/sweeps"
+)
+
+// withoutFinals gives each trial its text without the lines of the metric's final values, which are no candidates. It returns the
+// source of the longest series.
+func withoutFinals(metric string, goal sweeps.Goal, trials []Trial) (longest scrape.Source) {
+	for i := range trials {
+		t := &trials[i]
+		_, sources := read([]string{metric}, goal, *t)
+		source := sources[metric]
+		if t.training = t.Text; source.Values > longest.Values {
+			longest = source
+		}
+		for _, f := range slices.Backward(source.Finals(metric)) {
+			end := min(int(f.Place.End), len(t.training))
+			if at := strings.LastIndex(t.training[:end], strings.Trim(f.Place.Line, "…")); at >= 0 {
+				t.training = t.training[:at] + "\n" + t.training[end:]
+			}
+		}
+	}
+	return longest
+}
+
+// dropAsides removes the numbers that are no rivals of a recorded curve: those that no trial prints more than once, unless they are the only
+// validation scores, and any test scores beside a validation curve.
+func dropAsides(metric string, scans []*scanner, curve scrape.Source) {
+	isValidation := slices.Contains([]scrape.Kind{scans[0].data, scrape.Phase(metric), curve.Kind}, scrape.Validation) || curve.Kind == scrape.InValidation
+	repeated := map[key]bool{}
+	for _, s := range scans {
+		for k, values := range s.found {
+			repeated[k] = repeated[k] || values.n > 1
+		}
+	}
+	for _, s := range scans {
+		maps.DeleteFunc(s.found, func(k key, _ *series) bool {
+			return !repeated[k] && (k.data != scrape.Validation || isValidation) || isValidation && k.data == scrape.Test
+		})
+	}
+}
+
+// withCurveFirst returns the recorded curve, and the candidates that have another best trial.
+func withCurveFirst(curve sweeps.Reading, candidates []sweeps.Reading, most int) []sweeps.Reading {
+	curve.Curve = true
+	list := []sweeps.Reading{curve}
+	for _, r := range candidates {
+		if r.Recorded || r.Trial == curve.Trial {
+			list[0].Chance += r.Chance
+		} else if len(list) < most {
+			list = append(list, r)
+		}
+	}
+	return list
+}

@@ -1,0 +1,35 @@
+package exec
+
+import (
+	"slices"
+	"strings"
+
+	"swath/scrape"
+)
+
+// QuoteOutput returns the line at an offset of some output, with up to around lines on each side, and its index among them. Of the others,
+// it leaves out empty lines and what a terminal would have overwritten.
+func QuoteOutput(text string, offset, around int) (lines []string, own int) {
+	start, end := strings.LastIndexAny(text[:offset], "\r\n")+1, len(text)
+	if n := strings.IndexAny(text[offset:], "\r\n"); n >= 0 {
+		end = offset + n
+	}
+	before, after := shownLines(text[:start]), shownLines(text[end:])
+	before, after = before[max(len(before)-around, 0):], after[:min(len(after), around)]
+	if offset < end { // otherwise only the line is known, and not which part of it
+		start = offset
+	}
+	return slices.Concat(before, []string{quoteLine(text[start:end])}, after), len(before)
+}
+
+func shownLines(text string) (lines []string) {
+	for line := range strings.Lines(text) {
+		line = strings.TrimRight(line, "\r\n")
+		if line = quoteLine(line[strings.LastIndexByte(line, '\r')+1:]); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+func quoteLine(line string) string { return scrape.Quote(string(scrape.PlainText([]byte(line))), 0) }
