@@ -75,6 +75,7 @@ type cluster struct {
 	sharedBy     string
 	coordinator  *node
 	workers      []*node
+	env          []string // added to the environment of the nodes
 	mounts       []string
 	history      []string
 	whileWaiting func() // called repeatedly during every wait
@@ -195,7 +196,7 @@ func (c *cluster) launch(n *node, args ...string) {
 	}
 	cmd := c.command(context.Background(), n.name, append(args, "--home", n.home, "--verbose")...)
 	c.note("start %s (%s)", n.name, filepath.Base(cmd.Path))
-	cmd.Env = append(cmd.Env, marker(n.machine))
+	cmd.Env = slices.Concat(cmd.Env, c.env, []string{marker(n.machine)})
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a test that times out runs no cleanup
 	c.check(cmd.Start())

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -74,7 +75,7 @@ func (r *run) trials() map[int]trial {
 	trials := map[int]trial{}
 	for _, row := range r.table("results s --columns index,state,class,attempts,error,loss") {
 		t := trial{Index: int(r.number(row["index"])), Attempts: int(r.number(row["attempts"])), State: row["state"], Class: row["class"], Error: row["error"]}
-		if row["loss"] != "" {
+		if row["loss"] != "" && !math.IsNaN(r.number(row["loss"])) {
 			t.Metrics = map[string]float64{"loss": r.number(row["loss"])}
 		}
 		if _, twice := trials[t.Index]; twice {
@@ -120,6 +121,7 @@ func (r *run) checkOutcome() {
 	}
 	r.checkStates(trials)
 	r.checkCurves(trials)
+	r.checkLogsWereFreed()
 	r.checkBestModel(trials)
 	r.checkExport()
 	if r.t.Failed() {
@@ -161,7 +163,11 @@ func (r *run) checkCurves(trials map[int]trial) {
 	curves := map[int][]float64{}
 	for _, row := range r.table("series s --metric loss") {
 		index := int(r.number(row["index"]))
-		curves[index] = append(curves[index], r.number(row["value"]))
+		value := r.number(row["value"])
+		if trials[index].Class == "stopped" && r.sweep.output.precedesValidation(value) && len(curves[index]) == 0 {
+			continue
+		}
+		curves[index] = append(curves[index], value)
 		if trials[index].State == "finished" && int(r.number(row["step"])) != len(curves[index]) {
 			r.t.Errorf("value %d of trial %d has the step %s", len(curves[index]), index, row["step"])
 		}

@@ -15,6 +15,7 @@
 // and keeps its directory. The files are:
 //
 //	script_test.go     the sweeps, the model of the training script, and its ledger of saves
+//	output_test.go     misleading and long output, which must not change a curve
 //	cluster_test.go    the processes, their disks, and commands
 //	faults_test.go     the faults and the user's commands
 //	copies_test.go     finds the copies of checkpoints on disk
@@ -72,7 +73,8 @@ type run struct {
 	retention retention
 	rollout   *rollout
 
-	extensions int // how often the sweep was asked to train its best trial for 10 epochs
+	extensions int  // how often the sweep was asked to train its best trial for 10 epochs
+	freedLog   bool // a worker was seen to have freed the middle of a log
 }
 
 func play(t *testing.T, seed uint64) {
@@ -85,7 +87,8 @@ func play(t *testing.T, seed uint64) {
 		upgrade, flags = drawRollout(seed, *faultReleased), " -fault.released "+*faultReleased
 		t.Logf("starts with the released binary: %v", upgrade.starts)
 	}
-	t.Logf("kind %s, style %s, private %t, %+v", sw.kind, sw.style, sw.private, layout)
+	sw.output = drawOutput(seed, upgrade)
+	t.Logf("kind %s, style %s, private %t, %+v, %+v", sw.kind, sw.style, sw.private, sw.output, layout)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("repeat with: go test -tags system ./test/faults -fault.first %d -fault.count 1 -fault.steps %d%s", seed, *faultSteps, flags)
@@ -93,6 +96,9 @@ func play(t *testing.T, seed uint64) {
 	})
 	r := &run{cluster: newCluster(t, seed, layout, upgrade.over(currentBuild(t))), sweep: sw, rollout: upgrade, retention: newRetention()}
 	r.whileWaiting = r.findMissing
+	if sw.output.bars {
+		r.limitLogs()
+	}
 	r.writeSweep()
 	r.heal()
 	r.must("submit s.json")

@@ -28,7 +28,23 @@ load() {
 	fi
 }
 
+# bars prints more than the tiny log limit, so that the previous epoch's loss lies in the part that is freed.
+bars() {
+	percent=0
+	while [ "$percent" -lt 100 ]; do
+		percent=$((percent + 1))
+		printf '\r%3d%%|%-80s| %d/100 [00:01<00:01, 99.00it/s]' "$percent" '####' "$percent" || full
+	done
+	echo || full
+}
+
 train() {
+	if "$DECOYS"; then
+		for batch in 1 2 3; do # worse than any validation loss, so a pruner would act on them
+			echo "epoch=$epoch batch=$batch/3 loss=$((900000 + hash % 1000 - batch))" || full
+		done
+	fi
+	if "$BARS"; then bars; fi
 	if [ "$STYLE" != log ]; then
 		sleep 0.35
 		return
@@ -85,4 +101,10 @@ while [ "$epoch" -lt "$epochs" ]; do
 	state="$x $seed $epoch $hash $SWATH_INDEX $SWATH_ATTEMPT"
 	save
 done
+if "$DECOYS"; then
+	echo "Evaluating on the test set" || full
+	sleep 0.2 # lets faults strike before and after the score
+	echo "epoch=$epoch loss=$((1000 - x))" || full # better than any validation loss
+	sleep 0.2
+fi
 exit 0
