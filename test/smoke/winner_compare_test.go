@@ -92,3 +92,33 @@ func (c *contest) checkCompared(printed string) {
 	}
 	c.checkListed(means[parts[0].dataset])
 }
+
+// checkComparedCost checks that compare --metric names the winners, with their mean cost at the steps that the objective selects.
+func (c *contest) checkComparedCost(trials []contestTrial) {
+	if c.twoGoals || len(c.winners) < twiceIf(c.datasets) {
+		return
+	}
+	out := c.swath("compare", "s", "--metric", "cost", "--format", "jsonl").Want(c.t, 0).Out
+	type row struct {
+		Mean      float64
+		BestTrial int64 `json:"best_trial"`
+	}
+	rows := decodeLines[row](c.t, out)
+	for _, part := range c.winners {
+		w, cost := part.winners[0], 0.0
+		for _, index := range w.trials {
+			t := trials[index]
+			c.score(&t)
+			curve := c.curve(t)
+			step := len(curve) - 1
+			if c.last == 0 {
+				step = slices.IndexFunc(curve, func(s contestStep) bool { return s.acc == t.result[0] })
+			}
+			cost += curve[step].cost / float64(len(w.trials))
+		}
+		// After settling, the mean is that of other seeds.
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.BestTrial == w.best.Index && (c.settle || near(r.Mean, cost)) }) {
+			c.t.Errorf("compare does not show trial %d with the cost %v:\n%s", w.best.Index, cost, out)
+		}
+	}
+}

@@ -38,6 +38,9 @@ func TestEveryCommandNamesOneWinner(t *testing.T) {
 			c.checkTarget()
 			c.check(printed, c.settle)
 			c.checkClaims()
+			trials := c.trials()
+			c.checkPruner(trials)
+			c.checkComparedCost(trials)
 			if c.followsAdvice && !c.asha && !c.twoGoals && !c.target {
 				c.checkSettleAndTrainLonger()
 				return
@@ -72,15 +75,18 @@ done
 // contest is a generated sweep.
 type contest struct {
 	contestRules
-	derived bool // the sweep file computes the objective and the constrained metric from what the script reports
-	t       *testing.T
-	rng     *rand.Rand
-	dir     string
-	history []string
+	derived  bool          // the sweep file computes the objective and the constrained metric from what the script reports
+	stopRule contestPruner // the sweep has it if pruner is set; otherwise, it is only replayed
+	t        *testing.T
+	rng      *rand.Rand
+	dir      string
+	history  []string
+	winners  []contestPart // that the last check has expected; nil if it could not compute them
 }
 
 func newContest(t *testing.T, seed uint64) *contest {
 	c := &contest{derived: seed%3 == 1, t: t, rng: rand.New(rand.NewPCG(seed, 84)), dir: t.TempDir()}
+	c.stopRule = contestPruners[seed%uint64(len(contestPruners))]
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%s\n\nreplay it with -run TestEveryCommandNamesOneWinner -winner.count 1 -winner.first %d", strings.Join(c.history, "\n"), seed)
@@ -136,7 +142,7 @@ func (c *contest) sweepFile() string {
 	add(c.repeat && !c.renamedSeed, "repeat: 2")
 	add(c.keepBest, "checkpoints: {keep_best: 1}")
 	add(c.constraint, fmt.Sprintf("constraints: [metrics.size <= %d]", maxSize))
-	add(c.pruner, "early_terminate: {type: median, min_iter: 1, min_trials: 2}")
+	add(c.pruner, "early_terminate: "+c.stopRule.yaml)
 	add(c.settle, "settle: {max_seeds: 4}")
 	add(c.asha, "method: asha", "run_cap: 12", "budget: {parameter: epochs, eta: 2, resume: false}")
 	add(c.bayes, "method: bayes", fmt.Sprint("run_cap: ", 6*twiceIf(c.repeat, c.folds, c.datasets)))
@@ -245,7 +251,9 @@ type contestStatus struct {
 // after models were deleted.
 func (c *contest) check(printed string, mayLackModel bool) {
 	parts, status, comparable := c.expected()
+	c.winners = parts
 	if !comparable {
+		c.winners = nil
 		// Whether means are adjusted may depend on timing. The commands must still agree with each other.
 		named := decodeLines[contestSetting](c.t, c.swath("best", "s", "--json").Out)
 		if len(named) > 0 && !c.datasets && named[0].BestTrial != status.Answer.Settings[0].BestTrial {
