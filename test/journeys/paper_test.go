@@ -11,9 +11,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"swath/test/harness"
 )
 
-// TestTableForAPaper tunes two methods by their validation accuracy, and recomputes the LaTeX table of their test accuracies.
+// TestTableForAPaper tunes two methods by their validation accuracy, and recomputes the LaTeX table of their test accuracies. The script
+// prints both under one name.
 func TestTableForAPaper(t *testing.T) {
 	t.Parallel()
 	laptop := newLab(t).laptop
@@ -29,9 +32,13 @@ parameters:
   lr: {values: [0.01, 0.1]}
   seed: {values: [1, 2, 3]}
 `)
-	laptop.ok("swath run sweep.yaml").Stdout(t, "method=[ours], at the selected step, mean over seeds: test_acc", "train_loss")
+	run := laptop.ok("swath run sweep.yaml").Stdout(t, "method=[ours], at the selected step, mean over seeds: test_val_acc", "train_loss")
+	if strings.Contains(run.Err, "warning") {
+		t.Errorf("the sweep has a warning:\n%s", run.Transcript())
+	}
+	checkPaperWinner(t, laptop, run)
 	laptop.ok("swath plot paper --metric train_loss -o ~/loss.svg")
-	table := laptop.ok("swath compare paper --metric test_acc --format latex").Out
+	table := laptop.ok("swath compare paper --metric test_val_acc --format latex").Out
 
 	for _, want := range []struct {
 		method, cell, lr string
@@ -39,7 +46,7 @@ parameters:
 	}{{"[ours]", "{}[ours]", "0.01", true}, {"β-VAE", `\ensuremath{\beta}-VAE`, "0.1", false}} {
 		var sum, squares float64
 		for seed := 1; seed <= 3; seed++ {
-			_, text, _ := strings.Cut(laptop.ok(fmt.Sprintf("python3 train.py --method '%s' --lr %s --seed %d", want.method, want.lr, seed)).Out, "test_acc: ")
+			_, text, _ := strings.Cut(laptop.ok(fmt.Sprintf("python3 train.py --method '%s' --lr %s --seed %d", want.method, want.lr, seed)).Out, "test set\nval_acc: ")
 			v, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 			must(t, err)
 			sum, squares = sum+v, squares+v*v
@@ -59,5 +66,29 @@ parameters:
 	if _, err := exec.LookPath("pdflatex"); err == nil { // the cells above are checked either way
 		laptop.write("project/paper.tex", `\documentclass{article}\usepackage{booktabs}\begin{document}`+"\n"+table+`\end{document}`)
 		laptop.ok("pdflatex -halt-on-error -interaction=nonstopmode paper.tex").Stdout(t, "Output written on paper.pdf")
+	}
+}
+
+// checkPaperWinner compares the winner, its quoted line and its model with plain runs of the best configuration.
+func checkPaperWinner(t *testing.T, laptop *machine, run harness.Outcome) {
+	t.Helper()
+	var index int
+	var line, score, model string
+	for _, r := range harness.ParseRows(t, laptop.ok("swath results paper --format jsonl")) {
+		if r.Params["method"] != "[ours]" || r.Params["lr"] != 0.01 {
+			continue
+		}
+		plain := laptop.ok(fmt.Sprint("python3 train.py --method '[ours]' --lr 0.01 --seed ", r.Params["seed"])).Out
+		for _, m := range regexp.MustCompile(`Epoch .* val_acc: (\S+)`).FindAllStringSubmatch(plain, -1) {
+			if m[1] > score { // they have the same number of digits
+				index, line, score, model = r.Index, m[0], m[1], laptop.read("project/model.txt")
+			}
+		}
+	}
+	run.Stdout(t, fmt.Sprint("best trial: ", index), fmt.Sprintf("trial %d printed: %s", index, line))
+	laptop.ok("swath explain paper/best").Stdout(t, "> "+line)
+	laptop.ok("swath checkpoints get paper/best --out ~/best")
+	if got := laptop.read("best/model.txt"); got != model {
+		t.Errorf("the best model is %q, want %q", got, model)
 	}
 }
