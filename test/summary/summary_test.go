@@ -36,7 +36,7 @@ func TestSummary(t *testing.T) {
 	}{
 		{name: "passed", out: "ok a\n", events: []string{
 			"run a TestA", "output a TestA === RUN   TestA", "output a TestA a log line", "pass a TestA", "output a - PASS", "output a - ok a", "pass a -"}},
-		{name: "failed", out: "--- FAIL: TestA (0s)\nwrong\nFAIL a\n", err: "a failed", events: []string{
+		{name: "failed", out: "--- FAIL: TestA (0s)\nwrong\nFAIL a\nslowest tests: TestA 1 s, TestB 1 s\n", err: "a failed", events: []string{
 			"output a TestA === RUN   TestA", "output a TestA wrong", "output a TestB fine", "output a TestA --- FAIL: TestA (0s)", "fail a TestA",
 			"pass a TestB", "output a - FAIL a", "fail a -"}},
 		{name: "timed out", out: "--- UNFINISHED: TestA\npanic: timed out\nFAIL a\n", err: "a failed", events: []string{
