@@ -34,11 +34,11 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	if end.Created.After(r.a.Began) && end.State.Terminal() { // an older sweep may have been idle for days
 		opt.Took = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
-	hasSeveralWinners := end.summary != nil && end.summary.Table != nil
-	if best := end.BestLine; best != nil && !hasSeveralWinners {
+	winners := end.ranking(file).Select("")
+	if best := end.BestLine; best != nil && len(winners) <= 1 {
 		opt.Output = append(opt.Output, fmt.Sprintf("trial %d printed: %s", best.Trial, best.Line))
 	}
-	for _, line := range r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, end.ranking(file).Select("")) {
+	for _, line := range r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners) {
 		opt.Output = append(opt.Output, r.a.WithConnFlags(line))
 	}
 	var text bytes.Buffer
