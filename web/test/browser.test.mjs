@@ -304,7 +304,7 @@ test('the sweep is cancelled, resumed, and its failures rerun', async () => {
 
 test('a trial tells what it printed, drew and was given, and runs again', async () => {
   await rows().first().getByRole('link').click()
-  await page.getByText('epoch=6 loss=').waitFor()
+  await page.locator('span', { hasText: 'epoch=6 loss=' }).waitFor()
   await page.getByRole('heading', { name: 'History' }).waitFor()
   await until('six pictures', async () => (await page.getByRole('region', { name: 'Artifacts' }).locator('img').count()) === 6)
   await accessible('a trial')

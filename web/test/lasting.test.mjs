@@ -150,7 +150,7 @@ for (const strips of [true, false]) {
     await page.locator('.headline a').click()
     assert.equal(page.url(), `${base}/sweep/late/2`)
     await page.reload()
-    await page.getByText('epoch=2 loss=0.4').waitFor()
+    await page.locator('span', { hasText: 'epoch=2 loss=0.4' }).waitFor()
     await page.getByRole('img', { name: 'val_acc over the epochs' }).waitFor()
     const links = () => page.locator('a[href^="/"]').evaluateAll((all, base) => all.map((a) => a.href).filter((to) => !to.startsWith(`${base}/`)), base)
     assert.deepEqual(await links(), [])
