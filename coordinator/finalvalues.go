@@ -149,30 +149,37 @@ func (c *Coordinator) noteDropped(ref sweeps.AttemptRef, corrected curveSet) err
 
 // dropInheritedFinals removes the final values that an attempt has inherited from the checkpoints of released workers.
 func (c *Coordinator) dropInheritedFinals(ref sweeps.AttemptRef) error {
-	changed := curveSet{}
+	changed, seen := curveSet{}, map[sweeps.AttemptRef]bool{ref: true}
 	for earlier, err := range c.lineage(ref) { // the latest first, so that the steps of earlier values still match
-		var stored map[string]sweeps.Summary
-		if err == nil && earlier != ref {
-			stored, err = c.metrics.Summaries(unlistedOf(earlier))
-		}
-		for name := range stored {
-			metric, isDropped := strings.CutPrefix(name, droppedMark)
-			if !isDropped || err != nil {
-				continue
-			}
-			var finals []sweeps.Point
-			if finals, err = c.recordedSeries(unlistedOf(earlier), name); err == nil && changed[metric] == nil {
-				changed[metric], err = c.recordedSeries(ref, metric)
-			}
-			if changed[metric] = withoutPoints(changed[metric], finals); len(changed[metric]) == 0 {
-				delete(changed, metric)
-			}
+		// A parent may have started over since its checkpoint was inherited.
+		for ; err == nil && earlier.Attempt > 0 && !seen[earlier]; earlier.Attempt-- {
+			seen[earlier] = true
+			err = c.dropFinalsOf(earlier, ref, changed)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return c.appendPoints(ref, changed.replacements())
+}
+
+// dropFinalsOf adds the series of an attempt to changed, without the points that were dropped from an earlier one.
+func (c *Coordinator) dropFinalsOf(earlier, ref sweeps.AttemptRef, changed curveSet) error {
+	stored, err := c.metrics.Summaries(unlistedOf(earlier))
+	for name := range stored {
+		metric, isDropped := strings.CutPrefix(name, droppedMark)
+		if !isDropped || err != nil {
+			continue
+		}
+		var finals []sweeps.Point
+		if finals, err = c.recordedSeries(unlistedOf(earlier), name); err == nil && changed[metric] == nil {
+			changed[metric], err = c.recordedSeries(ref, metric)
+		}
+		if changed[metric] = withoutPoints(changed[metric], finals); len(changed[metric]) == 0 {
+			delete(changed, metric)
+		}
+	}
+	return err
 }
 
 // withoutPoints removes points from a series, and closes the gaps in steps that only count values.

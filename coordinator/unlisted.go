@@ -317,11 +317,20 @@ func (c *Coordinator) predecessor(t *sweeps.Trial, ref sweeps.AttemptRef) (befor
 		ref.Attempt--
 		return ref, true, nil
 	}
+	l, err := c.currentParsed(t.Sweep)
+	if err != nil {
+		return before, false, err
+	}
 	parent := t.Index
-	if t.Origin.Kind == sweeps.OriginContinued {
+	switch {
+	case t.Origin.Kind == sweeps.OriginContinued:
 		parent = t.Origin.Parent
-	} else if t.Lineage != nil {
+	case t.Lineage != nil:
 		parent = t.Lineage.Parent
+	case l != nil && l.spec.Continue != "" && t.Origin.Kind == "":
+		if previous, isChained := l.plan.ChainPrev(t.Index); isChained {
+			parent = previous
+		}
 	}
 	if parent >= t.Index {
 		return before, false, nil
