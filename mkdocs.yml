@@ -56,6 +56,7 @@ nav:
       - guides/evaluation.md
       - guides/refine.md
       - guides/best-model.md
+      - guides/config-files.md
       - guides/output-paths.md
       - guides/resume.md
       - guides/disk-space.md

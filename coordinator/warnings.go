@@ -44,6 +44,9 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	if limited := c.limited.Load(); limited != nil {
 		add(sweeps.WarnQuota, (*limited)[sw.ID])
 	}
+	if advice, _ := c.savedModels.Get(sw.ID); !list.Has(sweeps.WarnShared) { // that warning says more
+		add(sweeps.WarnSavedModel, advice)
+	}
 	add(sweeps.WarnPreparing, c.preparing.in(sw.ID)...)
 	add(sweeps.WarnBackup, c.Notes()...)
 	add(sweeps.WarnGPUUsage, c.checks.GPUAdvice(sw)...)

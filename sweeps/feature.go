@@ -36,6 +36,8 @@ const (
 	FeatureExtendFresh Feature = "extend --fresh"
 	// FeatureOutputs is the sweep-file key of that name.
 	FeatureOutputs Feature = "outputs"
+	// FeatureSettings is the sweep-file key of that name. A worker with it also edits the config file that a command names.
+	FeatureSettings Feature = "settings"
 	// FeatureSearch2 selects the current rules of adaptive searches: a small one has fewer initial points, a parallel one uses TPE no
 	// sooner than a sequential one, and added trials displace no seeds. A sweep that was started without it keeps its proposals.
 	FeatureSearch2 Feature = "search-2"
@@ -80,7 +82,7 @@ var history = []struct {
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
-		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues)
+		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings)
 }
 
 // Releases returns the releases that do not list their features, newest first.

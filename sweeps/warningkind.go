@@ -26,6 +26,10 @@ const (
 	WarnEnvironment WarningKind = "environment"
 	WarnSnapshot    WarningKind = "snapshot"
 	WarnNotPrivate  WarningKind = "not-private"
+	WarnWrongConfig WarningKind = "wrong-config"
+	WarnLinkedData  WarningKind = "linked-data"
+	WarnUnsearched  WarningKind = "unsearched"
+	WarnSavedModel  WarningKind = "saved-model"
 
 	WarnRestarted   WarningKind = "restarted"
 	WarnMoved       WarningKind = "moved"
@@ -122,7 +126,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnPattern:   {LevelWarning, ByRerun | ByReread, "the objective was not found in a trial's output", false, false},
 	WarnUnread:    {LevelResults, ByRerun, "the script ignores a parameter", false, true},
 	WarnShared:    {LevelResults, ByRerun, "trials write or read the same file", false, true},
-	WarnCollision: {LevelWarning, ByRerun, "a trial failed because another one held a lock or a port", false, false},
+	WarnCollision: {LevelWarning, ByRerun, "a trial failed because another one held a lock or a port, or had created its directory", false, false},
 	WarnOutput:    {LevelWarning, ByRerun, "a final model was not uploaded, and its worker could not report that", false, false},
 	WarnPackages:  {LevelResults, ByRerun, "a Python function ran with other package versions than its caller has", false, false},
 	WarnInput:     {LevelResults, ByRerun, "a file that a Python function reads changed between trials", false, false},
@@ -133,6 +137,10 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnEnvironment: {LevelResults, ByRerun, "a trial ran in another environment than the submitted one or that of `setup`", false, false},
 	WarnSnapshot:    {LevelResults, ByRerun, "Python imports some of the project's code from outside its snapshot", false, false},
 	WarnNotPrivate:  {LevelResults, ByRerun, "a path of `outputs` changed in the project itself, or a finished trial wrote none of them", false, false},
+	WarnWrongConfig: {LevelResults, ByRerun, "a sweep of an older release trains the default config instead of the one that its command names", false, false},
+	WarnLinkedData:  {LevelResults, ByRerun, "a recursive search of a large directory may miss files in a view or a snapshot", false, false},
+	WarnUnsearched:  {LevelWarning, ByRerun, "the project is too large to search completely for the files that trials write", false, false},
+	WarnSavedModel:  {LevelNote, 0, "a trial has saved a model in the project, from where swath cannot fetch it", false, false},
 
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint, or counted its remaining epochs from the beginning", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},

@@ -1,25 +1,19 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"swath/internal/chunk"
 	"swath/internal/fileio"
 	"swath/internal/memo"
-	"swath/sweeps"
-	"swath/worker/bundle"
-	"swath/worker/upload"
+	"swath/worker/mirror"
 )
 
 // dirCache holds the fetched copies of program directories and data, and the environments that were set up
@@ -42,6 +36,11 @@ type dirCache struct {
 
 	// variables has a setup.Result for each key of variablesKey. They may name this job, so no later agent gets them.
 	variables sync.Map
+
+	// mirrors keeps the layout of a project's snapshots the same, although it depends on the size of a directory.
+	mirrors memo.Cache[[2]string, mirror.Mirror]
+	// completed has the result of completing a snapshot, for each sweep that runs in it.
+	completed memo.Cache[runKey, func() ([]string, error)]
 
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]
@@ -163,131 +162,4 @@ func (dc *dirCache) markUsed(dir string, m *making) {
 		m.used = now
 		_ = os.Chtimes(dir+".lock", now, now) // on an error the directory may be removed too early, and made again
 	}
-}
-
-// fetch returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at
-// the places. The copy is fetched if necessary. Without a copy the directory has the links only.
-func (dc *dirCache) fetch(at *attempt, c sweeps.Code, places []place) (dir string, err error) {
-	if c.Digest != "" && !bundle.IsDigest(c.Digest) || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
-		return "", fmt.Errorf("%w: the code snapshot has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
-	}
-	original := originalOf(at.task.WorkDir, c)
-	name := chunk.Digest(fmt.Appendf(nil, "%s %q %q", c.Digest, places, original))[:16] // clones with the same program have data of their own
-	if len(places) == 0 && original == "" && c.Digest != "" {
-		name = c.Digest[:16]
-	}
-	a := at.agent
-	in := filepath.FromSlash(path.Join(above(c.Dir, places), c.Dir)) // the working directory in the tree
-	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) }
-	archive := ""
-	if c.Pieces != "" && !there(filepath.Join(dc.dir, name)) {
-		archive, err = dc.bringData(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
-		if at.prepares(""); err != nil {
-			return "", fmt.Errorf("worker %s cannot get a copy of the directory %s: %w", a.cfg.Name, at.task.WorkDir, err)
-		}
-	}
-	dir, _, err = dc.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
-		part, fresh := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
-		if err := errors.Join(renew(dir), os.MkdirAll(filepath.Join(fresh, in), 0o755)); err != nil {
-			return err
-		}
-		if c.Digest != "" {
-			if archive == "" { // a released version sent it as a whole
-				if err := upload.Fetch(ctx, a.cfg.Transfer, c.Digest, part); err != nil {
-					return err
-				}
-			}
-			packed, err := os.Open(cmp.Or(archive, part))
-			if err != nil {
-				return err
-			}
-			if err := errors.Join(bundle.UnpackTree(packed, filepath.Join(fresh, above(c.Dir, places))), packed.Close(), fileio.RemoveTree(part)); err != nil {
-				return err
-			}
-			if original != "" {
-				if err := linkRest(filepath.Join(fresh, above(c.Dir, places)), original); err != nil {
-					return err
-				}
-			}
-			at.log.Info("using a cached code snapshot", "folder", at.task.WorkDir, "copy", dir, "bytes", c.Size)
-		}
-		if err := link(fresh, in, places); err != nil {
-			return err
-		}
-		return os.Rename(fresh, filepath.Join(dir, "tree"))
-	})
-	if err != nil {
-		return "", fmt.Errorf("worker %s does not have the directory %s, and cannot get a copy of it: %w", a.cfg.Name, at.task.WorkDir, err)
-	}
-	return filepath.Join(dir, "tree", in), nil
-}
-
-// originalOf returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
-// machine does not have the directory.
-func originalOf(workDir string, c sweeps.Code) string {
-	in := filepath.FromSlash(path.Clean(c.Dir))
-	root, is := workDir, true
-	if in != "." {
-		root, is = strings.CutSuffix(workDir, string(filepath.Separator)+in)
-	}
-	if c.Digest == "" || !is || !isDir(root) {
-		return ""
-	}
-	return root
-}
-
-// linkRest makes links in a copy to everything else that the original directory has, such as data that git ignores. So the program is as
-// it was at submission, and finds the rest as if it ran in the original directory.
-func linkRest(tree, from string) error {
-	list, err := os.ReadDir(from)
-	if errors.Is(err, fs.ErrPermission) {
-		return nil // the directory is private: the copy has all that this worker may see
-	}
-	if err != nil {
-		return err
-	}
-	for _, entry := range list {
-		to, at := filepath.Join(tree, entry.Name()), filepath.Join(from, entry.Name())
-		there, err := os.Lstat(to)
-		switch {
-		case entry.Name() == ".git" || entry.Name() == "__pycache__":
-		case err != nil:
-			if err := fileio.Symlink(at, to); err != nil {
-				return err
-			}
-		case there.IsDir() && entry.IsDir():
-			if err := linkRest(to, at); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// above returns the directories that a copy of a program's directory has to be in, so that the places above it are in the tree, too.
-func above(dir string, places []place) string {
-	most := ""
-	for _, p := range places {
-		up := ""
-		for rest := path.Join(dir, p.path); strings.HasPrefix(rest, "../"); rest = rest[3:] {
-			up = path.Join(up, "up")
-		}
-		if len(up) > len(most) {
-			most = up
-		}
-	}
-	return most
-}
-
-// link makes links to data in a tree, whose directory in is the working directory.
-func link(tree, in string, places []place) error {
-	root, err := os.OpenRoot(tree)
-	if err != nil {
-		return err
-	}
-	for _, p := range places {
-		name := filepath.Join(in, filepath.FromSlash(p.path))
-		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o755), fileio.RemoveTreeIn(root, name), fileio.SymlinkIn(root, p.at, name))
-	}
-	return errors.Join(err, root.Close())
 }

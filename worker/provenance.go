@@ -72,7 +72,7 @@ func (at *attempt) named(dir string) string {
 func (r *runs) program(at *attempt, cmd exec.Command) *programRun {
 	return r.of.Of(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
 		if at.task.Trainer == "" {
-			return &programRun{program: code.Open(cmd.Dir, asStarted(command.Common(at.task, code.Values(cmd.Dir, at.task)), cmd))}
+			return &programRun{program: code.Open(cmd.Dir, asStarted(code.CommandWords(cmd.Dir, at.task), cmd))}
 		}
 		return &programRun{version: code.Version{Digest: at.agent.cfg.Version}}
 	})
@@ -154,6 +154,7 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 // It begins with env if parameters or the sweep file set variables. Values from ${envvar:NAME} are omitted, because they may be secrets.
 func (at *attempt) recordedCommand(cmd exec.Command) []string {
 	task, _ := at.values.Resume(at.task, at.start.Params, command.NoCheckpoint) // the line repeats the trial from its beginning
+	task = at.delivery.Apply(task)
 	if task.Trainer != "" {
 		return []string{filepath.Base(cmd.Path), "trainer", task.Trainer}
 	}

@@ -32,6 +32,8 @@ type resultFolder struct {
 	ended time.Time           // when the last trial ended
 	files map[string]seenFile // as they were then
 	file  string              // that had the last result, with # for numbers
+	// isPrivate says that only one trial writes there. That does not hold where its links lead.
+	isPrivate bool
 
 	// The last result file that concurrent trials wrote, and their sweep. Only the first trial to end sees that the file has changed.
 	contested      string
@@ -70,7 +72,7 @@ func (at *attempt) addWritten(read exec.Position) (added bool, hint sweeps.Hint)
 	file, text, own := "", "", true
 	for _, dir := range at.ownDirs() {
 		if file == "" {
-			private := &resultFolder{files: map[string]seenFile{}, file: folder.file}
+			private := &resultFolder{files: map[string]seenFile{}, file: folder.file, isPrivate: true}
 			file, text, _ = private.find(dir, began, ended, at.written(), nil, hasResult)
 			folder.file = private.file
 		}
@@ -127,46 +129,21 @@ func (at *attempt) beside(dir string) (others []sweeps.Params) {
 	return others
 }
 
-// inUse matches the message of a program that needs something that another process has.
-var inUse = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporarily unavailable|already (?:in use|running|open)|resource busy`)
-
-// collided says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
-func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
-	run := at.runInfo()
-	if run == nil || !inUse().MatchString(out.Message) || at.beside(run.Dir) == nil {
-		return hint
-	}
-	return sweeps.Hintf(sweeps.WarnCollision, "concurrent trials seem to interfere with each other: %s; "+
-		"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial use its own directory, such as ${artifacts}", out.Message)
-}
-
 // find returns the file with a result that changed last between two moments, and what was written to it then. A file whose path has the values
 // of the trial's parameters, and fewer of the other trials that ran, is the trial's own, and comes before others.
 func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Params, others []sweeps.Params, hasResult func(string) bool) (file, text string, own bool) {
 	const (
-		entries, size, deepest = 500, 256 << 10, 3     // a directory with more has data
-		tick                   = 10 * time.Millisecond // the clock of a file system may be late
+		size = 256 << 10
+		tick = 10 * time.Millisecond // the clock of a file system may be late
 	)
-	seen, likeliest, changed := 0, -1, time.Time{}
-	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // a directory that cannot be read has nothing
-		if seen++; seen > entries {
-			return filepath.SkipAll
-		}
-		if err != nil || path == dir {
-			return nil //nolint:nilerr // see above
-		}
+	likeliest, changed := -1, time.Time{}
+	consider := func(path string, entry fs.DirEntry) {
 		below, _ := filepath.Rel(dir, path)
-		if entry.IsDir() {
-			if strings.HasPrefix(entry.Name(), ".") || strings.Count(below, string(filepath.Separator)) >= deepest || code.OwnedBySwath(path) {
-				return filepath.SkipDir
-			}
-			return nil
-		}
 		st, err := entry.Info()
-		if err != nil || isOutput(st) || !st.Mode().IsRegular() || st.Size() > size || st.ModTime().Before(began.Add(-tick)) || st.ModTime().After(ended.Add(tick)) {
-			return nil //nolint:nilerr // the file is gone
+		if err != nil || !st.Mode().IsRegular() || st.Size() > size || st.ModTime().Before(began.Add(-tick)) || st.ModTime().After(ended.Add(tick)) || isOutput(st) {
+			return
 		}
-		b, _ := os.ReadFile(path) // see above
+		b, _ := os.ReadFile(path) // a file that cannot be read has no result
 		now, known := string(b), r.files[below]
 		before, named := known.text, namedParameters(below, params)
 		isOwn := named > 0 && !slices.ContainsFunc(others, func(other sweeps.Params) bool { return namedParameters(below, other) >= named })
@@ -174,7 +151,7 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 			before = "" // whoever saw the file before did not write it
 		}
 		if now == before {
-			return nil // an earlier trial wrote it
+			return // an earlier trial wrote it
 		}
 		r.files[below] = seenFile{text: now}
 		if added, is := strings.CutPrefix(now, before); is && before != "" { // each trial adds a row to a table
@@ -195,7 +172,16 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 		if (likely > likeliest || likely == likeliest && st.ModTime().After(changed)) && hasResult(now) {
 			file, text, own, likeliest, changed = below, now, isOwn, likely, st.ModTime()
 		}
-		return nil
+	}
+	// A file that is overwritten does not change its directory. If this search is incomplete, so is that for shared files, which reports it.
+	code.Search{Roots: []string{dir}, Since: began.Add(-tick), Links: !r.isPrivate}.Run(func(l code.Listing) {
+		files := l.Files
+		if below, _ := filepath.Rel(dir, l.Dir); !l.Complete && resultsName().MatchString(below) {
+			files, _ = os.ReadDir(l.Dir) // its series are the results of earlier runs, which may have the same names
+		}
+		for _, e := range files {
+			consider(filepath.Join(l.Dir, e.Name()), e)
+		}
 	})
 	if file != "" {
 		r.files[file] = seenFile{r.files[file].text, true}
@@ -203,6 +189,8 @@ func (r *resultFolder) find(dir string, began, ended time.Time, params sweeps.Pa
 	}
 	return file, text, own
 }
+
+var resultsName = lazyregexp.New(`(?i)^\.$|result|out|metric|score|eval|log`)
 
 var numbers = lazyregexp.New(`\d+`)
 

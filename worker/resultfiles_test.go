@@ -37,7 +37,8 @@ func TestResultIsReadFromTheLikeliestFile(t *testing.T) {
 		{"JSON before text", []string{"a", `{"acc": 0.9}`, "b", "acc=2"}, nil, "a", "{\n\"acc\": 0.9\n}\n", false},
 		{"a path with the trial's values", []string{"lr0.1/out.txt", "acc=1", "z", "acc=2"}, []sweeps.Params{{"lr": 0.2}}, "lr0.1/out.txt", "acc=1", true},
 		{"values that another trial shares", []string{"lr0.1/out.txt", "acc=1"}, []sweeps.Params{{"lr": 0.1}}, "lr0.1/out.txt", "acc=1", false},
-		{"not in hidden or deep directories", []string{".git/a", "acc=1", "a/b/c/d/e", "acc=2"}, nil, "", "", false},
+		{"not in hidden directories", []string{".git/a", "acc=1"}, nil, "", "", false},
+		{"at any depth", []string{"a/b/c/d/e", "acc=2"}, nil, "a/b/c/d/e", "acc=2", false},
 		{"not a large file", []string{"a", strings.Repeat("acc=1\n", 50_000)}, nil, "", "", false},
 	} {
 		file, text, own := findResult(t, &resultFolder{files: map[string]seenFile{}}, t.TempDir(), c.others, c.files...)

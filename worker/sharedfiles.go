@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/lazyregexp"
 	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/worker/code"
@@ -94,4 +95,42 @@ func describeCollision(c *sharedfiles.Collision, dir, remedy string) sweeps.Hint
 		text = "concurrent trials overwrite %s, so only one trial's version remains, and a script that reads it back may get another trial's"
 	}
 	return sweeps.Hintf(sweeps.WarnShared, "%s; hint: %s", fmt.Sprintf(text, files), remedy)
+}
+
+// inUse matches the message of a program that needs something that another process has.
+var inUse = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporarily unavailable|already (?:in use|running|open)|resource busy`)
+
+// existingPath matches the error of a script that insists on creating its directory.
+var existingPath = lazyregexp.New(`(?:FileExistsError.*|cannot create directory) ['"‘]([^'"’]+)['"’](?:$|: File exists)`)
+
+// collided says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
+func (at *attempt) collided(out sweeps.Outcome) (hint sweeps.Hint) {
+	run := at.runInfo()
+	if m := existingPath().FindStringSubmatch(out.Message); m != nil && run != nil && at.task.SavedFunction() == "" {
+		if name, remedy := at.writesIn(run.Dir).FreshPath(m[1]); remedy != "" {
+			return sweeps.Hintf(sweeps.WarnCollision, "the script cannot create %s, because another trial or an earlier run has; hint: %s", name, remedy)
+		}
+	}
+	if run == nil || !inUse().MatchString(out.Message) || at.beside(run.Dir) == nil {
+		return hint
+	}
+	return sweeps.Hintf(sweeps.WarnCollision, "concurrent trials seem to interfere with each other: %s; "+
+		"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial use its own directory, such as ${artifacts}", out.Message)
+}
+
+// savedModel returns advice if a trial has written a model into the project, for the first attempt that asks.
+func (at *attempt) savedModel() string {
+	if advice := at.watched.SavedModel(); advice != "" && at.task.SavedFunction() == "" {
+		return advice
+	}
+	return ""
+}
+
+// unsearched warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.
+func (at *attempt) unsearched() (hint sweeps.Hint) {
+	if dir := at.watched.Unsearched(); dir != "" && len(at.task.Outputs) == 0 && at.task.SavedFunction() == "" {
+		hint = sweeps.Hintf(sweeps.WarnUnsearched, "the project is too large to search completely, so swath may miss shared models, result files and logs, as in %s; "+
+			"hint: if the script writes files, list them under `outputs`", dir)
+	}
+	return hint
 }

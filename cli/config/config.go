@@ -31,23 +31,24 @@ import (
 type Config struct {
 	home.Route // the home, and the coordinator that the user named
 
-	Data        string   // the dataset directory; may be empty
-	Join        string   // HOST:PORT/TOKEN with which a worker joins
-	Listen      string   // HOST:PORT that the coordinator listens on
-	Advertise   string   // HOST:PORT at which other machines reach the coordinator; empty to detect it
-	Slots       int      // of a worker
-	SlotsGiven  bool     // the number of slots was set, not guessed
-	CPUs        float64  // of a worker; 0 for what the machine has
-	Memory      int64    // of a worker, in bytes; 0 for what the machine has
-	GPUs        string   // of a worker: all, none, a number, or device=…
-	Labels      []string // of a worker, NAME=VALUE each
-	Name        string   // of a worker, or the new name of a sweep
-	WorkDir     string   // of a worker's trials, if the submitter's directory does not exist there
-	Lease       time.Duration
-	Grace       time.Duration
-	DiskReserve reserve       // of the home's disk
-	DiskWait    time.Duration // how long a run waits for room on a full disk
-	Verbose     bool
+	Data          string   // the dataset directory; may be empty
+	Join          string   // HOST:PORT/TOKEN with which a worker joins
+	Listen        string   // HOST:PORT that the coordinator listens on
+	Advertise     string   // HOST:PORT at which other machines reach the coordinator; empty to detect it
+	Slots         int      // of a worker
+	SlotsGiven    bool     // the number of slots was set, not guessed
+	CPUs          float64  // of a worker; 0 for what the machine has
+	Memory        int64    // of a worker, in bytes; 0 for what the machine has
+	GPUs          string   // of a worker: all, none, a number, or device=…
+	Labels        []string // of a worker, NAME=VALUE each
+	Name          string   // of a worker, or the new name of a sweep
+	WorkDir       string   // of a worker's trials, if the submitter's directory does not exist there
+	WorkDirChosen bool     // it is not just the current directory
+	Lease         time.Duration
+	Grace         time.Duration
+	DiskReserve   reserve       // of the home's disk
+	DiskWait      time.Duration // how long a run waits for room on a full disk
+	Verbose       bool
 
 	Channels map[string]notify.Channel // of a coordinator, for notifications, by name
 
@@ -478,7 +479,7 @@ func (c Config) complete(flags *pflag.FlagSet) (Config, error) {
 	if c.Grace < 0 {
 		return c, fmt.Errorf("--grace %s: must be 0 or more", c.Grace)
 	}
-	if c.WorkDir == "" {
+	if c.WorkDirChosen = c.WorkDir != ""; !c.WorkDirChosen {
 		c.WorkDir, err = os.Getwd()
 	} else {
 		c.WorkDir, err = absolute(c.WorkDir)

@@ -35,7 +35,8 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 		opt.Took = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
 	winners := end.ranking(file).Select("")
-	if best := end.BestLine; best != nil && len(winners) <= 1 {
+	const fewParts = 4 // a longer comparison fills the screen
+	if best := end.BestLine; best != nil && len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts) {
 		opt.Output = append(opt.Output, fmt.Sprintf("trial %d printed: %s", best.Trial, best.Line))
 	}
 	for _, line := range r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners) {
@@ -49,6 +50,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnGPUFault }) {
 		delete(r.warned, warningKey(w)) // the GPU needs repair, and the results show no trace of it
 	}
+	r.advise(end.AllWarnings)
 	r.warn(end.warnings(file))
 	r.a.suggestWarm(ctx, cl, end.Progress, r.f)
 	if end.Reused > 0 {
@@ -72,6 +74,9 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	}
 	if end.Reason != "" {
 		r.a.Note("%s: %s", end.State, end.Reason)
+	}
+	for _, w := range end.doubts() { // they may have been printed hours ago
+		r.a.Note("warning: %s", w.Message())
 	}
 	if step := end.nextStep(file); step != "" {
 		r.a.Note("next: %s", step)
@@ -117,6 +122,23 @@ func (e *ending) allReplaced(file *spec.Spec) bool {
 	return !slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && !replaced[r.Index] })
 }
 
+// doubts returns the warnings that put the results in question, except those that follow from the user's own choices.
+func (e *ending) doubts() sweeps.Warnings {
+	return Warnings(&e.SweepStatus).AtLeast(sweeps.LevelResults).Without(sweeps.WarnContinued).Without(sweeps.WarnBetterEarlier)
+}
+
+// fix returns the remedy for the first doubt, which matters more than adding trials; empty for none.
+func (e *ending) fix() string {
+	for _, w := range e.doubts() {
+		if strings.Contains(w.Fix, "\n") {
+			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", command.Quoted(e.Name))
+		} else if w.Fix != "" {
+			return w.Fix
+		}
+	}
+	return ""
+}
+
 // nextStep returns the most useful thing to do next; empty if there is none.
 func (e *ending) nextStep(file *spec.Spec) string {
 	name := command.Quoted(e.Name)
@@ -132,6 +154,8 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		return fmt.Sprintf("continue with `swath resume %s`", name)
 	case runs && failed && e.Counts.Finished == 0 && sweepfile.PathOf(e.Sweep) != "" && file.Task().SavedFunction() == "":
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
+	case runs && e.fix() != "":
+		return e.fix()
 	case runs && failed && !e.allReplaced(file):
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:

@@ -18,7 +18,18 @@ func (r *reporter) announce(p *sweeps.Progress) {
 	for _, line := range r.errors.news(p, console.Now()) {
 		r.a.Note("%s", line)
 	}
+	r.advise(p.AllWarnings)
 	r.warn(Warnings(&p.SweepStatus))
+}
+
+// advise names the key outputs at the first save, while starting over still costs little.
+func (r *reporter) advise(list sweeps.Warnings) {
+	for _, w := range list {
+		if w.Kind == sweeps.WarnSavedModel && !r.advised {
+			r.advised = true
+			r.a.Note("note: %s", sweeps.MessageLines(w.String()))
+		}
+	}
 }
 
 // announceSource lets the user notice after the first value that swath reads the wrong number.

@@ -63,6 +63,7 @@ type reporter struct {
 
 	// What has been printed, so that nothing is printed twice.
 	warned  map[string]bool // by warningKey
+	advised bool            // about a model in the project
 	source  *sweeps.MetricSource
 	waiting string
 	errors  errorLog

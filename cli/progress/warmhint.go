@@ -38,8 +38,8 @@ func importsHeavyPackage(dir string, task *sweeps.Task) bool {
 // suggestWarm suggests preloaded imports if the first trials of a Python script were slow to start.
 func (a *Follower) suggestWarm(ctx context.Context, cl *home.Client, end *sweeps.Progress, f *sweepfile.File) {
 	id, file := end.ID, f.Spec
-	needsOutputs := len(file.Outputs) > 0 || end.Warnings.Has(sweeps.WarnShared) // they exclude preloaded imports
-	if runtime.GOOS != "linux" || file.Warm || needsOutputs || file.Trainer != "" || !runsPythonScript(file.Task()) || !importsHeavyPackage(f.WorkDir, file.Task()) {
+	needsView := file.Task().NeedsView() || end.Warnings.Has(sweeps.WarnShared) // they exclude preloaded imports
+	if runtime.GOOS != "linux" || file.Warm || needsView || file.Trainer != "" || !runsPythonScript(file.Task()) || !importsHeavyPackage(f.WorkDir, file.Task()) {
 		return
 	}
 	const some = 5

@@ -61,7 +61,7 @@ func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, ends Worke
 	defer a.closeHome()
 	return worker.New(worker.Config{
 		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, Processor: capacity.Processor(), GPUs: m.GPUs, Labels: m.labels, OwnGPU: m.ownGPU,
-		Address: m.Address, WorkDir: a.Config.WorkDir, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data),
+		Address: m.Address, WorkDir: a.Config.WorkDir, WorkDirChosen: a.Config.WorkDirChosen, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data),
 		Temporary: launch.IsJobScratch(a.Config.Home, os.Getenv), Launched: launch.Launched(), InRun: a.inRun, CoordinatorID: a.CoordinatorID,
 		Binary: binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.DiskFull,
 		Dial:     func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },

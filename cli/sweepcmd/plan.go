@@ -114,8 +114,10 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		for _, d := range data {
 			a.Note("%s", d.Summary())
 		}
-		if note := f.OutputsNote(); note != "" {
-			a.Note("%s", note)
+		for _, note := range []string{f.CommandNote(), f.OutputsNote(a.Config.Home)} {
+			if note != "" {
+				a.Note("%s", note)
+			}
 		}
 	}
 	if f.Spec.Resources.Machines > 1 && !opt.asJSON {

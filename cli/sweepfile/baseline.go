@@ -1,9 +1,12 @@
 package sweepfile
 
 import (
+	"cmp"
 	"os"
 	"slices"
 
+	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/worker/code"
 )
@@ -36,8 +39,20 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 		return nil // the command may name a config file with other defaults
 	}
 	defaults := map[string]string{}
-	for _, o := range slices.Concat(program.Offers(read), program.Configured(s.Program, fixed, read)) {
-		defaults[o.Parameter] = o.Value()
+	offered, config := program.Offers(nil, read)
+	params := sweeps.Params{}
+	for _, p := range s.Space.Parameters() {
+		params[p.Name] = int64(0)
+	}
+	delivery, _ := f.deliver(params) // Read reports the error
+	var keys []command.Declared
+	for _, edited := range delivery.Files {
+		if keys = append(keys, command.ConfigKeys(edited.Path, read)...); config != "" { // the script may not read its default
+			offered = program.Declared()
+		}
+	}
+	for _, o := range slices.Concat(keys, offered, program.Configured(s.Program, fixed, read)) {
+		defaults[o.Parameter] = cmp.Or(o.Value(), defaults[o.Parameter])
 	}
 	return defaults
 }

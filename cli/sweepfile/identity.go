@@ -35,6 +35,9 @@ func (f *File) ChangedSince(sw *sweeps.Sweep) string {
 	if now := f.codeVersion(); !sweeps.SameCode(now, sw.Code.Version) && !slices.Contains(sw.Codes, now) {
 		return "ran another version of the program"
 	}
+	if sw.Code.Config == sweeps.ConfigDefault && f.wrongDefault() != "" {
+		return "trained with " + f.wrongDefault() + " instead of the config file in the command, by a fault of an older swath"
+	}
 	data, err := f.ScanData()
 	if err != nil {
 		return "" // the sweep does not begin

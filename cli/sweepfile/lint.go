@@ -53,30 +53,36 @@ func (f *File) mistakes() (all []mistake) {
 		all = append(all, mistake{FileError: f.Spec.ErrorAt(name, format, args...), grave: grave})
 	}
 	all = append(f.joinedOptions(task, program), f.literalReferences(task, program, values)...)
-	mustArrive := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(task.Inputs, name) })
-	if unread, advice := program.Unread(mustArrive); unread != nil && command.Passes(task) {
-		warn(f.varies(unread), unread[0], "%s seems not to read %s\nhint: %s", runs, strings.Join(unread, ", "), advice)
+	if program.Multirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
+		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
+	}
+	d, err := f.deliver(params)
+	if err != nil {
+		warn(errors.Is(err, sweeps.ErrInvalid) || len(task.Settings) > 0, "command", "%s", console.OneLine(err))
 		return all
 	}
-	if unpassed, advice := f.unpassed(task, params); unpassed != nil {
-		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), advice)
+	mustArrive := slices.DeleteFunc(slices.Clone(d.Rest), func(name string) bool { return slices.Contains(task.Inputs, name) })
+	inConfig := func(names ...string) string { return code.SettingsHint(f.WorkDir, task, params, names) }
+	if stray := f.strayParameters(program, params, mustArrive); stray != nil {
+		return append(all, stray...)
+	}
+	if unread, advice := program.Unread(mustArrive); unread != nil && command.PassesEach(task) {
+		warn(f.varies(unread), unread[0], "%s seems not to read %s\nhint: %s", runs, strings.Join(unread, ", "), cmp.Or(inConfig(unread...), advice))
+		return all
+	}
+	if unpassed, advice := f.unpassed(task, params, d.Rest); unpassed != nil {
+		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), cmp.Or(inConfig(unpassed...), advice))
 		return all
 	}
 	if file := command.CopiedSettings(task.Command, params); file.Path != "" {
-		_, _, rest, err := code.SetIn(f.WorkDir, file, params)
-		if err != nil {
-			warn(errors.Is(err, sweeps.ErrInvalid), "command", "%s", console.OneLine(err))
-		}
-		for _, name := range slices.Sorted(maps.Keys(rest)) {
-			if !command.Mentions(task.Command, name) && slices.Contains(mustArrive, name) {
-				warn(true, name, "%s has no key %s", file.Path, name)
-			}
+		for _, name := range d.Lost(task) {
+			warn(true, name, "%s has no key %s", file.Path, name)
 		}
 		return all
 	}
-	lacking := f.lacking(program, task, params, mustArrive)
+	lacking := lacking(program, task, params, mustArrive)
 	for _, name := range lacking {
-		warn(true, name, "%s has no option for %s\nhint: %s", runs, name, program.Instead(name))
+		warn(true, name, "%s has no option for %s\nhint: %s", runs, name, cmp.Or(inConfig(name), program.Instead(name)))
 	}
 	if needed := program.Needs(task.Command, names); needed != nil && command.Passes(task) {
 		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", runs, strings.Join(needed, ", "))
@@ -126,6 +132,9 @@ func (f *File) resumeMistakes() []mistake {
 		return nil
 	}
 	name := options[i].Parameter
+	if strings.Contains(string(f.Source), "# "+name+":") { // as in a proposed file: only the user knows whether the script resumes exactly
+		return nil
+	}
 	if strings.Contains(strings.ReplaceAll(passed, "-", "_"), name[strings.LastIndexByte(name, '.')+1:]) ||
 		strings.Contains(f.Program().Text(), "get_last_checkpoint(") { // older Trainer scripts search their output directory
 		return nil
@@ -153,29 +162,18 @@ func (f *File) varies(names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(varied, name) })
 }
 
-// lacking returns the parameters that are neither options of the program nor keys of a config file that it reads.
-func (f *File) lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
+// lacking returns the parameters for which the program has no option.
+func lacking(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
 	lacking := program.Lacks(names)
 	if !command.Passes(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
 		return nil
 	}
-	lacking = outsideFiles(program, f.WorkDir, params, lacking)
 	return slices.DeleteFunc(lacking, func(name string) bool { return !slices.Contains(command.Rest(task.Command, params), name) })
-}
-
-// outsideFiles returns the names of parameters that are no keys of a config file that the program reads.
-func outsideFiles(program *command.Program, dir string, params sweeps.Params, names []string) []string {
-	for _, file := range program.SettingsFiles(params) {
-		if _, _, rest, err := code.SetIn(dir, file, params); err == nil {
-			names = slices.DeleteFunc(names, func(name string) bool { _, left := rest[name]; return !left })
-		}
-	}
-	return names
 }
 
 // unpassed returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
 // what to do. Programs that ask swath or W&B for the parameters get them anyway.
-func (f *File) unpassed(task *sweeps.Task, params sweeps.Params) (names []string, advice string) {
+func (f *File) unpassed(task *sweeps.Task, params sweeps.Params, outsideFiles []string) (names []string, advice string) {
 	if command.Passes(task) || command.CopiedSettings(task.Command, params).Path != "" {
 		return nil, ""
 	}
@@ -183,7 +181,8 @@ func (f *File) unpassed(task *sweeps.Task, params sweeps.Params) (names []string
 	isPassed := func(name string) bool {
 		group, _, _ := strings.Cut(name, ".")
 		isRead := func(v string) bool { return strings.HasPrefix(strings.ToLower(v), strings.ToLower(name)+"=") }
-		return name == sweeps.SeedParam || command.Mentions(task.Command, name) || command.Mentions(task.Command, group) || slices.ContainsFunc(read, isRead)
+		isInFile := len(task.Settings) > 0 && !slices.Contains(outsideFiles, name) && !slices.Contains(outsideFiles, group)
+		return isInFile || name == sweeps.SeedParam || command.Mentions(task.Command, name) || command.Mentions(task.Command, group) || slices.ContainsFunc(read, isRead)
 	}
 	isInput := func(name string) bool {
 		group, _, _ := strings.Cut(name, ".")
@@ -234,18 +233,10 @@ func (f *File) Takes(name string) bool {
 	if _, has := f.ParameterDefault(name); has || f.Spec.Trainer != "" {
 		return has
 	}
-	task, params := f.Spec.Task(), sweeps.Params{name: nil}
-	program := code.Values(f.WorkDir, task).Program
-	files := program.SettingsFiles(params)
-	if copied := command.CopiedSettings(task.Command, params); copied.Path != "" {
-		files = []command.SettingsFile{copied}
-	}
-	hasKey := func(file command.SettingsFile) bool {
-		_, _, rest, err := code.SetIn(f.WorkDir, file, sweeps.Params{name: int64(0)})
-		return err == nil && len(rest) == 0
-	}
-	options := program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
-	return slices.ContainsFunc(files, hasKey) || slices.ContainsFunc(options, func(d command.Declared) bool { return d.Parameter == name })
+	task := f.Spec.Task()
+	delivery, _ := f.deliver(sweeps.Params{name: int64(0)}) // after an error, the name remains
+	options := code.Values(f.WorkDir, task).Program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
+	return len(delivery.Rest) == 0 || slices.ContainsFunc(options, func(d command.Declared) bool { return d.Parameter == name })
 }
 
 // ParameterDefault returns the default value of a parameter, and whether the program takes it, whether or not the file has it.

@@ -175,11 +175,11 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		f.withoutGoal = written
 	}
 	f.chooseWorkDir()
-	if err := f.checkOutputs(); err != nil {
+	if err := f.checkView(); err != nil {
 		return nil, err
 	}
 	var grave spec.FileErrors
-	for _, m := range slices.Concat(f.mistakes(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
+	for _, m := range slices.Concat(f.mistakes(), f.escapedSettings(), f.overriddenSettings(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
 		if opt.strict && m.grave {
 			if m.hint != "" {
 				m.Message += ": " + m.hint
@@ -298,6 +298,9 @@ func (f *File) checkProgram() error {
 	if err != nil {
 		return err
 	}
+	if _, err := f.deliver(planned.Params); err != nil && len(f.Spec.Settings) > 0 {
+		return f.Spec.ErrorAt("settings", "%s", console.OneLine(err))
+	}
 	argv, err := f.Argv(planned)
 	if err != nil {
 		return err
@@ -329,8 +332,9 @@ func installed(name string) bool {
 func (f *File) Argv(p sweeps.Planned) ([]string, error) {
 	values := code.Values(f.WorkDir, f.Spec.Task())
 	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
-	values.Rejected = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, p.Params)
-	argv, err := command.Line(f.Spec.Task(), p.Params, values)
+	d, _ := f.deliver(p.Params) // Read has warned, and the workers may have other files
+	values.Rejected = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
+	argv, err := command.Line(d.Apply(f.Spec.Task()), d.Params, values)
 	if err != nil {
 		return nil, f.Spec.ErrorAt("command", "%s, in trial %d", console.OneLine(err), p.Index)
 	}

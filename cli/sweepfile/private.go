@@ -2,15 +2,23 @@ package sweepfile
 
 import (
 	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/sweeps/command"
 	"swath/worker/view"
 )
 
-// checkOutputs returns an error if the file lists outputs that cannot be private.
-func (f *File) checkOutputs() error {
+// checkView returns an error if the file has keys that need a view, but its trials cannot have one.
+func (f *File) checkView() error {
+	if len(f.Spec.Settings) > 0 && f.function() != "" {
+		return f.Spec.ErrorAt("settings", "settings does not apply to a Python function, which gets its parameters as arguments")
+	}
 	if len(f.Spec.Outputs) == 0 || f.function() == "" {
 		return nil
 	}
@@ -36,6 +44,7 @@ func (f *File) hiddenNote() string {
 		return ""
 	}
 	files, more := view.Hidden(f.WorkDir, f.Spec.Outputs)
+	files = slices.DeleteFunc(files, func(file string) bool { return slices.Contains(f.Spec.Settings, file) })
 	list := strings.Join(files[:min(len(files), named)], ", ")
 	switch {
 	case len(files) == 0:
@@ -49,7 +58,7 @@ func (f *File) hiddenNote() string {
 }
 
 // OutputsNote says what becomes of the trials' outputs; empty if the file lists none.
-func (f *File) OutputsNote() string {
+func (f *File) OutputsNote(home string) string {
 	s := f.Spec
 	if len(s.Outputs) == 0 {
 		return ""
@@ -59,6 +68,11 @@ func (f *File) OutputsNote() string {
 		interrupted = "an interrupted trial starts over"
 	}
 	note := fmt.Sprintf("outputs: each trial has its own %s, stored as its checkpoint; %s", strings.Join(s.Outputs, ", "), interrupted)
+	for _, pattern := range s.Outputs {
+		if link, target := f.linkOutside(pattern); link != "" {
+			note += fmt.Sprintf("\n%s is a link to %s, but outputs are stored in the swath home, here %s\nhint: if that disk is too small, choose another with --home", link, target, home)
+		}
+	}
 	switch {
 	case s.Retention.Last > 0:
 		return note
@@ -68,4 +82,18 @@ func (f *File) OutputsNote() string {
 		note += "\nonly the winner and its contenders keep their outputs"
 	}
 	return note + "\nhint: to keep those of all trials, set `checkpoints: {keep_last: 1}`"
+}
+
+// linkOutside returns the part of a path that is a link out of the working directory, with its target; empty for none.
+func (f *File) linkOutside(name string) (link, target string) {
+	project, _ := filepath.EvalSymlinks(f.WorkDir) // without it, no link is found either
+	for ; name != "."; name = path.Dir(name) {
+		if _, err := os.Readlink(filepath.Join(f.WorkDir, name)); err != nil {
+			continue
+		}
+		if target, err := filepath.EvalSymlinks(filepath.Join(f.WorkDir, name)); err == nil && !fileio.Contains(project, target) {
+			return name, target
+		}
+	}
+	return "", ""
 }

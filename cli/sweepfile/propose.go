@@ -42,8 +42,13 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 	}
 	reads := code.Values(dir, &sweeps.Task{Program: program}).Program
 	draft := spec.Draft{
-		Program: filepath.ToSlash(program), Options: reads.Offers(os.ReadFile), Given: set, Result: reads.Nameless(),
-		Trains: reads.Trains(), Modules: code.Elsewhere(dir, program),
+		Program: filepath.ToSlash(program), Given: set, Result: reads.Nameless(),
+		Trains: reads.Trains(), Modules: code.Elsewhere(dir, program), Saved: savedPaths(dir, program),
+	}
+	named := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
+	draft.Options, draft.Config = reads.Offers(named, os.ReadFile)
+	if slices.ContainsFunc(set, command.SettingsFormat) && !strings.Contains(strings.Join(set, " "), draft.Config) {
+		draft.Config = "" // the user has chosen another file
 	}
 	draft.Options = append(draft.Options, reads.Configured(draft.Program, set, os.ReadFile)...)
 	asks := a.Command == "run" && a.CanAsk()
@@ -78,7 +83,7 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 	}
 	var change adaptation
 	if proposed, err := spec.Parse(source, file); err == nil && len(missing) == 0 {
-		change = adapt(program, reads, proposed.Space.Parameters())
+		change = adapt(program, reads, &File{Spec: proposed, WorkDir: dir})
 	}
 	if !asks || len(missing) > 0 || change.advice != "" && change.lines == nil {
 		fill := ""
@@ -111,6 +116,18 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 	return file, source, errors.Join(err, f.Close())
 }
 
+// savedPaths returns the paths to which a program saves. A directory with files may have inputs, which outputs would hide.
+func savedPaths(dir, program string) []command.SavedPath {
+	paths := command.SavedPaths(code.Open(dir, []string{program}).Text())
+	for i, saved := range paths {
+		entries, _ := code.List(filepath.Join(dir, saved.Pattern), 10)
+		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }) {
+			paths[i].Doubt = "unless it has inputs; without this line, trials may overwrite your files there"
+		}
+	}
+	return paths
+}
+
 // unused returns the name of a file that does not exist yet.
 func unused(name, ending string) string {
 	file := name + ending
@@ -137,10 +154,10 @@ func (a *Loader) withoutGPU(options []command.Declared) (given []string) {
 }
 
 // apart returns the values with which each trial writes into its own directory: trials that run at the same time would overwrite each other's
-// files. A program that can resume writes into its checkpoint directory, and is told where to resume from.
+// files. A program that can resume writes into its checkpoint directory. It is not told to resume, because some scripts then train longer.
 func apart(options []command.Declared) (given []string) {
-	dir, resume := "${artifacts}", slices.IndexFunc(options, command.Declared.Resumes)
-	if resume >= 0 {
+	dir := "${artifacts}"
+	if slices.ContainsFunc(options, command.Declared.Resumes) {
 		dir = "${checkpoints}"
 	}
 	for _, o := range options {
@@ -150,9 +167,6 @@ func apart(options []command.Declared) (given []string) {
 		} else if file != "" {
 			given = append(given, o.Parameter+"="+dir+"/"+filepath.Base(file))
 		}
-	}
-	if resume >= 0 && len(given) > 0 {
-		given = append(given, options[resume].Parameter+"=${resume}")
 	}
 	return given
 }
@@ -177,15 +191,17 @@ type adaptation struct {
 	before, after string
 }
 
-func adapt(program string, reads *command.Program, parameters []spec.ParameterInfo) adaptation {
+func adapt(program string, reads *command.Program, proposed *File) adaptation {
 	var names []string
 	params := sweeps.Params{}
-	for _, p := range parameters {
+	for _, p := range proposed.Spec.Space.Parameters() {
 		names, params[p.Name] = append(names, p.Name), int64(1)
 	}
+	delivery, _ := proposed.deliver(params) // Read reports the error
+	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.Rest, name) })
 	c := adaptation{program: program, kept: unused(program, ".orig")}
 	if c.unread, c.advice = reads.Unread(names); c.advice == "" {
-		if c.unread = outsideFiles(reads, ".", params, reads.Lacks(names)); len(c.unread) > 0 {
+		if c.unread = reads.Lacks(names); len(c.unread) > 0 {
 			c.advice = reads.Add(c.unread)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"swath/cli/home"
 	"swath/internal/chunk"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/worker/bundle"
 	"swath/worker/code"
@@ -63,7 +62,7 @@ func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 // Program returns the program that the command runs, as far as its files are on this machine.
 func (f *File) Program() *code.Program {
 	if f.code == nil {
-		f.code = code.Open(f.WorkDir, command.Common(f.Spec.Task(), code.Values(f.WorkDir, f.Spec.Task())))
+		f.code = code.Open(f.WorkDir, code.CommandWords(f.WorkDir, f.Spec.Task()))
 	}
 	return f.code
 }
@@ -119,7 +118,11 @@ func (f *File) tree(ctx context.Context) (code.Tree, error) {
 	if f.function() != "" {
 		return f.functionTree(ctx)
 	}
-	return code.FindTree(f.WorkDir, f.Program().Files(), f.Spec.Data, maxCode)
+	own := f.Program().Files()
+	for _, file := range f.Spec.Settings { // git may ignore it
+		own = append(own, filepath.Join(f.WorkDir, file))
+	}
+	return code.FindTree(f.WorkDir, own, f.Spec.Data, maxCode)
 }
 
 // copyFolder packs the directory of a program and uploads it, unless the coordinator has it.

@@ -28,6 +28,12 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 	if err != nil {
 		return nil, err
 	}
+	if wrong := f.wrongDefault(); wrong != "" {
+		if code.Config = sweeps.ConfigNamedOnly; cl.Require(ctx, []sweeps.Feature{sweeps.FeatureSettings}) != nil {
+			return nil, f.Spec.ErrorAt("command", "the coordinator is older than this swath, and would train with %s instead of the config file in the command\n"+
+				"hint: upgrade the coordinator, or write ${settings:FILE} in place of the file", wrong)
+		}
+	}
 	return cl.Submit(ctx, sweeps.Submission{
 		ID: s.ID, Source: f.Source, File: f.Path, Name: s.Name, WorkDir: f.WorkDir, By: cl.User(), Code: code, Data: data,
 		Reuse: s.Reuse, Program: f.ProgramDigest(), Text: f.sourceText(code),

@@ -28,6 +28,15 @@ func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []str
 	return lines
 }
 
+// EditedSettings says what a command needs to repeat a trial whose parameters were in config files.
+func EditedSettings(sw *sweeps.Sweep, t *sweeps.Trial, files []string) []string {
+	if len(files) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("to repeat the trial, first replace %s with its edited copy from `swath artifacts get %s --out DIR`",
+		strings.Join(strings.Fields(strings.Join(files, ", ")), " "), reference(sw, t))}
+}
+
 // reference names a trial on a command line.
 func reference(sw *sweeps.Sweep, t *sweeps.Trial) string {
 	return command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))

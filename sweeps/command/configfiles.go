@@ -35,20 +35,30 @@ func findLoaded(files []*source) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(written, name) })
 }
 
+// OnlyWrites reports whether a source names a file only to write it.
+func OnlyWrites(source, name string) bool {
+	return strings.Contains(source, name) && !strings.Contains(writtenFile().ReplaceAllString(source, ""), name)
+}
+
 // ConfigFiles returns the config files that a task reads although no word of its command and no parameter is their path. They may not
 // exist. script is the path of the program, parameters are the names of the sweep's parameters, and read is as for [Program.Configured].
 func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []string, read func(file string) ([]byte, error)) (files []string) {
 	if copied := CopiedSettings(task.Command, nil).Path; copied != "" {
 		files = append(files, copied)
 	}
-	files = append(files, p.loaded...)
-	words := Words(task.Command)
+	files = slices.Concat(files, task.Settings, p.loaded)
+	words, values := Words(task.Command), p.optionValues(task.Command)
 	isGiven := func(o *Option) bool {
 		return slices.ContainsFunc(parameters, func(name string) bool { return p.option(name) == o }) ||
 			slices.ContainsFunc(words, func(word string) bool { return word == o.Name || strings.HasPrefix(word, o.Name+"=") })
 	}
 	for name, o := range p.options {
 		file := strings.Trim(o.Default, `"'`)
+		for _, value := range values[o.Name] {
+			if isJoined := !slices.Contains(words, value); isJoined && SettingsFormat(value) && configOption().MatchString(name) {
+				files = append(files, value)
+			}
+		}
 		if !SettingsFormat(file) || isGiven(o) {
 			continue
 		}
@@ -73,6 +83,30 @@ func (p *Program) HydraDir(script string) string {
 	}
 	return path.Join(path.Dir(script), p.hydra.dir)
 }
+
+var multirunMode = lazyregexp.New(`(?m)^[^#\n]*\bmode:\s*["']?MULTIRUN`)
+
+// Multirun reports whether Hydra would run a sweep of its own in each trial. The arguments are as for [Program.NoHydraKeys].
+func (p *Program) Multirun(task *sweeps.Task, script string, params sweeps.Params, read func(string) ([]byte, error)) (is bool) {
+	if p.hydra.name == "" {
+		return false
+	}
+	given := argumentsOf(task.Command)
+	for _, leaf := range params.Leaves() {
+		given = append(slices.Clip(given), strings.TrimLeft(leaf.Path, "+")+"="+Python(leaf.Value))
+	}
+	p.Configured(script, given, func(file string) ([]byte, error) {
+		text, err := read(file)
+		is = is || multirunMode().Match(text)
+		return text, err
+	})
+	asks := func(word string) bool { return word == "-m" || word == "--multirun" || word == "hydra.mode=MULTIRUN" }
+	return is && !slices.Contains(given, "hydra.mode=RUN") || slices.ContainsFunc(given, asks)
+}
+
+// MultirunWarning describes the result of [Program.Multirun], with a hint.
+const MultirunWarning = "Hydra's MULTIRUN starts several jobs in each trial, and their values become one curve; " +
+	"hint: remove --multirun, and add to `parameters` in the sweep file: hydra.mode: {value: RUN}"
 
 // NoHydraKeys returns those inputs of expressions that Hydra would reject as overrides, because its config does not have them. It
 // returns none if it cannot read the whole config. exists and read take paths relative to the working directory.

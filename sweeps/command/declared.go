@@ -37,16 +37,21 @@ func (p *Program) Declared() (all []Declared) {
 	})
 }
 
-// Offers returns what a first sweep could vary: the declared options, and if none of them is promising, the settings of the program's file, or
+// Offers returns what a first sweep could vary: the declared options, and if none of them is promising, the keys of a config file, or
 // the program's variables and constants. The program does not read its constants from outside: Unread and Add say what to change.
-func (p *Program) Offers(read func(file string) ([]byte, error)) []Declared {
-	all := p.Declared()
-	if slices.ContainsFunc(all, func(d Declared) bool { return d.Promise() >= 0 }) {
-		return all
+// named are the config files that the source names, and config is the one whose keys are offered.
+func (p *Program) Offers(named []string, read func(file string) ([]byte, error)) (all []Declared, config string) {
+	promises := func(d Declared) bool { return d.Promise() >= 0 }
+	if all = p.Declared(); slices.ContainsFunc(all, promises) {
+		return all, ""
 	}
-	if file := p.settingsFile(); file != "" {
-		if text, err := read(file); err == nil {
-			return append(all, settingsIn(file, text)...)
+	if p.TakesAnyKey() {
+		named = nil
+	}
+	for i, file := range append([]string{p.settingsFile()}, named...) {
+		keys := ConfigKeys(file, read)
+		if i == 0 && len(keys) > 0 || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declared.Varies) {
+			return withKeys(all, keys), file
 		}
 	}
 	slices.SortStableFunc(p.settings, func(a, b Declared) int { return cmp.Compare(a.Line, b.Line) })
@@ -56,7 +61,29 @@ func (p *Program) Offers(read func(file string) ([]byte, error)) []Declared {
 			all = append(all, d)
 		}
 	}
-	return all
+	return all, ""
+}
+
+// ConfigKeys returns the keys of a config file as options; none if it cannot be read.
+func ConfigKeys(file string, read func(file string) ([]byte, error)) []Declared {
+	text, err := read(file)
+	if err != nil || !SettingsFormat(file) {
+		return nil
+	}
+	return settingsIn(file, text)
+}
+
+// withKeys adds the keys of a config file to options. An option of the same name overrides a key if it has a default of its own.
+func withKeys(options, keys []Declared) []Declared {
+	for _, k := range keys {
+		switch i := slices.IndexFunc(options, func(o Declared) bool { return o.Parameter == k.Parameter }); {
+		case i < 0:
+			options = append(options, k)
+		case options[i].Value() == "":
+			options[i] = k
+		}
+	}
+	return options
 }
 
 // Nameless returns the result that a program prints without a name. It has no name itself if there is none.
@@ -110,7 +137,7 @@ func (d Declared) Promise() int {
 
 // Listed reports whether a first sweep file mentions the option. Installed packages declare many options that few users change.
 func (d Declared) Listed() bool {
-	return !d.Installed || slices.ContainsFunc(d.words(), func(word string) bool { return word == "epochs" || slices.Contains(promising, word) })
+	return !d.Installed || d.Resumes() || slices.ContainsFunc(d.words(), func(word string) bool { return word == "epochs" || slices.Contains(promising, word) })
 }
 
 // Begins reports whether the program trains or evaluates only if the option says so, as with do_train.

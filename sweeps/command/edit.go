@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"strings"
 
 	"swath/internal/lazyregexp"
@@ -60,15 +59,6 @@ func (p *Program) Edit(text string, names []string) (changed string, shown []str
 		end = "\r\n"
 	}
 	first, put, variables := len(lines), map[int]string{}, false // what to put before a line
-	if p.file != "" {                                            // then all settings are in it
-		s := &source{text: text}
-		at := strings.Index(text, p.file)
-		if at < 0 || strings.Count(text, p.file) > 1 {
-			return "", nil
-		}
-		p = &Program{replace: map[string]change{"": {edit: edit{line: s.line(at), old: p.file, new: fmt.Sprintf("os.environ.get(\"CONFIG\", %s)", p.file)}}}}
-		names = []string{""}
-	}
 	for _, name := range names {
 		e := p.replace[strings.ToLower(name)].edit
 		if e.line == 0 || e.line > len(lines) || strings.Count(lines[e.line-1], e.old) != 1 {

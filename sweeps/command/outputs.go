@@ -62,7 +62,7 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 	for _, name := range slices.Sorted(maps.Keys(task.Env)) {
 		consider("env", name, task.Env[name])
 	}
-	for _, file := range append(slices.Clone(files), CopiedSettings(task.Command, nil).Path, program.settingsFile()) {
+	for _, file := range append(slices.Concat(task.Settings, files), CopiedSettings(task.Command, nil).Path, program.settingsFile()) {
 		if !SettingsFormat(file) {
 			continue
 		}

@@ -261,7 +261,7 @@ func TestConstantsOfAProgramAreReplaced(t *testing.T) {
 		{"settings of another module", "t.py", "from config import cfg\nlr = 0.1\n", "", ""},
 		{"after the replacement", "t.py", `import os; lr = float(os.environ.get("LR", 1e-2))`, "width", "make it read its arguments, or the environment variable WIDTH"},
 		{"a config file", "t.py", "config = yaml.safe_load(open('config.yaml'))\nwandb.init(config=config)", "lr width",
-			"it reads a config file with a fixed name. To let the sweep set its values, replace 'config.yaml' in the script with `os.environ.get(\"CONFIG\", 'config.yaml')`, and import os"},
+			"make it read its arguments, or the environment variables LR, WIDTH"},
 		{"settings in a file that a sweep can change", "t.py", "config = yaml.safe_load(open(os.environ.get(\"CONFIG\", 'config.yaml')))", "", ""},
 		{"a shell's arguments without names", "t.sh", "fit $1 $2 --width $WIDTH\n", "lr", "it takes positional arguments, so list the parameters in their order, as in command: [\"${interpreter}\", \"${program}\", \"${lr}\"]"},
 		{"a Makefile", "Makefile", "all:\n\ttrain --lr $(LR)", "width", "use $(width) in it"},

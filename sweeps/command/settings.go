@@ -21,47 +21,73 @@ import (
 // makes matches a source that makes its parser itself, rather than adding options to that of a library.
 var makes = lazyregexp.New(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?:click|\w+)\.command\b`)
 
-// open matches parsers that accept other options than the source names.
-var open = lazyregexp.New(`\bparse_known_args\(|\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
+// open matches parsers that have other options than the source names.
+var open = lazyregexp.New(`\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
 
 // SettingsFile is a file of settings that a program reads.
 type SettingsFile struct {
 	Option string // the parameter that names the file
 	Path   string
-	Keys   []string // the parameters that can only be in the file, as they are no options
+	// Word is the path as the command has it; empty if a parameter or the option's default names the file.
+	Word string
+	Keys []string // the parameters that can only be in the file, as they are no options
 }
 
-// SettingsFiles returns the files of settings that a program reads with these parameters. There are none if all
-// parameters are options, or may be.
-func (p *Program) SettingsFiles(params sweeps.Params) (files []SettingsFile) {
-	if !p.closed || p.sets != nil {
+// SettingsFiles returns the config files that a program reads with a command and these parameters. There are none if all parameters are
+// options, or may be.
+func (v Values) SettingsFiles(items []string, params sweeps.Params) (files []SettingsFile) {
+	p := v.program()
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(params)), p.HasOption)
+	if !p.closed || p.sets != nil || len(keys) == 0 {
 		return nil
 	}
-	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(params)), func(name string) bool {
-		return p.option(name) != nil || slices.Contains(p.known, underscored(name))
-	})
-	if len(keys) == 0 {
-		return nil
-	}
+	inCommand, seen := p.optionValues(items), map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
-		file := strings.Trim(p.options[name].Default, `"'`)
-		for _, spelling := range []string{name, strings.ReplaceAll(name, "_", "-")} {
-			if given, is := params[spelling].(string); is {
-				name, file = spelling, given
-			}
+		o := p.options[name]
+		if seen[o.Name] { // an option has several names
+			continue
 		}
-		if given, is := params[name].(string); SettingsFormat(file) || is && file == given { // a directory may have such a file
-			files = append(files, SettingsFile{name, file, keys})
+		seen[o.Name] = true
+		parameter := p.parameterOf(o, params)
+		switch given, isText := params[parameter].(string); {
+		case isText: // a directory may have such a file
+			files = append(files, SettingsFile{Option: parameter, Path: given, Keys: keys})
+		case inCommand[o.Name] != nil:
+			for _, word := range slices.Backward(inCommand[o.Name]) { // later files override earlier ones
+				file, _ := Line(&sweeps.Task{Command: []string{word}}, params, v) // the whole command has the same error
+				if output, _ := isOutput(nameWords(o.Name), word); len(file) == 1 && SettingsFormat(file[0]) && !output {
+					files = append(files, SettingsFile{Option: name, Path: file[0], Word: word, Keys: keys})
+				}
+			}
+		case SettingsFormat(strings.Trim(o.Default, `"'`)):
+			files = append(files, SettingsFile{Option: name, Path: strings.Trim(o.Default, `"'`), Keys: keys})
 		}
 	}
 	return files
 }
 
+// parameterOf returns the parameter that sets an option; empty for none.
+func (p *Program) parameterOf(o *Option, params sweeps.Params) string {
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		if own := p.option(name); own != nil && own.Name == o.Name {
+			return name
+		}
+	}
+	return ""
+}
+
+// HasOption reports whether the source shows an option or an environment variable for a parameter.
+func (p *Program) HasOption(name string) bool {
+	return p.option(name) != nil || slices.Contains(p.known, underscored(name)) || p.variables[strings.ToLower(name)] != ""
+}
+
+// TakesAnyKey reports whether the program takes the keys of its configuration as arguments, as with Hydra.
+func (p *Program) TakesAnyKey() bool {
+	return p.sets != nil || slices.Contains([]style{dottedKey, dottedFlag, override, key, pair}, p.style)
+}
+
 // settingsFile returns the file of settings that a program reads if nobody names another one; empty if the source shows none.
 func (p *Program) settingsFile() string {
-	if p.file != "" {
-		return texts(p.file)[0]
-	}
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		if file := strings.Trim(p.options[name].Default, `"'`); p.closed && p.sets == nil && SettingsFormat(file) {
 			return file
@@ -121,6 +147,23 @@ func CopiedSettings(items []string, params sweeps.Params) SettingsFile {
 	return SettingsFile{}
 }
 
+// ReplaceWord returns a command with another path wherever a word, or the value of an option, is old.
+func ReplaceWord(items []string, old, path string) []string {
+	whole := regexp.MustCompile(`(^|[\s="'])` + regexp.QuoteMeta(old) + `($|[\s"';&|)])`)
+	items = slices.Clone(items)
+	for i, item := range items {
+		items[i] = whole.ReplaceAllStringFunc(item, func(match string) string {
+			word := path
+			if IsScript(items, i) { // a shell gets variables instead of macros
+				variable := cmp.Or(map[byte]string{'"': `$SWATH_ARTIFACT_DIR`, '\'': `'"$SWATH_ARTIFACT_DIR"'`}[match[0]], `"$SWATH_ARTIFACT_DIR"`)
+				word = strings.Replace(path, "${artifacts}", variable, 1)
+			}
+			return strings.Replace(match, old, word, 1)
+		})
+	}
+	return items
+}
+
 // copyOf returns the name of a copy among the trial's artifacts. It is empty for a directory, whose only file is copied.
 func copyOf(file string) string {
 	if path.Ext(file) == "" {
@@ -170,6 +213,28 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 		return nil, nil, fmt.Errorf("write the config file %s: %w", f.Path, err)
 	}
 	return changed, rest, nil
+}
+
+// Find returns the full keys that each of the file's Keys may mean in its text. It returns nothing for a sweep file, or for an invalid one.
+func (f SettingsFile) Find(text []byte) map[string][]string {
+	file, err := readSettings(f.Path, text)
+	if err != nil || IsSweepFile(text) {
+		return nil
+	}
+	found := map[string][]string{}
+	for _, name := range f.Keys {
+		if at := file.find(name); len(at) > 0 {
+			found[name] = at
+		}
+	}
+	return found
+}
+
+var searchSpace = lazyregexp.New(`(?s)\bparameters"?\s*:.*\b(?:values?|min|distribution)"?\s*:`)
+
+// IsSweepFile reports whether a text looks like a sweep file, or like the draft of one.
+func IsSweepFile(text []byte) bool {
+	return bytes.Contains(text, []byte("method")) && searchSpace().Match(text)
 }
 
 // find returns the paths that a parameter's name may mean. Keys outside of lists take precedence. An index is written a.0.b or a[0].b.

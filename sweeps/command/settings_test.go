@@ -28,7 +28,7 @@ func TestParametersAreSetInAFileOfSettings(t *testing.T) {
 		{"a library's parser", strings.Replace(parser, "ArgumentParser", "lib.parser", 1), sweeps.Params{"depth": int64(5)}, "", ""},
 		{"an option in another form", parser + "Option(['--depth'])", sweeps.Params{"depth": int64(5)}, "", ""},
 	} {
-		files := ReadProgram([]Source{{"t.py", []byte(c.source)}}).SettingsFiles(c.params)
+		files := Values{Program: ReadProgram([]Source{{"t.py", []byte(c.source)}})}.SettingsFiles(nil, c.params)
 		if len(files) == 0 {
 			if c.want+c.rest != "" {
 				t.Errorf("%s: no file", c.name)

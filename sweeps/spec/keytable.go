@@ -61,6 +61,7 @@ var fileKeys = []fileKey{
 	{"setup", editable, false, "setup", "setup"},
 	{"warm", editable, false, anyVersion, anyVersion}, // a worker without it is only slower
 	{"data", fixed, false, sweeps.FeatureData, sweeps.FeatureData},
+	{"settings", fixed, true, sweeps.FeatureSettings, sweeps.FeatureSettings},
 	{"outputs", fixed, true, sweeps.FeatureOutputs, sweeps.FeatureOutputs},
 	{"resume", editable, false, sweeps.FeatureOutputs, anyVersion}, // it applies only with outputs
 	{"env", fixed, true, anyVersion, anyVersion},

@@ -14,6 +14,9 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	for _, f := range s.needs.worker {
 		list = append(list, workerFeature(f))
 	}
+	if s.Config == sweeps.ConfigNamedOnly {
+		list = append(list, workerFeature(sweeps.FeatureSettings))
+	}
 	asks := func(p *param) bool {
 		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.included, any("bf16")))
 	}

@@ -59,7 +59,8 @@ parser.add_argument('--model-ema-decay', type=float, default=0.9998)`, nil, "lr_
 			name = "t.sh"
 		}
 		program := command.ReadProgram([]command.Source{{Name: name, Text: []byte(c.source)}})
-		file, missing := Draft{Program: "t.py", Options: program.Offers(func(string) ([]byte, error) { return []byte(c.settings), nil }), Given: c.given, Result: program.Nameless()}.Propose()
+		options, config := program.Offers([]string{"c.json"}, func(string) ([]byte, error) { return []byte(c.settings), nil })
+		file, missing := Draft{Program: "t.py", Options: options, Config: config, Given: c.given, Result: program.Nameless()}.Propose()
 		s, err := Parse(file, "t.yaml")
 		if err != nil {
 			t.Errorf("%s: %v\n%s", c.name, err, file)

@@ -10,7 +10,7 @@ import (
 
 // ReuseKey covers what a trial's result depends on beside the trial's id, as far as a sweep knows it. The id covers
 // the trainer or command, and the parameters. The key covers the variables of the file's env, the patterns by which
-// metrics are read, the outputs, and the content of the program. program is a digest of this content. It is empty for a built-in
+// metrics are read, the outputs, the config files, and the content of the program. program is a digest of this content. It is empty for a built-in
 // trainer, or if nobody could read the program. The key has sixteen hexadecimal digits.
 //
 // Trials with the same id in sweeps with the same reuse key are equal: see Sweep.Reuse. The key does not cover the
@@ -26,6 +26,9 @@ func (s *Spec) ReuseKey(program string) string {
 	}
 	if len(s.Outputs) > 0 { // without them, trials may have read each other's files
 		parts = append(parts, strings.Join(s.Outputs, "\n"))
+	}
+	if len(s.Settings) > 0 { // without them, trials may not have got their parameters
+		parts = append(parts, []any{"settings", strings.Join(s.Settings, "\n")})
 	}
 	sum := sha256.Sum256(sweeps.AppendJSON([]byte("swath basis 1\n"), parts))
 	return hex.EncodeToString(sum[:8])

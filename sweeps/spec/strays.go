@@ -34,7 +34,7 @@ var (
 )
 
 // lenientKeys are newer than some files that have a similar key, and these files must keep running.
-var lenientKeys = []string{"labels", "outputs", "resume"}
+var lenientKeys = []string{"labels", "outputs", "resume", "settings"}
 
 // runsInWandb reports whether W&B runs the file, as far as its keys tell.
 func runsInWandb(entries []entry) bool {
@@ -54,6 +54,10 @@ func (d *decoder) knownKey(e entry, entries []entry, forWandb bool) bool {
 		d.idle = append(d.idle, e)
 	case e.key == "resume" && !has("outputs"):
 		d.strayf(e, "resume has no effect without outputs; hint: for promoted trials, set resume under budget; to chain trials, use continue")
+	case e.key == "settings" && !namesConfigFiles(e.value): // older files may have the key for another program
+		if !shared(e) {
+			d.strayf(e, "settings has no effect; hint: give it the path of a YAML, JSON, TOML or INI file, or a list of them")
+		}
 	case slices.Contains(keyNames, e.key):
 		return !forWandb || d.ours(e)
 	case slices.Contains(ignoredKeys, e.key), shared(e):

@@ -59,7 +59,7 @@ func TestProgramThatReadsNoParametersIsFound(t *testing.T) {
 	for source, deaf := range map[string]bool{
 		"model.fit(Input(shape), optimizer='adam', lr=0.1)": true,
 		"import sys\nlr = float(sys.argv[1][5:])":           false,
-		"lr = json.load(open('settings'))['lr']":            false,
+		"lr = json.load(open('settings'))['lr']":            true,
 	} {
 		file := harness.Write(t, "sweep.yaml", "program: train.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2]}}\n")
 		if err := os.WriteFile(filepath.Join(filepath.Dir(file), "train.py"), []byte(source), 0o644); err != nil {

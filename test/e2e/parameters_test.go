@@ -79,7 +79,7 @@ func TestCopiesOfSettings(t *testing.T) {
 		t.Skip("there is no Python")
 	}
 	const program = `import argparse, json
-parser = argparse.ArgumentParser()
+parser = argparse.ArgumentParser(parents=[])  # may have more options, so swath does not edit the file unasked
 parser.add_argument("file")
 print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 `

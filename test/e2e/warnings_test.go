@@ -78,7 +78,7 @@ notify: [c]
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
 			want := kind.Level() >= level && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
-			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && kind == sweeps.WarnFinalValue {
+			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && (kind == sweeps.WarnFinalValue || kind == sweeps.WarnSavedModel) {
 				want = true
 			}
 			if strings.Contains(text, marker(kind)) != want {

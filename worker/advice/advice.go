@@ -13,6 +13,7 @@ import (
 
 	"swath/scrape"
 	"swath/sweeps"
+	"swath/worker/code"
 	"swath/worker/exec"
 )
 
@@ -26,6 +27,8 @@ type Trial struct {
 	Outcome sweeps.Outcome
 	Read    exec.Position
 	Doubt   string // why metrics of loggers are not recorded; mostly empty
+	// Delivery says which parameters were set in config files; nil if that is not known.
+	Delivery *code.Delivery
 
 	texts map[exec.Stream][]byte // what was printed, once it was asked for
 }
@@ -40,11 +43,11 @@ func About(t Trial) []sweeps.Hint {
 	case t.Outcome.OK() && t.Task.Objective == "":
 		return []sweeps.Hint{t.ignored(), t.aimless()}
 	case t.Outcome.OK():
-		return []sweeps.Hint{t.ignored(), t.ambiguous(), {Kind: sweeps.WarnPattern, Text: t.objective()}, sweeps.Remark(t.Doubt)}
+		return []sweeps.Hint{t.ignored(), cmp.Or(t.multirun(), t.ambiguous()), {Kind: sweeps.WarnPattern, Text: t.objective()}, sweeps.Remark(t.Doubt)}
 	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message):
 		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
-	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.refused(), t.aboutData()))}
+	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.lacksNeighbor(), t.refused(), t.aboutData()))}
 }
 
 // aimless returns advice about a sweep that names no metric, and so has no results, though its program prints one.

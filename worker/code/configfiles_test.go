@@ -23,7 +23,7 @@ func TestWhichConfigFilesCount(t *testing.T) {
 		{"an output", option("save_config", "a.yaml"), "", "", ""},
 		{"a possible output", option("stats", "a.yaml"), "", "", ""},
 		{"an output with a similar name", option("confusion_file", "r.json"), "", "", ""},
-		{"a default that the command replaces", option("config", "a.yaml"), "--config=b.yaml", "", ""},
+		{"a default that the command replaces", option("config", "a.yaml"), "--config=b.yaml", "", "b.yaml"},
 		{"a default that a parameter replaces", option("config", "a.yaml"), "", "config", ""},
 		{"a copy", option("config", "a.yaml"), "--config ${settings:b.yaml}", "", "b.yaml"},
 		{"a fixed name", option("lr", "1") + "yaml.safe_load(open('a.yaml'))", "", "", "a.yaml"},

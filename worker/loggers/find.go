@@ -1,13 +1,13 @@
 package loggers
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
+	"swath/worker/code"
 	"swath/worker/wandb"
 )
 
@@ -42,57 +42,24 @@ func originOf(path string) (o origin, ok bool) {
 	return o, true
 }
 
-const (
-	// maxEntries is how many files and directories a search looks at. Directories with datasets may have millions.
-	maxEntries = 200_000
-	// perSecond is how many it looks at for each second that the trial has run, so that it costs little beside the trial.
-	perSecond = 10_000
-	// piece is how many are read at a time. A piece without a directory and an event file indicates a dataset.
-	piece = 2_000
-	// manyFolders is how many directories in one directory are a collection, such as one of runs. There, only the directories that
-	// have changed are searched.
-	manyFolders = 100
-)
+// tick is how coarse the times of files are.
+const tick = 10 * time.Millisecond
 
-// search returns the event files and run files below a directory, those in near directories first. since is when the trial began. The search
-// leaves out the directory skipped, and directories that hold no results.
+// search returns the event files and run files below a directory, except in the directory skipped. since is when the trial began.
 func search(root, skipped string, since time.Time) (found []string) {
-	left := int(min(maxEntries, piece+perSecond*time.Since(since).Seconds()))
-	for queue := []string{root}; len(queue) > 0 && left > 0; queue = queue[1:] {
-		dir := queue[0]
-		f, err := os.Open(dir)
-		if err != nil {
-			continue
-		}
-		var folders []string
-		for results := true; results && left > 0; {
-			list, _ := f.ReadDir(piece) // what cannot be read has no results
-			left -= len(list)
-			results = false
-			for _, e := range list {
-				path := filepath.Join(dir, e.Name())
-				switch {
-				case isLog(path) && !e.IsDir():
-					found, results = append(found, path), true
-				case strings.HasPrefix(e.Name(), "."), path == skipped, e.Name() == "node_modules", e.Name() == "site-packages":
-				case e.IsDir(), e.Type()&fs.ModeSymlink != 0 && dir == root && isDir(path): // runs may be on another disk
-					folders, results = append(folders, path), true
-				}
+	// If the search is incomplete, so is that for shared files, which reports it.
+	code.Search{Roots: []string{root}, Since: since.Add(-tick), Links: true, OnlyNew: true, Skip: skipped}.Run(func(l code.Listing) {
+		for _, e := range l.Files {
+			if path := filepath.Join(l.Dir, e.Name()); isLog(path) {
+				found = append(found, path)
 			}
 		}
-		_ = f.Close() // opened for reading
-		for _, path := range folders {
-			if len(folders) <= manyFolders || changed(path, since) {
-				queue = append(queue, path)
-			}
-		}
-	}
+	})
 	return found
 }
 
 // changed reports whether something may have been made in a directory since a time.
 func changed(dir string, since time.Time) bool {
-	const tick = 10 * time.Millisecond // the times of files are that coarse
 	st, err := os.Lstat(dir)
 	return err == nil && st.ModTime().After(since.Add(-tick))
 }

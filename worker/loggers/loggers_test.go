@@ -274,7 +274,7 @@ func TestWhoseFile(t *testing.T) {
 func TestSearchAmongManyRuns(t *testing.T) {
 	root := t.TempDir()
 	long := time.Now().Add(-time.Hour)
-	for i := range 3 * manyFolders {
+	for i := range 300 {
 		dir := filepath.Join(root, "runs", fmt.Sprint(i))
 		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "events"+mark+"1.old"), nil, 0o644), os.Chtimes(dir, long, long)); err != nil {
 			t.Fatal(err)

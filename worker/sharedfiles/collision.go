@@ -9,6 +9,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // Collision describes the files that trials share.
@@ -32,8 +33,10 @@ func (t *Trial) Collision(completed bool) *Collision {
 	}
 	var c Collision
 	for family, kin := range w.families() {
+		sharesSecond := w.sharesSecond(kin)
 		for _, path := range kin {
-			if f := w.files[path]; f.replaced && w.isShared(f, kin, family == w.relative(path)) {
+			f := w.files[path]
+			if sharesSecond && f.crowded || f.replaced && w.isShared(f, kin, family == w.relative(path)) && !w.mayBeUsers(path) {
 				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || f.crowded
 			}
 		}
@@ -54,6 +57,9 @@ func (t *Trial) Collision(completed bool) *Collision {
 // the same result with other parameters, as if the script had found a model and skipped its training.
 func (t *Trial) dependsOn(path string) bool {
 	f := t.watcher.files[path]
+	if f.replaced && t.watcher.mayBeUsers(path) {
+		return false
+	}
 	for key := range f.all {
 		if writer := t.watcher.trials[key]; writer != nil && len(f.all) == 1 {
 			return f.replaced && f.writes > 2 || writer.result == t.result && !reflect.DeepEqual(writer.params, t.params) && !isCacheName(path)
@@ -62,11 +68,9 @@ func (t *Trial) dependsOn(path string) bool {
 	return false
 }
 
-var cacheName = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
-
 // isCacheName keeps a tie between two trials from casting doubt on an obvious cache.
 func isCacheName(path string) bool {
-	return cacheName().MatchString(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
+	return command.IsDataName(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
 }
 
 // isShared reports whether two trials must have written a file whose content was replaced. kin are the files of its family.

@@ -35,18 +35,17 @@ func newNotifier(changed func(path string, isDir bool), rescan func()) *notifier
 	return n
 }
 
-// watch asks for the writes in a directory, and reports whether they were not reported so far.
-func (n *notifier) watch(dir string) (added bool) {
+// watch asks for the writes in a directory.
+func (n *notifier) watch(dir string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.events == nil || n.watched[dir] || len(n.watched) >= maxWatches {
-		return false
+		return
 	}
 	wd, err := unix.InotifyAddWatch(n.fd, dir, unix.IN_CLOSE_WRITE|unix.IN_MOVED_TO|unix.IN_CREATE|unix.IN_ONLYDIR)
 	if err == nil {
 		n.dirs[int32(wd)], n.watched[dir] = dir, true
 	}
-	return err == nil
 }
 
 func (n *notifier) read(changed func(path string, isDir bool), rescan func()) {

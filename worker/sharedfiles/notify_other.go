@@ -9,4 +9,4 @@ func newNotifier(_ func(path string, isDir bool), rescan func()) *notifier {
 	return &notifier{newPoller(rescan)}
 }
 
-func (*notifier) watch(string) (added bool) { return false }
+func (*notifier) watch(string) {}

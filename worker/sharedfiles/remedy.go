@@ -12,6 +12,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // Remedy returns the line for the sweep file that gives each trial its own copy of some files, with an introduction. It moves them with
@@ -42,6 +43,11 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 		slices.Sort(moved)
 		return "to give each trial its own copy, add to `parameters` in the sweep file: " + strings.Join(slices.Compact(moved), "; hint: and: ")
 	}
+	return "to give each trial its own copy, " + w.outputsLine(patterns...)
+}
+
+// outputsLine tells the user to add patterns to the key outputs.
+func (w *Watcher) outputsLine(patterns ...string) string {
 	slices.Sort(patterns)
 	verb := "add to the sweep file"
 	if len(w.Outputs) > 0 {
@@ -51,7 +57,62 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 	for _, pattern := range slices.Concat(w.Outputs, slices.Compact(patterns)) {
 		quoted = append(quoted, strconv.Quote(pattern))
 	}
-	return fmt.Sprintf("to give each trial its own copy, %s: outputs: [%s]", verb, strings.Join(quoted, ", "))
+	return fmt.Sprintf("%s: outputs: [%s]", verb, strings.Join(quoted, ", "))
+}
+
+// FreshPath returns the pattern of a path that must not exist when a trial starts, and the remedy; none for a path outside the project.
+func (w *Watcher) FreshPath(file string) (pattern, remedy string) {
+	name := w.relative(w.absolute(file))
+	if !fileio.Contains(w.Root, w.absolute(file)) || fileio.Contains(w.absolute(file), w.Dir) {
+		return "", ""
+	}
+	pattern = anyNumber(name)
+	if w.Outputs.Covers(name) {
+		if !slices.Contains(w.Outputs, name) {
+			return "", ""
+		}
+		return name, fmt.Sprintf("under `outputs`, write %q instead of %q, so that it is absent when a trial starts", name+"*", name)
+	}
+	if !strings.Contains(pattern, "*") { // a view creates a directory that is listed by name
+		return name, "to give each trial its own, " + w.outputsLine(pattern+"*")
+	}
+	return pattern, "to give each trial its own, " + w.outputsLine(pattern)
+}
+
+// anyNumber returns the pattern of a path with any numbers in place of its own.
+func anyNumber(name string) string {
+	extension := path.Ext(name)
+	if !strings.ContainsAny(extension, letters) {
+		extension = ""
+	}
+	return number().ReplaceAllString(sweeps.LiteralPattern(strings.TrimSuffix(name, extension)), "[0-9]*") + sweeps.LiteralPattern(extension)
+}
+
+// HasAdvice reports whether SavedModel has something to return.
+func (t *Trial) HasAdvice() bool {
+	if t == nil {
+		return false
+	}
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	return t.watcher.model != "" && !t.watcher.advised
+}
+
+// SavedModel returns the advice about the first model that the trials have written into the project, once.
+func (t *Trial) SavedModel() string {
+	if !t.HasAdvice() {
+		return ""
+	}
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.advised = true
+	highest := w.model
+	for dir := filepath.Dir(highest); w.dirs[dir] != nil && !w.dirs[dir].existed && !command.IsDataName(filepath.Base(dir)); dir = filepath.Dir(dir) {
+		highest = dir
+	}
+	return fmt.Sprintf("a trial has saved %s in the project, from where swath cannot fetch it; hint: to keep each trial's own model, %s",
+		w.relative(w.model), w.outputsLine(anyNumber(w.relative(highest))))
 }
 
 type remedy struct {

@@ -7,10 +7,13 @@
 //   - The file's content was replaced. A cache that is written once or always alike is not, and neither is a log that is appended to.
 //   - The trials cannot each have had their own file of that kind, such as model-1.pt and model-2.pt; see collision.go.
 //
+// attribution.go has the exceptions: files that the user may be saving, and directories that are named after the current second.
+//
 // Directories are scanned when a watched trial begins and ends. In between, Linux reports each write, and other systems are polled.
 package sharedfiles
 
 import (
+	"cmp"
 	"io/fs"
 	"maps"
 	"math"
@@ -49,6 +52,10 @@ type Watcher struct {
 	active  int                        // how many attempts run; a superseded one may still run beside its trial's next
 	events  *notifier                  // nil while none runs
 	found   *Collision                 // the first one; all trials report it, so that there is one warning
+	missed  string                     // a directory that a scan could not finish
+	model   string                     // the first one that a trial has saved
+	advised bool                       // about that model
+	now     func() time.Time
 }
 
 // Trial is an attempt that is watched. The methods of a nil Trial do nothing.
@@ -59,11 +66,13 @@ type Trial struct {
 
 	// The watcher's mu guards these fields.
 
-	running   bool
-	completed bool     // the script ran to its end, so it has written all its files
-	values    int      // how many the objective has
-	result    float64  // the last value of the objective; NaN for none
-	read      []string // the files of earlier trials that were read, and not written, while it ran
+	running      bool
+	began, ended time.Time
+	scored       []time.Time // when its first values were reported
+	completed    bool        // the script ran to its end, so it has written all its files
+	values       int         // how many the objective has
+	result       float64     // the last value of the objective; NaN for none
+	read         []string    // the files of earlier trials that were read, and not written, while it ran
 }
 
 // file is what is known of a regular file.
@@ -72,10 +81,11 @@ type file struct {
 	modified time.Time
 	content  sample // after the last write; empty if there was none
 	writes   int
-	firstAt  int  // how many values of the objective a running trial had at most at the first write
-	crowded  bool // several trials were running at a write
-	replaced bool // a write changed the content, instead of adding to it
-	unread   bool // its access time was set back after the last write
+	written  []time.Time // when the first writes were seen
+	firstAt  int         // how many values of the objective a running trial had at most at the first write
+	crowded  bool        // several trials were running at a write
+	replaced bool        // a write changed the content, instead of adding to it
+	unread   bool        // its access time was set back after the last write
 	// These trials were running at the first write, at any write, and at all writes.
 	first, any, all trialSet
 }
@@ -96,7 +106,7 @@ const (
 
 // New returns a watcher that has seen no trial.
 func New(cfg Config) *Watcher {
-	return &Watcher{Config: cfg, began: time.Now(), trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}}
+	return &Watcher{Config: cfg, began: time.Now(), now: time.Now, trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}}
 }
 
 // Begin watches an attempt. Call it before the script starts.
@@ -113,7 +123,7 @@ func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 			w.addOutside(path)
 		}
 	}
-	t := &Trial{watcher: w, key: key, params: params, running: true, result: math.NaN()}
+	t := &Trial{watcher: w, key: key, params: params, running: true, began: w.now(), result: math.NaN()}
 	w.trials[key] = t
 	return t
 }
@@ -131,7 +141,7 @@ func (t *Trial) End() {
 	}
 	w.scan(w.roots())
 	t.noteReads()
-	t.running = false
+	t.running, t.ended = false, w.now()
 	if w.active--; w.active == 0 {
 		w.events.close()
 		w.events = nil
@@ -144,6 +154,7 @@ func (t *Trial) Reported(value float64) {
 		t.watcher.mu.Lock()
 		defer t.watcher.mu.Unlock()
 		t.result, t.values = value, t.values+1
+		t.scored = appendTime(t.scored, t.watcher.now())
 	}
 }
 
@@ -212,31 +223,29 @@ func (w *Watcher) scan(roots []string) {
 		w.events.watch(filepath.Dir(root)) // it is a file, or a trial will create it
 		w.update(root)
 	}
-	code.Walk(dirs, true, func(dir string, entries []fs.DirEntry, complete bool) {
-		if w.events.watch(dir) { // a file may have been written since the listing
-			entries, complete = code.List(dir)
+	search := code.Search{Roots: dirs, Since: w.began.Add(-clockTolerance), Links: true, Before: w.events.watch}
+	missed := search.Run(func(l code.Listing) {
+		if w.dirs[l.Dir] == nil {
+			w.dirs[l.Dir] = &directory{existed: len(w.trials) == 0}
 		}
-		if w.dirs[dir] == nil {
-			w.dirs[dir] = &directory{existed: len(w.trials) == 0}
-		}
-		isDataset := w.isDataset(dir, entries)
-		w.dirs[dir].complete = complete && !isDataset
-		for _, e := range entries {
-			if path := filepath.Join(dir, e.Name()); !e.IsDir() && (!isDataset || w.files[path] != nil) {
-				w.update(path)
-			}
+		w.dirs[l.Dir].complete = l.Complete
+		for _, e := range l.Files {
+			w.update(filepath.Join(l.Dir, e.Name()))
 		}
 	})
+	if w.missed == "" && missed != "" {
+		w.missed = w.relative(missed)
+	}
 }
 
-// isDataset reports whether a directory has many entries, and no new one. On a network file system, a look at each would delay the trial.
-func (w *Watcher) isDataset(dir string, entries []fs.DirEntry) bool {
-	const many = 100
-	if len(entries) <= many || dir == w.Dir {
-		return false
+// Unsearched returns a directory in which writes may have been missed; empty for none.
+func (t *Trial) Unsearched() string {
+	if t == nil {
+		return ""
 	}
-	info, err := os.Stat(dir)
-	return err == nil && w.isOld(info)
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	return t.watcher.missed
 }
 
 // isOld reports whether an entry was last changed before the sweep's first trial here.
@@ -278,6 +287,7 @@ func (w *Watcher) update(path string) {
 	f := w.files[path]
 	if f == nil {
 		if len(w.files) >= maxFiles {
+			w.missed = cmp.Or(w.missed, w.relative(filepath.Dir(path)))
 			return
 		}
 		f = &file{}
@@ -305,6 +315,10 @@ func (w *Watcher) update(path string) {
 	content, differs := readSample(path, f.content)
 	f.content, f.replaced, f.unread = content, f.replaced || differs, false
 	f.noteWrite(during)
+	f.written = appendTime(f.written, w.now())
+	if w.model == "" && isModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relative(path)) {
+		w.model = path
+	}
 }
 
 func (f *file) noteWrite(during trialSet) {

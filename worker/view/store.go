@@ -62,7 +62,7 @@ func (v *View) store() error {
 			inStore := strings.ReplaceAll("/"+nameIn(v.Dir(), v.inView(name)), "/..", "/"+parentName)
 			v.Stored[name], changed = nameIn(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore)))), true
 		}
-		err = errors.Join(err, v.mirror(name, info))
+		err = errors.Join(err, v.storeFile(name, info))
 	}
 	if changed {
 		err = errors.Join(err, v.save())
@@ -70,8 +70,8 @@ func (v *View) store() error {
 	return err
 }
 
-// mirror makes the stored file of an output equal to the output.
-func (v *View) mirror(name string, info fs.FileInfo) error {
+// storeFile makes the stored file of an output equal to the output.
+func (v *View) storeFile(name string, info fs.FileInfo) error {
 	from, to := v.inView(name), filepath.Join(v.Store, filepath.FromSlash(v.Stored[name]))
 	stored, err := os.Lstat(to)
 	switch {

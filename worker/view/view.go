@@ -5,7 +5,8 @@
 //   - Source files are copies, because scripts resolve their own location and write beside it.
 //   - Outputs start absent. The script creates them as real files, because it may rename, remove or recreate them. A directory that is
 //     listed by name and exists in the project starts with only its source files.
-//   - Everything else is a symbolic link, so datasets stay shared.
+//   - The config files of the key settings have the trial's parameters (settings.go).
+//   - Everything else is a symbolic link, so datasets stay shared. Package mirror decides which directories are real.
 //
 // Outputs reach the trial's checkpoint directory as hard links (store.go), so package upload treats them like any checkpoint. Other new
 // files go to the project when the attempt ends (publish.go). A view's state is on disk, and the next agent can finish both steps.
@@ -25,6 +26,7 @@ import (
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/code"
+	"swath/worker/mirror"
 )
 
 // Project is what a view shows.
@@ -33,6 +35,7 @@ type Project struct {
 	Root    string   // the repository or snapshot that has Dir
 	Files   []string // the program's own files, which are copied even if a walk of the project does not reach them
 	Outputs sweeps.Outputs
+	Edited  []code.EditedFile // by their paths relative to Dir
 }
 
 // View is an attempt's view of its project. Its methods may be called by any goroutine.
@@ -41,7 +44,9 @@ type View struct {
 
 	mu sync.Mutex
 	state
-	copies bool // a hard link has failed, so stored outputs may be copies
+	// Partial are the directories in which a recursive search misses files; see package mirror.
+	Partial []string
+	copies  bool // a hard link has failed, so stored outputs may be copies
 }
 
 // stateFile exists from the moment that a script may run in the view.
@@ -58,6 +63,8 @@ type state struct {
 	Store   string           `json:"store"`  // the checkpoint directory
 	// Stored has the path in Store of each output, by name.
 	Stored map[string]string `json:"stored"`
+	// Edited has the parameters that arrive only in each config file, by name.
+	Edited map[string][]string `json:"edited,omitempty"`
 	// Label distinguishes the attempt's files from those of other trials in the project.
 	Label  string `json:"label"`
 	Closed bool   `json:"closed"`
@@ -93,21 +100,20 @@ func (v *View) create(dir string, p Project) (err error) {
 	if err := v.place(p); err != nil {
 		return err
 	}
-	b := builder{View: v, sources: map[string]bool{}, real: map[string]bool{}}
-	b.keepReal(v.Work)
-	b.findSources(p.Files)
-	if err := errors.Join(b.build("."), os.MkdirAll(v.Dir(), 0o755)); err != nil { // a parent may not be readable
+	if err := v.build(p); err != nil {
 		return err
 	}
 	v.Hidden = v.hiddenSignature()
 	if err := v.restore(); err != nil {
 		return err
 	}
+	if err := v.writeEdited(p.Edited); err != nil { // last, because a checkpoint may have the config of a parent
+		return err
+	}
 	return v.save()
 }
 
-// place chooses the directory that the tree mirrors. It is two levels above the repository, so that a path such as ../../data works, or
-// higher if an output is. A parent such as /home or /tmp may be too large to link for each trial, so only the first one is unconditional.
+// place chooses the directory that the tree mirrors, which has all outputs and config files.
 func (s *state) place(p Project) error {
 	work, err := resolve(p.Dir)
 	if err != nil {
@@ -117,11 +123,12 @@ func (s *state) place(p Project) error {
 	if err != nil || !fileio.Contains(root, work) {
 		root = work
 	}
-	s.Top = filepath.Dir(root)
-	if _, small := code.List(filepath.Dir(s.Top)); small {
-		s.Top = filepath.Dir(s.Top)
+	s.Top = mirror.Top(root)
+	inside := slices.Clone(p.Outputs)
+	for _, f := range p.Edited {
+		inside = append(inside, f.Path)
 	}
-	for _, pattern := range p.Outputs {
+	for _, pattern := range inside {
 		for !fileio.Contains(s.Top, filepath.Join(work, filepath.FromSlash(pattern))) {
 			s.Top = filepath.Dir(s.Top)
 		}
@@ -264,80 +271,4 @@ func Remove(dir, refuge string) error {
 		return errors.Join(err, failed)
 	}
 	return fmt.Errorf("the files that the script wrote are kept in %s: %w", filepath.Dir(aside), err)
-}
-
-// builder creates the tree of a view.
-type builder struct {
-	*View
-	sources map[string]bool // the names of the files that are copied
-	real    map[string]bool // the names of the directories that lead to them, or to the working directory
-}
-
-func (b *builder) keepReal(dir string) {
-	for ; dir != "." && !b.real[dir]; dir = path.Dir(dir) {
-		b.real[dir] = true
-	}
-}
-
-func (b *builder) findSources(programFiles []string) {
-	add := func(name string) {
-		b.sources[name] = true
-		b.keepReal(path.Dir(name))
-	}
-	for _, file := range programFiles {
-		if name, in := b.nameOf(file); in && !isData(file) {
-			add(name)
-		}
-	}
-	code.Walk([]string{b.inProject(b.Work), b.inProject(b.Root)}, false, func(dir string, entries []fs.DirEntry, complete bool) {
-		for _, e := range entries {
-			if complete && e.Type().IsRegular() && code.IsScript(e.Name()) {
-				add(nameIn(b.Top, filepath.Join(dir, e.Name())))
-			}
-		}
-	})
-}
-
-// isData reports whether a file that the command names is neither a script nor a program, such as a dataset or a model.
-func isData(file string) bool {
-	info, err := os.Stat(file)
-	return err != nil || !code.IsScript(file) && (info.Mode()&0o111 == 0 || filepath.Ext(file) != "")
-}
-
-// build creates a directory of the view with its entries.
-func (b *builder) build(dir string) error {
-	if err := os.Mkdir(b.inView(dir), 0o755); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(b.inProject(dir))
-	if err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	for _, e := range entries {
-		if err := b.add(path.Join(dir, e.Name())); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (b *builder) add(name string) error {
-	from, to := b.inProject(name), b.inView(name)
-	isListedByName := slices.Contains(b.Outputs, sweeps.LiteralPattern(name))
-	switch {
-	case b.sources[name]:
-		info, err := copyFile(from, to)
-		if err == nil {
-			b.Copies[name] = stampOf(info)
-			return nil
-		}
-		if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) { // the script would get these errors, too
-			return err
-		}
-	case (b.real[name] || isListedByName || b.Outputs.Below(name)) && isDir(from):
-		return b.build(name)
-	case b.Outputs.Covers(name), path.Base(name) == "__pycache__":
-		return nil
-	}
-	return fileio.Symlink(from, to)
 }

@@ -1128,6 +1128,7 @@ type Task struct {
 	Outputs       []string `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
 	StartsOver    bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`    // an interrupted trial does not resume, so its checkpoint need not be complete
 	FinalValues   bool     `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"` // a value that is printed after the end of a curve is no point of it
+	Settings      []string `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                           // config files that have each trial's parameters; only for workers with the feature settings
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1363,6 +1364,13 @@ func (x *Task) GetFinalValues() bool {
 		return x.FinalValues
 	}
 	return false
+}
+
+func (x *Task) GetSettings() []string {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
 }
 
 // Start tells the worker to run an attempt. The worker writes the attempt and its task to disk, or
@@ -2208,8 +2216,9 @@ type Points struct {
 	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	First         int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
 	Points        []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
-	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"` // of the objective; set once, with its first value, by the first trials of a sweep
-	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`     // of the objective, after these points
+	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`                           // of the objective; set once, with its first value, by the first trials of a sweep
+	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`                               // of the objective, after these points
+	SavedModel    string                 `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"` // advice about a model that the trial has written into its project; comes once, without points
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2277,6 +2286,13 @@ func (x *Points) GetKind() *LineKind {
 		return x.Kind
 	}
 	return nil
+}
+
+func (x *Points) GetSavedModel() string {
+	if x != nil {
+		return x.SavedModel
+	}
+	return ""
 }
 
 // PointsAck says that all points with numbers below next are recorded.
@@ -2763,7 +2779,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xdc\a\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xf8\a\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2797,7 +2813,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\aoutputs\x18) \x03(\tR\aoutputs\x12\x1f\n" +
 	"\vstarts_over\x18* \x01(\bR\n" +
 	"startsOver\x12!\n" +
-	"\ffinal_values\x18+ \x01(\bR\vfinalValues\x1a6\n" +
+	"\ffinal_values\x18+ \x01(\bR\vfinalValues\x12\x1a\n" +
+	"\bsettings\x18, \x03(\tR\bsettings\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x85\x05\n" +
@@ -2866,13 +2883,15 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05cores\x18\v \x01(\x01R\x05cores\x12\x12\n" +
 	"\x04warm\x18\f \x01(\tR\x04warm\x12\x10\n" +
 	"\x03env\x18\r \x03(\tR\x03env\x12\x16\n" +
-	"\x06python\x18\x0e \x01(\tR\x06python\"\xc7\x01\n" +
+	"\x06python\x18\x0e \x01(\tR\x06python\"\xe8\x01\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
 	"\x06points\x18\x03 \x03(\v2\x0f.swath.v1.PointR\x06points\x12.\n" +
 	"\x06source\x18\x04 \x01(\v2\x16.swath.v1.MetricSourceR\x06source\x12&\n" +
-	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\"G\n" +
+	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\x12\x1f\n" +
+	"\vsaved_model\x18\x06 \x01(\tR\n" +
+	"savedModel\"G\n" +
 	"\tPointsAck\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\"\x8b\x01\n" +

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -10,12 +11,13 @@ import (
 
 	"swath/internal/environ"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/worker/code"
 	"swath/worker/exec"
 	"swath/worker/view"
 )
 
-// An attempt of a sweep with outputs runs in a view of its project. The view belongs to the attempt's checkpoint directory: it is created
+// An attempt of a sweep with outputs or settings runs in a view of its project. The view belongs to the attempt's checkpoint directory: it is created
 // after that directory is claimed, and removed before it is released or salvaged. So its path, which frameworks store in checkpoints, is
 // as stable as that of the checkpoint directory.
 
@@ -35,26 +37,45 @@ func refugeIn(attemptDir string) string {
 
 // enterView creates the attempt's view, if it needs one, and returns the command as it runs there.
 func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
-	if len(at.task.Outputs) == 0 {
+	if !at.task.NeedsView() {
 		return cmd, nil
 	}
 	at.pooled = nil // the view may leave files anywhere in the attempt's directories
 	store := at.uploads.CheckpointDir
 	project := view.Project{Dir: cmd.Dir, Root: at.projectRoot(cmd.Dir), Files: at.agent.runs.in(at, cmd.Dir).Files(), Outputs: at.task.Outputs}
+	for _, f := range at.delivery.Files {
+		if f.InPlace {
+			f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), at.values.Program.HasOption)
+			project.Edited = append(project.Edited, f)
+		}
+	}
 	v, err := view.Create(at.agent.home.viewOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return cmd, fmt.Errorf("%w: %w", exec.ErrSpec, err)
 	}
 	if err != nil {
-		return cmd, fmt.Errorf("create the trial's view of %s for outputs: %w", cmd.Dir, err)
+		return cmd, fmt.Errorf("create the trial's view of %s: %w", cmd.Dir, err)
 	}
 	at.view, at.uploads.Refresh = v, v.Sync
+	at.warnOfLinks(v.Partial)
+	cmd.Argv, cmd.Env = at.withOwnSettings(cmd.Argv, cmd.Dir), at.withOwnSettings(cmd.Env, cmd.Dir)
 	cmd.Path, cmd.Dir, cmd.Argv = v.Source(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
 	for i, word := range cmd.Argv {
 		cmd.Argv[i] = v.Source(word)
 	}
 	cmd.Env = slices.Concat(cmd.Env, viewEnv(v, project, append(os.Environ(), cmd.Env...)))
 	return cmd, nil
+}
+
+// withOwnSettings replaces the absolute paths of the user's config files, here or where the sweep was submitted, with those in the view.
+func (at *attempt) withOwnSettings(words []string, dir string) []string {
+	resolved, _ := filepath.EvalSymlinks(dir) // the view has been made of it
+	for _, file := range at.task.Settings {
+		for _, base := range []string{cmp.Or(at.task.WorkDir, dir), dir, cmp.Or(resolved, dir)} {
+			words = command.ReplaceWord(words, filepath.Join(base, file), filepath.Join(at.view.Dir(), file))
+		}
+	}
+	return words
 }
 
 // viewEnv returns the variables that change in a view. env has those that the script would get in the project itself.
@@ -84,7 +105,7 @@ func (at *attempt) projectRoot(dir string) string {
 
 // adoptView finds the view of an attempt that an earlier agent started.
 func (at *attempt) adoptView() {
-	if len(at.task.Outputs) == 0 {
+	if !at.task.NeedsView() {
 		return
 	}
 	if v, err := view.Open(at.agent.home.viewOf(at.uploads.CheckpointDir)); err != nil {
@@ -99,6 +120,11 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	if at.view == nil {
 		return
 	}
+	if file, keys := at.view.Unread(); file != "" && !at.isSecondary() {
+		at.program.warn(sweeps.WarnUnread, "the script did not read its copy of %s, so it did not get %s; "+
+			"hint: list the file that it reads under `settings`, and let it use a relative path, not an absolute one or that of an installed package",
+			file, strings.Join(keys, ", "))
+	}
 	listed := strings.Join(at.task.Outputs, ", ")
 	switch err := at.view.Close(refugeIn(at.dir)); {
 	case err != nil:
@@ -107,9 +133,9 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	case at.view.Leaked():
 		at.program.warn(sweeps.WarnNotPrivate, "a path of outputs (%s) changed in the project itself while the trial ran, so trials may share it; "+
 			"hint: make the script use a relative path, or pass it ${checkpoints}", listed)
-	case out.OK() && !at.view.HasOutputs():
+	case out.OK() && listed != "" && !at.view.HasOutputs():
 		at.program.warn(sweeps.WarnNotPrivate, "the script finished without writing to a path of outputs (%s), so its files may be shared or lost; "+
-			"hint: list the paths that it writes, relative to its working directory", listed)
+			"hint: list the paths that it writes, relative to its working directory, or remove `outputs` if it writes none", listed)
 	}
 }
 

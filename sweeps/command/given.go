@@ -1,0 +1,68 @@
+package command
+
+import (
+	"slices"
+	"strings"
+)
+
+// optionValues returns the words that a command gives to the program's options, by [Option.Name].
+func (p *Program) optionValues(items []string) map[string][]string {
+	values, places := map[string][]string{}, p.places
+	var current *Option // that takes the next word
+	for _, word := range argumentsOf(items) {
+		flag, value, isJoined := strings.Cut(word, "=")
+		switch {
+		case strings.HasPrefix(word, "${args"):
+			current = nil
+		case strings.HasPrefix(word, "-"):
+			if current = p.flag(flag); isJoined {
+				values[current.Name] = append(values[current.Name], value)
+			}
+			if isJoined || current.Switch != nil || current.Values == Counted {
+				current = nil
+			}
+		case current != nil:
+			if values[current.Name] = append(values[current.Name], word); current.Values != Many {
+				current = nil
+			}
+		case len(places) > 0 && !slices.Contains(p.subcommands, word):
+			o := p.options[places[0]]
+			if values[o.Name] = append(values[o.Name], word); o.Values != Many {
+				places = places[1:]
+			}
+		}
+	}
+	return values
+}
+
+// argumentsOf returns the words after the script. A launcher before it has options of its own, such as its --config_file.
+func argumentsOf(items []string) []string {
+	words := Words(items)
+	for i, word := range slices.Backward(words) {
+		isValue := i > 1 && strings.HasPrefix(words[i-1], "--") && slices.ContainsFunc(words[:i], isProgram)
+		if isProgram(word) && !isValue {
+			return words[i+1:]
+		}
+	}
+	if i := slices.Index(words, "-m"); i >= 0 && i+1 < len(words) {
+		return words[i+2:]
+	}
+	return nil
+}
+
+func isProgram(word string) bool {
+	return word == "${program}" || Script(word, nil) && !strings.HasPrefix(word, "-")
+}
+
+// flag returns the option that a flag names or, as argparse allows, abbreviates. An unknown one has no name.
+func (p *Program) flag(word string) *Option {
+	if o := p.option(strings.TrimLeft(word, "-")); o != nil {
+		return o
+	}
+	for _, d := range p.Declared() {
+		if len(word) > 2 && strings.HasPrefix(d.Name, word) {
+			return d.Option
+		}
+	}
+	return &Option{}
+}

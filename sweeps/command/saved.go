@@ -1,0 +1,54 @@
+package command
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// SavedPath is a path in the project to which a script saves.
+type SavedPath struct {
+	Pattern string // for the key outputs
+	// Doubt says why a proposed file lists it only in a comment; mostly empty.
+	Doubt string
+}
+
+var (
+	// saves matches a call that saves a model, with the literal or the variable that begins its path.
+	saves = lazyregexp.New(`(?:(?:torch\.save|joblib\.dump|save_file)\((?:[^(){}]|\([^()]*\)|\{[^{}]*\})*?,|\.save_(?:pretrained|weights|model)\(|model\.save\(|` +
+		`\b(?:output_dir|dirpath)=|\bmakedirs\()\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?\s*(?:f?["']([^"'\n]+)["']|(\w+)\s*[,)/])`)
+	// literalPath matches a variable that begins with a literal.
+	literalPath = lazyregexp.New(`(?m)^\s*(\w+)\s*=\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?f?["']([^"'\n]+)["']`)
+	formatField = lazyregexp.New(`\{[^{}]*\}|%[\d.]*[sdfg]`)
+	onRequest   = lazyregexp.New(`\bif (?:args|opt|cfg)\.\w+:\s*$`)
+	dataName    = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
+)
+
+// IsDataName reports whether a name is that of a dataset or a cache, which trials are meant to share.
+func IsDataName(name string) bool { return dataName().MatchString(name) }
+
+// SavedPaths returns the top-level paths to which a program's source saves by a fixed name.
+func SavedPaths(source string) (paths []SavedPath) {
+	source = unrelated().ReplaceAllString(source, "")
+	variables := map[string]string{}
+	for _, m := range literalPath().FindAllStringSubmatch(source, -1) {
+		variables[m[1]] = m[2]
+	}
+	for _, at := range saves().FindAllStringIndex(source, -1) {
+		m := saves().FindStringSubmatch(source[at[0]:at[1]])
+		parts := strings.Split(path.Clean(formatField().ReplaceAllString(m[1]+variables[m[2]], "*")), "/")
+		top := max(slices.IndexFunc(parts, func(part string) bool { return part != ".." }), 0)
+		saved := SavedPath{Pattern: path.Join(parts[:top+1]...)}
+		isUnknown := parts[top] == "" || strings.ContainsAny(parts[top][:1], "*.~$") || strings.ContainsAny(saved.Pattern, `{[\:,`) || strings.Contains(saved.Pattern, "**")
+		if isUnknown || IsDataName(saved.Pattern) || slices.ContainsFunc(paths, func(p SavedPath) bool { return p.Pattern == saved.Pattern }) {
+			continue
+		}
+		if line := strings.LastIndexByte(source[:at[0]], '\n') + 1; onRequest().MatchString(source[max(line-200, 0):line]) {
+			saved.Doubt = "if an option makes the script save it"
+		}
+		paths = append(paths, saved)
+	}
+	return paths
+}

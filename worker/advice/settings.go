@@ -1,0 +1,56 @@
+package advice
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+	"swath/worker/exec"
+)
+
+// This file has the advice about config files.
+
+// outsideFiles returns the parameters that the script must get, and that are known not to be in a config file.
+func (t *Trial) outsideFiles() (names []string) {
+	if t.Delivery != nil {
+		names = slices.Clone(t.Delivery.Rest)
+	} else if len(t.Task.Settings) == 0 && command.CopiedSettings(t.Task.Command, nil).Path == "" {
+		names = slices.Sorted(maps.Keys(t.Params))
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(t.Task.Inputs, name) })
+}
+
+// lacksNeighbor returns advice if the script looked for a file beside the copy of its config file.
+func (t *Trial) lacksNeighbor() string {
+	if t.Delivery == nil || !command.SettingsFormat(t.Delivery.Copied()) {
+		return ""
+	}
+	message, file := t.Outcome.Message, t.Delivery.Copied()
+	if !missingFile().MatchString(message) || !strings.Contains(message, filepath.Base(t.Dir)) {
+		return ""
+	}
+	if name, err := filepath.Rel(t.Task.WorkDir, file); err == nil {
+		file = name
+	}
+	return fmt.Sprintf("the script gets an edited copy of %s, and may have looked for another file beside it; hint: to keep the copy at its usual path, %s",
+		file, code.SettingsLine(t.Task, filepath.ToSlash(file)))
+}
+
+var (
+	missingFile = lazyregexp.New(`(?i)no such file|not ?found|does not exist|cannot find`)
+	secondJob   = lazyregexp.New(`HYDRA\S*\]\s+#1 :`)
+)
+
+// multirun returns a warning if Hydra has run several jobs in the trial.
+func (t *Trial) multirun() (hint sweeps.Hint) {
+	if t.Index < FirstTrials && t.Task.Trainer == "" && secondJob().Match(t.printed(exec.Stdout)) {
+		hint = sweeps.Hint{Kind: sweeps.WarnDoubt, Text: command.MultirunWarning}
+	}
+	return hint
+}

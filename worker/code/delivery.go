@@ -1,0 +1,192 @@
+package code
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// Delivery is how a trial's parameters reach its program: in edited config files, or through its command. Workers and plan share it.
+type Delivery struct {
+	Files  []EditedFile
+	Params sweeps.Params // those that the command passes
+	Rest   []string      // the names of those that are in no file
+
+	replaced map[string]string // the words of the command that change
+}
+
+// EditedFile is a config file with a trial's parameters.
+type EditedFile struct {
+	Path     string // of the original
+	Artifact string // the name of the copy
+	Text     []byte
+	Keys     []string // the parameters that it has
+	InPlace  bool     // the trial finds it at Path; otherwise, the command names the artifact
+}
+
+// Deliver edits the config files of a task's program in a directory. inFiles are the given parameters as files hold them.
+func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values command.Values, given, inFiles sweeps.Params) (*Delivery, error) {
+	d := &Delivery{Params: maps.Clone(given), Rest: slices.Sorted(maps.Keys(given)), replaced: map[string]string{}}
+	if err := d.editInPlace(dir, task, values.Program, inFiles); err != nil {
+		return d, err
+	}
+	if f := command.CopiedSettings(task.Command, given); f.Path != "" {
+		return d, d.editByMacro(dir, task, f, inFiles)
+	}
+	items := task.Command
+	if rule == sweeps.ConfigDefault || !command.Passes(task) {
+		items = nil
+	}
+	for _, f := range values.SettingsFiles(items, d.Params) {
+		isVariable := len(values.Variables(task.Command, sweeps.Params{f.Option: ""})) > 0
+		if !command.Passes(task) && !isNamed(task, f.Option) && !isVariable {
+			continue // nothing would name the copy
+		}
+		f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), func(name string) bool { return !slices.Contains(d.Rest, name) })
+		if f.Word != "" { // these reach the program in their own way, as in --learning-rate ${lr}
+			f.Keys = slices.DeleteFunc(f.Keys, func(name string) bool { return isNamed(task, name) })
+		}
+		edited, err := d.edit(dir, f, inFiles)
+		if errors.Is(err, sweeps.ErrInvalid) {
+			return d, err
+		}
+		if edited == nil {
+			continue // the program says what is wrong
+		}
+		d.Params = d.Params.Without(edited.Keys...)
+		switch {
+		case f.Word != "":
+			d.replaced[f.Word] = "${artifacts}/" + edited.Artifact
+		case command.SettingsFormat(f.Path):
+			d.Params[f.Option] = "${artifacts}/" + edited.Artifact
+		default: // the option names its directory
+			d.Params[f.Option] = "${artifacts}"
+		}
+		break
+	}
+	return d, nil
+}
+
+func isNamed(task *sweeps.Task, parameter string) bool {
+	return len(command.Rest(task.Command, sweeps.Params{parameter: nil})) == 0
+}
+
+// edit adds a file, and returns nil if it has none of the parameters.
+func (d *Delivery) edit(dir string, f command.SettingsFile, params sweeps.Params) (*EditedFile, error) {
+	name, text, rest, err := SetIn(dir, f, params)
+	if err != nil || name == "" {
+		return nil, err
+	}
+	if slices.ContainsFunc(d.Files, func(other EditedFile) bool { return other.Artifact == name }) {
+		name = fmt.Sprintf("%d-%s", len(d.Files)+1, name)
+	}
+	keys := slices.DeleteFunc(slices.Clone(f.Keys), func(key string) bool { _, remains := rest[key]; return remains })
+	d.Rest = slices.DeleteFunc(d.Rest, func(key string) bool { return slices.Contains(keys, key) })
+	d.Files = append(d.Files, EditedFile{Path: f.Path, Artifact: name, Text: text, Keys: keys})
+	return &d.Files[len(d.Files)-1], nil
+}
+
+// editInPlace edits the files of the key settings. A key is set in each file that has it, because one may override another.
+func (d *Delivery) editInPlace(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) error {
+	fullKeys := map[string]string{}
+	for _, file := range task.Settings {
+		edited, err := d.edit(dir, command.SettingsFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}, params)
+		if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("settings: %s: %w in %s", file, fs.ErrNotExist, dir)
+		} else if err != nil {
+			return err
+		} else if edited == nil {
+			continue
+		}
+		edited.InPlace = true
+		found := command.SettingsFile{Path: file, Keys: edited.Keys}.Find(edited.Text)
+		for _, name := range edited.Keys {
+			key := strings.Join(found[name], "")
+			if other, has := fullKeys[name]; has && other != key {
+				return fmt.Errorf("%w: parameter %s matches several keys (%s, %s) in the files of settings; hint: use the key's full name", sweeps.ErrInvalid, name, other, key)
+			}
+			if fullKeys[name] = key; command.Passes(task) && !program.HasOption(name) && !isNamed(task, name) {
+				delete(d.Params, name)
+			}
+		}
+	}
+	return nil
+}
+
+// editByMacro edits the file of ${settings:FILE}.
+func (d *Delivery) editByMacro(dir string, task *sweeps.Task, f command.SettingsFile, params sweeps.Params) error {
+	macro := "${settings:" + f.Path + "}"
+	if slices.Contains(task.Settings, path.Clean(f.Path)) {
+		d.replaced[macro] = f.Path
+		return nil
+	}
+	edited, err := d.edit(dir, f, params)
+	if err != nil {
+		return fmt.Errorf("%s: %w", macro, err)
+	}
+	if edited != nil && command.Passes(task) {
+		d.Params = d.Params.Without(edited.Keys...)
+	}
+	return nil
+}
+
+// Lost returns the parameters that are no keys of the file of ${settings:FILE}, and that the command does not pass either.
+func (d *Delivery) Lost(task *sweeps.Task) []string {
+	if command.CopiedSettings(task.Command, nil).Path == "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.Rest), func(name string) bool {
+		return command.Mentions(task.Command, name) || slices.Contains(task.Inputs, name)
+	})
+}
+
+// Apply returns a task whose command names the edited files.
+func (d *Delivery) Apply(task *sweeps.Task) *sweeps.Task {
+	if len(d.replaced) == 0 {
+		return task
+	}
+	changed := *task
+	for word, file := range d.replaced {
+		changed.Command = command.ReplaceWord(changed.Command, word, file)
+	}
+	return &changed
+}
+
+// Copied returns the config file in whose place the command names a copy; empty for none.
+func (d *Delivery) Copied() string {
+	if i := slices.IndexFunc(d.Files, func(f EditedFile) bool { return !f.InPlace }); i >= 0 {
+		return d.Files[i].Path
+	}
+	return ""
+}
+
+// WrongDefault returns the config file that [sweeps.ConfigDefault] edits although the command names another; empty for none.
+func WrongDefault(dir string, task *sweeps.Task, params sweeps.Params) string {
+	values, abs := Values(dir, task), (&Program{dir: dir}).abs
+	old, _ := Deliver(dir, task, sweeps.ConfigDefault, values, params, params) // after an error, no file is edited
+	now, _ := Deliver(dir, task, sweeps.ConfigNamed, values, params, params)
+	if abs(old.Copied()) == abs(now.Copied()) {
+		return ""
+	}
+	return old.Copied()
+}
+
+// CommandWords returns the command that a task's trials share in a directory. The files of settings have relative paths in it, so that they
+// count for the same version on every machine.
+func CommandWords(dir string, task *sweeps.Task) []string {
+	words := command.Common(task, Values(dir, task))
+	for _, file := range task.Settings {
+		for _, base := range []string{task.WorkDir, dir} {
+			words = command.ReplaceWord(words, filepath.Join(base, file), file)
+		}
+	}
+	return words
+}

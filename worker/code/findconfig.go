@@ -1,0 +1,106 @@
+package code
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// This file guesses which config files a program reads. Only hints and proposals depend on it.
+
+// How likely a program reads a config file, the likeliest first.
+const (
+	inCommand = iota
+	pathInSource
+	nameInSource
+	formatInSource
+	unlikely
+)
+
+var configPath = lazyregexp.New(`(?i)conf|cfg|param|setting|option|hyp`)
+
+// ConfigCandidates returns the project's config files that a task may read, the likeliest first. Unless all is set, something must name them.
+func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all bool) []string {
+	const most, maxSize = 50, 256 << 10
+	given, source := strings.Join(task.Command, " ")+string(params.JSON()), Open(dir, CommandWords(dir, task)).Text()
+	ranks := map[string]int{}
+	Search{Roots: []string{dir, RepositoryOf(dir)}, Since: time.Now(), OnlyNew: true}.Run(func(l Listing) {
+		for _, e := range l.Files {
+			name, err := filepath.Rel(dir, filepath.Join(l.Dir, e.Name()))
+			if err != nil || !command.SettingsFormat(name) || strings.Contains(name, "wandb") {
+				continue
+			}
+			name = filepath.ToSlash(name)
+			if rank := rankConfig(name, given, source); rank < formatInSource || all && rank < unlikely {
+				ranks[name] = rank
+			}
+		}
+	})
+	files := slices.SortedFunc(maps.Keys(ranks), func(a, b string) int {
+		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(strings.Count(a, "/"), strings.Count(b, "/")), cmp.Compare(a, b))
+	})
+	return slices.DeleteFunc(files[:min(len(files), most)], func(name string) bool {
+		info, err := os.Stat(filepath.Join(dir, name))
+		return err != nil || !info.Mode().IsRegular() || info.Size() > maxSize
+	})
+}
+
+func rankConfig(name, given, source string) int {
+	names := func(text, file string) bool {
+		return slices.ContainsFunc([]string{`"`, `'`, "/", " ", "="}, func(before string) bool { return strings.Contains(text, before+file) })
+	}
+	base, format := path.Base(name), strings.Replace(path.Ext(name)[1:], "yml", "yaml", 1)
+	switch {
+	case names(given, name):
+		return inCommand
+	case command.OnlyWrites(source, base):
+		return unlikely
+	case names(source, name), names(source, base) && names(given+source, path.Dir(name)):
+		return pathInSource
+	case names(given+source, base):
+		return nameInSource
+	case configPath().MatchString(name) && strings.Contains(source, format):
+		return formatInSource
+	}
+	return unlikely
+}
+
+// SettingsHint returns the line for the sweep file that sets some parameters in the config files that have them; empty if none has.
+func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []string) string {
+	var files, keys []string
+	for _, file := range ConfigCandidates(dir, task, params, true) {
+		text, _ := Reader(dir)(file) // an unreadable file has no keys
+		found := command.SettingsFile{Path: file, Keys: names}.Find(text)
+		if len(found) > 0 && !slices.Contains(task.Settings, file) {
+			files, keys = append(files, file), append(keys, slices.Sorted(maps.Keys(found))...)
+			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return found[name] != nil })
+		}
+	}
+	if files == nil {
+		return ""
+	}
+	return fmt.Sprintf("if the script reads %s from %s, %s", strings.Join(keys, ", "), strings.Join(files, " and "), SettingsLine(task, files...))
+}
+
+// SettingsLine tells the user to add files to the key settings.
+func SettingsLine(task *sweeps.Task, files ...string) string {
+	verb := "add to the sweep file"
+	if len(task.Settings) > 0 {
+		verb = "change the sweep file to"
+	}
+	var quoted []string
+	for _, file := range slices.Concat(task.Settings, files) {
+		quoted = append(quoted, fmt.Sprintf("%q", file))
+	}
+	return fmt.Sprintf("%s: settings: [%s]", verb, strings.Join(quoted, ", "))
+}

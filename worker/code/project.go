@@ -1,0 +1,56 @@
+package code
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// RepositoryOf returns the root of the git work tree that has a directory, or the directory itself if there is none.
+func RepositoryOf(dir string) string {
+	for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
+		if _, err := os.Lstat(filepath.Join(at, ".git")); err == nil {
+			return at
+		}
+	}
+	return dir
+}
+
+// IsGenerated reports whether a directory is hidden, or belongs to a tool instead of the project: an environment, a cache or a swath home.
+func IsGenerated(dir string) bool {
+	return isGeneratedName(filepath.Base(dir)) || filepath.Base(dir) == wandbDir || isEnvironment(dir) || OwnedBySwath(dir)
+}
+
+// wandbDir has a directory for each run of the W&B client.
+const wandbDir = "wandb"
+
+func isGeneratedName(name string) bool {
+	return strings.HasPrefix(name, ".") || name == "__pycache__" || name == "node_modules" || name == "site-packages"
+}
+
+// IsToolDir reports whether a directory with these entries is an environment or a swath home. For most others, it makes no system call.
+func IsToolDir(dir string, entries []fs.DirEntry) bool {
+	isMarker := func(e fs.DirEntry) bool {
+		return slices.Contains([]string{"pyvenv.cfg", "conda-meta", "state.db", "worker"}, e.Name())
+	}
+	return slices.ContainsFunc(entries, isMarker) && isEnvironment(dir)
+}
+
+// List returns up to so many entries of a directory, sorted by name, and whether these are all.
+func List(dir string, most int) (entries []fs.DirEntry, complete bool) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return nil, true // a script would see none either
+	}
+	entries, _ = f.ReadDir(most + 1) // an empty directory is an error here
+	_ = f.Close()                    // opened for reading
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	return entries[:min(len(entries), most)], len(entries) <= most
+}
+
+// IsScript reports whether a file's name is that of a script, which may compute paths from its own location.
+func IsScript(name string) bool {
+	return slices.Contains([]string{".py", ".sh", ".bash", ".r", ".jl", ".lua", ".pl", ".rb", ".js", ".m"}, strings.ToLower(filepath.Ext(name)))
+}

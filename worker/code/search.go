@@ -1,0 +1,179 @@
+package code
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Search is the one way to find what trials write in a project. Its cost is bounded, so it lists the likeliest directories first: those that
+// have changed, then the others by depth, and last the old members of collections, such as earlier runs. It leaves out tools and datasets.
+type Search struct {
+	Roots []string
+	Since time.Time // a directory that has got no entry since then is unchanged
+	Links bool      // follow links to directories
+	// OnlyNew says that the wanted files have new names, so that they are not in old members of collections. They may be W&B's.
+	OnlyNew bool
+	Skip    string           // a directory to leave out
+	Before  func(dir string) // called before a directory is listed; may be nil
+}
+
+// Listing is a directory that a search has reached.
+type Listing struct {
+	Dir   string
+	Files []fs.DirEntry
+	// Complete says that these are all. An unchanged directory is listed without any series of files of one type, such as images or logs.
+	Complete bool
+}
+
+const (
+	// many is the size beyond which subdirectories are a collection, and files of one type are a series.
+	many = 100
+	// maxListed bounds the entries of one directory.
+	maxListed = 20_000
+	// maxCost bounds a search. An entry costs 1, and a look at it costs lookCost, which is a round trip on a network file system.
+	maxCost, lookCost = 400_000, 20
+	// sampledClasses is how many members with only a series each show that their collection is a dataset.
+	sampledClasses = 5
+)
+
+// The queues of a search, in the order in which they are emptied. Links are late, so that a directory is found by its own path.
+const (
+	changedDirs = iota
+	plainDirs
+	linkedDirs
+	oldMembers
+	queueCount
+)
+
+type queued struct {
+	path, resolved string // resolved is empty for a link that has not been followed yet
+	modified       time.Time
+	isRoot         bool
+}
+
+type searcher struct {
+	Search
+	queues  [queueCount][]queued
+	seen    map[string]bool // by resolved path
+	classes map[string]int  // how many members of each collection had only a series; negative if one had more
+	left    int
+	missed  string
+}
+
+// Run visits the directories. It returns one that it could not search completely; empty if there is none.
+func (s Search) Run(visit func(Listing)) (missed string) {
+	r := &searcher{Search: s, seen: map[string]bool{}, classes: map[string]int{}, left: maxCost}
+	for _, root := range s.Roots {
+		if info, err := os.Stat(root); err == nil && info.IsDir() {
+			r.queues[changedDirs] = []queued{{path: root, modified: info.ModTime(), isRoot: true}}
+			r.drain(oldMembers, visit)
+		}
+	}
+	r.drain(queueCount, visit)
+	return r.missed
+}
+
+// drain empties the queues before end.
+func (r *searcher) drain(end int, visit func(Listing)) {
+	for {
+		i := slices.IndexFunc(r.queues[:end], func(q []queued) bool { return len(q) > 0 })
+		if i < 0 {
+			return
+		}
+		dir := r.queues[i][0]
+		r.queues[i] = r.queues[i][1:]
+		switch {
+		case i == oldMembers && r.classes[filepath.Dir(dir.path)] >= sampledClasses:
+		case r.left <= 0 && !dir.isRoot:
+			r.missed = cmp.Or(r.missed, filepath.Dir(dir.path))
+		default:
+			r.list(dir, visit)
+		}
+	}
+}
+
+func (r *searcher) list(dir queued, visit func(Listing)) {
+	if dir.resolved == "" {
+		dir.resolved, _ = filepath.EvalSymlinks(dir.path) // if it is gone, it has no entries
+	}
+	if r.seen[dir.resolved] {
+		return
+	}
+	r.seen[dir.resolved] = true
+	if r.Before != nil {
+		r.Before(dir.path)
+	}
+	entries, complete := List(dir.path, maxListed)
+	listed, isTool := len(entries), IsToolDir(dir.path, entries)
+	if isTool && !dir.isRoot {
+		return
+	}
+	if dir.modified.Before(r.Since) {
+		entries = withoutSeries(entries)
+	}
+	r.left -= listed + lookCost*(1+len(entries))
+	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
+		r.classes[filepath.Dir(dir.path)]++
+	} else if r.classes[filepath.Dir(dir.path)] = -maxListed; !complete {
+		r.missed = cmp.Or(r.missed, dir.path)
+	}
+	visit(Listing{dir.path, r.enqueue(dir, entries, isTool), complete && len(entries) == listed})
+}
+
+// enqueue queues the directories among some entries, and returns the files.
+func (r *searcher) enqueue(parent queued, entries []fs.DirEntry, isTool bool) (files []fs.DirEntry) {
+	var unchanged []queued
+	for _, e := range entries {
+		dir := queued{path: filepath.Join(parent.path, e.Name()), resolved: filepath.Join(parent.resolved, e.Name())}
+		if !e.IsDir() && (!r.Links || e.Type()&fs.ModeSymlink == 0) {
+			files = append(files, e)
+			continue
+		}
+		info, err := os.Stat(dir.path)
+		if err != nil {
+			continue // it is gone
+		}
+		switch dir.modified = info.ModTime(); {
+		case !info.IsDir():
+			files = append(files, e)
+		case isGeneratedName(e.Name()), e.Name() == wandbDir && !r.OnlyNew, dir.path == r.Skip, isTool && OwnedBySwath(dir.path):
+		case !e.IsDir():
+			dir.resolved = ""
+			r.queues[linkedDirs] = append(r.queues[linkedDirs], dir)
+		case dir.modified.Before(r.Since):
+			unchanged = append(unchanged, dir)
+		default:
+			r.queues[changedDirs] = append(r.queues[changedDirs], dir)
+		}
+	}
+	if len(unchanged) <= many {
+		r.queues[plainDirs] = append(r.queues[plainDirs], unchanged...)
+	} else if !r.OnlyNew {
+		slices.SortStableFunc(unchanged, func(a, b queued) int { return b.modified.Compare(a.modified) })
+		r.queues[oldMembers] = append(r.queues[oldMembers], unchanged...)
+	}
+	return files
+}
+
+// withoutSeries removes the files of a series. A name without a digit, such as best.pt among epochs, belongs only to a series of such names.
+func withoutSeries(entries []fs.DirEntry) []fs.DirEntry {
+	type kind struct {
+		extension  string
+		isNumbered bool
+	}
+	kindOf := func(e fs.DirEntry) kind {
+		return kind{filepath.Ext(e.Name()), strings.ContainsAny(e.Name(), "0123456789")}
+	}
+	counts := map[kind]int{}
+	for _, e := range entries {
+		if !e.IsDir() {
+			counts[kindOf(e)]++
+		}
+	}
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !e.IsDir() && counts[kindOf(e)] > many })
+}

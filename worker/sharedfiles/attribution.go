@@ -1,0 +1,116 @@
+package sharedfiles
+
+import (
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"swath/internal/lazyregexp"
+	"swath/sweeps/command"
+)
+
+// This file uses names and times to tell who wrote a file.
+
+var (
+	modelName = lazyregexp.New(`(?i)model|weights|checkpoint|ckpt|best`)
+	// modelFormat matches the extensions of models, and anyFormat those that also hold other things.
+	modelFormat = lazyregexp.New(`(?i)\.(?:pt|pth|pth\.tar|ckpt|safetensors|keras|onnx|pdparams)$`)
+	anyFormat   = lazyregexp.New(`(?i)\.(?:pkl|pickle|joblib|bin|h5|hdf5|npz|zip|tar|msgpack)$`)
+	// userFormat matches the files that users edit or draw, and that scripts write, too.
+	userFormat = lazyregexp.New(`(?i)\.(?:ya?ml|json|toml|ini|cfg|conf|txt|csv|tsv|log|out|rst|bib|aux|png|jpe?g|svg|pdf|(?:doc|xls|ppt)x|c|cc|cpp|cu|h|sbatch)$`)
+	logFormat  = lazyregexp.New(`(?i)\.(?:log|out|err)$|log\w*\.txt$`)
+)
+
+func isModel(path string) bool {
+	isNamed := modelName().MatchString(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
+	return modelFormat().MatchString(path) && (isNamed || !isCacheName(path)) || anyFormat().MatchString(path) && isNamed && !isCacheName(path)
+}
+
+// appendTime keeps the first times of a series, which is enough to compare it with others.
+func appendTime(times []time.Time, now time.Time) []time.Time {
+	const most = 1000
+	if len(times) == most {
+		return times
+	}
+	return append(times, now)
+}
+
+// mayBeUsers reports whether the user may have made the writes to a file. Scripts write when they start or end, or with many of their scores.
+func (w *Watcher) mayBeUsers(path string) bool {
+	const moment, startup = 2 * time.Second, 30 * time.Second
+	f := w.files[path]
+	if len(f.content) > 0 && command.IsSweepFile(f.content[0].head) {
+		return true
+	}
+	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && modelName().MatchString(w.relative(path))
+	if !userFormat().MatchString(path) || mayHaveWeights || len(f.written) == 0 {
+		return false
+	}
+	atEnds, atScores, scores := 0, 0, 0
+	for _, at := range f.written {
+		isNear := func(event time.Time) bool { return at.Sub(event).Abs() <= moment }
+		isAtEnd, isAtScore := false, false
+		for _, t := range w.trials {
+			isStarting := !at.Before(t.began) && at.Sub(t.began) < startup && (len(t.scored) == 0 || at.Before(t.scored[0]))
+			isAtEnd, isAtScore = isAtEnd || isStarting || isNear(t.ended), isAtScore || slices.ContainsFunc(t.scored, isNear)
+			scores = max(scores, len(t.scored))
+		}
+		if isAtEnd {
+			atEnds++
+		} else if isAtScore {
+			atScores++
+		}
+	}
+	isRegular := atEnds >= 2 || atEnds+atScores >= max(2, scores/2)
+	return !isRegular || 2*(atEnds+atScores) <= len(f.written)
+}
+
+// sharesSecond reports whether a family's paths are named after the clock, and are fewer than the trials that wrote them. Such trials may
+// save in the same instant, so that nobody sees one file replace the other.
+func (w *Watcher) sharesSecond(kin []string) bool {
+	seconds, firstAt := map[string]bool{}, 0
+	for _, path := range kin {
+		second := w.secondIn(path)
+		if second == "" || logFormat().MatchString(path) {
+			return false
+		}
+		seconds[second], firstAt = true, max(firstAt, w.files[path].firstAt)
+	}
+	for dir, d := range w.dirs { // a trial may have a directory without such a file
+		if !d.existed && w.secondIn(dir) != "" {
+			seconds[w.secondIn(dir)] = true
+		}
+	}
+	writers := 0
+	for _, t := range w.trials {
+		if t.completed || t.values > firstAt+1 {
+			writers++
+		}
+	}
+	return max(len(kin), len(seconds)) < writers
+}
+
+// secondIn returns the part of a path that ends with the name that has the time at which a trial started; empty for none.
+func (w *Watcher) secondIn(path string) string {
+	const startup = 120 // seconds
+	parts := strings.Split(w.relative(path), "/")
+	for i, part := range parts {
+		if !longNumber().MatchString(part) {
+			continue
+		}
+		digits := separators.Replace(part)
+		for _, t := range w.trials {
+			for second := t.began.Unix(); second <= min(t.began.Unix()+startup, w.now().Unix()); second++ {
+				forms := []string{time.Unix(second, 0).Format("150405"), time.Unix(second, 0).UTC().Format("150405"), strconv.FormatInt(second, 10)}
+				if slices.ContainsFunc(forms, func(form string) bool { return strings.Contains(digits, form) }) {
+					return strings.Join(parts[:i+1], "/")
+				}
+			}
+		}
+	}
+	return ""
+}
+
+var separators = strings.NewReplacer("-", "", "_", "", ":", "")

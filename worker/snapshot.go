@@ -1,0 +1,205 @@
+package worker
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+
+	"swath/internal/chunk"
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/bundle"
+	"swath/worker/mirror"
+	"swath/worker/upload"
+)
+
+// A snapshot has the program as it was at submission. If this machine has the project too, the snapshot shows its other files and the
+// directories around it, so that the program finds its data as it does there.
+
+// original returns this machine's directory that corresponds to the root of the sweep's snapshot; empty for none.
+func (at *attempt) original() string {
+	dir, c := at.task.WorkDir, at.task.Code
+	if cfg := at.agent.cfg; dir == "" || !isDir(dir) {
+		if dir = cfg.WorkDir; !cfg.WorkDirChosen && !hasProgram(dir, at.task) {
+			return "" // the worker was only started there
+		}
+		if below := filepath.Join(dir, c.Dir); originalOf(dir, c) == "" && isDir(below) {
+			dir = below
+		}
+	}
+	resolved, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return ""
+	}
+	return cmp.Or(originalOf(resolved, c), originalOf(dir, c))
+}
+
+// fetchSnapshot is fetch for the sweep's code. It also returns the directories in which a recursive search misses files.
+func (dc *dirCache) fetchSnapshot(at *attempt, original string, places []place) (dir string, partial []string, err error) {
+	c := at.task.Code
+	m := dc.mirrors.Of([2]string{original, c.Dir}, func() mirror.Mirror { return mirrorOf(original, c.Dir) })
+	if dir, err = dc.fetch(at, c, m, places); err != nil || original == "" {
+		return dir, nil, err
+	}
+	// An earlier sweep may have made the snapshot, and the data may have changed since.
+	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
+	m.To = strings.TrimSuffix(dir, filepath.FromSlash(m.Work))
+	if partial, err = dc.completed.Of(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })(); err != nil {
+		dc.completed.Forget(key)
+		return "", nil, fmt.Errorf("worker %s cannot link the files of %s into the code snapshot: %w", at.agent.cfg.Name, original, err)
+	}
+	return dir, partial, nil
+}
+
+// mirrorOf returns the mirror of a project, without its destination. work is the working directory in the project.
+func mirrorOf(original, work string) mirror.Mirror {
+	if original == "" {
+		return mirror.Mirror{Work: path.Clean(work)}
+	}
+	top := mirror.Top(original)
+	root, _ := filepath.Rel(top, original) // it is below top
+	return mirror.Mirror{From: top, Root: filepath.ToSlash(root), Work: path.Join(filepath.ToSlash(root), work)}
+}
+
+// isSameDataset reports whether a directory of a snapshot is a dataset, and has only files that the project has too.
+func isSameDataset(own, original string) bool {
+	return filepath.WalkDir(own, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		sent, errSent := os.ReadFile(file)
+		now, errNow := os.ReadFile(original + file[len(own):])
+		if isCode := filepath.Ext(file) == ".py" && !command.IsDataName(filepath.Base(own)); isCode || !bytes.Equal(sent, now) {
+			return fs.ErrExist
+		}
+		return errors.Join(errSent, errNow)
+	}) == nil
+}
+
+var recursiveSearch = lazyregexp.New(`\brglob\(|\.walk\(|\.glob\([^)]*\*\*|imagefolder|audiofolder`)
+
+// warnOfLinks warns if the program seems to search a directory whose subdirectories are links.
+func (at *attempt) warnOfLinks(partial []string) {
+	if len(partial) == 0 {
+		return
+	}
+	text := at.agent.runs.in(at, at.program.dir).Text() + fmt.Sprintf("%q", at.task.Command) + string(at.start.Params.JSON())
+	for _, dir := range partial {
+		name := path.Base(dir)
+		if isNamed := regexp.MustCompile(`["'/=]` + regexp.QuoteMeta(name) + `/?["']`).MatchString(text); isNamed && recursiveSearch().MatchString(text) {
+			at.program.warn(sweeps.WarnLinkedData, "the subdirectories of %s are links in the trial's copy of the project, so os.walk and rglob do not enter them; "+
+				"hint: if the script searches that directory, move the code, config files and outputs out of it", name)
+		}
+	}
+}
+
+// fetch returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at
+// the places. The copy is fetched if necessary. Without a copy the directory has the links only.
+func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []place) (dir string, err error) {
+	if c.Digest != "" && !bundle.IsDigest(c.Digest) || !filepath.IsLocal(filepath.FromSlash(path.Clean(c.Dir))) {
+		return "", fmt.Errorf("%w: the code snapshot has an invalid digest %.80q or path %.80q", sweeps.ErrInvalid, c.Digest, c.Dir)
+	}
+	name := chunk.Digest(fmt.Appendf(nil, "%s %q %q", c.Digest, places, m.From+m.Root))[:16] // clones with the same program have data of their own
+	if len(places) == 0 && m.From == "" && c.Digest != "" {
+		name = c.Digest[:16]
+	}
+	a := at.agent
+	in := filepath.FromSlash(path.Join(above(m.Work, places), m.Work)) // the working directory in the tree
+	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) }
+	archive := ""
+	if c.Pieces != "" && !there(filepath.Join(dc.dir, name)) {
+		archive, err = dc.bringData(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
+		if at.prepares(""); err != nil {
+			return "", fmt.Errorf("worker %s cannot get a copy of the directory %s: %w", a.cfg.Name, at.task.WorkDir, err)
+		}
+	}
+	dir, _, err = dc.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
+		part, fresh := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
+		if err := errors.Join(renew(dir), os.MkdirAll(filepath.Join(fresh, in), 0o755)); err != nil {
+			return err
+		}
+		m.To = filepath.Join(fresh, above(m.Work, places))
+		if c.Digest != "" {
+			if archive == "" { // a released version sent it as a whole
+				if err := upload.Fetch(ctx, a.cfg.Transfer, c.Digest, part); err != nil {
+					return err
+				}
+			}
+			packed, err := os.Open(cmp.Or(archive, part))
+			if err != nil {
+				return err
+			}
+			if err := errors.Join(bundle.UnpackTree(packed, filepath.Join(m.To, m.Root)), packed.Close(), fileio.RemoveTree(part)); err != nil {
+				return err
+			}
+			at.log.Info("using a cached code snapshot", "folder", at.task.WorkDir, "copy", dir, "bytes", c.Size)
+		}
+		if err := link(fresh, in, places); err != nil {
+			return err
+		}
+		if m.From != "" {
+			m.Replaces = func(dir string) bool { return isSameDataset(filepath.Join(m.To, dir), filepath.Join(m.From, dir)) }
+			if _, err := m.Build(); err != nil {
+				return err
+			}
+		}
+		return os.Rename(fresh, filepath.Join(dir, "tree"))
+	})
+	if err != nil {
+		return "", fmt.Errorf("worker %s does not have the directory %s, and cannot get a copy of it: %w", a.cfg.Name, at.task.WorkDir, err)
+	}
+	return filepath.Join(dir, "tree", in), nil
+}
+
+// originalOf returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
+// machine does not have the directory.
+func originalOf(workDir string, c sweeps.Code) string {
+	in := filepath.FromSlash(path.Clean(c.Dir))
+	root, is := workDir, true
+	if in != "." {
+		root, is = strings.CutSuffix(workDir, string(filepath.Separator)+in)
+	}
+	if c.Digest == "" || !is || !isDir(root) {
+		return ""
+	}
+	return root
+}
+
+// above returns the directories that a copy of a program's directory has to be in, so that the places above it are in the tree, too.
+func above(dir string, places []place) string {
+	most := ""
+	for _, p := range places {
+		up := ""
+		for rest := path.Join(dir, p.path); strings.HasPrefix(rest, "../"); rest = rest[3:] {
+			up = path.Join(up, "up")
+		}
+		if len(up) > len(most) {
+			most = up
+		}
+	}
+	return most
+}
+
+// link makes links to data in a tree, whose directory in is the working directory.
+func link(tree, in string, places []place) error {
+	root, err := os.OpenRoot(tree)
+	if err != nil {
+		return err
+	}
+	for _, p := range places {
+		name := filepath.Join(in, filepath.FromSlash(p.path))
+		err = errors.Join(err, root.MkdirAll(filepath.Dir(name), 0o755), fileio.RemoveTreeIn(root, name), fileio.SymlinkIn(root, p.at, name))
+	}
+	return errors.Join(err, root.Close())
+}

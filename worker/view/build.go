@@ -1,0 +1,70 @@
+package view
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+	"swath/worker/mirror"
+)
+
+// build creates the tree of a view.
+func (v *View) build(p Project) (err error) {
+	sources, needed := map[string]bool{}, map[string]bool{}
+	need := func(dir string) {
+		for ; dir != "." && !needed[dir]; dir = path.Dir(dir) {
+			needed[dir] = true
+		}
+	}
+	for i, file := range p.Files {
+		name, in := v.nameOf(file)
+		if !in || isData(file) {
+			continue
+		}
+		// A loader may lie in a dataset that is too large to mirror. Its data matters more than its own path.
+		if sources[name] = true; i == 0 || !command.IsDataName(path.Base(path.Dir(name))) || v.Outputs.Covers(name) {
+			need(path.Dir(name))
+		}
+	}
+	for _, f := range p.Edited {
+		need(path.Dir(path.Join(v.Work, f.Path)))
+	}
+	if err := os.MkdirAll(v.Dir(), 0o755); err != nil {
+		return err
+	}
+	v.Partial, err = mirror.Mirror{
+		From: v.Top, To: v.tree(), Root: v.Root, Work: v.Work,
+		Needs: func(dir string) bool {
+			isListedByName := slices.Contains(v.Outputs, sweeps.LiteralPattern(dir))
+			return needed[dir] || isListedByName || v.Outputs.Below(dir)
+		},
+		Hides:  v.Outputs.Covers,
+		Copies: func(file string) bool { return sources[file] || code.IsScript(file) },
+		Copy:   v.copySource,
+	}.Build()
+	return err
+}
+
+// isData reports whether a file that the command names is neither a script nor a program, such as a dataset or a model.
+func isData(file string) bool {
+	info, err := os.Stat(file)
+	return err != nil || !code.IsScript(file) && (info.Mode()&0o111 == 0 || filepath.Ext(file) != "")
+}
+
+func (v *View) copySource(name string) error {
+	info, err := copyFile(v.inProject(name), v.inView(name))
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) { // the script gets these errors, too
+		return fileio.Symlink(v.inProject(name), v.inView(name))
+	}
+	if err == nil {
+		v.Copies[name] = stampOf(info)
+	}
+	return err
+}
