@@ -88,6 +88,7 @@ func play(t *testing.T, seed uint64) {
 		t.Logf("starts with the released binary: %v", upgrade.starts)
 	}
 	sw.output = drawOutput(seed, upgrade)
+	sw.configured = seed%3 == 1 && len(upgrade.starts) == 0
 	t.Logf("kind %s, style %s, private %t, %+v, %+v", sw.kind, sw.style, sw.private, sw.output, layout)
 	t.Cleanup(func() {
 		if t.Failed() {

@@ -43,6 +43,7 @@ var kinds = []sweep{
 type sweep struct {
 	kind, style string
 	private     bool // the script saves to a hard-coded directory, which the file lists as an output
+	configured  bool // the script also finds its epochs in a file of settings
 	output      output
 	keys        string
 	grid        []int
@@ -92,12 +93,18 @@ func (r *run) writeSweep() {
 	if s.private {
 		keys += `, "outputs": ["out"], "resume": true`
 	}
+	if s.configured {
+		keys += `, "settings": "settings.ini"`
+	}
 	text := fmt.Sprintf(`{"name": "s", "program": "train.sh", "command": ["sh", "${program}", "${args}"],
 		"metric": {"name": "loss", "goal": "minimize"}, "env": {"KIND": %q, "STYLE": %q, "LEDGER": %q, "OUT": %q, "DECOYS": "%t", "BARS": "%t"}, %s}`,
 		s.kind, s.style, r.path("ledger"), s.outputDir(), s.output.decoys, s.output.bars, keys)
 	r.check(os.WriteFile(r.path("project", "s.json"), []byte(strings.ReplaceAll(text, "\t", " ")), 0o644))
 	if _, err := os.Stat(r.path("project", "train.sh")); err != nil { // running trials may be reading it
 		r.check(os.WriteFile(r.path("project", "train.sh"), script, 0o644))
+		if s.configured {
+			r.check(os.WriteFile(r.path("project", "settings.ini"), []byte("epochs=4\n"), 0o644))
+		}
 	}
 }
 

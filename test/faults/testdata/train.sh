@@ -17,6 +17,14 @@ full() {
 report() { echo "$1" >>"$SWATH_REPORT" || full; }
 ledger() { echo "$1 $$ $SWATH_INDEX $SWATH_ATTEMPT $2" >>"$LEDGER"; }
 
+if [ -f settings.ini ]; then
+	configured=$(sed 's/epochs=//' settings.ini)
+	case "$*" in
+	*--epochs=*) [ "$configured" = "$epochs" ] || ledger error "settings.ini has $configured epochs, want $epochs" ;;
+	esac
+	epochs=$configured
+fi
+
 load() {
 	if ! read -r saved_x saved_seed saved_epoch saved_hash origin <"$1" || [ -z "$origin" ]; then
 		ledger error "cannot load $1"
