@@ -67,7 +67,7 @@ needs() { command -v "$1" >/dev/null || debian "${@:2}"; }
 
 # needs_sshd installs what simulated machines need. Their tests run only as root.
 needs_sshd() {
-	if ((EUID == 0)); then debian openssh-server iproute2 procps; else missing+=" sshd"; fi
+	if ((EUID == 0)); then debian openssh-server iproute2 procps strace; else missing+=" sshd"; fi
 }
 
 # conda_forge DIR PACKAGE... creates a Conda environment.

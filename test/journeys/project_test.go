@@ -8,9 +8,11 @@ import (
 	"maps"
 	"math"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
 
 	"swath/internal/testutil"
 	"swath/test/harness"
@@ -45,12 +47,19 @@ func (m *machine) addClutter() {
 	m.start(clutter).Wait().Want(m.t, 0)
 }
 
-// createProject saves the README's sweep file on the laptop, with a script for it. ~/project is a link to its directory.
-func (l *lab) createProject() {
+func readmeFile(t *testing.T) string {
+	t.Helper()
 	readme, err := os.ReadFile("../../README.md")
-	must(l.t, err)
+	must(t, err)
 	_, rest, _ := strings.Cut(string(readme), "```yaml\n")
 	file, _, _ := strings.Cut(rest, "```")
+	return file
+}
+
+// createProject saves the README's sweep file on the laptop, with a script for it. ~/project is a link to its directory. The script writes
+// nothing in the project, so the line with outputs is deleted, as its comment says.
+func (l *lab) createProject() {
+	file := regexp.MustCompile(`(?m)^outputs: .*\n`).ReplaceAllString(readmeFile(l.t), "")
 	script, err := os.ReadFile("testdata/train.py")
 	must(l.t, err)
 	l.laptop.ok(`ln -s "my project" ~/project`)
