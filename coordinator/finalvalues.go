@@ -185,11 +185,12 @@ func (c *Coordinator) dropFinalsOf(earlier, ref sweeps.AttemptRef, changed curve
 // withoutPoints removes points from a series, and closes the gaps in steps that only count values.
 func withoutPoints(series, points []sweeps.Point) []sweeps.Point {
 	for _, gone := range slices.Backward(points) {
-		i := slices.IndexFunc(series, func(p sweeps.Point) bool { return p.Step == gone.Step && sameValue(p, gone) })
+		isGone := func(p sweeps.Point) bool { return p.Step == gone.Step && sameValue(p, gone) }
+		i := slices.IndexFunc(series, isGone)
 		if i < 1 {
 			continue
 		}
-		series = slices.Delete(series, i, i+1)
+		series = slices.DeleteFunc(series, isGone) // an attempt that resumed after it has printed it again
 		for wasCounted := gone.Step == series[i-1].Step+1; wasCounted && i < len(series) && series[i].Step == series[i-1].Step+2; i++ {
 			series[i].Step--
 		}

@@ -44,3 +44,10 @@ func TestNoResultIsReusedAcrossReadings(t *testing.T) {
 		t.Error("both readings have the same reuse key")
 	}
 }
+
+func TestARepeatedFinalValueIsDropped(t *testing.T) {
+	last, final := sweeps.Point{Step: 3, Value: 7}, sweeps.Point{Step: 3, Value: 1}
+	if got := withoutPoints([]sweeps.Point{last, final, final}, []sweeps.Point{final}); len(got) != 1 || got[0] != last {
+		t.Errorf("the series is %v", got)
+	}
+}

@@ -139,6 +139,19 @@ func (p pace) inherited(finished bool) pace {
 	return p
 }
 
+// inferPace completes a source that a released worker has remembered, which knew no pace. It can tell only a curve with one value for each
+// epoch, and perhaps a final one.
+func (s *Source) inferPace() {
+	p := pace{Stage: stage{Epoch: s.Reached}, Current: 1, Most: 1, Resumed: true}
+	if s.Reached == 0 && s.Stepped {
+		p.Stage.Epoch, p.Step = float64(s.Step+1), Step{N: s.Step, Says: told}
+	}
+	isUnknown := !s.Pace.Stage.isKnown() && s.Pace.Step.Says == nothing
+	if isUnknown && p.Stage.Epoch > 0 && math.Abs(float64(s.Values)-p.Stage.Epoch) <= 1 {
+		s.Pace = p
+	}
+}
+
 var finalValidation = lazyregexp.New(`(?i)\bfinal\W+(?:val|valid|validation|dev)[\W_]`)
 
 func isFinalValidation(line string) bool {

@@ -82,6 +82,7 @@ func Recall(readers [2]*Reader, rules []Rule, m Memory) {
 		case then.Kind != Logged:
 			then.Logger = s.Logger
 			*s = then.Source
+			s.inferPace()
 		}
 	}
 }
