@@ -244,6 +244,12 @@ func (c *Coordinator) settleFinalValues(ref sweeps.AttemptRef, out *sweeps.Outco
 	var changed []string
 	var doubt sweeps.Hint
 	if !isCurrent {
+		// An earlier attempt that was lost has reported no end, so its series has not been corrected yet.
+		for earlier := (sweeps.AttemptRef{TrialKey: ref.TrialKey, Attempt: 1}); earlier.Attempt < ref.Attempt; earlier.Attempt++ {
+			if _, _, err := c.correctSeries(earlier, file, logger); err != nil {
+				return err
+			}
+		}
 		if changed, doubt, err = c.correctSeries(ref, file, logger); err != nil {
 			return err
 		}
