@@ -116,7 +116,8 @@ class Project(unittest.TestCase):
 
 class Local(Project):
     def test_readme_sweep_and_model(self) -> None:
-        write("sweep.yaml", README.read_text(encoding="utf-8").split("```yaml\n")[1].split("```")[0])
+        file = README.read_text(encoding="utf-8").split("```yaml\n")[1].split("```")[0]
+        write("sweep.yaml", re.sub(r"(?m)^outputs: .*\n", "", file))  # as its comment says; Wine has no links
         write("train.py", README_SCRIPT)
         self.assertNotIn("level=", cli("run", "sweep.yaml").stderr)
         self.assert_no_files("worker/*/unsent/*", "worker/*/attempts/*", "**/*.part", "**/environ-*")
