@@ -13,7 +13,8 @@ step_format() {
 step_lint() {
 	local bin
 	bin=$(golangci_lint_path)
-	GOGC=400 GOMEMLIMIT=6GiB "$bin" run --build-tags "$tags" ./...
+	# Cached findings have absolute paths. In another checkout, they would escape their nolint comments and the exclusions.
+	GOLANGCI_LINT_CACHE=$cache/lint-$(pwd -P | cksum | cut -d ' ' -f 1) GOGC=400 GOMEMLIMIT=6GiB "$bin" run --build-tags "$tags" ./...
 }
 
 # Type-checks the code and the tests for the other platforms. The step build also assembles and links them.
