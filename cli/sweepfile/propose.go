@@ -120,7 +120,7 @@ func (a *Loader) propose(program string, set []string) (file string, source []by
 func savedPaths(dir, program string) []command.SavedPath {
 	paths := command.SavedPaths(code.Open(dir, []string{program}).Text())
 	for i, saved := range paths {
-		entries, _ := code.List(filepath.Join(dir, saved.Pattern), 10)
+		entries, _, _ := code.List(filepath.Join(dir, saved.Pattern), 10) // it may be a file
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }) {
 			paths[i].Doubt = "unless it has inputs; without this line, trials may overwrite your files there"
 		}

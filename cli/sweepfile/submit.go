@@ -2,6 +2,7 @@ package sweepfile
 
 import (
 	"context"
+	"errors"
 
 	"swath/cli/home"
 	"swath/sweeps"
@@ -29,9 +30,12 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 		return nil, err
 	}
 	if wrong := f.wrongDefault(); wrong != "" {
-		if code.Config = sweeps.ConfigNamedOnly; cl.Require(ctx, []sweeps.Feature{sweeps.FeatureSettings}) != nil {
+		code.Config = sweeps.ConfigNamedOnly
+		if err := cl.Require(ctx, []sweeps.Feature{sweeps.FeatureSettings}); errors.Is(err, sweeps.ErrConflict) {
 			return nil, f.Spec.ErrorAt("command", "the coordinator is older than this swath, and would train with %s instead of the config file in the command\n"+
 				"hint: upgrade the coordinator, or write ${settings:FILE} in place of the file", wrong)
+		} else if err != nil {
+			return nil, err
 		}
 	}
 	return cl.Submit(ctx, sweeps.Submission{

@@ -108,7 +108,7 @@ func (r *searcher) list(dir queued, visit func(Listing)) {
 	if r.Before != nil {
 		r.Before(dir.path)
 	}
-	entries, complete := List(dir.path, maxListed)
+	entries, complete, _ := List(dir.path, maxListed) // an incomplete directory is reported
 	listed, isTool := len(entries), IsToolDir(dir.path, entries)
 	if isTool && !dir.isRoot {
 		return

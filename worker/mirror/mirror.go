@@ -7,6 +7,7 @@ package mirror
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"math"
 	"os"
@@ -41,7 +42,7 @@ const maxNeeded, maxOptional = 20_000, 2_000
 func Top(root string) string {
 	const few = 500
 	top := filepath.Dir(root)
-	if _, small := code.List(filepath.Dir(top), few); small {
+	if _, small, _ := code.List(filepath.Dir(top), few); small {
 		return filepath.Dir(top)
 	}
 	return top
@@ -55,6 +56,7 @@ const (
 	makeCopy
 	remove
 	notePartial
+	fail // the directory could not be listed
 )
 
 type step struct {
@@ -77,6 +79,8 @@ func (m Mirror) Build() (partial []string, err error) {
 			err = m.Copy(s.name)
 		case remove:
 			err = fileio.RemoveTree(m.to(s.name))
+		case fail:
+			err = fmt.Errorf("cannot list the directory %s", m.from(s.name))
 		case notePartial:
 			if !slices.Contains(partial, s.name) {
 				partial = append(partial, s.name)
@@ -108,9 +112,11 @@ func (m Mirror) plan(dir string, budget *int) []step {
 	if budget != nil && !holds(m.Hides, dir) {
 		most = *budget + len(own) + maxOptional
 	}
-	entries, complete := code.List(m.from(dir), most)
+	entries, complete, err := code.List(m.from(dir), most)
 	isCopied := func(e fs.DirEntry) bool { return m.copies(path.Join(dir, e.Name()), e) }
 	switch {
+	case err != nil:
+		return []step{{fail, dir}}
 	case !complete:
 		*budget = -1
 		return nil
