@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The property test of listings is in package worker, which builds both views and snapshots.
+// The property test of listings is in package view.
 
 func TestADirectoryThatCannotBeListedIsNotShownAsEmpty(t *testing.T) {
 	from := filepath.Join(t.TempDir(), "project")
