@@ -172,7 +172,7 @@ func (ar *Artifacts) evict(quota int64) (dropped int, size int64, err error) {
 		return 0, 0, err
 	}
 	var large, small, best []sweeps.Artifact
-	for _, a := range stored {
+	for _, a := range slices.DeleteFunc(stored, sweeps.Artifact.IsReplaced) { // no worker has those
 		switch size += a.Size; {
 		case a.Size > limit && ar.fence.mayFinish(a.Ref):
 			waiting += a.Size

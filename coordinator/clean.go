@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,7 +44,12 @@ func (c *Coordinator) Clean(ctx context.Context, nameOrID string, what sweeps.Cl
 func (fs *Files) clean(sw *sweeps.Sweep, what sweeps.Clean) (kinds []string, err error) {
 	if what.Checkpoints {
 		kinds = append(kinds, "checkpoints")
-		if err := fs.blobs.clean(sw.ID); err != nil {
+		err := fs.blobs.clean(sw.ID)
+		replaced, unlisted := fs.Artifacts.replacedModels(sw.ID)
+		for _, a := range replaced {
+			err = errors.Join(err, fs.cfg.Artifacts.Forget(a.Artifact))
+		}
+		if err = errors.Join(err, unlisted); err != nil {
 			return nil, fmt.Errorf("delete the checkpoints of sweep %q: %w", sw.Name, err)
 		}
 	}
@@ -68,6 +74,15 @@ func (fs *Files) cleanable(sw *sweeps.Sweep, what sweeps.Clean) (size sweeps.Cle
 		}
 		for _, u := range unsent {
 			size.Unsent += u.Size
+		}
+	}
+	if what.Checkpoints && !what.Artifacts {
+		replaced, err := fs.Artifacts.replacedModels(sw.ID)
+		if err != nil {
+			return size, err
+		}
+		for _, a := range replaced {
+			size.Checkpoints += a.Size
 		}
 	}
 	if what.Artifacts {

@@ -60,13 +60,16 @@ func dispositionOf(u sweeps.Unsent, t *sweeps.Trial, others []sweeps.Unsent, fre
 	cleanedByUser := t.State.Terminal() && !freed.IsZero() && !t.Ended.After(freed)
 	ofAnotherTrial := u.Trial != "" && u.Trial != t.ID // after a restore from a backup, the index may have other parameters
 	precedesRerun := u.Ref.Attempt > 0 && u.Ref.Attempt <= t.FreshAfter
+	isReplacedModel := precedesRerun && u.Complete && slices.ContainsFunc(t.AllAttempts(), func(a sweeps.PastAttempt) bool {
+		return a.Attempt == u.Ref.Attempt && a.Outcome.Class.Finishes()
+	})
 	cannotResume := t.State == sweeps.TrialFailed && !t.Outcome.Class.Resumable()
 	attemptIsUnknown := u.Ref.Attempt > t.Attempt
 	attemptIsRunning := u.Ref.Attempt == t.Attempt && t.State == sweeps.TrialRunning
 	switch {
 	case cleanedByUser:
 		return sweeps.DispositionDelete
-	case u.Running, ofAnotherTrial:
+	case u.Running, ofAnotherTrial, isReplacedModel:
 		return sweeps.DispositionKeep
 	case precedesRerun, isSuperseded(u, t, others), cannotResume && !keepsLast:
 		return sweeps.DispositionDelete

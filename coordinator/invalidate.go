@@ -25,6 +25,7 @@ func (c *Coordinator) invalidate(id sweeps.SweepID, cause revision) {
 	c.earlierNotes.ForgetFunc(func(in earlierInputs) bool { return strings.Contains(in.sweeps, string(id)) })
 	c.recounted.ForgetFunc(func(r recounting) bool { return r.earlier == id || r.sweep == id && cause != trialsCommitted })
 	c.winners.Forget(id)
+	c.mixedCode.ForgetFunc(func(k mixedKey) bool { return k.sweep == id && (k.stage == 0 || cause != trialsCommitted) })
 	switch cause {
 	case fileEdited:
 		c.ingest.invalidate(id)
@@ -67,4 +68,5 @@ func (c *Coordinator) invalidateAll() {
 	c.recounted.Clear()
 	c.lines.Clear()
 	c.winners.Clear()
+	c.mixedCode.Clear()
 }

@@ -1,24 +1,52 @@
 package coordinator
 
 import (
+	"fmt"
+	"slices"
+
 	"swath/sweeps"
 )
 
-// SourceText returns the source text of a sweep; the zero value if it stores none.
+// textKey identifies a [sweeps.SourceText].
+type textKey struct {
+	sweep sweeps.SweepID
+	id    string
+}
+
+// SourceText returns the source text that a sweep was last sent; the zero value if it stores none.
 func (c *Coordinator) SourceText(nameOrID string) (sweeps.SourceText, error) {
 	sw, err := c.find(nameOrID)
 	if err != nil {
 		return sweeps.SourceText{}, err
 	}
-	return c.store.SourceText(sw.ID)
+	return c.store.SourceText(sw.ID, sw.Code.Sources)
 }
 
-// keepSourceText stores the text of a sweep's code version. No trial needs it, so a failure does not fail the submission.
+// Sources returns a record of a sweep without its text. If the record is missing, it has no files, and is partial.
+func (c *Coordinator) Sources(sweep sweeps.SweepID, id string) (*sweeps.SourceText, error) {
+	if known, has := c.sourceLists.Get(textKey{sweep, id}); has {
+		return known, nil
+	}
+	text, err := c.store.SourceText(sweep, id)
+	if err != nil || text.IsZero() {
+		return &sweeps.SourceText{ID: id, Partial: true}, err
+	}
+	return c.announceSources(sweep, text), nil
+}
+
+// announceSources makes a record available to workers. A new sweep may get its first trial before the record can be stored.
+func (c *Coordinator) announceSources(sweep sweeps.SweepID, text sweeps.SourceText) *sweeps.SourceText {
+	list := text.WithoutText()
+	c.sourceLists.Put(textKey{sweep, text.ID}, &list)
+	return &list
+}
+
+// keepSourceText stores a record. No trial needs its text, so a failure does not fail the request.
 func (c *Coordinator) keepSourceText(id sweeps.SweepID, text sweeps.SourceText) {
-	if text.Version == "" {
+	if text.IsZero() {
 		return
 	}
-	if sw, err := c.store.Sweep(string(id)); err != nil || sw.Code.Version != text.Version {
+	if sw, err := c.store.Sweep(string(id)); err != nil || text.ID == "" && sw.Code.Version != text.Version {
 		return
 	}
 	err := text.Check()
@@ -28,4 +56,30 @@ func (c *Coordinator) keepSourceText(id sweeps.SweepID, text sweeps.SourceText) 
 	if err != nil {
 		c.cfg.Log.Warn("cannot store the source text of a sweep", "id", id, "err", err)
 	}
+}
+
+// AttemptText returns the files that an attempt found when it started, and what it ran.
+func (c *Coordinator) AttemptText(ref sweeps.AttemptRef) (text sweeps.SourceText, run *sweeps.Provenance, err error) {
+	sw, t, err := readRecords(c.store, ref.TrialKey)
+	if err != nil {
+		return text, nil, err
+	}
+	attempts := t.AllAttempts()
+	i := slices.IndexFunc(attempts, func(a sweeps.PastAttempt) bool { return a.Attempt == ref.Attempt && a.Run != nil })
+	if i < 0 {
+		return text, nil, fmt.Errorf("%w: trial %d has no record of what attempt %d ran; hint: `swath explain` lists its attempts", sweeps.ErrNotFound, t.Index, ref.Attempt)
+	}
+	if run = attempts[i].Run; run.Files == nil { // of a released version, so only the code version can be compared
+		for _, id := range []string{"", sw.Code.Sources} {
+			if text, err = c.store.SourceText(sw.ID, id); err != nil || text.Version != "" && sweeps.SameCode(text.Version, run.Code) {
+				return text, run, err
+			}
+		}
+		return sweeps.SourceText{}, run, nil
+	}
+	var changed sweeps.SourceText
+	if text, err = c.store.SourceText(sw.ID, run.Files.Sources); err == nil && run.Files.Texts != "" {
+		changed, err = c.store.SourceText(sw.ID, run.Files.Texts)
+	}
+	return text.Apply(run.Files.Changes, changed), run, err
 }

@@ -30,10 +30,10 @@ type Store interface {
 	PutSweepFiles(f sweeps.SweepFiles) error
 	// SweepFiles returns these records, by sweep ID.
 	SweepFiles() ([]sweeps.SweepFiles, error)
-	// PutSourceText durably replaces the source text of a sweep, unless the sweep does not exist. Purge deletes it.
+	// PutSourceText durably stores a source text of a sweep under its ID, unless the sweep does not exist. Purge deletes them all.
 	PutSourceText(id sweeps.SweepID, text sweeps.SourceText) error
 	// SourceText returns that text; the zero value if there is none.
-	SourceText(id sweeps.SweepID) (sweeps.SourceText, error)
+	SourceText(id sweeps.SweepID, textID string) (sweeps.SourceText, error)
 	// People returns per-user usage from a given day on, ordered by day, then user.
 	People(from string) ([]sweeps.PersonDay, error)
 	// AuditLog returns the entries that match, newest first. It returns at most limit entries; 0 means no limit. The store keeps

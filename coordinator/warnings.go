@@ -15,7 +15,7 @@ import (
 // collectWarnings returns every warning about a sweep. It is the only collector: every output shows a part of this list, chosen by level.
 func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	sw := st.Sweep
-	list := c.withoutFollowedHints(sw, sw.RecordedWarnings())
+	list := c.withoutFollowedHints(sw, c.recordedWarnings(sw))
 	add := func(kind sweeps.WarningKind, texts ...string) {
 		for _, text := range texts {
 			if text != "" {

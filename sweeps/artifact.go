@@ -20,6 +20,14 @@ type Artifact struct {
 	Kept bool
 }
 
+// ReplacedDir returns the directory among a trial's artifacts that keeps the files of a result that a rerun has replaced.
+func ReplacedDir(attempt int) string { return "replaced/" + strconv.Itoa(attempt) + "/" }
+
+var replacedName = lazyregexp.New(`^replaced/[0-9]+/`)
+
+// IsReplaced reports whether the artifact is in a [ReplacedDir].
+func (a Artifact) IsReplaced() bool { return replacedName().MatchString(a.Name) }
+
 // MinLinkedArtifact is the size in bytes from which a worker offers an artifact before it sends the content. A coordinator on the same
 // machine then links the file instead of storing a copy.
 const MinLinkedArtifact = 1 << 20

@@ -36,6 +36,10 @@ type Provenance struct {
 	Env []string `json:"env,omitempty"`
 	// Python is the interpreter that the command names, or else the one that its scripts find; empty if there is none, or it is not known.
 	Python string `json:"python,omitempty"`
+	// Files is nil if the worker or the sweep is of a released version, or the sweep records no files.
+	Files *RunFiles `json:"files,omitempty"`
+	// Texts is the record that Files names, on its way from the worker to the coordinator, which stores it separately.
+	Texts *SourceText `json:"-"`
 }
 
 // Devices names the attempt's GPUs without their shares, so that trials on the same device have the same text. p may be nil.
@@ -59,6 +63,9 @@ func (p *Provenance) Identify() {
 		p.Command, p.Program, p.Dir, p.Code, p.Commit, p.Dirty, p.Host, p.Processor, p.Cores, p.GPUs)
 	for _, entry := range p.Env {
 		text = fmt.Appendf(text, "%q", entry)
+	}
+	if p.Files != nil {
+		text = fmt.Appendf(text, "%v", *p.Files)
 	}
 	sum := sha256.Sum256(append(text, p.Warm+p.Python...))
 	p.ID = base64.RawURLEncoding.EncodeToString(sum[:6]) // short, because every trial's record has one
@@ -123,6 +130,39 @@ func (p *Provenance) Edited() *Provenance {
 	edited.Code += editedMark
 	edited.Identify()
 	return &edited
+}
+
+// WithChanges returns a copy with other differences from the recorded files, or p if they are the same.
+func (p *Provenance) WithChanges(changes []FileChange) *Provenance {
+	if slices.Equal(p.Files.Changes, changes) {
+		return p
+	}
+	run, files := *p, *p.Files
+	run.Files, files.Changes = &files, changes
+	run.Identify()
+	return &run
+}
+
+// AllAttempts returns the past attempts and the latest one, in order.
+func (t *Trial) AllAttempts() []PastAttempt {
+	return append(slices.Clip(t.Past), PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
+}
+
+// Replaced returns the last attempt whose result a rerun has replaced; 0 for none.
+func (t *Trial) Replaced() int {
+	for _, a := range slices.Backward(t.Past) {
+		if a.Outcome.Class.Finishes() && a.Attempt <= t.FreshAfter {
+			return a.Attempt
+		}
+	}
+	return 0
+}
+
+// NoteFiles records whether an attempt found other files than the sweep has recorded. run may be nil.
+func (s *Sweep) NoteFiles(run *Provenance) {
+	if run != nil && run.Files != nil {
+		s.FilesVary = s.FilesVary || run.Files.Sources != s.Code.Sources || len(run.Files.Changes) > 0 || run.Files.Mismatch != ""
+	}
 }
 
 // Code names the version of the program that the latest attempt ran; empty if it is not known.

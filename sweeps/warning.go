@@ -168,6 +168,19 @@ func (l Warnings) AtLeast(level Level) Warnings {
 	return l.Where(func(k WarningKind) bool { return k.Level() >= level })
 }
 
+// BesideResults returns what is shown wherever trials are ranked. Only the user knows whether a changed file affects them.
+func (l Warnings) BesideResults() Warnings {
+	return l.Where(func(k WarningKind) bool { return k.Level() == LevelResults || k == WarnFilesChanged })
+}
+
+// Label returns the word that introduces the warning in a message.
+func (w Warning) Label() string {
+	if w.Kind.Level() == LevelNote {
+		return "note"
+	}
+	return "warning"
+}
+
 // Without returns the warnings of all kinds but one, for an output that shows that kind in its own way.
 func (l Warnings) Without(kind WarningKind) Warnings {
 	return l.Where(func(k WarningKind) bool { return k != kind })
@@ -201,7 +214,7 @@ func (s *Sweep) RecordedWarnings() Warnings {
 		list.Add(Warning{Kind: WarnSetAside, Trial: WholeSweep, Problem: s.SetAside, Fix: fix})
 	}
 	problem := ""
-	if n := len(s.Codes); n > 1 {
+	if n := len(s.Codes); n > 1 { // a current coordinator replaces this with what the results show
 		problem = fmt.Sprintf("the trials ran %d versions of the code, which was changed after submission or differs between machines", n)
 	} else if n == 1 && !SameCode(s.Codes[0], s.Code.Version) {
 		problem = "the trials did not run the submitted version of the code, which was changed after submission or differs between machines"

@@ -31,6 +31,10 @@ const (
 	WarnUnsearched  WarningKind = "unsearched"
 	WarnSavedModel  WarningKind = "saved-model"
 
+	WarnFilesChanged WarningKind = "files-changed"
+	WarnDataChanged  WarningKind = "data-changed"
+	WarnCheckout     WarningKind = "checkout"
+
 	WarnRestarted   WarningKind = "restarted"
 	WarnMoved       WarningKind = "moved"
 	WarnFallback    WarningKind = "fallback"
@@ -142,6 +146,10 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnUnsearched:  {LevelWarning, ByRerun, "the project is too large to search completely for the files that trials write", false, false},
 	WarnSavedModel:  {LevelNote, 0, "a trial has saved a model in the project, from where swath cannot fetch it", false, false},
 
+	WarnFilesChanged: {LevelNote, 0, "scripts or configs outside the code version differ between results; shown with the results", false, false},
+	WarnDataChanged:  {LevelResults, 0, "the files under `data` differ between results", false, false},
+	WarnCheckout:     {LevelNote, 0, "a worker ran the snapshot, because its own checkout differs", false, false},
+
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint, or counted its remaining epochs from the beginning", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},
 	WarnFallback:    {LevelWarning, ByRerun, "the script failed to load its checkpoint", true, false},
@@ -165,7 +173,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnFewValues:   {LevelWarning, 0, "trials report too few values for early stopping", true, false},
 	WarnUnevenSteps: {LevelResults, 0, "early stopping compares values of different steps", true, false},
 	WarnColdStart:   {LevelWarning, 0, "the search cannot use the trials of `warm_start`", false, false},
-	WarnCodeChanged: {LevelResults, 0, "trials ran other code than was submitted", false, false},
+	WarnCodeChanged: {LevelResults, 0, "results come from several versions of the code, or none from the submitted one", false, false},
 	WarnAmbiguous:   {LevelResults, 0, "the best trial depends on which printed number is the objective", false, false},
 	WarnCandidate:   {LevelNote, 0, "a printed number that is not recorded may be the objective", false, false},
 	WarnNoObjective: {LevelWarning, 0, "the objective has no value", false, false},

@@ -52,6 +52,37 @@ func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string
 	return to, os.Rename(from, to)
 }
 
+// keepReplaced links a trial's artifacts into the directory of the result that a rerun replaces, because the coordinator may lack the large
+// ones. Without hard links, it moves them.
+func keepReplaced(root, sweep string, ref sweeps.AttemptRef, replaced int) error {
+	if replaced == 0 || keptArtifacts(root, sweep, ref) == "" {
+		return nil
+	}
+	unlock, err := lockArtifacts(root)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	dir := artifactsDir(root, sweep, ref.Index)
+	owner, _ := ownerOf(dir, ref)
+	if owner.Attempt > replaced {
+		return nil // an earlier attempt of the rerun has done it
+	}
+	return fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || name == ownerFile || (sweeps.Artifact{Name: name}).IsReplaced() {
+			return err
+		}
+		from, to := filepath.Join(dir, name), filepath.Join(dir, sweeps.ReplacedDir(owner.Attempt), name)
+		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+			return err
+		}
+		if err := os.Link(from, to); err == nil || errors.Is(err, fs.ErrExist) {
+			return nil
+		}
+		return os.Rename(from, to)
+	})
+}
+
 // keptArtifacts returns the directory with the artifacts that earlier attempts of the trial left; empty for none.
 func keptArtifacts(root, sweep string, ref sweeps.AttemptRef) string {
 	dir := artifactsDir(root, sweep, ref.Index)

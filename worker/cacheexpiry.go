@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +23,8 @@ func (dc *dirCache) removeUnused() {
 		if err != nil || time.Since(st.ModTime()) <= folderExpiry || dc.used()[filepath.Base(dir)] {
 			continue
 		}
-		if hasWrittenFiles(dir) {
+		if isThinned(dir) || hasWrittenFiles(dir) {
+			thin(dir)
 			now := time.Now()
 			_ = os.Chtimes(lock, now, now) // on an error, the next call searches the directory again
 			continue
@@ -64,4 +66,45 @@ func hasWrittenFiles(dir string) (found bool) {
 		return err
 	})
 	return found || err != nil
+}
+
+// thinnedFile marks a snapshot that has only the files that trials wrote. They keep their paths until the snapshot is needed again.
+const thinnedFile = "expired"
+
+func isThinned(dir string) bool { return isFile(filepath.Join(dir, thinnedFile)) }
+
+// thin removes the unpacked files from a snapshot. What remains after an error only takes space.
+func thin(dir string) {
+	const unpacking = time.Hour // an older file was moved or copied here with its time
+	made, err := os.Stat(dir)
+	isSnapshot := !strings.Contains(filepath.Base(dir), "-")
+	if err != nil || !isSnapshot || isThinned(dir) || os.WriteFile(filepath.Join(dir, thinnedFile), nil, 0o644) != nil {
+		return
+	}
+	var removable []string
+	_ = filepath.WalkDir(filepath.Join(dir, "tree"), func(path string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil {
+			return err
+		}
+		age := made.ModTime().Sub(info.ModTime())
+		if entry.IsDir() || age >= 0 && age < unpacking || filepath.Base(filepath.Dir(path)) == "__pycache__" {
+			removable = append(removable, path)
+		}
+		return nil
+	})
+	for _, path := range slices.Backward(removable) {
+		_ = os.Remove(path) // fails for a directory with a written file
+	}
+}
+
+// moveThinnedAside frees the path of a thinned snapshot.
+func moveThinnedAside(dir string) error {
+	if !isThinned(dir) {
+		return nil
+	}
+	return os.Rename(dir, dir+".written-"+time.Now().Format("20060102-150405"))
 }

@@ -33,6 +33,9 @@ func TestExpiryKeepsWhatTrialsWrote(t *testing.T) {
 			t.Fatal(err)
 		}
 		dc.removeUnused()
+		if isFile(filepath.Join(dir, "tree", "train.py")) != (c.written == "tree/train.py") || isThinned(dir) != c.kept {
+			t.Errorf("%s: unchanged files remain, or the rest counts as a snapshot", c.name)
+		}
 		if _, err := os.Stat(filepath.Join(dir, c.written)); (err == nil) != c.kept {
 			t.Errorf("%s: kept is %t, want %t", c.name, err == nil, c.kept)
 		}

@@ -19,6 +19,8 @@ import (
 type runs struct {
 	of memo.Cache[runKey, *programRun]
 	mu sync.Mutex // guards each programRun
+
+	checkouts memo.Cache[checkoutKey, *code.Checkout]
 }
 
 // runKey is what the attempts of a sweep on this worker have in common.
@@ -43,7 +45,7 @@ func (r *runs) submitted(at *attempt, dir string) bool {
 	if task.Code.Version == "" {
 		return true
 	}
-	return sweeps.SameCode(r.in(at, dir).Digest()+at.named(dir), task.Code.Version)
+	return sweeps.SameCode(r.in(at, dir).Digest()+at.named(dir), task.Code.Version) && at.mismatch(dir) == ""
 }
 
 // in returns the attempt's program as it is in a directory.
@@ -133,13 +135,15 @@ func (r *runs) find(at *attempt, cmd exec.Command, how string) *sweeps.Provenanc
 		p.version, p.alike = now, nil
 	}
 	gpus := at.agent.gpus.describe(at.start.GPUs)
-	name := strings.Join(slices.Concat(gpus, []string{how, named}, env, words), "\x00")
+	files, texts := at.filesAtStart()
+	name := strings.Join(slices.Concat(gpus, []string{how, named, fmt.Sprint(files)}, env, words), "\x00")
 	run := p.alike[name]
 	if run == nil {
 		run = &sweeps.Provenance{
 			Command: words, Env: env, Program: cmd.Path, Python: at.python(cmd.Path, cmd.Env), Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
 			Host: hostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
+			Files: files, Texts: texts,
 		}
 		run.Identify()
 		if p.alike == nil || len(p.alike) >= maxAlike {
@@ -162,6 +166,12 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 	plain := command.Values{ParamsFile: "${args_json_file}", Names: command.NamesOf(at.start.TrialID, at.start.Ref.Index, task.Sweep)}
 	values := at.values
 	values.ParamsFile, values.Names = plain.ParamsFile, plain.Names
+	values.LookupEnv = func(name string) (string, bool) {
+		if _, isSet := at.lookupEnv(name); !isSet {
+			return "", false
+		}
+		return command.KeepEnvVar(name)
+	}
 	complete := func(words, variables []string, names command.Names) []string {
 		variables = append(variables, command.Environ(task, names, func(string) (string, bool) { return "", false })...)
 		if len(variables) > 0 {

@@ -116,7 +116,7 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []
 	}
 	a := at.agent
 	in := filepath.FromSlash(path.Join(above(m.Work, places), m.Work)) // the working directory in the tree
-	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) }
+	there := func(dir string) bool { return isDir(filepath.Join(dir, "tree")) && !isThinned(dir) }
 	archive := ""
 	if c.Pieces != "" && !there(filepath.Join(dc.dir, name)) {
 		archive, err = dc.bringData(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
@@ -125,6 +125,9 @@ func (dc *dirCache) fetch(at *attempt, c sweeps.Code, m mirror.Mirror, places []
 		}
 	}
 	dir, _, err = dc.ensure(at, name, there, func() {}, func(ctx context.Context, dir string) error {
+		if err := moveThinnedAside(dir); err != nil {
+			return err
+		}
 		part, fresh := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
 		if err := errors.Join(renew(dir), os.MkdirAll(filepath.Join(fresh, in), 0o755)); err != nil {
 			return err

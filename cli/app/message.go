@@ -57,7 +57,7 @@ func (a *App) Note(format string, args ...any) { a.print("", "", fmt.Sprintf(for
 
 // Warning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
 func (a *App) Warning(prefix string, w sweeps.Warning) {
-	a.print(string(w.Kind), w.Kind.Level().String(), "warning: "+prefix+w.String())
+	a.print(string(w.Kind), w.Kind.Level().String(), w.Label()+": "+prefix+w.String())
 }
 
 // FileWarning prints a warning about a place in the sweep file, and adds its kind to the JSON output.
@@ -80,13 +80,13 @@ func (a *App) print(kind, level, text string) {
 	}
 	a.warnings.mu.Lock()
 	defer a.warnings.mu.Unlock()
-	if !warningLabel.MatchString(text) {
+	if kind == "" && !warningLabel.MatchString(text) {
 		if notes := a.warnings.notes; notes != nil {
 			*notes = append(*notes, ParseMessage(strings.TrimPrefix(text, "note: ")))
 		}
 		return
 	}
-	m := ParseMessage(warningLabel.ReplaceAllString(text, "$1"))
+	m := ParseMessage(warningLabel.ReplaceAllString(strings.TrimPrefix(text, "note: "), "$1"))
 	if m.Kind, m.Level = kind, level; a.warnings.stream != nil {
 		a.warnings.stream(m)
 	} else {

@@ -126,13 +126,3 @@ func TrialCount(n int64) string {
 	}
 	return Thousands(n) + " trials"
 }
-
-// TruncateList joins names, and omits the rest of a long list.
-func TruncateList(names []string) string {
-	const most = 6
-	text := strings.Join(names[:min(most, len(names))], ", ")
-	if more := len(names) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}

@@ -99,7 +99,7 @@ func (a *Runner) Share(ctx context.Context, cl *home.Client, sweep string) error
 	return nil
 }
 
-// refresh sends what a repeated run must send. A sweep with results keeps its snapshot, so that they stay comparable.
+// refresh sends what a repeated run must send. Trials in the user's directory see its edits, so other machines must get them too.
 func (a *Runner) refresh(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
 	// The version of the code does not cover the files that setup reads, which the user may have corrected.
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0

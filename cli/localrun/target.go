@@ -73,6 +73,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		}
 	}
 	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, left)
+	a.files.NoteChanges(ctx, cl, st, "\nhint: if that affects training, start a new sweep with --name")
 	if err := a.refresh(ctx, cl, f, t, st); err != nil {
 		return err
 	}

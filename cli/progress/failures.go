@@ -25,7 +25,7 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 	if st.Counts.Failed == 0 {
 		return nil
 	}
-	rows := matching(ctx, cl, st.ID, `state == "failed"`)
+	rows := matching(ctx, cl, st.ID, `state == "failed"`, time.Time{})
 	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `worker != ""`, GroupBy: "worker", Agg: "count()"}
 	workers, _, err := cl.QueryGroups(ctx, q)
 	lines := results.FailureLines(results.Failures(rows), err == nil && len(workers.Groups) > 1)
@@ -35,10 +35,14 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 	return lines
 }
 
-// matching returns the first trials that match a filter.
-func matching(ctx context.Context, cl *home.Client, id sweeps.SweepID, where string) (rows []results.Row) {
+// matching returns the first trials that match a filter, except those whose error a rerun has made obsolete. since is when the command began.
+func matching(ctx context.Context, cl *home.Client, id sweeps.SweepID, where string, since time.Time) (rows []results.Row) {
 	_, _, _ = cl.QueryTrials(ctx, string(id), where, "index", mostFailed, func(t *sweeps.Trial) bool { // the final report lists the errors too
-		rows = append(rows, results.FromTrial(t, results.Objectives{}, console.Now()))
+		// A rerun resets the count. Running out of memory or time may be free.
+		isFree := t.Outcome.Class == sweeps.ClassOOM || t.Outcome.Class == sweeps.ClassTimeout
+		if wasRerun := t.State == sweeps.TrialPending && t.Charged == 0 && (!isFree || t.Ended.Before(since)); !wasRerun {
+			rows = append(rows, results.FromTrial(t, results.Objectives{}, console.Now()))
+		}
 		return true
 	})
 	return rows

@@ -90,6 +90,7 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 		lines = append(lines, "its checkpoint was not kept, because the sweep file has `keep_best: 0`")
 	}
 	artifacts, _ := cl.Artifacts(ctx, "", fmt.Sprintf("%s/%d", sw.ID, best.Index))
+	artifacts = slices.DeleteFunc(artifacts, wire.ListedArtifact.IsReplaced)
 	if command.CopiedSettings(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {
 		return lines // only swath's copy of the config file
 	}

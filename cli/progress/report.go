@@ -59,7 +59,7 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnEarlier && len(file.WarmStart) > 0 }) {
 		r.a.Note("%s", w.Message())
 	}
-	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFinalValue }) {
+	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFinalValue || k == sweeps.WarnCheckout }) {
 		r.a.Note("note: %s", sweeps.MessageLines(w.String()))
 	}
 	r.a.Note("")

@@ -72,7 +72,7 @@ type reporter struct {
 func (r *reporter) judge(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	r.best = BestTrialOf(ctx, cl, id, r.f.Spec)
 	r.refreshBest = func() { r.best.refresh(ctx, cl, id) }
-	r.errors.query = func(where string) []results.Row { return matching(ctx, cl, id, where) }
+	r.errors.query = func(where string) []results.Row { return matching(ctx, cl, id, where, r.a.Began) }
 }
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // judge has counted them

@@ -63,6 +63,7 @@ func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning 
 // warnings returns all warnings that apply at the end.
 func (e *ending) warnings(file *spec.Spec) sweeps.Warnings {
 	list := Warnings(&e.SweepStatus)
+	list = append(list, e.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFilesChanged })...)
 	if e.noValue {
 		list.Add(NoObjectiveWarning(&e.SweepStatus, file))
 	}
@@ -71,7 +72,7 @@ func (e *ending) warnings(file *spec.Spec) sweeps.Warnings {
 
 // warningKey identifies a warning. The same problem of another trial is not printed again, and neither is a refusal with other numbers.
 func warningKey(w sweeps.Warning) string {
-	if w.Kind == sweeps.WarnRefused || w.Kind == sweeps.WarnCodeChanged {
+	if w.Kind == sweeps.WarnRefused || w.Kind == sweeps.WarnCodeChanged || w.Kind == sweeps.WarnDataChanged {
 		return string(w.Kind)
 	}
 	return string(w.Kind) + " " + w.Problem

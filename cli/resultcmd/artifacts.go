@@ -167,8 +167,11 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	for _, x := range list {
 		switch {
 		case !named(x.Name, pattern):
+		case x.IsReplaced() && pattern != "" && !strings.Contains(pattern, "/"): // model.pt means the current one
 		case x.Kept || local.find(ctx, cl, x.Artifact) != "":
 			wanted = append(wanted, x)
+		case x.IsReplaced() && pattern == "":
+			a.Note("note: %s is only on worker %s", x.Name, x.Worker)
 		default:
 			missing = append(missing, x)
 		}

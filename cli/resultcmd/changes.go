@@ -1,10 +1,10 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +13,7 @@ import (
 
 	"swath/cli/home"
 	"swath/cli/query"
+	"swath/cli/sweepfile"
 	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -43,44 +44,51 @@ func (a *commands) changedFiles(ctx context.Context, cl *home.Client, of *query.
 // changedCode returns the files that differ between the stored source texts of two sweeps. It says so if those do not tell the whole difference.
 func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *sweeps.SweepStatus) (changes []analysis.Change, err error) {
 	versions := slices.Concat([]string{from.Code.Version, to.Code.Version}, from.Codes, to.Codes)
-	if from.Code.Version == "" || to.Code.Version == "" || !slices.ContainsFunc(versions, func(v string) bool { return !sweeps.SameCode(v, versions[0]) }) {
-		return nil, nil
-	}
-	var files [2]map[string]sweeps.SourceFile
-	paths := map[string]bool{}
+	versionsDiffer := from.Code.Version != "" && to.Code.Version != "" && slices.ContainsFunc(versions, func(v string) bool { return !sweeps.SameCode(v, versions[0]) })
+	var texts [2]sweeps.SourceText
 	for i, st := range []*sweeps.SweepStatus{from, to} {
-		text, err := cl.SourceText(ctx, st.ID)
+		text, err := winnersText(ctx, cl, st)
 		switch {
+		case err != nil && !errors.Is(err, errors.ErrUnsupported) && !errors.Is(err, sweeps.ErrForbidden):
+			return nil, err
+		case text.IsZero() && !versionsDiffer:
+			return nil, nil
 		case errors.Is(err, sweeps.ErrForbidden):
 			a.Note("note: the code differs, but viewers cannot read it")
 			return nil, nil
-		case err != nil && !errors.Is(err, errors.ErrUnsupported):
-			return nil, err
-		case text.Version == "":
+		case text.IsZero():
 			a.Note("note: the code differs, but %s has no stored source text", st.Name)
 			return nil, nil
-		case slices.ContainsFunc(st.Codes, func(v string) bool { return !sweeps.SameCode(v, text.Version) }):
+		case text.ID == "" && slices.ContainsFunc(st.Codes, func(v string) bool { return !sweeps.SameCode(v, text.Version) }):
 			a.Note("note: only version %s of the code of %s is stored, and some of its trials ran another", text.Version, st.Name)
 		}
-		files[i] = map[string]sweeps.SourceFile{}
-		for _, f := range text.Files {
-			files[i][f.Path], paths[f.Path] = f, true
-		}
+		texts[i] = sweepfile.WithoutSecrets(text, st.WorkDir)
 	}
-	for _, path := range slices.Sorted(maps.Keys(paths)) {
-		before, after := files[0][path], files[1][path]
-		if before.Digest == after.Digest {
-			continue
-		}
-		text := unified(from.Name+"/"+path, before.Text, to.Name+"/"+path, after.Text)
-		if before.Omitted || after.Omitted {
+	for _, pair := range sweeps.DifferentFiles(texts[0], texts[1]) {
+		before, after := pair[0], pair[1]
+		path := cmp.Or(before.Path, after.Path)
+		text := strings.ToValidUTF8(unified(from.Name+"/"+path, before.Text, to.Name+"/"+path, after.Text), "\uFFFD")
+		switch isShown := func(f sweeps.SourceFile) bool { return f.Path != "" && (f.InVersion() || f.Tracked) }; {
+		case before.Omitted || after.Omitted:
 			text = fmt.Sprintf("%s/%s and %s/%[2]s differ, but their text is not stored\n", from.Name, path, to.Name)
+		case !isShown(before) && !isShown(after):
+			text = fmt.Sprintf("%s/%s and %s/%[2]s differ, but git does not track them\n", from.Name, path, to.Name)
 		}
 		if text != "" {
 			changes = append(changes, analysis.Change{Kind: "code", Sweep: to.Name, Path: path, Diff: text})
 		}
 	}
 	return changes, nil
+}
+
+// winnersText returns the files that a sweep's best trial ran, which may have been edited after the submission, or else the submitted ones.
+func winnersText(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (sweeps.SourceText, error) {
+	if best, err := cl.FindTrials(ctx, string(st.ID)+"/best"); err == nil && len(best) == 1 && !best[0].Reused() {
+		if text, _, err := cl.AttemptText(ctx, best[0].Latest()); err == nil && !text.IsZero() {
+			return text, nil
+		}
+	}
+	return cl.SourceText(ctx, st.ID)
 }
 
 // unified returns the difference between two texts in the unified format; empty if they are equal.

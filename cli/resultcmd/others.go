@@ -8,6 +8,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/query"
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
@@ -80,7 +81,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 func noValueError(metric string, summary *analysis.Conclusion) error {
 	hint := "the script must report it once, or at the same steps as the objective"
 	if known := summary.OtherNames(); len(known) > 0 {
-		hint = "use one of " + tabular.Clean(console.TruncateList(known)) + "; a curve must have the same steps as the objective"
+		hint = "use one of " + tabular.Clean(plural.List(known)) + "; a curve must have the same steps as the objective"
 	}
 	return fmt.Errorf("%w: no winner has a value of %q at the selected step\nhint: %s", sweeps.ErrNotFound, metric, hint)
 }

@@ -50,7 +50,7 @@ func (a *commands) printRows(formatName string, write func() error) error {
 // warnAbout prints the warnings that affect the results of a sweep. Every command that ranks or compares trials calls it, or
 // warnAboutResults.
 func (a *commands) warnAbout(st *sweeps.SweepStatus, prefix string) {
-	for _, w := range st.AllWarnings.AtLeast(sweeps.LevelResults) {
+	for _, w := range st.AllWarnings.BesideResults() {
 		a.Warning(prefix, w)
 	}
 }
@@ -58,7 +58,7 @@ func (a *commands) warnAbout(st *sweeps.SweepStatus, prefix string) {
 // warnAboutResults is warnAbout for a query, which also says if the objective has no value, and lists the candidates if it is ambiguous.
 func (a *commands) warnAboutResults(ctx context.Context, cl *home.Client, of *query.SweepSet) {
 	for i, st := range of.Sweeps {
-		file, prefix, list := of.Files[i], "", st.AllWarnings.AtLeast(sweeps.LevelResults)
+		file, prefix, list := of.Files[i], "", st.AllWarnings.BesideResults()
 		switch {
 		case len(of.Sweeps) > 1:
 			prefix = st.Name + ": "

@@ -184,7 +184,7 @@ func pictures(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, rows
 		wanted[rows[i].Index] = true
 	}
 	for _, x := range artifacts {
-		if wanted[x.Index] && slices.ContainsFunc(patterns, func(pattern string) bool { return named(x.Name, pattern) }) {
+		if wanted[x.Index] && !x.IsReplaced() && slices.ContainsFunc(patterns, func(pattern string) bool { return named(x.Name, pattern) }) {
 			list = append(list, figures.File{Index: x.Index, Artifact: x.Artifact})
 		}
 	}

@@ -2,6 +2,7 @@ package sweepcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -15,18 +16,32 @@ import (
 )
 
 func (a *commands) explainCommand() *cobra.Command {
+	var opt codeOptions
 	cmd := &cobra.Command{
 		Use:   "explain TRIAL",
 		Short: "Explain why a trial is waiting, where it runs, or how it ended",
 		Long: `Explain why a trial is waiting, where it runs, or how it ended, and show what each of its attempts ran.
 
-TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/next is the trial that starts next.`,
+TRIAL is SWEEP/INDEX, SWEEP/best, a trial ID or a prefix of one. SWEEP/next is the trial that starts next.
+
+With --code, write the scripts and configs that the trial ran into a new directory, and print the command that repeats it there.`,
 		Example: `  swath explain vit-heads/3
   swath explain vit-heads/next
-  swath explain 4f1c9b`,
+  swath explain 4f1c9b
+  swath explain lr-search/best --code winner`,
 		Args: app.ExactArgs(1, "one trial (SWEEP/INDEX, SWEEP/best or a trial ID)"),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.explain(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case opt.dir != "":
+				return a.restoreCode(cmd.Context(), args[0], opt)
+			case cmd.Flags().Changed("attempt"), cmd.Flags().Changed("code"):
+				return errors.New("no directory for the code is specified\nhint: add --code DIR")
+			}
+			return a.explain(cmd.Context(), args[0])
+		},
 	}
+	cmd.Flags().StringVar(&opt.dir, "code", "", "write the trial's stored code into this new `directory`")
+	cmd.Flags().IntVar(&opt.attempt, "attempt", 0, "with --code, choose attempt `N` instead of the latest, such as one that a rerun replaced")
 	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the trial and the explanation")
 	return cmd
 }

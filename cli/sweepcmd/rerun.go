@@ -34,7 +34,10 @@ func (a *commands) rerunCommand() *cobra.Command {
 		Annotations: app.ServingAnnotation,
 		Long: `Run trials again, with their full number of retries. --failed selects the failed trials, and --where selects the matching
 trials that failed or were cancelled. In a cancelled sweep, trials that never started count as cancelled. A trial given as
-SWEEP/INDEX runs again even if it finished. An unfinished trial resumes from its latest checkpoint, unless you pass --fresh.
+SWEEP/INDEX or SWEEP/FIRST-LAST runs again even if it finished, and its old model and artifacts are kept under replaced/
+among its artifacts. An unfinished trial resumes from its latest checkpoint, unless you pass --fresh.
+
+The trials run your current code. To reproduce a result with its own code, use swath explain --code.
 
 If no coordinator is running, this process runs the sweep to its end, like swath run. The flags for slots, resources, disk
 and the dashboard apply only in that case.`,
@@ -79,10 +82,14 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 		if !named && len(args) == 1 {
 			return arg, nil, nil
 		}
+		if all := indexRange(index); all != nil && (i == 0 || name == sweep) {
+			sweep, indices = name, append(indices, all...)
+			continue
+		}
 		n, err := strconv.ParseInt(index, 10, 64)
 		_, isBest := sweeps.CutBest(index)
 		if err != nil && !isBest || n < 0 || i > 0 && name != sweep {
-			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX or SWEEP/best", commandName, strings.Join(args, " "))
+			return "", nil, fmt.Errorf("%s cannot select trials by %q\nhint: list trials of one sweep, as SWEEP/INDEX, SWEEP/FIRST-LAST or SWEEP/best", commandName, strings.Join(args, " "))
 		}
 		if isBest {
 			if n, err = a.indexOf(ctx, arg, needsModel); err != nil {
@@ -92,6 +99,21 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 		sweep, indices = name, append(indices, n)
 	}
 	return sweep, indices, nil
+}
+
+// indexRange returns the indices of a text such as 3-7; nil if it is no such range.
+func indexRange(text string) (indices []int64) {
+	const most = 10_000_000
+	from, to, _ := strings.Cut(text, "-")
+	first, errFirst := strconv.ParseInt(from, 10, 64)
+	last, errLast := strconv.ParseInt(to, 10, 64)
+	if errFirst != nil || errLast != nil || last < first || last-first > most {
+		return nil
+	}
+	for i := range last - first + 1 {
+		indices = append(indices, first+i)
+	}
+	return indices
 }
 
 // individualTrials is namedTrials for commands that take only trials, and can therefore also accept trial IDs.
@@ -178,6 +200,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 			return nil, err
 		}
 	}
+	keptBefore := replacedDirs(ctx, cl, before, which)
 	st, n, err := cl.Rerun(ctx, sweep, which)
 	if err != nil {
 		return nil, err
@@ -190,6 +213,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		rest = ", and the trials that never started will start"
 	}
 	err = a.printResult(sweepEvent{"rerun", apijson.FromSweep(st), n}, "%s of %s will run again%s", console.TrialCount(n), st.Name, rest)
+	a.printReplaced(st, keptBefore, replacedDirs(ctx, cl, before, which))
 	a.printResumePoints(before, resuming)
 	if before.Closed && !which.Unbegun && len(unbegun(before, 1)) > 0 {
 		a.Note("%s also has trials that never started\nhint: to start them, run `swath resume %s`", st.Name, st.Name)

@@ -3,12 +3,15 @@ package sweepcmd
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
@@ -62,4 +65,30 @@ func (a *commands) printResumePoints(st *sweeps.SweepStatus, resuming []*sweeps.
 		a.Warn("the code has changed since the checkpoints of %s were saved\nhint: to train from the beginning, add --fresh, as in `swath rerun %s --fresh`",
 			console.TrialCount(int64(len(outdated))), example)
 	}
+}
+
+// replacedDirs returns the newest directory of replaced files for each trial that has one. It only serves a note, so it ignores errors.
+func replacedDirs(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) map[int64]string {
+	if which.Failed {
+		return nil
+	}
+	dirs := map[int64]string{}
+	list, _ := cl.Artifacts(ctx, string(st.ID), "")
+	for _, x := range list {
+		if x.IsReplaced() {
+			dirs[x.Index] = strings.Join(strings.SplitAfter(x.Name, "/")[:2], "")
+		}
+	}
+	return dirs
+}
+
+// printReplaced says where a rerun has kept the files of the old results.
+func (a *commands) printReplaced(st *sweeps.SweepStatus, before, now map[int64]string) {
+	maps.DeleteFunc(now, func(index int64, dir string) bool { return before[index] == dir })
+	if len(now) == 0 {
+		return
+	}
+	first := slices.Min(slices.Collect(maps.Keys(now)))
+	a.Note("the old files of %s are kept: `swath artifacts get %s --out DIR` fetches them into DIR/%s",
+		console.TrialCount(int64(len(now))), command.Quoted(fmt.Sprintf("%s/%d", st.Name, first)), now[first])
 }

@@ -267,7 +267,7 @@ func (a *commands) printStatus(
 	if st.ReadFrom != nil {
 		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom, st.BestLine))
 		if others := st.ReadFrom.Others; len(others) > 0 {
-			row("others", "the script also prints %s", console.TruncateList(others))
+			row("others", "the script also prints %s", plural.List(others))
 		}
 	}
 	slots := 0

@@ -38,6 +38,7 @@ type File struct {
 	WorkDir string    // relative paths of the program begin here
 	data    []DataDir // once it was listed
 	code    *code.Program
+	sent    code.Tree // the snapshot, once it is uploaded
 	// withoutGoal is the file as its author wrote it, if it does not say the goal of its objective, and source has the goal that the objective's name
 	// tells.
 	withoutGoal []byte

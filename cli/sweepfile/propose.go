@@ -15,6 +15,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/fileio"
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -277,7 +278,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 			example = printed[i]
 		}
 		a.Warn("cannot tell the objective: %s prints %s\nhint: choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
-			program, console.TruncateList(printed), example, f.Path, f.Path)
+			program, plural.List(printed), example, f.Path, f.Path)
 		return false
 	}
 	aimed := spec.WithObjective(f.Source, o)
@@ -295,7 +296,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		return false
 	}
 	a.Note("the objective is to %s %s, chosen from what %s prints (%s). To use another one, change `metric` in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
-		console.TruncateList(printed), f.Path, command.Quoted(f.Path))
+		plural.List(printed), f.Path, command.Quoted(f.Path))
 	current, err := ParseRecorded(st)
 	if err != nil {
 		return false

@@ -44,15 +44,15 @@ func isOwn(cl *home.Client, st *sweeps.SweepStatus) bool {
 	return st.By == "" || st.By == cl.User() || st.By == home.UserName()
 }
 
-// RenewCode uploads a sweep's program again if it has changed, so that new trials run the new version. Workers that use
-// no copy run what is in the directory.
+// RenewCode sends the directory again if the sweep has a snapshot and any file has changed, so that new trials run the fix. Without a
+// snapshot, they run what is in the directory anyway.
 func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
 	f, err := ParseRecorded(st)
 	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.function() != "" || !exists(f.WorkDir) {
 		return nil //nolint:nilerr // the coordinator says why it cannot read the file
 	}
-	if now := f.codeVersion(); now == "" || st.Code.Version != "" && sweeps.SameCode(now, st.Code.Version) {
-		return nil
+	if !isOwn(cl, st) && sweeps.SameCode(f.codeVersion(), st.Code.Version) {
+		return nil // this is probably another checkout
 	}
 	return a.Resend(ctx, cl, st, f)
 }
@@ -76,19 +76,26 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 			return err
 		}
 	}
-	if e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version {
-		e.Code = sweeps.Code{}
+	if e.Code != (sweeps.Code{}) {
+		e.Text = f.sourceText()
+		e.Code.Sources = e.Text.ID
+	}
+	sent, _ := cl.SourceText(ctx, st.ID) // an older coordinator has none
+	onlyOutputsDiffer := st.Code.Digest != "" && sent.ID != "" && sent.ID == e.Text.ID && !sent.Partial && st.Failed == 0
+	if onlyOutputsDiffer || e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version {
+		e.Code, e.Text = sweeps.Code{}, sweeps.SourceText{}
 	}
 	if e.Code == (sweeps.Code{}) && len(e.Data) == 0 {
 		return nil
 	}
-	e.Text = f.sourceText(e.Code)
 	now, _, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {
 		return err
 	}
 	if !sweeps.SameCode(now.Code.Version, st.Code.Version) {
 		a.Note("%s: the program has changed, and trials run the new version from now on", st.Name)
+	} else if st.Code.Digest != "" && e.Code.Digest != "" {
+		a.Note("%s: workers get the project's files as they are now", st.Name)
 	}
 	for _, d := range e.Data {
 		if isChanged(st.Sweep, d) && st.Finished > 0 {

@@ -154,6 +154,7 @@ func (a *Loader) copyFolder(ctx context.Context, cl *home.Client, id sweeps.Swee
 		return err
 	}
 	now := f.Program().Version()
+	f.sent = tree
 	c.Digest, c.Size, c.Pieces, c.Dir, c.Commit, c.Dirty = info.Digest, info.Size, d.Digest, tree.Dir, now.Commit, now.Dirty
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"slices"
 
 	"swath/cli/home"
 	"swath/sweeps"
@@ -12,12 +13,48 @@ import (
 	"swath/worker/code"
 )
 
-// sourceText returns the text of the program's files, whose version c has.
-func (f *File) sourceText(c sweeps.Code) sweeps.SourceText {
-	if c.Version == "" {
+// sourceText records the project's files and the stamps of its data; zero if there are none.
+func (f *File) sourceText() (text sweeps.SourceText) {
+	task := *f.Spec.Task()
+	data, _ := f.ScanData() // sending it reports the error
+	for _, d := range data {
+		task.Data = append(slices.Clip(task.Data), d.Data)
+	}
+	switch {
+	case f.function() != "": // its modules are in the saved function
+		text = code.Open(f.function(), code.CommandWords(f.WorkDir, &task)).Record(code.Recording{Task: &task})
+		text.Files = slices.DeleteFunc(text.Files, func(file sweeps.SourceFile) bool { return !file.InVersion() })
+	case f.Spec.Trainer == "":
+		text = f.Program().Record(code.Recording{Task: &task, Values: f.inputs(), Sent: f.sent})
+	}
+	for _, d := range data {
+		text.Files = append(text.Files, sweeps.SourceFile{Path: d.Path, Digest: d.Data.Stamp, Role: sweeps.FileOfData, Omitted: true})
+	}
+	if len(text.Files) == 0 {
 		return sweeps.SourceText{}
 	}
-	return sweeps.SourceText{Version: c.Version, Files: f.Program().SourceFiles(f.inputs())}
+	text.Version = f.codeVersion()
+	text.Identify()
+	return text
+}
+
+// NoteChanges says which results of a sweep came from other files than its directory has now, before more trials run. hint may be empty.
+func (a *Loader) NoteChanges(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, hint string) {
+	f, err := ParseRecorded(st)
+	if err != nil || st.Finished == 0 || !exists(f.WorkDir) || !isOwn(cl, st) {
+		return
+	}
+	differences, _ := cl.CompareCode(ctx, st.ID, f.sourceText()) // the results report them in any case
+	for _, w := range differences {
+		switch isData := w.Kind == sweeps.WarnDataChanged; {
+		case isData && lacksData(st.Sweep):
+			a.Warn("the data has changed, so new results will not be comparable: %s\nhint: run the sweep file again, which starts a new sweep", w.Problem)
+		case isData:
+			a.Note("note: %s, but trials still get the data that was sent", w.Problem)
+		case !f.Spec.Snapshot:
+			a.Note("note: %s%s", w.Problem, hint)
+		}
+	}
 }
 
 // ProgramOf returns how the script of a recorded sweep takes its parameters. It reads the user's own project if that is on this machine, which
@@ -32,7 +69,24 @@ func ProgramOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fil
 	text, _ := cl.SourceText(ctx, st.ID) // a viewer may not read it, and an older coordinator has none
 	var files []command.Source
 	for _, f := range text.Files {
-		files = append(files, command.Source{Name: path.Base(f.Path), Text: []byte(f.Text)})
+		if f.InVersion() {
+			files = append(files, command.Source{Name: path.Base(f.Path), Text: []byte(f.Text)})
+		}
 	}
 	return cmp.Or(command.ReadProgram(files), &command.Program{})
+}
+
+// WithoutSecrets omits the text that a released version has stored although it may be secret, judged by the project as it is today.
+func WithoutSecrets(text sweeps.SourceText, workDir string) sweeps.SourceText {
+	if text.ID != "" {
+		return text
+	}
+	project := code.OpenProject(workDir, nil)
+	text.Files = slices.Clone(text.Files)
+	for i, f := range text.Files {
+		if !project.MayShow(f.Path) {
+			text.Files[i].Text, text.Files[i].Omitted = "", true
+		}
+	}
+	return text
 }

@@ -79,6 +79,7 @@ var callers = map[string]Roles{
 	pb.CodeService_UploadCode_FullMethodName:          writers,
 	pb.CodeService_FindData_FullMethodName:            writers,
 	pb.CodeService_GetSourceText_FullMethodName:       writers,
+	pb.CodeService_CompareCode_FullMethodName:         writers,
 	pb.CodeService_LocateData_FullMethodName:          Worker,
 	pb.ArtifactService_UploadArtifacts_FullMethodName: Worker,
 	pb.ArtifactService_ListArtifacts_FullMethodName:   readers,
@@ -102,7 +103,8 @@ func readOnly(method string) bool {
 	switch method {
 	case pb.AccessService_Join_FullMethodName, pb.AccessService_Renew_FullMethodName:
 		return false
-	case pb.AccessService_ListAccess_FullMethodName, pb.SweepService_Backup_FullMethodName, pb.CodeService_GetSourceText_FullMethodName:
+	case pb.AccessService_ListAccess_FullMethodName, pb.SweepService_Backup_FullMethodName,
+		pb.CodeService_GetSourceText_FullMethodName, pb.CodeService_CompareCode_FullMethodName:
 		return true
 	}
 	return callers[method]&Viewer != 0

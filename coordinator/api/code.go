@@ -45,8 +45,17 @@ func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.Fi
 }
 
 func (s *codeService) GetSourceText(_ context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
+	if r.GetAttempt() != nil {
+		text, run, err := s.c.AttemptText(wire.RefFromProto(r.GetAttempt()))
+		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.RunToProto(run)}, err
+	}
 	text, err := s.c.SourceText(r.GetSweep())
 	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text)}, err
+}
+
+func (s *codeService) CompareCode(_ context.Context, r *pb.CompareCodeRequest) (*pb.CompareCodeResponse, error) {
+	list, err := s.c.CompareCode(r.GetSweep(), wire.SourceTextFromProto(r.GetProject()))
+	return wire.DifferencesToProto(list), err
 }
 
 func (s *codeService) upload(stream grpc.BidiStreamingServer[pb.UploadCodeRequest, pb.UploadCodeResponse]) error {

@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -81,7 +82,7 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 	}
 	part := ""
 	if a.Kept = r != nil; a.Kept {
-		if part, a.Size, err = writePart(path, r); err != nil {
+		if part, a.Size, err = writePart(path, r, a.IsReplaced()); err != nil {
 			return err
 		}
 	}
@@ -184,8 +185,8 @@ func (s *artifactStore) install(a sweeps.Artifact, path, part string, line artif
 }
 
 // writePart writes a content to a temporary file beside path. If path does not exist, it writes
-// there at once: no list names the content yet.
-func writePart(path string, r io.Reader) (part string, size int64, err error) {
+// there at once: no list names the content yet. Only a content without another copy must be durable.
+func writePart(path string, r io.Reader, durable bool) (part string, size int64, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		f, err = os.CreateTemp(filepath.Dir(path), "*"+partSuffix)
@@ -193,7 +194,9 @@ func writePart(path string, r io.Reader) (part string, size int64, err error) {
 	if err != nil {
 		return "", 0, storageError("write", path, err)
 	}
-	size, err = io.Copy(f, r)
+	if size, err = io.Copy(f, r); durable && err == nil {
+		err = errors.Join(f.Sync(), fileio.SyncDir(filepath.Dir(path)))
+	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return "", 0, errors.Join(storageError("write", path, err), removePart(f.Name()))
 	}
@@ -223,6 +226,9 @@ func (s *artifactStore) note(id sweeps.SweepID, l artifactLine) (err error) {
 		// The first newline ends a line that a crash cut short. Readers skip the empty line
 		// that it makes otherwise.
 		_, err = f.Write(append(append([]byte{'\n'}, line...), '\n'))
+		if err == nil && (sweeps.Artifact{Name: l.Name}).IsReplaced() {
+			err = f.Sync()
+		}
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync/atomic"
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -18,6 +19,7 @@ import (
 
 // file is one of the home's bbolt files, open.
 type file struct {
+	readers  atomic.Int64 // calls of view; bbolt counts a transaction only after it has begun
 	db       *bbolt.DB
 	path     string
 	resident *residency       // nil while the file is being opened
@@ -176,6 +178,8 @@ func (f *file) checkLength(handle *os.File) error {
 func (f *file) view(fn func(*bbolt.Tx) error) (err error) {
 	defer f.resident.after()
 	defer f.rescue("read", &err)
+	f.readers.Add(1)
+	defer f.readers.Add(-1)
 	return f.db.View(fn)
 }
 

@@ -93,6 +93,7 @@ func (s *stateStore) Removed() ([]sweeps.SweepID, error) {
 
 // Purge implements coordinator.Store.
 func (s *stateStore) Purge(id sweeps.SweepID) error {
+	hadText := false
 	for done := false; !done; {
 		err := s.update(func(tx *bbolt.Tx) error {
 			number := tx.Bucket(removedBucket).Get([]byte(id))
@@ -120,7 +121,13 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 					}
 				}
 				done = true
-				return errors.Join(deleteSourceText(tx, id), tx.Bucket(removedBucket).Delete([]byte(id)))
+				for _, key := range programKeys(tx, id) {
+					hadText = true
+					if err := deleteProgram(tx, key); err != nil {
+						return err
+					}
+				}
+				return tx.Bucket(removedBucket).Delete([]byte(id))
 			}
 			for _, k := range keys {
 				trial, _, err := trialHead(trials.Get(k))
@@ -139,6 +146,9 @@ func (s *stateStore) Purge(id sweeps.SweepID) error {
 		if err != nil && !errors.Is(err, errUnchanged) {
 			return err
 		}
+	}
+	if hadText {
+		s.f.eraseFreePages()
 	}
 	return nil
 }

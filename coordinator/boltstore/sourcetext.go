@@ -6,7 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
+	"os"
 	"slices"
+	"strings"
+	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -43,7 +47,8 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 			return err
 		}
 	}
-	if err := deleteSourceText(tx, id); err != nil {
+	name := programKey(id, text.ID)
+	if err := deleteProgram(tx, name); err != nil {
 		return err
 	}
 	record, texts := programRecord{SourceText: text}, tx.Bucket(textsBucket)
@@ -55,7 +60,7 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 				return err
 			}
 		}
-		if err := flag(tx.Bucket(textUsesBucket), slices.Concat(key[:], []byte(id)), true); err != nil {
+		if err := flag(tx.Bucket(textUsesBucket), slices.Concat(key[:], name), true); err != nil {
 			return err
 		}
 	}
@@ -63,18 +68,32 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 	if err != nil {
 		return err
 	}
-	return tx.Bucket(programsBucket).Put([]byte(id), encoded)
+	return tx.Bucket(programsBucket).Put(name, encoded)
 }
 
-// deleteSourceText deletes the record of a sweep's source text, and the texts that no other sweep has.
-func deleteSourceText(tx *bbolt.Tx, id sweeps.SweepID) error {
-	programs, uses := tx.Bucket(programsBucket), tx.Bucket(textUsesBucket)
+// programKey returns the key of one of a sweep's records. Released versions have only one, without an ID.
+func programKey(id sweeps.SweepID, textID string) []byte {
+	return []byte(strings.TrimSuffix(string(id)+"/"+textID, "/"))
+}
+
+// programKeys returns the keys of all records of a sweep.
+func programKeys(tx *bbolt.Tx, id sweeps.SweepID) (keys [][]byte) {
+	programs := tx.Bucket(programsBucket)
 	if programs == nil {
 		return nil
 	}
-	record, _ := readProgram(tx, id) // a damaged record must not keep its sweep from being removed
+	if programs.Get([]byte(id)) != nil {
+		keys = [][]byte{[]byte(id)}
+	}
+	return append(keys, keysOf(programs, []byte(id+"/"), math.MaxInt)...)
+}
+
+// deleteProgram deletes a record, and the texts that no other one has.
+func deleteProgram(tx *bbolt.Tx, name []byte) error {
+	programs, uses := tx.Bucket(programsBucket), tx.Bucket(textUsesBucket)
+	record, _ := readProgram(tx, name) // a damaged record must not keep its sweep from being removed
 	for _, key := range record.Keys {
-		err := uses.Delete(slices.Concat(key, []byte(id)))
+		err := uses.Delete(slices.Concat(key, name))
 		if other, _ := uses.Cursor().Seek(key); !bytes.HasPrefix(other, key) {
 			err = errors.Join(err, tx.Bucket(textsBucket).Delete(key))
 		}
@@ -82,12 +101,12 @@ func deleteSourceText(tx *bbolt.Tx, id sweeps.SweepID) error {
 			return err
 		}
 	}
-	return programs.Delete([]byte(id))
+	return programs.Delete(name)
 }
 
-func readProgram(tx *bbolt.Tx, id sweeps.SweepID) (record programRecord, err error) {
+func readProgram(tx *bbolt.Tx, name []byte) (record programRecord, err error) {
 	if programs := tx.Bucket(programsBucket); programs != nil {
-		if encoded := programs.Get([]byte(id)); encoded != nil {
+		if encoded := programs.Get(name); encoded != nil {
 			err = json.Unmarshal(encoded, &record)
 		}
 	}
@@ -98,9 +117,9 @@ func readProgram(tx *bbolt.Tx, id sweeps.SweepID) (record programRecord, err err
 }
 
 // SourceText implements coordinator.Store.
-func (s *stateStore) SourceText(id sweeps.SweepID) (text sweeps.SourceText, err error) {
+func (s *stateStore) SourceText(id sweeps.SweepID, textID string) (text sweeps.SourceText, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
-		record, err := readProgram(tx, id)
+		record, err := readProgram(tx, programKey(id, textID))
 		if err != nil {
 			return damaged(s.f.path, fmt.Sprintf("the source text of sweep %s: %v", id, err))
 		}
@@ -113,11 +132,56 @@ func (s *stateStore) SourceText(id sweeps.SweepID) (text sweeps.SourceText, err 
 	return text, err
 }
 
-// copySourceText brings the source text of a saved sweep back.
+// copySourceText brings the source texts of a saved sweep back.
 func (v *saved) copySourceText(home *stateStore) error {
-	text, err := (&stateStore{f: v.state}).SourceText(v.sweep.ID)
-	if err != nil || text.Version == "" {
+	var keys [][]byte
+	if err := v.state.view(func(tx *bbolt.Tx) error { keys = programKeys(tx, v.sweep.ID); return nil }); err != nil {
 		return err
 	}
-	return home.update(func(tx *bbolt.Tx) error { return putSourceText(tx, v.sweep.ID, text) })
+	for _, key := range keys {
+		text, err := (&stateStore{f: v.state}).SourceText(v.sweep.ID, strings.TrimPrefix(string(key[len(v.sweep.ID):]), "/"))
+		if err == nil {
+			err = home.update(func(tx *bbolt.Tx) error { return putSourceText(tx, v.sweep.ID, text) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eraseFreePages overwrites deleted records, which would otherwise stay in the file and in its backups. A page that a reader may still see is
+// listed as free too, so it waits briefly for a moment without readers. Those that begin during a write transaction see no free page.
+func (f *file) eraseFreePages() {
+	for range 100 {
+		hasReaders := false
+		_ = f.update(func(tx *bbolt.Tx) error { // the records are deleted in any case, and a full disk must not prevent that
+			if hasReaders = f.readers.Load() > 0 || f.db.Stats().OpenTxN > 0; hasReaders {
+				return errUnchanged
+			}
+			return errors.Join(errUnchanged, zeroFreePages(tx))
+		})
+		if !hasReaders {
+			return
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+func zeroFreePages(tx *bbolt.Tx) (err error) {
+	out, err := os.OpenFile(tx.DB().Path(), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, out.Close()) }()
+	zeros := make([]byte, tx.DB().Info().PageSize)
+	for id := 0; ; id++ {
+		page, err := tx.Page(id)
+		if page != nil && page.Type == "free" {
+			_, err = out.WriteAt(zeros, int64(id)*int64(len(zeros)))
+		}
+		if page == nil || err != nil {
+			return err
+		}
+	}
 }

@@ -13,6 +13,7 @@ func (s *State) reuse(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *sweeps
 	sw.Next++
 	sw.Dispatched++
 	sw.Reused++
+	sw.NoteFiles(t.Run)
 	s.move(sw, t, sweeps.TrialFinished)
 	return t
 }

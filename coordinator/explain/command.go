@@ -12,13 +12,23 @@ import (
 
 // Command returns the shell commands that repeat a trial's latest attempt, one on each line.
 func Command(sw *sweeps.Sweep, t *sweeps.Trial) string {
-	steps, _ := repeat(sw, t, t.Run)
+	steps, _ := repeat(tempDir(t, sw), sw, t, t.Run)
 	return strings.Join(steps, "\n")
+}
+
+// CommandIn returns one line that repeats an attempt, with the directory base for its checkpoints, artifacts and report.
+func CommandIn(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) string {
+	steps, _ := repeat(base, sw, t, r)
+	return strings.Join(steps, " && ")
+}
+
+func tempDir(t *sweeps.Trial, sw *sweeps.Sweep) string {
+	return fmt.Sprintf("/tmp/%s-%d", sw.ID, t.Index)
 }
 
 // commandLines describes an attempt's command. The first line repeats the attempt if it is pasted into a fresh shell on its worker.
 func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string {
-	steps, artifacts := repeat(sw, t, r)
+	steps, artifacts := repeat(tempDir(t, sw), sw, t, r)
 	lines := []string{"  command: " + strings.Join(steps, " && ")}
 	if artifacts != "" {
 		lines = append(lines, fmt.Sprintf("  %s replaces the trial's artifact directory; "+
@@ -42,10 +52,9 @@ func reference(sw *sweeps.Sweep, t *sweeps.Trial) string {
 	return command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 }
 
-// repeat returns the shell commands that repeat an attempt on its worker. Paths in /tmp replace the attempt's own files, so that
+// repeat returns the shell commands that repeat an attempt on its worker. Paths in base replace the attempt's own files, so that
 // stored results stay intact. artifacts is the replacement for the artifact directory; it is empty unless an argument or parameter names it.
-func repeat(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
-	base := fmt.Sprintf("/tmp/%s-%d", sw.ID, t.Index)
+func repeat(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
 	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+"/params.json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"
 	argv, err := command.Expand(r.Command, t.Params, command.Values{ParamsFile: params, Names: names})
@@ -70,8 +79,8 @@ func repeat(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []st
 	}
 	return append(steps,
 		"mkdir -p "+command.Quoted(names["artifacts"], names["checkpoints"]),
-		`printf '%s\n' `+command.Quoted(values)+" >"+params, // echo interprets backslashes in some shells
-		strings.Join(words, " ")+" "+command.Quoted(argv...),
+		`printf '%s\n' `+command.Quoted(values)+" >"+command.Quoted(params), // echo interprets backslashes in some shells
+		strings.Join(words, " ")+" "+command.ShellLine(argv),
 	), artifacts
 }
 

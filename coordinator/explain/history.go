@@ -2,9 +2,11 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"swath/internal/plural"
 	"swath/sweeps"
 )
 
@@ -14,13 +16,8 @@ func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (line
 	if t.Reused() || t.Attempt == 0 {
 		return nil
 	}
-	latest := sweeps.PastAttempt{Attempt: t.Attempt, WorkerName: t.WorkerName, Started: t.Started, Ended: t.Ended, Outcome: t.Outcome, Run: t.Run}
 	told := "" // the ID of the run that was described last
-	for i := len(t.Past); i >= 0; i-- {
-		a := latest
-		if i < len(t.Past) {
-			a = t.Past[i]
-		}
+	for _, a := range slices.Backward(t.AllAttempts()) {
 		line := attemptLine(a, now)
 		if a.Started.IsZero() && a.Ended.IsZero() && setup {
 			line += fmt.Sprintf(", or for the sweep's setup, whose output `swath logs %s/%d` shows", sw.Name, t.Index)
@@ -90,7 +87,10 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string 
 		lines = append(lines, "  warning: the code was edited while this attempt ran, so its result may come from either version",
 			fmt.Sprintf("  hint: to run the trial again, use `swath rerun %s`", reference(sw, t)))
 	} else if !sweeps.SameCode(r.Code, sw.Code.Version) {
-		lines = append(lines, "  warning: the code was changed, or differs between machines; the submitted version is "+sw.Code.Version)
+		lines = append(lines, "  the code was changed, or differs between machines; the submitted version is "+sw.Code.Version)
+	}
+	if changed := changedFiles(r.Files); len(changed) > 0 {
+		lines = append(lines, "  changed since the submission: "+plural.List(changed))
 	}
 	if r.Processor != "" {
 		lines = append(lines, fmt.Sprintf("  CPU: %s, %g cores", r.Processor, r.Cores))
@@ -102,4 +102,15 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string 
 		lines = append(lines, "  preloading: "+r.Warm)
 	}
 	return lines
+}
+
+func changedFiles(files *sweeps.RunFiles) (names []string) {
+	if files != nil {
+		for _, c := range files.Changes {
+			if c.After != c.Digest {
+				names = append(names, c.Path)
+			}
+		}
+	}
+	return names
 }

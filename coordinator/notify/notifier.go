@@ -207,8 +207,8 @@ func (n *Notifier) warnings(sw *sweeps.Sweep) (text string) {
 	if st, err := n.coordinator.Sweep(string(sw.ID)); err == nil { // otherwise it was just removed
 		list = st.AllWarnings
 	}
-	for _, w := range list.AtLeast(sweeps.LevelResults) {
-		text += "\nwarning: " + w.Message()
+	for _, w := range list.BesideResults() {
+		text += "\n" + w.Label() + ": " + w.Message()
 	}
 	return text
 }

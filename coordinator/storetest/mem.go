@@ -36,7 +36,7 @@ type memSweep struct {
 	order       []int64            // the indices of rows, ascending
 	live        map[int64]struct{} // the indices of the pending and running trials
 	annotations map[int64]sweeps.Annotation
-	text        sweeps.SourceText
+	texts       []sweeps.SourceText
 }
 
 // NewMem returns an empty store.

@@ -47,7 +47,7 @@ func (s *Server) artifacts(w http.ResponseWriter, r *http.Request, c *coordinato
 	}
 	out := []artifact{}
 	for _, a := range list {
-		if !wanted.has(a.Index) {
+		if !wanted.has(a.Index) || a.IsReplaced() {
 			continue
 		}
 		unit, step := a.Step()

@@ -174,6 +174,21 @@ func (f *Folder) Fingerprint() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
+// Keeps reports whether the directory still has all files of an earlier scan, unchanged.
+func (f *Folder) Keeps(earlier *Folder) bool {
+	now := make(map[string]fs.FileInfo, len(f.Entries))
+	for i, e := range f.Entries {
+		now[e.Path+"\x00"+e.To] = f.infos[i]
+	}
+	for i, e := range earlier.Entries {
+		info, has := now[e.Path+"\x00"+e.To]
+		if !has || e.isFile() && (info.Size() != e.Size || !info.ModTime().Equal(earlier.infos[i].ModTime())) {
+			return false
+		}
+	}
+	return true
+}
+
 // Describe reads the directory and returns its manifest. known is a file that keeps the digests: the pieces whose files have not
 // changed since the last call are not read again. moved is called with the bytes that were read, or need not be.
 func (f *Folder) Describe(ctx context.Context, known string, moved func(bytes int64)) (*Manifest, error) {

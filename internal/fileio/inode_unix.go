@@ -2,11 +2,24 @@
 
 package fileio
 
-import "golang.org/x/sys/unix"
+import (
+	"io/fs"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
 
 // Inode returns the number of a file or directory in its file system.
 func Inode(path string) (uint64, error) {
 	var st unix.Stat_t
 	err := unix.Stat(path, &st)
 	return st.Ino, err
+}
+
+// InodeOf is [Inode] for the result of os.Stat.
+func InodeOf(info fs.FileInfo) uint64 {
+	if st, is := info.Sys().(*syscall.Stat_t); is {
+		return st.Ino
+	}
+	return 0
 }

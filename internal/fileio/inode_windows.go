@@ -16,3 +16,6 @@ func Inode(path string) (uint64, error) {
 	err = syscall.GetFileInformationByHandle(syscall.Handle(f.Fd()), &info)
 	return uint64(info.FileIndexHigh)<<32 | uint64(info.FileIndexLow), err
 }
+
+// InodeOf returns 0, because the result of os.Stat has no such number on Windows.
+func InodeOf(os.FileInfo) uint64 { return 0 }

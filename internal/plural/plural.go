@@ -1,7 +1,10 @@
 // Package plural writes a number with its noun, so that messages never say "1 trials".
 package plural
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Count returns the number followed by the noun, which must form its plural with an s.
 func Count[N int | int64](n N, noun string) string {
@@ -9,4 +12,14 @@ func Count[N int | int64](n N, noun string) string {
 		noun += "s"
 	}
 	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// List returns the first names, and counts the others.
+func List(names []string) string {
+	const most = 6
+	text := strings.Join(names[:min(most, len(names))], ", ")
+	if more := len(names) - most; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }

@@ -1,27 +1,84 @@
 package wire
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
 
 	pb "swath/proto/swath/v1"
 	"swath/sweeps"
 )
 
-// SourceTextToProto converts the source text of a sweep.
+// SourceTextToProto converts the source text of a sweep. Released versions see only the files of the code version.
 func SourceTextToProto(s sweeps.SourceText) *pb.SourceText {
-	if s.Version == "" {
+	if s.IsZero() {
 		return nil
 	}
-	return &pb.SourceText{Version: s.Version, Files: Each(s.Files, func(f sweeps.SourceFile) *pb.SourceFile {
-		return &pb.SourceFile{Path: f.Path, Digest: f.Digest, Omitted: f.Omitted, Text: f.Text}
-	})}
+	p := &pb.SourceText{Id: s.ID, Version: s.Version, Dir: s.Dir, Inode: s.Inode, Partial: s.Partial}
+	for _, f := range s.Files {
+		file := &pb.SourceFile{
+			Path: f.Path, Digest: f.Digest, Omitted: f.Omitted, Text: strings.ToValidUTF8(f.Text, string(utf8.RuneError)),
+			Role: string(f.Role), Tracked: f.Tracked, Executable: f.Executable, Stamp: f.Stamp,
+		}
+		if file.Text != f.Text {
+			file.Raw = []byte(f.Text)
+		}
+		if f.InVersion() {
+			p.Files = append(p.Files, file)
+		} else {
+			p.MoreFiles = append(p.MoreFiles, file)
+		}
+	}
+	return p
 }
 
 // SourceTextFromProto is the inverse of SourceTextToProto.
 func SourceTextFromProto(p *pb.SourceText) sweeps.SourceText {
-	return sweeps.SourceText{Version: p.GetVersion(), Files: Each(p.GetFiles(), func(f *pb.SourceFile) sweeps.SourceFile {
-		return sweeps.SourceFile{Path: f.GetPath(), Digest: f.GetDigest(), Omitted: f.GetOmitted(), Text: f.GetText()}
-	})}
+	files := Each(slices.Concat(p.GetFiles(), p.GetMoreFiles()), func(f *pb.SourceFile) sweeps.SourceFile {
+		return sweeps.SourceFile{
+			Path: f.GetPath(), Digest: f.GetDigest(), Omitted: f.GetOmitted(), Text: cmp.Or(string(f.GetRaw()), f.GetText()),
+			Role: sweeps.FileRole(f.GetRole()), Tracked: f.GetTracked(), Executable: f.GetExecutable(), Stamp: f.GetStamp(),
+		}
+	})
+	return sweeps.SourceText{ID: p.GetId(), Version: p.GetVersion(), Files: files, Dir: p.GetDir(), Inode: p.GetInode(), Partial: p.GetPartial()}
+}
+
+func optionalTextToProto(s *sweeps.SourceText) *pb.SourceText {
+	if s == nil {
+		return nil
+	}
+	return SourceTextToProto(*s)
+}
+
+func optionalTextFromProto(p *pb.SourceText) *sweeps.SourceText {
+	if p == nil {
+		return nil
+	}
+	return new(SourceTextFromProto(p))
+}
+
+func runFilesToProto(f *sweeps.RunFiles) *pb.RunFiles {
+	if f == nil {
+		return nil
+	}
+	changes := Each(f.Changes, func(c sweeps.FileChange) *pb.FileChange {
+		return &pb.FileChange{Path: c.Path, Digest: c.Digest, After: c.After, Grown: c.Grown}
+	})
+	return &pb.RunFiles{Sources: f.Sources, Changes: changes, Texts: f.Texts, InSnapshot: f.InSnapshot, Mismatch: f.Mismatch}
+}
+
+func runFilesFromProto(p *pb.RunFiles) *sweeps.RunFiles {
+	if p == nil {
+		return nil
+	}
+	changes := Each(p.Changes, func(c *pb.FileChange) sweeps.FileChange {
+		return sweeps.FileChange{Path: c.GetPath(), Digest: c.GetDigest(), After: c.GetAfter(), Grown: c.GetGrown()}
+	})
+	return &sweeps.RunFiles{Sources: p.Sources, Changes: changes, Texts: p.Texts, InSnapshot: p.InSnapshot, Mismatch: p.Mismatch}
 }
 
 // SourceText returns the source text of a sweep; the zero value if it stores none. Viewers may not read it.
@@ -31,4 +88,30 @@ func (c *Client) SourceText(ctx context.Context, id sweeps.SweepID) (sweeps.Sour
 		return sweeps.SourceText{}, c.explain(err)
 	}
 	return SourceTextFromProto(r.GetText()), nil
+}
+
+// AttemptText returns the files that an attempt found when it started, and what it ran.
+func (c *Client) AttemptText(ctx context.Context, ref sweeps.AttemptRef) (sweeps.SourceText, *sweeps.Provenance, error) {
+	r, err := c.code.GetSourceText(ctx, &pb.GetSourceTextRequest{Sweep: string(ref.Sweep), Attempt: RefToProto(ref)})
+	if err != nil {
+		return sweeps.SourceText{}, nil, c.explain(err)
+	}
+	if r.GetRun() == nil {
+		err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
+	}
+	return SourceTextFromProto(r.GetText()), runFromProto(r.GetRun()), err
+}
+
+// CompareCode says which results of a sweep came from other code or data than a project has.
+func (c *Client) CompareCode(ctx context.Context, id sweeps.SweepID, project sweeps.SourceText) (sweeps.Warnings, error) {
+	r, err := c.code.CompareCode(ctx, &pb.CompareCodeRequest{Sweep: string(id), Project: SourceTextToProto(project.WithoutText())})
+	if err != nil {
+		return nil, c.explain(err)
+	}
+	return Each(r.GetDifferences(), warningFromProto), nil
+}
+
+// DifferencesToProto converts the answer of CompareCode.
+func DifferencesToProto(list sweeps.Warnings) *pb.CompareCodeResponse {
+	return &pb.CompareCodeResponse{Differences: Each(list, warningToProto)}
 }

@@ -15,8 +15,25 @@ func Assignment(entry string, names Names) string {
 			word.WriteString(Quoted(rest))
 			break
 		}
-		word.WriteString(Quoted(rest[:m[0]]) + `"${` + rest[m[2]:m[3]] + `?}"`)
+		if m[0] > 0 {
+			word.WriteString(Quoted(rest[:m[0]]))
+		}
+		word.WriteString(`"${` + rest[m[2]:m[3]] + `?}"`)
 		rest = rest[m[1]:]
 	}
 	return word.String()
+}
+
+// KeepEnvVar is a [Values.LookupEnv] that leaves the macros in a command, because their values may be secrets.
+func KeepEnvVar(name string) (string, bool) { return "${envvar:" + name + "}", true }
+
+// ShellLine is [Quoted] for a command that still has ${envvar:NAME}, which becomes a reference as in [Assignment].
+func ShellLine(argv []string) string {
+	words := make([]string, len(argv))
+	for i, word := range argv {
+		if words[i] = Quoted(word); UsesEnvVar(word) {
+			words[i] = Assignment(word, nil)
+		}
+	}
+	return strings.Join(words, " ")
 }

@@ -33,6 +33,7 @@ func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 // Expand returns the command line that a recorded command stands for in a trial with these parameters, when it starts from the beginning.
 func Expand(recorded []string, p sweeps.Params, v Values) ([]string, error) {
 	isParameter := func(name string) bool { _, has := p.Get(name); return has }
+	v.LookupEnv = KeepEnvVar
 	task, given := v.Resume(&sweeps.Task{Command: Items(recorded, isParameter)}, p, NoCheckpoint)
 	return Line(task, v.Names.Params(given), v)
 }

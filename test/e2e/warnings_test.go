@@ -77,8 +77,8 @@ notify: [c]
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
-			want := kind.Level() >= level && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
-			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && (kind == sweeps.WarnFinalValue || kind == sweeps.WarnSavedModel) {
+			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
+			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && (kind == sweeps.WarnFinalValue || kind == sweeps.WarnSavedModel || kind == sweeps.WarnCheckout) {
 				want = true
 			}
 			if strings.Contains(text, marker(kind)) != want {

@@ -125,7 +125,7 @@ var sweepKinds = []sweepKind{
 var sequenceChanges = []string{
 	"pause s", "pause s --now", "resume s", "resume s", "resume s", "cancel s", "stop s/INDEX", "rerun s --failed", "rerun s/INDEX",
 	"extend s --best 2 --seeds 3", "extend s/INDEX epochs=6", "extend s --best 1 epochs=6", "extend s/INDEX epochs=2",
-	"extend s/INDEX epochs=5 --fresh", "extend s --best 1 epochs=7 --resume", "rerun s/INDEX --fresh",
+	"extend s/INDEX epochs=5 --fresh", "extend s --best 1 epochs=7 --resume", "rerun s/INDEX --fresh", "rerun s/0-1",
 	"extend s --settle", "extend s --settle --within 0.01 --max-seeds 4", `POST /api/sweeps/s/settle {"max_seeds":3}`,
 	"discard s/INDEX", "discard s/INDEX --undo", "tag s/INDEX keep", "reread s --metrics size=size=([0-9.]+)", "drain w", "drain w --undo",
 	"import DIR/runs.csv --name imported", "clean s --checkpoints --artifacts",
@@ -135,7 +135,8 @@ var sequenceChanges = []string{
 }
 
 var sequenceQueries = []string{
-	"status s", "status s", "status s --json", "ls", "ls --project DIR", "explain s/INDEX", "explain s/next", "results s", "results s --group-by lr", "results s --pareto",
+	"status s", "status s", "status s --json", "ls", "ls --project DIR", "explain s/INDEX", "explain s/next", "explain s/INDEX --code DIR/code",
+	"results s", "results s --group-by lr", "results s --pareto",
 	"best s", "best s --format parameters", "checkpoints get s/best --out DIR/model",
 	"series s --metric loss", "compare s/0 s/INDEX", "compare s --metric loss", "importance s", "plot s", "plot s settings", "report s -o DIR/report.md",
 	"export s -o DIR/export.csv", "checkpoints s", "checkpoints s --unsent", "artifacts s", "logs s/INDEX", "log s", "usage", "workers", "plan DIR/s.yaml", "doctor",

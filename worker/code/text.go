@@ -1,44 +1,136 @@
 package code
 
 import (
+	"fmt"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"swath/internal/chunk"
+	"swath/internal/fileio"
 	"swath/sweeps"
+	rules "swath/sweeps/command"
 )
 
-// SourceFiles returns the files that make up the version of a program, with as much of their text as a sweep stores. values are those of the
-// parameters, which may name more files; see [Named].
-func (p *Program) SourceFiles(values []any) (list []sweeps.SourceFile) {
+// Recording says what [Program.Record] records besides the program's own files.
+type Recording struct {
+	Task   *sweeps.Task // its outputs and data are left out
+	Values []any        // those of the parameters, which may name more files of the version; see [Named]
+	Sent   Tree         // the snapshot; zero for none
+}
+
+// Record returns the files of the program's version and the other scripts and configs of its project, with as much of their text as a sweep
+// stores. The caller adds the version, the data and the ID.
+func (p *Program) Record(of Recording) sweeps.SourceText {
+	isSkipped := func(name string) bool {
+		return of.Task.Outputs.Covers(name) || slices.ContainsFunc(of.Task.Data, func(d sweeps.Data) bool { return strings.HasPrefix(name+"/", d.Path+"/") })
+	}
+	project := OpenProject(p.dir, isSkipped)
+	r := recorder{project: project, room: sweeps.MaxSourceText, seen: map[string]bool{}}
+	r.Dir, r.Partial = strings.ToValidUTF8(project.dir, "_"), project.partial
+	r.Inode, _ = fileio.Inode(p.dir) // without it, no directory counts as the submitter's
 	programs := []*Program{p}
-	for _, v := range values {
+	for _, v := range of.Values {
 		if name, _ := v.(string); name != "" && isFile(p.abs(name)) {
 			programs = append(programs, Open(p.dir, []string{name}))
 		}
 	}
-	room, seen := int64(sweeps.MaxSourceText), map[string]bool{}
 	for _, program := range programs {
 		for _, f := range program.versioned() {
-			name := strings.ToValidUTF8(p.relative(f.path), string(utf8.RuneError))
-			if seen[name] || len(list) == maxFiles {
-				continue
+			if name, err := filepath.Rel(p.dir, f.path); err == nil && filepath.IsLocal(filepath.Join(project.dir, name)) {
+				r.add(filepath.ToSlash(name), f.path, sweeps.FileOfVersion)
+			} else {
+				r.add(filepath.Base(f.path), f.path, sweeps.FileOutside)
 			}
-			seen[name] = true
-			source := sweeps.SourceFile{Path: name, Digest: f.digest, Omitted: true}
-			if f.size <= room && filepath.Ext(name) != ".env" {
-				if b, err := os.ReadFile(f.path); err == nil && !slices.Contains(b, 0) {
-					if text := strings.ToValidUTF8(string(b), string(utf8.RuneError)); int64(len(text)) <= room {
-						source.Text, source.Omitted, room = text, false, room-int64(len(text))
-					}
-				}
-			}
-			list = append(list, source)
 		}
 	}
-	return list
+	for _, name := range project.sources {
+		r.add(project.fromWork(name), project.abs(name), sweeps.FileOfProject)
+	}
+	r.count = 0
+	for _, file := range of.Sent.Files {
+		name, err := filepath.Rel(project.root, filepath.Join(of.Sent.Root, file))
+		if name = filepath.ToSlash(name); err == nil && !project.isOutput(name) && !isSkipped(project.fromWork(name)) {
+			r.add(project.fromWork(name), project.abs(name), sweeps.FileOfSnapshot)
+		}
+	}
+	return r.SourceText
+}
+
+type recorder struct {
+	sweeps.SourceText
+	project     *Project
+	room, count int
+	seen        map[string]bool
+}
+
+func (r *recorder) add(name, file string, role sweeps.FileRole) {
+	if r.seen[name] || !utf8.ValidString(name) {
+		return
+	}
+	if r.count == sweeps.MaxSourceFiles {
+		r.Partial = true
+		return
+	}
+	r.seen[name] = true
+	f := sweeps.SourceFile{Path: name, Role: role, Omitted: true, Tracked: r.project.tracked[path.Join(r.project.dir, name)]}
+	info, stamp := stampOf(file)
+	content, digest := contentOf(file, info)
+	if digest == sweeps.DigestMissing || !f.InVersion() && isConfig(name) && rules.IsSweepFile(content) {
+		return
+	}
+	f.Digest, f.Stamp, f.Executable = digest, stamp, info.Mode()&0o100 != 0
+	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
+	if isText && len(content) <= r.room && r.mayStore(f, file) {
+		f.Text, f.Omitted, r.room = string(content), false, r.room-len(content)
+	}
+	r.Files, r.count = append(r.Files, f), r.count+1
+}
+
+// mayStore reports whether a sweep keeps the text of a file. A config that neither git nor the program vouches for may be a downloaded key.
+func (r *recorder) mayStore(f sweeps.SourceFile, file string) bool {
+	switch f.Role {
+	case sweeps.FileOutside:
+		return !isConfig(f.Path) && !isClosed(file) && !strings.HasPrefix(f.Path, ".")
+	case sweeps.FileOfSnapshot:
+		return false
+	}
+	return (f.InVersion() || f.Tracked || !isConfig(f.Path)) && !r.project.MayBeSecret(f.Path)
+}
+
+// stampOf describes a regular file, and returns its [sweeps.SourceFile.Stamp]; nil for anything else.
+func stampOf(file string) (fs.FileInfo, string) {
+	info, err := os.Stat(file)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, sweeps.DigestMissing
+	}
+	return info, fmt.Sprintf("%x %x %x", fileio.InodeOf(info), info.Size(), info.ModTime().UnixNano())
+}
+
+// contentOf reads a file that stampOf has described, unless it is very large.
+func contentOf(file string, info fs.FileInfo) (content []byte, digest string) {
+	if info == nil {
+		return nil, sweeps.DigestMissing
+	}
+	if info.Size() > maxRead {
+		return nil, fmt.Sprintf("%d bytes of %s", info.Size(), info.ModTime().UTC())
+	}
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return nil, sweeps.DigestMissing
+	}
+	return content, chunk.Digest(content)
+}
+
+// DigestOf returns the [sweeps.SourceFile.Digest] of a file.
+func DigestOf(file string) string {
+	info, _ := stampOf(file)
+	_, digest := contentOf(file, info)
+	return digest
 }
 
 // versioned returns the files that count for the version.

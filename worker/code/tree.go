@@ -89,24 +89,34 @@ func gitTree(root, dir string, data []string) (Tree, error) {
 	for _, name := range data {
 		t.data = append(t.data, path.Join(t.Dir, filepath.ToSlash(name)))
 	}
-	tracked, ok := gitWithin(listTimeout, root, "ls-files", "-z", "--cached", "--recurse-submodules")
-	if !ok {
-		tracked, ok = gitWithin(listTimeout, root, "ls-files", "-z", "--cached")
+	tracked, others, err := gitFiles(root)
+	if err != nil {
+		return t, err
 	}
-	others, okToo := gitWithin(listTimeout, root, "ls-files", "-z", "--others", "--exclude-standard")
-	if !ok || !okToo {
-		return t, fmt.Errorf("git cannot list the files of %s", root)
-	}
-	for name := range strings.SplitSeq(tracked, "\x00") {
+	for _, name := range tracked {
 		t.add(name, true)
 	}
 	made := map[string]bool{} // whether a directory is a cache or an environment
-	for name := range strings.SplitSeq(others, "\x00") {
+	for _, name := range others {
 		if !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), made) {
 			t.add(name, false)
 		}
 	}
 	return t, nil
+}
+
+// gitFiles returns the files of a directory that git tracks, and the others that it does not ignore.
+func gitFiles(root string) (tracked, others []string, err error) {
+	cached, ok := gitWithin(listTimeout, root, "ls-files", "-z", "--cached", "--recurse-submodules")
+	if !ok {
+		cached, ok = gitWithin(listTimeout, root, "ls-files", "-z", "--cached")
+	}
+	rest, okToo := gitWithin(listTimeout, root, "ls-files", "-z", "--others", "--exclude-standard")
+	if !ok || !okToo {
+		return nil, nil, fmt.Errorf("git cannot list the files of %s", root)
+	}
+	isEnd := func(r rune) bool { return r == 0 }
+	return strings.FieldsFunc(cached, isEnd), strings.FieldsFunc(rest, isEnd), nil
 }
 
 // inGenerated reports whether a directory, or one of its parents, is hidden or was made by tools.

@@ -27,6 +27,7 @@ const (
 type GetSourceTextRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sweep         string                 `protobuf:"bytes,1,opt,name=sweep,proto3" json:"sweep,omitempty"`
+	Attempt       *AttemptRef            `protobuf:"bytes,2,opt,name=attempt,proto3" json:"attempt,omitempty"` // asks for the files of this attempt instead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -68,10 +69,18 @@ func (x *GetSourceTextRequest) GetSweep() string {
 	return ""
 }
 
+func (x *GetSourceTextRequest) GetAttempt() *AttemptRef {
+	if x != nil {
+		return x.Attempt
+	}
+	return nil
+}
+
 // GetSourceTextResponse has no text if the sweep stores none.
 type GetSourceTextResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          *SourceText            `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Run           *Run                   `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"` // of the attempt, if one was requested
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -113,6 +122,109 @@ func (x *GetSourceTextResponse) GetText() *SourceText {
 	return nil
 }
 
+func (x *GetSourceTextResponse) GetRun() *Run {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+type CompareCodeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sweep         string                 `protobuf:"bytes,1,opt,name=sweep,proto3" json:"sweep,omitempty"`
+	Project       *SourceText            `protobuf:"bytes,2,opt,name=project,proto3" json:"project,omitempty"` // needs no text
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareCodeRequest) Reset() {
+	*x = CompareCodeRequest{}
+	mi := &file_swath_v1_code_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareCodeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareCodeRequest) ProtoMessage() {}
+
+func (x *CompareCodeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_code_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareCodeRequest.ProtoReflect.Descriptor instead.
+func (*CompareCodeRequest) Descriptor() ([]byte, []int) {
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CompareCodeRequest) GetSweep() string {
+	if x != nil {
+		return x.Sweep
+	}
+	return ""
+}
+
+func (x *CompareCodeRequest) GetProject() *SourceText {
+	if x != nil {
+		return x.Project
+	}
+	return nil
+}
+
+type CompareCodeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Differences   []*Warning             `protobuf:"bytes,1,rep,name=differences,proto3" json:"differences,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareCodeResponse) Reset() {
+	*x = CompareCodeResponse{}
+	mi := &file_swath_v1_code_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareCodeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareCodeResponse) ProtoMessage() {}
+
+func (x *CompareCodeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_code_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareCodeResponse.ProtoReflect.Descriptor instead.
+func (*CompareCodeResponse) Descriptor() ([]byte, []int) {
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CompareCodeResponse) GetDifferences() []*Warning {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
 // UploadCodeRequest is a message of the user.
 type UploadCodeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -127,7 +239,7 @@ type UploadCodeRequest struct {
 
 func (x *UploadCodeRequest) Reset() {
 	*x = UploadCodeRequest{}
-	mi := &file_swath_v1_code_proto_msgTypes[2]
+	mi := &file_swath_v1_code_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -139,7 +251,7 @@ func (x *UploadCodeRequest) String() string {
 func (*UploadCodeRequest) ProtoMessage() {}
 
 func (x *UploadCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[2]
+	mi := &file_swath_v1_code_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -152,7 +264,7 @@ func (x *UploadCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadCodeRequest.ProtoReflect.Descriptor instead.
 func (*UploadCodeRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{2}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UploadCodeRequest) GetMessage() isUploadCodeRequest_Message {
@@ -208,7 +320,7 @@ type BeginCode struct {
 
 func (x *BeginCode) Reset() {
 	*x = BeginCode{}
-	mi := &file_swath_v1_code_proto_msgTypes[3]
+	mi := &file_swath_v1_code_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -220,7 +332,7 @@ func (x *BeginCode) String() string {
 func (*BeginCode) ProtoMessage() {}
 
 func (x *BeginCode) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[3]
+	mi := &file_swath_v1_code_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -233,7 +345,7 @@ func (x *BeginCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginCode.ProtoReflect.Descriptor instead.
 func (*BeginCode) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{3}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *BeginCode) GetSweepId() string {
@@ -272,7 +384,7 @@ type FindDataRequest struct {
 
 func (x *FindDataRequest) Reset() {
 	*x = FindDataRequest{}
-	mi := &file_swath_v1_code_proto_msgTypes[4]
+	mi := &file_swath_v1_code_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -284,7 +396,7 @@ func (x *FindDataRequest) String() string {
 func (*FindDataRequest) ProtoMessage() {}
 
 func (x *FindDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[4]
+	mi := &file_swath_v1_code_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -297,7 +409,7 @@ func (x *FindDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindDataRequest.ProtoReflect.Descriptor instead.
 func (*FindDataRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{4}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FindDataRequest) GetSweepId() string {
@@ -341,7 +453,7 @@ type LocateDataRequest struct {
 
 func (x *LocateDataRequest) Reset() {
 	*x = LocateDataRequest{}
-	mi := &file_swath_v1_code_proto_msgTypes[5]
+	mi := &file_swath_v1_code_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -353,7 +465,7 @@ func (x *LocateDataRequest) String() string {
 func (*LocateDataRequest) ProtoMessage() {}
 
 func (x *LocateDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[5]
+	mi := &file_swath_v1_code_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -366,7 +478,7 @@ func (x *LocateDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateDataRequest.ProtoReflect.Descriptor instead.
 func (*LocateDataRequest) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{5}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LocateDataRequest) GetWorkerId() string {
@@ -408,7 +520,7 @@ type LocateDataResponse struct {
 
 func (x *LocateDataResponse) Reset() {
 	*x = LocateDataResponse{}
-	mi := &file_swath_v1_code_proto_msgTypes[6]
+	mi := &file_swath_v1_code_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +532,7 @@ func (x *LocateDataResponse) String() string {
 func (*LocateDataResponse) ProtoMessage() {}
 
 func (x *LocateDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[6]
+	mi := &file_swath_v1_code_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +545,7 @@ func (x *LocateDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateDataResponse.ProtoReflect.Descriptor instead.
 func (*LocateDataResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{6}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LocateDataResponse) GetAddress() string {
@@ -463,7 +575,7 @@ type FindDataResponse struct {
 
 func (x *FindDataResponse) Reset() {
 	*x = FindDataResponse{}
-	mi := &file_swath_v1_code_proto_msgTypes[7]
+	mi := &file_swath_v1_code_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +587,7 @@ func (x *FindDataResponse) String() string {
 func (*FindDataResponse) ProtoMessage() {}
 
 func (x *FindDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[7]
+	mi := &file_swath_v1_code_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +600,7 @@ func (x *FindDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindDataResponse.ProtoReflect.Descriptor instead.
 func (*FindDataResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{7}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FindDataResponse) GetKnown() bool {
@@ -534,7 +646,7 @@ type UploadCodeResponse struct {
 
 func (x *UploadCodeResponse) Reset() {
 	*x = UploadCodeResponse{}
-	mi := &file_swath_v1_code_proto_msgTypes[8]
+	mi := &file_swath_v1_code_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +658,7 @@ func (x *UploadCodeResponse) String() string {
 func (*UploadCodeResponse) ProtoMessage() {}
 
 func (x *UploadCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_code_proto_msgTypes[8]
+	mi := &file_swath_v1_code_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +671,7 @@ func (x *UploadCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadCodeResponse.ProtoReflect.Descriptor instead.
 func (*UploadCodeResponse) Descriptor() ([]byte, []int) {
-	return file_swath_v1_code_proto_rawDescGZIP(), []int{8}
+	return file_swath_v1_code_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UploadCodeResponse) GetMessage() isUploadCodeResponse_Message {
@@ -622,11 +734,18 @@ var File_swath_v1_code_proto protoreflect.FileDescriptor
 
 const file_swath_v1_code_proto_rawDesc = "" +
 	"\n" +
-	"\x13swath/v1/code.proto\x12\bswath.v1\x1a\x14swath/v1/types.proto\",\n" +
+	"\x13swath/v1/code.proto\x12\bswath.v1\x1a\x14swath/v1/types.proto\x1a\x15swath/v1/worker.proto\"\\\n" +
 	"\x14GetSourceTextRequest\x12\x14\n" +
-	"\x05sweep\x18\x01 \x01(\tR\x05sweep\"A\n" +
+	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12.\n" +
+	"\aattempt\x18\x02 \x01(\v2\x14.swath.v1.AttemptRefR\aattempt\"b\n" +
 	"\x15GetSourceTextResponse\x12(\n" +
-	"\x04text\x18\x01 \x01(\v2\x14.swath.v1.SourceTextR\x04text\"a\n" +
+	"\x04text\x18\x01 \x01(\v2\x14.swath.v1.SourceTextR\x04text\x12\x1f\n" +
+	"\x03run\x18\x02 \x01(\v2\r.swath.v1.RunR\x03run\"Z\n" +
+	"\x12CompareCodeRequest\x12\x14\n" +
+	"\x05sweep\x18\x01 \x01(\tR\x05sweep\x12.\n" +
+	"\aproject\x18\x02 \x01(\v2\x14.swath.v1.SourceTextR\aproject\"J\n" +
+	"\x13CompareCodeResponse\x123\n" +
+	"\vdifferences\x18\x01 \x03(\v2\x11.swath.v1.WarningR\vdifferences\"a\n" +
 	"\x11UploadCodeRequest\x12+\n" +
 	"\x05begin\x18\x01 \x01(\v2\x13.swath.v1.BeginCodeH\x00R\x05begin\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\t\n" +
@@ -658,14 +777,15 @@ const file_swath_v1_code_proto_rawDesc = "" +
 	"\x04have\x18\x01 \x01(\x03H\x00R\x04have\x12\x14\n" +
 	"\x04kept\x18\x02 \x01(\bH\x00R\x04kept\x12\x1a\n" +
 	"\arefused\x18\x03 \x01(\tH\x00R\arefusedB\t\n" +
-	"\amessage2\xb8\x02\n" +
+	"\amessage2\x84\x03\n" +
 	"\vCodeService\x12K\n" +
 	"\n" +
 	"UploadCode\x12\x1b.swath.v1.UploadCodeRequest\x1a\x1c.swath.v1.UploadCodeResponse(\x010\x01\x12A\n" +
 	"\bFindData\x12\x19.swath.v1.FindDataRequest\x1a\x1a.swath.v1.FindDataResponse\x12G\n" +
 	"\n" +
 	"LocateData\x12\x1b.swath.v1.LocateDataRequest\x1a\x1c.swath.v1.LocateDataResponse\x12P\n" +
-	"\rGetSourceText\x12\x1e.swath.v1.GetSourceTextRequest\x1a\x1f.swath.v1.GetSourceTextResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
+	"\rGetSourceText\x12\x1e.swath.v1.GetSourceTextRequest\x1a\x1f.swath.v1.GetSourceTextResponse\x12J\n" +
+	"\vCompareCode\x12\x1c.swath.v1.CompareCodeRequest\x1a\x1d.swath.v1.CompareCodeResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
 
 var (
 	file_swath_v1_code_proto_rawDescOnce sync.Once
@@ -679,37 +799,48 @@ func file_swath_v1_code_proto_rawDescGZIP() []byte {
 	return file_swath_v1_code_proto_rawDescData
 }
 
-var file_swath_v1_code_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_swath_v1_code_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_swath_v1_code_proto_goTypes = []any{
 	(*GetSourceTextRequest)(nil),  // 0: swath.v1.GetSourceTextRequest
 	(*GetSourceTextResponse)(nil), // 1: swath.v1.GetSourceTextResponse
-	(*UploadCodeRequest)(nil),     // 2: swath.v1.UploadCodeRequest
-	(*BeginCode)(nil),             // 3: swath.v1.BeginCode
-	(*FindDataRequest)(nil),       // 4: swath.v1.FindDataRequest
-	(*LocateDataRequest)(nil),     // 5: swath.v1.LocateDataRequest
-	(*LocateDataResponse)(nil),    // 6: swath.v1.LocateDataResponse
-	(*FindDataResponse)(nil),      // 7: swath.v1.FindDataResponse
-	(*UploadCodeResponse)(nil),    // 8: swath.v1.UploadCodeResponse
-	(*SourceText)(nil),            // 9: swath.v1.SourceText
-	(*Code)(nil),                  // 10: swath.v1.Code
+	(*CompareCodeRequest)(nil),    // 2: swath.v1.CompareCodeRequest
+	(*CompareCodeResponse)(nil),   // 3: swath.v1.CompareCodeResponse
+	(*UploadCodeRequest)(nil),     // 4: swath.v1.UploadCodeRequest
+	(*BeginCode)(nil),             // 5: swath.v1.BeginCode
+	(*FindDataRequest)(nil),       // 6: swath.v1.FindDataRequest
+	(*LocateDataRequest)(nil),     // 7: swath.v1.LocateDataRequest
+	(*LocateDataResponse)(nil),    // 8: swath.v1.LocateDataResponse
+	(*FindDataResponse)(nil),      // 9: swath.v1.FindDataResponse
+	(*UploadCodeResponse)(nil),    // 10: swath.v1.UploadCodeResponse
+	(*AttemptRef)(nil),            // 11: swath.v1.AttemptRef
+	(*SourceText)(nil),            // 12: swath.v1.SourceText
+	(*Run)(nil),                   // 13: swath.v1.Run
+	(*Warning)(nil),               // 14: swath.v1.Warning
+	(*Code)(nil),                  // 15: swath.v1.Code
 }
 var file_swath_v1_code_proto_depIdxs = []int32{
-	9,  // 0: swath.v1.GetSourceTextResponse.text:type_name -> swath.v1.SourceText
-	3,  // 1: swath.v1.UploadCodeRequest.begin:type_name -> swath.v1.BeginCode
-	10, // 2: swath.v1.BeginCode.code:type_name -> swath.v1.Code
-	2,  // 3: swath.v1.CodeService.UploadCode:input_type -> swath.v1.UploadCodeRequest
-	4,  // 4: swath.v1.CodeService.FindData:input_type -> swath.v1.FindDataRequest
-	5,  // 5: swath.v1.CodeService.LocateData:input_type -> swath.v1.LocateDataRequest
-	0,  // 6: swath.v1.CodeService.GetSourceText:input_type -> swath.v1.GetSourceTextRequest
-	8,  // 7: swath.v1.CodeService.UploadCode:output_type -> swath.v1.UploadCodeResponse
-	7,  // 8: swath.v1.CodeService.FindData:output_type -> swath.v1.FindDataResponse
-	6,  // 9: swath.v1.CodeService.LocateData:output_type -> swath.v1.LocateDataResponse
-	1,  // 10: swath.v1.CodeService.GetSourceText:output_type -> swath.v1.GetSourceTextResponse
-	7,  // [7:11] is the sub-list for method output_type
-	3,  // [3:7] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	11, // 0: swath.v1.GetSourceTextRequest.attempt:type_name -> swath.v1.AttemptRef
+	12, // 1: swath.v1.GetSourceTextResponse.text:type_name -> swath.v1.SourceText
+	13, // 2: swath.v1.GetSourceTextResponse.run:type_name -> swath.v1.Run
+	12, // 3: swath.v1.CompareCodeRequest.project:type_name -> swath.v1.SourceText
+	14, // 4: swath.v1.CompareCodeResponse.differences:type_name -> swath.v1.Warning
+	5,  // 5: swath.v1.UploadCodeRequest.begin:type_name -> swath.v1.BeginCode
+	15, // 6: swath.v1.BeginCode.code:type_name -> swath.v1.Code
+	4,  // 7: swath.v1.CodeService.UploadCode:input_type -> swath.v1.UploadCodeRequest
+	6,  // 8: swath.v1.CodeService.FindData:input_type -> swath.v1.FindDataRequest
+	7,  // 9: swath.v1.CodeService.LocateData:input_type -> swath.v1.LocateDataRequest
+	0,  // 10: swath.v1.CodeService.GetSourceText:input_type -> swath.v1.GetSourceTextRequest
+	2,  // 11: swath.v1.CodeService.CompareCode:input_type -> swath.v1.CompareCodeRequest
+	10, // 12: swath.v1.CodeService.UploadCode:output_type -> swath.v1.UploadCodeResponse
+	9,  // 13: swath.v1.CodeService.FindData:output_type -> swath.v1.FindDataResponse
+	8,  // 14: swath.v1.CodeService.LocateData:output_type -> swath.v1.LocateDataResponse
+	1,  // 15: swath.v1.CodeService.GetSourceText:output_type -> swath.v1.GetSourceTextResponse
+	3,  // 16: swath.v1.CodeService.CompareCode:output_type -> swath.v1.CompareCodeResponse
+	12, // [12:17] is the sub-list for method output_type
+	7,  // [7:12] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_code_proto_init() }
@@ -718,11 +849,12 @@ func file_swath_v1_code_proto_init() {
 		return
 	}
 	file_swath_v1_types_proto_init()
-	file_swath_v1_code_proto_msgTypes[2].OneofWrappers = []any{
+	file_swath_v1_worker_proto_init()
+	file_swath_v1_code_proto_msgTypes[4].OneofWrappers = []any{
 		(*UploadCodeRequest_Begin)(nil),
 		(*UploadCodeRequest_Data)(nil),
 	}
-	file_swath_v1_code_proto_msgTypes[8].OneofWrappers = []any{
+	file_swath_v1_code_proto_msgTypes[10].OneofWrappers = []any{
 		(*UploadCodeResponse_Have)(nil),
 		(*UploadCodeResponse_Kept)(nil),
 		(*UploadCodeResponse_Refused)(nil),
@@ -733,7 +865,7 @@ func file_swath_v1_code_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_code_proto_rawDesc), len(file_swath_v1_code_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	CodeService_FindData_FullMethodName      = "/swath.v1.CodeService/FindData"
 	CodeService_LocateData_FullMethodName    = "/swath.v1.CodeService/LocateData"
 	CodeService_GetSourceText_FullMethodName = "/swath.v1.CodeService/GetSourceText"
+	CodeService_CompareCode_FullMethodName   = "/swath.v1.CodeService/CompareCode"
 )
 
 // CodeServiceClient is the client API for CodeService service.
@@ -49,6 +50,8 @@ type CodeServiceClient interface {
 	LocateData(ctx context.Context, in *LocateDataRequest, opts ...grpc.CallOption) (*LocateDataResponse, error)
 	// GetSourceText returns the source text that a sweep was submitted with, or that its last update of the code had.
 	GetSourceText(ctx context.Context, in *GetSourceTextRequest, opts ...grpc.CallOption) (*GetSourceTextResponse, error)
+	// CompareCode says which results of a sweep came from other code or data than a project has now.
+	CompareCode(ctx context.Context, in *CompareCodeRequest, opts ...grpc.CallOption) (*CompareCodeResponse, error)
 }
 
 type codeServiceClient struct {
@@ -102,6 +105,16 @@ func (c *codeServiceClient) GetSourceText(ctx context.Context, in *GetSourceText
 	return out, nil
 }
 
+func (c *codeServiceClient) CompareCode(ctx context.Context, in *CompareCodeRequest, opts ...grpc.CallOption) (*CompareCodeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CompareCodeResponse)
+	err := c.cc.Invoke(ctx, CodeService_CompareCode_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // CodeServiceServer is the server API for CodeService service.
 // All implementations must embed UnimplementedCodeServiceServer
 // for forward compatibility.
@@ -124,6 +137,8 @@ type CodeServiceServer interface {
 	LocateData(context.Context, *LocateDataRequest) (*LocateDataResponse, error)
 	// GetSourceText returns the source text that a sweep was submitted with, or that its last update of the code had.
 	GetSourceText(context.Context, *GetSourceTextRequest) (*GetSourceTextResponse, error)
+	// CompareCode says which results of a sweep came from other code or data than a project has now.
+	CompareCode(context.Context, *CompareCodeRequest) (*CompareCodeResponse, error)
 	mustEmbedUnimplementedCodeServiceServer()
 }
 
@@ -145,6 +160,9 @@ func (UnimplementedCodeServiceServer) LocateData(context.Context, *LocateDataReq
 }
 func (UnimplementedCodeServiceServer) GetSourceText(context.Context, *GetSourceTextRequest) (*GetSourceTextResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetSourceText not implemented")
+}
+func (UnimplementedCodeServiceServer) CompareCode(context.Context, *CompareCodeRequest) (*CompareCodeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CompareCode not implemented")
 }
 func (UnimplementedCodeServiceServer) mustEmbedUnimplementedCodeServiceServer() {}
 func (UnimplementedCodeServiceServer) testEmbeddedByValue()                     {}
@@ -228,6 +246,24 @@ func _CodeService_GetSourceText_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _CodeService_CompareCode_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CompareCodeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CodeServiceServer).CompareCode(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CodeService_CompareCode_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CodeServiceServer).CompareCode(ctx, req.(*CompareCodeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // CodeService_ServiceDesc is the grpc.ServiceDesc for CodeService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -246,6 +282,10 @@ var CodeService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetSourceText",
 			Handler:    _CodeService_GetSourceText_Handler,
+		},
+		{
+			MethodName: "CompareCode",
+			Handler:    _CodeService_CompareCode_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1125,10 +1125,11 @@ type Task struct {
 	Warm      bool                 `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`           // trials are forked from a process that has done the program's imports, where that is safe
 	Grace     *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
 	// outputs are glob patterns of the paths that are private to each trial; only for workers with the feature outputs.
-	Outputs       []string `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
-	StartsOver    bool     `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`    // an interrupted trial does not resume, so its checkpoint need not be complete
-	FinalValues   bool     `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"` // a value that is printed after the end of a curve is no point of it
-	Settings      []string `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                           // config files that have each trial's parameters; only for workers with the feature settings
+	Outputs       []string    `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	StartsOver    bool        `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`    // an interrupted trial does not resume, so its checkpoint need not be complete
+	FinalValues   bool        `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"` // a value that is printed after the end of a curve is no point of it
+	Settings      []string    `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                           // config files that have each trial's parameters; only for workers with the feature settings
+	Sources       *SourceText `protobuf:"bytes,45,opt,name=sources,proto3" json:"sources,omitempty"`                             // the record that code names, without its text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1373,6 +1374,13 @@ func (x *Task) GetSettings() []string {
 	return nil
 }
 
+func (x *Task) GetSources() *SourceText {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
 // Start tells the worker to run an attempt. The worker writes the attempt and its task to disk, or
 // hands them to its keeper, before the process starts. It ignores a repeated Start of an attempt that
 // it holds.
@@ -1412,7 +1420,8 @@ type Start struct {
 	// local_since is the first attempt whose unsent checkpoint is newer than from, and was not discarded. A worker that has
 	// such a checkpoint resumes from it. With 0, it does not.
 	LocalSince    int32       `protobuf:"varint,26,opt,name=local_since,json=localSince,proto3" json:"local_since,omitempty"`
-	Shared        *SharedCopy `protobuf:"bytes,40,opt,name=shared,proto3" json:"shared,omitempty"` // where from is on shared storage, if it is there
+	Replaced      int32       `protobuf:"varint,41,opt,name=replaced,proto3" json:"replaced,omitempty"` // the attempt whose result this rerun replaces, and whose artifacts the worker keeps; 0 for none
+	Shared        *SharedCopy `protobuf:"bytes,40,opt,name=shared,proto3" json:"shared,omitempty"`      // where from is on shared storage, if it is there
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1562,6 +1571,13 @@ func (x *Start) GetFallsBack() bool {
 func (x *Start) GetLocalSince() int32 {
 	if x != nil {
 		return x.LocalSince
+	}
+	return 0
+}
+
+func (x *Start) GetReplaced() int32 {
+	if x != nil {
+		return x.Replaced
 	}
 	return 0
 }
@@ -2074,8 +2090,10 @@ type Run struct {
 	Warm      string   `protobuf:"bytes,12,opt,name=warm,proto3" json:"warm,omitempty"`           // how the process was started, and why so, if the task says warm
 	// env has the variables that the command needs in a fresh shell, as NAME=value. Values may have
 	// macros. It is empty from older workers.
-	Env           []string `protobuf:"bytes,13,rep,name=env,proto3" json:"env,omitempty"`
-	Python        string   `protobuf:"bytes,14,opt,name=python,proto3" json:"python,omitempty"` // the attempt's Python interpreter; empty if there is none, or it is not known
+	Env           []string    `protobuf:"bytes,13,rep,name=env,proto3" json:"env,omitempty"`
+	Python        string      `protobuf:"bytes,14,opt,name=python,proto3" json:"python,omitempty"` // the attempt's Python interpreter; empty if there is none, or it is not known
+	Files         *RunFiles   `protobuf:"bytes,15,opt,name=files,proto3" json:"files,omitempty"`
+	Texts         *SourceText `protobuf:"bytes,16,opt,name=texts,proto3" json:"texts,omitempty"` // the record that files.texts names; only from a worker
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2208,6 +2226,166 @@ func (x *Run) GetPython() string {
 	return ""
 }
 
+func (x *Run) GetFiles() *RunFiles {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *Run) GetTexts() *SourceText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+// RunFiles says which files an attempt found, as the differences from a SourceText of its sweep.
+type RunFiles struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sources       string                 `protobuf:"bytes,1,opt,name=sources,proto3" json:"sources,omitempty"` // the id of that record
+	Changes       []*FileChange          `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
+	Texts         string                 `protobuf:"bytes,3,opt,name=texts,proto3" json:"texts,omitempty"` // the id of the record with the text of the changed files
+	InSnapshot    bool                   `protobuf:"varint,4,opt,name=in_snapshot,json=inSnapshot,proto3" json:"in_snapshot,omitempty"`
+	Mismatch      string                 `protobuf:"bytes,5,opt,name=mismatch,proto3" json:"mismatch,omitempty"` // why the worker ran the snapshot although it has a checkout
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunFiles) Reset() {
+	*x = RunFiles{}
+	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunFiles) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunFiles) ProtoMessage() {}
+
+func (x *RunFiles) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunFiles.ProtoReflect.Descriptor instead.
+func (*RunFiles) Descriptor() ([]byte, []int) {
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *RunFiles) GetSources() string {
+	if x != nil {
+		return x.Sources
+	}
+	return ""
+}
+
+func (x *RunFiles) GetChanges() []*FileChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *RunFiles) GetTexts() string {
+	if x != nil {
+		return x.Texts
+	}
+	return ""
+}
+
+func (x *RunFiles) GetInSnapshot() bool {
+	if x != nil {
+		return x.InSnapshot
+	}
+	return false
+}
+
+func (x *RunFiles) GetMismatch() string {
+	if x != nil {
+		return x.Mismatch
+	}
+	return ""
+}
+
+// FileChange is a file or a path of data that differed when an attempt started, or that was written while it ran.
+type FileChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Digest        string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // at the start
+	After         string                 `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`   // at the end; empty unless it was written meanwhile
+	Grown         string                 `protobuf:"bytes,4,opt,name=grown,proto3" json:"grown,omitempty"`   // the digest of data that has only gained files
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileChange) Reset() {
+	*x = FileChange{}
+	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileChange) ProtoMessage() {}
+
+func (x *FileChange) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileChange.ProtoReflect.Descriptor instead.
+func (*FileChange) Descriptor() ([]byte, []int) {
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *FileChange) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *FileChange) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *FileChange) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *FileChange) GetGrown() string {
+	if x != nil {
+		return x.Grown
+	}
+	return ""
+}
+
 // Points are the attempt's points with the sequence numbers first, first+1, …, counted
 // from 0 over the attempt. Points that the coordinator already has are skipped. If the batch
 // begins beyond them, it is refused: the answer is a PointsAck of the recorded points.
@@ -2225,7 +2403,7 @@ type Points struct {
 
 func (x *Points) Reset() {
 	*x = Points{}
-	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	mi := &file_swath_v1_worker_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2415,7 @@ func (x *Points) String() string {
 func (*Points) ProtoMessage() {}
 
 func (x *Points) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[21]
+	mi := &file_swath_v1_worker_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2428,7 @@ func (x *Points) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Points.ProtoReflect.Descriptor instead.
 func (*Points) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{21}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Points) GetRef() *AttemptRef {
@@ -2306,7 +2484,7 @@ type PointsAck struct {
 
 func (x *PointsAck) Reset() {
 	*x = PointsAck{}
-	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	mi := &file_swath_v1_worker_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2318,7 +2496,7 @@ func (x *PointsAck) String() string {
 func (*PointsAck) ProtoMessage() {}
 
 func (x *PointsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[22]
+	mi := &file_swath_v1_worker_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2331,7 +2509,7 @@ func (x *PointsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PointsAck.ProtoReflect.Descriptor instead.
 func (*PointsAck) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{22}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PointsAck) GetRef() *AttemptRef {
@@ -2361,7 +2539,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_swath_v1_worker_proto_msgTypes[23]
+	mi := &file_swath_v1_worker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2551,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[23]
+	mi := &file_swath_v1_worker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2564,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{23}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LogChunk) GetRef() *AttemptRef {
@@ -2429,7 +2607,7 @@ type LogAck struct {
 
 func (x *LogAck) Reset() {
 	*x = LogAck{}
-	mi := &file_swath_v1_worker_proto_msgTypes[24]
+	mi := &file_swath_v1_worker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2619,7 @@ func (x *LogAck) String() string {
 func (*LogAck) ProtoMessage() {}
 
 func (x *LogAck) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[24]
+	mi := &file_swath_v1_worker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2632,7 @@ func (x *LogAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogAck.ProtoReflect.Descriptor instead.
 func (*LogAck) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{24}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LogAck) GetRef() *AttemptRef {
@@ -2494,7 +2672,7 @@ type Exited struct {
 
 func (x *Exited) Reset() {
 	*x = Exited{}
-	mi := &file_swath_v1_worker_proto_msgTypes[25]
+	mi := &file_swath_v1_worker_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2684,7 @@ func (x *Exited) String() string {
 func (*Exited) ProtoMessage() {}
 
 func (x *Exited) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[25]
+	mi := &file_swath_v1_worker_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2697,7 @@ func (x *Exited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exited.ProtoReflect.Descriptor instead.
 func (*Exited) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{25}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Exited) GetRef() *AttemptRef {
@@ -2569,7 +2747,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_swath_v1_worker_proto_msgTypes[26]
+	mi := &file_swath_v1_worker_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2759,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[26]
+	mi := &file_swath_v1_worker_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2772,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{26}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Hold) GetReason() string {
@@ -2616,7 +2794,7 @@ type Preparing struct {
 
 func (x *Preparing) Reset() {
 	*x = Preparing{}
-	mi := &file_swath_v1_worker_proto_msgTypes[27]
+	mi := &file_swath_v1_worker_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2806,7 @@ func (x *Preparing) String() string {
 func (*Preparing) ProtoMessage() {}
 
 func (x *Preparing) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[27]
+	mi := &file_swath_v1_worker_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2819,7 @@ func (x *Preparing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preparing.ProtoReflect.Descriptor instead.
 func (*Preparing) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{27}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Preparing) GetRef() *AttemptRef {
@@ -2667,7 +2845,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_swath_v1_worker_proto_msgTypes[28]
+	mi := &file_swath_v1_worker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2857,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_swath_v1_worker_proto_msgTypes[28]
+	mi := &file_swath_v1_worker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2870,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_swath_v1_worker_proto_rawDescGZIP(), []int{28}
+	return file_swath_v1_worker_proto_rawDescGZIP(), []int{30}
 }
 
 var File_swath_v1_worker_proto protoreflect.FileDescriptor
@@ -2779,7 +2957,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xf8\a\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xa8\b\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2814,10 +2992,11 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\vstarts_over\x18* \x01(\bR\n" +
 	"startsOver\x12!\n" +
 	"\ffinal_values\x18+ \x01(\bR\vfinalValues\x12\x1a\n" +
-	"\bsettings\x18, \x03(\tR\bsettings\x1a6\n" +
+	"\bsettings\x18, \x03(\tR\bsettings\x12.\n" +
+	"\asources\x18- \x01(\v2\x14.swath.v1.SourceTextR\asources\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x85\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa1\x05\n" +
 	"\x05Start\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x19\n" +
 	"\btrial_id\x18\x02 \x01(\tR\atrialId\x12\x1f\n" +
@@ -2840,7 +3019,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\n" +
 	"falls_back\x18\x19 \x01(\bR\tfallsBack\x12\x1f\n" +
 	"\vlocal_since\x18\x1a \x01(\x05R\n" +
-	"localSince\x12,\n" +
+	"localSince\x12\x1a\n" +
+	"\breplaced\x18) \x01(\x05R\breplaced\x12,\n" +
 	"\x06shared\x18( \x01(\v2\x14.swath.v1.SharedCopyR\x06shared\"\x13\n" +
 	"\x11RequestFileReport\"\x15\n" +
 	"\x13RequestSharedReport\"`\n" +
@@ -2867,7 +3047,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\aStarted\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12+\n" +
 	"\x03ago\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ago\x12\x1f\n" +
-	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\xb7\x02\n" +
+	"\x03run\x18\x03 \x01(\v2\r.swath.v1.RunR\x03run\"\x8d\x03\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x18\n" +
@@ -2883,7 +3063,22 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05cores\x18\v \x01(\x01R\x05cores\x12\x12\n" +
 	"\x04warm\x18\f \x01(\tR\x04warm\x12\x10\n" +
 	"\x03env\x18\r \x03(\tR\x03env\x12\x16\n" +
-	"\x06python\x18\x0e \x01(\tR\x06python\"\xe8\x01\n" +
+	"\x06python\x18\x0e \x01(\tR\x06python\x12(\n" +
+	"\x05files\x18\x0f \x01(\v2\x12.swath.v1.RunFilesR\x05files\x12*\n" +
+	"\x05texts\x18\x10 \x01(\v2\x14.swath.v1.SourceTextR\x05texts\"\xa7\x01\n" +
+	"\bRunFiles\x12\x18\n" +
+	"\asources\x18\x01 \x01(\tR\asources\x12.\n" +
+	"\achanges\x18\x02 \x03(\v2\x14.swath.v1.FileChangeR\achanges\x12\x14\n" +
+	"\x05texts\x18\x03 \x01(\tR\x05texts\x12\x1f\n" +
+	"\vin_snapshot\x18\x04 \x01(\bR\n" +
+	"inSnapshot\x12\x1a\n" +
+	"\bmismatch\x18\x05 \x01(\tR\bmismatch\"d\n" +
+	"\n" +
+	"FileChange\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
+	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xe8\x01\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
@@ -2931,7 +3126,7 @@ func file_swath_v1_worker_proto_rawDescGZIP() []byte {
 	return file_swath_v1_worker_proto_rawDescData
 }
 
-var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_swath_v1_worker_proto_goTypes = []any{
 	(*SessionRequest)(nil),      // 0: swath.v1.SessionRequest
 	(*SessionResponse)(nil),     // 1: swath.v1.SessionResponse
@@ -2954,116 +3149,123 @@ var file_swath_v1_worker_proto_goTypes = []any{
 	(*Forget)(nil),              // 18: swath.v1.Forget
 	(*Started)(nil),             // 19: swath.v1.Started
 	(*Run)(nil),                 // 20: swath.v1.Run
-	(*Points)(nil),              // 21: swath.v1.Points
-	(*PointsAck)(nil),           // 22: swath.v1.PointsAck
-	(*LogChunk)(nil),            // 23: swath.v1.LogChunk
-	(*LogAck)(nil),              // 24: swath.v1.LogAck
-	(*Exited)(nil),              // 25: swath.v1.Exited
-	(*Hold)(nil),                // 26: swath.v1.Hold
-	(*Preparing)(nil),           // 27: swath.v1.Preparing
-	(*Drain)(nil),               // 28: swath.v1.Drain
-	nil,                         // 29: swath.v1.Hello.LabelsEntry
-	nil,                         // 30: swath.v1.Task.EnvEntry
-	(*Resources)(nil),           // 31: swath.v1.Resources
-	(*AttemptRef)(nil),          // 32: swath.v1.AttemptRef
-	(*Gpu)(nil),                 // 33: swath.v1.Gpu
-	(*GpuShare)(nil),            // 34: swath.v1.GpuShare
-	(*durationpb.Duration)(nil), // 35: google.protobuf.Duration
-	(*Point)(nil),               // 36: swath.v1.Point
-	(*Code)(nil),                // 37: swath.v1.Code
-	(*MetricRule)(nil),          // 38: swath.v1.MetricRule
-	(*Data)(nil),                // 39: swath.v1.Data
-	(*Checkpoint)(nil),          // 40: swath.v1.Checkpoint
-	(*SharedCopy)(nil),          // 41: swath.v1.SharedCopy
-	(*MetricSource)(nil),        // 42: swath.v1.MetricSource
-	(*LineKind)(nil),            // 43: swath.v1.LineKind
-	(LogStream)(0),              // 44: swath.v1.LogStream
-	(*Outcome)(nil),             // 45: swath.v1.Outcome
+	(*RunFiles)(nil),            // 21: swath.v1.RunFiles
+	(*FileChange)(nil),          // 22: swath.v1.FileChange
+	(*Points)(nil),              // 23: swath.v1.Points
+	(*PointsAck)(nil),           // 24: swath.v1.PointsAck
+	(*LogChunk)(nil),            // 25: swath.v1.LogChunk
+	(*LogAck)(nil),              // 26: swath.v1.LogAck
+	(*Exited)(nil),              // 27: swath.v1.Exited
+	(*Hold)(nil),                // 28: swath.v1.Hold
+	(*Preparing)(nil),           // 29: swath.v1.Preparing
+	(*Drain)(nil),               // 30: swath.v1.Drain
+	nil,                         // 31: swath.v1.Hello.LabelsEntry
+	nil,                         // 32: swath.v1.Task.EnvEntry
+	(*Resources)(nil),           // 33: swath.v1.Resources
+	(*AttemptRef)(nil),          // 34: swath.v1.AttemptRef
+	(*Gpu)(nil),                 // 35: swath.v1.Gpu
+	(*GpuShare)(nil),            // 36: swath.v1.GpuShare
+	(*durationpb.Duration)(nil), // 37: google.protobuf.Duration
+	(*Point)(nil),               // 38: swath.v1.Point
+	(*Code)(nil),                // 39: swath.v1.Code
+	(*MetricRule)(nil),          // 40: swath.v1.MetricRule
+	(*Data)(nil),                // 41: swath.v1.Data
+	(*SourceText)(nil),          // 42: swath.v1.SourceText
+	(*Checkpoint)(nil),          // 43: swath.v1.Checkpoint
+	(*SharedCopy)(nil),          // 44: swath.v1.SharedCopy
+	(*MetricSource)(nil),        // 45: swath.v1.MetricSource
+	(*LineKind)(nil),            // 46: swath.v1.LineKind
+	(LogStream)(0),              // 47: swath.v1.LogStream
+	(*Outcome)(nil),             // 48: swath.v1.Outcome
 }
 var file_swath_v1_worker_proto_depIdxs = []int32{
 	2,  // 0: swath.v1.SessionRequest.hello:type_name -> swath.v1.Hello
 	7,  // 1: swath.v1.SessionRequest.heartbeat:type_name -> swath.v1.Heartbeat
 	19, // 2: swath.v1.SessionRequest.started:type_name -> swath.v1.Started
-	21, // 3: swath.v1.SessionRequest.points:type_name -> swath.v1.Points
-	23, // 4: swath.v1.SessionRequest.log:type_name -> swath.v1.LogChunk
-	25, // 5: swath.v1.SessionRequest.exited:type_name -> swath.v1.Exited
-	28, // 6: swath.v1.SessionRequest.drain:type_name -> swath.v1.Drain
+	23, // 3: swath.v1.SessionRequest.points:type_name -> swath.v1.Points
+	25, // 4: swath.v1.SessionRequest.log:type_name -> swath.v1.LogChunk
+	27, // 5: swath.v1.SessionRequest.exited:type_name -> swath.v1.Exited
+	30, // 6: swath.v1.SessionRequest.drain:type_name -> swath.v1.Drain
 	17, // 7: swath.v1.SessionRequest.returned:type_name -> swath.v1.Returned
 	5,  // 8: swath.v1.SessionRequest.offer:type_name -> swath.v1.Offer
-	26, // 9: swath.v1.SessionRequest.hold:type_name -> swath.v1.Hold
-	27, // 10: swath.v1.SessionRequest.preparing:type_name -> swath.v1.Preparing
+	28, // 9: swath.v1.SessionRequest.hold:type_name -> swath.v1.Hold
+	29, // 10: swath.v1.SessionRequest.preparing:type_name -> swath.v1.Preparing
 	6,  // 11: swath.v1.SessionResponse.welcome:type_name -> swath.v1.Welcome
 	10, // 12: swath.v1.SessionResponse.start:type_name -> swath.v1.Start
 	15, // 13: swath.v1.SessionResponse.stop:type_name -> swath.v1.Stop
 	18, // 14: swath.v1.SessionResponse.forget:type_name -> swath.v1.Forget
-	22, // 15: swath.v1.SessionResponse.points_ack:type_name -> swath.v1.PointsAck
-	24, // 16: swath.v1.SessionResponse.log_ack:type_name -> swath.v1.LogAck
+	24, // 15: swath.v1.SessionResponse.points_ack:type_name -> swath.v1.PointsAck
+	26, // 16: swath.v1.SessionResponse.log_ack:type_name -> swath.v1.LogAck
 	16, // 17: swath.v1.SessionResponse.recall:type_name -> swath.v1.Recall
 	9,  // 18: swath.v1.SessionResponse.task:type_name -> swath.v1.Task
 	11, // 19: swath.v1.SessionResponse.request_file_report:type_name -> swath.v1.RequestFileReport
 	12, // 20: swath.v1.SessionResponse.request_shared_report:type_name -> swath.v1.RequestSharedReport
 	13, // 21: swath.v1.SessionResponse.request_chunk:type_name -> swath.v1.RequestChunk
-	31, // 22: swath.v1.Hello.total:type_name -> swath.v1.Resources
-	32, // 23: swath.v1.Hello.attempts:type_name -> swath.v1.AttemptRef
-	33, // 24: swath.v1.Hello.gpus:type_name -> swath.v1.Gpu
-	29, // 25: swath.v1.Hello.labels:type_name -> swath.v1.Hello.LabelsEntry
+	33, // 22: swath.v1.Hello.total:type_name -> swath.v1.Resources
+	34, // 23: swath.v1.Hello.attempts:type_name -> swath.v1.AttemptRef
+	35, // 24: swath.v1.Hello.gpus:type_name -> swath.v1.Gpu
+	31, // 25: swath.v1.Hello.labels:type_name -> swath.v1.Hello.LabelsEntry
 	4,  // 26: swath.v1.Hello.held:type_name -> swath.v1.Held
 	3,  // 27: swath.v1.Hello.agent:type_name -> swath.v1.Agent
-	32, // 28: swath.v1.Held.ref:type_name -> swath.v1.AttemptRef
-	34, // 29: swath.v1.Held.gpus:type_name -> swath.v1.GpuShare
-	33, // 30: swath.v1.Offer.gpus:type_name -> swath.v1.Gpu
-	35, // 31: swath.v1.Welcome.heartbeat:type_name -> google.protobuf.Duration
-	35, // 32: swath.v1.Welcome.lease:type_name -> google.protobuf.Duration
+	34, // 28: swath.v1.Held.ref:type_name -> swath.v1.AttemptRef
+	36, // 29: swath.v1.Held.gpus:type_name -> swath.v1.GpuShare
+	35, // 30: swath.v1.Offer.gpus:type_name -> swath.v1.Gpu
+	37, // 31: swath.v1.Welcome.heartbeat:type_name -> google.protobuf.Duration
+	37, // 32: swath.v1.Welcome.lease:type_name -> google.protobuf.Duration
 	8,  // 33: swath.v1.Heartbeat.usage:type_name -> swath.v1.Usage
-	32, // 34: swath.v1.Usage.ref:type_name -> swath.v1.AttemptRef
-	36, // 35: swath.v1.Usage.points:type_name -> swath.v1.Point
-	30, // 36: swath.v1.Task.env:type_name -> swath.v1.Task.EnvEntry
-	37, // 37: swath.v1.Task.code:type_name -> swath.v1.Code
-	31, // 38: swath.v1.Task.needs:type_name -> swath.v1.Resources
-	35, // 39: swath.v1.Task.timeout:type_name -> google.protobuf.Duration
-	38, // 40: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
-	35, // 41: swath.v1.Task.silence:type_name -> google.protobuf.Duration
-	39, // 42: swath.v1.Task.data:type_name -> swath.v1.Data
-	35, // 43: swath.v1.Task.grace:type_name -> google.protobuf.Duration
-	32, // 44: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
-	37, // 45: swath.v1.Start.code:type_name -> swath.v1.Code
-	34, // 46: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
-	14, // 47: swath.v1.Start.group:type_name -> swath.v1.Group
-	35, // 48: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
-	35, // 49: swath.v1.Start.longest:type_name -> google.protobuf.Duration
-	40, // 50: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
-	41, // 51: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
-	41, // 52: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
-	32, // 53: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	35, // 54: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	32, // 55: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	32, // 56: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	32, // 57: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	32, // 58: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	35, // 59: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	20, // 60: swath.v1.Started.run:type_name -> swath.v1.Run
-	32, // 61: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	36, // 62: swath.v1.Points.points:type_name -> swath.v1.Point
-	42, // 63: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	43, // 64: swath.v1.Points.kind:type_name -> swath.v1.LineKind
-	32, // 65: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	32, // 66: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	44, // 67: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	32, // 68: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	44, // 69: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	32, // 70: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	45, // 71: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	35, // 72: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	35, // 73: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	20, // 74: swath.v1.Exited.run:type_name -> swath.v1.Run
-	32, // 75: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 76: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 77: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	77, // [77:78] is the sub-list for method output_type
-	76, // [76:77] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	34, // 34: swath.v1.Usage.ref:type_name -> swath.v1.AttemptRef
+	38, // 35: swath.v1.Usage.points:type_name -> swath.v1.Point
+	32, // 36: swath.v1.Task.env:type_name -> swath.v1.Task.EnvEntry
+	39, // 37: swath.v1.Task.code:type_name -> swath.v1.Code
+	33, // 38: swath.v1.Task.needs:type_name -> swath.v1.Resources
+	37, // 39: swath.v1.Task.timeout:type_name -> google.protobuf.Duration
+	40, // 40: swath.v1.Task.metrics:type_name -> swath.v1.MetricRule
+	37, // 41: swath.v1.Task.silence:type_name -> google.protobuf.Duration
+	41, // 42: swath.v1.Task.data:type_name -> swath.v1.Data
+	37, // 43: swath.v1.Task.grace:type_name -> google.protobuf.Duration
+	42, // 44: swath.v1.Task.sources:type_name -> swath.v1.SourceText
+	34, // 45: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
+	39, // 46: swath.v1.Start.code:type_name -> swath.v1.Code
+	36, // 47: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
+	14, // 48: swath.v1.Start.group:type_name -> swath.v1.Group
+	37, // 49: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
+	37, // 50: swath.v1.Start.longest:type_name -> google.protobuf.Duration
+	43, // 51: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
+	44, // 52: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
+	44, // 53: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
+	34, // 54: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	37, // 55: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	34, // 56: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	34, // 57: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	34, // 58: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	34, // 59: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	37, // 60: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	20, // 61: swath.v1.Started.run:type_name -> swath.v1.Run
+	21, // 62: swath.v1.Run.files:type_name -> swath.v1.RunFiles
+	42, // 63: swath.v1.Run.texts:type_name -> swath.v1.SourceText
+	22, // 64: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
+	34, // 65: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	38, // 66: swath.v1.Points.points:type_name -> swath.v1.Point
+	45, // 67: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	46, // 68: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	34, // 69: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	34, // 70: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	47, // 71: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	34, // 72: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	47, // 73: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	34, // 74: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	48, // 75: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	37, // 76: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	37, // 77: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	20, // 78: swath.v1.Exited.run:type_name -> swath.v1.Run
+	34, // 79: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 80: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 81: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	81, // [81:82] is the sub-list for method output_type
+	80, // [80:81] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }
@@ -3104,7 +3306,7 @@ func file_swath_v1_worker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_worker_proto_rawDesc), len(file_swath_v1_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

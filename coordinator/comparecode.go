@@ -1,0 +1,200 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"swath/internal/plural"
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// The warnings about changed code and data are computed from the current results, so they disappear when those are rerun or discarded.
+
+// codeHistory has what the attempts of a sweep ran.
+type codeHistory struct {
+	states    []sweeps.CodeState // the newest first
+	continued map[int64]bool     // the trials that a plain rerun would start from another one's checkpoint
+	mismatch  sweeps.PastAttempt // one whose worker's checkout differs, if there is any
+}
+
+type datedState struct {
+	sweeps.CodeState
+	started time.Time
+}
+
+func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
+	l, unread := c.specs.get(sw)
+	reusesAnyCode := unread == nil && len(l.spec.ReuseFrom) > 0
+	resumes := unread != nil || !l.spec.StartsOver
+	var all []datedState
+	add := func(in sweeps.SweepID, s sweeps.CodeState, started time.Time) {
+		if s.Files != nil && err == nil {
+			s.Sources, err = c.Sources(in, s.Files.Sources)
+		}
+		all = append(all, datedState{s, started})
+	}
+	h.continued = map[int64]bool{}
+	readErr := c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
+		if t.BuildsOnParent() {
+			h.continued[t.Index] = true
+		}
+		for _, a := range t.AllAttempts() {
+			if a.Run == nil || t.Reused() && reusesAnyCode {
+				continue
+			}
+			s := stateOf(t, a, resumes)
+			if add(t.Latest().Sweep, s, a.Started); s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
+				h.mismatch = a
+			}
+		}
+		return err == nil
+	})
+	if readErr != nil {
+		return h, readErr
+	}
+	if sw.Reused > 0 && sw.Code.Sources != "" { // a reused result stands for a run of these files
+		add(sw.ID, sweeps.CodeState{Use: sweeps.StateReference, Files: &sweeps.RunFiles{Sources: sw.Code.Sources}}, sw.Created)
+	}
+	slices.SortStableFunc(all, func(a, b datedState) int { return a.started.Compare(b.started) })
+	for _, s := range slices.Backward(all) {
+		h.states = append(h.states, s.CodeState)
+	}
+	return h, err
+}
+
+// stateOf returns the part that an attempt has in the comparison. resumes says that interrupted trials get their checkpoints back.
+func stateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeState {
+	s := sweeps.CodeState{Trial: t.Index, Version: a.Run.Code, Files: a.Run.Files, Completed: !a.Ended.IsZero() && a.Outcome.Class == sweeps.ClassOK}
+	wasInterrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
+	switch {
+	case a.Attempt == t.Attempt && t.State == sweeps.TrialRunning:
+		s.Use = sweeps.StateReference
+	case t.State != sweeps.TrialFinished:
+	case a.Attempt == t.Attempt:
+		s.Use = sweeps.StateResult
+	case wasInterrupted && resumes && a.Attempt > t.FreshAfter && len(t.Checkpoints) > 0:
+		s.Use, s.Version = sweeps.StateResult, "" // it may have trained a part of the result; WarnOldCode covers its version
+	}
+	return s
+}
+
+// CompareCode says which results of a sweep came from other code or data than a project has.
+func (c *Coordinator) CompareCode(nameOrID string, project sweeps.SourceText) (sweeps.Warnings, error) {
+	sw, err := c.find(nameOrID)
+	if err != nil || !sw.FilesVary && project.ID == sw.Code.Sources {
+		return nil, err
+	}
+	h, err := c.codeHistory(sw)
+	if err != nil {
+		return nil, err
+	}
+	now := sweeps.CodeState{Use: sweeps.StateReference, Version: project.Version, Files: &sweeps.RunFiles{}, Sources: &project}
+	return h.describe(sw.Name, sweeps.CompareCode(slices.Insert(h.states, 0, now)), ""), nil
+}
+
+// recordedWarnings is [sweeps.Sweep.RecordedWarnings], with what the current results show about their code and data.
+func (c *Coordinator) recordedWarnings(sw *sweeps.Sweep) sweeps.Warnings {
+	list := sw.RecordedWarnings()
+	if !sw.FilesVary && !list.Has(sweeps.WarnCodeChanged) {
+		return list
+	}
+	found, err := c.mixedCode.Load(mixedKeyOf(sw), func() (sweeps.Warnings, error) { return c.mixedCodeWarnings(sw) })
+	if err != nil {
+		c.cfg.Log.Warn("cannot compare the code of the trials", "sweep", sw.Name, "err", err)
+		return list
+	}
+	if len(sw.Codes) > 1 || found.Has(sweeps.WarnCodeChanged) || sw.Code.Digest != "" && sw.FilesVary {
+		list = list.Without(sweeps.WarnCodeChanged)
+	}
+	return slices.Concat(list, found)
+}
+
+// mixedKey identifies a cached comparison. That reads all trials, so a large running sweep repeats it only after 5% more have finished.
+type mixedKey struct {
+	sweep sweeps.SweepID
+	name  string
+	stage int // 0 if each commit outdates it
+}
+
+func mixedKeyOf(sw *sweeps.Sweep) mixedKey {
+	key := mixedKey{sweep: sw.ID, name: sw.Name}
+	for n := int64(2000); n < sw.Finished && sw.State == sweeps.SweepRunning; n += n / 20 {
+		key.stage++
+	}
+	return key
+}
+
+func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, error) {
+	h, err := c.codeHistory(sw)
+	if err != nil {
+		return nil, err
+	}
+	found := sweeps.CompareCode(h.states)
+	if sw.Code.Digest != "" && len(found.Version.Trials) > 0 { // a rerun gets the code that was sent
+		found = sweeps.CompareCode(slices.Insert(h.states, 0, sweeps.CodeState{Use: sweeps.StateReference, Version: sw.Code.Version}))
+	}
+	list := h.describe(sw.Name, found, "the results mix versions of the ")
+	if a := h.mismatch; a.Run != nil && !a.Run.Files.InSnapshot {
+		list.Add(sweeps.NewWarning(sweeps.WarnFilesChanged, fmt.Sprintf("the checkout on worker %s %s, but its trials ran there, because the project was not copied",
+			a.WorkerName, a.Run.Files.Mismatch)))
+	} else if a.Run != nil {
+		list.Add(sweeps.Warning{
+			Kind: sweeps.WarnCheckout, Trial: sweeps.WholeSweep,
+			Problem: fmt.Sprintf("the checkout on worker %s %s, so its trials run the code that was sent, in %s", a.WorkerName, a.Run.Files.Mismatch, a.Run.Dir),
+		})
+	}
+	return list, nil
+}
+
+// describe returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
+func (h codeHistory) describe(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
+	add := func(kind sweeps.WarningKind, subject string, o sweeps.Outdated) {
+		if len(o.Trials) == 0 {
+			return
+		}
+		files, trials, ranges := "the code", "trial", indexRanges(o.Trials)
+		if len(o.Files) > 0 {
+			files = plural.List(o.Files)
+		}
+		if len(o.Trials) > 1 {
+			trials += "s"
+		}
+		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: fmt.Sprintf("%s changed after %s %s had started", files, trials, plural.List(ranges))}
+		rerun := []string{"swath", "rerun"}
+		for _, r := range ranges {
+			rerun = append(rerun, sweep+"/"+r)
+		}
+		if slices.ContainsFunc(o.Trials, func(i int64) bool { return h.continued[i] }) {
+			rerun = append(rerun, "--fresh")
+		}
+		w.Fix = "repeat the old " + trials + " with `" + command.Quoted(rerun...) + "`"
+		if subject == "" {
+			w.Fix = "if that affects training, " + w.Fix
+		} else if lead != "" {
+			w.Problem = lead + subject + ": " + w.Problem
+		}
+		list = append(list, w)
+	}
+	add(sweeps.WarnCodeChanged, "code", found.Version)
+	add(sweeps.WarnDataChanged, "data", found.Data)
+	add(sweeps.WarnFilesChanged, "", found.Others)
+	return list
+}
+
+// indexRanges writes sorted indices as in 0-4, 7.
+func indexRanges(indices []int64) (ranges []string) {
+	for i, index := range indices {
+		text := strconv.FormatInt(index, 10)
+		if last := len(ranges) - 1; i > 0 && index == indices[i-1]+1 {
+			first, _, _ := strings.Cut(ranges[last], "-")
+			ranges[last] = first + "-" + text
+		} else {
+			ranges = append(ranges, text)
+		}
+	}
+	return ranges
+}

@@ -1,0 +1,196 @@
+package sweeps
+
+import (
+	"cmp"
+	"path"
+	"slices"
+)
+
+// CodeState is the code and data of an attempt, or of a project.
+type CodeState struct {
+	Use       StateUse
+	Trial     int64
+	Version   string      // empty if it is not known
+	Files     *RunFiles   // nil if they are not known
+	Sources   *SourceText // the record that Files refers to
+	Completed bool        // the script ran to its end
+}
+
+// StateUse is the part that a [CodeState] has in a comparison.
+type StateUse int
+
+// The uses.
+const (
+	StateEvidence  StateUse = iota // it only shows which files trials write
+	StateReference                 // results are compared with it, as with a running trial
+	StateResult                    // it is also a current result
+)
+
+// Outdated names results that did not come from the newest files, and those files. Both lists are sorted.
+type Outdated struct {
+	Trials []int64
+	Files  []string
+}
+
+// CodeComparison has the outdated results by what has changed: the code version, only other files, or the data.
+type CodeComparison struct{ Version, Others, Data Outdated }
+
+// CompareCode is the one comparison of code and data. The states are ordered from the newest to the oldest.
+func CompareCode(states []CodeState) (found CodeComparison) {
+	files := newFileHistory(states)
+	current := map[string]bool{} // versions differ in the files that parameters name
+	for _, s := range states {
+		if s.Use == StateEvidence {
+			continue
+		}
+		isOutdated := CodeEdited(s.Version)
+		if !current[s.Version] {
+			for version := range current {
+				isOutdated = isOutdated || !SameCode(version, s.Version)
+			}
+		}
+		if !isOutdated {
+			current[s.Version] = true
+		}
+		changed := files.changedSince(s)
+		if s.Use != StateResult {
+			continue
+		}
+		if isOutdated {
+			found.Version.add(s.Trial, changed.code)
+		} else if len(changed.code) > 0 {
+			found.Others.add(s.Trial, changed.code)
+		}
+		if len(changed.data) > 0 {
+			found.Data.add(s.Trial, changed.data)
+		}
+	}
+	for _, o := range []*Outdated{&found.Version, &found.Others, &found.Data} {
+		slices.Sort(o.Trials)
+		o.Trials = slices.Compact(o.Trials)
+	}
+	return found
+}
+
+func (o *Outdated) add(trial int64, files []string) {
+	o.Trials = append(o.Trials, trial)
+	for _, file := range files {
+		if i, has := slices.BinarySearch(o.Files, file); !has {
+			o.Files = slices.Insert(o.Files, i, file)
+		}
+	}
+}
+
+type changedFiles struct{ code, data []string }
+
+// fileHistory has what all states together show about their files.
+type fileHistory struct {
+	recorded map[*SourceText]map[string]string // digests by path
+	varying  map[string]bool                   // the paths that are not the same everywhere, except those that trials write
+	isData   map[string]bool
+	grownOf  map[string]string // see FileChange.Grown
+	newest   map[string]string
+	compared map[*RunFiles]changedFiles // most attempts share theirs
+}
+
+func newFileHistory(states []CodeState) *fileHistory {
+	h := &fileHistory{
+		recorded: map[*SourceText]map[string]string{}, varying: map[string]bool{}, isData: map[string]bool{},
+		grownOf: map[string]string{}, newest: map[string]string{}, compared: map[*RunFiles]changedFiles{},
+	}
+	first := map[string]string{}
+	for _, s := range states {
+		if s.Files == nil {
+			continue
+		}
+		for _, c := range s.Files.Changes {
+			if h.varying[c.Path] = true; c.Grown != "" && h.original(c.Grown) != h.original(cmp.Or(c.After, c.Digest)) {
+				h.grownOf[h.original(c.Grown)] = cmp.Or(c.After, c.Digest)
+			}
+		}
+		if h.recorded[s.Sources] != nil {
+			continue
+		}
+		h.recorded[s.Sources] = map[string]string{}
+		for _, f := range s.Sources.Files {
+			if mayBeOutput := f.Role == FileOfSnapshot && !f.Tracked; mayBeOutput || f.Role == FileOutside {
+				continue
+			}
+			h.recorded[s.Sources][f.Path], h.isData[f.Path] = f.Digest, f.Role == FileOfData
+			if first[f.Path] = cmp.Or(first[f.Path], f.Digest); first[f.Path] != f.Digest {
+				h.varying[f.Path] = true
+			}
+		}
+	}
+	for _, file := range h.writtenByTrials(states) {
+		delete(h.varying, file)
+	}
+	return h
+}
+
+// original returns the digest that data had before it grew.
+func (h *fileHistory) original(digest string) string {
+	for h.grownOf[digest] != "" {
+		digest = h.grownOf[digest]
+	}
+	return digest
+}
+
+// writtenByTrials returns the files that were written during every completed attempt. One edit hits all attempts that run at that time, so
+// there must have been several writes, and more for a type that users edit more often than programs do.
+func (h *fileHistory) writtenByTrials(states []CodeState) (files []string) {
+	attempts, writers, writes := 0, map[string]int{}, map[string]map[FileChange]bool{}
+	for _, s := range states {
+		if s.Files == nil || s.Files.InSnapshot || !s.Completed {
+			continue
+		}
+		attempts++
+		for _, c := range s.Files.Changes {
+			if c.After == "" {
+				continue
+			}
+			if writers[c.Path]++; writes[c.Path] == nil {
+				writes[c.Path] = map[FileChange]bool{}
+			}
+			writes[c.Path][c] = true
+		}
+	}
+	for file, n := range writers {
+		needed := 4
+		if h.isData[file] || slices.Contains([]string{".json", ".yaml", ".yml"}, path.Ext(file)) {
+			needed = 2
+		}
+		if n == attempts && len(writes[file]) >= needed || writes[file][FileChange{Path: file, Digest: DigestOutput, After: DigestOutput}] {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+// changedSince returns the files that differ from the newest state that has them. It must be called with the states in their order.
+func (h *fileHistory) changedSince(s CodeState) changedFiles {
+	changed, known := h.compared[s.Files]
+	if known || s.Files == nil {
+		return changed
+	}
+	own := map[string]FileChange{}
+	for _, c := range s.Files.Changes {
+		own[c.Path] = c
+	}
+	for file := range h.varying {
+		start := h.original(cmp.Or(own[file].Digest, h.recorded[s.Sources][file]))
+		if start == "" {
+			continue // the file is newer, so the attempt cannot have used it
+		}
+		end := h.original(cmp.Or(own[file].After, start))
+		switch h.newest[file] = cmp.Or(h.newest[file], end); {
+		case start == end && end == h.newest[file]:
+		case h.isData[file]:
+			changed.data = append(changed.data, file)
+		default:
+			changed.code = append(changed.code, file)
+		}
+	}
+	h.compared[s.Files] = changed
+	return changed
+}

@@ -1,0 +1,58 @@
+package sweeps
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// Whatever is edited between trials, exactly the results of other files are named, and rerunning them leaves none.
+func TestRerunningTheOutdatedTrialsLeavesNone(t *testing.T) {
+	sources := &SourceText{Files: []SourceFile{{Path: "train.py", Digest: "0"}, {Path: "vit.py", Digest: "0", Role: FileOfProject}, {Path: "faces", Digest: "0", Role: FileOfData}}}
+	for seed := range uint64(200) {
+		random, project, ran := rand.New(rand.NewPCG(seed, 1)), [3]int{}, map[int64][3]int{}
+		var states []CodeState
+		run := func(trial int64) {
+			files := &RunFiles{Changes: []FileChange{{Path: "table.json", Digest: fmt.Sprint(len(states)), After: fmt.Sprint(len(states) + 1)}}}
+			for i, f := range sources.Files {
+				if project[i] != 0 {
+					files.Changes = append(files.Changes, FileChange{Path: f.Path, Digest: fmt.Sprint(project[i])})
+				}
+			}
+			for i := range states {
+				if states[i].Trial == trial {
+					states[i].Use = StateEvidence
+				}
+			}
+			ran[trial], states = project, slices.Insert(states, 0, CodeState{StateResult, trial, fmt.Sprint(project[0]), files, sources, true})
+		}
+		outdated := func() []int64 {
+			found := CompareCode(states)
+			return slices.Concat(found.Version.Trials, found.Others.Trials, found.Data.Trials)
+		}
+		for trial := range int64(8) {
+			project[random.IntN(3)] = random.IntN(2)
+			run(trial)
+		}
+		named := outdated()
+		for trial, files := range ran {
+			if slices.Contains(named, trial) != (files != project) {
+				t.Fatalf("seed %d: the trials %v are named, of %v", seed, named, ran)
+			}
+		}
+		for _, trial := range named {
+			run(trial)
+		}
+		if left := outdated(); len(left) > 0 {
+			t.Fatalf("seed %d: %v remain", seed, left)
+		}
+	}
+}
+
+func TestOneEditDuringAllTrialsIsNotTheirOutput(t *testing.T) {
+	s := CodeState{Use: StateResult, Sources: &SourceText{}, Completed: true, Files: &RunFiles{Changes: []FileChange{{Path: "c.yaml", Digest: "a", After: "b"}}}}
+	if found := CompareCode([]CodeState{s, s, s}); !slices.Equal(found.Others.Files, []string{"c.yaml"}) {
+		t.Errorf("found %+v", found)
+	}
+}

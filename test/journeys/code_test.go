@@ -1,0 +1,60 @@
+//go:build system && linux
+
+package journeys_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const computedImport = `import argparse, importlib, os
+p = argparse.ArgumentParser()
+p.add_argument("--width", type=int)
+p.add_argument("--model", default="mlp")
+a = p.parse_args()
+score = importlib.import_module("models." + a.model).score(a.width)
+print(f"val_acc={score}", flush=True)
+os.makedirs("checkpoints", exist_ok=True)
+open("checkpoints/model.pt", "w").write(f"weights {score}")
+`
+
+// The server has an old clone. The user fixes two bugs during a sweep, moves on, and later needs the winner again.
+func TestTheCodeChangesEveryDay(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "gpu1")
+	laptop, gpu1 := l.laptop, l.servers[0]
+	gpu1.write("clone/train.py", computedImport)
+	gpu1.write("clone/models/mlp.py", "def score(w): return 0\n")
+	laptop.write("project/train.py", computedImport)
+	laptop.write("project/models/mlp.py", "def score(w): return w if w < 3 else typo\n")
+	laptop.write("project/sweep.yaml", "name: s\nprogram: train.py\nmethod: grid\nmetric: {name: val_acc, goal: maximize}\n"+
+		"parameters: {width: {values: [1, 2, 3, 4]}}\noutputs: [checkpoints]\nretries: 0\n")
+	const scores = "swath results s --columns val_acc --sort width --format csv"
+	followAdvice := func(said string) {
+		t.Helper()
+		advice := laptop.ok("swath best s").Stderr(t, said).Err
+		laptop.ok(strings.Trim(regexp.MustCompile("`swath rerun.*`").FindString(advice), "`") + " && swath watch s")
+		if o := laptop.ok(scores); strings.Contains(o.Err, "changed") || strings.Contains(o.Err, "warning") {
+			t.Errorf("after the advice, the results say: %s", o.Err)
+		}
+	}
+	laptop.ok("git init -q && git add . && swath up gpu1 --slots 2 --workdir " + gpu1.home() + "/clone")
+	laptop.run("swath run sweep.yaml").Want(t, 1).Stderr(t, "the checkout on worker gpu1 differs")
+	laptop.ok(scores).Stdout(t, "1\n2\n")
+
+	laptop.write("project/models/mlp.py", "def score(w): return 10 - w\n")
+	if o := laptop.ok("swath rerun s --failed && swath watch s").Stderr(t, "models/mlp.py changed"); strings.Contains(o.Err, "typo") {
+		t.Errorf("the old error is printed again: %s", o.Err)
+	}
+	followAdvice("note: models/mlp.py changed after trials 0-1")
+	laptop.ok("sed -i 's/^score = /score = 2 * /' train.py && swath rerun s/3 && swath watch s")
+	followAdvice("warning: the results mix versions of the code: train.py changed after trials 0-2")
+	laptop.ok(scores).Stdout(t, "18\n16\n14\n12\n")
+
+	laptop.write("project/models/mlp.py", "def score(w): return 99\n")
+	laptop.ok("swath down && swath checkpoints get s/best --out ~/best && swath explain s/best --code ~/again | sh")
+	if got, want := laptop.read("again/checkpoints/model.pt"), laptop.read("best/checkpoints/model.pt"); got != want || got != "weights 18" {
+		t.Errorf("the stored code gives the model %q, but the winner has %q", got, want)
+	}
+}

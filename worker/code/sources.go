@@ -1,0 +1,181 @@
+package code
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+)
+
+// Project lists the scripts and configs that [FindTree] would copy, and knows which may be secret. Unlike that function, it looks at no
+// other file, because every sweep needs it.
+type Project struct {
+	root, dir string          // dir is the working directory in root, with slashes
+	sources   []string        // relative to root, the shallowest first
+	tracked   map[string]bool // has every file that git does not ignore; nil outside a repository
+	partial   bool
+	isShared  bool            // other accounts may read the project's files in general
+	closed    map[string]bool // caches isClosed for directories
+}
+
+// OpenProject lists the project of a working directory. skip selects paths to leave out, relative to that directory; it may be nil.
+func OpenProject(dir string, skip func(name string) bool) *Project {
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = resolved
+	}
+	p := &Project{root: dir, dir: ".", closed: map[string]bool{}}
+	isSkipped := func(name string) bool { return skip != nil && skip(p.fromWork(name)) }
+	if !p.listRepository() {
+		p.listDirectories(isSkipped)
+	}
+	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isOutput(name) })
+	depth := func(name string) int {
+		return strings.Count(p.fromWork(name), "/") + 3*strings.Count(p.fromWork(name), "../")
+	}
+	depths := map[string]int{}
+	for _, name := range p.sources {
+		depths[name] = depth(name)
+	}
+	slices.SortFunc(p.sources, func(a, b string) int { return cmp.Or(cmp.Compare(depths[a], depths[b]), cmp.Compare(a, b)) })
+	const sample = 50
+	p.isShared = slices.ContainsFunc(p.sources[:min(len(p.sources), sample)], func(name string) bool { return !isClosed(p.abs(name)) })
+	return p
+}
+
+func (p *Project) abs(name string) string { return filepath.Join(p.root, filepath.FromSlash(name)) }
+
+// fromWork converts a path that is relative to the root into one that is relative to the working directory.
+func (p *Project) fromWork(name string) string {
+	relative, _ := filepath.Rel(filepath.FromSlash(p.dir), filepath.FromSlash(name)) // both are below the root
+	return filepath.ToSlash(relative)
+}
+
+// listRepository reports false if the directory is in no repository, or git ignores it as a whole.
+func (p *Project) listRepository() bool {
+	t := Tree{Root: RepositoryOf(p.root)}
+	in, err := filepath.Rel(t.Root, p.root)
+	if err != nil || !exists(filepath.Join(t.Root, ".git")) {
+		return false
+	}
+	tracked, others, err := gitFiles(t.Root)
+	if t.Dir, t.Files = filepath.ToSlash(in), slices.Concat(tracked, others); err != nil || !t.covers() {
+		return false
+	}
+	p.root, p.dir, p.tracked = t.Root, t.Dir, map[string]bool{}
+	generated := map[string]bool{}
+	for i, name := range t.Files {
+		p.tracked[name] = i < len(tracked)
+		if isScriptOrConfig(name) && (p.tracked[name] || !isPrivate(path.Base(name)) && !t.inGenerated(path.Dir(name), generated)) {
+			p.sources = append(p.sources, name)
+		}
+	}
+	return true
+}
+
+// listDirectories lists a project without git, by depth, so that a dataset cannot hide the code.
+func (p *Project) listDirectories(isSkipped func(name string) bool) {
+	const dirCost = 100
+	queue := []string{"."}
+	for left := maxCost; len(queue) > 0 && left > 0; queue = queue[1:] {
+		dir := queue[0]
+		entries, complete, _ := List(p.abs(dir), maxListed) // an error makes it incomplete
+		if left -= dirCost + len(entries); dir != "." && IsToolDir(p.abs(dir), entries) {
+			continue
+		}
+		found := len(p.sources) + len(queue)
+		for _, e := range entries {
+			switch name := path.Join(dir, e.Name()); {
+			case isPrivate(e.Name()):
+			case e.IsDir():
+				if !isSkipped(name) && !p.isOutput(name+"/") && (dir != "." || !OwnedBySwath(p.abs(name))) {
+					queue = append(queue, name)
+				}
+			case isScriptOrConfig(name):
+				p.sources = append(p.sources, name)
+			}
+		}
+		isDataset := len(entries) > 0 && found == len(p.sources)+len(queue)
+		p.partial = p.partial || !complete && !isDataset
+	}
+	p.partial = p.partial || len(queue) > 0
+}
+
+func isConfig(name string) bool { return slices.Contains(settings, strings.ToLower(path.Ext(name))) }
+
+func isScriptOrConfig(name string) bool {
+	return IsScript(name) || isConfig(name) || slices.Contains([]string{".c", ".cc", ".cpp", ".cu", ".cuh", ".h", ".pyx"}, path.Ext(name))
+}
+
+var (
+	outputDir  = lazyregexp.New(`(?i)^(?:[^/]*/)??(?:out|outputs?|results?|runs|multirun|logs?|checkpoints|ckpts?|saved|work_dirs)/`)
+	outputFile = lazyregexp.New(`(?i)(?:result|metric|score|history|prediction)[^/]*\.(?:json|csv)$|\.(?:log|out|err)$`)
+)
+
+// isOutput reports whether an untracked path is where programs usually write. Each trial may overwrite another file there, which
+// [sweeps.CompareCode] could not tell from an edit.
+func (p *Project) isOutput(name string) bool {
+	if p.tracked[name] {
+		return false
+	}
+	dir := outputDir().FindString(p.fromWork(name) + name[len(strings.TrimSuffix(name, "/")):])
+	if dir == "" || strings.HasPrefix(dir, "conf") {
+		return outputFile().MatchString(name) && !strings.Contains(name, "conf")
+	}
+	return isConfig(name) || !isFile(p.abs(path.Join(p.dir, dir, "__init__.py")))
+}
+
+// MayBeSecret reports whether a file is hidden, ignored by git, closed to the accounts that may read the rest of the project, or a link out of
+// the project. Its path is relative to the working directory.
+func (p *Project) MayBeSecret(file string) bool {
+	name := path.Join(p.dir, file)
+	if p.isHidden(name) {
+		return true
+	}
+	info, err := os.Lstat(p.abs(name))
+	if err != nil || info.Mode()&fs.ModeSymlink == 0 {
+		return false
+	}
+	target, err := filepath.EvalSymlinks(p.abs(name))
+	return err != nil || !fileio.Contains(p.root, target) || p.isHidden(filepath.ToSlash(strings.TrimLeft(target[len(p.root):], `/\`)))
+}
+
+func (p *Project) isHidden(name string) bool {
+	_, isListed := p.tracked[name]
+	if isIgnored := p.tracked != nil && !isListed; isIgnored || strings.Contains("/"+name, "/.") || path.Ext(name) == ".env" {
+		return true
+	}
+	if !p.isShared {
+		return false
+	}
+	for dir := path.Dir(name); dir != "." && !strings.HasPrefix(p.dir+"/", dir+"/"); dir = path.Dir(dir) {
+		if _, known := p.closed[dir]; !known {
+			p.closed[dir] = isClosed(p.abs(dir))
+		}
+		if p.closed[dir] {
+			return true
+		}
+	}
+	return isClosed(p.abs(name))
+}
+
+// isClosed reports whether only its owner may read a file or directory.
+func isClosed(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode()&0o044 == 0
+}
+
+// MayShow judges a file that a released version stored without asking whether it is secret. If the file is gone, its name decides.
+func (p *Project) MayShow(file string) bool {
+	if isFile(p.abs(path.Join(p.dir, file))) {
+		return !p.MayBeSecret(file)
+	}
+	_, isIgnored := git(p.abs(p.dir), "check-ignore", "--", file)
+	return !isIgnored && !isConfig(file) && !strings.Contains("/"+file, "/.")
+}
