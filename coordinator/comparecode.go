@@ -59,11 +59,31 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 	if sw.Reused > 0 && sw.Code.Sources != "" { // a reused result stands for a run of these files
 		add(sw.ID, sweeps.CodeState{Use: sweeps.StateReference, Files: &sweeps.RunFiles{Sources: sw.Code.Sources}}, sw.Created)
 	}
-	slices.SortStableFunc(all, func(a, b datedState) int { return a.started.Compare(b.started) })
-	for _, s := range slices.Backward(all) {
-		h.states = append(h.states, s.CodeState)
-	}
+	h.states = newestFirst(all)
 	return h, err
+}
+
+// newestFirst orders states by the age of their files. A snapshot is older than the edits to its project, even if a trial ran it later.
+func newestFirst(all []datedState) (states []sweeps.CodeState) {
+	byStart := func(a, b datedState) int { return a.started.Compare(b.started) }
+	slices.SortStableFunc(all, byStart)
+	sources, sent := "", time.Time{}
+	for i, s := range all {
+		if s.Files == nil {
+			continue
+		}
+		if s.Files.Sources != sources {
+			sources, sent = s.Files.Sources, s.started.Add(-time.Nanosecond)
+		}
+		if s.Files.InSnapshot && len(s.Files.Changes) == 0 {
+			all[i].started = sent
+		}
+	}
+	slices.SortStableFunc(all, byStart)
+	for _, s := range slices.Backward(all) {
+		states = append(states, s.CodeState)
+	}
+	return states
 }
 
 // stateOf returns the part that an attempt has in the comparison. resumes says that interrupted trials get their checkpoints back.

@@ -39,7 +39,7 @@ type Provenance struct {
 	// Files is nil if the worker or the sweep is of a released version, or the sweep records no files.
 	Files *RunFiles `json:"files,omitempty"`
 	// Texts is the record that Files names, on its way from the worker to the coordinator, which stores it separately.
-	Texts *SourceText `json:"-"`
+	Texts *SourceText `json:"-" store:"-"`
 }
 
 // Devices names the attempt's GPUs without their shares, so that trials on the same device have the same text. p may be nil.

@@ -355,11 +355,7 @@ func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, ask fun
 		return err
 	}
 	a.files.WarnOfEdits(cl, st)
-	hint := ""
-	if st.Code.Digest != "" {
-		hint = "\nhint: `swath rerun` sends the current files to the workers, but `resume` and `extend` do not"
-	}
-	a.files.NoteChanges(ctx, cl, st, hint)
+	a.files.NoteChanges(ctx, cl, st, "")
 	if !cl.Offline {
 		if err := a.Share(ctx, cl, sweep); err != nil {
 			return err

@@ -100,7 +100,7 @@ func (a *commands) noteOmissions(out restoredCode, text sweeps.SourceText, run *
 	if len(out.Missing) > 0 {
 		a.Note("not stored: %s", plural.List(out.Missing))
 	}
-	a.Note("if the script needs datasets or other files, link or copy them from %s", project)
+	a.Note("if the script needs datasets or ignored files, link them from %s; swath cannot tell whether unlisted ones have changed", project)
 	if len(out.Changed) > 0 {
 		a.Warn("these files are not stored, and the project no longer has them as they were: %s", plural.List(out.Changed))
 	}

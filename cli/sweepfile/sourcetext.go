@@ -48,10 +48,13 @@ func (a *Loader) NoteChanges(ctx context.Context, cl *home.Client, st *sweeps.Sw
 	for _, w := range differences {
 		switch isData := w.Kind == sweeps.WarnDataChanged; {
 		case isData && lacksData(st.Sweep):
-			a.Warn("the data has changed, so new results will not be comparable: %s\nhint: run the sweep file again, which starts a new sweep", w.Problem)
+			a.Warn("%s, so those results are not comparable with new ones", w.Problem)
 		case isData:
-			a.Note("note: %s, but trials still get the data that was sent", w.Problem)
-		case !f.Spec.Snapshot:
+			a.Note("note: %s, but trials still get the data that was sent\nhint: to use the new data, run the sweep file again", w.Problem)
+		case f.Spec.Snapshot:
+		case st.Code.Digest != "" && hint == "":
+			a.Note("note: %s; other machines get edits only through run and rerun", w.Problem)
+		default:
 			a.Note("note: %s%s", w.Problem, hint)
 		}
 	}

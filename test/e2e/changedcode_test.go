@@ -50,8 +50,8 @@ func TestWhatTrialsWriteIsNoChange(t *testing.T) {
 	}
 	p.hasNoChange("s")
 	p.edit("faces/b.csv", "2")
-	p.swath("rerun", "s/0").Stderr(t, "warning: the data has changed")
-	p.swath("best", "s").Stderr(t, "warning: the results mix versions of the data: faces changed after trials 1-2", "`swath rerun s/1-2`")
+	p.swath("rerun", "s/0").Stderr(t, "warning: faces changed after trials 0-2")
+	p.swath("best", "s").Stderr(t, "warning: the results mix versions of the data: faces changed after trials 1-2", "`swath rerun s/1-2 --home")
 	p.swath("discard", "s/1-2", "--yes")
 	p.hasNoChange("s")
 }

@@ -122,9 +122,16 @@ var hintScenarios = map[string]string{
 		swath worker --slots 1 &
 		swath submit sweep.yaml
 		until [ -e started ]; do sleep 0.05; done; echo '# edited' >> train.sh; rm wait
-		! swath watch s 2>&1 | grep index,code
-		! swath status s | grep -A1 'versions of the code'
-		! swath explain s/0`,
+		swath watch s
+		! swath explain s/0
+		swath watch s
+		! swath status s | grep -A1 'versions of the code'`,
+	"code that is not stored": `
+		echo '{name: t, method: grid, command: [echo, loss=1], parameters: {x: {value: 1}}}' > t.yaml
+		mkdir empty; mv t.yaml empty; (cd empty; swath run t.yaml)
+		! swath explain t/0 --code code
+		echo 'x: 0' > .c.yaml; echo 'settings: .c.yaml' >> sweep.yaml; swath run sweep.yaml
+		! swath explain s/0 --code code`,
 	"script without a sweep file": `
 		printf '#!/bin/sh\nLR=${LR:-0.1}\necho "loss=$LR"\n' > script.sh
 		! swath run script.sh > proposed; mv proposed script.yaml`,
@@ -267,6 +274,8 @@ var notProvoked = map[string]string{
 	"`silence_timeout: 1h`":               "needs a trial that is silent for minutes",
 	"open the address that `swath ui`":    "only the dashboard shows it",
 	"create a user token with":            "only the dashboard shows it",
+	"to give them up":                     "needs a full disk",
+	"--columns index,code":                "needs a released coordinator",
 	"lists such directories":              "needs a full checkpoint quota",
 	"enable them with `swath edit`":       "needs a home of a released coordinator that ignored a key",
 	"it was deleted for a better":         "names commands without their arguments",

@@ -169,7 +169,7 @@ var jsonContents = map[string][]string{
 	"swath trainer":     {`{"name":"vit",`, `{"name":"dcgan",`},
 	"swath trainer vit": {`{"name":"vit",`, `{"name":"learning_rate","default":0.`, `{"name":"test_accuracy","description":"`},
 	"swath schema":      {`"$schema": "http`, `"run_cap": {`},
-	"swath artifacts get s/0 --out artifacts":       {`{"path":"artifacts","files":["artifacts/a.txt"],"new":1}`},
+	"swath artifacts get s/0 --out artifacts":       {`{"path":"artifacts","files":["artifacts/a.txt","artifacts/replaced/1/a.txt","artifacts/replaced/1/checkpoint/model"],"new":3}`},
 	"swath checkpoints get s/best --out checkpoint": {`{"index":0,`, `"objective":0.11,`, `"path":"checkpoint"`},
 	"swath ui sweep.yaml --no-browser &":            {`{"url":"http://`, `/sweep/s"`},
 	"swath stop waits/0":                            {`{"sweep":"waits","trials":[0],"changed":1}`},

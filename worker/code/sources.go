@@ -12,6 +12,7 @@ import (
 
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
 )
 
 // Project lists the scripts and configs that [FindTree] would copy, and knows which may be secret. Unlike that function, it looks at no
@@ -20,6 +21,7 @@ type Project struct {
 	root, dir string          // dir is the working directory in root, with slashes
 	sources   []string        // relative to root, the shallowest first
 	tracked   map[string]bool // has every file that git does not ignore; nil outside a repository
+	ignored   sweeps.Outputs  // the patterns of .gitignore in a copy without its repository
 	partial   bool
 	isShared  bool            // other accounts may read the project's files in general
 	closed    map[string]bool // caches isClosed for directories
@@ -34,6 +36,10 @@ func OpenProject(dir string, skip func(name string) bool) *Project {
 	isSkipped := func(name string) bool { return skip != nil && skip(p.fromWork(name)) }
 	if !p.listRepository() {
 		p.listDirectories(isSkipped)
+		patterns, _ := os.ReadFile(p.abs(".gitignore")) // most such projects have none
+		for line := range strings.Lines(string(patterns)) {
+			p.ignored = append(p.ignored, strings.Trim(strings.TrimPrefix(strings.TrimSpace(line), "**"), "/"))
+		}
 	}
 	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isOutput(name) })
 	depth := func(name string) int {
@@ -150,6 +156,11 @@ func (p *Project) isHidden(name string) bool {
 	_, isListed := p.tracked[name]
 	if isIgnored := p.tracked != nil && !isListed; isIgnored || strings.Contains("/"+name, "/.") || path.Ext(name) == ".env" {
 		return true
+	}
+	for part := name; part != "."; part = path.Dir(part) {
+		if p.ignored.Covers(part) || p.ignored.Covers(path.Base(part)) {
+			return true
+		}
 	}
 	if !p.isShared {
 		return false

@@ -30,7 +30,7 @@ func (p *Program) Record(of Recording) sweeps.SourceText {
 		return of.Task.Outputs.Covers(name) || slices.ContainsFunc(of.Task.Data, func(d sweeps.Data) bool { return strings.HasPrefix(name+"/", d.Path+"/") })
 	}
 	project := OpenProject(p.dir, isSkipped)
-	r := recorder{project: project, room: sweeps.MaxSourceText, seen: map[string]bool{}}
+	r := recorder{project: project, room: sweeps.MaxSourceText, seen: map[string]bool{}, others: map[string]*Project{}}
 	r.Dir, r.Partial = strings.ToValidUTF8(project.dir, "_"), project.partial
 	r.Inode, _ = fileio.Inode(p.dir) // without it, no directory counts as the submitter's
 	programs := []*Program{p}
@@ -66,6 +66,7 @@ type recorder struct {
 	project     *Project
 	room, count int
 	seen        map[string]bool
+	others      map[string]*Project // the directories of the files outside the project
 }
 
 func (r *recorder) add(name, file string, role sweeps.FileRole) {
@@ -95,9 +96,17 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 func (r *recorder) mayStore(f sweeps.SourceFile, file string) bool {
 	switch f.Role {
 	case sweeps.FileOutside:
-		return !isConfig(f.Path) && !isClosed(file) && !strings.HasPrefix(f.Path, ".")
+		dir := filepath.Dir(file)
+		if r.others[dir] == nil {
+			r.others[dir] = OpenProject(dir, func(name string) bool { return strings.Contains(name, "/") })
+		}
+		return !isConfig(f.Path) && !r.others[dir].MayBeSecret(f.Path)
 	case sweeps.FileOfSnapshot:
 		return false
+	case sweeps.FileOfProject:
+		if !slices.ContainsFunc(r.Files, func(other sweeps.SourceFile) bool { return other.Role == sweeps.FileOfVersion }) {
+			return false // the program is elsewhere, so the directory may have nothing to do with it
+		}
 	}
 	return (f.InVersion() || f.Tracked || !isConfig(f.Path)) && !r.project.MayBeSecret(f.Path)
 }

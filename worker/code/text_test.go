@@ -42,10 +42,11 @@ func TestSourceFiles(t *testing.T) {
 func TestSecretsHaveOnlyADigest(t *testing.T) {
 	dir := t.TempDir()
 	putFiles(t, dir, map[string]string{"train.py": "import keys, mine", "keys.py": "SECRET", "mine.py": "SECRET", ".s.toml": "SECRET", ".gitignore": "keys.py"})
-	secrets := []string{".s.toml"}
-	if exec.Command("git", "init", "-q", dir).Run() == nil {
-		secrets = append(secrets, "keys.py")
+	if !OpenProject(dir, nil).MayBeSecret("keys.py") {
+		t.Error(".gitignore must count in a copy without the repository")
 	}
+	exec.Command("git", "init", "-q", dir).Run()
+	secrets := []string{".s.toml", "keys.py"}
 	if os.Chmod(filepath.Join(dir, "mine.py"), 0o600); runtime.GOOS != "windows" {
 		secrets = append(secrets, "mine.py")
 	}
