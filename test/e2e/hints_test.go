@@ -130,7 +130,7 @@ var hintScenarios = map[string]string{
 		echo '{name: t, method: grid, command: [echo, loss=1], parameters: {x: {value: 1}}}' > t.yaml
 		mkdir empty; mv t.yaml empty; (cd empty; swath run t.yaml)
 		! swath explain t/0 --code code
-		echo 'x: 0' > .c.yaml; echo 'settings: .c.yaml' >> sweep.yaml; swath run sweep.yaml
+		echo 'x: 0' > c.yaml; echo c.yaml > .gitignore; echo 'settings: c.yaml' >> sweep.yaml; swath run sweep.yaml
 		! swath explain s/0 --code code`,
 	"script without a sweep file": `
 		printf '#!/bin/sh\nLR=${LR:-0.1}\necho "loss=$LR"\n' > script.sh
