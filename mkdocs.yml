@@ -58,6 +58,7 @@ nav:
       - guides/best-model.md
       - guides/config-files.md
       - guides/output-paths.md
+      - guides/change-code.md
       - guides/resume.md
       - guides/disk-space.md
   - Scaling:

@@ -3,6 +3,7 @@ package view
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -39,17 +40,44 @@ func (v *View) IsStored(file string) bool {
 
 // store makes the checkpoint directory have exactly the current outputs. The script's other files there stay as they are.
 func (v *View) store() error {
-	now, changed := map[string]fs.FileInfo{}, false
-	leadsToOutput := func(dir string) bool { return v.Outputs.Covers(dir) || v.Outputs.Below(dir) }
-	err := v.walk(".", leadsToOutput, func(name string, info fs.FileInfo) error {
-		if v.Outputs.Covers(name) {
-			now[name] = info
-		}
-		return nil
-	})
+	listed, err := v.listOutputs()
 	if err != nil {
 		return err
 	}
+	return v.storeUntilStable(listed)
+}
+
+// storeUntilStable starts over if the script has added or removed an output since the listing. Otherwise, a link such as last.pt could be
+// stored without the file that it has just been pointed to.
+func (v *View) storeUntilStable(listed map[string]fs.FileInfo) error {
+	const maxRounds = 4 // a script may add files all the time
+	for range maxRounds {
+		if err := v.storeListed(listed); err != nil {
+			return err
+		}
+		again, err := v.listOutputs()
+		if sameNames := maps.EqualFunc(listed, again, func(_, _ fs.FileInfo) bool { return true }); sameNames || err != nil {
+			return err
+		}
+		listed = again
+	}
+	return v.storeListed(listed)
+}
+
+func (v *View) listOutputs() (map[string]fs.FileInfo, error) {
+	outputs := map[string]fs.FileInfo{}
+	leadsToOutput := func(dir string) bool { return v.Outputs.Covers(dir) || v.Outputs.Below(dir) }
+	err := v.walk(".", leadsToOutput, func(name string, info fs.FileInfo) error {
+		if v.Outputs.Covers(name) {
+			outputs[name] = info
+		}
+		return nil
+	})
+	return outputs, err
+}
+
+func (v *View) storeListed(now map[string]fs.FileInfo) (err error) {
+	changed := false
 	for name, inStore := range v.Stored {
 		if now[name] == nil {
 			err = errors.Join(err, v.unstore(inStore))

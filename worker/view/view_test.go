@@ -224,3 +224,15 @@ func TestPathsFollowTheView(t *testing.T) {
 		t.Errorf("the script is %s, and its config file %s", got, v.Source(config))
 	}
 }
+
+func TestALinkIsStoredWithItsNewTarget(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	v := f.create("0")
+	f.run(v, "cd checkpoints; echo 1 >1.pt; ln -s 1.pt last.pt")
+	listed, err := v.listOutputs()
+	must(t, err)
+	f.run(v, "cd checkpoints; echo 2 >2.pt; ln -sf 2.pt last.pt; rm 1.pt")
+	must(t, v.storeUntilStable(listed))
+	f.want(v.Store, map[string]string{"checkpoints/2.pt": "2", "checkpoints/last.pt": "2"})
+}
