@@ -34,12 +34,11 @@ func awaitEnd(p *os.Process) {
 	if err != nil {
 		return
 	}
-	err = conn.Read(func(fd uintptr) bool {
+	_ = conn.Read(func(fd uintptr) bool {
 		list := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
 		n, err := unix.Poll(list, 0)
 		return err != nil && err != unix.EINTR || n > 0
 	})
-	if err != nil { // the runtime cannot poll it, so package os has to block on its own descriptor, which is the same file
-		_ = conn.Control(func(fd uintptr) { _ = unix.SetNonblock(int(fd), false) })
-	}
+	// Package os waits on the same file, and may still have to block: if the runtime cannot poll it, or until a debugger releases the process.
+	_ = conn.Control(func(fd uintptr) { _ = unix.SetNonblock(int(fd), false) })
 }
