@@ -65,6 +65,7 @@ nav:
       - guides/gpus.md
       - guides/ssh.md
       - guides/environments.md
+      - guides/containers.md
       - guides/rented-gpus.md
       - guides/slurm.md
       - guides/kubernetes.md

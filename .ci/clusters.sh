@@ -5,6 +5,9 @@ step_system() {
 	check_machine
 	needs_sshd
 	if ((EUID == 0)); then debian slurm-wlm munge; else missing+=" slurm"; fi
+	local -x JOURNEYS_CONDA JOURNEYS_APPTAINER
+	JOURNEYS_CONDA=$(for_journeys conda "$conda")
+	JOURNEYS_APPTAINER=$(for_journeys apptainer "$apptainer")
 	tests_of system -p 1
 }
 

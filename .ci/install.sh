@@ -26,6 +26,8 @@ lightning=2.6.6
 sb3=2.9.2
 lightgbm=4.7.0
 xgboost=3.2.0
+apptainer=1.4.5
+conda=25.9.1
 kubernetes=1.34.3
 ray=2.61.0
 release=59b84696 # the newest release of swath, from which the step upgrade starts
@@ -72,6 +74,13 @@ needs_sshd() {
 
 # conda_forge DIR PACKAGE... creates a Conda environment.
 conda_forge() { rm -rf "$1" && micromamba create --yes --quiet --prefix "$1" --override-channels -c conda-forge "${@:2}"; }
+
+# for_journeys PACKAGE VERSION prints the directory of an installation that works when the machines of a journey mount it at /mnt.
+for_journeys() {
+	local dir=$cache/journeys-$1-$2
+	[[ -x $dir/bin/$1 ]] || conda_forge "$dir" --relocate-prefix /mnt "$1=$2" >&2 || cannot_install "$1 $2: it needs micromamba and conda-forge" || return
+	say "$dir"
+}
 
 # go_tool PACKAGE VERSION prints the path of a tool that is written in Go. Without micromamba, it compiles the tool, which takes minutes.
 go_tool() {

@@ -26,6 +26,7 @@ owner_of() {
 	test/faults/*) say faults ;;
 	test/frameworks/*) say frameworks ;;
 	test/journeys/reboots_*) say system ;; # it takes four minutes
+	test/journeys/slurm_* | test/journeys/containers_*) say system ;;
 	test/journeys/*) say journeys ;;
 	test/kubernetes/*) say kubernetes ;;
 	test/schedulers/gridengine_*) say gridengine ;;

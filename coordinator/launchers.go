@@ -42,7 +42,7 @@ func (l *launcherReports) status(sw *sweeps.Sweep, onlyNotable bool, now time.Ti
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, r := range l.all {
-		if s, ok := r.sweeps[sw.Name]; ok && sw.State == sweeps.SweepRunning && now.Before(r.expires) && (s.Notable || !onlyNotable) {
+		if s := r.sweeps[sw.Name]; s.Text != "" && sw.State == sweeps.SweepRunning && now.Before(r.expires) && (s.Notable || !onlyNotable) {
 			lines = append(lines, s.Text)
 		}
 	}
@@ -50,10 +50,29 @@ func (l *launcherReports) status(sw *sweeps.Sweep, onlyNotable bool, now time.Ti
 	return lines
 }
 
+// withoutGPUs reports whether a launcher has submitted jobs without GPUs for a sweep that does not mention them.
+func (l *launcherReports) withoutGPUs(sw *sweeps.Sweep) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(l.all)), func(r launcherReport) bool { return r.sweeps[sw.Name].NoGPU })
+}
+
+// active reports whether any launcher has a current report.
+func (l *launcherReports) active(now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, r := range l.all {
+		if now.Before(r.expires) {
+			return true
+		}
+	}
+	return false
+}
+
 // withLaunchStatus puts the launchers' reports before the explanation of a waiting trial, and drops the advice to start a worker by hand.
 func (c *Coordinator) withLaunchStatus(sw *sweeps.Sweep, why []string) []string {
 	lines := c.launchers.status(sw, false, c.cfg.Now())
-	if len(lines) == 0 || len(why) == 0 {
+	if !c.launchers.active(c.cfg.Now()) || len(why) == 0 {
 		return why
 	}
 	for _, sentence := range why {

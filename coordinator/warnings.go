@@ -33,6 +33,11 @@ func (c *Coordinator) collectWarnings(st *sweeps.SweepStatus) sweeps.Warnings {
 		if !sw.State.Terminal() {
 			add(sweeps.WarnNoChannel, c.noChannels(l.spec.Notify)...)
 			list = slices.Concat(list, c.Files.Shared.warnings())
+			needs := l.spec.Needs()
+			c.addUnusedGPUs(&list, st.Running, needs)
+			if !needs.WantsGPU() && !needs.NoGPU && c.launchers.withoutGPUs(sw) {
+				add(sweeps.WarnNoGPU, sweeps.NoGPUWarning(sw.Name))
+			}
 		}
 	case !sw.State.Terminal():
 		add(sweeps.WarnUnreadable, describeUnread(err))
@@ -113,5 +118,14 @@ func curveDoubt(sweep, objective string, candidates sweeps.Readings, isPartial b
 		Kind: sweeps.WarnOtherCurve, Trial: sweeps.WholeSweep,
 		Problem: fmt.Sprintf("other printed numbers could be the objective %q, and they would choose another winner", objective),
 		Fix:     strings.Join(append(fixes, apply, sweeps.ReportRemedy(objective)), "\n"),
+	}
+}
+
+// addUnusedGPUs warns about running trials, which may train on the CPU for days. The outcome of an ended trial has the same hint.
+func (c *Coordinator) addUnusedGPUs(list *sweeps.Warnings, running []*sweeps.Trial, needs sweeps.Resources) {
+	for _, t := range running {
+		if unused, _ := c.unusedGPUs.Get(sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: t.Attempt}); unused {
+			list.Add(sweeps.UnusedGPU(needs).Warnings(t.Index)[0])
+		}
 	}
 }

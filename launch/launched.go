@@ -8,6 +8,8 @@ const (
 	launchedVariable = "SWATH_LAUNCHED"
 	// assignedVariable says that the scheduler shows the job only GPUs that it has assigned to the job.
 	assignedVariable = "SWATH_GPUS_ASSIGNED"
+	// homeVariable has the launcher's swath home, if the job's node shares it.
+	homeVariable = "SWATH_LAUNCHER_HOME"
 )
 
 // Launched reports whether this process is the worker of a job that a launcher submitted.
@@ -15,3 +17,6 @@ func Launched() bool { return os.Getenv(launchedVariable) != "" }
 
 // GPUsAssigned reports whether the launcher knows that all visible GPUs belong to the job of this process.
 func GPUsAssigned() bool { return os.Getenv(assignedVariable) != "" }
+
+// LauncherHome returns the swath home of the launcher that submitted the job of this process; empty if the job cannot see it.
+func LauncherHome() string { return os.Getenv(homeVariable) }

@@ -110,6 +110,13 @@ func sshError(ctx context.Context, err error, stdout, stderr string) error {
 	return nil
 }
 
+// Prompts reports whether ssh cannot log in without asking the user, as for a password.
+func (s SSH) Prompts(ctx context.Context) bool {
+	s.Unattended = true
+	_, err := s.run(ctx, nil, "true")
+	return errors.Is(err, ErrRejected)
+}
+
 // mark begins the lines that our commands print. A shell's start-up files may print lines, too.
 const mark = "swath:"
 

@@ -57,7 +57,7 @@ func Advise(trials []ResourceUsage) (advice []string) {
 	for _, u := range trials {
 		busiest, memory, size, cores = max(busiest, u.GPU), max(memory, u.GPUMemory), min(size, u.GPUSize), min(cores, u.Cores)
 	}
-	if busiest > idle {
+	if busiest > idle || busiest == 0 { // trials that never compute on their GPU would not gain from sharing it
 		return nil
 	}
 	// A tenth of the memory stays free: trials differ.

@@ -48,6 +48,8 @@ const (
 	// FeatureFinalValues selects the current reading of printed output: a curve ends with its training, and a report replaces all printed
 	// values. A sweep that was started without it keeps its reading until it is reread. Workers need not have it.
 	FeatureFinalValues Feature = "final-values"
+	// FeatureHandover collects the results that jobs have left in the coordinator's home while they could not reach it.
+	FeatureHandover Feature = "job-handover"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -82,7 +84,7 @@ var history = []struct {
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
-		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings)
+		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover)
 }
 
 // Releases returns the releases that do not list their features, newest first.

@@ -14,8 +14,10 @@ type GPU struct {
 	Index  int    // its number in the order of the PCI bus, as nvidia-smi counts
 	Model  string // such as "NVIDIA H100 80GB HBM3"; empty if it is not known
 	Memory int64  // bytes; 0 if it is not known
-	// Busy says who else uses the device; empty if the device is offered. A busy device is given to no trial.
+	// Busy says who else uses the device; empty if the device is offered.
 	Busy string
+	// Left is the free memory of a busy device whose other users are idle. Trials that declare their memory may have it.
+	Left int64
 	// Exclusive says that the driver lets only one process use the device at a time. So a share of it takes all of
 	// it.
 	Exclusive bool
@@ -139,4 +141,19 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 	default:
 		return "gpu_memory " + bytesize.Format(needs.GPUMemory), bytesize.Format(most) + " on a GPU"
 	}
+}
+
+// Admits reports whether other programs leave room on the device for a trial, beside the shares that are in use.
+func (g GPU) Admits(needs Resources, used GPUShare) bool {
+	return g.Busy == "" || needs.GPUMemory > 0 && used.Memory+needs.GPUMemory <= g.Left
+}
+
+// UnusedGPU is the hint for a trial whose assigned GPU was idle and empty in every sample.
+func UnusedGPU(needs Resources) Hint {
+	const text = "the assigned GPU was unused in every sample, so the script probably runs on the CPU or on another GPU; " +
+		"hint: look for CUDA warnings in its log; a CPU build of the framework, an old driver or a container can cause this"
+	if needs.WantsGPU() {
+		return Hint{WarnGPUUnused, text}
+	}
+	return Hint{WarnGPUUnneeded, text + "; hint: if it needs no GPU, add resources: {gpus: 0} to the sweep file"}
 }

@@ -13,4 +13,10 @@ type LauncherReport struct {
 type LaunchStatus struct {
 	Text    string // one line, such as "2 slurm jobs are waiting: Priority"
 	Notable bool   // worth showing even while other trials of the sweep are running
+	NoGPU   bool   // the sweep file does not mention GPUs, and its jobs request none
+}
+
+// NoGPUWarning is the message about a sweep whose trials may expect a GPU that their jobs do not request.
+func NoGPUWarning(sweep string) string {
+	return sweep + " requests no GPU, so its trials see none\nhint: add resources: {gpus: 1} to the sweep file, or {gpus: 0} to silence this warning"
 }

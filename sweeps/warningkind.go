@@ -23,6 +23,12 @@ const (
 	WarnGPUFault  WarningKind = "gpu-fault"
 	WarnSetAside  WarningKind = "set-aside"
 
+	WarnGPUUnused   WarningKind = "gpu-unused"
+	WarnGPUUnneeded WarningKind = "gpu-unneeded"
+	WarnGPUCrowded  WarningKind = "gpu-crowded"
+	WarnTimeLimit   WarningKind = "time-limit"
+	WarnNoGPU       WarningKind = "no-gpu"
+
 	WarnEnvironment WarningKind = "environment"
 	WarnSnapshot    WarningKind = "snapshot"
 	WarnNotPrivate  WarningKind = "not-private"
@@ -137,6 +143,12 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnExcluded:  {LevelWarning, 0, "a worker gets no trials of the sweep, because they fail there or it cannot get the code", false, false},
 	WarnGPUFault:  {LevelWarning, 0, "a GPU is out of service, because trials failed on it that finished on another one", false, false},
 	WarnSetAside:  {LevelWarning, 0, "some trials request more than any available worker has", false, false},
+
+	WarnGPUUnused:   {LevelWarning, ByRerun, "a trial did not use the GPU that the sweep file requests", false, false},
+	WarnGPUUnneeded: {LevelNote, ByRerun, "a trial did not use the GPU that it got by default", false, false},
+	WarnGPUCrowded:  {LevelNote, ByRetry | ByRerun, "a trial ran out of GPU memory beside another program, and runs again without using a retry", false, false},
+	WarnTimeLimit:   {LevelWarning, ByRetry | ByRerun, "a trial used a whole job without finishing or making progress", false, false},
+	WarnNoGPU:       {LevelWarning, 0, "the sweep file does not mention GPUs, so its Slurm jobs have none", false, false},
 
 	WarnEnvironment: {LevelResults, ByRerun, "a trial ran in another environment than the submitted one or that of `setup`", false, false},
 	WarnSnapshot:    {LevelResults, ByRerun, "Python imports some of the project's code from outside its snapshot", false, false},

@@ -1,11 +1,13 @@
 package worker
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"time"
 
 	"swath/sweeps"
+	"swath/worker/exec"
 )
 
 // The machine may be lent for a limited time, as by a cluster. Then no trial should begin that cannot end before: its
@@ -49,3 +51,24 @@ func (a *Agent) TooLate() string {
 
 // tooLate is trialDurations.tooLate for the current time.
 func (a *Agent) tooLate() string { return a.durations.tooLate(time.Now(), a.cfg.Until, a.cfg.Lent) }
+
+// warningLead is how long before the time for saving a launcher's job may get its signal.
+const warningLead = 2*time.Minute + 10*time.Second
+
+// blameTimeLimit names the end of the allocation if that has preempted the attempt.
+func (at *attempt) blameTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outcome {
+	cfg := at.agent.cfg
+	lead := cmp.Or(at.task.Grace, cfg.Grace, exec.DefaultGrace) + warningLead
+	if out.Class != sweeps.ClassPreempted || cfg.Until.IsZero() || cfg.InRun || cfg.Until.Sub(now) > lead {
+		return out
+	}
+	length := cmp.Or(cfg.Lent, cfg.Until.Sub(at.agent.started))
+	shown := length.Round(time.Second)
+	if length > time.Minute {
+		shown = length.Round(time.Minute) // older versions of Slurm say only how much time is left
+	}
+	out.Message = fmt.Sprintf("its job reached the time limit of %s", shown)
+	const startUp = 10 * time.Second
+	out.Outlasted = cfg.Until.Sub(at.slotted) >= length-max(length/10, startUp)
+	return out
+}

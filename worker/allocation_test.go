@@ -3,6 +3,8 @@ package worker
 import (
 	"testing"
 	"time"
+
+	"swath/sweeps"
 )
 
 // TestNoTrialBeginsThatCannotEnd: only trials of the sweep that runs count.
@@ -29,5 +31,24 @@ func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 	l.record("b", time.Minute)
 	if why := l.tooLate(now, in(30*time.Minute), 0); why != "" {
 		t.Errorf("the trials of another sweep are short, and %s", why)
+	}
+}
+
+func TestTheTimeLimitIsBlamedOnlyAtTheEndOfAJob(t *testing.T) {
+	start := time.Now()
+	a := &Agent{cfg: Config{Until: start.Add(time.Hour), Lent: time.Hour}}
+	for _, c := range []struct {
+		from, to  time.Duration
+		message   string
+		outlasted bool
+	}{
+		{time.Minute, 58 * time.Minute, "its job reached the time limit of 1h0m0s", true},
+		{30 * time.Minute, 58 * time.Minute, "its job reached the time limit of 1h0m0s", false},
+		{time.Minute, 40 * time.Minute, "", false},
+	} {
+		at := &attempt{agent: a, task: &sweeps.Task{}, slotted: start.Add(c.from)}
+		if out := at.blameTimeLimit(sweeps.Outcome{Class: sweeps.ClassPreempted}, start.Add(c.to)); out.Message != c.message || out.Outlasted != c.outlasted {
+			t.Errorf("%+v: got %+v", c, out)
+		}
 	}
 }

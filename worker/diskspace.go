@@ -59,6 +59,9 @@ func (a *Agent) checkDiskSpace() (lastFull time.Time) {
 
 // refusal says why the agent accepts no trials; empty if it does.
 func (a *Agent) refusal() string {
+	if a.collects() {
+		return "its job has ended, and its results are being collected"
+	}
 	a.mu.Lock()
 	full := a.full
 	a.mu.Unlock()

@@ -25,10 +25,16 @@ type gpus struct {
 	read time.Time   // when it said that; zero if it never did
 
 	background gpu.Background
+	claims     gpu.Claims
+	wanted     map[string]int // by the device's ID, the share for which the claims of other workers leave no room
+
+	refreshing sync.Mutex // so that no reading replaces a later one
 }
 
 func newGPUs(set gpu.Set) *gpus {
-	return &gpus{set: set, note: set.Note, changed: make(chan struct{}, 1)}
+	g := &gpus{set: set, note: set.Note, changed: make(chan struct{}, 1), wanted: map[string]int{}}
+	g.background.Claimed = g.claims.OfOthers
+	return g
 }
 
 // none reports whether the worker has no GPU.
@@ -39,11 +45,23 @@ func (g *gpus) offer() (list []sweeps.GPU, note string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, d := range g.set.Devices {
-		d.Busy = g.busy[d.ID]
+		d.Busy, d.Left = g.state(d.ID)
 		d.Memory -= g.background.Held(d.ID)
 		list = append(list, d.GPU)
 	}
 	return list, g.note
+}
+
+// state returns why a device is unavailable, if it is, and the memory that it offers nevertheless. The caller holds mu.
+func (g *gpus) state(id string) (busy string, left int64) {
+	isListed := slices.ContainsFunc(g.last.Devices, func(d gpu.Device) bool { return d.ID == id })
+	switch driverResponds := g.note == g.set.Note; {
+	case g.wanted[id] > 0:
+		return "claimed by a trial of another swath worker on this machine", 0
+	case g.busy[id] != "" && isListed && driverResponds:
+		return g.busy[id], g.background.Left(id)
+	}
+	return g.busy[id], 0
 }
 
 // latest returns what the driver said last, and when; a zero time if it never did.
@@ -63,7 +81,7 @@ func (g *gpus) unavailable(shares []sweeps.GPUShare) bool {
 		for _, d := range g.set.Devices {
 			mine = mine || d.ID == s.GPU
 		}
-		if !mine || g.busy[s.GPU] != "" {
+		if busy, left := g.state(s.GPU); !mine || busy != "" && left == 0 {
 			return true
 		}
 	}
@@ -76,7 +94,23 @@ func (at *attempt) gpuEnv(others bool) []string {
 	if at.task.ShowsGPUs && len(at.start.GPUs) == 0 {
 		return nil
 	}
-	return at.agent.gpus.env(at.start.GPUs, others || at.task.Needs.NoGPU)
+	env := at.agent.gpus.env(at.start.GPUs, others || at.task.Needs.NoGPU)
+	if len(at.start.GPUs) != 1 || at.start.GPUs[0].Part == sweeps.WholeGPU {
+		return env
+	}
+	// By default, TensorFlow and JAX take most of a shared GPU's memory.
+	isSet := func(name string) bool {
+		_, inherited := at.lookupEnv(name)
+		_, inFile := at.task.Env[name]
+		return inherited || inFile
+	}
+	if !isSet("TF_FORCE_GPU_ALLOW_GROWTH") {
+		env = append(env, "TF_FORCE_GPU_ALLOW_GROWTH=true")
+	}
+	if !isSet("XLA_PYTHON_CLIENT_PREALLOCATE") {
+		env = append(env, "XLA_PYTHON_CLIENT_PREALLOCATE=false")
+	}
+	return env
 }
 
 // env returns the variables that show an attempt its devices and no others. An attempt that asked
@@ -93,6 +127,8 @@ func (g *gpus) env(shares []sweeps.GPUShare, others bool) []string {
 // refresh asks the driver who uses the devices, and stores the answer. trials returns the
 // trials that run here.
 func (g *gpus) refresh(ctx context.Context, trials func() []gpu.Trial) (before, now map[string]string) {
+	g.refreshing.Lock()
+	defer g.refreshing.Unlock()
 	then := trials()
 	r, err := gpu.Read(ctx)
 	if ctx.Err() != nil {
@@ -126,7 +162,7 @@ func (g *gpus) observe(r gpu.Reading, trials []gpu.Trial) gpu.Reading {
 	defer g.mu.Unlock()
 	held := func() (list []int64) {
 		for _, d := range g.set.Devices {
-			list = append(list, g.background.Held(d.ID))
+			list = append(list, g.background.Held(d.ID), g.background.Left(d.ID))
 		}
 		return list
 	}
@@ -145,18 +181,25 @@ func (a *Agent) watchGPUs(ctx context.Context) {
 	}
 	tick := time.NewTicker(a.timeouts.gpus)
 	defer tick.Stop()
+	claims := time.NewTicker(a.timeouts.gpus / claimChecks)
+	defer claims.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
+			began := time.Now()
 			a.checkGPUs(ctx)
+			a.sampleGPUUse(began)
+		case <-claims.C:
+			a.gpus.recheckClaims()
 		}
 	}
 }
 
 // checkGPUs checks once who uses the devices, and logs what changed.
 func (a *Agent) checkGPUs(ctx context.Context) {
+	a.gpus.findClaims()
 	before, now := a.gpus.refresh(ctx, a.trialsOnGPUs)
 	for _, d := range a.gpus.set.Devices {
 		switch was, is := before[d.ID], now[d.ID]; {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -204,4 +205,58 @@ func TestTheirOwnTrialsAreNoStrangers(t *testing.T) {
 	}
 	g.open()
 	c.ended(m.Ref)
+}
+
+func TestFrameworksDoNotPreallocateASharedGPU(t *testing.T) {
+	t.Setenv("XLA_PYTHON_CLIENT_PREALLOCATE", "mine")
+	newDriver(t)
+	c := newCoordinator(t)
+	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs = twoGPUs(gpu.NVIDIA) }))
+	for part, want := range map[int]string{halfGPU: "true mine\n", sweeps.WholeGPU: "mine\n"} {
+		m := given(shell(int64(part), "echo $TF_FORCE_GPU_ALLOW_GROWTH $XLA_PYTHON_CLIENT_PREALLOCATE"), sweeps.GPUShare{GPU: "GPU-a", Part: part})
+		c.start(m)
+		if c.ended(m.Ref); c.log(m.Ref, wire.Stdout) != want {
+			t.Errorf("a trial with %d parts printed %q, want %q", part, c.log(m.Ref, wire.Stdout), want)
+		}
+	}
+}
+
+func TestAStrangerThatHasJustArrivedIsBlamedForALackOfMemory(t *testing.T) {
+	needProc(t)
+	d, c := newDriver(t), newCoordinator(t)
+	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs = twoGPUs(gpu.NVIDIA) }))
+	for _, mib := range []int64{50, 20000} {
+		script := fmt.Sprintf("echo GPU-a, %d, python, %d >%s; echo 'RuntimeError: CUDA out of memory' >&2; exit 1", os.Getpid(), mib, d.apps)
+		m := given(shell(mib, script), sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU})
+		c.start(m)
+		if out := c.ended(m.Ref); out.Class != sweeps.ClassOOM || out.Crowded != (mib > 1024) {
+			t.Errorf("beside %d MiB, the trial ended as %+v", mib, out)
+		}
+	}
+}
+
+func TestAnUnusedGPUIsReportedWhileTheTrialRunsAndAtItsEnd(t *testing.T) {
+	needProc(t)
+	d, c, g := newDriver(t), newCoordinator(t), newGate(t)
+	script := "#!/bin/sh\ncase $1 in\n--query-gpu=index*) echo 0, GPU-a, 0:1:0.0, H200, 143771, 1;;\n--query-gpu=uuid*) echo GPU-a, Default, 570.86, Disabled, 0, 20;;\nesac\n"
+	if err := os.WriteFile(filepath.Join(filepath.Dir(d.apps), "nvidia-smi"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	var reported atomic.Bool
+	c.breakOn = func(m wire.WorkerMessage) int {
+		if p, ok := m.(wire.Points); ok && p.GPUUnused != nil {
+			reported.Store(*p.GPUUnused)
+		}
+		return pass
+	}
+	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs = twoGPUs(gpu.NVIDIA) })
+	a.timeouts.gpus = 20 * time.Millisecond
+	run(t, a)
+	m := given(g.trial(0), sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU})
+	c.start(m)
+	c.until("the report", reported.Load)
+	g.open()
+	if out := c.ended(m.Ref); out.Resumption == nil || !out.Resumption.Warnings.Has(sweeps.WarnGPUUnneeded) {
+		t.Errorf("the trial ended as %+v", out)
+	}
 }

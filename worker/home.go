@@ -82,18 +82,23 @@ func claimHome(root string, preferred ...int) (*home, error) {
 			_ = f.Close() // nothing was written
 			continue
 		}
-		if h.id, err = workerID(h.idFile()); err != nil {
-			h.release()
-			return nil, homeError(root, err)
-		}
-		h.place = exec.Place(f.Name())
-		if b, err := os.ReadFile(filepath.Join(h.dir, coordinatorFile)); err == nil {
-			h.coordinator = string(b)
-			_ = fileio.ReadJSON(filepath.Join(h.dir, generationFile), &h.known) // most coordinators were never replaced
-		}
-		return h, nil
+		return h.load()
 	}
 	return nil, fmt.Errorf("%w: %d workers already use the home directory %s, which is the maximum; hint: give this worker a different --home", sweeps.ErrConflict, maxWorkers, root)
+}
+
+// load reads the identity of a locked directory.
+func (h *home) load() (_ *home, err error) {
+	if h.id, err = workerID(h.idFile()); err != nil {
+		h.release()
+		return nil, homeError(h.root, err)
+	}
+	h.place = exec.Place(h.lock.Name())
+	if b, err := os.ReadFile(filepath.Join(h.dir, coordinatorFile)); err == nil {
+		h.coordinator = string(b)
+		_ = fileio.ReadJSON(filepath.Join(h.dir, generationFile), &h.known) // most coordinators were never replaced
+	}
+	return h, nil
 }
 
 func homeError(root string, err error) error {

@@ -47,7 +47,9 @@ func (a *Agent) recover() error {
 		}
 		a.launcher.drop(key)
 	}
-	a.salvageAbandonedTrials()
+	if !a.collects() {
+		a.salvageAbandonedTrials()
+	}
 	return nil
 }
 
@@ -78,8 +80,9 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	at.program.warnings = was.Warnings
 	at.uploads.CheckpointDir = was.CheckpointDir
 	if private := exec.PrivateCheckpointDir(dir); was.CheckpointDir == "" || isDir(private) { // it may have released the trial's directory
-		at.uploads.CheckpointDir = private
+		at.uploads.CheckpointDir, at.uploads.SavedIn = private, was.CheckpointDir
 	}
+	at.concluded = a.collects()
 	at.adoptView()
 	if recorded {
 		at.saved.Do(func() {}) // it is written
@@ -100,6 +103,8 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 			at.log.Warn("metrics that the trial logs with the W&B client are no longer recorded", "err", err)
 		}
 		a.slots.Adopt(at.request)
+		at.claimGPUs()
+		at.idleSamples.Store(mayHaveUsedGPU)
 		a.pool.Go(at.adopt)
 		return true
 	case isKept:
@@ -107,7 +112,9 @@ func (a *Agent) takeOver(dir string, k keeper.Attempt, isKept bool) bool {
 	case unknown != nil:
 		end.Outcome = at.giveUp()
 	}
-	at.checkRecovered()
+	if !at.concluded {
+		at.checkRecovered()
+	}
 	at.finish(end)
 	a.pool.Go(at.awaitForget)
 	return true

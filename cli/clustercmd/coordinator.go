@@ -41,8 +41,11 @@ commands.`,
 		Example: `  swath coordinator
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420
-  swath coordinator --listen 0.0.0.0:7420 --advertise swath.lab:7420 --hide-tokens`,
-		Args: app.ExactArgs(0, "no arguments"),
+  swath coordinator --listen 0.0.0.0:7420 --advertise swath.lab:7420 --hide-tokens
+  swath coordinator --listen 0.0.0.0:7420 --launch slurm -- --partition=gpu`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return app.ExactArgs(0, "no arguments")(cmd, sshhosts.TakeLauncherArgs(cmd, args))
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runCoordinator(cmd.Context(), opt) },
 	}
 	sshhosts.AddCoordinatorFlags(cmd.Flags(), home.DefaultAddress)
@@ -76,7 +79,12 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 
 func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.FlagSet) error {
 	defer console.SurviveBrokenPipe()()
-	s, page, err := a.host.Serve(a.Config.Listen, members, a.Logger(a.Stderr, slog.LevelInfo), nil)
+	launcher, err := a.launcherOptions(flags)
+	if err != nil {
+		return err
+	}
+	log := a.Logger(a.Stderr, slog.LevelInfo)
+	s, page, err := a.host.Serve(a.Config.Listen, members, log, nil)
 	if err != nil {
 		return err
 	}
@@ -110,7 +118,15 @@ func (a *commands) coordinate(ctx context.Context, members bool, flags *pflag.Fl
 	if err := tellSystemd("READY=1"); err != nil {
 		a.Warn("cannot notify systemd that the coordinator is ready: %s", err)
 	}
-	return s.Wait(ctx)
+	stopCollecting, stopLauncher := a.host.CollectHandovers(ctx, s, log), a.startLauncher(ctx, s, launcher)
+	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	context.AfterFunc(ctx, func() { // both need the coordinator until they have ended
+		stopLauncher()
+		stopCollecting()
+		stop()
+	})
+	return s.Wait(serving)
 }
 
 // tellSystemd sends a message to systemd, if it started this process as a service of Type=notify.

@@ -34,8 +34,9 @@ type queueOptions struct {
 	args         []string // for the scheduler's commands
 
 	// The fields below are set by each launcher, not by flags.
-	sharedToken bool // the scheduler may restart a job on another node, where a single-use token would be spent; it keeps the token private
-	ownGPUs     bool // the user's options request GPUs for every job, whatever the sweep file says
+	sharedToken bool         // the scheduler may restart a job on another node, where a single-use token would be spent; it keeps the token private
+	server      *home.Server // the coordinator, if the launcher runs in its process
+	ownGPUs     bool         // the user's options request GPUs for every job, whatever the sweep file says
 }
 
 func (a *commands) slurmCommand() *cobra.Command {
@@ -50,7 +51,8 @@ worker exits and releases its allocation. Preempted trials resume elsewhere, whi
 retry. With --once, update the jobs and exit, for example from cron.
 
 The nodes must be able to reach the coordinator, and share a file system with the swath binary and the
-swath home. Arguments after -- are passed to sbatch.`,
+swath home. Arguments after -- are passed to sbatch. swath up --launch slurm does the same in the
+background, where it survives a logout.`,
 		Example: `  swath coordinator --listen 0.0.0.0:7420 &
   swath launch slurm --max 20 -- --partition=gpu --time=4:00:00
   swath launch slurm --dry-run
@@ -72,6 +74,13 @@ func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
 	f.StringArray("label", nil, "add the label `NAME=VALUE` to the workers, which a sweep file can select with requires; repeatable")
 	f.BoolVar(&opt.once, "once", false, "submit the missing jobs and exit, for example from cron")
 	f.BoolVar(&opt.dryRun, "dry-run", false, "print the jobs without submitting them")
+}
+
+func (opt *queueOptions) check() error {
+	if opt.limit < 1 || opt.slots < 1 {
+		return errors.New("--max and --slots must be at least 1")
+	}
+	return nil
 }
 
 // onlyAfterDashes accepts arguments only after --.
@@ -178,8 +187,8 @@ type cluster struct {
 
 // cluster prepares the directory, the command line and the token for jobs of a kind.
 func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (*cluster, error) {
-	if opt.limit < 1 || opt.slots < 1 {
-		return nil, errors.New("--max and --slots must be at least 1")
+	if err := opt.check(); err != nil {
+		return nil, err
 	}
 	dir, err := filepath.Abs(filepath.Join(a.Config.Home, kind))
 	if err == nil {
@@ -192,7 +201,12 @@ func (a *commands) cluster(ctx context.Context, kind string, opt queueOptions) (
 	if err != nil {
 		return nil, err
 	}
-	cl, err := a.Config.Connect(ctx, home.ToChange)
+	var cl *home.Client
+	if opt.server != nil {
+		cl, err = opt.server.Client()
+	} else {
+		cl, err = a.Config.Connect(ctx, home.ToChange)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -299,7 +313,7 @@ func (a *commands) showJobs(ctx context.Context, cl *home.Client, queue launch.Q
 				a.Note("%s: %s", d.Sweep, d.Note)
 			}
 			if d.MayUseGPU && !opt.ownGPUs {
-				a.Note("%s", autoscale.NoGPUWarning(d.Sweep))
+				a.Note("warning: %s", sweeps.NoGPUWarning(d.Sweep))
 			}
 			counts[d.Need] = 0
 		}
@@ -313,14 +327,20 @@ func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue
 			return err
 		}
 	}
-	scaler := autoscale.New(c.cl.Client, queue, autoscale.Options{
+	options := autoscale.Options{
 		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.limit, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
 		Token:    func(ctx context.Context) (autoscale.Token, error) { return c.token(ctx, opt.sharedToken) },
 		TokenDir: filepath.Join(c.dir, "tokens"),
 		Now:      console.Now, Note: a.Note, Message: console.OneLine,
-	})
+	}
+	if opt.server != nil {
+		a.keepLaunching(ctx, c, queue, options)
+		return nil
+	}
+	scaler := autoscale.New(c.cl.Client, queue, options)
 	if opt.once {
 		return scaler.RunOnce(ctx, filepath.Join(c.dir, "jobs"))
 	}
+	a.Note("starting workers as trials need them (Ctrl-C stops this; started workers keep running)")
 	return scaler.Run(ctx)
 }

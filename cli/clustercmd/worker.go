@@ -41,8 +41,8 @@ a service's command line. It is hidden from the process list.
 The worker offers the CPUs and memory that it may use, within container, Slurm and systemd limits;
 --cpus and --memory override them. It offers the GPUs that nvidia-smi, rocm-smi or amd-smi lists and
 that CUDA_VISIBLE_DEVICES or ROCR_VISIBLE_DEVICES allows; --gpus narrows the choice. A GPU gets no trials
-while a process outside swath is using it. Each trial sees only its assigned GPUs.`,
-		Example: `  swath worker --coordinator 127.0.0.1:7420 --slots 2
+while another program or worker needs it. Each trial sees only its assigned GPUs.`,
+		Example: `  swath worker --coordinator 127.0.0.1:7420
   swath worker --coordinator 127.0.0.1:7420 --gpus device=0,2 --label zone=lab
   SWATH_DATA=~/datasets swath worker --coordinator 127.0.0.1:7420
   swath worker --join gpu-box:7420/` + exampleToken,

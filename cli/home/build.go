@@ -132,3 +132,6 @@ func Running(dir string) Start {
 	}
 	return Start{}
 }
+
+// Launcher returns the scheduler whose jobs run the trials of a home, or "".
+func Launcher(dir string) string { return strings.Join(LastStart(dir).Flags["launch"], "") }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"os"
 	"slices"
 	"time"
 
@@ -99,7 +100,7 @@ func (a *Runner) joinJob(ctx context.Context, cl *home.Client, j *Job) error {
 		if err != nil {
 			return err
 		}
-		if waits := t.Resumed && a.Config.Lasts(cl); !waits { // such a sweep needs its files before the first worker comes
+		if waits := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.Lasts(cl); !waits { // such a sweep comes before its first worker
 			if err := a.hasWorker(ctx, cl); err != nil {
 				return err
 			}
@@ -168,6 +169,10 @@ func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error)
 // serveJob works on the job with a coordinator and a worker in this process. It also waits for the other sweeps that
 // are submitted to this coordinator meanwhile. If only the sweep of another run is left, that run takes over.
 func (a *Runner) serveJob(ctx context.Context, j *Job) error {
+	if onComputeNode := os.Getenv("SLURMD_NODENAME") != ""; home.Launcher(a.Config.Home) != "" && !onComputeNode {
+		return fmt.Errorf("%w: this swath home runs its trials in Slurm jobs, but its coordinator is not running\n"+
+			"hint: start it with `swath up`; to train on this machine instead, pass another --home", sweeps.ErrUnavailable)
+	}
 	m, err := a.machineFor(ctx, j)
 	if err != nil {
 		return err
@@ -211,7 +216,11 @@ func (a *Runner) serveJob(ctx context.Context, j *Job) error {
 	if err != nil {
 		return errors.Join(err, s.Stop())
 	}
-	end := func() error { return errors.Join(stopWorker(), s.Stop()) }
+	stopCollecting := a.host.CollectHandovers(ctx, s, log)
+	end := func() error {
+		stopCollecting()
+		return errors.Join(stopWorker(), s.Stop())
+	}
 	ctx, done := a.watchMachine(ctx, s, *target, agent)
 	err = a.noteOthers(ctx, cl, target.ID, ready)
 	runs := true

@@ -2,6 +2,7 @@ package progress
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -22,11 +23,11 @@ func (r *reporter) announce(p *sweeps.Progress) {
 	r.warn(Warnings(&p.SweepStatus))
 }
 
-// advise names the key outputs at the first save, while starting over still costs little.
+// advise names the key outputs at the first save, and an unused GPU, while starting over still costs little.
 func (r *reporter) advise(list sweeps.Warnings) {
 	for _, w := range list {
-		if w.Kind == sweeps.WarnSavedModel && !r.advised {
-			r.advised = true
+		if isUrgent := w.Kind == sweeps.WarnSavedModel || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.advised, w.Kind) {
+			r.advised = append(r.advised, w.Kind)
 			r.a.Note("note: %s", sweeps.MessageLines(w.String()))
 		}
 	}

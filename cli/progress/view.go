@@ -62,8 +62,8 @@ type reporter struct {
 	refreshBest func()
 
 	// What has been printed, so that nothing is printed twice.
-	warned  map[string]bool // by warningKey
-	advised bool            // about a model in the project
+	warned  map[string]bool      // by warningKey
+	advised []sweeps.WarningKind // the notes that were printed
 	source  *sweeps.MetricSource
 	waiting string
 	errors  errorLog

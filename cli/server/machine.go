@@ -65,11 +65,14 @@ func (a *Host) findGPUs(ctx context.Context) (gpu.Set, error) {
 func (m Machine) DefaultGPUs() string {
 	n := len(m.GPUs.Devices)
 	switch {
+	case n == 0 && m.GPUs.Unknown:
+		return "warning: swath cannot assign GPUs, so trials may run on the CPU: " + m.GPUs.Note +
+			"\nhint: repair the driver, which often takes a reboot; if the script needs no GPU, pass --gpus none"
 	case n == 0:
 		return ""
 	case m.ownGPU:
 		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs gets its own GPU (resources: {gpus: 0.5} lets two trials share a GPU, gpus: "+
-			"0 uses none; with --slots, each trial sees all GPUs)", n)
+			"0 uses none)", n)
 	default:
 		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs sees all GPUs, because the number of slots is set (resources: {gpus: 1} gives each trial its own GPU)", n)
 	}

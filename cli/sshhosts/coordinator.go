@@ -1,12 +1,10 @@
 package sshhosts
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"slices"
 	"syscall"
@@ -25,6 +23,10 @@ type coordinatorRequest struct {
 	Stop   bool       `json:"stop,omitempty"`
 	Server bool       `json:"server,omitempty"` // workers connect to it directly
 	Flags  flagValues `json:"flags,omitempty"`  // in addition to those that it has
+	// UnlessLaunches limits Stop to a coordinator that has no launcher, and therefore no use without the hosts.
+	UnlessLaunches bool `json:"unless_launches,omitempty"`
+
+	remote bool // it has come over SSH or from cron, so this process lacks the variables of a login
 }
 
 // The changes that a request makes to a coordinator.
@@ -32,6 +34,7 @@ const (
 	coordinatorStarted      = "started"
 	coordinatorUpgraded     = "upgraded"
 	coordinatorReconfigured = "reconfigured"
+	coordinatorRestarted    = "restarted"
 	coordinatorStopped      = "stopped"
 )
 
@@ -41,6 +44,9 @@ type coordinatorReply struct {
 	Program  string   `json:"program,omitempty"` // the binary that it runs, if swath up has started it
 	Flags    string   `json:"flags,omitempty"`   // for display
 	Problems []string `json:"problems,omitempty"`
+	Launches bool     `json:"launches,omitempty"` // it has a launcher
+	Canceled int      `json:"canceled,omitempty"` // the number of the launcher's jobs
+	Python   string   `json:"python,omitempty"`   // that the jobs find, if it has just been read
 }
 
 // upCoordinator is the coordinator that up starts if none runs.
@@ -52,7 +58,7 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "coordinator", Short: "Start or stop a coordinator in the background, as requested on standard input", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var r coordinatorRequest
+			r := coordinatorRequest{remote: true}
 			if err := json.NewDecoder(a.Stdin).Decode(&r); err != nil {
 				return fmt.Errorf("read the request: %w", err)
 			}
@@ -73,7 +79,21 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 }
 
 // stopCoordinator stops the coordinator if swath up has started it. It leaves the home as it is.
-func (a *commands) stopCoordinator(ctx context.Context, _ coordinatorRequest) (reply coordinatorReply, err error) {
+func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (reply coordinatorReply, err error) {
+	if reply.Launches = home.Launcher(a.Config.Home) != ""; reply.Launches && r.UnlessLaunches {
+		return reply, nil
+	}
+	_, running, _ := a.upCoordinator().Running() // Stop reports the error
+	if isUnmanaged := !running && home.InUse(a.Config.Home); reply.Launches && !isUnmanaged {
+		LauncherStopping.Set(a.Config.Home, true)
+		defer LauncherStopping.Set(a.Config.Home, false)
+		if r.remote {
+			adoptLogin(ctx)
+		}
+		if reply.Canceled, err = a.cancelJobs(ctx); err != nil {
+			reply.Problems = append(reply.Problems, fmt.Sprintf("cannot cancel the Slurm jobs, so they finish their trials: %v", err))
+		}
+	}
 	stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
 	if stopped {
 		home.ExpectNoRestart(a.Config.Home)
@@ -101,7 +121,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 			return reply, err
 		case other != nil:
 			other.Close()
-			return coordinatorReply{Problems: a.unmanagedProblems(last, next)}, nil
+			return coordinatorReply{Problems: a.unmanagedProblems(last, next), Launches: flagValues(last.Flags).launches()}, nil
 		}
 	}
 	if file := flagValues(next.Flags).value("config"); file != "" && fileio.Existing(file) != file {
@@ -115,25 +135,40 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if problem != "" {
 		reply.Problems = append(reply.Problems, problem)
 	}
-	next = a.withAddress(last, next, r.Server, running)
+	reply.Launches = flagValues(next.Flags).launches()
+	r.Server = r.Server || reply.Launches // jobs connect directly
+	next, problem = a.withFreePort(r, last, next, running)
+	if problem != "" {
+		reply.Problems = append(reply.Problems, problem)
+	}
 	flags := flagValues(next.Flags)
 	reply.Program, reply.Flags = next.Binary.Path, flags.String()
 	mustOpen := r.Server && !flags.servesOtherMachines(last.Address)
 	switch {
 	case !running:
 		reply.Change = coordinatorStarted
-		return reply, a.startCoordinator(ctx, next)
 	case next.Binary != last.Binary:
 		reply.Change = coordinatorUpgraded
 	case mustOpen || !slices.Equal(flags.args(), flagValues(last.Flags).args()):
 		reply.Change = coordinatorReconfigured
+	case reply.Launches && (LauncherFailed.IsSet(dir) || LauncherStopping.IsSet(dir)):
+		reply.Change = coordinatorRestarted
 	default:
 		return reply, nil
+	}
+	var login []string
+	if r.remote && (reply.Launches || flagValues(last.Flags).launches()) {
+		var report loginReport
+		login, report = readLogin(ctx, "")
+		reply.Python, reply.Problems = report.Python, append(reply.Problems, report.Problems...)
+	}
+	if !running {
+		return reply, a.startCoordinator(ctx, next, login)
 	}
 	if !next.Binary.Exists() {
 		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
-	return reply, a.replaceCoordinator(ctx, last, next)
+	return reply, a.replaceCoordinator(ctx, last, next, login)
 }
 
 // unmanagedProblems says what swath up cannot do to a coordinator that it has not started on this machine.
@@ -163,63 +198,40 @@ func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, proble
 	return next, problem
 }
 
-// withAddress chooses where the next coordinator listens. A port that workers dial stays the same.
-func (a *commands) withAddress(last, next home.Start, server, running bool) home.Start {
-	flags := flagValues(next.Flags)
-	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")
-	wasOpen := flagValues(last.Flags).servesOtherMachines(last.Address)
-	if server && (flags.value("listen") == "" || !flags.servesOtherMachines(addr)) {
-		if addr = "0.0.0.0:0"; !wasOpen {
-			addr = freeAddress(withPortOf(addr, home.DefaultAddress), addr)
-		}
-	}
-	if open := flags.servesOtherMachines(addr); open == wasOpen && (open || running) {
-		addr = withPortOf(addr, last.Address)
-	}
-	if next.Address = addr; server || flags.value("listen") != "" && flags.servesOtherMachines(addr) {
-		// The flag has the final port from the start, so that the next request finds nothing to change.
-		next.Flags = flags.with(flagValues{"listen": {freeAddress(addr, addr)}})
-	}
-	return next
-}
-
-// freeAddress returns addr with a port on which a process can listen, or else the fallback.
-func freeAddress(addr, fallback string) string {
-	l, err := net.Listen("tcp", addr)
-	if err != nil {
-		return fallback
-	}
-	defer func() { _ = l.Close() }() // nobody was served
-	return withPortOf(addr, l.Addr().String())
-}
-
 // replaceCoordinator stops the running coordinator and starts the next. If that fails, it starts the previous one again.
-func (a *commands) replaceCoordinator(ctx context.Context, last, next home.Start) error {
+func (a *commands) replaceCoordinator(ctx context.Context, last, next home.Start, login []string) error {
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
 	if _, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM); err != nil {
 		return err
 	}
 	next.Dir = last.Dir
-	err := a.startCoordinator(ctx, next)
+	err := a.startCoordinator(ctx, next, login)
 	if err == nil {
 		return nil
 	}
 	if !last.Binary.Exists() {
 		last.Binary = next.Binary
 	}
-	if a.startCoordinator(ctx, last) == nil {
+	if a.startCoordinator(ctx, last, login) == nil {
 		return fmt.Errorf("the coordinator continues as before, because swath could not %w", err)
 	}
 	return err
 }
 
-func (a *commands) startCoordinator(ctx context.Context, s home.Start) error {
+// startCoordinator starts a coordinator with the variables of a login, or else with those of this process.
+func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []string) (err error) {
 	b := a.upCoordinator()
 	if _, err := os.Stat(s.Dir); err == nil {
 		b.WorkDir = s.Dir
 	}
 	command := append([]string{s.Binary.Path, "coordinator", "--home", a.Config.Home, "--json", "--hide-tokens"}, flagValues(s.Flags).args()...)
-	if _, err := b.Start(ctx, command, []string{"SWATH_LISTEN=" + s.Address}); err != nil { // unlike a flag, it is not kept
+	env := []string{"SWATH_LISTEN=" + s.Address} // unlike a flag, it is not kept
+	if login != nil {
+		_, err = startInLogin(ctx, b, command, login, env)
+	} else {
+		_, err = b.Start(ctx, command, env)
+	}
+	if err != nil {
 		return fmt.Errorf("start a coordinator: %w", err)
 	}
 	return nil
@@ -234,9 +246,17 @@ func (a *commands) noteCoordinator(reply coordinatorReply, addr, dir string) {
 		a.Note("coordinator at %s upgraded; running trials continue", addr)
 	case coordinatorReconfigured:
 		a.Note("coordinator at %s restarted with the new flags; running trials continue", addr)
+	case coordinatorRestarted:
+		a.Note("coordinator at %s restarted, because its launcher had stopped; running trials continue", addr)
 	}
 	if reply.Flags != "" {
 		a.Note("coordinator: using %s", reply.Flags)
+	}
+	if reply.Launches {
+		a.Note("coordinator: submits Slurm jobs while trials are waiting")
+	}
+	if reply.Launches && reply.Python != "" {
+		a.Note("Python of the jobs, unless the sweep file has a setup: %s", reply.Python)
 	}
 	for _, problem := range reply.Problems {
 		a.Warn("%s", problem)

@@ -24,6 +24,7 @@ func AddCoordinatorFlags(f *pflag.FlagSet, defaultListen string) {
 	f.String("advertise", "", "give tokens and jobs the address `HOST:PORT`, such as that of a Kubernetes Service or a TLS router (default detected)")
 	f.String("backup-to", "", "write scheduled incremental backups to `DIR`, ideally on another disk or machine")
 	f.Duration("backup-every", home.DefaultBackupEvery, "interval between scheduled backups")
+	addLauncherFlags(f)
 	server.AddDashboardFlag(f)
 	config.AddServerFlags(f)
 	config.AddDiskFlags(f)
@@ -93,7 +94,16 @@ func (v flagValues) String() string {
 		if name, _, _ := strings.Cut(value, "="); flag == "--channel" {
 			value = name + "=..."
 		}
-		words = append(words, flag, value)
+		switch flag {
+		case "--" + launchArgFlag:
+		case "--" + launchWorkerFlag:
+			words = append(words, value)
+		default:
+			words = append(words, flag, value)
+		}
+	}
+	if args := v[launchArgFlag]; len(args) > 0 {
+		words = slices.Concat(words, []string{"--"}, args)
 	}
 	return shellWords(words)
 }

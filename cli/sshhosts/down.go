@@ -34,7 +34,8 @@ func DownCommand(invocation *app.App) *cobra.Command {
 		Short: "Stop the workers that swath up started",
 		Long: `Stop the workers on the given hosts, or all workers that swath up started. Their trials are requeued,
 which does not count as a retry. If swath up started the coordinator, it stops with the last worker.
-Its swath home is never deleted. After swath up --on, commands still read the sweeps on that server,
+Without HOST, the jobs of --launch are cancelled too.
+The swath home is never deleted. After swath up --on, commands still read the sweeps on that server,
 unless you pass --forget or run swath logout.
 
 The hosts are removed from the list, so name them again to resume the sweeps: swath up HOST. They then
@@ -89,7 +90,7 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 	}
 	var wg sync.WaitGroup
 	var left sync.Map
-	rented := false
+	rented, turns := false, prompts{hosts: len(list)}
 	for _, h := range list {
 		if len(names) > 0 && !slices.Contains(names, h.Host) {
 			left.Store(h.Host, true)
@@ -100,6 +101,7 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 		}
 		rented = rented || h.RemoteHome != "" || exitsWhenIdle(h.Args)
 		wg.Go(func() {
+			defer turns.await(ctx, h)()
 			switch reached, err := a.stopHost(ctx, h, opt.forget); {
 			case err != nil:
 				left.Store(h.Host, true)
@@ -126,18 +128,21 @@ func (a *commands) down(ctx context.Context, args []string, opt downOptions) err
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
 	case remain == 0:
+		all := len(names) == 0 || on != nil && slices.Contains(names, on.Host)
+		request := coordinatorRequest{Stop: true, UnlessLaunches: !all}
 		if on != nil {
-			err = a.downServer(ctx, *on, opt.forget && (len(names) == 0 || slices.Contains(names, on.Host)))
+			err = a.downServer(ctx, *on, request, opt.forget && all)
 		} else if wasDown := len(list) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.Login()) {
 			err = a.forgetLogin()
 		}
 		if err != nil {
 			return err
 		}
-		reply, err := a.stopCoordinator(ctx, coordinatorRequest{})
+		reply, err := a.stopCoordinator(ctx, request)
+		a.noteJobs(reply)
 		if reply.Change == coordinatorStopped {
-			err = errors.Join(err, a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next swath up HOST"))
-		} else if len(list) == 0 && on == nil && err == nil {
+			err = errors.Join(err, a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next %s", reply.restartCommand()))
+		} else if len(list) == 0 && on == nil && err == nil && reply.Canceled == 0 {
 			a.Note("nothing that swath up started is running")
 		}
 		return err

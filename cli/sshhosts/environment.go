@@ -2,6 +2,7 @@ package sshhosts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -46,6 +47,15 @@ func readLogin(ctx context.Context, stopCommand string) (env []string, report lo
 	return environ.Without(env, "SWATH_JOIN"), report
 }
 
+// adoptLogin gives this process the variables of a login, which a scheduler's commands may need.
+func adoptLogin(ctx context.Context) {
+	login, _ := readLogin(ctx, "")
+	for _, entry := range login {
+		name, value, _ := strings.Cut(entry, "=")
+		_ = os.Setenv(name, value) // it fails only for an empty name
+	}
+}
+
 var (
 	// quoting matches the parts of a shell command that quotes or backslashes enclose.
 	quoting = lazyregexp.New(`\\.|'[^']*'|"(?:\\.|[^"\\])*"`)
@@ -77,7 +87,7 @@ func unsetVariables(line string, env []string) (names []string) {
 	return names
 }
 
-// startInLogin starts a worker with the variables of a login, and those of added.
+// startInLogin starts a process with the variables of a login, and those of added.
 func startInLogin(ctx context.Context, b launch.Background, words, login, added []string) ([]byte, error) {
 	env := slices.Concat(added, login, []string{environ.FromLogin + "=1"})
 	shell := os.Getenv("SHELL")
@@ -92,7 +102,7 @@ func startInLogin(ctx context.Context, b launch.Background, words, login, added 
 		}
 	}
 	file := filepath.Join(b.Dir, "login.sh")
-	if err := fileio.ReplaceSecretly(file, []byte(restore.String())); err != nil {
+	if err := errors.Join(os.MkdirAll(b.Dir, 0o700), fileio.ReplaceSecretly(file, []byte(restore.String()))); err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.Remove(file) }() // only this user can read it

@@ -156,7 +156,7 @@ func (a *commands) upStatus(ctx context.Context, names []string) error {
 		list = slices.DeleteFunc(list, func(h upHost) bool { return !slices.Contains(names, h.Host) })
 	}
 	if len(list) == 0 {
-		a.Note("no host has a worker from swath up\nhint: start workers with `swath up HOST...`")
+		a.Note("no host has a worker from swath up; swath workers also lists those of Slurm jobs\nhint: start workers with `swath up HOST...`")
 		return nil
 	}
 	var workers []sweeps.WorkerStatus

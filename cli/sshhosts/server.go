@@ -152,7 +152,8 @@ func (a *commands) upServer(ctx context.Context, m home.Remote, opt upOptions) (
 	cl, err = a.Config.DialSSH(ctx, m, home.ServiceAPI)
 	if errors.Is(err, home.ErrStopped) && reply.Change != "" {
 		err = fmt.Errorf("%w: the coordinator on %s did not survive the logout, so that machine probably ends the processes of closed logins\n"+
-			"hint: choose another host with --on, or ask its administrator to add you to KillExcludeUsers in logind.conf", sweeps.ErrUnavailable, m.Host)
+			"hint: choose another host with --on, or ask its administrator to add you to KillExcludeUsers in logind.conf; "+
+			"on Slurm, the coordinator can run as a job", sweeps.ErrUnavailable, m.Host)
 	}
 	if err != nil {
 		return nil, reply, err
@@ -209,11 +210,14 @@ func (a *commands) leaveThisMachine(ctx context.Context, g home.Greeting) error 
 }
 
 // downServer stops the coordinator on the server. Its home stays, and so does the login, unless the server is to be forgotten.
-func (a *commands) downServer(ctx context.Context, m home.Remote, forget bool) error {
+func (a *commands) downServer(ctx context.Context, m home.Remote, request coordinatorRequest, forget bool) error {
 	var reply coordinatorReply
-	err := m.SSH().Call(ctx, m.Program, coordinatorRequest{Stop: true}, &reply, m.Args("launch", "coordinator")...)
+	err := m.SSH().Call(ctx, m.Program, request, &reply, m.Args("launch", "coordinator")...)
 	unreachable := errors.Is(err, launch.ErrUnreachable)
+	a.noteJobs(reply)
 	switch {
+	case reply.Launches && request.UnlessLaunches:
+		return nil
 	case unreachable && forget:
 		err = a.PrintResult(object{"coordinator": "forgotten"}, "coordinator: forgotten; %s is unreachable, so it may still be running", m.Host)
 	case unreachable:
@@ -223,7 +227,8 @@ func (a *commands) downServer(ctx context.Context, m home.Remote, forget bool) e
 	case err != nil:
 		return fmt.Errorf("cannot stop the coordinator on %s: %w", m.Host, err)
 	case reply.Change == coordinatorStopped:
-		err = a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps stay in %s on %s, and resume at the next swath up HOST --on %[2]s", m.Home, m.Host)
+		err = a.PrintResult(object{"coordinator": "stopped"}, "coordinator: stopped; its sweeps stay in %s on %s, and resume at the next %s --on %[2]s",
+			m.Home, m.Host, reply.restartCommand())
 	default:
 		a.Note("no coordinator that swath up started is running on %s", m.Host)
 	}

@@ -44,7 +44,7 @@ func UpCommand(invocation *app.App) *cobra.Command {
 	var opt upOptions
 	cmd := &cobra.Command{
 		Use:   "up [HOST...]",
-		Short: "Start workers on other machines over SSH",
+		Short: "Start workers on other machines, over SSH or as Slurm jobs",
 		Long: `Start a worker on each host, using your ssh command and its configuration. swath copies its binary to
 the hosts, and starts a coordinator on this machine if none is running. The workers keep running after
 the command exits. They connect to the coordinator directly if they can, or else through an SSH tunnel
@@ -53,6 +53,10 @@ in the background.
 With --on, the coordinator runs on that host instead, and sweeps continue while this machine is off. All
 commands then reach it over SSH, and --home selects this machine. All workers connect to it directly with
 TLS, on port 7420 if that is free. The host needs no worker of its own.
+
+With --launch slurm, the coordinator submits a job for each worker that waiting trials need. Name the
+cluster's login node with --on, or run the command there. Arguments after -- go to sbatch. Without HOST,
+--slots, --idle-exit and --label apply to the jobs.
 
 Run the command again to restart or upgrade the coordinator and the workers; trials keep running. A newer
 coordinator is never downgraded. It keeps its flags, such as --listen and --backup-to, until you pass new
@@ -67,12 +71,14 @@ you pass new ones, even after swath down. Clear them with --idle-exit 0, --share
 swath down HOST --forget. With HOST, all other worker flags return to their defaults unless you pass them.`,
 		Example: `  swath up gpu1 gpu2 gpu3 gpu4 --on gpu1
   swath up gpu1 gpu2
-  swath up anna@gpu5 --slots 2 --gpus device=0,1
+  swath up --on login.cluster --launch slurm --max 20 -- --partition=gpu
+  swath up anna@gpu5 --gpus device=0,1
   swath up ssh root@203.0.113.7 -p 22041 -i ~/.ssh/id_ed25519 --remote-home /workspace/swath
   swath up --status
   swath down`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			args = TakeLauncherArgs(cmd, args)
 			opt.workerFlags = workerArgs(cmd.Flags())
 			opt.coordinatorFlags = givenFlags(cmd.Flags(), coordinatorFlagSet())
 			if opt.on == "" {
@@ -102,6 +108,9 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 	}
 	if opt.status {
 		return a.upStatus(ctx, hostNames(named))
+	}
+	if err := opt.applyLauncher(len(named) > 0); err != nil {
+		return err
 	}
 	if err := opt.check(len(named) > 0); err != nil {
 		return err
@@ -140,7 +149,7 @@ func (a *commands) upHosts(ctx context.Context, args []string, opt upOptions) er
 		}
 	}
 	switch {
-	case len(hosts) > 0, on != nil:
+	case len(hosts) > 0, on != nil, opt.coordinatorFlags.launches(), home.Launcher(a.Config.Home) != "":
 		return a.up(ctx, hosts, on, opt)
 	case len(stopped) > 0:
 		return fmt.Errorf("swath up needs at least one SSH host\nhint: name the hosts again; these were stopped: %s", shellWords(hostNames(stopped)))
@@ -224,8 +233,10 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 	s := &upSession{a, cl, name, program, slices.Concat(known, hosts), coordinator.Change == coordinatorReconfigured}
 	var wg sync.WaitGroup
 	failed := make([]error, len(hosts))
+	turns := prompts{hosts: len(hosts)}
 	for i, host := range hosts {
 		wg.Go(func() {
+			defer turns.await(ctx, host)()
 			began := console.Now()
 			started, err := s.start(ctx, host, false)
 			if failed[i] = err; err != nil {
@@ -259,6 +270,10 @@ func (a *commands) up(ctx context.Context, hosts []upHost, on *home.Remote, opt 
 		if err := a.leaveThisMachine(ctx, cl.Link.Greeting()); err != nil {
 			return err
 		}
+	}
+	if len(hosts) == 0 && coordinator.Launches {
+		a.Note("sweeps continue after you log out; swath down cancels their jobs")
+		return nil
 	}
 	if len(hosts) == 0 {
 		a.Note("no host has a worker from swath up\nhint: start workers with `swath up HOST...`")

@@ -75,11 +75,13 @@ func (a *commands) printSource(ctx context.Context, sweep string) error {
 }
 
 // whyIdle explains why no trial of a sweep is running, one sentence per string. It returns nil if one is, or if the sweep has ended.
-func whyIdle(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
+func (a *commands) whyIdle(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
 	switch {
 	case st.State.Terminal():
 	case cl.Offline && cl.OverSSH():
 		return []string{console.OneLine(cl.StoppedError())}, nil
+	case cl.Offline && home.Launcher(a.Config.Home) != "":
+		return []string{"no coordinator runs in this swath home; `swath up` starts it, and resumes the sweep in Slurm jobs"}, nil
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
 			command.Quoted(st.Name))}, nil
@@ -107,7 +109,7 @@ func (a *commands) status(ctx context.Context, sweep string) error {
 		return err
 	}
 	answer := a.query.Conclude(ctx, cl, st, "")
-	why, err := whyIdle(ctx, cl, st)
+	why, err := a.whyIdle(ctx, cl, st)
 	if err != nil {
 		return err
 	}

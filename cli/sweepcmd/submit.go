@@ -113,7 +113,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	status := statusJSON{Sweep: apijson.FromSweep(st)}
 	status.Objective = f.Spec.Objective.Name
 	if now, err := cl.Sweep(ctx, string(st.ID)); err == nil { // the sweep is accepted, so errors no longer matter
-		why, _ := whyIdle(ctx, cl, now)
+		why, _ := a.whyIdle(ctx, cl, now)
 		status.Waiting = a.withConnFlags(why)
 	}
 	return a.PrintJSON(status)

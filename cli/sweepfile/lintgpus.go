@@ -77,3 +77,16 @@ func (f *File) launcherMistake(hasGPUs func() bool) mistake {
 	}
 	return mistake{}
 }
+
+// containerMistakes warns if the command starts a container that gets none of a trial's variables.
+func (f *File) containerMistakes() []mistake {
+	task := f.Spec.Task()
+	isolation := command.IsolatingContainer(task.Command)
+	if isolation == "" {
+		return nil
+	}
+	return []mistake{{
+		FileError: f.Spec.ErrorAt("command", "%s hides a trial's variables from its container, so trials may all use GPU 0, lose their checkpoints, and not be stopped early", isolation),
+		hint:      "forward CUDA_VISIBLE_DEVICES and swath's other variables, as the manual shows under Containers",
+	}}
+}

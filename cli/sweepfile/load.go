@@ -180,7 +180,8 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		return nil, err
 	}
 	var grave spec.FileErrors
-	for _, m := range slices.Concat(f.mistakes(), f.escapedSettings(), f.overriddenSettings(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
+	for _, m := range slices.Concat(f.mistakes(), f.escapedSettings(), f.overriddenSettings(), f.sharedOutputs(), f.gpuMistakes(a.hasGPUs), f.containerMistakes(),
+		f.resumeMistakes(), f.budgetMistakes(), f.unrestoredOutputs()) {
 		if opt.strict && m.grave {
 			if m.hint != "" {
 				m.Message += ": " + m.hint

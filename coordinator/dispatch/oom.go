@@ -46,25 +46,49 @@ func (sw *sweep) needsOf(t *sweeps.Trial) sweeps.Resources {
 	return sw.waiting.memoryFloors[t.Index].apply(sw.requested(t))
 }
 
-// giveMoreMemory reports whether an attempt ran out of memory, and the next one will have more.
-func (s *State) giveMoreMemory(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) bool {
+// maxExcused is how often a trial may run out of memory beside another program without using a retry.
+const maxExcused = 2
+
+// excuseCrowding reports whether another program is blamed for the failure. The outcome then says so, which counts such attempts.
+func excuseCrowding(t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, excused bool) {
+	wasExcused := func(a sweeps.PastAttempt) bool { return a.Outcome.Hint.Kind == sweeps.WarnGPUCrowded }
+	excused = out.Crowded && out.Class == sweeps.ClassOOM && count(t.Past, wasExcused) < maxExcused
+	if out.Crowded = false; excused {
+		out.Hint = sweeps.Hintf(sweeps.WarnGPUCrowded, "another program held much of the GPU's memory, so this failure does not count as a retry")
+	}
+	return out, excused
+}
+
+// giveMoreMemory reports whether an attempt may have run out of memory, and the next one will have more.
+func (s *State) giveMoreMemory(sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome, hasMetrics bool) bool {
 	if out.Class != sweeps.ClassOOM {
-		return false
+		// Many libraries do not name the cause if a neighbor has taken the memory. One attempt on a whole GPU finds out.
+		sharedGPU := len(w.places[t.TrialKey]) > 0 && !w.ownsDevices(t)
+		failedAtStart := out.Class == sweeps.ClassExit && !hasMetrics
+		return sharedGPU && failedAtStart && s.giveWholeGPU(sw, t)
 	}
 	filledOwnGPU := out.Device && w.ownsDevices(t)
 	filledSharedGPU := out.Device && !filledOwnGPU && len(w.places[t.TrialKey]) > 0
 	switch {
-	case filledSharedGPU && !s.exceedsQuota(sw, sweeps.Resources{GPUs: 1}):
-		if sw.waiting.wholeGPU == nil {
-			sw.waiting.wholeGPU = map[int64]bool{}
-		}
-		sw.waiting.wholeGPU[t.Index] = true
+	case filledSharedGPU && s.giveWholeGPU(sw, t):
 		return true
 	case !filledOwnGPU && !t.Alone && w.Slots > 1:
 		t.Alone = true
 		return true
 	}
 	return s.raiseMemoryFloor(sw, w, t, out)
+}
+
+// giveWholeGPU lets the trial's next attempts have a GPU to themselves, and reports whether the quota allows that.
+func (s *State) giveWholeGPU(sw *sweep, t *sweeps.Trial) bool {
+	if s.exceedsQuota(sw, sweeps.Resources{GPUs: 1}) {
+		return false
+	}
+	if sw.waiting.wholeGPU == nil {
+		sw.waiting.wholeGPU = map[int64]bool{}
+	}
+	sw.waiting.wholeGPU[t.Index] = true
+	return true
 }
 
 // forgetMemoryNeeds forgets what the failures of a trial that has ended have shown.

@@ -45,6 +45,8 @@ type Options struct {
 	TokenDir string
 	Now      func() time.Time
 	Note     func(format string, args ...any)
+	// InCoordinator says that nobody reads the notes, and that the launcher is restarted after it has given up.
+	InCoordinator bool
 	// Message formats an error as one line.
 	Message func(error) string
 }
@@ -90,7 +92,6 @@ func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
 func (k *Autoscaler) Run(ctx context.Context) error {
-	k.options.Note("starting workers as trials need them (Ctrl-C stops this; started workers keep running)")
 	wait := interval
 	for ctx.Err() == nil {
 		status, err := k.poll(ctx)
@@ -99,8 +100,12 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 			continue
 		case k.Failed >= maxFailed:
 			err = fmt.Errorf("%d jobs in a row ran no trial; the last error: %w", k.Failed, err)
+			ended := "has exited"
+			if k.options.InCoordinator {
+				ended = "has paused for half an hour, or until the next sweep or swath up"
+			}
 			for sweep := range status {
-				status[sweep] = k.problem("has exited", err)
+				status[sweep] = k.problem(ended, err)
 			}
 			k.report(ctx, status, lastReportLife)
 			return err
@@ -315,7 +320,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing
 		}
 		if d.MayUseGPU && !k.options.OwnGPUs && !slices.Contains(k.NoGPU, d.Sweep) {
 			k.NoGPU = appendRecent(k.NoGPU, d.Sweep)
-			k.options.Note("%s", NoGPUWarning(d.Sweep))
+			k.options.Note("warning: %s", sweeps.NoGPUWarning(d.Sweep))
 		}
 	}
 	return jobs, last

@@ -109,11 +109,6 @@ func outgrown(ctx context.Context, cl Coordinator, queue launch.Queue, all launc
 	return list, err
 }
 
-// NoGPUWarning is the message about a demand whose trials may expect a GPU that their jobs do not request.
-func NoGPUWarning(sweep string) string {
-	return fmt.Sprintf("warning: %s requests no GPU, so its trials see none\nhint: add resources: {gpus: 1} to the sweep file, or {gpus: 0} to silence this warning", sweep)
-}
-
 // gpusFor returns the number of devices for slots concurrent trials.
 func gpusFor(r sweeps.Resources, slots int) int {
 	switch {

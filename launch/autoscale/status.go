@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"swath/launch"
@@ -56,6 +57,14 @@ func (k *Autoscaler) problem(what string, err error) sweeps.LaunchStatus {
 func (k *Autoscaler) report(ctx context.Context, status map[string]sweeps.LaunchStatus, life time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+	if k.options.InCoordinator {
+		status = maps.Collect(maps.All(status))
+		for _, sweep := range k.NoGPU {
+			s := status[sweep]
+			s.NoGPU = true
+			status[sweep] = s
+		}
+	}
 	err := k.cl.ReportLauncher(ctx, sweeps.LauncherReport{Launcher: k.options.Kind + "-" + k.options.Name, Sweeps: status, Life: life})
 	// Launching works without reports, and other errors also occur in the next pass.
 	if errors.Is(err, errors.ErrUnsupported) && len(status) > 0 {

@@ -13,7 +13,7 @@ import (
 func (c *Client) ReportLauncher(ctx context.Context, r sweeps.LauncherReport) error {
 	q := &pb.ReportLauncherRequest{Launcher: r.Launcher, Seconds: uint32(r.Life / time.Second), Sweeps: map[string]*pb.LaunchStatus{}}
 	for name, s := range r.Sweeps {
-		q.Sweeps[name] = &pb.LaunchStatus{Text: strings.ToValidUTF8(s.Text, "?"), Notable: s.Notable} // the text may quote a job's output
+		q.Sweeps[name] = &pb.LaunchStatus{Text: strings.ToValidUTF8(s.Text, "?"), Notable: s.Notable, NoGpu: s.NoGPU} // the text may quote a job's output
 	}
 	if _, err := c.sweeps.ReportLauncher(ctx, q); err != nil {
 		return c.explain(err)
@@ -25,7 +25,7 @@ func (c *Client) ReportLauncher(ctx context.Context, r sweeps.LauncherReport) er
 func LauncherReportFromProto(q *pb.ReportLauncherRequest) sweeps.LauncherReport {
 	r := sweeps.LauncherReport{Launcher: q.GetLauncher(), Life: time.Duration(q.GetSeconds()) * time.Second, Sweeps: map[string]sweeps.LaunchStatus{}}
 	for name, s := range q.GetSweeps() {
-		r.Sweeps[name] = sweeps.LaunchStatus{Text: s.GetText(), Notable: s.GetNotable()}
+		r.Sweeps[name] = sweeps.LaunchStatus{Text: s.GetText(), Notable: s.GetNotable(), NoGPU: s.GetNoGpu()}
 	}
 	return r
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -35,12 +36,23 @@ esac
 	return apps
 }
 
+// stranger returns the PID of a process that has nothing to do with swath. A worker does not wait for the test, which has started it.
+func stranger(t *testing.T) int {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sleep", "3600")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	return cmd.Process.Pid
+}
+
 const showGPUs = "method: grid\nparameters: {i: {values: [1, 2, 3]}}\ncommand: [sh, -c, 'echo \"sees $CUDA_VISIBLE_DEVICES\"']\n"
 
 // TestGPUs runs a cluster of a machine with two GPUs, of which somebody uses one.
 func TestGPUs(t *testing.T) {
-	apps := standInGPUs(t)
-	if err := os.WriteFile(apps, fmt.Appendf(nil, "GPU-bbbb, %d, python, 30000\n", os.Getpid()), 0o644); err != nil {
+	apps, pid := standInGPUs(t), stranger(t)
+	if err := os.WriteFile(apps, fmt.Appendf(nil, "GPU-bbbb, %d, python, 30000\n", pid), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	_, addr := harness.Coordinator(t, t.TempDir())
@@ -49,7 +61,7 @@ func TestGPUs(t *testing.T) {
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, at...)...) }
 
 	do("workers").Want(t, 0).
-		Stdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 unavailable", "zone=lab", fmt.Sprintf("box: GPU 1 is unavailable: used by pid %d (python), 29.3 GiB", os.Getpid()))
+		Stdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 unavailable", "zone=lab", fmt.Sprintf("box: GPU 1 is unavailable: used by pid %d (python), 29.3 GiB", pid))
 	var w struct {
 		GPUs   []struct{ ID, Busy string }
 		Labels map[string]string
@@ -165,7 +177,7 @@ func TestASweepOnTheProcessorKeepsNoGPUIdle(t *testing.T) {
 // without a GPU works.
 func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
 	apps := standInGPUs(t)
-	used := fmt.Appendf(nil, "GPU-aaaa, %d, python, 30000\nGPU-bbbb, %d, python, 30000\n", os.Getpid(), os.Getpid())
+	used := fmt.Appendf(nil, "GPU-aaaa, %d, python, 30000\nGPU-bbbb, %[1]d, python, 30000\n", stranger(t))
 	if err := os.WriteFile(apps, used, 0o644); err != nil {
 		t.Fatal(err)
 	}

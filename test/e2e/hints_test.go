@@ -260,6 +260,7 @@ var placeholders = strings.NewReplacer("FILE", "sweep.yaml", "SWEEP", "s", "DIR"
 var notProvoked = map[string]string{
 	"`swath up HOST...`":                  "needs SSH",
 	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
+	"to train on this machine instead":    "needs Slurm; test/journeys follows it",
 	"finish it here with":                 "needs SSH; test/journeys follows it",
 	"`swath login %":                      "needs SSH; test/journeys follows it",
 	"ranks by the curve without":          "needs a sweep of a release; TestAReleasedSweepKeepsItsReadingUntilItIsReread follows it",

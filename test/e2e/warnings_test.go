@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,12 +74,13 @@ notify: [c]
 	swath("run", file, "--config", config)
 	swath("run", file, "--config", config, "--name", "other")
 	injectEveryKind(t, home)
+	notesOfRuns := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnSavedModel, sweeps.WarnCheckout, sweeps.WarnGPUUnneeded}
 	// ownAmbiguity says that the output shows an ambiguous objective with its candidates instead of the warning.
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
 			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
-			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && (kind == sweeps.WarnFinalValue || kind == sweeps.WarnSavedModel || kind == sweeps.WarnCheckout) {
+			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && slices.Contains(notesOfRuns, kind) {
 				want = true
 			}
 			if strings.Contains(text, marker(kind)) != want {

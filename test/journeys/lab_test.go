@@ -32,6 +32,7 @@ type machine struct {
 	t                   *testing.T
 	lab                 *lab
 	name, user, address string
+	uid                 string
 	dir                 string // its disk
 	pid                 string // of the process that has its namespaces
 	cable               string // its port on the switch
@@ -92,7 +93,7 @@ func hold(t *testing.T, args ...string) (pid string, end func()) {
 }
 
 func (l *lab) add(name, user, address, hosts string) *machine {
-	m := &machine{t: l.t, lab: l, name: name, user: user, address: address, dir: l.t.TempDir()}
+	m := &machine{t: l.t, lab: l, name: name, user: user, uid: uid, address: address, dir: l.t.TempDir()}
 	must(l.t, os.MkdirAll(m.path(""), 0o755))
 	must(l.t, os.Mkdir(filepath.Join(m.dir, "etc"), 0o755))
 	for file, text := range map[string]string{
@@ -154,8 +155,8 @@ func (m *machine) unplug() { ip(m.t, m.lab.network, "link set "+m.cable+" nomast
 func (m *machine) command(line string) *exec.Cmd {
 	home := m.home()
 	cmd := exec.Command("env", "--ignore-signal=INT", "nsenter", "--target", m.pid, "--net", "--uts", "--mount", "--pid=/proc/"+m.pid+"/ns/pid_for_children",
-		"--setuid", uid, "--setgid", uid, "env", "--default-signal=INT", "-i", "HOME="+home, "PATH="+home+"/bin:/usr/bin:/bin",
-		"bash", "--norc", "-c", "test ! -f ~/.interactive || . ~/.interactive; cd -P ~/project 2>/dev/null || cd; "+line)
+		"--setuid", m.uid, "--setgid", m.uid, "env", "--default-signal=INT", "-i", "HOME="+home, "PATH="+home+"/bin:/usr/bin:/bin",
+		"bash", "--norc", "-c", "test ! -f ~/.interactive || . ~/.interactive; cd -P ~/project 2>/dev/null || cd 2>/dev/null; "+line)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	return cmd
 }
@@ -207,6 +208,15 @@ func awaitMessage(t *testing.T, p *harness.Process, text string) {
 		}
 	})
 }
+
+// as returns the machine as another of its accounts sees it.
+func (m *machine) as(user, id string) *machine {
+	other := *m
+	other.user, other.uid = user, id
+	return &other
+}
+
+func (m *machine) root() *machine { return m.as("root", "0") }
 
 func (m *machine) home() string { return "/home/" + m.user }
 

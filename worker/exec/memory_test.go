@@ -32,6 +32,11 @@ func TestOutOfMemoryInTheWordsOfTheRuntimes(t *testing.T) {
 		"cuDNN":                  {exitInfo{code: 1, stderr: trace("RuntimeError: cuDNN error: CUDNN_STATUS_ALLOC_FAILED")}, oom, "CUDNN_STATUS_ALLOC_FAILED"},
 		"JAX": {exitInfo{code: 1, stderr: trace("jax.errors.JaxRuntimeError: RESOURCE_EXHAUSTED: Out of memory while trying to allocate 86.89GiB.") +
 			"--------------------\nFor simplicity, JAX has removed its internal frames from the traceback of the following exception.\n"}, oom, "exit code 1: jax.errors.JaxRuntimeError: RESOURCE_EXHAUSTED"},
+		"an API's rate limit": {exitInfo{code: 1, stderr: trace("google.genai.errors.ClientError: 429 RESOURCE_EXHAUSTED. {'error': {}}")}, exit, "429"},
+		"TensorFlow, a copy":  {exitInfo{code: 1, stderr: trace("errors_impl.InternalError: Dst tensor is not initialized.")}, oom, "Dst tensor"},
+		"PyTorch on MIG":      {exitInfo{code: 1, stderr: trace(`RuntimeError: NVML_SUCCESS == r INTERNAL ASSERT FAILED at "CUDACachingAllocator.cpp":995`)}, oom, "NVML"},
+		"vLLM": {exitInfo{code: 1, stderr: trace("ValueError: Free memory on device (9/24 GiB) on startup is less than desired GPU memory utilization") +
+			trace("RuntimeError: Engine core initialization failed. See root cause above.")}, oom, "Free memory"},
 		"JAX, a kernel's limit": {exitInfo{code: 1, stderr: trace("jax.errors.JaxRuntimeError: RESOURCE_EXHAUSTED: Shared memory size limit exceeded: requested 131072, available: 101376")}, exit, "Shared memory size limit"},
 		"TensorFlow": {exitInfo{code: 1, stderr: trace("tensorflow.python.framework.errors_impl.ResourceExhaustedError: Graph execution error:\n\nDetected at node 'a' defined at (most recent call last):\n" +
 			"OOM when allocating tensor with shape[32,1024,64,64] and type float on /job:localhost/replica:0/task:0/device:GPU:0 by allocator GPU_0_bfc\n\t [[{{node a}}]]\nHint: If you want to see a list of allocated tensors when OOM happens, add report_tensor_allocations_upon_oom")}, oom, "ResourceExhaustedError: Graph execution error: Detected"},
@@ -62,7 +67,7 @@ func TestOutOfMemoryInTheWordsOfTheRuntimes(t *testing.T) {
 		if o.Class != c.class || !strings.Contains(o.Message, c.message) {
 			t.Errorf("%s: %s, %q; want %s, %q", name, o.Class, o.Message, c.class, c.message)
 		}
-		if device := strings.HasPrefix(name, "PyTorch") || strings.HasPrefix(name, "a built-in trainer") || name == "cuBLAS" || name == "cuDNN" || name == "JAX" || name == "TensorFlow" || name == "what it led to"; o.Device != device {
+		if device := strings.HasPrefix(name, "PyTorch") || strings.HasPrefix(name, "a built-in trainer") || name == "cuBLAS" || name == "cuDNN" || name == "JAX" || strings.HasPrefix(name, "TensorFlow") || name == "vLLM" || name == "what it led to"; o.Device != device {
 			t.Errorf("%s: it is a GPU's memory: %v", name, o.Device)
 		}
 	}

@@ -129,7 +129,7 @@ var (
 	assertion = lazyregexp.New(`\bassert\b.*`)
 	// launcherFailed matches the exceptions by which a launcher of processes reports that one of
 	// them failed.
-	launcherFailed = lazyregexp.New(`^[\w.]*(ChildFailedError|CalledProcessError|ProcessExitedException)\b`)
+	launcherFailed = lazyregexp.New(`^[\w.]*(ChildFailedError|CalledProcessError|ProcessExitedException)\b|See root cause above`)
 	// plainError matches an error that was printed without a traceback.
 	plainError = lazyregexp.New(`^(?:[\w./-]+: )?(?i:fatal|error)(?::| )`)
 )

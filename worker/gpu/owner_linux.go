@@ -44,6 +44,16 @@ func ownerOf(pid int, trials []Trial) (owner *Trial, seen bool) {
 	return nil, true
 }
 
+// isAncestor reports whether a process has started this one, as the kernel of a notebook does.
+func isAncestor(pid int) bool {
+	for at := os.Getppid(); at > 0; at, _, _ = parentOf(at) {
+		if at == pid {
+			return true
+		}
+	}
+	return false
+}
+
 // parentOf returns a process's parent and its group.
 func parentOf(pid int) (parent, group int, ok bool) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

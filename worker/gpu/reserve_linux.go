@@ -6,16 +6,37 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Workers hold names by binding abstract sockets, on which nothing is sent. Unlike lock files, these work across accounts, and across
+// jobs that each have their own /tmp. They also disappear with their process.
+
 // reserve keeps other workers of this machine from reserving a device until this process ends, and reports whether none had done so.
-// It binds an abstract socket, on which nothing listens. Unlike a lock file, that works across users, and across jobs that each have
-// their own /tmp.
 func reserve(id string) bool {
-	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	_, ok := bind(unix.SOCK_STREAM, "@swath-gpu-"+id) // released workers use this type and name
+	return ok
+}
+
+// hold takes a name, unless someone has it.
+func hold(name string) (release func(), ok bool) { return bind(unix.SOCK_DGRAM, "@"+name) }
+
+func bind(kind int, name string) (release func(), ok bool) {
+	fd, err := unix.Socket(unix.AF_UNIX, kind|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return true // then other workers cannot reserve it either
+		return func() {}, true // then other workers cannot take it either
 	}
-	if err = unix.Bind(fd, &unix.SockaddrUnix{Name: "@swath-gpu-" + id}); err != nil {
-		_ = unix.Close(fd) // it was never used
+	release = func() { _ = unix.Close(fd) } // it was never used
+	if err := unix.Bind(fd, &unix.SockaddrUnix{Name: name}); errors.Is(err, unix.EADDRINUSE) {
+		release()
+		return nil, false
 	}
-	return !errors.Is(err, unix.EADDRINUSE)
+	return release, true
+}
+
+// newProbe returns a function that reports whether a name is held, without taking it even briefly.
+func newProbe() (isHeld func(name string) bool, done func()) {
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return func(string) bool { return false }, func() {}
+	}
+	isHeld = func(name string) bool { return unix.Connect(fd, &unix.SockaddrUnix{Name: "@" + name}) == nil }
+	return isHeld, func() { _ = unix.Close(fd) } // nothing was sent
 }

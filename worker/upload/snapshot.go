@@ -1,6 +1,7 @@
 package upload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -132,7 +133,7 @@ func (at *Attempt) describe(last *announced, written time.Time) (*snapshot, erro
 	} else {
 		s.lines = at.withLateLogs(s.lines, last.At)
 	}
-	if s.lines, err = at.withCounters(protocol.WithDirectory(s.lines, at.CheckpointDir), last.At); err != nil {
+	if s.lines, err = at.withCounters(protocol.WithDirectory(s.lines, cmp.Or(at.SavedIn, at.CheckpointDir)), last.At); err != nil {
 		return nil, err
 	}
 	s.lines = at.withLengths(s.lines)

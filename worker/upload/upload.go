@@ -125,6 +125,8 @@ type Info struct {
 	Output  *exec.Follower
 	// CheckpointDir is the script's checkpoint directory. It must be set before Restore and Begin are called.
 	CheckpointDir string
+	// SavedIn is the path that the script knew, if CheckpointDir has moved since.
+	SavedIn string
 	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
 	Relocate func(saved string) error
 	// Refresh brings CheckpointDir up to date with what the script has saved elsewhere. It may be nil, and must be set before Begin is called.

@@ -2394,9 +2394,10 @@ type Points struct {
 	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	First         int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
 	Points        []*Point               `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`
-	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`                           // of the objective; set once, with its first value, by the first trials of a sweep
-	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`                               // of the objective, after these points
-	SavedModel    string                 `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"` // advice about a model that the trial has written into its project; comes once, without points
+	Source        *MetricSource          `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`                               // of the objective; set once, with its first value, by the first trials of a sweep
+	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`                                   // of the objective, after these points
+	SavedModel    string                 `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"`     // advice about a model that the trial has written into its project; comes once, without points
+	GpuUnused     *bool                  `protobuf:"varint,7,opt,name=gpu_unused,json=gpuUnused,proto3,oneof" json:"gpu_unused,omitempty"` // whether the running trial has left its GPUs unused for minutes; comes when that changes, without points
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2471,6 +2472,13 @@ func (x *Points) GetSavedModel() string {
 		return x.SavedModel
 	}
 	return ""
+}
+
+func (x *Points) GetGpuUnused() bool {
+	if x != nil && x.GpuUnused != nil {
+		return *x.GpuUnused
+	}
+	return false
 }
 
 // PointsAck says that all points with numbers below next are recorded.
@@ -3078,7 +3086,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
-	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xe8\x01\n" +
+	"\x05grown\x18\x04 \x01(\tR\x05grown\"\x9b\x02\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
@@ -3086,7 +3094,10 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x06source\x18\x04 \x01(\v2\x16.swath.v1.MetricSourceR\x06source\x12&\n" +
 	"\x04kind\x18\x05 \x01(\v2\x12.swath.v1.LineKindR\x04kind\x12\x1f\n" +
 	"\vsaved_model\x18\x06 \x01(\tR\n" +
-	"savedModel\"G\n" +
+	"savedModel\x12\"\n" +
+	"\n" +
+	"gpu_unused\x18\a \x01(\bH\x00R\tgpuUnused\x88\x01\x01B\r\n" +
+	"\v_gpu_unused\"G\n" +
 	"\tPointsAck\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\"\x8b\x01\n" +
@@ -3300,6 +3311,7 @@ func file_swath_v1_worker_proto_init() {
 		(*SessionResponse_RequestSharedReport)(nil),
 		(*SessionResponse_RequestChunk)(nil),
 	}
+	file_swath_v1_worker_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -1,0 +1,69 @@
+package sshhosts
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+
+	"swath/cli/home"
+)
+
+// This file chooses the address of a coordinator.
+
+// withFreePort is withAddress, but gives up a port that swath itself had chosen if someone has taken it while the coordinator was down.
+func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, running bool) (_ home.Start, problem string) {
+	record := filepath.Join(a.upDir(), "automatic-address")
+	automatic, _ := os.ReadFile(record) // there is none if the user has named the port
+	listen := flagValues(next.Flags).value("listen")
+	wasAutomatic := r.Flags.value("listen") == "" && listen == string(automatic)
+	next = a.withAddress(last, next, r.Server, running)
+	flags := flagValues(next.Flags)
+	addr := flags.value("listen")
+	if addr == "" || addr == listen && !wasAutomatic {
+		_ = os.Remove(record)
+		return next, ""
+	}
+	if !running && freeAddress(addr, "") == "" {
+		host, _, _ := net.SplitHostPort(addr) // the coordinator reports a malformed address
+		next.Address = freeAddress(net.JoinHostPort(host, "0"), addr)
+		problem = fmt.Sprintf("%s is in use, so the coordinator moves to %s; workers that were started by hand need the new port", addr, next.Address)
+		addr = next.Address
+		next.Flags = flags.with(flagValues{"listen": {addr}})
+	}
+	if os.MkdirAll(a.upDir(), 0o700) == nil {
+		_ = os.WriteFile(record, []byte(addr), 0o600) // without it, the port counts as the user's choice
+	}
+	return next, problem
+}
+
+// withAddress chooses where the next coordinator listens. A port that workers dial stays the same.
+func (a *commands) withAddress(last, next home.Start, server, running bool) home.Start {
+	flags := flagValues(next.Flags)
+	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")
+	wasOpen := flagValues(last.Flags).servesOtherMachines(last.Address)
+	if server && (flags.value("listen") == "" || !flags.servesOtherMachines(addr)) {
+		if addr = "0.0.0.0:0"; !wasOpen {
+			addr = freeAddress(withPortOf(addr, home.DefaultAddress), addr)
+		}
+	}
+	if open := flags.servesOtherMachines(addr); open == wasOpen && (open || running) {
+		addr = withPortOf(addr, last.Address)
+	}
+	if next.Address = addr; server || flags.value("listen") != "" && flags.servesOtherMachines(addr) {
+		// The flag has the final port from the start, so that the next request finds nothing to change.
+		next.Flags = flags.with(flagValues{"listen": {freeAddress(addr, addr)}})
+	}
+	return next
+}
+
+// freeAddress returns addr with a port on which a process can listen, or else the fallback.
+func freeAddress(addr, fallback string) string {
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		return fallback
+	}
+	defer func() { _ = l.Close() }() // nobody was served
+	return withPortOf(addr, l.Addr().String())
+}

@@ -1,0 +1,28 @@
+package sshhosts
+
+import (
+	"context"
+	"os"
+	"sync"
+)
+
+// prompts lets the hosts that ask for a password take turns. Concurrent prompts would restore each other's terminal settings, and echo it.
+type prompts struct {
+	mu    sync.Mutex
+	hosts int
+}
+
+// await returns when a host may be contacted. The caller calls done after its last ssh command.
+func (p *prompts) await(ctx context.Context, h upHost) (done func()) {
+	if p.hosts < 2 || !hasTerminal() || !h.ssh().Prompts(ctx) {
+		return func() {}
+	}
+	p.mu.Lock()
+	return p.mu.Unlock
+}
+
+// hasTerminal reports whether ssh could prompt. It does so even if the standard streams are redirected.
+func hasTerminal() bool {
+	tty, err := os.Open("/dev/tty")
+	return err == nil && tty.Close() == nil
+}

@@ -1,0 +1,70 @@
+package fileio
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// CopyDurably copies a file or a tree with its times, and syncs the copy. Absolute links into the tree become relative. Sockets and pipes
+// have no content, and are left out. The caller syncs the parent of the copy.
+func CopyDurably(from, to string) error { return copyEntry(from, from, to) }
+
+func copyEntry(root, from, to string) error {
+	info, err := os.Lstat(from)
+	switch {
+	case err != nil:
+	case info.Mode()&fs.ModeSymlink != 0:
+		return copyLink(root, from, to)
+	case info.IsDir():
+		err = copyDir(root, from, to)
+	case info.Mode().IsRegular():
+		err = copyFile(from, to, info.Mode().Perm())
+	default:
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return os.Chtimes(to, ReadAt(info), info.ModTime())
+}
+
+func copyLink(root, from, to string) error {
+	target, err := os.Readlink(from)
+	if err == nil && filepath.IsAbs(target) && Contains(root, target) {
+		target, err = filepath.Rel(filepath.Dir(from), target)
+	}
+	if err != nil {
+		return err
+	}
+	return Symlink(target, to)
+}
+
+func copyDir(root, from, to string) error {
+	entries, err := os.ReadDir(from)
+	if err = errors.Join(err, os.MkdirAll(to, 0o755)); err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := copyEntry(root, filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
+			return err
+		}
+	}
+	return SyncDir(to)
+}
+
+func copyFile(from, to string, mode fs.FileMode) error {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }() // opened for reading
+	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Sync(), out.Close())
+}

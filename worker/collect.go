@@ -1,0 +1,60 @@
+package worker
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/worker/gpu"
+)
+
+// Handovers returns the directories in which jobs have left their results in a coordinator's home.
+func Handovers(root string) (dirs []string) {
+	names, _ := fs.Glob(os.DirFS(root), "worker/"+handoverPrefix+"*/"+offerFile) // the pattern is valid
+	for _, name := range names {
+		dirs = append(dirs, filepath.Join(root, filepath.Dir(name)))
+	}
+	return dirs
+}
+
+// Collect reports one of [Handovers] as the worker of its job, and runs no trials. cfg has the home and the connection. Collect removes
+// the directory, unless it has files of which the coordinator has no copy.
+func Collect(ctx context.Context, cfg Config, dir string) (err error) {
+	var o offer
+	if err := fileio.ReadJSON(filepath.Join(dir, offerFile), &o); err != nil {
+		return err
+	}
+	if cfg.handover, err = filepath.Abs(dir); err != nil {
+		return err
+	}
+	cfg.Name, cfg.Slots, cfg.Resources, cfg.Labels = o.Name, o.Slots, o.Resources, o.Labels
+	cfg.GPUs, cfg.OwnGPU, cfg.SharedDir = gpu.Set{Devices: o.GPUs}, o.OwnGPU, o.SharedDir
+	cfg.WorkDir, cfg.IdleExit = cfg.handover, time.Second
+	a, err := New(cfg)
+	if err != nil {
+		return err
+	}
+	if err := a.Run(ctx); err != nil || !empty(a.home.attempts()) || !empty(filepath.Join(dir, unsentDir)) {
+		return err
+	}
+	return fileio.RemoveTree(dir)
+}
+
+// collects reports whether the agent belongs to [Collect].
+func (a *Agent) collects() bool { return a.cfg.handover != "" }
+
+// claimHandover locks a directory that a job has left. Any machine may take it, because none of its trials is running.
+func claimHandover(root, dir string) (*home, error) {
+	f, err := os.OpenFile(filepath.Join(dir, lockName), os.O_CREATE|os.O_RDWR, 0o644)
+	if err != nil {
+		return nil, homeError(root, err)
+	}
+	if err := fileio.TryLock(f); err != nil {
+		_ = f.Close() // nothing was written
+		return nil, homeError(root, err)
+	}
+	return (&home{root: root, dir: dir, lock: f}).load()
+}
