@@ -67,7 +67,11 @@ func flagGroups(cmd *cobra.Command) (groups []flagGroup) {
 			groups = append(groups, group(t.title, take(t.flags)))
 		}
 	}
+	var ofWorker []*pflag.Flag
+	if actsOnSweep := subjectIn(cmd, []string{"SWEEP"}) != ""; actsOnSweep { // its own flags matter more than where it runs trials
+		ofWorker = take([]string{"slots", "gpus", "listen", "data"})
+	}
 	common := take(commonFlags)
-	groups = slices.Insert(groups, 0, group("Flags", append(common, rest...)))
+	groups = slices.Insert(groups, 0, group("Flags", slices.Concat(common, rest, ofWorker)))
 	return slices.DeleteFunc(groups, func(g flagGroup) bool { return !g.flags.HasFlags() })
 }

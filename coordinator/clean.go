@@ -26,7 +26,7 @@ func (c *Coordinator) Clean(ctx context.Context, nameOrID string, what sweeps.Cl
 	if err := audit.mayChange(sw.Name, sw.By); err != nil {
 		return done, err
 	}
-	if !sw.State.Terminal() {
+	if !sw.State.Terminal() && !what.DryRun {
 		return done, fmt.Errorf("%w: sweep %q is %s, and its trials need their files; hint: wait until it has ended, or cancel it", sweeps.ErrConflict, sw.Name, sw.State)
 	}
 	if done, err = c.Files.cleanable(sw, what); err != nil || what.DryRun {

@@ -134,16 +134,21 @@ func (f *field) trained() bool {
 // settings as numbers.
 func (g *grouping) even(q query, s *Selection, agg *aggregator) error {
 	settings := &grouping{by: slices.Clone(g.by), of: g.of, medians: g.medians}
+	isSeed := func(name string) bool {
+		return name == SeedParam || slices.ContainsFunc(slices.Compact(slices.Clone(s.sources)), func(from *Source) bool {
+			return from.File != nil && from.File.Space != nil && slices.Contains(from.File.SeedParameters(), name)
+		})
+	}
 	for _, name := range s.Fields.Varying() {
 		f, err := s.Fields.lookup(spell(nsParams, name))
-		if err != nil || name == SeedParam && slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key }) {
+		if err != nil || isSeed(name) && slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key }) {
 			return err
 		}
-		if name != SeedParam && !slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key }) {
+		if !isSeed(name) && !slices.ContainsFunc(g.by, func(by field) bool { return by.key == f.key }) {
 			settings.by = append(settings.by, f)
 		}
 	}
-	if len(g.by) == 0 || len(g.of) == 0 || len(settings.by) == len(g.by) || !slices.Contains(s.Fields.Varying(), SeedParam) {
+	if len(g.by) == 0 || len(g.of) == 0 || len(settings.by) == len(g.by) || !slices.ContainsFunc(s.Fields.Varying(), isSeed) {
 		return nil // all trials are one group, each group is a setting, or nothing was repeated
 	}
 	parts := aggregator{grouping: settings, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, short: agg.short}

@@ -2,6 +2,7 @@ package results
 
 import (
 	"slices"
+	"strings"
 
 	"swath/results/tabular"
 	"swath/sweeps"
@@ -118,12 +119,38 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 		add(rankMetric, fixedColumns("reused_from")...)
 	}
 	if fields.codes {
-		columns = append(columns, fixedColumns("code")...)
+		rank := rankObjective // within one sweep, it tells which results are outdated
+		if fields.sweeps {
+			rank = rankMetric
+		}
+		add(rank, fixedColumns("code")...)
 	}
 	if version, is := fields.fixedField(fileVersion); is {
 		columns = append(columns, Column{field: version})
 	}
 	return append(columns, fields.markColumns()...)
+}
+
+// SortColumns returns the keys of a --sort as the value of a --columns.
+func SortColumns(sort string) string {
+	names := splitNames(sort)
+	for i, key := range names {
+		names[i] = strings.TrimPrefix(key, "-")
+	}
+	return strings.Join(names, ", ")
+}
+
+// Keeping returns default columns with those that a --columns names, which even a narrow table then has.
+func Keeping(columns []Column, fields Fields, names string) []Column {
+	kept, _ := ParseColumns(names, fields) // the query has checked them
+	for _, k := range kept {
+		i := slices.IndexFunc(columns, func(c Column) bool { return c.Name() == k.Name() })
+		if i < 0 {
+			i, columns = len(columns), append(columns, k)
+		}
+		columns[i].rank = rankObjective
+	}
+	return columns
 }
 
 // PlanColumns returns the columns of trials that have not run: the parameters that differ, by the sweep's file

@@ -9,15 +9,15 @@ import (
 )
 
 // cheap are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
-var cheap = []string{"VARIED", "CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
+var cheap = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
 
-// PrintTable prints a table that fits the terminal, and omits empty columns.
-func (a *App) PrintTable(heads []string, rows [][]string) error {
+// PrintTable prints a table that fits the terminal, and omits empty columns. The optional columns are dropped after the cheap ones.
+func (a *App) PrintTable(heads []string, rows [][]string, optional ...string) error {
 	columns := slices.DeleteFunc(tabular.Columns(heads, rows), func(c tabular.Column) bool {
 		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })
 	})
 	for i := range columns {
-		if at := slices.Index(cheap, columns[i].Head); at >= 0 {
+		if at := slices.Index(slices.Concat(optional, cheap), columns[i].Head); at >= 0 {
 			columns[i].Rank = 2 + at
 		}
 	}

@@ -30,6 +30,8 @@ type Route struct {
 
 	Subject string                           // the sweep or trial that the command names; may be empty
 	Say     func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
+	// OnConnect is called with each client that Connect returns. It may be nil.
+	OnConnect func(context.Context, *Client)
 }
 
 // Purpose says what a command needs from a coordinator, and what may stand in if none runs on the home.
@@ -61,11 +63,16 @@ const (
 // A login over SSH comes before the home, and is ignored with HomeFirst.
 //
 // For ToEnd and ToWork, sweep is the sweep that the command works on.
-func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (c *Client, err error) {
 	if r.SSHLogin() != "" {
-		return r.connectSSH(ctx, to, sweep)
+		c, err = r.connectSSH(ctx, to, sweep)
+	} else {
+		c, err = r.connectPatiently(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
 	}
-	return r.connectPatiently(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
+	if err == nil && r.OnConnect != nil {
+		r.OnConnect(ctx, c)
+	}
+	return c, err
 }
 
 func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client, error) {

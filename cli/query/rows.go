@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -22,6 +23,7 @@ type RowWriter struct {
 	columns string
 	Answer  *analysis.Conclusion // which orders the columns; nil for none
 	Curve   string               // the metric whose curve is drawn beside its value; empty for none
+	Keep    string               // columns that a default table must have, as in --columns
 	sweeps  *SweepSet
 	layout  results.Layout
 	hints   []string
@@ -47,6 +49,7 @@ func (w *RowWriter) begin(fields results.Fields) (err error) {
 	if w.Curve != "" {
 		w.layout.Columns = results.WithCurve(w.layout.Columns, fields, w.Curve)
 	}
+	w.layout.Columns = results.Keeping(w.layout.Columns, fields, w.Keep)
 	for _, c := range w.layout.Columns {
 		w.hints = append(w.hints, c.Hint())
 	}
@@ -56,10 +59,14 @@ func (w *RowWriter) begin(fields results.Fields) (err error) {
 
 // show returns the columns to request from the coordinator.
 func (w *RowWriter) show() string {
+	show := w.columns
 	if w.Curve != "" {
-		return "*, " + results.CurveName(w.Curve)
+		show = "*, " + results.CurveName(w.Curve)
 	}
-	return w.columns
+	if w.Keep != "" {
+		show = cmp.Or(show, "*") + ", " + w.Keep
+	}
+	return show
 }
 
 // end prints the hints of the question and of the columns, and ends the output.

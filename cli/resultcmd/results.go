@@ -177,6 +177,9 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		return results.WriteGroups(out, format, groups, layout)
 	}
 	w := a.query.NewRowWriter(out, of, format, opt.columns, layout)
+	if format == results.Table && opt.columns == "" && opt.sweeps != "" {
+		w.Keep = results.SortColumns(opt.sort)
+	}
 	if width > 0 && format == results.Table && opt.columns == "" && of.HasAtMost(opt.limit, query.MaxSparklines) {
 		w.Curve = of.Objective()
 	}

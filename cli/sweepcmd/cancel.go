@@ -2,6 +2,8 @@ package sweepcmd
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,13 +40,56 @@ func (a *commands) cancel(ctx context.Context, sweep string) error {
 		return err
 	}
 	defer cl.Close()
+	st, err := cancelOn(ctx, cl, sweep)
+	if err != nil {
+		return err
+	}
+	return a.printResult(apijson.FromSweep(st), "%s is %s: %s trials ended, %d being stopped", st.Name, st.State, console.EndedOfTotal(st), st.Counts.Running)
+}
+
+func cancelOn(ctx context.Context, cl *home.Client, sweep string) (*sweeps.SweepStatus, error) {
 	st, err := cl.Cancel(ctx, sweep)
 	for err == nil && cl.Offline && !st.State.Terminal() {
 		time.Sleep(10 * time.Millisecond) // until the running trials are given up
 		st, err = cl.Sweep(ctx, sweep)
 	}
+	return st, err
+}
+
+// interruptedAmong returns the sweeps that must be canceled before their files are deleted. A sweep that has not ended is an error if a
+// coordinator is running, or if only a pattern names it.
+func interruptedAmong(cl *home.Client, list []*sweeps.SweepStatus, names []string) (interrupted []string, err error) {
+	for _, st := range list {
+		switch isNamed := slices.Contains(names, st.Name) || slices.Contains(names, string(st.ID)); {
+		case st.State.Terminal():
+		case cl.Offline && isNamed:
+			interrupted = append(interrupted, st.Name)
+		default:
+			return nil, fmt.Errorf("%w: sweep %q is still %s\nhint: cancel it first with `swath cancel %s`", sweeps.ErrConflict, st.Name, st.State, st.Name)
+		}
+	}
+	return interrupted, nil
+}
+
+// cancelInterrupted replaces the client of a home's files by one that may end these sweeps, and cancels them. Such a client gives up
+// their running trials, so it must not exist before the user has confirmed.
+func (a *commands) cancelInterrupted(ctx context.Context, cl *home.Client, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	cl.Close()
+	ending, err := a.Config.Only(false).Connect(ctx, home.ToTidy, names...)
 	if err != nil {
 		return err
 	}
-	return a.printResult(apijson.FromSweep(st), "%s is %s: %s trials ended, %d being stopped", st.Name, st.State, console.EndedOfTotal(st), st.Counts.Running)
+	if *cl = *ending; !cl.Offline {
+		return fmt.Errorf("%w: a coordinator has started meanwhile, so nothing was deleted", sweeps.ErrConflict)
+	}
+	for _, name := range names {
+		if _, err := cancelOn(ctx, cl, name); err != nil {
+			return err
+		}
+		a.Note("%s was interrupted, and is now cancelled", name)
+	}
+	return nil
 }

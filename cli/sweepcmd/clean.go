@@ -26,6 +26,7 @@ func (a *commands) cleanCommand() *cobra.Command {
 		Long: `Delete the checkpoints or artifacts of sweeps that have ended, including the best model, from the coordinator and the
 workers. Trials, curves and logs stay. The command asks for confirmation unless you pass --yes.
 
+An interrupted sweep must be named without a pattern, and is cancelled.
 Checkpoints that another sweep needs stay. A worker that is offline deletes its files when it next connects.`,
 		Example: `  swath clean quickstart --checkpoints
   swath clean 'vit-*' --checkpoints --artifacts --dry-run`,
@@ -64,6 +65,10 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean)
 	if err != nil {
 		return err
 	}
+	interrupted, err := interruptedAmong(cl, list, names)
+	if err != nil {
+		return err
+	}
 	preview := what
 	preview.DryRun = true
 	var parts []string
@@ -73,12 +78,20 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean)
 			return err
 		}
 		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(what, size), st.Name, app.OtherOwner(cl, st)))
+		if !st.State.Terminal() {
+			a.Warn("%s is interrupted; cleaning cancels it, and includes the files of its unfinished trials", st.Name)
+		}
 		if len(size.ReusedBy) > 0 {
 			a.Warn("the files of %s are also those of the results that %s reused", st.Name, strings.Join(size.ReusedBy, ", "))
 		}
 	}
 	if !a.Yes && !what.DryRun {
 		if err := a.Confirm("delete "+strings.Join(parts, ", and ")+" permanently?", "nothing was deleted"); err != nil {
+			return err
+		}
+	}
+	if !what.DryRun {
+		if err := a.cancelInterrupted(ctx, cl, interrupted); err != nil {
 			return err
 		}
 	}

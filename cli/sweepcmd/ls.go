@@ -35,7 +35,8 @@ func (a *commands) lsCommand() *cobra.Command {
 		Use:   "ls [SWEEP...]",
 		Short: "List sweeps",
 		Long: `List sweeps. BEST is the result of the winning configuration: its mean over seeds and folds, as in the summary.
-PROJECT is the end of the sweep's working directory, and VARIED lists its hyperparameters.`,
+PROJECT is the end of the sweep's working directory, and VARIED lists its hyperparameters. CHANGED names the files,
+config keys, data and parameters that differ from the previous sweep of that directory; swath compare shows how.`,
 		Example: `  swath ls
   swath ls 'vit-*' --state running
   swath ls --project .`,
@@ -123,39 +124,41 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 		tellInterrupted(cl, st)
 	}
 	heads, rows := sweepTable(list, cl.User())
-	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED")
+	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED", "AGE", "CHANGED")
+	history := readHistory(ctx, cl, all)
 	var asked sync.WaitGroup
 	for i, st := range list {
-		row := append(slices.Insert(rows[i], bestColumn, "-"), projectName(st.WorkDir, all), "-")
-		if rows[i] = row; i < mostValued {
-			asked.Go(func() { row[bestColumn], row[len(row)-1] = a.bestValue(ctx, cl, st), variedBy(ctx, cl, st.ID) })
-		}
+		asked.Go(func() {
+			best, varied, changed := "-", "-", ""
+			if i < mostValued {
+				best, varied, changed = a.bestValue(ctx, cl, st), history[st.ID].varied(), history[st.ID].changed()
+			}
+			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, age(console.Now().Sub(st.Created)), changed)
+		})
 	}
 	asked.Wait()
-	return a.PrintTable(heads, rows)
+	optional := []string{"VARIED", "FAILED", "RUNNING", "DISK"}
+	if !slices.ContainsFunc(list, func(st *sweeps.SweepStatus) bool { return st.WorkDir != list[0].WorkDir }) {
+		optional = append(optional, "PROJECT")
+	}
+	return a.PrintTable(heads, rows, optional...)
 }
 
 const (
 	bestColumn = 4
-	mostValued = 30 // sweeps have their best value and hyperparameters in the list: each takes three requests
+	mostValued = 30 // sweeps have their best value, hyperparameters and changes in the list: each takes four requests
 )
 
-// variedBy returns the first few hyperparameters of a sweep.
-func variedBy(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
-	const most = 4
-	st, err := cl.Sweep(ctx, string(id)) // with its file
-	if err != nil {
-		return "-"
+// age formats how long ago a sweep was created.
+func age(d time.Duration) string {
+	switch hours := int(d.Hours()); {
+	case hours < 1:
+		return "<1h"
+	case hours < 48:
+		return fmt.Sprintf("%dh", hours)
+	default:
+		return fmt.Sprintf("%dd", hours/24)
 	}
-	file, err := spec.Parse(st.Source, st.File)
-	if err != nil {
-		return "-"
-	}
-	names := file.Varied()
-	if len(names) > most {
-		names = append(names[:most-1], fmt.Sprintf("%d more", len(names)-most+1))
-	}
-	return cmp.Or(strings.Join(names, ", "), "-")
 }
 
 // bestValue returns the objective's name and the result of the sweep's winner, as its summary states it.

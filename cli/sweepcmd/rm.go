@@ -29,7 +29,8 @@ func (a *commands) rmCommand() *cobra.Command {
 		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The command asks for confirmation
 unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
 
-A sweep must have ended, so cancel it first if necessary. If other sweeps reused its results, delete those first. Workers
+Cancel a running sweep first. An interrupted one must be named without a pattern.
+If other sweeps reused its results, delete those first. Workers
 delete their copies of the files too, if necessary when they next connect. swath reuses the freed space; to shrink its files, run
 swath compact. To keep the results, use swath clean.`,
 		Example: `  swath rm quickstart
@@ -55,10 +56,11 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
+	interrupted, err := interruptedAmong(cl, list, names)
+	if err != nil {
+		return err
+	}
 	for _, st := range list {
-		if !st.State.Terminal() {
-			return fmt.Errorf("%w: sweep %q is still %s\nhint: cancel it first with `swath cancel %s`", sweeps.ErrConflict, st.Name, st.State, st.Name)
-		}
 		ids = append(ids, st.ID)
 		what = append(what, fmt.Sprintf("%s%s (%s trials, created %s)", st.Name, app.OtherOwner(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
@@ -66,6 +68,9 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		if err := a.Confirm("remove "+strings.Join(what, ", ")+" permanently?", "nothing was removed"); err != nil {
 			return err
 		}
+	}
+	if err := a.cancelInterrupted(ctx, cl, interrupted); err != nil {
+		return err
 	}
 	for _, id := range ids {
 		st, err := cl.Remove(ctx, string(id))

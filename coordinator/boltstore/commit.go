@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"go.etcd.io/bbolt"
@@ -187,6 +188,7 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 	trials.FillPercent = 0.85
 	var sweep sweeps.SweepID
 	var number uint32
+	newIDs := map[rowID][]byte{}
 	for _, r := range rows {
 		if number == 0 || r.key.Sweep != sweep {
 			sweep, number = r.key.Sweep, numberOf(ids, r.key.Sweep)
@@ -220,9 +222,7 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 		// The ids are spread all over their bucket: each write costs a page. So an id that is there
 		// is not written again.
 		if oldID == nil {
-			if err := trialIDs.Put(trialIDKey(id, number, r.key.Index), nil); err != nil {
-				return nil, err
-			}
+			newIDs[rowID{number, r.key.Index}] = trialIDKey(id, number, r.key.Index)
 		}
 		switch {
 		case r.live && !wasLive:
@@ -250,6 +250,12 @@ func putRows(tx *bbolt.Tx, rows []row) (changed []rowID, err error) {
 			if err := noteReuse(tx, numberOf(ids, r.origin), number); err != nil {
 				return nil, err
 			}
+		}
+	}
+	// bbolt splits pages only at the commit, so inserting many keys in random order takes quadratic time.
+	for _, key := range slices.SortedFunc(maps.Values(newIDs), bytes.Compare) {
+		if err := trialIDs.Put(key, nil); err != nil {
+			return nil, err
 		}
 	}
 	return changed, nil

@@ -17,7 +17,7 @@ import (
 // By returns nil if a name is the seed, or is not a parameter.
 func (c *Conclusion) By(names []string) *Conclusion {
 	if slices.ContainsFunc(names, func(name string) bool {
-		return name != results.SeedParam && (slices.Contains(c.roles.average, name) || slices.Contains(c.roles.progress, name))
+		return c.roles.isNoSeed(name) && (slices.Contains(c.roles.average, name) || slices.Contains(c.roles.progress, name))
 	}) {
 		c = ConcludeFor(c.Metric, c.file, c.rows, names...)
 	}

@@ -330,7 +330,7 @@ func contenders(metric string, file *spec.Spec, rows []results.Row) (trials []co
 	if len(groups) == len(trials) {
 		return trials, names, "trial"
 	}
-	if file.Method == spec.Grid && roles.ofRole(spec.Average) == nil {
+	if file.Method == spec.Grid && !slices.ContainsFunc(roles.ofRole(spec.Average), roles.isNoSeed) {
 		return balanced(groups), names, "trial"
 	}
 	trials = nil

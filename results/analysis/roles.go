@@ -13,6 +13,7 @@ import (
 type roles struct {
 	configurations spec.Configurations
 
+	seeds    []string // whatever the sweep file calls them
 	average  []string // seeds and folds: trials that differ only in these are repetitions of a configuration
 	separate []string // datasets and compared methods: each value has its own ranking
 	// progress has the budget of a multi-fidelity search, followed by the derived parameters, which may depend on it.
@@ -24,6 +25,7 @@ type roles struct {
 func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	names := []string{results.SeedParam}
 	r.configurations = file.Configurations(tuned...)
+	r.seeds = append(file.SeedParameters(), results.SeedParam)
 	r.progress = r.configurations.Budget
 	for _, p := range file.Space.Parameters() {
 		if p.Name != results.SeedParam {
@@ -74,6 +76,9 @@ func pointKey(params sweeps.Params, names ...string) string {
 
 // key identifies the configuration of a trial.
 func (r roles) key(params sweeps.Params) string { return r.configurations.Key(params) }
+
+// isNoSeed is true for folds, for example.
+func (r roles) isNoSeed(name string) bool { return !slices.Contains(r.seeds, name) }
 
 // besidesSeed returns the parameters in which the trials of a configuration differ, other than the one called seed.
 func (r roles) besidesSeed() []string {

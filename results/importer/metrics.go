@@ -43,6 +43,13 @@ func (t *table) isMetric(c column) bool {
 	return spelled(c.name) == "epoch" && slices.ContainsFunc(t.names, func(name string) bool { return strings.HasSuffix(spelled(name), "epochs") })
 }
 
+// isGroupedWithMetrics reports whether a numeric column has the prefix of a metric, as train/grad_norm has that of train/loss.
+func (t *table) isGroupedWithMetrics(c column, all []column) bool {
+	group, _, isGrouped := strings.Cut(c.name, "/")
+	inGroup := func(other column) bool { return other.role == metric && strings.HasPrefix(other.name, group+"/") }
+	return isGrouped && slices.ContainsFunc(all, inGroup) && t.any(c.at, isNumber)
+}
+
 // isRound reports whether a user would choose a number: it has one significant digit, or is a power of two.
 func isRound(x float64) bool {
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'g', 1, 64), 64) // it was just printed

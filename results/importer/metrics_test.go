@@ -22,6 +22,7 @@ func TestMetricsAreToldFromHyperparameters(t *testing.T) {
 		{table, Options{Metrics: []string{"val_loss"}}, "t: minimize val_loss\nfinished " + params + " f1[0]=0.71 test_acc[0]=0.81 train_loss[0]=0.31 val_acc[0]=0.91 val_kappa[0]=0.51 val_loss"},
 		{table, Options{Metrics: []string{"val_loss"}, Params: []string{"f1"}}, `{"cost":0.1,"f1":0.71,"grad_acc_steps":1,`},
 		{table, Options{Metrics: []string{"val_loss"}, Params: []string{"lr"}}, `finished {"lr":0.1} `},
+		{"opt/lr,train/loss,train/global_step\n0.1,0.53,400\n0.2,0.47,800\n", Options{Metrics: []string{"train/loss"}}, " train/global_step[0]=400"},
 		{table, Options{}, "as in --metric val_acc;"},
 		{ray, Options{Metrics: []string{"loss"}}, `finished {"lr":0.1,"model.width":64} accuracy[5]=0.91 loss[5]=0.31` + "\n"},
 		{ray, Options{}, `finished {"lr":0.1,"model.width":64} accuracy[5]=0.91 loss[5]=0.31` + "\n"},

@@ -295,6 +295,8 @@ func (o Options) settle(t *table, columns []column) error {
 		c := &columns[i]
 		switch {
 		case c.role != unknown:
+		case t.isGroupedWithMetrics(*c, columns):
+			c.role = metric
 		case !params && namesRuns(t, columns, i):
 			c.role = left
 		case !params:

@@ -68,7 +68,7 @@ func TestCancelWhereNoCoordinatorRuns(t *testing.T) {
 	run = harness.Start(t, "run", gone.File, "--home", home, "--slots", "2")
 	gone.Await(2)
 	run.Kill()
-	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 2).Stderr(t, "cancel it first")
+	harness.Swath(t, "rm", "gon*", "--home", home, "--yes").Want(t, 2).Stderr(t, "cancel it first")
 	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled", "0 being stopped")
 	harness.Swath(t, "status", "gone", "--home", home).Want(t, 0).Stdout(t, "cancelled", "0 running")
 	harness.Swath(t, "status", "kept", "--home", home).Want(t, 0).Stdout(t, "running", "0/3 ended")

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"swath/cli/home"
+	"swath/cli/sweepfile"
+	"swath/sweeps"
+)
+
+// successorNote returns a function that says, once, if the file of the sweep that a command names has started a newer one. The name in
+// the file still means the old sweep.
+func (a *invocation) successorNote(subject string, args []string) func(context.Context, *home.Client) {
+	name, _, _ := strings.Cut(subject, "/")
+	if name == "" {
+		return nil
+	}
+	var once sync.Once
+	return func(ctx context.Context, cl *home.Client) {
+		once.Do(func() {
+			all, _ := cl.Sweeps(home.WithoutRetry(ctx)) // the command's own request reports the error
+			if next := successorOf(name, all); next != "" && !slices.Contains(args, next) {
+				a.Note("note: the file of %s has since started a newer sweep, %s", name, next)
+			}
+		})
+	}
+}
+
+// successorOf returns the latest later sweep of the same file whose name differs only in its number, or "". all has the latest first.
+func successorOf(name string, all []*sweeps.SweepStatus) string {
+	at := slices.IndexFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Name == name })
+	if at < 0 {
+		return ""
+	}
+	hasSameFile := func(sw *sweeps.SweepStatus) bool {
+		return sw.WorkDir == all[at].WorkDir && sw.By == all[at].By && filepath.Base(sw.File) == filepath.Base(all[at].File)
+	}
+	first := name
+	for _, sw := range all[at:] {
+		if sweepfile.IsNumberedName(name, sw.Name) {
+			first = sw.Name
+		}
+	}
+	for _, sw := range all[:at] {
+		if hasSameFile(sw) && sweepfile.IsNumberedName(sw.Name, first) {
+			return sw.Name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,77 @@
+package sweepcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"swath/cli/home"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// listedSweep reads the details of a sweep when ls needs them. ls omits what cannot be read, such as the code for a viewer.
+type listedSweep struct {
+	previous *listedSweep // of the same directory and user; nil for the first
+	file     func() (*sweeps.Sweep, *spec.Spec)
+	text     func() sweeps.SourceText
+}
+
+// readHistory links the sweeps, of which the latest is first, with their predecessors.
+func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus) map[sweeps.SweepID]*listedSweep {
+	history, latest := map[sweeps.SweepID]*listedSweep{}, map[[2]string]*listedSweep{}
+	for _, st := range slices.Backward(all) {
+		project := [2]string{st.WorkDir, st.By}
+		s := &listedSweep{previous: latest[project]}
+		s.file = sync.OnceValues(func() (*sweeps.Sweep, *spec.Spec) {
+			if full, err := cl.Sweep(ctx, string(st.ID)); err == nil {
+				if file, err := spec.Parse(full.Source, full.File); err == nil {
+					return full.Sweep, file
+				}
+			}
+			return nil, nil
+		})
+		s.text = sync.OnceValue(func() sweeps.SourceText {
+			text, _ := cl.SourceText(ctx, st.ID)
+			return text
+		})
+		if history[st.ID] = s; st.WorkDir != "" {
+			latest[project] = s
+		}
+	}
+	return history
+}
+
+// varied returns the first few hyperparameters.
+func (s *listedSweep) varied() string {
+	if _, file := s.file(); file != nil && len(file.Varied()) > 0 {
+		return firstFew(file.Varied(), 4)
+	}
+	return "-"
+}
+
+// changed returns the first few differences from the previous sweep.
+func (s *listedSweep) changed() string {
+	if s.previous == nil {
+		return ""
+	}
+	var before, after spec.Submitted
+	before.Sweep, before.Spec = s.previous.file()
+	after.Sweep, after.Spec = s.file()
+	if before.Spec == nil || after.Spec == nil {
+		return ""
+	}
+	if a, b := before.Sweep.Code, after.Sweep.Code; a.Sources != b.Sources || a.Version != b.Version {
+		before.Text, after.Text = s.previous.text(), s.text()
+	}
+	return firstFew(after.ChangedSince(before), 3)
+}
+
+func firstFew(names []string, most int) string {
+	if len(names) > most {
+		names = append(names[:most-1:most-1], fmt.Sprintf("%d more", len(names)-most+1))
+	}
+	return strings.Join(names, ", ")
+}
