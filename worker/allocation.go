@@ -64,7 +64,7 @@ func (at *attempt) blameTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outc
 	}
 	length := cmp.Or(cfg.Lent, cfg.Until.Sub(at.agent.started))
 	shown := length.Round(time.Second)
-	if length > time.Minute {
+	if length > 50*time.Second {
 		shown = length.Round(time.Minute) // older versions of Slurm say only how much time is left
 	}
 	out.Message = fmt.Sprintf("its job reached the time limit of %s", shown)

@@ -201,8 +201,11 @@ func (a *Agent) watchGPUs(ctx context.Context) {
 func (a *Agent) checkGPUs(ctx context.Context) {
 	a.gpus.findClaims()
 	before, now := a.gpus.refresh(ctx, a.trialsOnGPUs)
-	for _, d := range a.gpus.set.Devices {
+	offered, _ := a.gpus.offer()
+	for _, d := range offered {
 		switch was, is := before[d.ID], now[d.ID]; {
+		case is != "" && was == "" && d.Left > 0:
+			a.log.Info("a GPU has idle programs, so only trials with gpu_memory get it", "gpu", d.Index, "id", d.ID, "why", is)
 		case is != "" && was == "":
 			a.log.Warn("a GPU is temporarily unavailable for trials", "gpu", d.Index, "id", d.ID, "why", is)
 		case is == "" && was != "":

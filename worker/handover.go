@@ -187,6 +187,7 @@ func (at *attempt) conclude() (record []byte, err error) {
 		at.program.warnings = append(slices.Clip(at.program.warnings), unclear, at.sharedFiles(out, at.function()), at.unsearched(), at.unusedGPU())
 	}
 	at.concluded = true
+	at.uploads.SaveScore()
 	if at.view != nil {
 		at.agent.removeView(at.uploads.CheckpointDir, refugeIn(at.dir))
 	}

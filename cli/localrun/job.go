@@ -75,7 +75,9 @@ func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 			}
 			continue
 		}
-		a.Note("the swath process that ran %s has ended; continuing in this one", j.target.Name)
+		if home.Launcher(a.Config.Home) == "" { // otherwise, serveJob refuses
+			a.Note("the swath process that ran %s has ended; continuing in this one", j.target.Name)
+		}
 	}
 }
 

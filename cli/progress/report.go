@@ -147,12 +147,13 @@ func (e *ending) nextStep(file *spec.Spec) string {
 		refused := r.Attempts == 0 && len(file.ComputedResources()) > 0 // a rerun would make the same request
 		return r.State == sweeps.TrialFailed && !refused
 	})
+	preempted := slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && r.Class == sweeps.ClassPreempted })
 	switch check := e.check(file); {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case runs && e.State == sweeps.SweepPaused:
 		return fmt.Sprintf("continue with `swath resume %s`", name)
-	case runs && failed && e.Counts.Finished == 0 && sweepfile.PathOf(e.Sweep) != "" && file.Task().SavedFunction() == "":
+	case runs && failed && !preempted && e.Counts.Finished == 0 && sweepfile.PathOf(e.Sweep) != "" && file.Task().SavedFunction() == "":
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
 	case runs && e.fix() != "":
 		return e.fix()

@@ -85,14 +85,7 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 	}
 	_, running, _ := a.upCoordinator().Running() // Stop reports the error
 	if isUnmanaged := !running && home.InUse(a.Config.Home); reply.Launches && !isUnmanaged {
-		LauncherStopping.Set(a.Config.Home, true)
-		defer LauncherStopping.Set(a.Config.Home, false)
-		if r.remote {
-			adoptLogin(ctx)
-		}
-		if reply.Canceled, err = a.cancelJobs(ctx); err != nil {
-			reply.Problems = append(reply.Problems, fmt.Sprintf("cannot cancel the Slurm jobs, so they finish their trials: %v", err))
-		}
+		defer a.endJobs(ctx, r, &reply)()
 	}
 	stopped, err := a.upCoordinator().Stop(ctx, syscall.SIGTERM)
 	if stopped {
@@ -155,6 +148,9 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 		reply.Change = coordinatorRestarted
 	default:
 		return reply, nil
+	}
+	if flagValues(last.Flags).launches() && !reply.Launches { // swath down would no longer know of them
+		defer a.endJobs(ctx, r, &reply)()
 	}
 	var login []string
 	if r.remote && (reply.Launches || flagValues(last.Flags).launches()) {
@@ -258,7 +254,5 @@ func (a *commands) noteCoordinator(reply coordinatorReply, addr, dir string) {
 	if reply.Launches && reply.Python != "" {
 		a.Note("Python of the jobs, unless the sweep file has a setup: %s", reply.Python)
 	}
-	for _, problem := range reply.Problems {
-		a.Warn("%s", problem)
-	}
+	a.noteJobs(reply)
 }

@@ -74,7 +74,7 @@ func (v flagValues) launches() bool { return v.value(launchFlag) != "" }
 
 func (v flagValues) checkLauncher() error {
 	if v.launches() && v.value(launchFlag) != slurm {
-		return fmt.Errorf("%w: --launch %s: only slurm is supported\nhint: the launch command has the other schedulers", sweeps.ErrInvalid, v.value(launchFlag))
+		return fmt.Errorf("%w: --launch %s: only slurm is supported\nhint: `swath launch --help` lists the other schedulers", sweeps.ErrInvalid, v.value(launchFlag))
 	}
 	return nil
 }
@@ -127,6 +127,19 @@ func (m LauncherMark) Set(home string, on bool) {
 	}
 }
 
+// endJobs cancels the launcher's jobs, and keeps it from submitting others until done is called.
+func (a *commands) endJobs(ctx context.Context, r coordinatorRequest, reply *coordinatorReply) (done func()) {
+	LauncherStopping.Set(a.Config.Home, true)
+	if r.remote {
+		adoptLogin(ctx)
+	}
+	var err error
+	if reply.Canceled, err = a.cancelJobs(ctx); err != nil {
+		reply.Problems = append(reply.Problems, fmt.Sprintf("cannot cancel the Slurm jobs, so they finish their trials: %v", err))
+	}
+	return func() { LauncherStopping.Set(a.Config.Home, false) }
+}
+
 // cancelJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
 func (a *commands) cancelJobs(ctx context.Context) (int, error) {
 	const patience = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
@@ -149,10 +162,10 @@ func (a *commands) cancelJobs(ctx context.Context) (int, error) {
 	}
 }
 
-// noteJobs reports what has happened to the launcher's jobs when the coordinator was stopped.
+// noteJobs reports the canceled jobs of a reply, and its problems.
 func (a *commands) noteJobs(reply coordinatorReply) {
 	if reply.Canceled > 0 {
-		a.Note("cancelled %s; their trials are requeued", plural.Count(reply.Canceled, "Slurm job"))
+		a.Note("cancelled %s; any trials in them are requeued", plural.Count(reply.Canceled, "Slurm job"))
 	}
 	for _, problem := range reply.Problems {
 		a.Warn("%s", problem)

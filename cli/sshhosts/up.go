@@ -78,7 +78,9 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
   swath down`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			args = TakeLauncherArgs(cmd, args)
+			if args = TakeLauncherArgs(cmd, args); len(args) > 0 && strings.HasPrefix(args[0], "-") {
+				return fmt.Errorf("%s is not a host\nhint: to pass options to sbatch, add --launch slurm before --", args[0])
+			}
 			opt.workerFlags = workerArgs(cmd.Flags())
 			opt.coordinatorFlags = givenFlags(cmd.Flags(), coordinatorFlagSet())
 			if opt.on == "" {

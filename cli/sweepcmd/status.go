@@ -81,7 +81,7 @@ func (a *commands) whyIdle(ctx context.Context, cl *home.Client, st *sweeps.Swee
 	case cl.Offline && cl.OverSSH():
 		return []string{console.OneLine(cl.StoppedError())}, nil
 	case cl.Offline && home.Launcher(a.Config.Home) != "":
-		return []string{"no coordinator runs in this swath home; `swath up` starts it, and resumes the sweep in Slurm jobs"}, nil
+		return []string{"no coordinator runs in this swath home; `swath up` starts it, collects the results of its jobs, and resumes the sweep"}, nil
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
 			command.Quoted(st.Name))}, nil

@@ -9,7 +9,8 @@ import (
 // A trial that needs longer than a scheduler's job lasts, and cannot resume, would start over in every job. It gets a second job, which
 // may be longer or faster, and then fails.
 
-const timeLimitFix = "give the jobs more time, with timeout in the sweep file or a scheduler option such as --time, or let the script resume from checkpoints"
+const timeLimitFix = "give the jobs more time, with the launcher's -- --time=LIMIT or else timeout in the sweep file, " +
+	"or let the script resume from checkpoints; then rerun the failed trials"
 
 // checkTimeLimit marks the outcome of an attempt that has wasted a whole allocation. Outlasted stays set only if the trial must fail.
 func (p *Policy) checkTimeLimit(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {

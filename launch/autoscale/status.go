@@ -30,6 +30,8 @@ func (k *Autoscaler) status(d launch.Demand, jobs []launch.Observed, refused err
 		return sweeps.LaunchStatus{Text: text + because(reason[s]), Notable: s == launch.Stuck || reason[s] != ""}
 	}
 	switch {
+	case refused != nil && k.options.InCoordinator:
+		return k.problem("cannot submit a job", fmt.Errorf("%w\nhint: change the resources in the sweep file, or repeat swath up with --launch slurm and other options after --", refused))
 	case refused != nil:
 		return k.problem("cannot submit a job", refused)
 	case count[launch.Stuck] > 0:

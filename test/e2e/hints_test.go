@@ -261,6 +261,7 @@ var notProvoked = map[string]string{
 	"`swath up HOST...`":                  "needs SSH",
 	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
 	"to train on this machine instead":    "needs Slurm; test/journeys follows it",
+	"lists the other schedulers":          "only prints help",
 	"finish it here with":                 "needs SSH; test/journeys follows it",
 	"`swath login %":                      "needs SSH; test/journeys follows it",
 	"ranks by the curve without":          "needs a sweep of a release; TestAReleasedSweepKeepsItsReadingUntilItIsReread follows it",

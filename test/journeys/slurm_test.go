@@ -123,7 +123,7 @@ func TestSlurmFromALaptop(t *testing.T) {
 	l.allow(0)
 	laptop.ok("swath submit sweep.yaml --name second")
 	l.awaitStarted("second", 2)
-	laptop.ok("swath down").Stderr(t, "Slurm jobs; their trials are requeued").Stdout(t, "next swath up --on login")
+	laptop.ok("swath down").Stderr(t, "Slurm jobs; any trials in them are requeued").Stdout(t, "next swath up --on login")
 	login.ok(emptyQueue)
 
 	// The guide's job runs the coordinator instead.

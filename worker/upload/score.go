@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/trainer/protocol"
 	"swath/worker/bundle"
@@ -116,6 +117,9 @@ func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
 		return score{value: stated.Value, step: stated.Step, pairing: sweeps.PairingReported, final: true}
 	}
 	saved := at.lastSave(a.Name)
+	if known, is := at.handedOverScore(saved); is {
+		return known
+	}
 	own, final := seen.pair(saved, time.Now(), at.finished())
 	// Times tell nothing about a fast script, but if it names its checkpoints, its report has the order.
 	isStated := func(v sighting) bool {
@@ -126,9 +130,33 @@ func (at *Attempt) scoreOf(a *announced, stated *exec.Placed) score {
 	case named && stated != nil && slices.ContainsFunc(seen.list, isStated):
 		return score{value: stated.Value, step: stated.Step, final: true}
 	case own != nil:
+		at.paired.Store(&pairedSave{saved.ended, own.Value, own.Step, own.pairing(saved)})
 		return score{value: own.Value, step: own.Step, pairing: own.pairing(saved), final: true}
 	}
 	return score{value: math.NaN(), unclear: stated != nil || len(seen.list) > 0, final: final}
+}
+
+// pairedSave is the value that goes with the save at a time. Only an agent that has watched the attempt can find it.
+type pairedSave struct {
+	Saved   time.Time
+	Value   float64
+	Step    int64
+	Pairing sweeps.Pairing
+}
+
+const pairedFile = "paired.json"
+
+// SaveScore leaves the score of the latest save in the attempt's directory, for an agent that uploads it from elsewhere.
+func (at *Attempt) SaveScore() {
+	if p := at.paired.Load(); p != nil {
+		_ = fileio.ReplaceJSON(filepath.Join(at.Dir, pairedFile), p) // without it, the score is unknown
+	}
+}
+
+func (at *Attempt) handedOverScore(saved saveTimes) (_ score, ok bool) {
+	var p pairedSave
+	ok = at.SavedIn != "" && fileio.ReadJSON(filepath.Join(at.Dir, pairedFile), &p) == nil && p.Saved.Equal(saved.ended)
+	return score{value: p.Value, step: p.Step, pairing: p.Pairing, final: true}, ok
 }
 
 // builtinScore is scoreOf for a built-in trainer. It saves right after each evaluation, and may save again before the next one.

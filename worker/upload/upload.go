@@ -160,6 +160,7 @@ type Attempt struct {
 	unusable              string             // likewise
 	cancel                context.CancelFunc // ends the upload that is under way; may be nil
 
+	paired    atomic.Pointer[pairedSave]
 	saving    saving    // see checkpoint.go
 	gathering gathering // see artifacts.go
 }
