@@ -30,7 +30,7 @@ func TestTheListSaysWhatChanged(t *testing.T) {
 		{"config.yaml", "secret-a", "secret-b", "data.path"},
 		{"data/x.csv", "1", "22", "data"},
 		{"s.yaml", "[1, 2]", "[3, 4]", "lr"},
-		{"s.yaml", "name: loss", "name: acc", "metric"},
+		{"s.yaml", "[sh,", "[sh, -e,", "command"},
 	} {
 		files[edit.file] = strings.Replace(files[edit.file], edit.from, edit.to, 1)
 		for name, text := range files {
