@@ -42,7 +42,7 @@ commands.`,
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420
   swath coordinator --listen 0.0.0.0:7420 --advertise swath.lab:7420 --hide-tokens
-  swath coordinator --listen 0.0.0.0:7420 --launch slurm -- --partition=gpu`,
+  swath coordinator --listen 0.0.0.0:7420 --launch slurm -- -p gpu`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return app.ExactArgs(0, "no arguments")(cmd, sshhosts.TakeLauncherArgs(cmd, args))
 		},

@@ -71,7 +71,7 @@ you pass new ones, even after swath down. Clear them with --idle-exit 0, --share
 swath down HOST --forget. With HOST, all other worker flags return to their defaults unless you pass them.`,
 		Example: `  swath up gpu1 gpu2 gpu3 gpu4 --on gpu1
   swath up gpu1 gpu2
-  swath up --on login.cluster --launch slurm --max 20 -- --partition=gpu
+  swath up --on login.cluster --launch slurm --max 20 -- -p gpu
   swath up anna@gpu5 --gpus device=0,1
   swath up ssh root@203.0.113.7 -p 22041 -i ~/.ssh/id_ed25519 --remote-home /workspace/swath
   swath up --status
