@@ -34,6 +34,14 @@ func (t trial) ended() bool {
 // hasResult reports whether the trial has finished, even if its result was discarded afterward.
 func (t trial) hasResult() bool { return t.ended() && (t.Class == "ok" || t.Class == "stopped") }
 
+// jsonTrial is a line of results. JSON has NaN as a string.
+type jsonTrial struct {
+	Index   int
+	State   string
+	Params  map[string]int
+	Metrics map[string]any
+}
+
 type status struct {
 	State                       string
 	Finished, Failed, Cancelled int
@@ -114,7 +122,7 @@ func (r *run) finish() {
 // checkOutcome checks the ended sweep, and removes it.
 func (r *run) checkOutcome() {
 	trials := r.trials()
-	for _, row := range parseLines[trial](r.cluster, r.query("results s --format jsonl")) {
+	for _, row := range parseLines[jsonTrial](r.cluster, r.query("results s --format jsonl")) {
 		t := trials[row.Index]
 		t.Params = row.Params
 		trials[row.Index] = t
@@ -241,7 +249,7 @@ func (r *run) checkExport() {
 	r.mustWithSpace("import " + r.path("export") + " --name copy")
 	results := func(sweep string) map[string]int {
 		counts := map[string]int{}
-		for _, t := range parseLines[trial](r.cluster, r.query("results "+sweep+" --format jsonl")) {
+		for _, t := range parseLines[jsonTrial](r.cluster, r.query("results "+sweep+" --format jsonl")) {
 			if t.State == "finished" {
 				counts[fmt.Sprintf("x=%d loss=%v", t.Params["x"], t.Metrics["loss"])]++
 			}

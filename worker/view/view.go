@@ -45,8 +45,9 @@ type View struct {
 	mu sync.Mutex
 	state
 	// Partial are the directories in which a recursive search misses files; see package mirror.
-	Partial []string
-	copies  bool // a hard link has failed, so stored outputs may be copies
+	Partial  []string
+	copies   bool // a hard link has failed, so stored outputs may be copies
+	removing bool // its state is no longer saved, which would fail on a full disk
 }
 
 // stateFile exists from the moment that a script may run in the view.
@@ -158,7 +159,12 @@ func Open(dir string) (*View, error) {
 	return v, err
 }
 
-func (v *View) save() error { return fileio.ReplaceJSON(filepath.Join(v.dir, stateFile), &v.state) }
+func (v *View) save() error {
+	if v.removing {
+		return nil
+	}
+	return fileio.ReplaceJSON(filepath.Join(v.dir, stateFile), &v.state)
+}
 
 func (v *View) tree() string { return filepath.Join(v.dir, "tree") }
 
@@ -261,7 +267,10 @@ func (v *View) Close(refuge string) error {
 func Remove(dir, refuge string) error {
 	v, err := Open(dir)
 	if v != nil && err == nil {
-		err = v.Close(refuge)
+		v.removing = true
+		if err = v.Close(refuge); err == nil {
+			err = os.Remove(filepath.Join(dir, stateFile)) // first, or closing a half-removed view would delete stored outputs
+		}
 	}
 	if err == nil {
 		return fileio.RemoveTree(dir)

@@ -4,6 +4,7 @@ package view
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -235,4 +236,17 @@ func TestALinkIsStoredWithItsNewTarget(t *testing.T) {
 	f.run(v, "cd checkpoints; echo 2 >2.pt; ln -sf 2.pt last.pt; rm 1.pt")
 	must(t, v.storeUntilStable(listed))
 	f.want(v.Store, map[string]string{"checkpoints/2.pt": "2", "checkpoints/last.pt": "2"})
+}
+
+func TestAViewIsRemovedEvenIfItsStateCannotBeSaved(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	v := f.create("0")
+	f.run(v, "echo 1 >checkpoints/m")
+	must(t, os.MkdirAll(filepath.Join(v.dir, fmt.Sprintf("%s.%d.tmp", stateFile, os.Getpid()), "in the way"), 0o755))
+	if v.save() == nil {
+		t.Fatal("the state can be saved")
+	}
+	f.remove(v)
+	f.want(v.Store, map[string]string{"checkpoints/m": "1"})
 }
