@@ -19,9 +19,9 @@ type tile struct {
 
 	// stripSize is how much of B stays in the second-level cache while a block of A passes by.
 	stripSize int
-	// useStrips enables [strips]. It was tuned for AVX2, whose CPUs have small second-level caches, and has not been
-	// measured with AVX-512.
-	useStrips bool
+	// roundsAsPanels makes [strips] sum the terms in the blocks of [panel], so that both give the same bits. Released versions
+	// used only panels with AVX-512, and an upgrade must not change a result.
+	roundsAsPanels bool
 
 	// kernels[v-1] computes a tile that is v vectors wide. The last is the full tile, the others are for the columns left
 	// over at the right edge. See gen/kernel/gemm.go.

@@ -2,7 +2,7 @@
 
 package kernel
 
-// Block sizes of products in strips, measured on a CPU with 512 KiB of L2 cache.
+// Block sizes of products in strips, measured on CPUs with 512 KiB and 1 MiB of L2 cache.
 const (
 	// stripSlivers is the number of slivers of A in a block, which stays in the L2 cache.
 	stripSlivers = 12
@@ -35,17 +35,30 @@ type strips struct {
 
 // inStrips reports whether p is computed in strips. The answer depends only on the shape, because it affects rounding.
 func (t *tile) inStrips(p *product) bool {
-	return t.useStrips && p.k*p.n >= largeB && p.m > 4*t.mr && p.m <= 2*p.n && (!p.transA || splits(p.m, p.n, p.k) == 1)
+	isWide := p.k*p.n >= largeB && p.m > 4*t.mr && p.m <= 2*p.n
+	staysSplit := splits(p.m, p.n, p.k) > 1 && (p.transA || t.roundsAsPanels)
+	return isWide && !staysSplit
 }
 
 // gemmStrips computes p in strips on at most threads goroutines.
 func (t *tile) gemmStrips(p product, threads int) {
-	depth := balance(p.k, maxDepth)
-	for l := 0; l < p.k; l += depth {
-		s := strips{tile: t, product: p.sub(0, p.m, 0, p.n, l, min(depth, p.k-l))}
+	for l := 0; l < p.k; {
+		s := strips{tile: t, product: p.sub(0, p.m, 0, p.n, l, t.stripDepth(l, p.k))}
 		s.compute(stripCols, threads)
+		l += s.k
 	}
 	p.finish(threads)
+}
+
+// stripDepth returns the size of the block that begins at term l of k.
+func (t *tile) stripDepth(l, k int) int {
+	if !t.roundsAsPanels {
+		return min(balance(k, maxDepth), k-l)
+	}
+	panel := balance(k, panelDepth)
+	first := l / panel * panel
+	end := min(first+panel, k)
+	return min(t.depth(end-first), end-l)
 }
 
 // adamStrips applies u with the gradient p, unless p has too many terms, and reports whether it did. The weights and

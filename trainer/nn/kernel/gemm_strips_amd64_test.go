@@ -45,7 +45,6 @@ func TestGemmStrips(t *testing.T) {
 
 // TestWideLayersUseStrips guards the speed of the ViT with patch sizes 8 and 16, without a clock.
 func TestWideLayersUseStrips(t *testing.T) {
-	tile := avx2Tile(t)
 	for _, c := range []struct {
 		p    product
 		want bool
@@ -57,8 +56,34 @@ func TestWideLayersUseStrips(t *testing.T) {
 		{product{m: 6500, n: 1024, k: 240}, false},
 		{product{m: 240, n: 1024, k: 6500, transA: true}, false},
 	} {
-		if got := tile.inStrips(&c.p); got != c.want {
-			t.Errorf("%d×%d×%d: in strips is %t, want %t", c.p.m, c.p.n, c.p.k, got, c.want)
+		for _, tile := range []*tile{newTileAVX2(), newTileAVX512()} {
+			if got := tile.inStrips(&c.p); got != c.want {
+				t.Errorf("%d×%d×%d: in strips is %t, want %t", c.p.m, c.p.n, c.p.k, got, c.want)
+			}
+		}
+	}
+}
+
+// Released versions computed these products in panels.
+func TestAVX512StripsGiveTheBitsOfPanels(t *testing.T) {
+	if !slices.Contains(Kernels(), "avx512") {
+		t.Skip("the CPU has no avx512 kernels")
+	}
+	tile, r := newTileAVX512(), rand.New(rand.NewPCG(1, 2))
+	for i, s := range [][3]int{{7, 9, 3}, {73, 530, 500}, {50, 100, 1100}, {40, 110, 3840}, {37, 99, 4101}} {
+		for trans := range 4 {
+			g := gemmCase{transA: trans&1 != 0, transB: trans&2 != 0, m: s[0], n: s[1], k: s[2], alpha: 1}
+			if (i+trans)%2 == 1 {
+				g.alpha, g.beta = -0.75, 0.5
+			}
+			p := g.operands(r)
+			q := *p
+			q.c = slices.Clone(p.c)
+			tile.gemmPanels(p, 2, balance(p.k, panelDepth), panelCols)
+			tile.gemmStrips(q, 2)
+			if at := firstDifference(q.c, p.c); at >= 0 {
+				t.Errorf("%s: element %d differs", g, at)
+			}
 		}
 	}
 }

@@ -9,11 +9,7 @@ var (
 )
 
 func init() {
-	tAVX512 := &tile{
-		set: &setAVX512, mr: 9, nr: 48, lanes: 16, stripSize: 100 << 10,
-		kernels: []microKernel{gemm9x16AVX512, gemm9x32AVX512, gemm9x48AVX512},
-		packA:   packAAVX512, packB: packBAVX512, packBlocks: packBlocksAVX512, packCols: packColsAVX512,
-	}
+	tAVX512 := newTileAVX512()
 	fusedAVX512 := &fused{lanes: 16, packCols: packColsAVX512, widths: []fusedWidth{
 		{[]narrowTile{{13, narrow13x1AVX512}, {5, narrow5x1AVX512}, {1, narrow1x1AVX512}}, softmaxColumns1AVX512, softmaxColumnsGrad1AVX512},
 		{[]narrowTile{{13, narrow13x2AVX512}, {5, narrow5x2AVX512}, {1, narrow1x2AVX512}}, softmaxColumns2AVX512, softmaxColumnsGrad2AVX512},
@@ -24,7 +20,8 @@ func init() {
 	setAVX512 = set{
 		name: "avx512",
 		gemm: tAVX512.gemm, packUnit: tAVX512.nr, packedLen: tAVX512.packedLen, packB: tAVX512.packRows, gemmPacked: tAVX512.gemmPacked,
-		exp: expAVX512, tanh: tanhAVX512, gelu: geluAVX512, expSum: expSumAVX512, max: maxAVX512,
+		adamProduct: tAVX512.adamStrips,
+		exp:         expAVX512, tanh: tanhAVX512, gelu: geluAVX512, expSum: expSumAVX512, max: maxAVX512,
 		add: addAVX512, mul: mulAVX512, axpy: axpyAVX512, scale: scaleAVX512, sum: sumAVX512, dot: dotAVX512, adam: adamAVX512,
 		softmaxGrad: softmaxGradAVX512, dropout: dropoutAVX512,
 		biasGELU: biasGELUAVX512, squares: squaresAVX512, normalize: normalizeAVX512, normSums: normSumsAVX512, normGrad: normGradAVX512,
@@ -60,8 +57,16 @@ func init() {
 
 func newTileAVX2() *tile {
 	return &tile{
-		set: &setAVX2, mr: 6, nr: 16, lanes: 8, stripSize: 48 << 10, useStrips: true,
+		set: &setAVX2, mr: 6, nr: 16, lanes: 8, stripSize: 48 << 10,
 		kernels: []microKernel{gemm6x8AVX2, gemm6x16AVX2},
 		packA:   packAAVX2, packB: packBAVX2, packBlocks: packBlocksAVX2, packCols: packColsAVX2,
+	}
+}
+
+func newTileAVX512() *tile {
+	return &tile{
+		set: &setAVX512, mr: 9, nr: 48, lanes: 16, stripSize: 100 << 10, roundsAsPanels: true,
+		kernels: []microKernel{gemm9x16AVX512, gemm9x32AVX512, gemm9x48AVX512},
+		packA:   packAAVX512, packB: packBAVX512, packBlocks: packBlocksAVX512, packCols: packColsAVX512,
 	}
 }
