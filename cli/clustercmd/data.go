@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -91,7 +93,9 @@ func (a *commands) dataFetchCommand() *cobra.Command {
 		Use:   "fetch NAME",
 		Short: "Download a public dataset into the data directory",
 		Long: `Download a dataset, verify its checksum and unpack it. An interrupted download resumes. A file with the
-correct checksum is not downloaded again.`,
+correct checksum is not downloaded again.
+
+For afhq, the dog faces of the DCGAN sweeps, it names the authors' download and its license. Once afhq.zip is in the data directory, it unpacks that.`,
 		Example: `  swath data fetch cifar10
   swath data fetch cifar10 --url https://mirror.example/cifar-10-binary.tar.gz`,
 		Args: app.ExactArgs(1, "one dataset"),
@@ -103,6 +107,9 @@ correct checksum is not downloaded again.`,
 }
 
 func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions) error {
+	if strings.EqualFold(strings.TrimPrefix(name, "folder:"), data.AFHQ) {
+		return a.unpackAFHQ(ctx, opt)
+	}
 	p := console.NewDownload(a.Stderr, name)
 	o := fetch.Options{URL: opt.url, SHA256: opt.sha256, Progress: p.Update, Space: fileio.Space}
 	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
@@ -135,4 +142,21 @@ func (a *commands) fetch(ctx context.Context, name string, opt dataFetchOptions)
 		a.Warn("the files were downloaded, but the trainers cannot read them: %v", err)
 	}
 	return a.PrintResult(object{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
+}
+
+func (a *commands) unpackAFHQ(ctx context.Context, opt dataFetchOptions) error {
+	if opt != (dataFetchOptions{}) {
+		return errors.New("--url and --sha256 do not apply to afhq, which swath only unpacks")
+	}
+	if err := os.MkdirAll(a.Config.Data, 0o755); err != nil { // the user is about to save the archive there
+		return fmt.Errorf("create the data directory: %w", err)
+	}
+	a.Note("%s", data.AFHQCredit)
+	dir, err := data.UnpackAFHQ(ctx, a.Config.Data)
+	if ctx.Err() != nil {
+		return app.ErrInterrupted
+	} else if err != nil {
+		return err
+	}
+	return a.PrintResult(object{"name": data.AFHQ, "path": dir, "bytes_downloaded": 0}, "%s", dir)
 }

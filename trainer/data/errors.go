@@ -2,6 +2,7 @@ package data
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -27,6 +28,8 @@ func (e *MissingError) Error() string {
 	switch {
 	case e.Unfinished != "":
 		fmt.Fprintf(&b, "`swath data fetch %[2]s` resumes the unfinished download in %[1]s, or ", e.Unfinished, e.Set)
+	case filepath.Base(strings.TrimPrefix(e.Set, folderPrefix)) == AFHQ:
+		b.WriteString("`swath data fetch afhq` says where to get it, or ")
 	case e.Fetchable:
 		fmt.Fprintf(&b, "`swath data fetch %s` downloads it, or ", e.Set)
 	}

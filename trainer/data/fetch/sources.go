@@ -66,7 +66,7 @@ func find(set string) (source, error) {
 	case strings.HasPrefix(set, "folder:"):
 		return source{}, fmt.Errorf("dataset %s is a local directory, so there is nothing to fetch (datasets that can be fetched: %s)", set, known)
 	}
-	return source{}, fmt.Errorf("cannot fetch %q; hint: the datasets that can be fetched are %s", set, known)
+	return source{}, fmt.Errorf("cannot fetch %q; hint: the datasets that can be fetched are afhq, %s", set, known)
 }
 
 // mirrored returns the source with the caller's URL and checksum.
