@@ -71,6 +71,7 @@ step_gpu() {
 	missing+=" tags" # the step slow runs the slow tests, which use no device
 	SWATH_DEVICE_TESTS=1 gotest ./trainer ./trainer/device/... ./trainer/vit ./trainer/dcgan
 	SWATH_DEVICE_TESTS=1 gotest -run SelfCheck ./cli/clustercmd
+	SWATH_DEVICE_TESTS=1 gotest -tags "$tags" -run EmulatedGPUs ./test/e2e
 	# The same training runs as on an NVIDIA GPU: a strict interpreter runs the committed PTX.
 	trainer/device/testdata/build.sh "$scratch/cuda"
 	SWATH_DEVICE_TESTS=cuda LD_LIBRARY_PATH=$scratch/cuda gotest -run 'Operations|Patches|Device' ./trainer/device ./trainer/vit ./trainer/dcgan

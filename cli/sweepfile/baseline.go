@@ -11,9 +11,10 @@ import (
 	"swath/worker/code"
 )
 
-// withDefaults returns a sweep file whose baseline has the defaults that can be read from the script.
+// withDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
+// the GPU that its device needs.
 func withDefaults(source []byte, file string) []byte {
-	return spec.WithDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
+	return spec.WithDefaults(spec.WithTrainerGPU(source, file), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.

@@ -18,15 +18,10 @@ import (
 // IdleGPUsNote returns a warning that a built-in trainer leaves GPUs idle because the file requests none. It returns ""
 // if the file specifies GPUs.
 func (f *File) IdleGPUsNote(gpus int) string {
-	onCPU := func(p spec.ParameterInfo) bool { return p.Name == "device" && p.Text == "cpu" }
-	if gpus == 0 || f.Spec.Trainer == "" || f.Spec.GivesGPU() || f.Spec.Resources.NoGPU || slices.ContainsFunc(f.Spec.Space.Parameters(), onCPU) {
+	if gpus == 0 || f.Spec.Trainer == "" || f.Spec.GivesGPU() || f.Spec.Resources.NoGPU || f.Spec.FixedDevice() == "cpu" {
 		return ""
 	}
-	file := "the sweep file"
-	if name, is := strings.CutPrefix(f.Path, "@"); is {
-		file = fmt.Sprintf("a copy of the file (`swath library show %s > %[1]s.yaml`)", name)
-	}
-	return fmt.Sprintf("warning: the trials train on the CPU, and leave %d GPU(s) idle\nhint: add `resources: {gpus: 1}` to %s", gpus, file)
+	return fmt.Sprintf("warning: the trials train on the CPU, and leave %d GPU(s) idle\nhint: add `--set device=gpu` to give each trial a GPU", gpus)
 }
 
 // IdleClusterGPUsNote is like [File.IdleGPUsNote] for the workers of a coordinator.

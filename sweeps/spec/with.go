@@ -19,6 +19,22 @@ func WithProgram(source []byte, program string) []byte {
 	return withKey(source, "program", strconv.Quote(program))
 }
 
+// WithTrainerGPU returns the file with a request for one GPU, if all trials of a built-in trainer have device: gpu and the file says
+// nothing else about GPUs.
+func WithTrainerGPU(source []byte, file string) []byte {
+	keys := topLevel(source)
+	if keys["trainer"] == nil {
+		return source
+	}
+	s, err := Parse(source, file)
+	if err != nil || s.FixedDevice() != "gpu" || s.GivesGPU() || s.Resources.NoGPU {
+		return source
+	}
+	resources := inFlow(keys["resources"])
+	setEntry(resources, "gpus", nodeOf("1"))
+	return withKey(source, "resources", onLine(resources))
+}
+
 // WithRunCap returns a sweep file with another run_cap.
 func WithRunCap(source []byte, trials uint64) []byte {
 	return withKey(source, "run_cap", strconv.FormatUint(trials, 10))

@@ -5,14 +5,17 @@ package e2e_test
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"swath/internal/testutil"
 	"swath/test/harness"
+	"swath/trainer/device/devicetest"
 )
 
 // standInGPUs puts a stand-in for nvidia-smi into PATH that tells of two devices, and says
@@ -221,9 +224,9 @@ func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 	standInGPUs(t)
 	for _, verb := range []string{"plan", "run"} {
 		harness.Swath(t, verb, file, "--home", t.TempDir()).Want(t, 0).
-			Stderr(t, "the trials train on the CPU, and leave ", "add `resources: {gpus: 1}` to the sweep file")
+			Stderr(t, "the trials train on the CPU, and leave ", "--set device=gpu")
 	}
-	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
+	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\nresources: {gpus: 0}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
 		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.Code, o.Err)
 	}
 }
@@ -242,6 +245,36 @@ func TestGPUsThatAreNotOfferedAreHidden(t *testing.T) {
 		harness.Swath(t, "run", file, "--home", home, "--gpus", gpus, "--slots", "1").Want(t, 0)
 		if got, _ := os.ReadFile(seen); string(got) != want+"\n"+want+"\n" {
 			t.Errorf("--gpus %s: the setup and the trial see %q, want %s", gpus, got, want)
+		}
+	}
+}
+
+var deviceTests = os.Getenv(devicetest.Required) // before the harness clears it
+
+// The step gpu runs this test.
+func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
+	t.Setenv(devicetest.Required, deviceTests)
+	devicetest.Emulator(t, "../../trainer/device")
+	standInGPUs(t)
+	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
+	run := []string{"run", "@vit-heads", "--run-cap", "2"}
+	for set := range strings.FieldsSeq("dataset=shapes train_images=10 test_images=10 batch_size=10 encoder_layers=1 embed_dim=12 mlp_dim=8 image_size=8 epochs=1") {
+		run = append(run, "--set", set)
+	}
+	results := func(at []string, more ...string) []harness.Row {
+		harness.Swath(t, slices.Concat(run, at, more)...).Want(t, 0)
+		return harness.ParseRows(t, harness.Swath(t, append(at, "results", "vit-heads", "--format", "jsonl", "--sort", "index")...).Want(t, 0))
+	}
+	onCPU := results([]string{"--home", t.TempDir()})
+	_, addr := harness.Coordinator(t, t.TempDir())
+	harness.Worker(t, addr)
+	for _, at := range [][]string{{"--home", t.TempDir()}, {"--coordinator", addr}} {
+		onGPU := results(at, "--set", "device=gpu")
+		for i := range 2 {
+			harness.Swath(t, append(at, "logs", fmt.Sprint("vit-heads/", i))...).Want(t, 0).Stderr(t, "training on a GPU")
+			if got, want := onGPU[i].Metrics["test_loss"].(float64), onCPU[i].Metrics["test_loss"].(float64); want == 0 || math.Abs(got-want) > 1e-3 {
+				t.Errorf("trial %d has the loss %v on a GPU, and %v on the CPU", i, got, want)
+			}
 		}
 	}
 }
