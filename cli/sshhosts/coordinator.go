@@ -149,6 +149,9 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	default:
 		return reply, nil
 	}
+	if running && !next.Binary.Exists() {
+		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
+	}
 	if flagValues(last.Flags).launches() && !reply.Launches { // swath down would no longer know of them
 		defer a.endJobs(ctx, r, &reply)()
 	}
@@ -160,9 +163,6 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	}
 	if !running {
 		return reply, a.startCoordinator(ctx, next, login)
-	}
-	if !next.Binary.Exists() {
-		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
 	return reply, a.replaceCoordinator(ctx, last, next, login)
 }
