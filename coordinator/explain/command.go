@@ -32,7 +32,7 @@ func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []str
 	lines := []string{"  command: " + strings.Join(steps, " && ")}
 	if artifacts != "" {
 		lines = append(lines, fmt.Sprintf("  %s replaces the trial's artifact directory; "+
-			"if the command reads a file there, first run `swath artifacts get %s --out %[1]s`",
+			"if the command reads a config there, use `swath explain %s --code DIR`, which also writes that",
 			artifacts, reference(sw, t)))
 	}
 	return lines

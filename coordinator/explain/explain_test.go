@@ -74,7 +74,7 @@ env SWATH_PARAMS=/tmp/id-0/params.json SWATH_ARTIFACT_DIR=/tmp/id-0/artifacts SW
 		if got := Command(sw, trial); got != "cd '/my project'\n"+want {
 			t.Errorf("%s: got\n%s\nwant\n%s", arg, got, want)
 		}
-		if got := strings.Join(History(sw, trial, time.Time{}, false), "\n"); strings.Contains(got, "swath artifacts get s/0") != (arg == "${artifacts}") {
+		if got := strings.Join(History(sw, trial, time.Time{}, false), "\n"); strings.Contains(got, "swath explain s/0 --code") != (arg == "${artifacts}") {
 			t.Errorf("%s: the history is\n%s", arg, got)
 		}
 	}
