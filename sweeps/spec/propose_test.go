@@ -23,7 +23,7 @@ parser.add_argument('--dropout', type=float, default=0.5)
 parser.add_argument('--device', default=(
     "cuda" if torch.cuda.is_available() else "cpu"))`, nil, "learning_rate (3e-5, 0.0003, 0.003)", "", ""},
 		{"options about the same", head + "parser.add_argument('--min_lr', type=float, default=1e-5)\nparser.add_argument('--learning_rate', type=float, default=1e-3)\nparser.add_argument('--test_batch', type=int, default=64)\nparser.add_argument('--momentum', type=float, default=0.9)", nil, "learning_rate (0.0001, 0.001, 0.01)", "", ""},
-		{"chosen values stay", head + "parser.add_argument('--lr', type=float, default=0.1)\nparser.add_argument('--width', type=int, default=8)", []string{"lr=0.5", "more=x"}, "lr (0.5) more (x) width (4, 8, 16)", "", ""},
+		{"chosen values stay", head + "parser.add_argument('--lr', type=float, default=0.1)\nparser.add_argument('--width', type=int, default=8)", []string{"lr=0.5", "more=x"}, "lr (0.5) more (x)", "", ""},
 		{"chosen texts", head + "parser.add_argument('--lr', type=float, default=0.1)\nparser.add_argument('--out')", []string{"out=${artifacts}/a, b"}, "lr (0.01, 0.1, 1.0) out (${artifacts}/a, b)", "", ""},
 		{"options with unusual names", head + "parser.add_argument('--C', type=float, default=1.0)\nparser.add_argument('--seed', type=int, default=3)\nparser.add_argument('--kernel', choices=['rbf', 'linear'])", nil, "C (0.1, 1.0, 10.0)", "", ""},
 		{"details of a schedule", head + `parser.add_argument('--lr', type=float, default=None)
@@ -40,6 +40,7 @@ parser.add_argument('--model-ema-decay', type=float, default=0.9998)`, nil, "lr_
 		{"choices", head + "parser.add_argument('--optimizer', choices=['adam', 'sgd'], default='adam')", nil, "optimizer (adam, sgd)", "", ""},
 		{"a required option", head + "parser.add_argument('data')\nparser.add_argument('--lr', type=float, default=0.1)", []string{"data=faces"}, "data (faces) lr (0.01, 0.1, 1.0)", "", ""},
 		{"a required option without a value", head + "parser.add_argument('--data', required=True)\nparser.add_argument('--lr', type=float, default=0.1)", nil, "data (null) lr (0.01, 0.1, 1.0)", "data", ""},
+		{"one trial", head + "parser.add_argument('--batch-size', type=int, default=8)\nparser.add_argument('--lr', type=float, default=0.1)", []string{"lr=0.7"}, "lr (0.7)", "", ""},
 		{"typer", "import typer\ndef main(data: str, lr: float = 0.1): pass\ntyper.run(main)", nil, "data (null) lr (0.01, 0.1, 1.0)", "data", ""},
 		{"fields with comments", "from tap import Tap\nclass Args(Tap):\n    lr: float = 0.1  # rate, of the optimizer\n    width: int = 8\nArgs().parse_args()", nil, "lr (0.01, 0.1, 1.0)", "", ""},
 		{"arguments with comments", head + "parser.add_argument('--lr',  # rate\n    type=float, default=0.1,  # tuned\n)", nil, "lr (0.01, 0.1, 1.0)", "", ""},
