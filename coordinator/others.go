@@ -59,50 +59,104 @@ func (v metricView) readSelected(t *sweeps.Trial, fn func(sweeps.Point) bool) er
 	return nil
 }
 
-// ColumnsNamedIn is like [Coordinator.Columns], with the unlisted metrics that the text of a question names. It returns nil if it names none.
-func (c *Coordinator) ColumnsNamedIn(id sweeps.SweepID, question string) ([]*columns.Batch, error) {
-	const sampled = 500 // a misspelled name must not cost a pass over a large sweep
-	return c.columnsWith(id, sampled, func(_ *sweeps.Trial, metric string) bool { return mentions(question, metric) })
+const (
+	// mostWithUnlisted limits the trials of a sweep whose unlisted metrics are read although nobody has asked for them.
+	mostWithUnlisted = 2000
+	// sampledTrials is how many trials are searched for a name. A misspelled one must not cost a pass over a large sweep.
+	sampledTrials = 500
+)
+
+// Extras selects what to add to the records of trials.
+type Extras struct {
+	NamedIn    string   // the unlisted metrics that this text of a question names
+	AllMetrics bool     // all unlisted metrics that are measured
+	Config     []string // these keys of config files, as parameters with [sweeps.ConfigPrefix]
+
+	settings bool // with AllMetrics, the other unlisted metrics too
 }
 
 // AllColumns is like [Coordinator.Columns], with all unlisted metrics unless the sweep is large.
 func (c *Coordinator) AllColumns(sw *sweeps.Sweep) ([]*columns.Batch, error) {
-	const most = 2000
-	if sw.Dispatched <= most {
-		// A trial that ended without its objective must not seem to have a result.
-		list, err := c.columnsWith(sw.ID, most, func(t *sweeps.Trial, _ string) bool { return len(t.Metrics) > 0 || !t.State.Terminal() })
-		if list != nil || err != nil {
+	if sw.Dispatched <= mostWithUnlisted {
+		if list, err := c.ColumnsWith(sw, Extras{AllMetrics: true, settings: true}); list != nil || err != nil {
 			return list, err
 		}
 	}
 	return c.Columns(string(sw.ID))
 }
 
-// columnsWith returns the trials by column, with the wanted unlisted metrics. It returns nil if the first trials have none.
-func (c *Coordinator) columnsWith(id sweeps.SweepID, first int, wanted func(t *sweeps.Trial, metric string) bool) ([]*columns.Batch, error) {
-	v, err := c.metricsOf(id)
-	if err != nil || !v.hasUnlisted() {
+// ColumnsWith is like [Coordinator.Columns], with extras. It returns nil if the trials have none.
+func (c *Coordinator) ColumnsWith(sw *sweeps.Sweep, extras Extras) ([]*columns.Batch, error) {
+	if v, err := c.metricsOf(sw.ID); err != nil || !v.hasUnlisted() && extras.Config == nil {
 		return nil, err
 	}
-	var failed error
-	found := false
+	found, left := false, sampledTrials
 	list, err := results.Trials(func(fn func(*sweeps.Trial) bool) error {
-		return c.Trials(string(id), func(t *sweeps.Trial) bool {
-			var more map[string]sweeps.Summary
-			more, failed = v.unlistedSummaries(t)
-			if maps.DeleteFunc(more, func(name string, _ sweeps.Summary) bool { return !wanted(t, name) }); len(more) > 0 {
-				with := *t
-				maps.Copy(more, t.Metrics)
-				with.Metrics, t, found = more, &with, true
-			}
-			first--
-			return failed == nil && (found || first > 0) && fn(t)
+		return c.TrialsWith(sw, extras, func(t *sweeps.Trial, hasExtras bool) bool {
+			found, left = found || hasExtras, left-1
+			return (found || left > 0 || extras.AllMetrics) && fn(t)
 		})
 	}).ByColumn()
 	if !found {
 		list = nil
 	}
-	return list, cmp.Or(failed, err)
+	return list, err
+}
+
+// TrialsWith is like [Coordinator.Trials], with extras.
+func (c *Coordinator) TrialsWith(sw *sweeps.Sweep, extras Extras, fn func(t *sweeps.Trial, hasExtras bool) bool) error {
+	v, err := c.metricsOf(sw.ID)
+	var catalog sweeps.MetricCatalog
+	if err == nil && extras.AllMetrics && !extras.settings {
+		catalog, err = c.Catalog(sw)
+	}
+	if err != nil {
+		return err
+	}
+	configs := configReader{c, v.file, map[string]*storedProject{}}
+	var failed error
+	err = c.Trials(string(sw.ID), func(t *sweeps.Trial) bool {
+		metrics, metricsErr := v.unlistedSummaries(t)
+		params, configErr := configs.columns(t, extras.Config)
+		if failed = cmp.Or(metricsErr, configErr); failed != nil {
+			return false
+		}
+		// A trial that ended without its objective must not seem to have a result.
+		wantsAll := extras.AllMetrics && (len(t.Metrics) > 0 || !t.State.Terminal())
+		maps.DeleteFunc(metrics, func(name string, _ sweeps.Summary) bool {
+			isWanted := wantsAll && catalog.Kind(name).IsMeasured() || mentions(extras.NamedIn, name)
+			return !isWanted
+		})
+		with := *t
+		if len(metrics) > 0 {
+			maps.Copy(metrics, t.Metrics)
+			with.Metrics = metrics
+		}
+		if len(params) > 0 {
+			maps.Copy(params, t.Params)
+			with.Params = params
+		}
+		return fn(&with, len(metrics)+len(params) > 0)
+	})
+	return cmp.Or(failed, err)
+}
+
+// MeasuredSeries is like [Coordinator.Series] for all trials and metrics, including the unlisted ones that are measured.
+func (c *Coordinator) MeasuredSeries(sw *sweeps.Sweep, fn func(*sweeps.Trial, []sweeps.Point) bool) error {
+	view, err := c.metricsOf(sw.ID)
+	if err != nil {
+		return err
+	}
+	r := seriesReader{view: view, fn: fn, names: map[string]bool{}, more: true}
+	err = c.TrialsWith(sw, Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool {
+		for _, r.metric = range slices.Sorted(maps.Keys(t.Metrics)) {
+			if !r.read(t) {
+				return false
+			}
+		}
+		return true
+	})
+	return cmp.Or(r.err, err)
 }
 
 // mentions reports whether a text has a name that is not a part of a longer one.
@@ -113,7 +167,12 @@ func mentions(text, name string) bool {
 		if i < 0 {
 			return false
 		}
-		if from += i; !inName(utf8.DecodeLastRuneInString(text[:from])) && !inName(utf8.DecodeRuneInString(text[from+len(name):])) {
+		from += i
+		before := text[:from]
+		for _, namespace := range []string{"metrics.", "best.", "best_step."} {
+			before = strings.TrimSuffix(before, namespace)
+		}
+		if !inName(utf8.DecodeLastRuneInString(strings.TrimSuffix(before, "."))) && !inName(utf8.DecodeRuneInString(text[from+len(name):])) {
 			return true
 		}
 	}

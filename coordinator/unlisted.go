@@ -46,6 +46,7 @@ type curveSet map[string][]sweeps.Point
 type unlistedCache struct {
 	curves    memo.Cache[outputState, curveSet]
 	summaries memo.Cache[outputState, map[string]sweeps.Summary]
+	kinds     memo.Cache[outputState, map[string]sweeps.MetricKind]
 	units     memo.Cache[sweeps.SweepID, map[string]string] // so that all trials have a metric in one unit
 }
 

@@ -131,6 +131,23 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	return append(columns, fields.markColumns()...)
 }
 
+// WithAllMetrics returns default columns with all metrics, the most relevant first. A narrow table drops parameters before them.
+func WithAllMetrics(columns []Column, fields Fields) []Column {
+	columns = slices.DeleteFunc(columns, func(c Column) bool { return c.rank == rankMetric && c.field.metric() != "" })
+	for i := range columns {
+		if columns[i].rank != rankObjective {
+			columns[i].rank++
+		}
+	}
+	at := slices.IndexFunc(columns, func(c Column) bool { return c.field.duration })
+	for _, name := range slices.Backward(sweeps.ByRelevance(fields.metrics.list)) {
+		if !slices.ContainsFunc(columns, func(c Column) bool { return c.field.metric() == name }) {
+			columns = slices.Insert(columns, at, Column{field: fields.metricColumn(name).field, rank: rankParam})
+		}
+	}
+	return columns
+}
+
 // SortColumns returns the keys of a --sort as the value of a --columns.
 func SortColumns(sort string) string {
 	names := splitNames(sort)

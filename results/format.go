@@ -63,6 +63,8 @@ type Layout struct {
 	// Empty is the sentence that is printed instead of a table without rows; there is a default.
 	Empty string
 
+	// Brief rounds computed parameters to few digits.
+	Brief bool
 	// Labels are used by markdown and latex.
 	Labels spec.Labels
 
@@ -258,7 +260,7 @@ func newWriter[T any](w io.Writer, format Format, s shape[T], layout Layout) (*W
 	case CSV:
 		return csvWriter(buf, s), nil
 	case Table, Markdown, LaTeX:
-		g := &grid{headings: slices.Clone(s.headings), labels: layout.Labels}
+		g := &grid{headings: slices.Clone(s.headings), labels: layout.Labels, brief: layout.Brief}
 		finish := func() error { return g.table(buf, layout.MaxWidth, s.empty) }
 		switch format {
 		case Markdown:

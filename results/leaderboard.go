@@ -1,7 +1,6 @@
 package results
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,9 +11,9 @@ import (
 )
 
 // WriteLeaderboard prints a compact table of the trials: first those in ranked, in that order, and then the others by their own values.
-// For a multi-objective sweep, it prints only those in ranked. rows are the dataset's trials. limit bounds the rows and maxWidth the
+// For a multi-objective sweep, it prints only those in ranked. limit bounds the rows and maxWidth the
 // width; 0 means no limit. The limit keeps both ends of a Pareto front. If the width is limited, arrange puts the parameters first that must not be dropped.
-func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, ranked []int64, limit, maxWidth int, arrange func([]Column)) error {
+func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth int, catalog sweeps.MetricCatalog, arrange func([]Column)) error {
 	fields := d.fieldsOfFile()
 	s := d.Selection
 	if err := s.run(query{order: d.bestFirst()}); err != nil {
@@ -49,11 +48,15 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, rows []Row, ranked []int64, limi
 	} else if limit > 0 {
 		s.picks = s.picks[:min(total, limit)]
 	}
-	shown := d.leaderboardColumns(fields, rows)
+	rows, err := s.Read()
+	if err != nil {
+		return err
+	}
+	shown := d.leaderboardColumns(fields, rows, catalog)
 	if maxWidth > 0 {
 		arrange(shown)
 	}
-	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty})
+	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
 	}
@@ -69,34 +72,31 @@ func EvenlySpaced[T any](list []T, n int) []T {
 	return sample
 }
 
-// leaderboardColumns returns the default columns without the state if all trials ran to their end, and
-// without the metrics that the sweep file does not name. If the best and last values of the objective differ, both are labeled.
-func (d *Dataset) leaderboardColumns(fields Fields, rows []Row) (list []Column) {
-	objective := d.Objective.Name
-	var named []string
-	for _, m := range d.sweep.File.MetricRules() {
-		named = append(named, m.Name)
-	}
-	var omitted []string
-	if !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.Stopped() }) {
-		omitted = append(omitted, "state")
-	}
-	if slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has }) { // otherwise the other metrics are all there is
-		for _, name := range fields.metrics.list {
-			if !slices.Contains(named, name) {
-				omitted = append(omitted, fields.metricColumn(name).Name())
-			}
-		}
-	}
+// leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
+// metrics that the sweep file names.
+func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
+	objective, varied := d.Objective.Name, Varying(d.sweep.File)
+	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.Stopped() })
+	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
 	for _, c := range DefaultColumns(fields, d.Objective) {
-		switch name := c.Name(); {
-		case slices.Contains(omitted, name):
-		case fields.peaked[objective] && name == fields.metricColumn(objective).Name():
-			c.field.name = "last " + objective
+		metric := c.field.metric()
+		isNamed := slices.ContainsFunc(d.sweep.File.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == metric })
+		switch param, isParam := c.Param(); {
+		case isParam && fields.rows == 1 && varied != nil && !slices.Contains(varied, param): // one trial does not show what varies
+		case isParam:
+			if short := d.ShortName(param, catalog); short != param {
+				c.field.name = short
+			}
 			list = append(list, c)
-		case fields.peaked[objective] && name == bestField(objective).name:
-			c.field.name = "best " + objective
-			list = slices.Insert(list, len(list)-1, c) // before the last value, because it decides the order
+		case metric != "" && metric == objective:
+			if fields.peaked[objective] {
+				c.field.name = "best " + objective
+			}
+			if c.rank == rankObjective { // otherwise, it is the last value
+				list = slices.Insert(list, 1, c)
+			}
+		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
+		case c.Name() == columns.State && allComplete, c.field.duration, c.field.key == columns.Key{Name: columns.Code}:
 		default:
 			list = append(list, c)
 		}
@@ -104,15 +104,18 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row) (list []Column) 
 	return list
 }
 
-// Headline formats a trial's result as "3 (lr=0.01), acc 0.92 at step 5", followed by the last value if that differs. Scripts rely on
-// the index at the start.
-func (r *Row) Headline(metric string, params []string) string {
-	best, last := FormatNumber(r.Best[metric]), FormatNumber(r.Metrics[metric])
-	text := fmt.Sprintf("%s %s at step %d", tabular.Clean(metric), best, r.BestStep[metric])
-	if best != last {
-		text = "best " + text + ", last " + last
+// ShortName returns the shortest name by which a query can refer to a parameter.
+func (d *Dataset) ShortName(param string, catalog sweeps.MetricCatalog) string {
+	taken := slices.Concat(d.Fields.params.list, d.Fields.metrics.list, namespaces)
+	for _, f := range fixed {
+		taken = append(taken, f.name)
 	}
-	return fmt.Sprintf("%d%s, %s", r.Index, cmp.Or(InlineParams(r.Params, params), " (no parameters)"), text)
+	for _, m := range catalog {
+		if m.Kind != sweeps.MetricSetting { // that would be the parameter itself, as the script prints it
+			taken = append(taken, m.Name)
+		}
+	}
+	return sweeps.ShortName(param, taken)
 }
 
 // InlineParams formats the named parameters as " (lr=0.01, width=128)". It returns "" if there are none.

@@ -59,6 +59,22 @@ func (q Question) Ask(file *spec.Spec, trials Trials, now time.Time) (*Answer, e
 	return &s.Answer, err
 }
 
+// Compiles reports whether the question is valid for some sweeps, and so are the columns that show names.
+func (q Question) Compiles(sources []Source, show string) bool {
+	s := selectionOf(sources, time.Time{})
+	_, _, err := q.compile(&s.Answer)
+	if err == nil && show != "" {
+		_, err = ParseColumns(show, s.Fields)
+	}
+	return err == nil
+}
+
+// SourceFields returns the names in the trials of some sweeps.
+func SourceFields(sources []Source) *Fields {
+	s := selectionOf(sources, time.Time{})
+	return &s.Fields
+}
+
 // compile resolves the names in the question. groups is nil if the question asks for trials.
 func (q Question) compile(a *Answer) (found query, groups *grouping, err error) {
 	found = query{limit: q.Limit, order: a.bestFirst()}

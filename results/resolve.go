@@ -180,6 +180,17 @@ func (f *Fields) lookup(name string) (field, error) {
 	return f.bare(name)
 }
 
+// Knows reports whether a name is that of a column.
+func (f *Fields) Knows(name string) bool {
+	_, err := f.lookup(name)
+	return err == nil
+}
+
+// Yields reports whether a name is that of a column, but would mean an unlisted metric if there were one, as in released versions.
+func (f *Fields) Yields(name string) bool {
+	return name == columns.GPU || sweeps.FullName(name, f.params.list) != name
+}
+
 // unquote reads a name in double or single quotes.
 func unquote(s string) (string, bool) {
 	if len(s) >= 2 && s[0] == '\'' && s[len(s)-1] == '\'' {
@@ -223,6 +234,12 @@ func (f *Fields) bare(name string) (field, error) {
 	}
 	if members := f.group(name); len(members) > 0 {
 		return field{}, invalidf("%s is a group of parameters: %s", name, strings.Join(members, ", "))
+	}
+	swept := slices.DeleteFunc(f.Params(), func(p string) bool { return strings.HasPrefix(p, sweeps.ConfigPrefix) })
+	for _, params := range [][]string{swept, f.params.list} {
+		if full := sweeps.FullName(name, params); full != name { // the summary and the dashboard show short names
+			return f.paramField(full), nil
+		}
 	}
 	return field{}, f.unknownName(name)
 }

@@ -3,7 +3,9 @@ package results
 import (
 	"bufio"
 	"io"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/results/tabular"
@@ -58,6 +60,7 @@ type grid struct {
 	headings []heading
 	rows     [][]value
 	labels   spec.Labels
+	brief    bool // see Layout
 }
 
 // label gives the columns their labels, and their numbers the units of these.
@@ -93,6 +96,9 @@ func (g *grid) columns() []tabular.Column {
 			continue
 		}
 		c := tabular.Column{Head: tabular.Clean(h.name), Cells: render(values, h), Right: numeric(values), Rank: h.rank}
+		if g.brief && c.Right && h.style == styleParam {
+			roundParams(c.Cells, values)
+		}
 		c.Whole = c.Right || h.style == styleID
 		if h.state && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
 			c.Rank, c.Whole = 0, true // without it, the value of a failed or pruned trial looks like a result
@@ -156,6 +162,31 @@ func paramNumbers(values []value) []string {
 		}
 	}
 	return sweeps.ValueTexts(numbers)
+}
+
+// roundParams rewrites a numeric column of a parameter whose cells are rounded anyway. They get one format, with three significant
+// digits for the largest number, at least two for the smallest, and more if different numbers would look alike.
+func roundParams(cells []string, values []value) {
+	largest, smallest, isRounded := 0.0, math.Inf(1), false
+	for i, v := range values {
+		if v.kind.number() && finite(v.float()) && v.float() != 0 {
+			shown, _ := strconv.ParseFloat(cells[i], 64) // it was a number
+			largest, smallest, isRounded = max(largest, math.Abs(shown)), min(smallest, math.Abs(shown)), isRounded || shown != v.float()
+		}
+	}
+	if !isRounded {
+		return
+	}
+	const mostPlaces = 7
+	places := int(max(0, 2-math.Floor(math.Log10(largest)), 1-math.Floor(math.Log10(smallest))))
+	for places <= mostPlaces && !distinct(values, places) {
+		places++
+	}
+	for i, v := range values {
+		if v.kind.number() && places <= mostPlaces {
+			cells[i] = fixedFloat(v.float(), places)
+		}
+	}
 }
 
 // table prints the grid aligned, at most limit cells wide unless limit is 0.

@@ -30,8 +30,11 @@ type Curve struct {
 	Metric string
 	Points []protocol.Point
 	Source Source
-	// Startup says that the metric was printed once, and before any metric with a rule, so that it may be a setting.
-	Startup bool
+	// Startup says that the metric was printed once, and before any metric with a rule on its stream, so that it may be a setting.
+	// BeforeCurve adds that the first rule's metric has a curve there, so that training had not begun.
+	Startup, BeforeCurve bool
+	// Renamed says that another curve has the same values, under a name that says that they are of the test data.
+	Renamed bool
 	// Final says that its only point is the value after another metric's curve.
 	Final bool
 	// Epochs is how many epochs the script has printed, on the stream that has more.
@@ -55,8 +58,13 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		}
 	}
 	for _, stream := range []Form{OnStdout, 0} {
+		known, placed := len(s.curves), len(places)
+		s.begun = false
 		if err := s.read(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
 			return nil, err
+		}
+		for i := known; i < len(s.curves); i++ {
+			s.curves[i].BeforeCurve = len(places)-placed > 1
 		}
 		if epochs = max(epochs, s.scanner.state.Epochs); stream == OnStdout {
 			onStdout = len(places)
@@ -66,6 +74,9 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		c := &s.curves[i]
 		c.Epochs = epochs
 		c.Source, c.Startup = *s.choice.source(c.Metric), c.Startup && len(c.Points) == 1
+		_, hasTestName := s.places[testPrefix+c.Metric]
+		c.BeforeCurve = c.BeforeCurve && c.Startup
+		c.Renamed = hasTestName && !s.printed[testPrefix+c.Metric] && c.Source.Kind == Test && !s.hasRule(c.Metric)
 		if len(rules) > 0 && c.Metric == rules[0].Name {
 			replaced := len(places) - len(c.Points)
 			c.Places, c.OnStdout = places[replaced:], max(onStdout-replaced, 0)
@@ -86,9 +97,14 @@ func withFinals(curves []Curve) []Curve {
 	return curves
 }
 
-// isDuplicate reports whether a curve only repeats the test values that are recorded under their printed name.
+// isDuplicate reports whether a curve only repeats the test values that a rule records under their printed name.
 func (s *survey) isDuplicate(c Curve) bool {
-	return !s.printed[c.Metric] && s.choice.source(strings.TrimPrefix(c.Metric, testPrefix)).Kind == Test
+	name := strings.TrimPrefix(c.Metric, testPrefix)
+	return !s.printed[c.Metric] && s.hasRule(name) && s.choice.source(name).Kind == Test
+}
+
+func (s *survey) hasRule(metric string) bool {
+	return slices.ContainsFunc(s.rules, func(r Rule) bool { return r.Name == metric })
 }
 
 type survey struct {
@@ -98,7 +114,7 @@ type survey struct {
 	curves  []Curve
 	places  map[string]int  // in curves
 	printed map[string]bool // the metrics with a value that is no renamed copy
-	begun   bool            // a metric with a rule has a value
+	begun   bool            // a metric with a rule has a value on the current stream
 
 	// Of the current stream:
 	scanner *Scanner
@@ -265,7 +281,7 @@ func (s *survey) take(sh *shape, values []Value) {
 	}
 	points := s.choice.Take(values)
 	for _, p := range points {
-		s.begun = s.begun || slices.ContainsFunc(s.rules, func(r Rule) bool { return r.Name == p.Metric })
+		s.begun = s.begun || s.hasRule(p.Metric)
 	}
 	for _, p := range points {
 		at, known := s.places[p.Metric]

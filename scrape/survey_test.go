@@ -105,7 +105,7 @@ func TestSurveyNamesTheTestSplit(t *testing.T) {
 	for epoch, want := range map[string]string{
 		valid + test:                             both,
 		test + valid:                             both,
-		test:                                     "NDCG@10=0.2 Recall@5=0.1",
+		test:                                     "NDCG@10=0.2 Recall@5=0.1 test_NDCG@10=0.2 test_Recall@5=0.1",
 		"Validation:\nf1: 0.4\nTest:\nf1: 0.2\n": "f1=0.4 test_f1=0.2",
 		"val loss: 0.4 f1: 0.3\ntest loss: 0.2 f1: 0.1\n": "f1=0.3 test_f1=0.1 test_loss=0.2 val_loss=0.4",
 	} {

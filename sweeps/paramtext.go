@@ -100,3 +100,33 @@ func rounded(f float64, digits int) float64 {
 	}
 	return r
 }
+
+// ConfigPrefix begins the name of a column that has the values of a config file's key.
+const ConfigPrefix = "config."
+
+// ShortName returns the shortest end of a dotted name that stands for no other of some names: layers for model.encoder.layers.
+func ShortName(name string, names []string) string {
+	for at := strings.LastIndexByte(name, '.'); at > 0; at = strings.LastIndexByte(name[:at], '.') {
+		end := name[at+1:]
+		isIndex := end == "" || '0' <= end[0] && end[0] <= '9'
+		if !isIndex && FullName(end, names) == name {
+			return end
+		}
+	}
+	return name
+}
+
+// FullName returns the only one of some names that ends with a short name. Otherwise it returns the short name.
+func FullName(short string, names []string) string {
+	full := short
+	for _, name := range names {
+		matches := strings.HasSuffix(name, "."+short)
+		if name == short || matches && full != short && full != name {
+			return short
+		}
+		if matches {
+			full = name
+		}
+	}
+	return full
+}

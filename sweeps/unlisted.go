@@ -2,9 +2,6 @@ package sweeps
 
 import (
 	"iter"
-	"slices"
-
-	"swath/internal/datasplit"
 )
 
 // The limits on the metrics of a trial that are recorded although the sweep file does not name them.
@@ -22,6 +19,7 @@ type PrintedCurve struct {
 	Metric string
 	Unit   string // that the values have
 	Points []Point
+	Kind   MetricKind    // only MetricSetting and MetricRenamed
 	Final  bool          // its only point is the value after another metric's curve
 	Epochs int           // how many the script has printed
 	Lines  []PrintedLine // only of the objective
@@ -54,22 +52,6 @@ func ThinEvenly(points []Point, step int64) (kept []Point) {
 		}
 	}
 	return kept
-}
-
-// Relevance orders metrics by how much a reader of results cares about them: test metrics first, then validation metrics, then others
-// whose name tells a goal.
-func Relevance(metric string) (rank int) {
-	words := wordsOf(metric)
-	switch {
-	case slices.Contains(words, "test"), slices.Contains(words, "testing"):
-		rank = 4
-	case slices.ContainsFunc(words, func(word string) bool { return worthOn[datasplit.Of(word)] > 0 }):
-		rank = 2
-	}
-	if InferGoal(metric) != "" {
-		rank++
-	}
-	return rank
 }
 
 // Span says where the points of a curve lie.

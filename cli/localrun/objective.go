@@ -13,6 +13,7 @@ import (
 	"swath/cli/progress"
 	"swath/cli/sweepfile"
 	"swath/internal/fileio"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -66,8 +67,6 @@ func (a *Runner) record(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
 	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.Result())
-	for _, line := range a.progress.DescribeOutput(ctx, cl, st, f.Spec, nil) {
-		fmt.Fprintln(a.Stdout, a.WithConnFlags(line))
-	}
+	fmt.Fprint(a.Stdout, analysis.FormatLines(a.progress.DescribeOutput(ctx, cl, st, f.Spec, nil)))
 	return err
 }

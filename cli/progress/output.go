@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"swath/cli/app"
 	"swath/cli/console"
@@ -24,31 +25,37 @@ const mostOutputs = 4
 
 // DescribeOutput returns the lines that say where the outputs of a sweep's winners are, and how to fetch them. winners may be nil for a
 // sweep with one ranking. There are no lines if the trials saved nothing, or if the coordinator does not answer: the results matter more.
-func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, winners []analysis.Winner) (lines []string) {
+func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, winners []analysis.Winner) (lines []analysis.Line) {
 	if len(winners) == 0 {
 		winners = []analysis.Winner{{}}
 	}
+	add := func(label, prefix string, texts ...string) {
+		for _, text := range texts {
+			lines = append(lines, analysis.Line{Label: label, Text: prefix + a.WithConnFlags(text)})
+		}
+	}
 	for _, w := range winners[:min(len(winners), mostOutputs)] {
-		selector := "/" + sweeps.BestTrial + w.Selector()
+		selector, prefix := "/"+sweeps.BestTrial+w.Selector(), ""
+		if len(winners) > 1 {
+			prefix = w.Label + ": "
+		}
 		if found, err := cl.FindTrials(ctx, string(sw.ID)+selector); err == nil && len(found) == 1 {
-			for _, line := range a.describeOutputOf(ctx, cl, sw, file, found[0], command.Quoted(sw.Name+selector)) {
-				if len(winners) > 1 {
-					line = "for " + w.Label + ", " + line
-				}
-				lines = append(lines, line)
-			}
+			name := command.Quoted(sw.Name + selector)
+			model := DescribeModel(ctx, cl, sw, file, found[0], name)
+			add("model", prefix, model...)
+			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)
 		}
 	}
 	if len(lines) == 0 || len(winners) > mostOutputs {
 		if checkpoints, _ := cl.Checkpoints(ctx, string(sw.ID), ""); len(checkpoints) > 0 {
-			lines = append(lines, "checkpoints:  swath checkpoints "+sw.Name)
+			add("models", "", "`swath checkpoints "+command.Quoted(sw.Name)+"`")
 		}
 	}
 	return lines
 }
 
-// describeOutputOf describes the output of a best trial, which name selects on the command line.
-func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, best *sweeps.Trial, name string) (lines []string) {
+// DescribeModel says how to fetch the model of a best trial, which name selects on the command line, or why that is not possible.
+func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, best *sweeps.Trial, name string) []string {
 	model, err := cl.FindModel(ctx, best)
 	if err != nil {
 		model = best
@@ -56,52 +63,58 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 	trial := fmt.Sprintf("%s/%d", sw.ID, model.Index)
 	checkpoints, _ := cl.Checkpoints(ctx, "", trial)
 	unsent, _ := cl.Unsent(ctx, "", trial)
-	final := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete })
-	switch {
+	switch final := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete }); {
 	case final >= 0:
-		lines = append(lines, fmt.Sprintf("best trial's checkpoint (%s):  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location()))
+		return []string{fmt.Sprintf("%s,  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location())}
 	case model.Outcome.Hint.Kind == sweeps.WarnOutput:
-		lines = append(lines, "its checkpoint was not uploaded; see the warning above")
-	case len(checkpoints) > 0:
-		k := checkpoints[0]
-		if k.Missing {
-			lines = append(lines, "the best trial's checkpoint is missing from the shared directory; `swath rerun "+name+"` trains it again")
-			break
-		}
-		about := console.ByteSize(k.Size)
-		if score, _ := ModelScore(file, sw.ReadFrom, k.Checkpoint); score != "" {
-			about += fmt.Sprintf(", step %d, %s", k.Step, score)
-		}
-		what := "best trial's checkpoint"
-		if model.Index != best.Index {
-			what = fmt.Sprintf("checkpoint of the best stored seed, trial %d", model.Index)
-		}
-		lines = append(lines, fmt.Sprintf("%s (%s):  swath checkpoints get %s --out DIR", what, about, name))
-		if k.Unseen {
-			lines = append(lines, "the coordinator cannot read the shared directory, so that command needs a connected worker that has it, "+
-				"or --shared-checkpoints DIR on a machine that has it")
-		}
-		if note := BestStepNote(file, model, k, checkpoints, name); note != "" {
-			lines = append(lines, note)
-		}
-	case len(best.Checkpoints) > 0:
-		lines = append(lines, "the best trial's checkpoint has been deleted; `swath rerun "+name+"` trains it again")
-	case file.DiscardOutput:
-		lines = append(lines, "its checkpoint was not kept, because the sweep file has `keep_best: 0`")
+		return []string{"its checkpoint was not uploaded; see the warning above"}
+	case len(checkpoints) == 0 && len(best.Checkpoints) > 0:
+		return []string{"its checkpoint has been deleted; `swath rerun " + name + "` trains it again"}
+	case len(checkpoints) == 0 && file.DiscardOutput:
+		return []string{"its checkpoint was not kept, because the sweep file has `keep_best: 0`"}
+	case len(checkpoints) == 0:
+		return nil
+	case checkpoints[0].Missing:
+		return []string{"its checkpoint is missing from the shared directory; `swath rerun " + name + "` trains it again"}
 	}
+	k := checkpoints[0]
+	about := console.ByteSize(k.Size)
+	score, _ := ModelScore(file, sw.ReadFrom, k.Checkpoint)
+	if score != "" {
+		about += fmt.Sprintf(", step %d", k.Step)
+	}
+	lines := []string{fmt.Sprintf("`swath checkpoints get %s --out DIR` (%s)", name, about)}
+	if model.Index != best.Index {
+		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("of the best stored seed, trial %d: %s", model.Index, score), ": "))
+	}
+	if isWorse, hasBest := compareWithBestStep(file, model, k, checkpoints); hasBest {
+		lines = append(lines, score+"; add --best for the best step")
+	} else if isWorse {
+		lines = append(lines, score+", not at the best step")
+	}
+	if k.Unseen {
+		lines = append(lines, "the coordinator cannot read the shared directory, so that command needs a connected worker that has it, "+
+			"or --shared-checkpoints DIR on a machine that has it")
+	}
+	return lines
+}
+
+// describeArtifacts is like [DescribeModel] for a trial's artifacts.
+func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, best *sweeps.Trial, name string, hasModel bool) []string {
 	artifacts, _ := cl.Artifacts(ctx, "", fmt.Sprintf("%s/%d", sw.ID, best.Index))
 	artifacts = slices.DeleteFunc(artifacts, wire.ListedArtifact.IsReplaced)
 	if command.CopiedSettings(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {
-		return lines // only swath's copy of the config file
+		return nil // only swath's copy of the config file
 	}
-	if len(artifacts) == 0 {
-		return lines
+	isOnlyConfig := len(artifacts) == 1 && command.SettingsFormat(artifacts[0].Name)
+	if len(artifacts) == 0 || hasModel && isOnlyConfig {
+		return nil
 	}
 	size := int64(0)
 	for _, x := range artifacts {
 		size += x.Size
 	}
-	where := fmt.Sprintf("swath artifacts get %s --out DIR", name)
+	where := fmt.Sprintf("`swath artifacts get %s --out DIR`", name)
 	if i := slices.IndexFunc(artifacts, func(x wire.ListedArtifact) bool { return !x.Kept }); i >= 0 {
 		where = fmt.Sprintf("on worker %s, in artifacts/%s/%d of its home directory", artifacts[i].Worker, sw.Name, best.Index)
 	}
@@ -110,7 +123,7 @@ func (a *Follower) describeOutputOf(ctx context.Context, cl *home.Client, sw *sw
 	if dir := worker.ArtifactsUpTo(a.Config.Home, sw.Name, best.Latest()); dir != "" && !slices.ContainsFunc(artifacts, isLinked) {
 		where = dir
 	}
-	return append(lines, fmt.Sprintf("best trial's artifacts (%s):  %s", console.ByteSize(size), where))
+	return []string{fmt.Sprintf("%s (%s)", where, console.ByteSize(size))}
 }
 
 // FindModel returns the trial whose model stands for that of a best trial, and warns if it is another seed.
@@ -161,18 +174,28 @@ const MissedBestHint = "the checkpoint of that step was not uploaded, or was del
 // BestStepNote says how to get the model of a trial's best step, if its checkpoint k is of another step. kept are the trial's
 // checkpoints, and name selects it on the command line.
 func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint, name string) string {
-	o := file.Objective
-	summary := t.Metrics[o.Name]
-	value, step := summary.Best(o.Goal)
-	if summary.Count == 0 || !file.Counting(o.Name).Best() || math.IsNaN(k.Value) || !o.Goal.Better(value, k.Value) {
+	isWorse, hasBest := compareWithBestStep(file, t, k, kept)
+	if !isWorse {
 		return ""
 	}
+	o := file.Objective
+	value, step := t.Metrics[o.Name].Best(o.Goal)
 	note := fmt.Sprintf("its best %s, %s, was at step %d. ", o.Name, results.FormatNumber(value), step)
-	if slices.ContainsFunc(kept, func(other wire.ListedCheckpoint) bool { return other.Best && other.Value == value }) {
+	if hasBest {
 		return note + fmt.Sprintf("`swath checkpoints get %s --best` fetches that model", name)
 	}
 	if file.Retention.Best > 0 {
 		return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint
 	}
 	return note + "That model is in the checkpoint only if the script keeps it; otherwise, set `checkpoints: {keep_best: 1}` and fetch it with --best"
+}
+
+// compareWithBestStep reports whether a checkpoint has a worse score than its trial's result, and if so, whether a kept one has the result.
+func compareWithBestStep(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint) (isWorse, hasBest bool) {
+	o := file.Objective
+	value, _ := t.Metrics[o.Name].Best(o.Goal)
+	if t.Metrics[o.Name].Count == 0 || !file.Counting(o.Name).Best() || math.IsNaN(k.Value) || !o.Goal.Better(value, k.Value) {
+		return false, false
+	}
+	return true, slices.ContainsFunc(kept, func(other wire.ListedCheckpoint) bool { return other.Best && other.Value == value })
 }

@@ -7,13 +7,16 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/lazyregexp"
 	"swath/results"
 	"swath/results/analysis"
+	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -36,12 +39,11 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 	}
 	winners := end.ranking(file).Select("")
 	const fewParts = 4 // a longer comparison fills the screen
-	if best := end.BestLine; best != nil && len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts) {
-		opt.Output = append(opt.Output, fmt.Sprintf("trial %d printed: %s", best.Trial, best.Line))
+	hasRoom := len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts)
+	if best := end.BestLine; best != nil && hasRoom && strings.ContainsAny(best.Line, "0123456789") { // and not only the end of a JSON document
+		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.excerpt(file.Objective.Name, width-len(tabular.Labeled("", "")))})
 	}
-	for _, line := range r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners) {
-		opt.Output = append(opt.Output, r.a.WithConnFlags(line))
-	}
+	opt.Output = append(opt.Output, r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners)...)
 	var text bytes.Buffer
 	if err := analysis.Report(&text, end.data, end.rows, opt); err != nil {
 		return err
@@ -79,9 +81,35 @@ func (r *reporter) report(ctx context.Context, cl *home.Client, end *ending) err
 		r.a.Note("warning: %s", w.Message())
 	}
 	if step := end.nextStep(file); step != "" {
-		r.a.Note("next: %s", step)
+		r.a.Note("%s", tabular.Labeled("next", step))
 	}
 	return nil
+}
+
+var printedNumber = lazyregexp.New(`-?\d*\.?\d+(?:[eE][-+]?\d+)?`)
+
+// excerpt returns the part of the best trial's printed line that fits into a width, if that part has its result. A width below 1 is no limit.
+func (e *ending) excerpt(objective string, width int) string {
+	line := e.BestLine.Line
+	i := slices.IndexFunc(e.rows, func(r results.Row) bool { return r.Index == e.BestLine.Trial })
+	if width < 1 || i < 0 || tabular.Width(line) <= width {
+		return line
+	}
+	for _, at := range slices.Backward(printedNumber().FindAllStringIndex(line, -1)) {
+		if value, _ := strconv.ParseFloat(line[at[0]:at[1]], 64); value != e.rows[i].Best[objective] { // the pattern matches only numbers
+			continue
+		}
+		head := line[:at[1]]
+		for tabular.Width(head) > width-2 && strings.Contains(head, " ") {
+			_, rest, _ := strings.Cut(head, " ")
+			head = "…" + rest
+		}
+		if at[1] < len(line) {
+			head += " …"
+		}
+		return head
+	}
+	return line
 }
 
 // ranking returns the ranking of the sweep's trials.
@@ -162,7 +190,7 @@ func (e *ending) nextStep(file *spec.Spec) string {
 	case len(e.rows) == 0:
 		return ""
 	case check != nil:
-		return fmt.Sprintf("check the ranking with `swath extend %s --best %d --seeds %d` (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
+		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks the ranking (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
 	case file.Front() != nil && !e.noValue:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}

@@ -127,7 +127,7 @@ func TestAWinnerWithOneSeedNeedsMore(t *testing.T) {
 		values := map[string]float64{"loss": loss}
 		return results.Row{Index: index, State: sweeps.TrialFinished, Params: sweeps.Params{"x": x, "seed": index}, Metrics: values, Best: values}
 	}
-	for single, want := range map[float64]string{1: "--best 2 --seeds 5` (7 trials)", 9: "swath ui"} {
+	for single, want := range map[float64]string{1: "--best 2 --seeds 5` checks the ranking (7 trials)", 9: "swath ui"} {
 		e := ending{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepFinished, Next: 3}}}}
 		e.rows = []results.Row{row(0, 1, single), row(1, 2, 4), row(2, 2, 5)}
 		e.summary = analysis.Conclude(file, e.rows)

@@ -39,7 +39,8 @@ func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 		}
 		answer.Compare(values)
 	}
-	_ = answer.AddOthers(SelectedValues(ctx, cl, st.ID)) // they are optional too
+	answer.Catalog, _ = cl.Catalog(ctx, st.ID) // the other metrics are optional too
+	_ = answer.AddOthers(SelectedValues(ctx, cl, st.ID))
 	return answer
 }
 

@@ -157,7 +157,9 @@ func (s *SweepSet) HasAtMost(limit, most int) bool {
 
 // PrintRows prints the trials that match a query.
 func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Question, w *RowWriter) error {
-	names, hints, err := cl.QueryColumns(ctx, w.sweeps.Question(q, w.show()), func(n sweeps.TrialNames, b *columns.Batch) error {
+	question := w.sweeps.Question(q, w.show())
+	question.AllMetrics, question.DifferentConfig = w.AllMetrics, w.DifferentConfig
+	names, hints, err := cl.QueryColumns(ctx, question, func(n sweeps.TrialNames, b *columns.Batch) error {
 		if err := w.begin(results.FieldsTold(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {
 			return err
 		}
@@ -207,8 +209,9 @@ func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q resul
 		return results.EachRow(aims, b, at, func(c results.Cursor) bool {
 			row := c.Row()
 			for i, column := range list[1:] {
+				param, isParam := column.Param()
 				switch v := column.Plain(c); {
-				case v == nil:
+				case v == nil, isParam && strings.HasSuffix(param, "."+x): // the row has it under its full name
 				case metric != "" && i == len(list)-2:
 					row.Metrics = maps.Clone(row.Metrics)
 					row.Metrics[metric], _ = v.(float64)

@@ -24,9 +24,12 @@ type RowWriter struct {
 	Answer  *analysis.Conclusion // which orders the columns; nil for none
 	Curve   string               // the metric whose curve is drawn beside its value; empty for none
 	Keep    string               // columns that a default table must have, as in --columns
-	sweeps  *SweepSet
-	layout  results.Layout
-	hints   []string
+	// AllMetrics and DifferentConfig are as in [wire.Question].
+	AllMetrics, DifferentConfig bool
+
+	sweeps *SweepSet
+	layout results.Layout
+	hints  []string
 }
 
 // NewRowWriter returns a writer of the trials of a set of sweeps. columns is the value of --columns.
@@ -41,6 +44,9 @@ func (w *RowWriter) begin(fields results.Fields) (err error) {
 	}
 	if w.layout.Columns, err = results.ColumnsFor(w.format, w.columns, fields, results.ObjectiveOf(w.sweeps.Files...)); err != nil {
 		return fmt.Errorf("--columns: %w", err)
+	}
+	if w.AllMetrics && w.columns == "" && !w.format.Exact() {
+		w.layout.Columns = results.WithAllMetrics(w.layout.Columns, fields)
 	}
 	if w.Answer != nil {
 		w.Answer.Arrange(w.layout.Columns)

@@ -30,8 +30,9 @@ var exportFormats = []string{"parquet", "csv", "tensorboard", "mlflow"}
 
 // exportOptions are the flags of `swath export`.
 type exportOptions struct {
-	format string
-	out    string
+	format     string
+	out        string
+	allMetrics bool
 }
 
 func (a *commands) exportCommand() *cobra.Command {
@@ -45,8 +46,6 @@ func (a *commands) exportCommand() *cobra.Command {
   csv          trials.csv and series.csv, for spreadsheets
   tensorboard  one directory per trial, with its parameters for the HPARAMS tab
   mlflow       an experiment on an MLflow server, with one run per trial
-
-To include the other metrics that the script prints, first run swath reread SWEEP --metrics all.
 
 If the path ends in .parquet or .csv, only the trials are written, to that file. Repeat the command to update an export or
 complete an interrupted one. If the MLflow server requires authentication, set MLFLOW_TRACKING_USERNAME and
@@ -65,6 +64,7 @@ MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.`,
 	}
 	cmd.Flags().StringVar(&opt.format, "format", "parquet", "output `format`: parquet, csv, tensorboard or mlflow; inferred from --out if possible")
 	cmd.Flags().StringVarP(&opt.out, "out", "o", "", "output `path`, or the MLflow server's URL (default a directory named after the sweep, or MLFLOW_TRACKING_URI)")
+	cmd.Flags().BoolVar(&opt.allMetrics, "all-metrics", false, allMetricsUsage)
 	a.AddJSONFlag(cmd.Flags(), "print what was written as a JSON object")
 	_ = cmd.RegisterFlagCompletionFunc("format", app.CompleteWith(exportFormats)) // the flag is there
 	return cmd
@@ -130,7 +130,7 @@ func (a *commands) export(ctx context.Context, sweep string, opt exportOptions) 
 		return err
 	}
 	defer cl.Close()
-	source, err := a.source(ctx, cl, sweep)
+	source, err := a.source(ctx, cl, sweep, opt.allMetrics)
 	if err != nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (a *commands) eachWhile(fn func(export.Count)) func(export.Count) {
 }
 
 // source is a sweep for an export.
-func (a *commands) source(ctx context.Context, cl *home.Client, sweep string) (*export.Source, error) {
+func (a *commands) source(ctx context.Context, cl *home.Client, sweep string, allMetrics bool) (*export.Source, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return nil, err
@@ -217,11 +217,14 @@ func (a *commands) source(ctx context.Context, cl *home.Client, sweep string) (*
 		return nil, err
 	}
 	a.warnAbout(st, "")
+	if err := a.checkOmitted(ctx, cl, []*sweeps.SweepStatus{st}, allMetrics); err != nil {
+		return nil, err
+	}
 	return &export.Source{
 		SweepStatus: st, Spec: file, Marks: marks, Now: console.Now(),
-		Trials: query.TrialsOf(ctx, cl, st.ID),
+		Trials: func(fn func(*sweeps.Trial) bool) error { return cl.ExportTrials(ctx, st.ID, allMetrics, fn) },
 		Series: func(fn func(int64, []sweeps.Point) bool) error {
-			return cl.Series(ctx, string(st.ID), "", "", func(p wire.SeriesPiece) bool { return fn(p.Index, p.Points) })
+			return cl.ExportSeries(ctx, st.ID, allMetrics, func(p wire.SeriesPiece) bool { return fn(p.Index, p.Points) })
 		},
 	}, nil
 }

@@ -74,7 +74,11 @@ func (a *commands) put(sweep string, f figures.Figure, d figures.Data, opt plotO
 // choose makes the figure of the kind, with parameters that the user did not name chosen by their
 // importance.
 func (a *commands) choose(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
-	by := app.SplitList(opt.by)
+	by, params := app.SplitList(opt.by), results.ParamsOf(d.Rows)
+	for i := range by {
+		by[i] = sweeps.FullName(by[i], params)
+	}
+	opt.x, opt.y = sweeps.FullName(opt.x, params), sweeps.FullName(opt.y, params)
 	if err := d.Check(slices.DeleteFunc(append([]string{opt.x, opt.y}, by...), func(s string) bool { return s == "" })...); err != nil {
 		return figures.Figure{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"swath/cli/console"
 	"swath/cli/home"
@@ -47,6 +48,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		case !st.State.Terminal():
 			a.Warn("sweep %s has not ended, so the comparison may change", st.Name)
 		}
+		summary.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
 		if err := summary.AddOthers(query.SelectedValues(ctx, cl, st.ID)); err != nil {
 			return err
 		}
@@ -84,4 +86,25 @@ func noValueError(metric string, summary *analysis.Conclusion) error {
 		hint = "use one of " + tabular.Clean(plural.List(known)) + "; a curve must have the same steps as the objective"
 	}
 	return fmt.Errorf("%w: no winner has a value of %q at the selected step\nhint: %s", sweeps.ErrNotFound, metric, hint)
+}
+
+const allMetricsUsage = "add the metrics that the script prints and the sweep file does not name, such as test scores"
+
+// checkOmitted names the metrics that --all-metrics would add. If the flag is set, it checks that the coordinator supports it.
+func (a *commands) checkOmitted(ctx context.Context, cl *home.Client, list []*sweeps.SweepStatus, allMetrics bool) error {
+	if allMetrics {
+		_, err := cl.Catalog(ctx, list[0].ID)
+		return err
+	}
+	if a.JSON { // a program reads the output
+		return nil
+	}
+	for _, st := range slices.Backward(list) {
+		catalog, _ := cl.Catalog(ctx, st.ID) // it is only a hint
+		if names := catalog.Omitted(); len(names) > 0 {
+			a.Note("note: --all-metrics adds %s", tabular.Clean(plural.Few(names, 4)))
+			break
+		}
+	}
+	return nil
 }

@@ -124,6 +124,7 @@ func (a *commands) draw(ctx context.Context, cl *home.Client, sweep string, opt 
 	if d.Metric == "" && opt.kind != "images" {
 		return a.nothingToDraw(st.Name, "no metric")
 	}
+	opt.x = sweeps.FullName(opt.x, results.ParamsOf(d.Rows))
 	choose := a.choose
 	if simple {
 		choose = a.simple

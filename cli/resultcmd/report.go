@@ -15,6 +15,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/progress"
 	"swath/cli/query"
 	"swath/proto/wire"
 	"swath/results"
@@ -24,6 +25,7 @@ import (
 	"swath/results/report"
 	"swath/results/tabular"
 	"swath/sweeps"
+	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -134,6 +136,10 @@ func (a *commands) reported(ctx context.Context, cl *home.Client, name, where st
 		return s, err
 	}
 	s.Records, s.Selected = recordsOf(ctx, cl, st), query.SelectedValues(ctx, cl, st.ID)
+	s.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
+	if best, err := cl.FindTrials(ctx, string(st.ID)+"/"+sweeps.BestTrial); err == nil && where == "" {
+		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], command.Quoted(st.Name+"/"+sweeps.BestTrial))
+	}
 	s.Used = func(trials []int64) ([]sweeps.ResourceUsage, error) {
 		points := map[int64][]sweeps.Point{}
 		err := cl.Curves(ctx, string(st.ID), sweeps.UsagePrefix, trials, 0, func(p wire.SeriesPiece) bool {

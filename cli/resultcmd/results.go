@@ -23,6 +23,7 @@ type resultsOptions struct {
 	groupBy, agg, pivot          string
 	sweeps, pareto               string
 	limit                        int
+	allMetrics                   bool
 }
 
 func (a *commands) resultsCommand() *cobra.Command {
@@ -35,7 +36,7 @@ func (a *commands) resultsCommand() *cobra.Command {
 --where takes an expression over parameters, metrics, state, index, attempts, worker, trial_id, duration_s and error. The
 column that tables call trial is index. In expressions, CSV and JSON, trial is the ID. If a name
 is ambiguous, write params.x, metrics.x or best.x. A comparison with a missing value is false. A metric x also has x.min,
-x.max, x.mean and x.at(5), its value at step 5. --columns, --sort and --agg accept the same names.
+x.max, x.mean and x.at(5), its value at step 5. --columns, --sort and --agg accept the same names. config.KEY is a value of the script's config file.
 
 --group-by prints one row per group of trials, with the mean of the objective, its 95% confidence interval and the number
 of trials. --agg selects other columns: count, mean, sd, ci, min, max or median of a metric's last value, of best.x, or of
@@ -49,7 +50,8 @@ unless the metric's goal is maximize or its name has a - in front.`,
   swath results quickstart --group-by embed_dim --agg 'mean(test_accuracy), sd(test_accuracy), count()'
   swath results quickstart --group-by learning_rate --pivot embed_dim
   swath results quickstart --pareto=test_accuracy,duration_s
-  swath results --sweeps 'vit-*' --group-by sweep`,
+  swath results --sweeps 'vit-*' --group-by sweep
+  swath results quickstart --all-metrics --format csv`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case opt.pareto == results.Goals && len(args) == 2:
@@ -68,6 +70,7 @@ unless the metric's goal is maximize or its name has a - in front.`,
 	f.StringVar(&opt.sort, "sort", "", "comma-separated `columns` to sort by; -NAME sorts in descending order (default the objective, best first)")
 	f.IntVar(&opt.limit, "limit", 0, "maximum number of rows (default all)")
 	f.StringVar(&opt.columns, "columns", "", "comma-separated `columns` to show")
+	f.BoolVar(&opt.allMetrics, "all-metrics", false, allMetricsUsage)
 	f.StringVar(&opt.groupBy, "group-by", "", "comma-separated `columns` to group the trials by")
 	f.StringVar(&opt.agg, "agg", "", "`aggregates` to compute for each group, such as 'mean(loss), count()' (default the mean of the objective with its interval)")
 	f.StringVar(&opt.pivot, "pivot", "", "make one column per value of this `parameter`")
@@ -93,6 +96,8 @@ func (opt *resultsOptions) question() (q results.Question, err error) {
 	switch {
 	case q.Grouped() && opt.columns != "":
 		return q, fmt.Errorf("--columns does not apply to groups\nhint: select their columns with --group-by and --agg")
+	case q.Grouped() && opt.allMetrics:
+		return q, fmt.Errorf("--all-metrics does not apply to groups\nhint: name the metrics in --agg")
 	case q.Grouped() && opt.pareto != "":
 		return q, fmt.Errorf("--pareto selects trials, not groups\nhint: remove --group-by, --agg and --pivot")
 	}
@@ -176,9 +181,15 @@ func (a *commands) results(ctx context.Context, names []string, opt resultsOptio
 		a.query.PrintHints(hints)
 		return results.WriteGroups(out, format, groups, layout)
 	}
+	if opt.columns == "" || opt.allMetrics {
+		if err := a.checkOmitted(ctx, cl, of.Sweeps, opt.allMetrics); err != nil {
+			return err
+		}
+	}
 	w := a.query.NewRowWriter(out, of, format, opt.columns, layout)
+	w.AllMetrics = opt.allMetrics
 	if format == results.Table && opt.columns == "" && opt.sweeps != "" {
-		w.Keep = results.SortColumns(opt.sort)
+		w.Keep, w.DifferentConfig = results.SortColumns(opt.sort), true
 	}
 	if width > 0 && format == results.Table && opt.columns == "" && of.HasAtMost(opt.limit, query.MaxSparklines) {
 		w.Curve = of.Objective()

@@ -206,8 +206,9 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 			return addSeeds(ctx, cl, told, f, before.ID, indices, opt.seeds)
 		}
 		var options []string
-		for _, change := range changes {
-			name, _, _ := strings.Cut(change, "=")
+		for i := range changes {
+			changes[i] = f.InFull(changes[i])
+			name, _, _ := strings.Cut(changes[i], "=")
 			if f.Takes(name) {
 				options = append(options, name)
 			}

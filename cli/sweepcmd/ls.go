@@ -126,17 +126,27 @@ func (a *commands) ls(ctx context.Context, opt lsOptions) error {
 	heads, rows := sweepTable(list, cl.User())
 	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED", "AGE", "CHANGED")
 	history := readHistory(ctx, cl, all)
+	width, _ := console.TerminalWidth(a.Stdout)
 	var asked sync.WaitGroup
 	for i, st := range list {
 		asked.Go(func() {
 			best, varied, changed := "-", "-", ""
 			if i < mostValued {
-				best, varied, changed = a.bestValue(ctx, cl, st), history[st.ID].varied(), history[st.ID].changed()
+				best, varied, changed = a.bestValue(ctx, cl, st), history[st.ID].varied(), history[st.ID].changed(width)
 			}
 			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, age(console.Now().Sub(st.Created)), changed)
 		})
 	}
 	asked.Wait()
+	for _, count := range []string{"RUNNING", "FAILED"} { // on a terminal, zeros would take the room of the changes
+		at := slices.Index(heads, count)
+		if width > 0 && !slices.ContainsFunc(rows, func(row []string) bool { return row[at] != "0" }) {
+			heads = slices.Delete(heads, at, at+1)
+			for i := range rows {
+				rows[i] = slices.Delete(rows[i], at, at+1)
+			}
+		}
+	}
 	optional := []string{"VARIED", "FAILED", "RUNNING", "DISK"}
 	if !slices.ContainsFunc(list, func(st *sweeps.SweepStatus) bool { return st.WorkDir != list[0].WorkDir }) {
 		optional = append(optional, "PROJECT")

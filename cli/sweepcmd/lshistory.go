@@ -2,12 +2,11 @@ package sweepcmd
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"swath/cli/home"
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -47,13 +46,13 @@ func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus
 // varied returns the first few hyperparameters.
 func (s *listedSweep) varied() string {
 	if _, file := s.file(); file != nil && len(file.Varied()) > 0 {
-		return firstFew(file.Varied(), 4)
+		return plural.Few(file.Varied(), 4)
 	}
 	return "-"
 }
 
-// changed returns the first few differences from the previous sweep.
-func (s *listedSweep) changed() string {
+// changed returns the first few differences from the previous sweep. A narrow terminal gets fewer, so that their names stay whole.
+func (s *listedSweep) changed(width int) string {
 	if s.previous == nil {
 		return ""
 	}
@@ -66,12 +65,9 @@ func (s *listedSweep) changed() string {
 	if a, b := before.Sweep.Code, after.Sweep.Code; a.Sources != b.Sources || a.Version != b.Version {
 		before.Text, after.Text = s.previous.text(), s.text()
 	}
-	return firstFew(after.ChangedSince(before), 3)
-}
-
-func firstFew(names []string, most int) string {
-	if len(names) > most {
-		names = append(names[:most-1:most-1], fmt.Sprintf("%d more", len(names)-most+1))
+	names := after.ChangedSince(before)
+	if text := plural.Few(names, 3); width == 0 || len(text) <= width/4 {
+		return text
 	}
-	return strings.Join(names, ", ")
+	return plural.Few(names, 2)
 }

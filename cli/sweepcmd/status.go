@@ -262,13 +262,20 @@ func (a *commands) printStatus(
 		for _, effect := range answer.MainEffects() {
 			row("", "%s", effect)
 		}
+		if settings := answer.Settings(); settings != "" {
+			row("settings", "%s", settings)
+		}
 	}
 	if over != "" {
 		row("constraints", "%s", over)
 	}
 	if st.ReadFrom != nil {
 		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom, st.BestLine))
-		if others := st.ReadFrom.Others; len(others) > 0 {
+		others := st.ReadFrom.Others
+		if answer != nil {
+			others = slices.DeleteFunc(slices.Clone(others), func(name string) bool { return !answer.Catalog.Kind(name).IsMeasured() })
+		}
+		if len(others) > 0 {
 			row("others", "the script also prints %s", plural.List(others))
 		}
 	}

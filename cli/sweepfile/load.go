@@ -105,11 +105,8 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, change := range opt.set {
-		if proposed {
-			break // the file has it
-		}
-		if source, err = spec.WithValue(source, change); err != nil {
+	if !proposed { // a proposed file has them
+		if source, err = withValues(source, file, opt.set); err != nil {
 			return nil, err
 		}
 	}

@@ -2,8 +2,10 @@ package sweepfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -13,6 +15,7 @@ import (
 	"swath/results"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/spec"
 	"swath/worker/code"
 )
 
@@ -129,4 +132,35 @@ func (f *File) CommandNote() string {
 		note += fmt.Sprintf("\nits copy of %s sets %s", file.Path, strings.Join(file.Keys, ", "))
 	}
 	return note
+}
+
+// InFull returns an assignment with the full name of its parameter, if it has a short name for the same config key, as the summary does.
+func (f *File) InFull(assignment string) string {
+	var names []string
+	for _, p := range f.Spec.Space.Parameters() {
+		names = append(names, p.Name)
+	}
+	short, value, _ := strings.Cut(assignment, "=")
+	if full := sweeps.FullName(short, names); full != short {
+		if _, err := f.deliver(sweeps.Params{short: int64(0), full: int64(1)}); errors.Is(err, command.ErrSameKey) {
+			return full + "=" + value
+		}
+	}
+	return assignment
+}
+
+// withValues applies the assignments of --set to a sweep file.
+func withValues(source []byte, file string, assignments []string) (_ []byte, err error) {
+	for _, assignment := range assignments {
+		if s, invalid := spec.Parse(source, file); invalid == nil { // Read reports the error
+			f := &File{Path: file, Spec: s}
+			f.WorkDir, _ = os.Getwd() // likewise
+			f.chooseWorkDir()
+			assignment = f.InFull(assignment)
+		}
+		if source, err = spec.WithValue(source, assignment); err != nil {
+			return nil, err
+		}
+	}
+	return source, nil
 }

@@ -1,9 +1,7 @@
 package sweepfile
 
 import (
-	"cmp"
 	"context"
-	"path"
 	"slices"
 
 	"swath/cli/home"
@@ -70,13 +68,7 @@ func ProgramOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fil
 		return code.Values(st.WorkDir, file.Task()).Program
 	}
 	text, _ := cl.SourceText(ctx, st.ID) // a viewer may not read it, and an older coordinator has none
-	var files []command.Source
-	for _, f := range text.Files {
-		if f.InVersion() {
-			files = append(files, command.Source{Name: path.Base(f.Path), Text: []byte(f.Text)})
-		}
-	}
-	return cmp.Or(command.ReadProgram(files), &command.Program{})
+	return command.ProgramIn(text)
 }
 
 // WithoutSecrets omits the text that a released version has stored although it may be secret, judged by the project as it is today.

@@ -37,6 +37,7 @@ var callers = map[string]Roles{
 	pb.SweepService_WatchSweep_FullMethodName:   readers,
 	pb.SweepService_ListTrials_FullMethodName:   readers,
 	pb.SweepService_QueryTrials_FullMethodName:  readers,
+	pb.SweepService_ListMetrics_FullMethodName:  readers,
 	pb.SweepService_FindTrials_FullMethodName:   readers,
 	pb.SweepService_ReadSeries_FullMethodName:   readers,
 	pb.SweepService_ReadLog_FullMethodName:      readers,

@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
 
-	"swath/internal/lazyregexp"
 	pb "swath/proto/swath/v1"
 	"swath/proto/wire"
 	"swath/results"
@@ -22,7 +20,7 @@ import (
 type answers = grpc.ServerStreamingServer[pb.QueryTrialsResponse]
 
 func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) error {
-	sources, ids, err := s.sources(r)
+	sources, records, err := s.sources(r)
 	if err != nil {
 		return err
 	}
@@ -34,28 +32,10 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	if n := r.GetLimit(); n > 0 && n < wire.MaxAnswer || q.Grouped() || byColumn {
 		q.Limit = int(n)
 	}
-	if len(ids) > 1 && !q.Grouped() && !byColumn {
+	if len(records) > 1 && !q.Grouped() && !byColumn {
 		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)
 	}
-	answer, err := ask(q, sources)
-	// Unlisted metrics are slower to read, so they are added only if a name is unknown, or may be known in only some of the sweeps.
-	named := strings.Join([]string{q.Where, q.Sort, q.GroupBy, q.Agg, q.Pareto, r.GetShow()}, " ")
-	unknown := err != nil || byColumn && !knowsColumns(answer, r.GetShow())
-	if unknown || len(sources) > 1 || namesGPU().MatchString(named) {
-		added := false
-		for i, id := range ids {
-			batches, err := s.c.ColumnsNamedIn(id, named)
-			if err != nil {
-				return err
-			}
-			if batches != nil {
-				sources[i].Batches, added = batches, true
-			}
-		}
-		if added {
-			answer, err = ask(q, sources)
-		}
-	}
+	answer, err := s.askWithExtras(stream.Context(), r, q, sources, records)
 	if err != nil {
 		return err
 	}
@@ -66,12 +46,9 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream answers) err
 	case byColumn:
 		return sendColumns(first, answer, r.GetShow(), stream)
 	default:
-		return s.sendRecords(first, answer, ids[0], stream)
+		return s.sendRecords(first, answer, records[0].ID, stream)
 	}
 }
-
-// namesGPU matches a query that uses the column gpu, which yields even to an unlisted metric of that name.
-var namesGPU = lazyregexp.New(`\bgpu\b`)
 
 func ask(q results.Question, sources []results.Source) (answer *results.Selection, err error) {
 	if len(sources) == 1 {
@@ -82,13 +59,8 @@ func ask(q results.Question, sources []results.Source) (answer *results.Selectio
 	return q.SelectFrom(sources, time.Now())
 }
 
-func knowsColumns(answer *results.Selection, show string) bool {
-	_, err := results.ParseColumns(show, answer.Fields)
-	return show == "" || err == nil
-}
-
-// sources returns the sweeps that a question is about, and their ids.
-func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source, ids []sweeps.SweepID, err error) {
+// sources returns the sweeps that a question is about, and their records.
+func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source, records []*sweeps.Sweep, err error) {
 	names := r.GetSweeps()
 	if len(names) == 0 {
 		names = []string{r.GetSweep()}
@@ -110,7 +82,7 @@ func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source,
 		if err != nil {
 			return nil, nil, err
 		}
-		ids = append(ids, sw.ID)
+		records = append(records, sw)
 		list = append(list, results.Source{
 			Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations,
 			Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
@@ -118,7 +90,7 @@ func (s *sweepService) sources(r *pb.QueryTrialsRequest) (list []results.Source,
 			},
 		})
 	}
-	return list, ids, nil
+	return list, records, nil
 }
 
 func sendGroups(m *pb.QueryTrialsResponse, t sweeps.TrialGroups, stream answers) error {

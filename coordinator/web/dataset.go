@@ -129,8 +129,12 @@ func (d *datasets) get(c *coordinator.Coordinator, name string) (*dataset, error
 	if err != nil {
 		return nil, err
 	}
+	catalog, err := c.Catalog(sw)
+	if err != nil {
+		return nil, err
+	}
 	source := results.Source{
-		Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations,
+		Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations, Catalog: catalog,
 		Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},

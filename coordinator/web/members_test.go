@@ -81,6 +81,7 @@ func TestMembers(t *testing.T) {
 	guest("POST", "/api/login", login(sweeps.RoleWorker, ""), 403, "for workers")
 	guest("POST", "/api/login", login(sweeps.RoleViewer, "anna"), 200, "viewer")
 	guest("GET", "/api/sweeps/shapes", "", 200, "shapes")
+	guest("GET", "/api/sweeps/shapes/changes", "", 403, "anna joined as viewer")
 	guest("POST", "/api/sweeps/shapes/resume", "", 403, "anna joined as viewer")
 	guest("POST", "/api/plan", `{"source": ""}`, 403, "requires the role user")
 

@@ -89,6 +89,7 @@ func New(opt Options) *Server {
 		{"GET /api/sweeps/{sweep}/curves", viewer, s.curves},
 		{"GET /api/sweeps/{sweep}/means", viewer, s.means},
 		{"GET /api/sweeps/{sweep}/answer", viewer, s.answer},
+		{"GET /api/sweeps/{sweep}/changes", user, s.changes},
 		{"GET /api/sweeps/{sweep}/best", viewer, s.best},
 		{"GET /api/sweeps/{sweep}/models/{index}", viewer, s.model},
 		{"GET /api/sweeps/{sweep}/models/{index}/archive", viewer, s.modelArchive},

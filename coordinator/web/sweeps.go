@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -226,4 +227,22 @@ func (s *Server) sweep(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 		}
 	}
 	return answer(w, d)
+}
+
+// changes names what differs from an earlier sweep, as `swath ls` does. It reads the source text, which viewers may not see.
+func (s *Server) changes(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) (err error) {
+	var pair [2]spec.Submitted
+	for i, name := range []string{r.PathValue("sweep"), cmp.Or(r.FormValue("since"), r.PathValue("sweep"))} {
+		x := &pair[i]
+		if x.Sweep, err = c.Record(sweeps.SweepID(name)); err != nil {
+			return err
+		}
+		if x.Spec, err = spec.Parse(x.Sweep.Source, x.Sweep.File); err != nil {
+			return err
+		}
+		if x.Text, err = c.SourceText(name); err != nil {
+			return err
+		}
+	}
+	return answer(w, append([]string{}, pair[0].ChangedSince(pair[1])...))
 }

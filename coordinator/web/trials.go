@@ -52,7 +52,7 @@ func (s *Server) trials(w http.ResponseWriter, r *http.Request, c *coordinator.C
 		_ = found.Write(w, format, results.Layout{}) // the reader may have gone
 		return nil
 	}
-	shown, err := results.ColumnsFor(format, "", found.Fields, found.Objective)
+	shown, err := results.ColumnsFor(format, r.FormValue("columns"), found.Fields, found.Objective)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,8 @@ type table struct {
 	Rows    int            `json:"rows"`
 	Columns []results.Data `json:"columns"`
 	// Names are all names that an expression may use, including parameters that do not vary.
-	Names []string `json:"names"`
+	Names   []string             `json:"names"`
+	Metrics sweeps.MetricCatalog `json:"metrics,omitempty"`
 }
 
 // maxKept bounds the trials whose columns are cached for the next page. More trials take too much memory. Their
@@ -78,7 +79,10 @@ func (s *Server) columns(w http.ResponseWriter, r *http.Request, c *coordinator.
 	if err != nil {
 		return err
 	}
-	t := table{Rows: d.Trials(), Names: d.Fields.Names()}
+	t := table{Rows: d.Trials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
+	for _, part := range d.parts {
+		t.Metrics = append(t.Metrics, part.source.Catalog...)
+	}
 	if r.FormValue("step") != "" {
 		step, err := number(r, "step")
 		if err != nil {
@@ -190,6 +194,7 @@ func (s *Server) conclude(r *http.Request, c *coordinator.Coordinator) (*analysi
 		listed := found.Listed()
 		for i, part := range listed.Each() {
 			part.Tradeoffs = found.Each()[i].Tradeoffs // the scatter plot draws the whole front
+			part.CardNotes = part.MainNotes()
 		}
 		return listed, nil
 	})
@@ -292,8 +297,10 @@ type attempt struct {
 }
 
 type metric struct {
-	Name  string `json:"name"`
-	Count int64  `json:"count"`
+	Name  string            `json:"name"`
+	Count int64             `json:"count"`
+	Kind  sweeps.MetricKind `json:"kind"`
+	Last  results.Number    `json:"last"`
 }
 
 type checkpoint struct {
@@ -334,10 +341,16 @@ func (s *Server) trial(w http.ResponseWriter, r *http.Request, c *coordinator.Co
 	for i := len(t.Past) - 1; i >= 0; i-- {
 		out.Attempts = append(out.Attempts, attemptOf(t.Past[i]))
 	}
-	for _, name := range d.Fields.Metrics() {
-		if m, has := t.Metrics[name]; has {
-			out.Metrics = append(out.Metrics, metric{name, m.Count})
+	all, catalog, err := c.AllMetricsOf(t)
+	if err != nil {
+		return err
+	}
+	for _, m := range catalog {
+		at := len(out.Metrics)
+		if m.Name == d.file.Objective.Name {
+			at = 0
 		}
+		out.Metrics = slices.Insert(out.Metrics, at, metric{m.Name, all[m.Name].Count, m.Kind, results.Number(all[m.Name].Last)})
 	}
 	if out.AtBest, err = atBest(c, t, row, d.file.Objective.Name); err != nil {
 		return err
@@ -366,21 +379,13 @@ func atBest(c *coordinator.Coordinator, t *sweeps.Trial, row results.Row, object
 		return nil, nil
 	}
 	values := map[string]results.Number{}
-	for name := range t.Metrics {
-		if name == objective {
-			continue
+	err := c.EachPoint(t.TrialKey, sweeps.AtSelectedStep, func(p sweeps.Point) bool {
+		if p.Metric != objective {
+			values[p.Metric] = results.Number(p.Value)
 		}
-		err := c.EachPoint(t.TrialKey, name, func(p sweeps.Point) bool {
-			if p.Step <= step {
-				values[name] = results.Number(p.Value)
-			}
-			return true
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return values, nil
+		return true
+	})
+	return values, err
 }
 
 func attemptOf(a sweeps.PastAttempt) attempt {

@@ -189,6 +189,7 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 		{"get", "/api/sweeps/{sweep}/importance", "/api/sweeps/shapes/importance", ""},
 		{"get", "/api/sweeps/{sweep}/answer", "/api/sweeps/shapes/answer", ""},
 		{"get", "/api/sweeps/{sweep}/answer", "/api/sweeps/shapes/answer?labelled=true", ""},
+		{"get", "/api/sweeps/{sweep}/changes", "/api/sweeps/shapes/changes?since=shapes", ""},
 		{"get", "/api/sweeps/{sweep}/best", "/api/sweeps/shapes/best", ""},
 		{"get", "/api/sweeps/{sweep}/models/{index}", "/api/sweeps/shapes/models/1", ""},
 		{"get", "/api/sweeps/{sweep}/models/{index}/archive", "/api/sweeps/shapes/models/0/archive", ""},

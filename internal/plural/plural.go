@@ -23,3 +23,11 @@ func List(names []string) string {
 	}
 	return text
 }
+
+// Few joins at most most items with commas. If there are more, the last one counts the rest: "a, b, 3 more".
+func Few(items []string, most int) string {
+	if len(items) > most {
+		items = append(items[:most-1:most-1], fmt.Sprintf("%d more", len(items)-most+1))
+	}
+	return strings.Join(items, ", ")
+}

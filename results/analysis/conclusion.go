@@ -48,9 +48,10 @@ type Conclusion struct {
 	Moving string `json:"moving,omitempty"`
 	// Settle is nil unless the sweep has added seeds to settle its best configuration.
 	Settle *Settlement `json:"settle,omitempty"`
-	// Check and MaxSettleTrials describe the dashboard's buttons. Only it sets them; see the methods of [Ranking].
-	Check           *Check `json:"check,omitempty"`
-	MaxSettleTrials int64  `json:"max_settle_trials,omitempty"`
+	// Check and MaxSettleTrials describe the dashboard's buttons, and CardNotes are the [Conclusion.MainNotes]. Only it sets them.
+	CardNotes       []string `json:"card_notes,omitempty"`
+	Check           *Check   `json:"check,omitempty"`
+	MaxSettleTrials int64    `json:"max_settle_trials,omitempty"`
 	// Names are the parameters in which configurations differ, and Averaged those that are averaged over, other than the seed.
 	Names    []string `json:"names"`
 	Averaged []string `json:"averaged,omitempty"`
@@ -63,6 +64,8 @@ type Conclusion struct {
 	// goal, and with several objectives.
 	Table *PartsTable        `json:"table,omitempty"`
 	Goals []sweeps.Objective `json:"-"` // the objectives, if there are several
+	// Catalog tells scores from settings. Set it before [Conclusion.AddOthers]; without it, all numbers count as scores.
+	Catalog sweeps.MetricCatalog `json:"-"`
 
 	ranking     partRanking // what the summary describes, in the units of the trials
 	namer       namer
@@ -105,6 +108,7 @@ func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
 	if !d.HasCurves() {
 		return c, nil
 	}
+	c.Catalog = d.Source().Catalog
 	err = c.AddOthers(func(trials []int64, visit func(int64, sweeps.Point)) error {
 		for _, index := range trials {
 			if err := d.Source().Points(index, sweeps.AtSelectedStep, func(p sweeps.Point) bool { visit(index, p); return true }); err != nil {

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"swath/results"
@@ -18,7 +19,8 @@ func Brief(d *results.Dataset, rows []results.Row) string {
 		if found.Table != nil {
 			b.WriteString(strings.Join(found.Table.Lines(0), "\n") + "\n")
 		}
-		found.reportResult(b, d, rows, summary)
+		lines, notes := found.reportResult(b, d, rows, summary, false)
+		b.WriteString(FormatLines(slices.Concat(lines, notes)))
 	} else if len(found.Tradeoffs) > 0 {
 		b.WriteString(found.Headline())
 	}

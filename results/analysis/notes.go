@@ -187,6 +187,8 @@ func (c *Conclusion) crashed() string {
 		c.crash.Index, c.namer.called(c.Metric), results.FormatNumber(factor*c.crash.Best[c.Metric]))
 }
 
+const byLastValue = "last value instead of best value"
+
 // lastValues warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value
 // than a smooth curve at the same level.
 func (c *Conclusion) lastValues() string {
@@ -205,7 +207,7 @@ func (c *Conclusion) lastValues() string {
 	if ahead == behind {
 		return ""
 	}
-	return fmt.Sprintf("By last value instead of best value, %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
+	return fmt.Sprintf("By "+byLastValue+", %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
 		c.name(winner), ahead, behind, sweeps.Quoted(c.Metric))
 }
 
@@ -304,12 +306,16 @@ func (c *Conclusion) improvesToward(name string, distance func(any) float64, val
 }
 
 func (c *Conclusion) edges() string {
+	if len(c.atEdge) == 0 || c.lastValues() != "" { // the trend may be that of the best values alone
+		return ""
+	}
+	return "Consider a wider range, because the best value is at its edge: " + c.edgeList() + "."
+}
+
+func (c *Conclusion) edgeList() string {
 	var each []string
 	for _, e := range c.atEdge {
 		each = append(each, fmt.Sprintf("%s (%s end)", sweeps.ParamText(c.namer.called(e.name), e.value), e.end))
 	}
-	if each == nil || c.lastValues() != "" { // the trend may be that of the best values alone
-		return ""
-	}
-	return "Consider a wider range, because the best value is at its edge: " + strings.Join(each, ", ") + "."
+	return strings.Join(each, ", ")
 }

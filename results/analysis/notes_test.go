@@ -204,6 +204,6 @@ func TestOneSeedNeedsNoStatistics(t *testing.T) {
 		}
 	}
 	file := parsed(t, "method: grid\nparameters: {x: {value: 1}}\n", rows)
-	contains(t, printed(t, file, rows, ReportOptions{}), oneSeed)
+	contains(t, printed(t, file, rows, ReportOptions{}), ", one seed)")
 	contains(t, Conclude(file, rows).Told()[0], "better than 0.01 (across 4 pairs)")
 }

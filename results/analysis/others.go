@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
@@ -17,13 +18,15 @@ import (
 
 // OtherMetric is a winner's mean of a metric other than the objective, at the steps at which its trials have their results.
 type OtherMetric struct {
-	Metric string    `json:"metric"`
-	Label  string    `json:"label"`
-	Mean   NullFloat `json:"mean"`
-	CI     NullFloat `json:"ci"`    // half of the 95% confidence interval; unknown if seeds diverged or were stopped early
-	Count  int       `json:"count"` // the trials that have a finite value
-	Of     int       `json:"of"`    // the trials behind the winner's result
-	Text   string    `json:"text"`  // the mean and its interval
+	Metric string            `json:"metric"`
+	Label  string            `json:"label"`
+	Mean   NullFloat         `json:"mean"`
+	CI     NullFloat         `json:"ci"`    // half of the 95% confidence interval; unknown if seeds diverged or were stopped early
+	Count  int               `json:"count"` // the trials that have a finite value
+	Of     int               `json:"of"`    // the trials behind the winner's result
+	Text   string            `json:"text"`  // the mean and its interval
+	Kind   sweeps.MetricKind `json:"kind,omitempty"`
+	OnTest bool              `json:"-"`
 }
 
 // reported has the metrics of a winner's trials.
@@ -44,7 +47,7 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 	for _, part := range c.Each() {
 		var trials []int64
 		trials, part.reported.survivors = part.resultTrials()
-		part.reported.trials = nil
+		part.reported.trials, part.Catalog = nil, c.Catalog
 		for _, index := range trials {
 			values[index] = map[string]float64{}
 			part.reported.trials = append(part.reported.trials, values[index])
@@ -104,20 +107,25 @@ func (c *Conclusion) estimateOf(metric string) Estimate {
 	return e
 }
 
-// listOthers sets Others, the most relevant first.
+// listOthers sets Others: the measured ones by relevance, and then the rest.
 func (c *Conclusion) listOthers() {
-	relevance := map[string]int{}
+	var measured, rest []string
 	for _, values := range c.reported.trials {
 		for name := range values {
-			if _, known := relevance[name]; !known && name != c.Metric {
-				relevance[name] = sweeps.Relevance(name)
+			switch {
+			case name == c.Metric:
+			case c.Catalog.Kind(name).IsMeasured():
+				measured = append(measured, name)
+			default:
+				rest = append(rest, name)
 			}
 		}
 	}
 	c.Others = nil
-	for _, name := range byRelevance(relevance) {
+	for _, name := range slices.Concat(sweeps.ByRelevance(measured), sweeps.ByRelevance(rest)) {
 		e := c.estimateOf(name)
 		o := OtherMetric{Metric: name, Label: c.namer.called(name), Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Count: e.N, Of: len(c.reported.trials)}
+		o.Kind, o.OnTest = c.Catalog.Kind(name), c.Catalog.Info(name).OnTest || sweeps.IsTestScore(name)
 		if o.Text = MeanText(e.Value, e.Half(1)); o.Count < o.Of {
 			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.Of)
 		}
@@ -125,19 +133,39 @@ func (c *Conclusion) listOthers() {
 	}
 }
 
-func byRelevance(relevance map[string]int) []string {
-	return slices.SortedFunc(maps.Keys(relevance), func(a, b string) int { return cmp.Or(cmp.Compare(relevance[b], relevance[a]), strings.Compare(a, b)) })
-}
-
-// OtherNames returns the other metrics that a winner has, the most relevant first.
-func (c *Conclusion) OtherNames() []string {
-	relevance := map[string]int{}
+// OtherNames returns the other measured metrics that a winner has, the most relevant first.
+func (c *Conclusion) OtherNames() (names []string) {
 	for _, part := range c.Each() {
 		for _, o := range part.Others {
-			relevance[o.Metric] = sweeps.Relevance(o.Metric)
+			if o.isMeasured() {
+				names = append(names, o.Metric)
+			}
 		}
 	}
-	return byRelevance(relevance)
+	return sweeps.ByRelevance(names)
+}
+
+func (o OtherMetric) isMeasured() bool  { return o.Kind.IsMeasured() }
+func (o OtherMetric) isTestScore() bool { return o.isMeasured() && o.OnTest }
+
+// isOtherScore reports whether the metric is worth a place beside the objective.
+func (o OtherMetric) isOtherScore() bool {
+	return o.isMeasured() && !o.isTestScore() && sweeps.Relevance(o.Metric) > 0
+}
+
+// othersWhere formats some of the other metrics as "name value".
+func (c *Conclusion) othersWhere(wanted func(OtherMetric) bool) (texts []string) {
+	for _, o := range c.Others {
+		if wanted(o) {
+			texts = append(texts, o.Label+" "+o.Text)
+		}
+	}
+	return texts
+}
+
+// Settings returns the numbers that a winner printed before training; empty for none.
+func (c *Conclusion) Settings() string {
+	return plural.Few(c.othersWhere(func(o OtherMetric) bool { return o.Kind == sweeps.MetricSetting }), 2*mostOthers)
 }
 
 // OtherLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the
@@ -149,13 +177,7 @@ func (c *Conclusion) OtherLines() (lines []string) {
 		winners = winners[:1]
 	}
 	for _, part := range winners {
-		var each []string
-		for _, o := range part.Others[:min(len(part.Others), mostOthers)] {
-			each = append(each, o.Label+" "+o.Text)
-		}
-		if more := len(part.Others) - mostOthers; more > 0 {
-			each = append(each, fmt.Sprintf("and %d more", more))
-		}
+		each := part.othersWhere(OtherMetric.isMeasured)
 		head := "at the selected step"
 		if part.Label != "" {
 			head = part.Label + ", " + head
@@ -164,7 +186,7 @@ func (c *Conclusion) OtherLines() (lines []string) {
 			head += ", mean over " + part.over()
 		}
 		if each != nil {
-			lines = append(lines, tabular.Clean(head+": "+strings.Join(each, ", ")))
+			lines = append(lines, tabular.Clean(head+": "+plural.Few(each, mostOthers+1)))
 		}
 	}
 	return lines

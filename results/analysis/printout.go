@@ -12,7 +12,6 @@ import (
 	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // ReportOptions controls how much a report shows.
@@ -25,8 +24,8 @@ type ReportOptions struct {
 	Derived bool
 	// Answer is the summary of the trials. If it is nil, Report computes it.
 	Answer *Conclusion
-	// Output are lines that say where the best trial's output is. They follow the best trial.
-	Output []string
+	// Output says where the best trial's result and output are.
+	Output []Line
 	// Took is the sweep's formatted duration; empty to omit it.
 	Took string
 	// Logs returns the command that prints a trial's output; it may be nil.
@@ -60,24 +59,25 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		b.WriteString(" in " + opt.Took)
 	}
 	b.WriteString("\n\n")
-	if err := found.reportTable(&b, d, rows, opt); err != nil {
+	if err := found.reportTable(&b, d, opt); err != nil {
 		return err
 	}
+	hasParameters := !tabular.IsAbridged(b.String())
 	results.WriteFailures(&b, rows, opt.Logs)
 	if over := summary.Limited(); over != "" {
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
-	if len(goals) > 0 {
-		found.reportFront(&b, summary, goals)
-	} else {
-		if !opt.MayBe.WithholdWinner() || summary.Alike {
-			found.reportResult(&b, d, rows, summary)
-		}
+	var lines, notes []Line
+	switch {
+	case len(goals) > 0:
+		notes = found.reportFront(&b, summary, goals)
+	case !opt.MayBe.WithholdWinner() || summary.Alike:
+		lines, notes = found.reportResult(&b, d, rows, summary, hasParameters)
+		fallthrough
+	default:
 		b.WriteString(InDoubt(name, d.Objective.Name, opt.Derived, opt.MayBe))
 	}
-	for _, line := range opt.Output {
-		fmt.Fprintln(&b, tabular.Clean(line))
-	}
+	b.WriteString(FormatLines(slices.Concat(lines, opt.Output, notes)))
 	if _, err := w.Write(b.Bytes()); err != nil {
 		return fmt.Errorf("writing the report of sweep %s: %w", name, err)
 	}
@@ -85,7 +85,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 }
 
 // reportTable prints the table that decides the sweep: of its parts, of its configurations if they have several trials, or of its trials.
-func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
+func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt ReportOptions) error {
 	ranking := c.Ranking()
 	switch {
 	case opt.MayBe.WithholdWinner() || len(ranking.parts()) == 0:
@@ -100,9 +100,9 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []res
 		if c.Parts == nil {
 			list = results.EvenlySpaced(c.Tradeoffs, mostRows)
 		}
-		return c.reportConfigurations(b, list, len(c.Tradeoffs), opt.MaxWidth)
+		return c.reportConfigurations(b, d, list, len(c.Tradeoffs), opt.MaxWidth)
 	case c.Goals == nil && c.repeated() && len(c.compared) > 0:
-		err := c.reportConfigurations(b, c.Configurations[:min(len(c.Configurations), mostRows)], len(c.Configurations), opt.MaxWidth)
+		err := c.reportConfigurations(b, d, c.Configurations[:min(len(c.Configurations), mostRows)], len(c.Configurations), opt.MaxWidth)
 		if seeds := c.rankedSeeds(); seeds != "" {
 			fmt.Fprintln(b, seeds)
 		}
@@ -112,7 +112,7 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, rows []res
 	if c.file.Front() == nil {
 		ranked = ranking.Order()
 	}
-	return d.WriteLeaderboard(b, rows, ranked, mostRows, opt.MaxWidth, c.arrangeParts)
+	return d.WriteLeaderboard(b, ranked, mostRows, opt.MaxWidth, c.Catalog, c.arrangeParts)
 }
 
 // repeated reports whether a configuration has several trials.
@@ -128,11 +128,8 @@ func (c *Conclusion) over() string {
 	return cmp.Or(tabular.Clean(strings.Join(c.Averaged, ", ")), "seeds")
 }
 
-// mostBestTrials limits the best trials that are printed below a table of parts, which has them anyway.
-const mostBestTrials = 4
-
 // reportConfigurations prints a table of some configurations, of so many, each with its best trial and its means.
-func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Configuration, total, maxWidth int) error {
+func (c *Conclusion) reportConfigurations(b *bytes.Buffer, d *results.Dataset, list []*Configuration, total, maxWidth int) error {
 	headings, rows := []results.Heading{}, make([][]any, len(list))
 	add := func(h results.Heading, cell func(i int, s *Configuration) any) {
 		headings = append(headings, h)
@@ -146,32 +143,16 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Configuration
 		}
 		return *s.BestTrial
 	})
-	for _, name := range c.Names {
-		h := results.Heading{Name: name, Rank: 1}
-		if slices.Contains(c.Separate(), name) {
-			h.Rank = 0
-		}
-		add(h, func(_ int, s *Configuration) any { v, _ := s.Params.Get(name); return v })
-	}
 	mean := ""
 	if c.repeated() {
-		count := "seeds"
-		if mean = "mean "; c.Averaged != nil || c.unseeded {
-			count = "trials"
-		}
-		add(results.Heading{Name: count}, func(_ int, s *Configuration) any {
-			if s.Unchecked {
-				return s.Of() + ", unchecked"
-			}
-			return s.Of()
-		})
+		mean = "mean "
 	}
 	for _, goal := range c.Goals {
 		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any { return float64(s.Goals[goal.Name]) })
 	}
 	if c.Goals == nil {
 		if c.peaks {
-			mean += "best "
+			mean = "best " // the interval shows that it is a mean
 		}
 		means := Means(list)
 		add(results.Heading{Name: mean + c.Metric + " ± 95%", Verbatim: true}, func(i int, s *Configuration) any {
@@ -181,18 +162,37 @@ func (c *Conclusion) reportConfigurations(b *bytes.Buffer, list []*Configuration
 			return means[i]
 		})
 	}
+	if c.repeated() {
+		count := "seeds"
+		if c.Averaged != nil || c.unseeded {
+			count = "trials"
+		}
+		add(results.Heading{Name: count, Verbatim: true}, func(_ int, s *Configuration) any {
+			if s.Unchecked {
+				return s.Of() + ", unchecked"
+			}
+			return s.Of()
+		})
+	}
+	for _, name := range c.Names {
+		h := results.Heading{Name: d.ShortName(name, c.Catalog), Rank: 1}
+		if slices.Contains(c.Separate(), name) {
+			h.Rank = 0
+		}
+		add(h, func(_ int, s *Configuration) any { v, _ := s.Params.Get(name); return v })
+	}
 	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Over > 0 }) {
 		add(results.Heading{Name: "infeasible"}, func(_ int, s *Configuration) any { return s.Over })
 	}
-	err := results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth})
+	err := results.WriteTable(b, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth, Brief: true})
 	if more := total - len(list); more > 0 {
 		fmt.Fprintf(b, "... and %s\n", plural.Count(more, "more configuration"))
 	}
 	return err
 }
 
-// reportFront explains the table of a multi-objective sweep, and prints its caveats.
-func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective) {
+// reportFront explains the table of a multi-objective sweep, and returns its notes.
+func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective) []Line {
 	var names []string
 	for _, goal := range goals {
 		names = append(names, tabular.Clean(goal.Name))
@@ -201,10 +201,10 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 	switch {
 	case size == 0 && summary.Over > 0:
 		fmt.Fprintf(b, "\nno trial reported all of %s and meets the metric constraints\n", all)
-		return
+		return nil
 	case size == 0:
 		fmt.Fprintf(b, "\nno trial reported all of %s\n", all)
-		return
+		return nil
 	case c.repeated():
 		fmt.Fprintf(b, "\nthe Pareto front of %s, %s: no other configuration has a better mean in one of these metrics without being worse in another\n",
 			all, plural.Count(size, "configuration"))
@@ -214,118 +214,5 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 	if c.Parts != nil {
 		fmt.Fprintf(b, "Each value of %s has its own front.\n", tabular.Clean(strings.Join(c.Separate(), ", ")))
 	}
-	c.reportCaveats(b, c.general())
-}
-
-// reportResult prints the best trial, for each value of the separate parameters, with the sentences that qualify it.
-func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary) {
-	if summary.Total == 0 || d.Objective.Name == "" {
-		return
-	}
-	b.WriteString("\n")
-	separate := c.roles.ofRole(spec.Separate)
-	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
-	if c.Table == nil {
-		if reportBest(b, names, d.Objective, summary, c, "") {
-			c.reportOthers(b)
-			c.reportCaveats(b, c.remarks)
-		}
-		return
-	}
-	if problems := c.problems(); len(problems) <= mostBestTrials {
-		for _, parts := range problems {
-			// The part's own rows may come from a query that omits the steps of the best values.
-			part := parts[0]
-			key := pointKey(part.rows[0].Params, c.roles.separate...)
-			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
-			reportBest(b, names, d.Objective, part.ranking.winner().summary(own, c.file), part, c.namer.describe(part.rows[0].Params, separate, c.Configurations))
-		}
-	}
-	c.reportOthers(b)
-	c.reportCaveats(b, c.remarks)
-}
-
-func (c *Conclusion) reportOthers(b *bytes.Buffer) {
-	for _, line := range c.OtherLines() {
-		fmt.Fprintln(b, line)
-	}
-}
-
-// reportCaveats prints some remarks in one paragraph, and then each note.
-func (c *Conclusion) reportCaveats(b *bytes.Buffer, remarks []string) {
-	if c.Rule == bestValue { // the table and the best trial's line label the best values
-		remarks = slices.DeleteFunc(slices.Clone(remarks), func(s string) bool { return s == c.ruleSentence() })
-	}
-	remarks = slices.DeleteFunc(slices.Clone(remarks), func(s string) bool { return s == c.rankedSeeds() }) // it follows the table
-	for _, text := range append([]string{strings.Join(remarks, " ")}, c.Notes...) {
-		if text != "" {
-			fmt.Fprintln(b, tabular.Clean(text))
-		}
-	}
-}
-
-// reportBest prints the best trial and its parameters, and returns false if there is none. With several seeds, it had the luckiest seed of
-// the winning configuration, so the mean follows. For several objectives, it prints the Pareto front instead.
-// problem names the values of the separate parameters, if there are any.
-func reportBest(b *bytes.Buffer, names []string, objective sweeps.Objective, summary results.Summary, found *Conclusion, problem string) bool {
-	switch {
-	case summary.Best == nil && summary.Over+summary.Unchecked > 0 && summary.Nearest == nil:
-		fmt.Fprint(b, "no trial is the best: none meets the metric constraints\n")
-		return false
-	case summary.Best == nil && summary.Nearest == nil && summary.Diverged > 0:
-		fmt.Fprintf(b, "no trial is the best: all that reported %s have diverged\n", tabular.Clean(objective.Name))
-		return false
-	case summary.Best == nil && summary.Nearest == nil:
-		fmt.Fprintf(b, "no trial reported %s\n", tabular.Clean(objective.Name))
-		return false
-	}
-	r, called := summary.Best, "best trial"
-	if r == nil {
-		r, called = summary.Nearest, "no trial meets the metric constraints. The closest"
-		if summary.Over+summary.Unchecked < summary.Counts.Finished && found.repeated() {
-			called = "no configuration meets the metric constraints in all of its trials. The closest"
-		}
-	}
-	if summary.Alike {
-		fmt.Fprintf(b, "no trial is the best: all %d have the same %s to the last digit, %s at step %d.\nEither the metric is saturated, or the parameters had no effect. Check that the script reads them.\n",
-			summary.Counts.Finished, tabular.Clean(objective.Name), results.FormatNumber(r.Best[objective.Name]), r.BestStep[objective.Name])
-		return false
-	}
-	if len(found.Tradeoffs) > 0 {
-		fmt.Fprintf(b, "%s\n", tabular.Clean(found.Answer))
-		return false
-	}
-	if r.State == sweeps.TrialFailed {
-		called = "no trial has finished. The best so far"
-	}
-	if problem != "" {
-		called += " for " + tabular.Clean(problem)
-	}
-	fmt.Fprintf(b, "%s: %s", called, r.Headline(objective.Name, names))
-	switch {
-	case r.State != sweeps.TrialFinished:
-		fmt.Fprintf(b, ", %s", r.State)
-	case r.Stopped():
-		b.WriteString(", stopped early")
-	}
-	if len(r.Breaks) > 0 {
-		fmt.Fprintf(b, ", %s", tabular.Clean(r.Broken()))
-	}
-	if lost := summary.Lost; lost != nil {
-		fmt.Fprintf(b, ". Trial %d reached %s, but diverged later", lost.Index, results.FormatNumber(lost.Best[objective.Name]))
-	}
-	if tied := summary.Tied; tied != nil {
-		fmt.Fprintf(b, ". Trial %d has the same best value, and a better last value: %s, not %s",
-			tied.Index, results.FormatNumber(tied.Metrics[objective.Name]), results.FormatNumber(r.Metrics[objective.Name]))
-	}
-	if summary.Best != nil && len(found.compared) > 0 && found.compared[0].Count > 1 && found.For == "" { // the table has the mean of a part
-		result, basis := found.stated(found.compared[0])
-		fmt.Fprintf(b, "\nbest over %s: %s %s, %s", found.over(), tabular.Clean(objective.Name), result, basis)
-	}
-	b.WriteString("\n")
-	if summary.Worsened {
-		fmt.Fprintf(b, "All trials had their best %s at step 0. If that was before training, set `metrics: [{name: %s, last: true}]`.\n",
-			tabular.Clean(objective.Name), sweeps.Quoted(objective.Name))
-	}
-	return true
+	return c.noteLines(c.general())
 }

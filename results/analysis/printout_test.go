@@ -120,7 +120,7 @@ func TestDivergedTrialsDoNotLead(t *testing.T) {
 	if err := reportOf(&b, &spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows, ReportOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, last, _ := strings.Cut(b.String(), "best trial: "); !strings.HasPrefix(last, "1 (") || !strings.Contains(last, "best test_accuracy 0.61 at step 5, last 0.6. Trial 0 reached 0.999, but diverged later\n") {
+	if _, last, _ := strings.Cut(b.String(), "best trial: "); !strings.HasPrefix(last, "1 (") || !strings.Contains(last, "test_accuracy 0.61 at step 5)\nnote:       Trial 0 reached 0.999, but diverged later.\n") {
 		t.Errorf("the report is\n%s", &b)
 	}
 	d := datasetFor(&spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows)
@@ -159,7 +159,7 @@ func TestReportNamesTheBestMean(t *testing.T) {
 	if err := reportOf(&b, &spec.Spec{Space: &spec.Space{}, Objective: accuracy}, rows, ReportOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, last, _ := strings.Cut(b.String(), "best trial: 4 "); !strings.Contains(last, "best over seeds: ") || !strings.HasPrefix(last, "(heads=4, ") {
+	if _, last, _ := strings.Cut(b.String(), "best trial: 4 "); !strings.Contains(last, "over seeds: ") || !strings.HasPrefix(last, "(test_accuracy 0.9 ") {
 		t.Errorf("the best trial must be of the configuration with the best mean, which has 4 heads:\n%s", &b)
 	}
 }
@@ -233,9 +233,9 @@ func TestLimitedReport(t *testing.T) {
 			"3 of 4 finished trials violate a metric constraint: latency <= 10 (2), latency is missing (1)\n", "12  latency <= 10",
 			"\nno configuration meets the metric constraints in all of its trials. The closest: 1 (", // trial 0 is its other seed
 		}},
-		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial meets the metric constraints. The closest: 1 (", "acc 0.1 at step 0, violates latency <= 10\n"}},
+		{limitedSweep(t, underTen, 30, 12, math.NaN()), []string{"\nno trial meets the metric constraints. The closest: 1 (", "acc 0.1 at step 0, violates latency <= 10)\n"}},
 		{limitedSweep(t, underTen, math.NaN()), []string{"1 of 1 finished trials violates a metric constraint: latency is missing (1)\n", "\nno trial is the best: none meets the metric constraints\n"}},
-		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"infeasible", "best over seeds: acc 0.05"}},
+		{limitedSweep(t, "repeat: 2\n"+underTen, 3, 4, 12, 13), []string{"infeasible", "over seeds: acc 0.05"}},
 	} {
 		got := report(c.source)
 		for _, want := range c.want {
@@ -254,7 +254,8 @@ func TestBestTrialOfEachDatasetHasItsStep(t *testing.T) {
 		withSteps[i].BestStep = map[string]int64{"loss": 7}
 	}
 	var b bytes.Buffer
-	Conclude(s.file, s.rows).reportResult(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{Total: len(withSteps)})
+	lines, _ := Conclude(s.file, s.rows).reportResult(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{Total: len(withSteps)}, false)
+	b.WriteString(FormatLines(lines))
 	if strings.Count(b.String(), "loss 1 at step 7") != 2 {
 		t.Errorf("want the step of both best trials:\n%s", &b)
 	}

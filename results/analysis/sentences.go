@@ -34,6 +34,12 @@ func (c *Conclusion) Headline() string {
 	return strings.Join(append([]string{c.lead}, c.remarks...), " ")
 }
 
+// Lead returns the first sentence of the headline.
+func (c *Conclusion) Lead() string { return c.lead }
+
+// Remarks returns the sentences of the headline after the first.
+func (c *Conclusion) Remarks() string { return strings.Join(c.remarks, " ") }
+
 // bestValue is the default of [Conclusion.Rule].
 const bestValue = "best value"
 
@@ -117,24 +123,35 @@ func (c *Conclusion) general() (said []string) {
 	if c.ranking.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.Unpromoted(&r) }) {
 		say("Only configurations that reached %s are ranked.", sweeps.ParamText(c.namer.called(c.roles.progress[0]), c.ranking.budget))
 	}
-	ahead := 0
-	for _, part := range c.Each() {
-		ahead += part.ranking.ahead
-	}
-	switch excluded := c.Stopped - ahead; {
-	case c.Short:
+	if c.Short {
 		say("All trials were stopped early, so their values are from shorter training runs.")
-	case excluded == 1:
-		say("1 of %d trials was stopped early and is excluded.", c.Trials)
-	case excluded > 1:
-		say("%d of %d trials were stopped early and are excluded.", excluded, c.Trials)
+	} else if excluded := c.excludedSentence(); excluded != "" {
+		say("%s", excluded)
 	}
-	if ahead == 1 {
+	if ahead := c.stoppedAhead(); ahead == 1 {
 		say("1 trial counts although it was stopped early, because it had already beaten the complete ones.")
 	} else if ahead > 1 {
 		say("%d trials count although they were stopped early, because they had already beaten the complete ones.", ahead)
 	}
 	return append(said, c.savingSentences()...)
+}
+
+// stoppedAhead counts the trials that are ranked although they were stopped early.
+func (c *Conclusion) stoppedAhead() (ahead int) {
+	for _, part := range c.Each() {
+		ahead += part.ranking.ahead
+	}
+	return ahead
+}
+
+func (c *Conclusion) excludedSentence() string {
+	switch excluded := c.Stopped - c.stoppedAhead(); {
+	case excluded == 1:
+		return fmt.Sprintf("1 of %d trials was stopped early and is excluded.", c.Trials)
+	case excluded > 1:
+		return fmt.Sprintf("%d of %d trials were stopped early and are excluded.", excluded, c.Trials)
+	}
+	return ""
 }
 
 // ruleSentence names the value of a curve that counts.

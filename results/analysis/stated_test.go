@@ -37,7 +37,7 @@ func TestASettledWinnerHasOneValue(t *testing.T) {
 		if err := reportOf(&b, s.file, s.rows, ReportOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if wantTexts(t, b.String(), "best over seeds: "+value); strings.Count(b.String(), seeds) != 1 {
+		if wantTexts(t, b.String(), "over seeds: "+value); strings.Count(b.String(), seeds) != 1 {
 			t.Errorf("the report does not say once which seeds count:\n%s", &b)
 		}
 	}

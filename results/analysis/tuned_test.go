@@ -54,7 +54,7 @@ Best single results, which are optimistic. Best of 4 configurations each.
 	if v := c.Table.Rows[1].Verdict; v != PartUndecided {
 		t.Errorf("without seeds, the verdict on adam is %q", v)
 	}
-	contains(t, printed(t, file, rows, ReportOptions{}), "lr=4              11      4\n", "\nbest trial: 5 (lr=2, opt=lion), ")
+	contains(t, printed(t, file, rows, ReportOptions{}), "lr=4              11      4\n", "\nbest trial: 5 (acc 0.93 at step 0, lr=2, opt=lion)")
 	contains(t, Conclude(file, rows[:10]).Answer, "not tuned equally: opt=sgd (2 vs. 4 configurations)")
 
 	ranking := Rank(file, rows)
@@ -148,7 +148,7 @@ func TestANarrowLeaderboardKeepsTheDecidingParameters(t *testing.T) {
 	}
 	file := parsed(t, "method: grid\nparameters: {a_parameter_without_effect: {values: [0, 1]}, another_one_without_effect: {values: [0, 1]},"+
 		" optimizer: {values: [0, 1]}, weight_decay: {values: [0, 1]}}", rows)
-	contains(t, printed(t, file, rows, ReportOptions{MaxWidth: 50}), "\ntrial  weight_decay ")
+	contains(t, printed(t, file, rows, ReportOptions{MaxWidth: 50}), "acc  weight_decay\n")
 }
 
 func TestAValueThatViolatesAConstraintIsNoRival(t *testing.T) {

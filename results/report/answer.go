@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"strings"
 
 	"swath/results"
 	"swath/results/analysis"
@@ -48,10 +49,30 @@ func (s *Sweep) best() string {
 	return s.labelled.Headline()
 }
 
+// card returns the lines of the terminal's summary, for a sweep with one winner. It has no rows for other sweeps.
+func (s *Sweep) card() (t Table) {
+	c, best := s.labelled, s.digest.Best
+	if best == nil || s.digest.Alike || c.Answer == "" || c.Parts != nil || c.Goals != nil || s.MayBe.WithholdWinner() {
+		return t
+	}
+	add := func(label string, texts ...string) {
+		if text := strings.TrimSpace(strings.Join(texts, " ")); text != "" {
+			t.Rows = append(t.Rows, []string{label, strings.ReplaceAll(text, "`", "")}) // a cell has no markup
+		}
+	}
+	add("Best trial", fmt.Sprintf("%s/%d", s.Name, best.Index))
+	for _, line := range c.TestLines() {
+		add("Test", line.Text)
+	}
+	add("Model", strings.Join(s.Model, ", "))
+	add("Notes", append([]string{c.Remarks()}, c.MainNotes()...)...)
+	return t
+}
+
 // conclude computes the summary, and reads the curves that decide it.
 func (s *Sweep) conclude() error {
 	s.found = analysis.Conclude(s.File, s.Rows)
-	if s.Selected != nil {
+	if s.found.Catalog = s.Catalog; s.Selected != nil {
 		if err := s.found.AddOthers(s.Selected); err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ const gap = "  "
 func Write(w io.Writer, columns []Column, limit int) error {
 	lines, left := Lines(columns, limit)
 	if len(left) > 0 {
-		lines = append(lines, "columns that do not fit: "+strings.Join(left, ", "))
+		lines = append(lines, droppedLabel+strings.Join(left, ", "))
 	}
 	for _, l := range lines {
 		if _, err := io.WriteString(w, l+"\n"); err != nil {
@@ -184,4 +184,11 @@ func shrink(columns []Column, limit int) {
 		}
 		columns[widest].width--
 	}
+}
+
+const droppedLabel = "columns that do not fit: "
+
+// IsAbridged reports whether a printed table has dropped a column or shortened a cell.
+func IsAbridged(table string) bool {
+	return strings.Contains(table, "\n"+droppedLabel) || strings.Contains(table, "…")
 }

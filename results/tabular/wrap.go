@@ -8,9 +8,23 @@ import (
 
 // verbatim matches the lines that users paste or search for, or that quote a file.
 var verbatim = lazyregexp.New(`^ +(swath|ssh|command:|@reboot) ` + // an indented command
+	`|^printed: ` + // a line of a script's output
 	`|^ *\d* \| ` + // the gutter of a source line
 	`|file: [\w.-]+: |: [\w.-]+: [\[{]` + // an entry for the sweep file, after its introduction
 	`|\b(exit code \d+|killed by SIG\w+): |^ *trial \d+ failed\b|^ +trial \d+( and \d+ more)?(,.* on worker \S+)?: `) // a script's error
+
+// margin is the width of the labels of a summary.
+const margin = len("best trial: ")
+
+var labelPrefix = lazyregexp.New(`^(?:[a-z][a-z ]*:)? +`)
+
+// Labeled returns a line of a summary, whose text [Wrap] keeps right of the labels. Without a label, it continues the previous line.
+func Labeled(label, text string) string {
+	if label != "" {
+		label += ": "
+	}
+	return label + strings.Repeat(" ", max(margin-Width(label), 0)) + text
+}
 
 // Wrap breaks a line of prose between words, and indents the lines after the first. What users copy stays in one line, even if that is
 // too wide: text in backquotes, quotes, braces or brackets, and everything after two spaces, such as the columns of a table.
@@ -22,6 +36,9 @@ func Wrap(line string, width int) []string {
 	rest := strings.TrimLeft(line, " ")
 	current := line[:len(line)-len(rest)]
 	indent := current + "  "
+	if label := labelPrefix().FindString(line); len(label) == margin {
+		current, rest, indent = label, line[margin:], Labeled("", "")
+	}
 	var lines []string
 	for first := true; rest != ""; first = false {
 		word := strings.TrimLeft(rest, " ")

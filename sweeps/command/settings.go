@@ -3,9 +3,11 @@ package command
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -35,12 +37,18 @@ type SettingsFile struct {
 
 // SettingsFiles returns the config files that a program reads with a command and these parameters. There are none if all parameters are
 // options, or may be.
-func (v Values) SettingsFiles(items []string, params sweeps.Params) (files []SettingsFile) {
+func (v Values) SettingsFiles(items []string, params sweeps.Params) []SettingsFile {
 	p := v.program()
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(params)), p.HasOption)
 	if !p.closed || p.sets != nil || len(keys) == 0 {
 		return nil
 	}
+	return v.namedFiles(items, params, keys)
+}
+
+// namedFiles returns the files that the options of a program name, each with these keys.
+func (v Values) namedFiles(items []string, params sweeps.Params, keys []string) (files []SettingsFile) {
+	p := v.program()
 	inCommand, seen := p.optionValues(items), map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		o := p.options[name]
@@ -180,6 +188,9 @@ func Mentions(items []string, name string) bool {
 	})
 }
 
+// ErrSameKey says that one of two parameters would have no effect.
+var ErrSameKey = errors.New("two parameters set the same key")
+
 // Set returns the text of the file with the parameters in it, and the parameters that remain. A parameter is a key, or the
 // end of a path of keys: lr and optimizer.lr are both the key lr in the group optimizer. The text is nil if the file has none of them.
 func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Params, error) {
@@ -197,6 +208,9 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
 			}
 			for _, path := range at {
+				if other, isSet := values[path]; isSet && !reflect.DeepEqual(other, value) {
+					return nil, nil, fmt.Errorf("%w: %w, %s in %s; hint: use the key's full name, and remove the other parameter", sweeps.ErrInvalid, ErrSameKey, path, f.Path)
+				}
 				found[path] = value
 			}
 		}

@@ -179,3 +179,13 @@ func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
 		t.Errorf("%v, the program's own file is %s", err, config)
 	}
 }
+
+func TestOneTrialOfAScript(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeHere(t, "c.json", `{"lr": 0.1, "batch_size": 8, "db": "secret"}`)
+	writeHere(t, "train.py", "import json\nc = json.load(open('c.json'))\nfor e in 1, 2: print(f'epoch {e} val_loss', c['lr'] / e)\nprint('Test: accuracy 0.9')\n")
+	o := harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", t.TempDir(), "--set", "lr=0.7", "--http", "off").Want(t, 0)
+	if o.Stdout(t, "1 trial: 1 finished", "best trial: 0 (val_loss 0.35", "test:       accuracy 0.9"); strings.Contains(o.Out, "secret") {
+		t.Errorf("the proposal has a string of the config:\n%s", o.Out)
+	}
+}

@@ -34,7 +34,7 @@ func TestAFinalValueDoesNotRank(t *testing.T) {
 	t.Parallel()
 	const script = `for e in 1 2 3; do echo "Epoch $e"; echo "acc: 0.$((e == 2 ? 8 - $1 : 5))$e"; done >&2; echo "acc: 0.9$1" >&2`
 	run, swath := scripted(t, script, accOfTwo)
-	wantNoWarning(t, run.Stdout(t, "best trial: 0", "final_acc 0.91", "trial 0 printed: acc: 0.72").Stderr(t, "trial 1 would win by final_acc"))
+	wantNoWarning(t, run.Stdout(t, "best trial: 0", "final_acc 0.91", "printed:    acc: 0.72").Stderr(t, "trial 1 would win by final_acc"))
 	swath("explain", "s/1").Want(t, 0).Stdout(t, "| Epoch 2", "> acc: 0.62", "| Epoch 3")
 	swath("status", "s", "--json").Want(t, 0).Stdout(t, `"best_line":{"index":0,"line":"acc: 0.72"}`)
 
@@ -43,7 +43,7 @@ func TestAFinalValueDoesNotRank(t *testing.T) {
 		swath("series", "s/1", "--format", "csv").Want(t, 0).Stdout(t, "final_acc,3,0.92")
 	}
 	run, _ = scripted(t, script, accOfTwo+"metrics: [{name: acc, last: true}]\n")
-	run.Stdout(t, "best trial: 1", "trial 1 printed: acc: 0.92")
+	run.Stdout(t, "best trial: 1", "printed:    acc: 0.92")
 }
 
 func TestADoubtAboutACurveNamesItsWinner(t *testing.T) {
@@ -110,7 +110,7 @@ echo "epoch $e acc 0.$((e == 5 ? 9 : 5))$e test_acc 0.4$e"; done`
 	keys := strings.Replace(accOfTwo, "[1, 2]", "[1]", 1)
 	for end, isComplete := range map[string]bool{`'\r'`: true, `'\n'`: false} {
 		run, swath := scripted(t, strings.Replace(script, "END", end, 1), keys)
-		wantNoWarning(t, run.Stdout(t, "best acc 0.95", "step: test_acc 0.45", "printed: epoch 5 acc 0.95"))
+		wantNoWarning(t, run.Stdout(t, "(acc 0.95", "test:       test_acc 0.45", "printed:    epoch 5 acc 0.95"))
 		wantNoWarning(t, swath("reread", "s").Want(t, 0))
 		swath("reread", "s", "--metrics", `acc=test_acc (\S+)`).Want(t, 0)
 		if best := swath("best", "s").Want(t, 0); isComplete {
@@ -188,7 +188,7 @@ func TestATrialThatResumesAfterItsLastEpoch(t *testing.T) {
 fi
 echo "epoch=3 acc=0.9$1"`
 	run, swath := scripted(t, script, accOfTwo+"retries: 1\n")
-	run.Stdout(t, "best trial: 0", "final_acc 0.91", "printed: epoch=3 acc=0.73")
+	run.Stdout(t, "best trial: 0", "final_acc 0.91", "printed:    epoch=3 acc=0.73")
 	swath("reread", "s").Want(t, 0)
 	swath("best", "s").Want(t, 0).Stdout(t, "s/0: acc 0.73")
 }

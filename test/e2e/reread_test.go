@@ -129,7 +129,7 @@ func TestEveryMetric(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := []string{"--home", home}
-	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).Stdout(t, "at the selected step: train_loss 0.1")
+	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).Stdout(t, ", train_loss 0.1")
 	harness.Swath(t, append(at, "status", "later")...).Want(t, 0).Stdout(t, "the script also prints train_loss")
 	harness.Swath(t, append(at, "status", "later", "--json")...).Want(t, 0).Stdout(t, `"others":["train_loss"]`)
 	harness.Swath(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).Stdout(t, "train_loss: the values changed in 2 trials")

@@ -101,7 +101,7 @@ parameters:
   diverge_at: {expr: 'nested.how == "diverge" ? 3 : 0'}
 retries: 1`)
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).
-		Stdout(t, "2 finished, 2 failed", "failed (see `swath logs failures/1 --home ").Stderr(t, "next: after fixing the cause, run `swath rerun failures --home ")
+		Stdout(t, "2 finished, 2 failed", "failed (see `swath logs failures/1 --home ").Stderr(t, "next:       after fixing the cause, run `swath rerun failures --home ")
 	if strings.Contains("\n"+o.Err, "\nerror: ") {
 		t.Errorf("failed trials are told as an error of the command:\n%s", o.Err)
 	}

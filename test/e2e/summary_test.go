@@ -9,7 +9,7 @@ import (
 	"swath/test/harness"
 )
 
-// Longer training makes the curve worse but noisier, so its best value improves. The summary warns, and follows the rule that it suggests.
+// Longer training makes the curve worse but noisier, so its best value improves. The status warns, and the summary follows the rule that it suggests.
 func TestSummaryNamesWhichValueCounts(t *testing.T) {
 	t.Parallel()
 	const file = `name: s
@@ -20,7 +20,8 @@ command: [sh, -c, 'printf "distance=%s\n" 40 41 30 56 | head -n $0', "${epochs}"
 `
 	home := t.TempDir()
 	harness.Swath(t, "run", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0).
-		Stdout(t, "best trial: 1 ", "epochs=2 wins (41 vs. 56)", "`metrics: [{name: distance, last: 1}]`")
+		Stdout(t, "best trial: 1 ")
+	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, "epochs=2 wins (41 vs. 56)", "`metrics: [{name: distance, last: 1}]`")
 	edited := harness.Write(t, "s.yaml", strings.Replace(file, "parameters:", "metrics: [{name: distance, last: 2}]\nparameters:", 1))
 	harness.Swath(t, "run", edited, "--name", "window", "--home", home).Want(t, 0).
 		Stdout(t, "best trial: 0 ", "A trial's result is the mean of the last 2 values.")

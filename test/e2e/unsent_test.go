@@ -44,7 +44,7 @@ func TestModelAboveTheQuotaStaysOnTheWorker(t *testing.T) {
 		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	do("run", harness.Write(t, "s.yaml", largeModels), "--slots", "1", "--config", harness.Write(t, "config.yaml", "checkpoint-quota: 100KiB\n")).
-		Stdout(t, "best trial's checkpoint", "only in").Stderr(t, "trial 1 has its final model only in")
+		Stdout(t, "model: ", "only in").Stderr(t, "trial 1 has its final model only in")
 	left := filesNamed(t, home, "worker", "*", "unsent", "*", "model")
 	if len(left) != 1 {
 		t.Fatalf("the worker has %v, want only the best model", left)

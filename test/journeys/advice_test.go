@@ -76,7 +76,7 @@ func (m *machine) followAdvice(last harness.Outcome) {
 	for range 8 {
 		next := proposesTraining.FindStringSubmatch(last.Err)
 		if next == nil {
-			last.Stderr(m.t, "next: explore")
+			last.Stderr(m.t, "next:       explore")
 			return
 		}
 		cost, before := statedCost.FindStringSubmatch(last.Err), len(m.trials())

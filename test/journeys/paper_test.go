@@ -85,7 +85,7 @@ func checkPaperWinner(t *testing.T, laptop *machine, run harness.Outcome) {
 			}
 		}
 	}
-	run.Stdout(t, fmt.Sprint("best trial: ", index), fmt.Sprintf("trial %d printed: %s", index, line))
+	run.Stdout(t, fmt.Sprint("best trial: ", index), "printed:    "+line)
 	laptop.ok("swath explain paper/best").Stdout(t, "> "+line)
 	laptop.ok("swath checkpoints get paper/best --out ~/best")
 	if got := laptop.read("best/model.txt"); got != model {

@@ -49,7 +49,7 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 	first := laptop.start(counted + "plain")
 	awaitMessage(t, first, `outputs: ["checkpoints"]`) // while the first trial runs
 	laptop.ok("rm ~/hold")
-	first.Wait().Stderr(t, "each trial overwrites checkpoints/model.pt", "next: if the script reads lr, width from config/train.yaml")
+	first.Wait().Stderr(t, "each trial overwrites checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
 	laptop.checkStatCalls(30_000)
 
 	left := laptop.read("project/checkpoints/model.pt")
@@ -71,6 +71,10 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 		if model["lr"] != rows[0].Params["lr"] || model["width"] != rows[0].Params["width"] {
 			t.Errorf("the model is %v, want that of %+v", model, rows[0])
 		}
+	}
+	same := "swath results --sweeps local,lr-search --all-metrics --format jsonl --where 'config.lr == lr'"
+	if rows := harness.ParseRows(t, laptop.ok(same)); len(rows) != 6 {
+		t.Errorf("%d of 6 trials have their learning rate as the config's value", len(rows))
 	}
 	if laptop.read("project/config/train.yaml") != config || laptop.read("project/checkpoints/model.pt") != left {
 		t.Error("the user's config or model has changed")

@@ -42,10 +42,10 @@ func TestEndingsAreShort(t *testing.T) {
 		want                string
 	}{
 		"search": {accuracy + "method: bayes\nrun_cap: 12", searched + ", width: {values: [64, 128]}", nil, 0, 5, 1, "... and 7 more\n"},
-		"seeds":  {accuracy + "method: grid", listed + ", width: {values: [64, 128]}" + seeds, nil, 0, 5, 1, "(lr=0.0123456789, "},
+		"seeds":  {accuracy + "method: grid", listed + ", width: {values: [64, 128]}" + seeds, nil, 0, 5, 1, "  0.0123456789  "},
 		"extend": {
 			accuracy + "method: random\nrun_cap: 7", searched + ", width: {value: 64}, seed: {value: 0}",
-			[]string{"extend", "s", "--best", "2", "--seeds", "3"}, 0, 5, 1, "\nbest over seeds: ",
+			[]string{"extend", "s", "--best", "2", "--seeds", "3"}, 0, 5, 1, "\nover seeds: ",
 		},
 		"comparison": {
 			accuracy + "method: grid\nsettle: {max_seeds: 3}", listed + ", width: {value: 64}, method: {values: [1, 2], role: compare}",
@@ -119,7 +119,7 @@ func checkEnding(t *testing.T, kind, ending string, rows, winners int) {
 		"lines beyond 25":         {max(height-25, 0), 0},
 		"rows":                    {count(`(?m)^ *\d+  `), rows},
 		"best trials":             {count(`(?m)^best trial(?: for \S+)?: \d+`), winners},
-		"next steps":              {count("(?m)^next: [^`]*`swath [^`\n]*`( \\(\\d+ trials\\))?\n"), 1},
+		"next steps":              {count("(?m)^next: [^`]*`swath [^`\n]*`( checks the ranking \\(\\d+ trials\\))?\n"), 1},
 		"hints":                   {count(`(?m)^hint: `), 0},
 		"parameters without =":    {count(`\b(?:lr|width|dataset|method) \d`), 0},
 		"numbers with all digits": {count(`\d{12}`), 0},

@@ -40,7 +40,7 @@ func TestRun(t *testing.T) {
 	file := harness.FakeSweep(t, "bowl", "method: grid\nparameters: {x: {values: [0.9, 0.5, 0.1]}, depth: {value: 0.5}, seed: {value: 0}}")
 	o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
 
-	for _, line := range []string{"bowl: 3 trials: 3 finished in ", "\nbest trial: 1 (x=0.5), loss 0 at step "} {
+	for _, line := range []string{"bowl: 3 trials: 3 finished in ", "\nbest trial: 1 (loss 0 at step "} {
 		if !strings.Contains(o.Out, line) {
 			t.Errorf("standard output lacks %q:\n%s", line, o.Out)
 		}
@@ -52,7 +52,7 @@ func TestRun(t *testing.T) {
 	}
 	for _, line := range []string{
 		"bowl: 3 trials, grid over x (0.9, 0.5, 0.1); minimize loss; 2 at a time\ndashboard: ",
-		"\nnext: check the ranking with `swath extend bowl --home " + home + " --best 3 --seeds 5` (12 trials)\n",
+		"\nnext:       `swath extend bowl --home " + home + " --best 3 --seeds 5` checks the ranking (12 trials)\n",
 	} {
 		if !strings.Contains(o.Err, line) {
 			t.Errorf("standard error lacks %q:\n%s", line, o.Err)

@@ -72,7 +72,7 @@ export function Details({ model, sweep, found, winners, importances }: Props & {
       <div class="answer cards">
         {found.for && <Summary model={model} sweep={sweep} found={found} winners={winners} />}
         {found.tradeoffs && <Scatter model={model} important={[]} />}
-        {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && <SearchProgress model={model} />}
+        {settings.length > 0 && sweep.method !== 'grid' && !found.for && model.rows > 2 && !model.singleValued && <SearchProgress model={model} />}
         {settings.length > 0 && <ImportanceChart found={importances} />}
         {!found.adaptive && main.map(card)}
       </div>
@@ -114,13 +114,13 @@ function Best({ model, sweep, found, settings, winner }: { model: Model; sweep: 
         {best.count === 1 ? <Link to={trialPath(model.sweep, trial)}>trial {trial}</Link> : <span class="quiet"> {fresh === null ? plural(best.count, 'trial') : 'fresh seeds'}</span>}
       </p>
       <p class="chips">{values.map(([name, v]) => <span key={name} title={`${name}=${value(v)}`}>{short.get(name)} <b>{shown(name, v)}</b></span>)}</p>
-      <OtherMetrics list={found.others ?? []} />
+      <OtherMetrics others={found.others ?? []} />
       {found.baseline && others > 0 && <Baseline model={model} found={found} rivals={rivals} />}
       {budget && model.counts[Kind.short]! > 0 && <p>Only configurations that reached {nameOf(budget)} {model.text(budget, model.row(trial))} are ranked.</p>}
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
       {found.settle && <p><Prose text={found.settle.text} /></p>}
       {others > 0 && !found.identical_seeds && !found.settle && <p>{best.diverged || (best.stopped && !found.short && best.ci === null) ? 'The mean has only the seeds that survived, so it is optimistic.' : best.ci === null ? 'Only one seed was run, so the ranking may be due to noise.' : rivals.length === 0 ? 'The others are significantly worse.' : [rivals.length > undecided && `Not significantly worse: ${whole(rivals.length - undecided)} of ${plural(others, 'other configuration')}.`, undecided > 0 && `Far behind, but undecided because of noise: ${plural(undecided, 'configuration')}.`].filter(Boolean).join(' ')}</p>}
-      {found.notes?.map((note) => <p key={note}><Prose text={note} /></p>)}
+      {found.card_notes?.map((note) => <p key={note}><Prose text={note} /></p>)}
       <p class="buttons">
         <SeedButtons sweep={sweep} found={found} />
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>Copy parameters</button>

@@ -151,7 +151,7 @@ export interface TrialDetails {
   explained: string[]
   command?: string
   attempts: Attempt[]
-  metrics: { name: string; count: number }[]
+  metrics: { name: string; count: number; kind: MetricKind; last: Num }[] // the objective, and then the most relevant first
   at_best?: Record<string, Num> // the other metrics at the step where the objective was best
   machine: { name: string; unit: string; about: string }[] // series of what the trial used
   checkpoints: { step: number; size: number; saved: string }[]
@@ -225,7 +225,13 @@ export interface Effect {
 }
 
 // OtherMetric is a winner's value of another metric, at the step that the objective selected.
+// A score has one value, a setting was printed before training, and a renamed metric is shown as test_NAME.
+export type MetricKind = 'curve' | 'score' | 'setting' | 'renamed'
+
+export const isMeasured = ({ kind }: { kind?: MetricKind | undefined }): boolean => kind !== 'setting' && kind !== 'renamed'
+
 export interface OtherMetric {
+  kind?: MetricKind
   metric: string
   label: string
   text: string // the mean, with its interval
@@ -235,6 +241,7 @@ export interface Answer {
   others?: OtherMetric[] // the most relevant first
   answer: string // in sentences; empty before there is a result
   notes?: string[] // the caveats at its end
+  card_notes?: string[] // those that belong beside the winner
   own_notes?: string[] // with parts: the notes that do not come from a part
   rule?: string // the value of a curve that counts
   adaptive?: boolean // a search chose the configurations from earlier results

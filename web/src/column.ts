@@ -1,5 +1,6 @@
 // The columns of the trials, their names on the pages, and the order in which they are shown.
 
+import { type MetricKind } from './api'
 import { apart } from './format'
 import { called, stepName } from './labels'
 
@@ -7,6 +8,7 @@ export interface Column {
   name: string // as a filter spells it
   label: string
   of: 'parameter' | 'metric' | 'best' | 'at_best' | 'last_step' | 'start' | 'trial'
+  kind?: MetricKind | undefined // of a metric
   goal?: 'minimize' | 'maximize' // of a column of best values
   texts?: string[] // of a column of texts: its values are indices into this list
   short?: string // the name of a parameter without the groups that it does not need
@@ -19,7 +21,7 @@ export interface Column {
 
 // nameOf is the name that pages show. The column's own name is for filters.
 export const nameOf = (c: Column): string =>
-  ({ index: 'trial', duration_s: 'time' })[c.name] ?? (c.of === 'best' ? (called(c.label) === c.label ? `best ${c.label}` : called(c.label)) : c.of === 'last_step' ? `last ${stepName()}` : c.of === 'at_best' ? `${called(c.label)} at the best ${stepName()}` : c.name === `metrics.${c.label}` ? `last ${called(c.label)}` : (c.short ?? called(c.label))) // a parameter may have the name of a metric
+  ({ index: 'trial', duration_s: 'duration' })[c.name] ?? (c.of === 'best' ? (called(c.label) === c.label ? `best ${c.label}` : called(c.label)) : c.of === 'last_step' ? `last ${stepName()}` : c.of === 'at_best' ? `${called(c.label)} at the best ${stepName()}` : c.name === `metrics.${c.label}` ? `last ${called(c.label)}` : (c.short ?? called(c.label))) // a parameter may have the name of a metric
 
 const shown = new WeakMap<string[], string[]>()
 

@@ -17,14 +17,15 @@ export function number(v: number, digits = 4): string {
 }
 
 // alike returns the function that prints the numbers of a column in one format: with the same number of decimals, as in 0.9350 and 0.9351,
-// or with the same exponent, as in 8.0e-4 and 17.7e-4. Numbers that span decades have no common format.
+// or with the same exponent, as in 8.0e-4 and 17.7e-4. Numbers that span decades get the decimals that the smaller ones need, or else each its own exponent.
 export function alike(values: ArrayLike<number>, n = values.length, digits = 4): (v: number) => string {
   const sizes: number[] = []
   const step = Math.max(1, Math.floor(n / 2000)) // a sample is enough to estimate the quantiles
   for (let i = 0; i < n; i += step) if (values[i]! - values[i]! === 0 && values[i] !== 0) sizes.push(Math.abs(values[i]!))
   sizes.sort((a, b) => a - b)
   const [low, half, high] = [0.1, 0.5, 0.9].map((part) => sizes[Math.floor(sizes.length * part)]!) as [number, number, number]
-  if (sizes.length === 0 || high / low > 100 || sizes.every((v) => v % 1 === 0)) return (v) => number(v, digits)
+  if (sizes.length === 0 || sizes.every((v) => v % 1 === 0)) return (v) => number(v, digits)
+  if (high / low > 100) return acrossDecades(sizes, digits)
   const power = half < 1e-3 || half >= 1e7 ? Math.floor(Math.log10(low)) : 0
   const most = Math.max(0, digits - 1 - Math.floor(Math.log10(half)) + power)
   let places = 0
@@ -35,7 +36,18 @@ export function alike(values: ArrayLike<number>, n = values.length, digits = 4):
   return (v) => {
     const text = (v / 10 ** power).toFixed(places)
     const lost = v !== 0 && (Number(text) === 0 || ((Number(text) === 1 || Number(text) === 100) && v < Number(text))) // 0.99996 is not 1
-    return !Number.isFinite(v) || Math.abs(v) >= 1e15 || lost ? number(v, digits) : text + (power ? `e${power}` : '')
+    return !Number.isFinite(v) || Math.abs(v) >= 1e15 || lost ? number(v, digits) : text + (power && v !== 0 ? `e${power}` : '')
+  }
+}
+
+// acrossDecades is the format for positive numbers, in ascending order, of very different sizes.
+function acrossDecades(sizes: number[], digits: number): (v: number) => string {
+  const places = [1, 2, 3, 4, 5, 6].find((n) => sizes.every((v) => Number(v.toFixed(n)) === v || v * 10 ** n >= 10 ** (digits - 2)))
+  const isFixed = places !== undefined && sizes[sizes.length - 1]! < 1e4
+  return (v) => {
+    const text = isFixed ? v.toFixed(places) : v.toExponential(digits - 2).replace('e+', 'e')
+    const lost = v !== Number(text) && [0, 1, 100].includes(Number(text)) // 0.99996 is not 1
+    return !Number.isFinite(v) || lost || (v === 0 && !isFixed) ? number(v, digits) : text
   }
 }
 

@@ -1,15 +1,15 @@
 // The first page: the sweeps with their progress, and the workers.
 
 import { useEffect, useState } from 'preact/hooks'
-import { type Home, type Sweep, type Worker, get, mayAdmit, mayChange, post } from './api'
+import { type Home, type Sweep, type Worker, get, mayAdmit, mayChange, post, query, sweepPath } from './api'
 import { Select } from './figure'
-import { bytes, number, plural, projectName, when, whole } from './format'
+import { bytes, duration, number, plural, projectName, since, when, whole } from './format'
 import { called, factorOf } from './labels'
 import { Link } from './link'
 import { useLive } from './live'
 import { Ask, Page, Problem, Progress, SweepState, stateOf, took, useClock } from './parts'
 import { useView } from './view'
-import { useWinners } from './winner'
+import { useLoaded, useWinners } from './winner'
 
 export function HomePage() {
   const [home, setHome] = useState<Home | null>(null)
@@ -72,6 +72,12 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
     return typeof x === 'number' ? x - Number(y) : x.localeCompare(String(y), undefined, { numeric: true })
   }
   shown.sort((a, b) => (down ? compare(b, a) : compare(a, b)))
+  const previous = new Map<string, string | undefined>() // the ids of each sweep and its predecessor of the same project and user
+  const latest = new Map<string, string>()
+  for (const s of [...sweeps].sort((a, b) => Date.parse(a.created) - Date.parse(b.created))) {
+    previous.set(s.id, latest.get(`${s.by} ${s.work_dir}`))
+    if (s.work_dir) latest.set(`${s.by} ${s.work_dir}`, s.id)
+  }
   const head = (k: Key, label: string) => (
     <th aria-sort={key !== k ? undefined : down ? 'descending' : 'ascending'}>
       <button class="quiet" onClick={() => setSort(sort === k || (key !== k && k === 'created') ? '-' + k : k)}>{label}{key === k ? (down ? ' ↓' : ' ↑') : ''}</button>
@@ -91,9 +97,9 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
       <div class="scroll">
         <table class="list sweeps">
           <thead>
-            <tr>{head('name', 'name')}{head('state', 'state')}<th>trials</th><th>best so far</th><th>project</th><th>varied</th><th>time</th>{head('created', 'submitted')}{owned && head('by', 'owner')}</tr>
+            <tr>{head('name', 'name')}{head('state', 'state')}<th>trials</th><th>best so far</th><th>project</th><th>varied</th><th>time</th>{head('created', 'submitted')}{mayChange() && <th title="Since the previous sweep of the project">changed</th>}{owned && head('by', 'owner')}</tr>
           </thead>
-          <tbody>{shown.map((s) => <SweepRow sweep={s} project={projectName(s.work_dir, projects)} alive={alive} known={known} owned={owned} key={s.id} chosen={sweeps.length > 1 ? chosen.includes(s.name) : undefined} choose={() => setChosen(chosen.includes(s.name) ? chosen.filter((n) => n !== s.name) : [...chosen, s.name])} />)}</tbody>
+          <tbody>{shown.map((s) => <SweepRow sweep={s} previous={previous.get(s.id)} project={projectName(s.work_dir, projects)} alive={alive} known={known} owned={owned} key={s.id} chosen={sweeps.length > 1 ? chosen.includes(s.name) : undefined} choose={() => setChosen(chosen.includes(s.name) ? chosen.filter((n) => n !== s.name) : [...chosen, s.name])} />)}</tbody>
         </table>
       </div>
     </>
@@ -106,8 +112,9 @@ const load_ = (workers: Worker[]): string => {
   return `${sum((w) => w.running)} of ${plural(sum((w) => w.slots), 'slot')} in use`
 }
 
-function SweepRow({ sweep: s, project, alive, known, owned, chosen, choose }: { sweep: Sweep; project: string; alive: boolean; known: number | undefined; owned: boolean; chosen: boolean | undefined; choose(): void }) {
+function SweepRow({ sweep: s, previous, project, alive, known, owned, chosen, choose }: { sweep: Sweep; previous: string | undefined; project: string; alive: boolean; known: number | undefined; owned: boolean; chosen: boolean | undefined; choose(): void }) {
   const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`)
+  const changed = useLoaded<string[]>(previous && mayChange() ? `${sweepPath(s.id)}/changes${query({ since: previous })}` : '', s.ended)?.join(', ')
   return (
     <tr>
       <td>{chosen !== undefined && <input type="checkbox" checked={chosen} onChange={choose} aria-label={`Compare ${s.name}`} />}<Link to={`/sweep/${encodeURIComponent(s.name)}`} title={s.name}>{s.name}</Link></td>
@@ -117,8 +124,9 @@ function SweepRow({ sweep: s, project, alive, known, owned, chosen, choose }: { 
       <td class="project" title={s.work_dir}>{project}</td>
       <td class="varied" title={s.varied?.join(', ')}>{s.varied?.join(', ')}</td>
       <td>{took(s, alive, known)}</td>
-      <td>{when(s.created)}</td>
-      {owned && <td>{s.by}</td>}
+      <td title={when(s.created)}>{duration(Math.max(0, Math.round(since(s.created)))).split(' ', 2).join(' ')} ago</td>
+      {mayChange() && <td class="changed" title={changed}>{changed}</td>}
+      {owned && <td class="owner">{s.by}</td>}
     </tr>
   )
 }

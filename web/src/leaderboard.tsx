@@ -55,7 +55,7 @@ export function Leaderboard({ model, important }: { model: Model; important: str
             onPointerEnter={() => model.setHover(s.row)}
           >
             <i class={model.isBaseline(s.row) ? 'line dashed' : 'line'} style={{ color: color(s.row) }} />
-            <Link to={trialPath(model.sweep, model.index(s.row))} {...(s.count > 1 && { title: `Open the best one, ${trialName(model.sweep, model.index(s.row))}` })}>{s.count > 1 ? plural(s.count, 'trial') : trialName(model.sweep, model.index(s.row))}</Link>
+            <Link to={trialPath(model.sweep, model.index(s.row))} {...(s.count > 1 && { title: `The best of this configuration's ${plural(s.count, 'trial')}` })}>{trialName(model.sweep, model.index(s.row))}{s.count > 1 && ` +${s.count - 1}`}</Link>
             <small>{(s.setting?.unchecked || s.setting?.undecided) && <span><em>{s.setting.unchecked ? 'unchecked' : 'undecided'}</em></span>}{status(s.row)}</small>
             {results.map((c) => <span key={c.name} class="number">{valueOf(s, c)}</span>)}
             {places !== null && !multiObjective && <small class="interval">{s.setting?.ci ? `± ${s.setting.ci.toFixed(places)}` : ''}</small>}

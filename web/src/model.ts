@@ -1,7 +1,7 @@
 // The trials of a sweep as columns of numbers, the trials that pass the filters, and the trial under the pointer.
 // All views of a page share one Model, which notifies them of changes.
 
-import { type Answer, type Setting, type Num, type Parameter, type Row, isJoint, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
+import { type Answer, type MetricKind, type Setting, type Num, type Parameter, type Row, isJoint, isMeasured, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
 import { type Column, telling as important, textsOf } from './column'
 import { compared } from './comparisons'
 import { alike, flat, number, shortNames, telling } from './format'
@@ -14,6 +14,7 @@ interface Header {
   rows: number
   columns: Omit<Column, 'values'>[]
   names: string[]
+  metrics?: { name: string; kind: MetricKind }[] // the most relevant first
 }
 
 // Range has the values that a brush lets pass, from low to high inclusive. For a column of texts, low and high are indices
@@ -60,6 +61,7 @@ export class Model {
   baseline = new Set<number>() // numbers of the trials that run the baseline
   baselineResult = NaN // their mean; NaN if there is none, or one for each dataset
   fronts: Setting[][] = [] // the Pareto front of each part of the summary
+  private relevant: string[] = [] // the metrics, the most relevant first
   private winners: number[] = [] // the best trial of each configuration that the summary ranks, the best first
   private configurations: Setting[] = [] // the feasible ones that the summary ranks: the Pareto front, and then the best first
   private podium: { version: number; places: Int8Array } | null = null
@@ -114,7 +116,10 @@ export class Model {
       if (c.label === this.objective && c.of !== 'parameter') c.worst = this.maximize ? 'low' : 'high'
     }
     for (const c of this.columns) if (['metric', 'best', 'at_best'].includes(c.of)) c.factor = factorOf(c.label)
-    const short = shortNames(this.parameters.map((c) => c.label))
+    this.relevant = header.metrics?.map((m) => m.name) ?? []
+    for (const c of this.columns) if (c.of === 'metric' || c.of === 'at_best') c.kind = header.metrics?.find((m) => m.name === c.label)?.kind
+    this.columns = this.columns.filter((c) => c.of !== 'at_best' || isMeasured(c))
+    const short = shortNames([...this.parameters, ...this.metrics].map((c) => c.label)) // no two columns get the same heading
     for (const c of this.parameters) c.short = short.get(c.label)!
     this.byName = new Map(this.columns.map((c) => [c.name, c]))
     if (isJoint(this.sweep)) {
@@ -326,10 +331,16 @@ export class Model {
     return all.length > 1 ? all.filter((c) => c !== budget && (c.label !== 'seed' || distinct(c, this.rows))) : all
   }
 
+  // metrics has the objective, and then the other measured metrics by relevance.
   get metrics(): Column[] {
-    const list = this.columns.filter((c) => c.of === 'metric')
-    const order = important(list.map((c) => c.label), this.objective)
+    const list = this.columns.filter((c) => c.of === 'metric' && isMeasured(c))
+    const order = [this.objective, ...this.relevant, ...important(list.map((c) => c.label), this.objective)]
     return list.sort((a, b) => order.indexOf(a.label) - order.indexOf(b.label))
+  }
+
+  // singleValued reports whether each trial has one value of the only objective, so that its curves would be dots.
+  get singleValued(): boolean {
+    return this.last?.kind === 'score' && this.rows > 2 && !this.budget && !this.multiObjective && this.dividing.length === 0 && this.counts[Kind.stopped] === 0
   }
 
   // limits has the metric constraints that each trial breaks, as a text; undefined if the sweep has no limits.

@@ -1,12 +1,13 @@
 // The winner's other metrics, such as its test accuracy, at the step that the objective selected.
 
 import { useState } from 'preact/hooks'
-import { type OtherMetric } from './api'
+import { type OtherMetric, isMeasured } from './api'
 import { stepName } from './labels'
 
 export const fewOthers = 4
 
-export function OtherMetrics({ list }: { list: OtherMetric[] }) {
+export function OtherMetrics({ others }: { others: OtherMetric[] }) {
+  const list = others.filter(isMeasured)
   const [all, setAll] = useState(false)
   if (list.length === 0) return null
   return (

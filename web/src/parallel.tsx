@@ -28,11 +28,14 @@ const most = () => (innerWidth < 600 ? 4 : 12) // axes that fit beside each othe
 const fewLines = 1200 // up to this many trials are drawn as lines, more as a density
 const wide = 3 // width of a cell of the density in pixels; the height is one pixel
 
+// parallelAxes omits seeds. They explain nothing, and the line of a trial without one would not reach the objective.
+export const parallelAxes = (model: Model): Column[] => model.axes.filter((c) => !model.averaged.includes(c))
+
 export function Parallel({ model, important }: { model: Model; important: string[] }) {
   const shown = useRef<{ axes: Axis[]; height: number }>({ axes: [], height: 1 })
 
   const axesOf = (width: number, height: number): Axis[] => {
-    const { axes: all, objectives } = model
+    const [all, { objectives }] = [parallelAxes(model), model]
     const fitting = Math.max(1, most() - objectives.length)
     const columns = [...(all.length <= fitting ? all : byImportance(all, important).slice(0, fitting)), ...objectives]
     const letters = Math.max(4, Math.floor(width / columns.length / 2 / letter)) // of a value's name: at most half of the width is for names

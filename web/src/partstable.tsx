@@ -1,7 +1,7 @@
 // The summary of a sweep with separate or compared parameters: the best configuration for each of their values.
 
 import { type ComponentChildren } from 'preact'
-import { type PartRow, type PartsTable, trialPath } from './api'
+import { type PartRow, type PartsTable, trialPath, isMeasured } from './api'
 import { telling, within } from './format'
 import { called, stepName } from './labels'
 import { Link } from './link'
@@ -14,7 +14,7 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
   const estimate = (value: number | null, ci: number | null) => (value === null ? '–' : ci === null ? single(value) : within(value, ci))
   const heading = (names: string[]) => names.map((n) => called(n)).join(', ')
   const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
-  const others = [...new Map(table.rows.flatMap((r) => (r.others ?? []).map((m) => [m.metric, m.label] as const)))].slice(0, fewOthers)
+  const others = [...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isMeasured).map((m) => [m.metric, m.label] as const)))].slice(0, fewOthers)
   const title = compared ? 'Comparison after tuning' : 'Best configurations'
   return (
     <section class="parts">

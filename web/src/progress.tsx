@@ -14,7 +14,7 @@ import { extent, linear } from './scale'
 
 const fewDots = 2000 // of more trials, only the records have a dot
 
-export function SearchProgress({ model }: { model: Model }) {
+export function SearchProgress({ model, height = 210 }: { model: Model; height?: number }) {
   const history = useMemo(() => historyOf(model), [model, model.version])
   const spots = useRef(new Map<number, [number, number]>())
   const { result } = model
@@ -76,7 +76,7 @@ export function SearchProgress({ model }: { model: Model }) {
       title="Best result so far"
       name={`${model.sweep}-progress`}
       label={`the best ${result.label} so far against compute`}
-      height={210}
+      height={height}
       model={model}
       draw={paint}
       over={over}

@@ -15,10 +15,11 @@ import { Link } from './link'
 import { useLive } from './live'
 import { SweepMetrics } from './metrics'
 import { Kind, Model } from './model'
-import { Parallel } from './parallel'
+import { Parallel, parallelAxes } from './parallel'
 import { Pace, rest, usePaced } from './pace'
 import { Ask, Page, Problem, Progress, SweepState, took, useChanges, useClock } from './parts'
 import { SweepGallery } from './pictures'
+import { SearchProgress } from './progress'
 import { Prose } from './prose'
 import { Scatter } from './scatter'
 import { Slices } from './slices'
@@ -237,6 +238,7 @@ interface FiguresProps {
 // Figures has the filter and all views of the trials. The curves are beside the summary, so a long summary cannot push them off the first screen.
 export function Figures({ model, important, running, alive, warnings = [], scatter = true, summary, failures, children }: FiguresProps) {
   const metrics = model.metrics.map((m) => m.label)
+  const curves = model.metrics.filter((m) => m.kind !== 'score' || model.budget).map((m) => m.label) // a larger budget may add values
   const { judged, measured } = model
   const heat = judged && model.rows > 2 && (!model.budget || model.counts[Kind.finished]! > 2) && model.axes.filter((p) => p.label !== 'seed').length > 1
   const several = model.rows > 1 // one trial has only its curves to show
@@ -246,19 +248,19 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
       <ResultWarnings warnings={warnings} />
       <div class="answer overview">
         {summary}
-        {(running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}
+        {model.singleValued ? <SearchProgress model={model} height={300} /> : (running || model.metrics.some((m) => m.values.some((v) => v === v))) && <Curves model={model} metrics={metrics} />}
         {several && <Leaderboard model={model} important={important} />}
       </div>
       {failures}
       <div class="views alone first">
-        {metrics.some((m) => m !== 'epoch' && m !== model.result.label) && <SweepMetrics model={model} metrics={metrics} />}
+        {curves.some((m) => m !== 'epoch' && m !== model.result.label) && <SweepMetrics model={model} metrics={curves} />}
         <Table model={model} alive={alive} />
       </div>
       {children}
       <div class={several ? 'views' : 'views alone'}>
         {scatter && measured && model.rows > 2 && <Scatter model={model} important={important} wide={!heat} />}
         {heat && <HeatMap model={model} important={important} wide={!scatter} />}
-        {measured && several && model.axes.length > 1 && <Parallel model={model} important={important} />}
+        {measured && several && parallelAxes(model).length > 1 && <Parallel model={model} important={important} />}
         {measured && model.rows > 2 && model.axes.length > 1 && <Slices model={model} important={important} />}
         {several && model.columns.some((c) => c.of === 'start' && c.values.some((v) => v > 0)) && <Timeline model={model} />}
         {!isJoint(model.sweep) && <SweepGallery model={model} important={important} />}

@@ -90,7 +90,7 @@ export function Table({ model, alive }: { model: Model; alive: boolean }) {
         <h2>Trials</h2>
         <span class="quiet">{model.passing === model.rows ? whole(model.rows) : `${whole(model.passing)} of ${whole(model.rows)}`}, {by ? `by ${nameOf(by)}` : model.judged ? 'best first' : 'by index'}{all.length > rows.length && `; only the first ${whole(rows.length)} are listed, use the filter to see others`}</span>
         {changed && <button class="quiet" onClick={changed}>The order has changed: sort again</button>}
-        <a class="save" download={`${model.sweep}.csv`} href={rooted(`${sweepPath(model.sweep)}/trials${query({ format: 'csv', where: model.expression(meant(where)), sort: by ? sort : '' })}`)}>CSV</a>
+        <a class="save" download={`${model.sweep}.csv`} href={rooted(`${sweepPath(model.sweep)}/trials${query({ format: 'csv', columns: columns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.expression(meant(where)), sort: by ? sort : '' })}`)}>CSV</a>
       </header>
       <div class="table" ref={box} tabIndex={0} role="region" aria-label="Trials, navigable with the arrow keys" onScroll={(e) => setTop(e.currentTarget.scrollTop)} onKeyDown={keys}>
         <table aria-rowcount={rows.length + 1} style={{ width: `calc(${widths.reduce((sum, w) => sum + w, 0)}ch + ${widths.length * 16}px)` }}>

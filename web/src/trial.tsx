@@ -1,8 +1,7 @@
 // The page of a trial: its parameters, metrics, output, artifacts and attempts, and the reasons for its state.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Progress, type Row, type TrialDetails, get, isOver, mayChange, plainNumber, post, query, sweepPath } from './api'
-import { telling } from './column'
+import { type Progress, type Row, type TrialDetails, get, isMeasured, isOver, mayChange, plainNumber, post, query, sweepPath } from './api'
 import { bytes, duration, flat, number, since, value, when, whole } from './format'
 import { called, factorOf, stepName, take } from './labels'
 import { useLive } from './live'
@@ -62,6 +61,8 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const objective = Object.keys(t?.best ?? {})[0]
   const over = state && isOver(state)
   const stopped = state === 'finished' && trial.class === 'stopped'
+  const measured = trial.metrics.filter(isMeasured)
+  const settings = trial.metrics.filter((m) => m.kind === 'setting')
   const marks = live.editable && mayChange()
   return (
     <Page
@@ -87,17 +88,18 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           <section>
             <h2>Parameters</h2>
             <Pairs full list={flat(t.params).map(([k, v]) => [called(k), value(v)])} />
+            {settings.length > 0 && <p class="quiet">Printed settings: {settings.map((m) => `${m.name} ${number(plainNumber(m.last))}`).join(', ')}</p>}
           </section>
         )}
-        {t && Object.keys(t.metrics).length > 0 && (
+        {t && measured.length > 0 && (
           <section>
             <h2>Results</h2>
-            <Results last={t.metrics} best={t.best} atBest={trial.at_best ?? {}} objective={objective ?? ''} />
+            <Results last={Object.fromEntries(measured.map((m) => [m.name, m.last]))} best={t.best} atBest={trial.at_best ?? {}} objective={objective ?? ''} />
             <ModelDownload sweep={sweep} index={index} metric={Object.keys(t.best).length === 1 ? objective : undefined} stamp={`${stamp} ${state}`} />
           </section>
         )}
       </div>
-      <Metrics sweep={sweep} metrics={trial.metrics.map((m) => m.name)} indices={[index]} stamp={stamp} first={6} objective={objective} />
+      <Metrics sweep={sweep} metrics={measured.filter((m) => m.kind === 'curve').map((m) => m.name)} indices={[index]} stamp={stamp} first={6} objective={objective} />
       <Machine sweep={sweep} series={trial.machine} indices={[index]} stamp={stamp} />
       <Files sweep={sweep} index={index} stamp={stamp} />
       <Output pieces={output} attempts={trial.attempts.length} attempt={attempt} choose={setAttempt} href={`${sweepPath(sweep)}/log/${index}${query({ attempt: attempt || undefined })}`} />
@@ -132,7 +134,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
 
 // Results lists the last value of each metric, its best value if that is another one, and its value where the objective was best.
 function Results({ last, best, atBest, objective }: { last: Row['metrics']; best: Row['best']; atBest: Row['best']; objective: string }) {
-  const names = telling(Object.keys(last), objective)
+  const names = Object.keys(last)
   const columns = [
     { name: 'last', of: last },
     { name: 'best', of: Object.fromEntries(Object.entries(best).filter(([k, v]) => v !== last[k])) },

@@ -8,7 +8,7 @@ import { Prose } from './prose'
 import { rooted } from './root'
 
 // useLoaded loads a path, and again when the stamp changes. It keeps the last answer for the path until the next one arrives.
-function useLoaded<T>(path: string, stamp: unknown): T | undefined {
+export function useLoaded<T>(path: string, stamp: unknown): T | undefined {
   const [loaded, setLoaded] = useState<{ path: string; value: T }>()
   useLayoutEffect(() => {
     let gone = false

@@ -86,7 +86,7 @@ for (const name of Object.keys(sweeps)) {
 test('a grid with seeds opens on mean curves, and the list of sweeps shows the same mean', async (t) => {
   const page = await open(t, '/sweep/grid')
   await page.getByRole('img', { name: 'mean acc over epoch of 12 trials' }).waitFor()
-  assert.equal(await region(page, 'Leaderboard').getByRole('link', { name: '2 trials' }).count(), 6)
+  assert.equal(await region(page, 'Leaderboard').getByRole('link', { name: /^trial \d+ \+1$/ }).count(), 6)
   assert.ok((await region(page, 'Trials').boundingBox()).y < (await region(page, 'Scatter').boundingBox()).y)
   await page.getByRole('combobox', { name: 'Filter' }).fill('optimizer = adamw')
   await page.getByRole('combobox', { name: 'mean by' }).selectOption('none')
@@ -118,4 +118,21 @@ test('asha treats its budget as progress, not as a hyperparameter', async (t) =>
   assert.match(await region(page, 'Scatter').getByRole('combobox').first().inputValue(), /^(rate|optimizer)$/)
   assert.doesNotMatch(await drawing(page, 'Parallel coordinates', />rate</), /epochs/)
   await page.locator('.kinds').getByText('smaller budget').waitFor()
+})
+
+test('single values open on their history, and settings are no scores', async (t) => {
+  const [home, file] = [join(dir, 'home'), join(dir, 'single.yaml')]
+  writeFileSync(join(dir, 'single.sh'), 'echo "Train: 700 | Test: 400"; for e in 1 2; do echo epoch=$e train_loss=0.$e; done; echo val_f1=0.$1; echo "Test | acc=0.5$1"\n')
+  writeFileSync(file, 'metric: {name: val_f1, goal: maximize}\ncommand: [sh, single.sh, "${x}"]\nmethod: grid\nparameters: {x: {values: [1, 2, 3]}}\n')
+  assert.equal(await start(['run', file, '--home', home]).ended, 0)
+  const page = await open(t, '/sweep/single')
+  assert.equal(await page.locator('.overview .figure h2').first().innerText(), 'Best result so far')
+  assert.deepEqual(await page.locator('.others th').allInnerTexts(), ['test_acc', 'train_loss'])
+  const csv = await page.getByRole('link', { name: 'CSV' }).evaluate(async (a) => (await fetch(a.href)).text())
+  assert.match(csv, /^index,state,best.val_f1,x,test_acc,train_loss,duration_s,worker\r?\n2,finished,0.3,3,0.53,/)
+  await page.goto('/sweep/single/2')
+  await page.getByRole('img', { name: /^train_loss over/ }).waitFor()
+  await page.getByText('Printed settings: test 400, train 700').waitFor()
+  await page.goto('/')
+  await page.locator('td.changed', { hasText: 'single.sh' }).waitFor()
 })

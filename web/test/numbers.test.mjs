@@ -89,7 +89,10 @@ test('a column has one format for its numbers, and none is cut', () => {
   assert.deepEqual(column(0.935, 0.9351, NaN), ['0.9350', '0.9351', '–'])
   assert.deepEqual(column(8.004e-4, 17.69e-4, 9e-4), ['8.004e-4', '17.690e-4', '9.000e-4'])
   assert.deepEqual(column(1, 20, 20240115), ['1', '20', '20240115'])
-  assert.deepEqual(column(1e-5, 0.001234, 0.5), ['1e-5', '0.001234', '0.5']) // they have no common format
+  assert.deepEqual(column(1e-5, 0.001234, 0.5), ['0.00001', '0.00123', '0.50000'])
+  for (const [values, want] of [[[0, 2e-5, 3e-5], '0 2e-5 3e-5'], [[0, 2e-5, 0.00012, 0.49], '0.00000 0.00002 0.00012 0.49000'], [[1.234e-9, 0.5], '1.23e-9 5.00e-1']]) {
+    assert.equal(values.map(alike(values)).join(' '), want)
+  } // they have no common format
   assert.deepEqual(column(0.99996, 0.5, 0.25), ['0.99996', '0.5000', '0.2500'])
   assert.deepEqual([within(0.90236, 0.00419), within(0.9, 0), within(12.3, 4.56), within(0.5, NaN)], ['0.9024 ± 0.0042', '0.9000 ± < 1e-4', '12.3 ± 4.6', '0.5'])
 })

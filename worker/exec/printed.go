@@ -229,6 +229,11 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 			}
 			curve.Lines = append(curve.Lines, line)
 		}
+		if c.BeforeCurve || c.Startup && sweeps.LooksLikeSetting(c.Metric, points[0].Value) {
+			curve.Kind = sweeps.MetricSetting
+		} else if c.Renamed {
+			curve.Kind = sweeps.MetricRenamed
+		}
 		switch {
 		case len(c.Source.Names(c.Metric)) > 1:
 		case c.Startup:

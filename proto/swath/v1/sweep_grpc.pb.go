@@ -40,6 +40,7 @@ const (
 	SweepService_CleanSweep_FullMethodName     = "/swath.v1.SweepService/CleanSweep"
 	SweepService_ListTrials_FullMethodName     = "/swath.v1.SweepService/ListTrials"
 	SweepService_QueryTrials_FullMethodName    = "/swath.v1.SweepService/QueryTrials"
+	SweepService_ListMetrics_FullMethodName    = "/swath.v1.SweepService/ListMetrics"
 	SweepService_FindTrials_FullMethodName     = "/swath.v1.SweepService/FindTrials"
 	SweepService_ReadSeries_FullMethodName     = "/swath.v1.SweepService/ReadSeries"
 	SweepService_ReadLog_FullMethodName        = "/swath.v1.SweepService/ReadLog"
@@ -118,6 +119,8 @@ type SweepServiceClient interface {
 	// results` asks it. The first message has the names, and the trials follow in order. If the
 	// question has a mistake: INVALID_ARGUMENT.
 	QueryTrials(ctx context.Context, in *QueryTrialsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[QueryTrialsResponse], error)
+	// ListMetrics describes the metrics of a sweep. A coordinator without it ignores all_metrics in other requests.
+	ListMetrics(ctx context.Context, in *ListMetricsRequest, opts ...grpc.CallOption) (*ListMetricsResponse, error)
 	// FindTrials returns the records of single trials.
 	FindTrials(ctx context.Context, in *FindTrialsRequest, opts ...grpc.CallOption) (*FindTrialsResponse, error)
 	// ReadSeries streams recorded points, by trial, then metric, in recorded order.
@@ -371,6 +374,16 @@ func (c *sweepServiceClient) QueryTrials(ctx context.Context, in *QueryTrialsReq
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type SweepService_QueryTrialsClient = grpc.ServerStreamingClient[QueryTrialsResponse]
 
+func (c *sweepServiceClient) ListMetrics(ctx context.Context, in *ListMetricsRequest, opts ...grpc.CallOption) (*ListMetricsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListMetricsResponse)
+	err := c.cc.Invoke(ctx, SweepService_ListMetrics_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sweepServiceClient) FindTrials(ctx context.Context, in *FindTrialsRequest, opts ...grpc.CallOption) (*FindTrialsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(FindTrialsResponse)
@@ -573,6 +586,8 @@ type SweepServiceServer interface {
 	// results` asks it. The first message has the names, and the trials follow in order. If the
 	// question has a mistake: INVALID_ARGUMENT.
 	QueryTrials(*QueryTrialsRequest, grpc.ServerStreamingServer[QueryTrialsResponse]) error
+	// ListMetrics describes the metrics of a sweep. A coordinator without it ignores all_metrics in other requests.
+	ListMetrics(context.Context, *ListMetricsRequest) (*ListMetricsResponse, error)
 	// FindTrials returns the records of single trials.
 	FindTrials(context.Context, *FindTrialsRequest) (*FindTrialsResponse, error)
 	// ReadSeries streams recorded points, by trial, then metric, in recorded order.
@@ -665,6 +680,9 @@ func (UnimplementedSweepServiceServer) ListTrials(*ListTrialsRequest, grpc.Serve
 }
 func (UnimplementedSweepServiceServer) QueryTrials(*QueryTrialsRequest, grpc.ServerStreamingServer[QueryTrialsResponse]) error {
 	return status.Error(codes.Unimplemented, "method QueryTrials not implemented")
+}
+func (UnimplementedSweepServiceServer) ListMetrics(context.Context, *ListMetricsRequest) (*ListMetricsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListMetrics not implemented")
 }
 func (UnimplementedSweepServiceServer) FindTrials(context.Context, *FindTrialsRequest) (*FindTrialsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method FindTrials not implemented")
@@ -1041,6 +1059,24 @@ func _SweepService_QueryTrials_Handler(srv interface{}, stream grpc.ServerStream
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type SweepService_QueryTrialsServer = grpc.ServerStreamingServer[QueryTrialsResponse]
 
+func _SweepService_ListMetrics_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListMetricsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SweepServiceServer).ListMetrics(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SweepService_ListMetrics_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SweepServiceServer).ListMetrics(ctx, req.(*ListMetricsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SweepService_FindTrials_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(FindTrialsRequest)
 	if err := dec(in); err != nil {
@@ -1288,6 +1324,10 @@ var SweepService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CleanSweep",
 			Handler:    _SweepService_CleanSweep_Handler,
+		},
+		{
+			MethodName: "ListMetrics",
+			Handler:    _SweepService_ListMetrics_Handler,
 		},
 		{
 			MethodName: "FindTrials",

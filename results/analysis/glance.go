@@ -1,0 +1,217 @@
+package analysis
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/internal/plural"
+	"swath/results"
+	"swath/results/tabular"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// This file has the labeled lines below a summary's table. They are read at a glance, so explanations are left to status and the report.
+
+// Line is a labeled line of a summary.
+type Line struct{ Label, Text string }
+
+// FormatLines prints lines with their labels as a left margin. A repeated label is printed once.
+func FormatLines(lines []Line) string {
+	var b strings.Builder
+	for i, l := range lines {
+		if i > 0 && l.Label == lines[i-1].Label {
+			l.Label = ""
+		}
+		b.WriteString(tabular.Labeled(tabular.Clean(l.Label), tabular.Clean(l.Text)) + "\n")
+	}
+	return b.String()
+}
+
+const (
+	// mostBestTrials limits the best trials that are printed below a table of parts, which has them anyway.
+	mostBestTrials = 4
+	// mostScores limits the metrics in a line.
+	mostScores = 3
+)
+
+// reportResult returns the lines of the best trial, for each value of the separate parameters, and the notes that qualify it. If there is
+// no best trial, it prints why. hasParameters says that the table above shows all parameters.
+func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary, hasParameters bool) (lines, notes []Line) {
+	if summary.Total == 0 || d.Objective.Name == "" {
+		return nil, nil
+	}
+	b.WriteString("\n")
+	separate := c.roles.ofRole(spec.Separate)
+	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
+	add := func(part *Conclusion, summary results.Summary, problem string) bool {
+		if why := part.whyNoWinner(d.Objective.Name, summary); why != "" {
+			b.WriteString(why + "\n")
+			return false
+		}
+		lines = append(lines, part.bestLines(d.Objective.Name, summary, names, problem)...)
+		notes = append(notes, trialNotes(d.Objective.Name, summary)...)
+		return true
+	}
+	if c.Table == nil {
+		if hasParameters {
+			names = nil
+		}
+		if !add(c, summary, "") {
+			return nil, nil
+		}
+	} else if problems := c.problems(); len(problems) <= mostBestTrials {
+		for _, parts := range problems {
+			// The part's own rows may come from a query that omits the steps of the best values.
+			part := parts[0]
+			key := pointKey(part.rows[0].Params, c.roles.separate...)
+			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
+			add(part, part.ranking.winner().summary(own, c.file), c.namer.describe(part.rows[0].Params, separate, c.Configurations))
+		}
+	}
+	return slices.Concat(lines, c.TestLines()), append(notes, c.noteLines(c.remarks)...)
+}
+
+// whyNoWinner returns the text that replaces the best trial; empty if there is one, or one that comes closest.
+func (c *Conclusion) whyNoWinner(objective string, summary results.Summary) string {
+	switch r, name := cmp.Or(summary.Best, summary.Nearest), tabular.Clean(objective); {
+	case r == nil && summary.Over+summary.Unchecked > 0:
+		return "no trial is the best: none meets the metric constraints"
+	case r == nil && summary.Diverged > 0:
+		return fmt.Sprintf("no trial is the best: all that reported %s have diverged", name)
+	case r == nil:
+		return "no trial reported " + name
+	case summary.Alike:
+		return fmt.Sprintf("no trial is the best: all %d have the same %s to the last digit, %s at step %d.\n"+
+			"Either the metric is saturated, or the parameters had no effect. Check that the script reads them.",
+			summary.Counts.Finished, name, results.FormatNumber(r.Best[objective]), r.BestStep[objective])
+	case len(c.Tradeoffs) > 0:
+		return tabular.Clean(c.Answer)
+	}
+	return ""
+}
+
+// bestLabel is "best trial", which scripts read, unless the leading trial is no valid winner.
+func (c *Conclusion) bestLabel(summary results.Summary) string {
+	switch {
+	case cmp.Or(summary.Best, summary.Nearest).State == sweeps.TrialFailed:
+		return "no trial has finished. The best so far"
+	case summary.Best != nil:
+		return "best trial"
+	case summary.Over+summary.Unchecked < summary.Counts.Finished && c.repeated():
+		return "no configuration meets the metric constraints in all of its trials. The closest"
+	}
+	return "no trial meets the metric constraints. The closest"
+}
+
+// bestLines describes the best trial, with the named parameters. With several seeds, it had the luckiest seed of the winning
+// configuration, so the mean follows. problem names the values of the separate parameters, if there are any.
+func (c *Conclusion) bestLines(objective string, summary results.Summary, names []string, problem string) []Line {
+	r, label := cmp.Or(summary.Best, summary.Nearest), c.bestLabel(summary)
+	if problem != "" {
+		label += " for " + problem
+	}
+	facts := []string{fmt.Sprintf("%s %s at step %d", objective, results.FormatNumber(r.Best[objective]), r.BestStep[objective])}
+	parameters, isPart := r.Params.Text(names), c.For != ""
+	if isPart && parameters != "" { // each part gets one line
+		facts = append(facts, parameters)
+	} else if trials, _ := c.resultTrials(); slices.Equal(trials, []int64{r.Index}) {
+		scores := c.othersWhere(OtherMetric.isOtherScore)
+		facts = append(facts, scores[:min(len(scores), 1)]...)
+	}
+	switch {
+	case r.State != sweeps.TrialFinished:
+		facts = append(facts, string(r.State))
+	case r.Stopped():
+		facts = append(facts, "stopped early")
+	}
+	if len(r.Breaks) > 0 {
+		facts = append(facts, r.Broken())
+	}
+	if slices.Contains(c.remarks, oneSeed) && !isPart {
+		facts = append(facts, "one seed")
+	}
+	lines := []Line{{label, fmt.Sprintf("%d (%s)", r.Index, strings.Join(facts, ", "))}}
+	if parameters != "" && !isPart {
+		lines = append(lines, Line{"parameters", parameters})
+	}
+	if summary.Best != nil && len(c.compared) > 0 && c.compared[0].Count > 1 && !isPart { // the table has the mean of a part
+		result, basis := c.stated(c.compared[0])
+		lines = append(lines, Line{"over " + c.over(), fmt.Sprintf("%s %s, %s", objective, result, basis)})
+	}
+	return lines
+}
+
+// TestLines returns the test scores of the winners. Of many winners, only the first gets a line.
+func (c *Conclusion) TestLines() (lines []Line) {
+	winners := c.Each()
+	if len(winners) > mostBestTrials {
+		winners = winners[:1]
+	}
+	for _, part := range winners {
+		text := plural.Few(part.othersWhere(OtherMetric.isTestScore), mostScores+1)
+		if text == "" {
+			continue
+		}
+		if part.Label != "" {
+			text = part.Label + ": " + text
+		}
+		if len(part.reported.trials) > 1 {
+			text += " (mean over " + part.over() + ")"
+		}
+		lines = append(lines, Line{"test", text})
+	}
+	return lines
+}
+
+// trialNotes returns the doubts about a best trial.
+func trialNotes(objective string, summary results.Summary) (notes []Line) {
+	note := func(format string, args ...any) { notes = append(notes, Line{"note", fmt.Sprintf(format, args...)}) }
+	r := cmp.Or(summary.Best, summary.Nearest)
+	if lost := summary.Lost; lost != nil {
+		note("Trial %d reached %s, but diverged later.", lost.Index, results.FormatNumber(lost.Best[objective]))
+	}
+	if tied := summary.Tied; tied != nil {
+		note("Trial %d has the same best value, and a better last value: %s, not %s.",
+			tied.Index, results.FormatNumber(tied.Metrics[objective]), results.FormatNumber(r.Metrics[objective]))
+	}
+	if summary.Worsened {
+		note("All trials had their best %s at step 0. If that was before training, set `metrics: [{name: %s, last: true}]`.", objective, sweeps.Quoted(objective))
+	}
+	return notes
+}
+
+// noteLines returns the main notes, after those of some remarks that the rest of the summary does not already show.
+func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
+	omitted := append(c.savingSentences(), c.rankedSeeds(), c.excludedSentence())
+	if c.Rule == bestValue {
+		omitted = append(omitted, c.ruleSentence())
+	}
+	if c.Table == nil {
+		omitted = append(omitted, oneSeed)
+	}
+	for _, text := range slices.Concat(remarks, c.MainNotes()) {
+		if !slices.Contains(omitted, text) {
+			lines = append(lines, Line{"note", text})
+		}
+	}
+	return lines
+}
+
+// MainNotes returns the notes that belong beside the winner.
+func (c *Conclusion) MainNotes() []string {
+	omitted := append(c.MinorNotes(), c.edges())
+	notes := slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return slices.Contains(omitted, note) })
+	if edges := c.edgeList(); edges != "" {
+		notes = append(notes, "Consider a wider range: "+edges+".")
+	}
+	return notes
+}
+
+// MinorNotes returns the ranking by last values, which is the wrong advice for a script that restores its best model.
+func (c *Conclusion) MinorNotes() []string {
+	return slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return !strings.Contains(note, byLastValue) })
+}

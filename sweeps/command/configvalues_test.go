@@ -1,0 +1,31 @@
+package command
+
+import (
+	"errors"
+	"maps"
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func TestConfigValuesInEveryFormat(t *testing.T) {
+	want := map[string]any{"data.path": "a b.csv", "data.size": int64(64), "data.rate": 1e-3, "data.shuffle": true}
+	for name, text := range map[string]string{
+		"c.yaml": "data:\n  path: a b.csv\n  size: 64 # images\n  rate: 1e-3\n  shuffle: true\n  sizes: [1, 2]\n  none:\n",
+		"c.json": `{"data": {"path": "a b.csv", "size": 64, "rate": 0.001, "shuffle": true, "sizes": [1, 2], "none": null}}`,
+		"c.toml": "[data]\npath = 'a b.csv'\nsize = 64 # images\nrate = 1e-3\nshuffle = true\nsizes = [1, 2]\n",
+		"c.ini":  "[data]\npath = a b.csv\nsize = 64\nrate = 0.001\nshuffle = True\n",
+	} {
+		for _, text := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
+			c := ReadConfig(name, []byte(text))
+			if !maps.Equal(c.Values, want) || !maps.Equal(c.Swept(sweeps.Params{"rate": 0.5, "other": 1.0}), map[string]any{"data.rate": 0.5}) {
+				t.Errorf("%s %q has %v", name, text, c.Values)
+			}
+		}
+		_, _, err := SettingsFile{Path: name, Keys: []string{"data.rate", "rate"}}.Set([]byte(text), sweeps.Params{"data.rate": 0.1, "rate": 0.2})
+		if !errors.Is(err, ErrSameKey) {
+			t.Errorf("%s: two values for one key gave %v", name, err)
+		}
+	}
+}

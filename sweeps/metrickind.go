@@ -1,0 +1,115 @@
+package sweeps
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"swath/internal/datasplit"
+)
+
+// MetricKind says how a recorded number is displayed. It is partly a guess, so it never affects a result, and a query can name any kind.
+type MetricKind string
+
+// The kinds.
+const (
+	MetricCurve   MetricKind = "curve"
+	MetricScore   MetricKind = "score"   // a single value
+	MetricSetting MetricKind = "setting" // printed once before training, such as the size of a data split
+	MetricRenamed MetricKind = "renamed" // a test score that is displayed under another name: test_acc for "Test: acc=0.9"
+)
+
+// TestPrefix begins the other name of a renamed test score.
+const TestPrefix = "test_"
+
+// IsMeasured reports whether metrics of this kind are displayed among the results. Those of an unknown kind are.
+func (k MetricKind) IsMeasured() bool { return k != MetricSetting && k != MetricRenamed }
+
+// MetricInfo describes a metric of a sweep.
+type MetricInfo struct {
+	Name     string     `json:"name"`
+	Kind     MetricKind `json:"kind"`
+	Unlisted bool       `json:"unlisted,omitempty"`
+	// OnTest says that it is a test score, although its name does not. Scores are renamed only once a sweep has an objective.
+	OnTest bool `json:"-"`
+}
+
+// MetricCatalog has the metrics of a sweep, the most relevant first.
+type MetricCatalog []MetricInfo
+
+// Info describes a metric; zero if it is unknown.
+func (c MetricCatalog) Info(metric string) MetricInfo {
+	if i := slices.IndexFunc(c, func(m MetricInfo) bool { return m.Name == metric }); i >= 0 {
+		return c[i]
+	}
+	return MetricInfo{}
+}
+
+// Kind returns the kind of a metric; empty if it is unknown.
+func (c MetricCatalog) Kind(metric string) MetricKind { return c.Info(metric).Kind }
+
+// Omitted returns the measured metrics that the default columns lack.
+func (c MetricCatalog) Omitted() (names []string) {
+	for _, m := range c {
+		if m.Unlisted && m.Kind.IsMeasured() {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// LooksLikeSetting guesses from its name and value whether a number is a setting. It is for outputs that do not show when training began.
+func LooksLikeSetting(name string, value float64) bool {
+	evidence := EvidenceOfMetric(name)
+	if evidence == NamesMetric || evidence == NamesQuantity || IsSpeed(name) {
+		return false
+	}
+	isCount := value > 1 && value == float64(int64(value))
+	return evidence == NamesSetting || isCount
+}
+
+var speedWords = strings.Fields("time runtime elapsed duration eta second seconds sec secs ms speed throughput fps flos flops")
+
+// IsSpeed reports whether a metric's name is that of a time or a rate.
+func IsSpeed(metric string) bool {
+	isSpeed := func(word string) bool { return slices.Contains(speedWords, word) }
+	words := wordsOf(metric)
+	last := words[len(words)-1]
+	return strings.HasSuffix(metric, "/s") || isSpeed(last) || slices.ContainsFunc(words, isSpeed) && InferGoal(metric) == ""
+}
+
+// IsTestScore reports whether a metric's name is that of a score on the test data.
+func IsTestScore(metric string) bool {
+	words := wordsOf(metric)
+	return (slices.Contains(words, "test") || slices.Contains(words, "testing")) && !IsSpeed(metric)
+}
+
+// Relevance orders metrics by how much a reader of results cares about them: test scores first, then final values, validation scores
+// and others whose name tells a goal. It is negative for speeds.
+func Relevance(metric string) (rank int) {
+	switch {
+	case IsSpeed(metric):
+		return -1
+	case IsTestScore(metric):
+		rank = 6
+	case strings.HasPrefix(metric, FinalPrefix):
+		rank = 4
+	case slices.ContainsFunc(wordsOf(metric), func(word string) bool { return worthOn[datasplit.Of(word)] > 0 }):
+		rank = 2
+	}
+	if InferGoal(metric) != "" {
+		rank++
+	}
+	return rank
+}
+
+// ByRelevance sorts names of metrics, the most relevant first, and removes duplicates.
+func ByRelevance(names []string) []string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	relevance := make(map[string]int, len(names))
+	for _, name := range names {
+		relevance[name] = Relevance(name)
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(relevance[b], relevance[a]) })
+	return names
+}
