@@ -52,9 +52,7 @@ func (c *Coordinator) AllMetricsOf(t *sweeps.Trial) (all map[string]sweeps.Summa
 	maps.Copy(all, unlisted)
 	var printed map[string]sweeps.MetricKind
 	if len(unlisted) > 0 || v.lists(sweeps.EveryMetric) && c.cfg.SurveyOutput != nil {
-		if printed, err = v.printedKinds(t); err != nil {
-			return nil, nil, err
-		}
+		printed = v.printedKinds(t)
 	}
 	for _, name := range sweeps.ByRelevance(slices.Collect(maps.Keys(all))) {
 		m := sweeps.MetricInfo{Name: name, Kind: sweeps.MetricCurve, Unlisted: t.Metrics[name].Count == 0, OnTest: printed[name] == sweeps.MetricRenamed}
@@ -70,21 +68,21 @@ func (c *Coordinator) AllMetricsOf(t *sweeps.Trial) (all map[string]sweeps.Summa
 	return all, catalog, nil
 }
 
-// printedKinds returns the kinds that only a trial's output shows.
-func (v metricView) printedKinds(t *sweeps.Trial) (map[string]sweeps.MetricKind, error) {
+// printedKinds returns the kinds that only a trial's output shows. An unreadable output must not hide the results, so it has none.
+func (v metricView) printedKinds(t *sweeps.Trial) map[string]sweeps.MetricKind {
 	at := v.stateOf(t)
 	kinds, known := v.c.unlisted.kinds.Get(at)
 	if known || at.size == 0 {
-		return kinds, nil
+		return kinds
 	}
 	found, err := v.survey(at.ref, at.step)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	kinds = map[string]sweeps.MetricKind{}
 	for _, curve := range found {
 		kinds[curve.Metric] = curve.Kind
 	}
 	v.c.unlisted.kinds.Put(at, kinds)
-	return kinds, nil
+	return kinds
 }

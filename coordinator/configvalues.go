@@ -39,7 +39,8 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 		r.projects[t.Run.Code] = p
 	}
 	unswept, swept = map[string]any{}, map[string]any{}
-	for _, name := range slices.Backward(p.program.EditableConfigs(r.file.Task(), t.Params)) {
+	task := r.file.Task()
+	for _, name := range slices.Backward(p.program.EditableConfigs(task, t.Params)) {
 		config, isRead := p.configs[name]
 		if !isRead {
 			i := slices.IndexFunc(p.text.Files, func(f sweeps.SourceFile) bool { return f.Path == path.Clean(name) && !f.Omitted })
@@ -50,7 +51,8 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 			p.configs[name] = config
 		}
 		maps.Copy(unswept, config.Values)
-		maps.Copy(swept, config.Swept(t.Params))
+		getsAll := slices.Contains(task.Settings, name) || command.CopiedSettings(task.Command, nil).Path == name
+		maps.Copy(swept, config.Swept(t.Params, func(param string) bool { return !getsAll && p.program.HasOption(param) }))
 	}
 	for key := range swept {
 		delete(unswept, key)

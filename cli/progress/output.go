@@ -121,7 +121,7 @@ func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *s
 	// A large file there may be a hard link to the stored one, so saving over it would change the only copy.
 	isLinked := func(x wire.ListedArtifact) bool { return x.Kept && x.Size >= sweeps.MinLinkedArtifact }
 	if dir := worker.ArtifactsUpTo(a.Config.Home, sw.Name, best.Latest()); dir != "" && !slices.ContainsFunc(artifacts, isLinked) {
-		where = dir
+		where = command.Quoted(dir)
 	}
 	return []string{fmt.Sprintf("%s (%s)", where, console.ByteSize(size))}
 }

@@ -2,7 +2,6 @@ package sweepfile
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -141,10 +140,16 @@ func (f *File) InFull(assignment string) string {
 		names = append(names, p.Name)
 	}
 	short, value, _ := strings.Cut(assignment, "=")
-	if full := sweeps.FullName(short, names); full != short {
-		if _, err := f.deliver(sweeps.Params{short: int64(0), full: int64(1)}); errors.Is(err, command.ErrSameKey) {
-			return full + "=" + value
-		}
+	full := sweeps.FullName(short, names)
+	if full == short || code.Values(f.WorkDir, f.Spec.Task()).Program.HasOption(short) {
+		return assignment
+	}
+	isInFile := func(params sweeps.Params) bool {
+		d, _ := f.deliver(params) // after an error, the name remains
+		return !slices.Contains(d.Rest, short)
+	}
+	if isInFile(sweeps.Params{short: int64(0)}) && !isInFile(sweeps.Params{short: int64(0), full: int64(0)}) {
+		return full + "=" + value
 	}
 	return assignment
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"maps"
 	"math"
 	"path"
 	"slices"
@@ -56,11 +57,16 @@ func ReadConfig(name string, text []byte) Config {
 	return c
 }
 
-// Swept returns the values that parameters replace, by their full keys.
-func (c Config) Swept(params sweeps.Params) map[string]any {
-	swept := map[string]any{}
+// Swept returns the values that parameters replace, by their full keys. A parameter that is only passed as an option counts if it has
+// the full key as its name.
+func (c Config) Swept(params sweeps.Params, isOnlyOption func(name string) bool) map[string]any {
+	swept, names := map[string]any{}, slices.Collect(maps.Keys(params))
 	for _, leaf := range params.Leaves() {
-		if keys := c.file.find(leaf.Path); len(keys) == 1 {
+		keys := c.file.find(leaf.Path)
+		if len(keys) != 1 || c.file.hasLongerName(leaf.Path, keys[0], names, params) {
+			continue
+		}
+		if keys[0] == leaf.Path || !isOnlyOption(leaf.Path) {
 			swept[keys[0]] = leaf.Value
 		}
 	}

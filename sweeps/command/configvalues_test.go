@@ -1,7 +1,6 @@
 package command
 
 import (
-	"errors"
 	"maps"
 	"strings"
 	"testing"
@@ -19,13 +18,13 @@ func TestConfigValuesInEveryFormat(t *testing.T) {
 	} {
 		for _, text := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
 			c := ReadConfig(name, []byte(text))
-			if !maps.Equal(c.Values, want) || !maps.Equal(c.Swept(sweeps.Params{"rate": 0.5, "other": 1.0}), map[string]any{"data.rate": 0.5}) {
+			if !maps.Equal(c.Values, want) || !maps.Equal(c.Swept(sweeps.Params{"rate": 0.5, "other": 1.0, "size": 1.0}, func(name string) bool { return name == "size" }), map[string]any{"data.rate": 0.5}) {
 				t.Errorf("%s %q has %v", name, text, c.Values)
 			}
 		}
-		_, _, err := SettingsFile{Path: name, Keys: []string{"data.rate", "rate"}}.Set([]byte(text), sweeps.Params{"data.rate": 0.1, "rate": 0.2})
-		if !errors.Is(err, ErrSameKey) {
-			t.Errorf("%s: two values for one key gave %v", name, err)
+		edited, rest, err := SettingsFile{Path: name, Keys: []string{"data.rate", "rate"}}.Set([]byte(text), sweeps.Params{"data.rate": 0.1, "rate": 0.2})
+		if err != nil || ReadConfig(name, edited).Values["data.rate"] != 0.1 || !maps.Equal(rest, sweeps.Params{"rate": 0.2}) {
+			t.Errorf("%s: two values for one key gave %s, leaving %v: %v", name, edited, rest, err)
 		}
 	}
 }

@@ -3,11 +3,9 @@ package command
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -188,9 +186,6 @@ func Mentions(items []string, name string) bool {
 	})
 }
 
-// ErrSameKey says that one of two parameters would have no effect.
-var ErrSameKey = errors.New("two parameters set the same key")
-
 // Set returns the text of the file with the parameters in it, and the parameters that remain. A parameter is a key, or the
 // end of a path of keys: lr and optimizer.lr are both the key lr in the group optimizer. The text is nil if the file has none of them.
 func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Params, error) {
@@ -208,10 +203,9 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
 			}
 			for _, path := range at {
-				if other, isSet := values[path]; isSet && !reflect.DeepEqual(other, value) {
-					return nil, nil, fmt.Errorf("%w: %w, %s in %s; hint: use the key's full name, and remove the other parameter", sweeps.ErrInvalid, ErrSameKey, path, f.Path)
+				if !file.hasLongerName(name, path, f.Keys, params) {
+					found[path] = value
 				}
-				found[path] = value
 			}
 		}
 		if len(found) == len(given) && len(given) > 0 {
@@ -227,6 +221,19 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 		return nil, nil, fmt.Errorf("write the config file %s: %w", f.Path, err)
 	}
 	return changed, rest, nil
+}
+
+// hasLongerName reports whether another parameter names a key more fully. The shorter name must then reach the program in another way,
+// or one of the two would have no effect.
+func (s *settings) hasLongerName(name, path string, keys []string, params sweeps.Params) bool {
+	for _, key := range keys {
+		for other := range leaves(key, params[key]) {
+			if strings.HasSuffix(other, "."+name) && slices.Equal(s.find(other), []string{path}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Find returns the full keys that each of the file's Keys may mean in its text. It returns nothing for a sweep file, or for an invalid one.

@@ -44,7 +44,7 @@ func TestTheOfferedLineRepairsAFirstSweep(t *testing.T) {
 			if line == "" || os.WriteFile(file, append(text, line...), 0o644) != nil {
 				t.Fatalf("no line can be added:\n%s", first.Transcript())
 			}
-			second := harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stdout(t, "2 finished", "(lr=0.1), loss 0.1")
+			second := harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stdout(t, "2 finished", "best trial: 0 (loss 0.1 ")
 			if strings.Contains(second.Err, "warning") {
 				t.Errorf("a warning remains:\n%s", second.Transcript())
 			}

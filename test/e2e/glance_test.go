@@ -80,7 +80,7 @@ func TestConfigValuesAreColumns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	home := t.TempDir()
 	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	writeHere(t, "train.sh", `awk '/rate/ {r = $2} /size/ {s = $2} END {print "loss=" r + s}' c.yaml`)
+	writeHere(t, "train.sh", `awk '/rate/ {r = $2} /size/ {s = $2} END {print "loss=" r + s}' c.y*`)
 	writeHere(t, "s.yaml", "command: [sh, train.sh]\nsettings: c.yaml\nmethod: grid\nmetric: {name: loss}\nparameters: {optim.rate: {values: [1, 2]}}\n")
 	configure := func(n int) {
 		writeHere(t, "c.yaml", fmt.Sprintf("optim:\n  rate: 9\nsize: %d0\nkey: hidden%[1]d\ndata:\n  key: set%[1]d\n", n))

@@ -97,6 +97,6 @@ print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 		Stderr(t, "To give each trial its own copy, add to the sweep file: command: "+right)
 	home := t.TempDir()
 	harness.Swath(t, "run", sweep(right), "--home", home).Want(t, 0).Stdout(t, "best trial: 1 ", "loss 0.25 ")
-	harness.Swath(t, "explain", "s/1", "--home", home).Want(t, 0).Stdout(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "swath artifacts get s/1")
+	harness.Swath(t, "explain", "s/1", "--home", home).Want(t, 0).Stdout(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "--code DIR")
 	harness.Swath(t, "run", sweep(`[python3, train.py, "${settings:nosuch.json}"]`), "--home", t.TempDir()).Want(t, 1).Stdout(t, "nosuch.json: no such file")
 }

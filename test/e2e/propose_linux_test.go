@@ -174,7 +174,7 @@ func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
 		}
 	}
 	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Stdout(t, "metric: {name: loss, goal: minimize}", "best trial: 0 ", "loss 0 at", "lr=0.5", "settings: config.json")
+		Stdout(t, "metric: {name: loss, goal: minimize}", "best trial: 0 ", "loss 0 at", "0.00000   0.5\n", "settings: config.json")
 	if config, err := os.ReadFile("config.json"); err != nil || string(config) != `{"lr": 0.5, "device": "cuda"}` {
 		t.Errorf("%v, the program's own file is %s", err, config)
 	}

@@ -158,7 +158,8 @@ parameters: {x: {values: [1, 2]}}
 `
 	file := harness.Write(t, "chip.yaml", text)
 	advice := "metrics: [{name: cells, last: 1}]"
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, advice)
+	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	harness.Swath(t, "status", "chip", "--home", home).Want(t, 0).Stdout(t, advice)
 	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Stdout(t, "x,best.cells\n2,88\n1,89\n")
 	if err := os.WriteFile(file, []byte(text+advice+"\n"), 0o644); err != nil {
 		t.Fatal(err)

@@ -32,7 +32,8 @@ for e in 1 2 3; do [ $e = $1 ] && v=0.9 || v=0.8; echo "Epoch $e/3 | train_loss:
 echo "test_acc: 0.$((6 + $1))"`
 	const keys = "command: [sh, t.sh, '${seed}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {seed: {values: [1, 2, 3]}}\n"
 	run, swath := scripted(t, script, keys)
-	run.Stdout(t, "at the selected step, mean over seeds: test_acc 0.80 ± 0.25", "train_loss 0.20 ± 0.25")
+	run.Stdout(t, "test:       test_acc 0.80 ± 0.25 (mean over seeds)")
+	swath("status", "s").Stdout(t, "at the selected step, mean over seeds: test_acc 0.80 ± 0.25", "train_loss 0.20 ± 0.25")
 	for _, args := range [][]string{{"results", "s", "--format", "csv"}, {"results", "s", "--format", "json"}, {"series", "s", "--format", "csv"}} {
 		if out := swath(args...).Want(t, 0).Out; strings.Contains(out, "test_acc") {
 			t.Errorf("%v has an unlisted metric:\n%s", args, out)
@@ -64,7 +65,10 @@ func TestUnlistedMetricsAreBounded(t *testing.T) {
   for (i = 1; i <= 80; i++) printf "option%d: %d\n", i, i
   for (i = 1; i <= 20000; i++) printf "train_loss: %d.5 val_acc: %s\n", i, i == 12345 ? "0.9" : "0.1"
   print "test_acc: 0.75" }'`, "command: [sh, t.sh]\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {value: 1}}\n")
-	run.Stdout(t, "test_acc 0.75", "and 45 more")
+	run.Stdout(t, "test_acc 0.75")
+	if n := strings.Count(swath("status", "s", "--json").Out, `"of":1,"text"`); n != 50 {
+		t.Errorf("the winner has %d other metrics, want 50", n)
+	}
 	series := swath("series", "s", "--metric", "train_loss", "--format", "csv").Want(t, 0).Stdout(t, ",12345,12345.5,", ",20000,20000.5,")
 	if n := strings.Count(series.Out, "\n") - 1; n < 900 || n > 1000 {
 		t.Errorf("the curve has %d points", n)

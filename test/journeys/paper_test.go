@@ -32,7 +32,8 @@ parameters:
   lr: {values: [0.01, 0.1]}
   seed: {values: [1, 2, 3]}
 `)
-	run := laptop.ok("swath run sweep.yaml").Stdout(t, "method=[ours], at the selected step, mean over seeds: test_val_acc", "train_loss")
+	run := laptop.ok("swath run sweep.yaml").Stdout(t, "method=[ours]: test_val_acc")
+	laptop.ok("swath status paper").Stdout(t, "method=[ours], at the selected step, mean over seeds: test_val_acc", "train_loss")
 	if strings.Contains(run.Err, "warning") {
 		t.Errorf("the sweep has a warning:\n%s", run.Transcript())
 	}

@@ -327,7 +327,8 @@ test('trials are selected with shift and hidden, and the table is saved as the c
   const { searchParams } = new URL(await link.getAttribute('href'), site.address)
   const [saved] = await Promise.all([page.waitForEvent('download'), link.click()])
   const csv = readFileSync(await saved.path(), 'utf8')
-  assert.equal(csv, run(['results', 'descent', '--where', searchParams.get('where'), '--sort', searchParams.get('sort'), '--format', 'csv', '--home', join(dir, 'home')]))
+  const columns = 'index,state,best.loss,held,rate,width,shade,tags,note,duration_s,worker,attempts' // those of the table
+  assert.equal(csv, run(['results', 'descent', '--columns', columns, '--where', searchParams.get('where'), '--sort', searchParams.get('sort'), '--format', 'csv', '--home', join(dir, 'home')]))
   await until('as many trials as the file has', async () => csv.trim().split('\n').length - 1 === Number((await count()).split(' ')[0]))
   await page.getByRole('combobox', { name: 'Filter' }).fill('')
   await button('show the hidden trials').click()
@@ -509,7 +510,7 @@ parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
     await tab.getByRole('link', { name: 'lucky' }).click()
     await tab.getByText('Configuration as YAML').click()
     assert.equal((await tab.locator('details[open] pre').innerText()).trim(), 'x: 1')
-    assert.match(await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(), /^2 trials\s+x=1\s+\d[^]*2 trials\s+(undecided\s+)?x=2\s+1\d[^x]*$/)
+    assert.match(await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(), /^trial \d \+1\s+x=1\s+\d[^]*trial \d \+1\s+(undecided\s+)?x=2\s+1\d[^x]*$/)
     await tab.locator('.model').filter({ hasText: /step 1, loss 4,/ }).waitFor()
     const [download] = await Promise.all([tab.waitForEvent('download'), tab.getByRole('link', { name: 'Download model' }).click()])
     assert.match(readFileSync(await download.path(), 'utf8'), /checkpoint\/model\.txt[^]*weights of 1 with seed 1/)
