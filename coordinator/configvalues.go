@@ -43,7 +43,7 @@ func (r *configReader) read(t *sweeps.Trial) (unswept, swept map[string]any, err
 	for _, name := range slices.Backward(p.program.EditableConfigs(task, t.Params)) {
 		config, isRead := p.configs[name]
 		if !isRead {
-			i := slices.IndexFunc(p.text.Files, func(f sweeps.SourceFile) bool { return f.Path == path.Clean(name) && !f.Omitted })
+			i := slices.IndexFunc(p.text.Files, func(f sweeps.SourceFile) bool { return f.Path == path.Clean(name) && f.InVersion() && !f.Omitted })
 			if i < 0 {
 				continue
 			}
