@@ -257,12 +257,14 @@ func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 	devicetest.Emulator(t, "../../trainer/device")
 	standInGPUs(t)
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
-	run := []string{"run", "@vit-heads", "--run-cap", "2"}
+	run := []string{"@vit-heads", "--run-cap", "2"}
 	for set := range strings.FieldsSeq("dataset=shapes train_images=10 test_images=10 batch_size=10 encoder_layers=1 embed_dim=12 mlp_dim=8 image_size=8 epochs=1") {
 		run = append(run, "--set", set)
 	}
 	results := func(at []string, more ...string) []harness.Row {
-		harness.Swath(t, slices.Concat(run, at, more)...).Want(t, 0)
+		verb := map[string]string{"--home": "run", "--coordinator": "submit"}[at[0]]
+		harness.Swath(t, slices.Concat([]string{verb}, run, at, more)...).Want(t, 0)
+		harness.Swath(t, append(at, "watch", "vit-heads")...).Want(t, 0)
 		return harness.ParseRows(t, harness.Swath(t, append(at, "results", "vit-heads", "--format", "jsonl", "--sort", "index")...).Want(t, 0))
 	}
 	onCPU := results([]string{"--home", t.TempDir()})
