@@ -56,6 +56,7 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 			again := harness.Start(t, args...)
 			testutil.Until(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "resuming it") })
 			empty = fill(t, disk)
+			defer func() { t.Log(again.Stderr()) }() // a timeout does not say what the run did instead
 			testutil.Until(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting for free disk space: ") })
 			// Until the worker has seen the full disk, it blames a failure on the trial.
 			testutil.Until(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
