@@ -72,9 +72,10 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 			t.Errorf("the model is %v, want that of %+v", model, rows[0])
 		}
 	}
-	same := "swath results --sweeps local,lr-search --all-metrics --format jsonl --where 'config.lr == lr'"
-	if rows := harness.ParseRows(t, laptop.ok(same)); len(rows) != 6 {
-		t.Errorf("%d of 6 trials have their learning rate as the config's value", len(rows))
+	laptop.ok("git add -f config && swath run sweep.yaml --run-cap 1 --name tracked")
+	same := "swath results --sweeps '*' --all-metrics --format jsonl --where 'config.lr == lr'"
+	if rows := harness.ParseRows(t, laptop.ok(same)); len(rows) != 1 {
+		t.Errorf("%d trials have config values, want only the one whose config git does not ignore", len(rows))
 	}
 	if laptop.read("project/config/train.yaml") != config || laptop.read("project/checkpoints/model.pt") != left {
 		t.Error("the user's config or model has changed")
